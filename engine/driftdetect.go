@@ -58,10 +58,7 @@ func (e *Engine) Drift(ctx context.Context, opt DriftOptions) *result.DriftRun {
 func (e *Engine) drift(ctx context.Context, run *result.DriftRun, opt DriftOptions) error {
 	reads, cancel := e.config.Window.Interruptible(ctx)
 	defer cancel()
-	found, err := e.driftRecords(reads, opt)
-	if err != nil {
-		return err
-	}
+	found, unlisted := e.driftRecords(reads, opt)
 	opt.Concurrency = cmp.Or(opt.Concurrency, 4)
 	opt.ResourceTimeout = cmp.Or(opt.ResourceTimeout, 30*time.Minute)
 	for _, r := range found {
@@ -78,7 +75,7 @@ func (e *Engine) drift(ctx context.Context, run *result.DriftRun, opt DriftOptio
 			}
 		}
 	}
-	return nil
+	return unlisted
 }
 
 // driftRecords are records of one account to compare.
@@ -89,6 +86,7 @@ type driftRecords struct {
 }
 
 // driftRecords finds the records to compare, those of nested stacks among them.
+// Beside the error of one account it returns those of the others.
 func (e *Engine) driftRecords(ctx context.Context, opt DriftOptions) (found []driftRecords, err error) {
 	if opt.App != nil {
 		sel, err := e.start(ctx, *opt.App, nil)
@@ -108,21 +106,23 @@ func (e *Engine) driftRecords(ctx context.Context, opt DriftOptions) (found []dr
 	if opt.Recorded.All {
 		engines = e.all()
 	}
+	var faults []error
 	for _, e := range engines {
+		var refs []state.Ref
 		store, err := e.open(ctx)
-		if err != nil {
-			return nil, err
+		if err == nil {
+			refs, err = e.recordedRefs(ctx, store, opt.Recorded)
 		}
-		refs, err := e.recordedRefs(ctx, store, opt.Recorded)
 		if err == nil && !opt.Recorded.All {
 			refs, err = withNested(ctx, store, refs)
 		}
 		if err != nil {
-			return nil, err
+			faults = append(faults, err)
+			continue
 		}
 		found = append(found, driftRecords{e, store, refs})
 	}
-	return found, nil
+	return found, joined(faults)
 }
 
 // recorded finds the records of the stacks. One that has none is refused, or, where
@@ -325,22 +325,21 @@ func (c *comparing) compareRow(ctx context.Context, logicalID string, row *state
 
 // withoutAttached leaves the policies out of what was read of a principal that
 // other resources of the stack attach to it, unless they were there before.
-func (c *comparing) withoutAttached(row *state.Resource, found *value.Object) *value.Object {
+func (d *deployment) withoutAttached(row *state.Resource, found *value.Object) *value.Object {
 	const property = "ManagedPolicyArns"
 	read := found.List(property)
 	if len(read) == 0 {
 		return found
 	}
 	attached := map[any]bool{}
-	c.world.mu.Lock()
-	for _, other := range c.world.record.Resources {
+	d.world.mu.Lock()
+	for _, other := range d.world.record.Resources {
 		if other.ResourceType == "AWS::IAM::ManagedPolicy" {
 			attached[other.PhysicalID] = true
 		}
 	}
-	c.world.mu.Unlock()
-	baseline, _ := drift.Baseline(row)
-	for _, arn := range baseline.List(property) {
+	d.world.mu.Unlock()
+	for _, arn := range drift.Baseline(row).List(property) {
 		if text, ok := arn.(string); ok {
 			delete(attached, text)
 		}

@@ -169,7 +169,7 @@ func (c *comparing) revertRow(ctx context.Context, r *result.DriftedResource, ro
 		return fmt.Errorf("resolve the references in its recorded properties: %w", err)
 	}
 	clear := recorded.Clear.(*value.Object)
-	baseline, _ := drift.Baseline(row)
+	baseline := drift.Baseline(row)
 	raw := c.raw[r.LogicalID]
 	req := c.request(r.LogicalID, row.ResourceType)
 	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes

@@ -77,6 +77,10 @@ type ImportedResource struct {
 	PhysicalID      string // "" when there is none
 	Outcome         ImportOutcome
 	Reason          string // "" for one that was imported whole
+
+	// Of the properties that the template declares: those that AWS has otherwise,
+	// and those of which it says nothing.
+	Differs, Untold []string
 }
 
 // Mapping are the physical ids that were found, by logical id; those of nested

@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/attribute"
+	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -61,6 +62,9 @@ func (i *importing) findAll(ctx context.Context) error {
 	}
 	for _, r := range i.scope.Resources() {
 		if f, ok := i.found[r.LogicalID]; ok {
+			if f.Outcome == ImportDone {
+				f.Differs, f.Untold = i.holdToTemplate(i.world.row(r.LogicalID))
+			}
 			i.out.Resources = append(i.out.Resources, f)
 		}
 		if child := i.children[r.LogicalID]; child != nil {
@@ -68,6 +72,24 @@ func (i *importing) findAll(ctx context.Context) error {
 		}
 	}
 	return joined(faults)
+}
+
+// holdToTemplate takes the properties out of a new row's baseline that are not as
+// the template declares them, so that drift is told of them by the template: a
+// plan compares that with the row, and would never see it.
+func (i *importing) holdToTemplate(row *state.Resource) (differs, untold []string) {
+	if row == nil || row.Observed == nil {
+		return nil, nil
+	}
+	declared := &state.Resource{ResourceType: row.ResourceType, Properties: row.Properties}
+	c := drift.Compare(declared, i.withoutAttached(declared, row.Observed))
+	for _, g := range c.Gaps {
+		if g.Why == drift.Untold {
+			untold = append(untold, g.Path.Property())
+		}
+	}
+	row.Observed = provider.Without(row.Observed, c.Properties())
+	return c.Properties(), untold
 }
 
 func (i *importing) hasNested() bool { return len(i.t.Nested) > 0 }

@@ -356,3 +356,16 @@ func TestLocksOfSeveralAccounts(t *testing.T) {
 		t.Errorf("without credentials for one account: %v %+v", err, left)
 	}
 }
+
+// An account that cannot be opened fails the look for drift, and the others are
+// looked at all the same (S-317).
+func TestDriftBesideAnAccountThatFails(t *testing.T) {
+	e, o := newOrganization(t, theirs)
+	if _, err := e.Deploy(t.Context(), deployAll(appOf(t, madeFor{id: "Shop", name: "Shop", resources: queueNamed("shop")}))); err != nil {
+		t.Fatal(err)
+	}
+	run := engine.New(o.config(t)).Drift(t.Context(), engine.DriftOptions{Recorded: engine.RecordSelection{All: true}})
+	if run.Outcome != result.Failed || !strings.Contains(run.Message, theirs) || run.Count(result.InSync) != 1 {
+		t.Errorf("%+v", run)
+	}
+}

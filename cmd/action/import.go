@@ -196,6 +196,12 @@ func writeImported(b *strings.Builder, i *engine.Imported, below string, ahead b
 			fmt.Fprintf(b, ": %s", report.Line(r.Reason))
 		}
 		b.WriteString("\n")
+		if r.Differs != nil {
+			fmt.Fprintf(b, "    not as the template declares: %s. drift shows how, and reverts or accepts it\n", report.Line(strings.Join(r.Differs, ", ")))
+		}
+		if r.Untold != nil {
+			fmt.Fprintf(b, "    declared, and not set in AWS or not told by it: %s\n", report.Line(strings.Join(r.Untold, ", ")))
+		}
 	}
 	dropped := "dropped"
 	if ahead {
@@ -218,6 +224,12 @@ func importedJSON(i *engine.Imported) *value.Object {
 		}
 		if r.Reason != "" {
 			o.Set("reason", r.Reason)
+		}
+		for _, name := range r.Differs {
+			o.Set("differs", append(o.List("differs"), name))
+		}
+		for _, name := range r.Untold {
+			o.Set("untold", append(o.List("untold"), name))
 		}
 		resources = append(resources, o)
 	}

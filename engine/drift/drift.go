@@ -4,7 +4,8 @@
 // Two kinds of baseline are compared with. One that was read back says all that
 // AWS told at the time, so whatever differs is drift. One that the template
 // declared says nothing of what it leaves out, so what AWS adds to it is a
-// default, and what AWS leaves out cannot be compared.
+// default, and what AWS leaves out cannot be compared. A declared property that
+// is not among what was read back is compared in the second way.
 //
 // The comparison is to be believed by people whom it wakes up. It keeps quiet
 // about everything that means the same to AWS: the order of what has none,
@@ -96,19 +97,24 @@ func (c Comparison) Properties() []string {
 	return names
 }
 
-// Baseline is what a row says that its resource is like, and whether that was
-// read back.
-func Baseline(row *state.Resource) (properties *value.Object, observed bool) {
-	if row.Observed != nil {
-		return row.Observed, true
+// Baseline is what a row says that its resource is like: what was read back, and
+// what is declared of the properties that are not among that.
+func Baseline(row *state.Resource) *value.Object {
+	if row.Observed == nil {
+		return row.Properties
 	}
-	return row.Properties, false
+	baseline := row.Observed.Clone()
+	for name, v := range row.Properties.All() {
+		if !baseline.Has(name) {
+			baseline.Set(name, v)
+		}
+	}
+	return baseline
 }
 
 // Compare compares the baseline of a row with what was read.
 func Compare(row *state.Resource, read *value.Object) Comparison {
-	baseline, observed := Baseline(row)
-	c := comparer{observed: observed, silent: map[string]bool{}, declared: row.Properties}
+	c := comparer{observed: row.Observed != nil, silent: map[string]bool{}, declared: row.Properties, forms: forms[row.ResourceType]}
 	shape := &schema.Property{}
 	if typ, ok := schema.Lookup(row.ResourceType); ok {
 		shape.Properties = typ.Properties
@@ -116,11 +122,19 @@ func Compare(row *state.Resource, read *value.Object) Comparison {
 			c.silent[p] = true
 		}
 	}
-	c.forms = forms[row.ResourceType]
-	c.object(shape, place{}, baseline, read)
+	if !c.observed {
+		c.object(shape, place{}, row.Properties, read)
+		return c.Comparison
+	}
+	c.object(shape, place{}, row.Observed, read)
+	c.observed = false
 	for name, v := range row.Properties.All() {
-		if observed && !baseline.Has(name) && !c.silent[name] && bearsSecret(v) {
-			c.gap(place{}.member(name), Secret)
+		switch at := (place{}).member(name); {
+		case row.Observed.Has(name), c.silent[name]:
+		case bearsSecret(v): // left out of what was read back, as its secrets had no place
+			c.gap(at, Secret)
+		case read.Value(name) != nil:
+			c.value(shape.Member(name), at, v, read.Value(name))
 		}
 	}
 	return c.Comparison
@@ -207,7 +221,10 @@ func (c *comparer) value(shape *schema.Property, at place, want, is any) {
 			return
 		}
 	}
-	if !equalScalars(want, is) && !(vacuous(want) && vacuous(is)) && !c.forms.same(at.schema, want, is) {
+	switch {
+	case equalScalars(want, is), vacuous(want) && vacuous(is), c.forms.same(at.schema, want, is):
+	case !c.observed && shape != nil && (arnOf(want, is) || arnOf(is, want)):
+	default:
 		c.differ(at, want, is)
 	}
 }
@@ -241,8 +258,8 @@ func (c *comparer) object(shape *schema.Property, at place, want, is *value.Obje
 		if want.Has(name) || c.silent[next.schema] || vacuous(v) || foreign(v) {
 			continue
 		}
-		if c.observed && at.schema == "" && bearsSecret(c.declared.Value(name)) {
-			continue // left out of what was read back, as its secrets had no place
+		if c.observed && at.schema == "" && c.declared.Has(name) {
+			continue // it is compared with what is declared
 		}
 		if c.observed || at.schema != "" && whole {
 			c.differ(next, nil, v)

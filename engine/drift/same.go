@@ -88,6 +88,15 @@ func equalPrefixes(s, t string) bool {
 	return err1 == nil && err2 == nil && p == q
 }
 
+// arnOf tells whether a value is the ARN of what has a name or an id. Many
+// properties take either, and AWS answers with the one that it prefers.
+func arnOf(arn, name any) bool {
+	long, _ := arn.(string)
+	short, _ := name.(string)
+	return strings.HasPrefix(long, "arn:") && short != "" && short != "*" &&
+		(strings.HasSuffix(long, ":"+short) || strings.HasSuffix(long, "/"+short))
+}
+
 // scalars tells whether a list has only plain values: subnets, groups, policies,
 // events. The few of which the order means something are not reordered by hand.
 func scalars(l []any) bool {

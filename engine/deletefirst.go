@@ -17,6 +17,7 @@ import (
 // between leaves a resource to create; a rollback makes the old one again.
 func (d *deployment) clearWay(ctx context.Context, c *plan.Change, old *state.Resource) error {
 	_, policy := d.policies(c.LogicalID)
+	d.noteAhead(ctx, []state.OpenOperation{deleting(c.LogicalID, old)})
 	skipped, err := d.delete(ctx, c.LogicalID, governed(old, policy), retry.ForDelete(retry.Classifier{}), false)
 	if err == nil && skipped != "" {
 		err = errors.New(skipped)

@@ -356,6 +356,7 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	var effect provider.Effect
 	ev := Event{Action: plan.Update, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: row.PhysicalID}
 	err := d.operation(ctx, ev, d.limit(c.Type), func(ctx context.Context) (string, error) {
+		defer d.noteWhenSlow(ctx, f)()
 		var err error
 		updated, err = d.provider(d.lasting(decision, c.LogicalID, row), retry.ForCreate(retry.Classifier{})).Update(provider.Observing(ctx, &effect), req)
 		return updated.PhysicalID, err

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -41,6 +43,46 @@ func (d *deployment) noteAhead(ctx context.Context, ops []state.OpenOperation) {
 	})
 	if err != nil {
 		d.warn("%v: should this run be killed, the record may not say what it deletes from here on", err)
+	}
+}
+
+// slowUpdate is how long an update may take without being written down. To write
+// all of them ahead would add two round trips to the quickest deploys.
+const slowUpdate = 2 * time.Second
+
+// noteWhenSlow writes an update down that is still under way after slowUpdate, so
+// that it is applied again after a kill even if the app was taken back meanwhile.
+// ended is called before the flight arrives.
+func (d *deployment) noteWhenSlow(ctx context.Context, f *flight) (ended func()) {
+	if f.op.ResourceType == nestedType || isCustom(f.op.ResourceType) || d.pending.uncertain[f.op.LogicalID] != nil {
+		return func() {} // it is written down otherwise
+	}
+	done := make(chan struct{})
+	var wg routine.Group
+	wg.Go(func() {
+		select {
+		case <-done:
+			return
+		case <-d.e.config.Window.Draining(): // the seal tells of it
+			return
+		case <-time.After(slowUpdate):
+		}
+		ctx, cancel := d.e.config.Window.Interruptible(ctx)
+		defer cancel()
+		if d.mayBegin(ctx) != nil {
+			return
+		}
+		d.pending.mu.Lock()
+		f.noted = true
+		op := f.op
+		d.pending.mu.Unlock()
+		if err := d.changePending(ctx, func(p *state.Pending) { p.Enter(op) }); err != nil && !letGo(err) {
+			d.warn("%v: should this run be killed, the next one does not know of the update of %s", err, op.LogicalID)
+		}
+	})
+	return func() {
+		close(done)
+		wg.Wait()
 	}
 }
 

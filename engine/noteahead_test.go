@@ -23,6 +23,8 @@ type forsaken struct {
 	t   *testing.T
 	aws *sandbox.Sandbox
 	dir string
+
+	slow bool // the last action takes until it is written down
 }
 
 const (
@@ -69,6 +71,15 @@ func (f *forsaken) dies(action string, nth int, dead sandbox.Fault, work func())
 	})
 	if _, err := f.aws.Await(ctx, 1, func(r sandbox.Request) bool { return r.Action == action && r.State == sandbox.Held }); err != nil {
 		f.t.Fatalf("it ended without %s: %v", action, err)
+	}
+	if f.slow {
+		ctx, cancel := context.WithTimeout(ctx, time.Minute)
+		defer cancel()
+		if _, err := f.aws.Await(ctx, 1, func(r sandbox.Request) bool {
+			return r.Action == "PutObject" && strings.HasSuffix(r.Resource, "/pending.json") && r.State == sandbox.Done
+		}); err != nil {
+			f.t.Errorf("%s was not written down: %v", action, err)
+		}
 	}
 	end := f.aws.AddFault(dead)
 	f.aws.Release(last)
@@ -125,10 +136,18 @@ func TestDiesBetweenTheEffectAndTheSave(t *testing.T) {
 		"taken out of the template, then taken back": {[]string{queueA, queueB}, "DeleteQueue", killed, func(f *forsaken) {
 			_, _ = f.try(false, false, queueA)
 		}, []string{queueA, queueB}, "a 30, b 30"},
+		"slow update, then taken back": {[]string{queueA}, "SetQueueAttributes", killed, func(f *forsaken) {
+			_, _ = f.try(false, false, queueA2)
+		}, []string{queueA}, "a 30"},
+		"old copy deleted first, then not replaced after all": {[]string{queueA}, "DeleteQueue", killed, func(f *forsaken) {
+			opt := deployAll(f.dir)
+			opt.Replacements = engine.Replacements{Recreate: []string{"A"}, LoseData: []string{"A"}}
+			_, _ = f.engine().Deploy(f.t.Context(), opt)
+		}, []string{queueA}, "a 30"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, aws := newEngine(t)
-			f := &forsaken{t: t, aws: aws, dir: t.TempDir()}
+			f := &forsaken{t: t, aws: aws, dir: t.TempDir(), slow: strings.HasPrefix(name, "slow")}
 			if c.before != nil {
 				f.deploy(result.Success, c.before...)
 			}
@@ -138,7 +157,7 @@ func TestDiesBetweenTheEffectAndTheSave(t *testing.T) {
 				}
 			}
 			nth := 1
-			if c.action == "SetQueueAttributes" {
+			if c.action == "SetQueueAttributes" && !f.slow {
 				nth = 2 // the first one is the deploy's own
 			}
 			f.dies(c.action, nth, c.dead, func() { c.dies(f) })

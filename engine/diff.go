@@ -94,6 +94,11 @@ func (d *deployment) rehearse(ctx context.Context) error {
 		d.warn("%v: this plan may be out of date", d.place.Held(*held))
 	}
 	defer d.surveyEarly(ctx, record)()
+	var formed error
+	if record == nil && handover == nil {
+		wg.Go(func() { formed = d.formed(ctx) })
+		defer wg.Wait()
+	}
 	if err := d.makePlan(ctx, record); err != nil {
 		return err
 	}
@@ -104,6 +109,9 @@ func (d *deployment) rehearse(ctx context.Context) error {
 	d.expect()
 	if d.agreement != nil {
 		d.agreement.plan, d.agreement.etag = d.Plan, etag
+	}
+	if wg.Wait(); formed != nil {
+		d.warn("a deploy is refused: %s", told(formed))
 	}
 	d.markPending(open)
 	d.announceRefusals()

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -31,6 +32,10 @@ func TestFirstDeployOfAStackOfCloudFormation(t *testing.T) {
 				t.Fatalf("export: %v", err)
 			}
 			tt.before(f)
+			diff, err := f.e.Diff(t.Context(), engine.DiffOptions{Selection: deployAll(f.dir).Selection})
+			if err != nil || strings.Contains(strings.Join(diff.Stacks[0].Warnings, " "), "--migrate-from-cloudformation") != tt.refused {
+				t.Errorf("the diff before: %v, %+v", err, diff.Stacks)
+			}
 			f.aws.ClearLog()
 			run, err := f.e.Deploy(t.Context(), deployAll(f.dir))
 			if err != nil {

@@ -74,6 +74,9 @@ func title(run *result.Run, name func(string) string) string {
 		if n > 0 {
 			left = amount.Of(n, "resource")
 		}
+		if run.Command == "destroy" {
+			subject = whereChanged(run, subject, name) // others were refused, or had no record
+		}
 		return fmt.Sprintf("%s %s, with %s left to take care of", did, subject, left)
 	}
 	if planned(run) {

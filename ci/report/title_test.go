@@ -22,3 +22,13 @@ func TestTitleOfLockedStacks(t *testing.T) {
 		}
 	}
 }
+
+func TestTitleOfAPartialDestroy(t *testing.T) {
+	run := &result.Run{Command: "destroy", Outcome: result.Partial, Stacks: []*result.Stack{
+		{Name: "Shop", Outcome: result.Partial, Changed: true, Unaddressed: []result.Unaddressed{{LogicalID: "Bucket"}}},
+		{Name: "Never", Outcome: result.NoChange},
+	}}
+	if got, want := Title(run), "Destroyed Shop, 1 of 2 stacks, with 1 resource left to take care of"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

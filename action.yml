@@ -228,7 +228,7 @@ inputs:
   exports-in-use:
     description: 'What becomes of a deploy that takes an export away, or changes it, while other recorded stacks import it. `refuse` is what CloudFormation does; `warn` goes on, and those stacks keep the old value until they are deployed. Takes one of refuse, warn.'
     required: false
-    default: 'refuse'
+    default: 'warn'
   cfn-fallback:
     description: 'Where no recorded stack exports what a stack imports, ask CloudFormation for an export of that name. Takes true or false (on or off).'
     required: false

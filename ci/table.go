@@ -171,7 +171,7 @@ var table = []Input{
 		Description: "What a partial outcome does to the step: `warn` keeps it green; the outputs `outcome` and `exit-code` say `partial` and 2 in any case."},
 	{Name: "strict-getatt", Field: func(in *Inputs) any { return &in.StrictGetAtt }, Default: "false", Commands: []Name{Deploy},
 		Description: "Fail when a stack output refers to an attribute that cannot be read, instead of warning and leaving it out."},
-	{Name: "exports-in-use", Field: func(in *Inputs) any { return &in.ExportsInUse }, Default: string(ExportsRefuse), Commands: []Name{Deploy, Diff, Check},
+	{Name: "exports-in-use", Field: func(in *Inputs) any { return &in.ExportsInUse }, Default: string(ExportsWarn), Commands: []Name{Deploy, Diff, Check},
 		Allowed:     []string{string(ExportsRefuse), string(ExportsWarn)},
 		Description: "What becomes of a deploy that takes an export away, or changes it, while other recorded stacks import it. `refuse` is what CloudFormation does; `warn` goes on, and those stacks keep the old value until they are deployed."},
 	{Name: "cfn-fallback", Field: func(in *Inputs) any { return &in.CFNFallback }, Default: "true", Commands: []Name{Deploy, Diff, Check},

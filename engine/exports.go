@@ -280,7 +280,7 @@ func (d *deployment) overruled(inUse *ExportInUseError) error {
 	if !d.opt.GiveUpExports {
 		return inUse
 	}
-	text := "what other stacks import is not kept, as exports-in-use says: " + inUse.uses() + "; deploy them next"
+	text := "what other stacks import is not kept: " + inUse.uses() + "; deploy them next. With exports-in-use: refuse such a deploy is refused"
 	if !slices.Contains(d.res.Warnings, text) { // the plan may have told it
 		d.warn("%s", text)
 	}

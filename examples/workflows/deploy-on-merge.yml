@@ -40,6 +40,7 @@ jobs:
           app: cdk.out
           all: true
           state-bucket: my-cdk-state
+          exports-in-use: refuse # keep what other stacks import, as CloudFormation does
 
       - name: Use what was deployed
         env:

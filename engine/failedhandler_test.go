@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
@@ -130,4 +131,29 @@ func TestCutOffBeforeTheHandler(t *testing.T) {
 		t.Errorf("it was asked %d times", creates.Load())
 	}
 	s.wantSettled()
+}
+
+// A handler is told the stack's own id in every event: of a deploy, of its rollback
+// and of a destroy (T-605, T-248).
+func TestHandlerIsToldOneStackID(t *testing.T) {
+	_, cloud := newEngine(t)
+	asked := make(chan string, 10)
+	cloud.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		asked <- fmt.Sprint(event["RequestType"], " ", event["StackId"] == event["ResourceProperties"].(map[string]any)["Stack"])
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing"}, nil
+	})
+	makeFunction(t, cloud, "handler")
+	const thing = `"A": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler", "Stack": {"Ref": "AWS::StackId"}, "N": %d}}`
+	f := &forsaken{t: t, aws: cloud, dir: t.TempDir()}
+	f.deploy(result.Success, fmt.Sprintf(thing, 1))
+	f.deploy(result.Failed, fmt.Sprintf(thing, 2), queueB, breaks)
+	if _, err := f.engine().Destroy(t.Context(), engine.DestroyOptions{Selection: deployAll(f.dir).Selection, ResourceTimeout: time.Minute}); err != nil {
+		t.Fatal(err)
+	}
+	close(asked)
+	for _, want := range []string{"Create true", "Update true", "Update true", "Delete true"} {
+		if got := <-asked; got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
 }

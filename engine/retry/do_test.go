@@ -89,6 +89,8 @@ func TestSequences(t *testing.T) { // T-911 to T-919, T-931 to T-934
 		forF = " - operation error Svc: Op, https response error StatusCode: 400, RequestID: r1, api error ValidationException: no [name=ValidationException http=400 requestId=r1]"
 	)
 	three := &Schedule{First: 5 * time.Second, Cap: 8 * time.Second, Retries: 3}
+	patient := ForRecreate(Classifier{})
+	patient.Schedule = &Schedule{Retries: 99, First: 100 * time.Second, Cap: 100 * time.Second}
 	for _, c := range []struct {
 		rule, script string
 		policy       Policy
@@ -123,6 +125,7 @@ func TestSequences(t *testing.T) { // T-911 to T-919, T-931 to T-934
 		{"unless its holder was deleted before (T-915)", "N*", ForRecreate(Classifier{}), 9, "2 4 8 10x5", ""},
 		{"the re-create has one counter over all classes (T-917, T-935)", "N3 I*", ForRecreate(Classifier{}), 27, "2 4 8 2x23",
 			"Res: gave up after 23 IAM-propagation retries over 46.00s of propagation backoff (the full propagation budget)" + forI},
+		{"and sleeps no longer than 640 s in all (T-916, T-917)", "T*", patient, 7, "100x6", ""},
 		{"a cooldown costs an attempt of the others (T-912)", "C T C*", Policy{}, 9, "2 2 8 10x5", ""},
 		{"look-ups wait for throttles only (T-904)", "S*", ForReading(), 1, "", ""},
 		{"look-ups wait out throttles (T-915)", "T*", ForReading(), 5, "1 2 4 8", ""},

@@ -21,7 +21,7 @@ func exposureText(p *plan.Plan) string {
 		head  grid.Row
 	}{
 		{exposure.Permission, "Permission changes", grid.Row{"", "RESOURCE", "EFFECT", "WHO", "WHAT", "ON", "IF"}},
-		{exposure.Network, "Network rule changes", grid.Row{"", "RESOURCE", "EFFECT", "WHO", "WHAT"}},
+		{exposure.Network, "Network rule changes", grid.Row{"", "RESOURCE", "EFFECT", "WHO", "WHAT", "ON"}},
 	} {
 		w := cells()
 		eachPlan(p, func(pl *plan.Plan) {

@@ -11,6 +11,7 @@ package exposure
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -38,6 +39,16 @@ type Rule struct {
 	What       string // actions, or protocol and ports
 	On         string // resources; "" for the one that the rule belongs to
 	Conditions string // operators and keys, without their values
+
+	unshown string // what else tells it from another: those values, what it is put on
+}
+
+// key is the same for rules that say the same, in whatever order.
+func (r Rule) key() Rule {
+	for _, text := range []*string{&r.Who, &r.What, &r.On, &r.Conditions, &r.unshown} {
+		*text = strings.Join(slices.Sorted(strings.SplitSeq(*text, ", ")), ", ")
+	}
+	return r
 }
 
 // Broadens tells whether somebody can do or reach more by it.
@@ -62,10 +73,12 @@ func (r Rule) Public() bool {
 func Of(p *plan.Plan) []Rule {
 	var out []Rule
 	for _, c := range p.Changes {
-		if c.Action == plan.NoChange || c.Gone() || c.Desired == nil {
-			continue
+		switch {
+		case c.Action == plan.Delete:
+			out = append(out, lifted(p, c)...)
+		case c.Action != plan.NoChange && c.Desired != nil:
+			out = append(append(out, difference(c)...), followed(p, c)...)
 		}
-		out = append(out, difference(c)...)
 	}
 	slices.SortStableFunc(out, func(a, b Rule) int { return cmp.Compare(rank(a), rank(b)) })
 	return out
@@ -85,6 +98,49 @@ func rank(r Rule) int {
 // or reach more.
 func Broadens(p *plan.Plan) bool {
 	return slices.ContainsFunc(Of(p), Rule.Broadens) || slices.ContainsFunc(p.Children, Broadens)
+}
+
+// lifted are the denials of a policy that is deleted from something that stays.
+func lifted(p *plan.Plan, c *plan.Change) (out []Rule) {
+	stays := func(id string) bool {
+		return id != "" && !slices.ContainsFunc(p.Changes, func(o *plan.Change) bool { return o != c && o.Action == plan.Delete && o.PhysicalID == id })
+	}
+	if !strings.HasSuffix(c.Type, "Policy") || !slices.ContainsFunc(strings.Split(attached(c, c.Recorded)+", "+putOn(c.Recorded), ", "), stays) {
+		return nil
+	}
+	for _, r := range rules(c, c.Recorded) {
+		if r.Change = c; r.Deny {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// followed are the rules that read a property which the plan changes in another
+// resource. What they will allow is known after the deploy.
+func followed(p *plan.Plan, c *plan.Change) (out []Rule) {
+	if !slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Carried }) {
+		return nil
+	}
+	written := c.Desired.Clone()
+	for _, property := range c.Properties {
+		if property.Carried && !property.Secret {
+			written.Set(property.Path, property.New)
+		}
+	}
+	var changing []string
+	for _, other := range p.Changes {
+		for _, property := range other.Properties {
+			changing = append(changing, "${"+other.LogicalID+"."+property.Path+"}")
+		}
+	}
+	for _, r := range rules(c, written) {
+		if slices.ContainsFunc(changing, func(read string) bool { return strings.Contains(r.Who+r.What+r.On+r.unshown, read) }) {
+			r.Change, r.Added = c, !r.Deny
+			out = append(out, r)
+		}
+	}
+	return out
 }
 
 func difference(c *plan.Change) []Rule {
@@ -111,14 +167,27 @@ func difference(c *plan.Change) []Rule {
 	var was []Rule
 	if c.Action != plan.Create {
 		was = rules(c, before)
+		if c.Type == "AWS::EC2::SecurityGroup" && len(before.List("SecurityGroupEgress")) > 0 && len(list(after.Value("SecurityGroupEgress"))) == 0 {
+			is = append(is, Rule{Kind: Network, Who: "0.0.0.0/0", What: outgoing + "everything"}) // as a group is made
+		}
 	}
 	var out []Rule
 	add := func(rules, others []Rule, added bool) {
+		same, alike := map[Rule]bool{}, map[Rule]bool{}
+		for _, o := range others {
+			same[o.key()] = true
+			o.unshown = ""
+			alike[o.key()] = true
+		}
 		for _, r := range rules {
-			if !slices.Contains(others, r) {
-				r.Change, r.Added = c, added
-				out = append(out, r)
+			if same[r.key()] {
+				continue
 			}
+			if r.unshown = ""; added && alike[r.key()] && r.Conditions != "" {
+				r.Conditions += " (other values)"
+			}
+			r.Change, r.Added = c, added
+			out = append(out, r)
 		}
 	}
 	add(is, was, true)
@@ -132,7 +201,13 @@ func rules(c *plan.Change, properties *value.Object) []Rule {
 	resourceType, identity := c.Type, attached(c, properties)
 	for name, v := range properties.All() {
 		switch {
-		case name == "ManagedPolicyArns":
+		case name == "Users" && resourceType == "AWS::IAM::UserToGroupAddition":
+			for _, user := range list(v) {
+				out = append(out, Rule{Kind: Permission, Who: plan.Readable(user), What: "everything that " + texts(properties.Value("GroupName")) + " allows"})
+			}
+		case name == "Statement" && resourceType == "AWS::Events::EventBusPolicy":
+			out = append(out, statements(identity, properties)...)
+		case name == "ManagedPolicyArns", name == "ManagedPolicies", name == "CustomerManagedPolicyReferences", name == "Groups" && resourceType == "AWS::IAM::User":
 			for _, arn := range list(v) {
 				out = append(out, Rule{Kind: Permission, Who: identity, What: "everything that " + plan.Readable(arn) + " allows"})
 			}
@@ -144,19 +219,29 @@ func rules(c *plan.Change, properties *value.Object) []Rule {
 			}
 		default:
 			out = append(out, statements(identity, v)...)
+			out = append(out, statements(identity, object(v).Value("PolicyDocument"))...)
 		}
 	}
-	out = append(out, lambdaPermission(resourceType, properties)...)
+	for i := range out {
+		out[i].unshown += ", " + putOn(properties)
+	}
+	out = append(out, grant(properties)...)
 	out = append(out, network(resourceType, properties)...)
 	return out
 }
 
+var policyText = regexp.MustCompile(`(?s)^\s*\$?\{.*"Statement\\?"`)
+
 // statements reads a policy document, which may be JSON text. Where it names
 // nobody it is about the identity that it is attached to.
 func statements(identity string, document any) []Rule {
-	if text, ok := document.(string); ok && strings.Contains(text, `"Statement"`) {
-		if parsed, err := value.Parse([]byte(text)); err == nil {
-			document = parsed
+	if plan.Intrinsic(document) {
+		document = plan.Readable(document)
+	}
+	if text, ok := document.(string); ok && policyText.MatchString(text) {
+		var err error
+		if document, err = value.Parse([]byte(text)); err != nil {
+			return []Rule{{Kind: Permission, Who: cmp.Or(identity, "somebody"), What: "what is known after the deploy", unshown: text}}
 		}
 	}
 	var out []Rule
@@ -165,7 +250,8 @@ func statements(identity string, document any) []Rule {
 		if !o.Has("Effect") {
 			continue
 		}
-		r := Rule{Kind: Permission, Deny: o.String("Effect") == "Deny", Conditions: conditions(o.Object("Condition"))}
+		r := Rule{Kind: Permission, Deny: o.String("Effect") == "Deny"}
+		r.Conditions, r.unshown = conditions(o.Object("Condition"))
 		r.Who = principals(o, "Principal", "")
 		if not := principals(o, "NotPrincipal", "all but "); not != "" {
 			r.Who = not
@@ -223,30 +309,41 @@ func attached(c *plan.Change, properties *value.Object) string {
 	return strings.Join(all, ", ")
 }
 
-func lambdaPermission(resourceType string, p *value.Object) []Rule {
-	if resourceType != "AWS::Lambda::Permission" {
-		return nil
-	}
-	var keys []string
-	for _, k := range []string{"SourceArn", "SourceAccount", "PrincipalOrgID", "EventSourceToken", "FunctionUrlAuthType"} {
-		if p.Has(k) {
-			keys = append(keys, k)
-		}
-	}
-	return []Rule{{Kind: Permission, Who: texts(p.Value("Principal")), What: texts(p.Value("Action")), On: texts(p.Value("FunctionName")),
-		Conditions: strings.Join(keys, ", ")}}
+// putOn is what a policy that is a resource of its own protects.
+func putOn(p *value.Object) string {
+	return texts(slices.Concat(list(p.Value("Queues")), list(p.Value("Topics")), list(p.Value("Bucket")), list(p.Value("SecretId"))))
 }
 
-// conditions names operators and keys; their values may be long, and are in the
-// property's own difference.
-func conditions(o *value.Object) string {
-	var all []string
-	for operator, keys := range o.All() {
-		for _, k := range object(keys).Keys() {
-			all = append(all, operator+" "+k)
+// grant reads a resource that is one statement: a permission on a function, a layer or
+// an event bus.
+func grant(p *value.Object) []Rule {
+	if !p.Has("Principal") || !p.Has("Action") {
+		return nil
+	}
+	var keys, values []string
+	for _, k := range []string{"SourceArn", "SourceAccount", "PrincipalOrgID", "EventSourceToken", "FunctionUrlAuthType", "OrganizationId", "Condition"} {
+		if p.Has(k) {
+			keys, values = append(keys, k), append(values, k+"="+texts(p.Value(k)))
 		}
 	}
-	return strings.Join(all, ", ")
+	return []Rule{{Kind: Permission, Who: texts(p.Value("Principal")), What: texts(p.Value("Action")),
+		On:         texts(p.Value("FunctionName")) + texts(p.Value("LayerVersionArn")) + texts(p.Value("EventBusName")),
+		Conditions: strings.Join(keys, ", "), unshown: strings.Join(values, ", ")}}
+}
+
+// conditions names operators and keys, and apart from them their values: these may
+// be long, and are in the property's own difference.
+func conditions(o *value.Object) (shown, unshown string) {
+	var names, values []string
+	for operator, keys := range o.All() {
+		for k, v := range object(keys).All() {
+			names = append(names, operator+" "+k)
+			for _, one := range list(v) {
+				values = append(values, operator+" "+k+"="+plan.Readable(one))
+			}
+		}
+	}
+	return strings.Join(names, ", "), strings.Join(values, ", ")
 }
 
 func object(v any) *value.Object {

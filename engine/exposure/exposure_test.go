@@ -139,3 +139,40 @@ func TestSecretPropertiesAreLeftOut(t *testing.T) {
 		t.Errorf("got %s", text(got))
 	}
 }
+
+// What an approval of broadening must not let through, and what it may.
+func TestWhatBroadens(t *testing.T) {
+	trust := func(subjects string) string {
+		return `{"AssumeRolePolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"github","Action":"a","Condition":{"StringLike":{"sub":` + subjects + `}}}]}}`
+	}
+	const open = `"PolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"*","Action":"*"}]}`
+	denial := &plan.Change{Type: "AWS::IAM::Policy", Action: plan.Delete, Recorded: object(parse(`{"Roles":["r"],"PolicyDocument":{"Statement":[{"Effect":"Deny","Action":"*"}]}}`))}
+	fed := &plan.Change{Type: "AWS::EC2::SecurityGroupIngress", Action: plan.MayReplace, Desired: object(parse(`{"IpProtocol":"tcp","CidrIp":"10.0.0.0/8"}`)),
+		Properties: []plan.PropertyChange{{Path: "CidrIp", Old: "10.0.0.0/8", HasOld: true, New: parse(`{"Fn::GetAtt":["X","Value"]}`), Carried: true}}}
+	type changes = []*plan.Change
+	for name, tt := range map[string]struct {
+		changes
+		want bool
+	}{
+		"another value of a condition":      {changes{change("AWS::IAM::Role", trust(`"main"`), trust(`"*"`))}, true},
+		"its values in another order":       {changes{change("AWS::IAM::Role", trust(`["a","b"]`), trust(`["b","a"]`))}, false},
+		"another source":                    {changes{change("AWS::Lambda::Permission", `{"Principal":"s3","Action":"a","SourceAccount":"1"}`, `{"Principal":"s3","Action":"a","SourceAccount":"2"}`)}, true},
+		"the last outbound rule goes":       {changes{change("AWS::EC2::SecurityGroup", `{"SecurityGroupEgress":[{"IpProtocol":"tcp"}]}`, `{}`)}, true},
+		"a user joins a group":              {changes{change("AWS::IAM::User", `{}`, `{"Groups":["admins"]}`)}, true},
+		"a group takes a user":              {changes{change("AWS::IAM::UserToGroupAddition", "", `{"GroupName":"admins","Users":["u"]}`)}, true},
+		"a policy on one more queue":        {changes{change("AWS::SQS::QueuePolicy", `{"Queues":["a"],`+open+`}`, `{"Queues":["a","b"],`+open+`}`)}, true},
+		"a table's policy":                  {changes{change("AWS::DynamoDB::Table", `{}`, `{"ResourcePolicy":{`+open+`}}`)}, true},
+		"a joined document":                 {changes{change("AWS::Logs::ResourcePolicy", "", `{"PolicyDocument":{"Fn::Join":["",["{\"Statement\":[{\"Effect\":\"Allow\",\"Resource\":\"",{"Ref":"G"},"\"}]}"]]}}`)}, true},
+		"a document that cannot be read":    {changes{change("AWS::Logs::ResourcePolicy", "", `{"PolicyDocument":{"Fn::Sub":"{\"Statement\":${S}}"}}`)}, true},
+		"a bus for everybody":               {changes{change("AWS::Events::EventBusPolicy", "", `{"Statement":{"Effect":"Allow","Principal":"*"}}`)}, true},
+		"a layer for everybody":             {changes{change("AWS::Lambda::LayerVersionPermission", "", `{"Principal":"*","Action":"a"}`)}, true},
+		"a permission set":                  {changes{change("AWS::SSO::PermissionSet", "", `{"ManagedPolicies":["admin"]}`)}, true},
+		"a denial is deleted":               {changes{denial}, true},
+		"with its role":                     {changes{denial, {Type: "AWS::IAM::Role", Action: plan.Delete, PhysicalID: "r"}}, false},
+		"a peer that another resource says": {changes{fed, change("AWS::SSM::Parameter", `{"Value":"10.0.0.0/8"}`, `{"Value":"0.0.0.0/0"}`)}, true},
+	} {
+		if p := (&plan.Plan{Changes: tt.changes}); Broadens(p) != tt.want {
+			t.Errorf("%s: want %t of\n%s", name, tt.want, text(Of(p)))
+		}
+	}
+}

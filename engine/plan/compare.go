@@ -3,6 +3,7 @@ package plan
 import (
 	"encoding/json"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/schema"
@@ -15,7 +16,8 @@ import (
 // Beyond value.Equal it takes for equal what CloudFormation accepts in several
 // forms: a number or boolean and its text, where the schema has such a type;
 // lists that the schema calls unordered, and lists of tags, in any order; a JSON
-// document as object and as text; two spellings of an IPv6 prefix; and a member
+// document as object and as text; the statements of a policy in any order; two
+// spellings of an IPv6 prefix; and a member
 // that is AWS::NoValue with one that is not there. A function call that was not
 // evaluated equals only the same call.
 func Equal(shape *schema.Property, a, b any) bool {
@@ -42,7 +44,7 @@ func equalObjects(shape *schema.Property, a, b *value.Object) bool {
 		if absent(n, ok) != absent(m, true) {
 			return false
 		}
-		if !absent(m, true) && !Equal(shape.Member(k), m, n) {
+		if !absent(m, true) && !Equal(shape.Member(k), m, n) && !(k == "Statement" && equalStatements(m, n)) {
 			return false
 		}
 	}
@@ -52,6 +54,33 @@ func equalObjects(shape *schema.Property, a, b *value.Object) bool {
 		}
 	}
 	return true
+}
+
+// equalStatements compares those of two IAM policies.
+func equalStatements(a, b any) bool {
+	text := asSets(a)
+	return strings.Contains(text, `"Effect":`) && text == asSets(b)
+}
+
+// asSets writes a value so that no order counts, and a list of one is that one.
+func asSets(v any) string {
+	var parts []string
+	if o, ok := v.(*value.Object); ok && !Intrinsic(o) {
+		for name, member := range o.All() {
+			parts = append(parts, value.JSON(name)+":"+asSets(member))
+		}
+		slices.Sort(parts)
+		return "{" + strings.Join(parts, ",") + "}"
+	}
+	list, ok := v.([]any)
+	if !ok {
+		return value.JSON(v)
+	}
+	for _, element := range list {
+		parts = append(parts, asSets(element))
+	}
+	slices.Sort(parts)
+	return strings.Join(parts, "|")
 }
 
 func absent(v any, has bool) bool { return !has || noValue(v) }

@@ -121,7 +121,7 @@ func (c *computation) wanted(want *Resource) *row {
 func gone(id string, record *state.Resource) *row {
 	r := &row{record: record, Change: &Change{
 		LogicalID: id, Type: record.ResourceType, Action: Delete, PhysicalID: record.PhysicalID,
-		Route:          recorded(record),
+		Route: recorded(record), Recorded: record.Properties,
 		DeletionPolicy: DeletionPolicy(record.ResourceType, record.Properties, record.DeletionPolicy),
 	}}
 	if Keeps(r.DeletionPolicy) {

@@ -14,7 +14,7 @@ import (
 )
 
 // Digest names what a plan would do: SHA-256, in hexadecimal, over the stack
-// and its region, the rows that change with their physical ids, properties,
+// with its region and account, the rows that change with their physical ids, properties,
 // policies and layers, the outputs, and the same of the children.
 //
 // It is what a reviewer approves. A deploy that was approved computes its plan
@@ -40,7 +40,7 @@ func (d digest) text(fields ...string) {
 }
 
 func (d digest) plan(p *Plan) {
-	d.text("plan", "1", p.Stack, p.Region)
+	d.text("plan", "1", p.Stack, p.Region+p.Account)
 	for _, c := range sortedBy(p.Changes, func(c *Change) string { return c.LogicalID }) {
 		if c.Action != NoChange {
 			d.change(c)

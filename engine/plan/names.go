@@ -169,6 +169,7 @@ var names = map[string]NameRule{
 	"AWS::S3::Bucket":                           {Property: "BucketName", Max: 63, Lower: true},
 	"AWS::S3Express::DirectoryBucket":           {Property: "BucketName", Max: 63, Lower: true},
 	"AWS::SecretsManager::Secret":               {Property: "Name", Max: 512, Also: "/_"},
+	"AWS::ServiceDiscovery::Service":            {Property: "Name", Max: 63},
 	"AWS::SNS::Topic":                           {Property: "TopicName", Max: 256, fifo: "FifoTopic"},
 	"AWS::SQS::Queue":                           {Property: "QueueName", Max: 80, fifo: "FifoQueue"},
 	"AWS::SSM::Parameter":                       {Property: "Name", Max: 2048, reserved: []string{"aws", "ssm"}},

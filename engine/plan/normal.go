@@ -9,8 +9,42 @@ import (
 // It returns what it is given when there is nothing to do. Both sides of a
 // comparison go through it.
 func normal(typ string, properties *value.Object) *value.Object {
+	properties = WithoutDefaults(typ, properties)
 	if f := forms[typ]; f != nil {
 		return f(properties)
+	}
+	return properties
+}
+
+// defaults are what create-only properties are when they are left out, by
+// CloudFormation's reference. Of other properties it takes no more than an update
+// to spell one out.
+var defaults = map[string]map[string]string{
+	"AWS::EC2::Volume":                          {"Encrypted": "false"},
+	"AWS::EC2::VPCEndpoint":                     {"VpcEndpointType": "Gateway"},
+	"AWS::EFS::FileSystem":                      {"Encrypted": "false", "PerformanceMode": "generalPurpose"},
+	"AWS::ElasticLoadBalancingV2::LoadBalancer": {"Scheme": "internet-facing", "Type": "application"},
+	"AWS::ElasticLoadBalancingV2::TargetGroup":  {"TargetType": "instance", "IpAddressType": "ipv4", "ProtocolVersion": "HTTP1"},
+	"AWS::Events::Rule":                         {"EventBusName": "default"},
+	"AWS::IAM::InstanceProfile":                 {"Path": "/"},
+	"AWS::IAM::ManagedPolicy":                   {"Path": "/"},
+	"AWS::IAM::Role":                            {"Path": "/"},
+	"AWS::KinesisFirehose::DeliveryStream":      {"DeliveryStreamType": "DirectPut"},
+	"AWS::Lambda::Function":                     {"PackageType": "Zip"},
+	"AWS::RDS::DBCluster":                       {"EngineMode": "provisioned"},
+	"AWS::SNS::Topic":                           {"FifoTopic": "false"},
+	"AWS::SQS::Queue":                           {"FifoQueue": "false"},
+	"AWS::StepFunctions::StateMachine":          {"StateMachineType": "STANDARD"},
+}
+
+// WithoutDefaults leaves out the create-only properties that say what goes without
+// saying: nothing is replaced for that. What it is given is not changed.
+func WithoutDefaults(typ string, properties *value.Object) *value.Object {
+	for name, otherwise := range defaults[typ] {
+		if text, _ := value.Text(properties.Value(name)); text == otherwise {
+			properties = properties.Clone()
+			properties.Delete(name)
+		}
 	}
 	return properties
 }

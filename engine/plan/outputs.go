@@ -69,6 +69,22 @@ func (c *computation) outputs() []OutputChange {
 	return list
 }
 
+// Moved returns how the value of an output or export of a stack changes, which is
+// the plan's or nested in it; nil when it does not.
+func (p *Plan) Moved(stack, region, name string) *OutputChange {
+	for i, o := range p.Outputs {
+		if p.Stack == stack && p.Region == region && o.Name == name && o.Action == Update {
+			return &p.Outputs[i]
+		}
+	}
+	for _, child := range p.Children {
+		if o := child.Moved(stack, region, name); o != nil {
+			return o
+		}
+	}
+	return nil
+}
+
 func (c *computation) recordedOutput(name string) (s side) {
 	if c.in.Current != nil {
 		s.v, s.has = c.in.Current.Outputs.Get(name)

@@ -50,6 +50,7 @@ const (
 // A Plan is what a deploy of one stack would do.
 type Plan struct {
 	Stack, Region string
+	Account       string    // "" when AWS was not asked
 	Changes       []*Change // template order, then deletions in record order; NoChange rows included
 	Outputs       []OutputChange
 	Children      []*Plan // nested stacks, when asked for
@@ -72,6 +73,8 @@ type Change struct {
 	// Desired are the properties as far as they can be told now; intrinsics
 	// that cannot are left as written. nil for a resource that goes.
 	Desired *value.Object
+	// Recorded are the properties of a resource that goes.
+	Recorded *value.Object
 	// DeletionPolicy is the one that governs a delete: of a row that goes the
 	// recorded one, or what counts in its absence.
 	DeletionPolicy string

@@ -96,7 +96,17 @@ func (r *row) moves(attribute string) bool {
 		return strings.HasPrefix(attribute, "Outputs.")
 	case r.Type == "AWS::EC2::LaunchTemplate":
 		return attribute == "LatestVersionNumber" || attribute == "DefaultVersionNumber"
+	case r.Type == "AWS::StepFunctions::StateMachine" && attribute == "StateMachineRevisionId":
+		return true
 	}
-	names := strings.Split(attribute, ".") // Endpoint.Port shows the property Port
+	names := append(strings.Split(attribute, "."), shows[r.Type+" "+attribute]...) // Endpoint.Port shows the property Port
 	return slices.ContainsFunc(r.Properties, func(p PropertyChange) bool { return slices.Contains(names, p.Path) })
+}
+
+// shows are the properties with which an attribute of another name changes.
+var shows = map[string][]string{
+	"AWS::DynamoDB::GlobalTable StreamArn": {"StreamSpecification"},
+	"AWS::DynamoDB::Table StreamArn":       {"StreamSpecification"},
+	"AWS::IAM::Group Arn":                  {"Path"},
+	"AWS::IAM::User Arn":                   {"Path"},
 }

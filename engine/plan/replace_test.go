@@ -17,6 +17,14 @@ func TestReplacement(t *testing.T) {
 		old, new string
 		want     Action
 	}{
+		{"a default that is spelled out", "AWS::IAM::Role", `{}`, `{"Path":"/"}`, NoChange},
+		{"and one that is left", "AWS::SQS::Queue", `{"FifoQueue":false}`, `{"FifoQueue":true}`, Replace},
+		{"Glue renames nothing", "AWS::Glue::Table", `{"TableInput":{"Name":"a"}}`, `{"TableInput":{"Name":"b"}}`, Replace},
+		{"an order that counts against the schema (T-406)", "AWS::AppSync::Resolver", `{"PipelineConfig":{"Functions":["a","b"]}}`, `{"PipelineConfig":{"Functions":["b","a"]}}`, Update},
+		{"a policy in another order", "AWS::IAM::Policy", `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Action":["a","b"]},{"Effect":"Deny","Action":"c"}]}}`,
+			`{"PolicyDocument":{"Statement":[{"Action":["c"],"Effect":"Deny"},{"Effect":"Allow","Action":["b","a"]}]}}`, NoChange},
+		{"a policy whose actions change places", "AWS::IAM::Policy", `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Action":"a"},{"Effect":"Deny","Action":"c"}]}}`,
+			`{"PolicyDocument":{"Statement":[{"Effect":"Allow","Action":"c"},{"Effect":"Deny","Action":"a"}]}}`, Update},
 		{"a registry rule (T-411)", "AWS::SQS::Queue", `{"QueueName":"a"}`, `{"QueueName":"b"}`, Replace},
 		{"a name that appears replaces (T-410)", "AWS::SQS::Queue", `{}`, `{"QueueName":"b"}`, Replace},
 		{"a name that disappears replaces (T-410)", "AWS::SQS::Queue", `{"QueueName":"a"}`, `{}`, Replace},
@@ -146,5 +154,19 @@ func TestFinalSnapshotName(t *testing.T) {
 				t.Errorf("%s is named %s, want %s", test.id, got, test.want)
 			}
 		})
+	}
+}
+
+// Another kind of stream is another stream, for what reads it, too.
+func TestAttributeThatAnUpdateMoves(t *testing.T) {
+	current := recordOf(t, "Table", "AWS::DynamoDB::Table", `{"StreamSpecification":{"StreamViewType":"KEYS_ONLY"}}`)
+	current.Set("Reader", recordOf(t, "Reader", "AWS::Lambda::EventSourceMapping", `{"EventSourceArn":"s"}`).Row("Reader"))
+	p := compute(t, Input{Current: current, Desired: []Resource{
+		{LogicalID: "Table", Type: "AWS::DynamoDB::Table", Properties: object(t, `{"StreamSpecification":{"StreamViewType":"NEW_IMAGE"}}`)},
+		{LogicalID: "Reader", Type: "AWS::Lambda::EventSourceMapping", Properties: object(t, `{"EventSourceArn":"s"}`),
+			References: map[string][]Reference{"EventSourceArn": {{LogicalID: "Table", Attribute: "StreamArn"}}}},
+	}})
+	if got := p.Change("Reader").Action; got != MayReplace {
+		t.Errorf("its reader: %s", got)
 	}
 }

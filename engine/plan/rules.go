@@ -40,6 +40,8 @@ var rules = map[string]rule{
 	"AWS::ECR::Repository":             {replace: []string{"RepositoryName"}},
 	"AWS::ECS::TaskDefinition":         {butFor: []string{"Tags"}},
 	"AWS::Events::Rule":                {replace: []string{"Name", "EventBusName"}},
+	"AWS::Glue::Database":              {when: map[string]func(old, new side) verdict{"DatabaseInput": whenMember("Name")}},
+	"AWS::Glue::Table":                 {when: map[string]func(old, new side) verdict{"TableInput": whenMember("Name")}},
 	"AWS::IAM::Role":                   {replace: []string{"RoleName"}},
 	"AWS::Kinesis::Stream":             {replace: []string{"Name"}},
 	"AWS::Kinesis::StreamConsumer":     {butFor: []string{"Tags"}},

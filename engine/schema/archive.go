@@ -79,6 +79,17 @@ func decode(full string, body []byte) *Type {
 	return newType(full, &f)
 }
 
+// ordered are lists that their schemas call unordered, and that their services go
+// through in order.
+var ordered = map[string][]string{
+	"AWS::AppSync::Resolver":        {"PipelineConfig/Functions"},
+	"AWS::Lightsail::Container":     {"ContainerServiceDeployment/Containers/*/Command"},
+	"AWS::Logs::Transformer":        {"TransformerConfig", "TransformerConfig/*/Csv/Columns"},
+	"AWS::SSMContacts::Plan":        {"Stages"},
+	"AWS::SageMaker::ProcessingJob": {"AppSpecification/ContainerArguments", "AppSpecification/ContainerEntrypoint"},
+	"AWS::Scheduler::Schedule":      {"Target/EcsParameters/PlacementStrategy"},
+}
+
 func newType(full string, f *schemafile.Type) *Type {
 	b := builder{shapes: f.Shapes, built: map[string]*Property{}}
 	t := &Type{
@@ -95,6 +106,11 @@ func newType(full string, f *schemafile.Type) *Type {
 		TagProperty:           f.TagProperty,
 		DeleteFirst:           f.DeleteFirst,
 		Provisionable:         !f.NotProvisionable,
+	}
+	for _, path := range ordered[full] {
+		if p := t.At(path); p != nil {
+			p.Unordered = false
+		}
 	}
 	if t.RefIdentifier == nil {
 		t.RefIdentifier = t.PrimaryIdentifier

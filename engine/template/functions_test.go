@@ -123,7 +123,7 @@ func TestFunctions(t *testing.T) {
 		{name: "Ref of a resource, a parameter, a pseudo parameter (T-245)", in: `[{"Ref": "DB"}, {"Ref": "P"}, {"Ref": "AWS::Region"}]`, want: `["db-1","pv","eu-west-1"]`},
 		{name: "Ref to nothing (T-245)", in: `{"Ref": "Nope"}`, want: `error: there is no resource, parameter or pseudo parameter "Nope"`},
 		{name: "Ref to no pseudo parameter (T-246)", in: `{"Ref": "AWS::Nope"}`, want: `error: there is no resource, parameter or pseudo parameter "AWS::Nope"`},
-		{name: "Ref of a number (T-212)", in: `{"Ref": "N"}`, want: `80`},
+		{name: "Ref of a number keeps its zeros (T-213)", in: `{"Ref": "N"}`, want: `"080"`},
 		{name: "a number stays as it is written", in: `[1e400, 3e1, 1.0, 12345678901234567890]`, want: `[1e400,3e1,1.0,12345678901234567890]`},
 		{name: "a number in a text stays as it is written", in: `{"Fn::Join": [" ", [1e400, 3e1, 1.0]]}`, want: `"1e400 3e1 1.0"`},
 		{name: "Select by a number that is no index (T-268)", in: `{"Fn::Select": [1.0, ["a", "b"]]}`, want: `error: want a whole number`},

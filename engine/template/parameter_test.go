@@ -28,7 +28,7 @@ func TestParameters(t *testing.T) {
 		{"hexadecimal is no number", `{"Type": "Number", "Default": "0x10"}`, nil, `is not a number`},
 		{"a fraction is no number", `{"Type": "Number", "Default": "1/3"}`, nil, `is not a number`},
 		{"a number too large for a float is that number", `{"Type": "Number", "Default": "1e400"}`, nil, `1e400`},
-		{"every digit is kept, after leading zeros too", `{"Type": "Number", "Default": "0012345678901234567890.10"}`, nil, `12345678901234567890.10`},
+		{"every digit is kept, after leading zeros too", `{"Type": "Number", "Default": "0012345678901234567890.10"}`, nil, `"0012345678901234567890.10"`},
 		{"forms that JSON does not have", `{"Type": "List<Number>", "Default": "+5, .5, 5., -00.5E+2, 3e1, 1.0"}`, nil, `[5,0.5,5,-0.5E+2,3e1,1.0]`},
 		{"a text of digits is no number", `{"Type": "String", "Default": "1.0"}`, nil, `"1.0"`},
 		{"a boolean Default is text", `{"Type": "String", "Default": true}`, nil, `"true"`},

@@ -172,6 +172,10 @@ func (b *builder) mapped(at string, v any) {
 	}
 }
 
+var resourceAttributes = []string{
+	"Type", "Properties", "Condition", "DependsOn", "Metadata", "CreationPolicy", "DeletionPolicy", "UpdatePolicy", "UpdateReplacePolicy", "Description", "Version",
+}
+
 func (b *builder) resource(id string, v any) {
 	if strings.HasPrefix(id, loopPrefix) {
 		return
@@ -189,6 +193,11 @@ func (b *builder) resource(id string, v any) {
 		LogicalID: id, Type: o.String("Type"), Condition: o.String("Condition"),
 		CreationPolicy: o.Value("CreationPolicy"), UpdatePolicy: o.Value("UpdatePolicy"),
 		Metadata: o.Object("Metadata"),
+	}
+	for name := range o.All() {
+		if !slices.Contains(resourceAttributes, name) && !strings.HasPrefix(name, "Fn::") && !b.t.Body.Has("Transform") { // a macro has its own
+			b.add(at+"."+name, "a resource has no such attribute; it has %s", strings.Join(resourceAttributes, ", "))
+		}
 	}
 	if r.Type == "" {
 		b.add(at, "a resource needs a Type")

@@ -79,6 +79,9 @@ func finish(v any, show func(marked, secret.Path) string, path secret.Path) any 
 	case noValue:
 		return nil
 	case number:
+		if strings.HasPrefix(v.written, "0") && v.written != v.String() {
+			return v.written // an account's id, say: as a number it would be another
+		}
 		return v.Number
 	case marked:
 		return show(v, path)
@@ -146,6 +149,9 @@ func (s *Scope) derive(result string, from *marked) any {
 	return marked{clear: result, stored: secret.Masked, noEcho: from.noEcho}
 }
 
+// longestText is more than any property takes. Functions in functions multiply.
+const longestText = 16 << 20
+
 // concat joins evaluated texts. The parts that are no secret are looked at
 // together, because a template composes a dynamic reference from pieces.
 func (e *evaluation) concat(parts []any) (any, error) {
@@ -162,7 +168,9 @@ func (e *evaluation) concat(parts []any) (any, error) {
 	}
 	for _, part := range parts {
 		if s, ok := part.(string); ok {
-			run.WriteString(s)
+			if run.WriteString(s); run.Len() > longestText {
+				return nil, fmt.Errorf("the text is longer than %d MiB", longestText>>20)
+			}
 			continue
 		}
 		if open := strings.LastIndex(run.String(), "{{resolve:"); open >= 0 && !strings.Contains(run.String()[open:], "}") {

@@ -55,8 +55,11 @@ func (d *deployment) takeSnapshot(ctx context.Context, req *provider.Request) er
 	}
 	d.observe(Event{Kind: Notice, LogicalID: req.LogicalID, Type: req.Type, PhysicalID: req.PhysicalID, Text: "a final snapshot is taken before it is deleted"})
 	start := time.Now()
-	err := awssdk.TakeSnapshot(ctx, req)
+	id, err := awssdk.TakeSnapshot(ctx, req)
 	switch {
+	case err == nil && id == "":
+		d.warn("%s (%s) %s is gone already, so no final snapshot was taken", req.LogicalID, req.Type, req.PhysicalID)
+		return nil
 	case err == nil:
 		d.observe(Event{Kind: Notice, LogicalID: req.LogicalID, Type: req.Type, PhysicalID: req.PhysicalID,
 			Text: fmt.Sprintf("its final snapshot is complete after %s", time.Since(start).Round(time.Second))})

@@ -3,6 +3,7 @@ package provider
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 
@@ -234,13 +235,12 @@ func (b *Binding[In]) Input(r *Request) (*In, error) {
 }
 
 // Changed tells whether an update changes a property that the binding takes.
-func (b *Binding[In]) Changed(d Diff) bool {
-	for _, p := range d.changed {
-		if takes, _ := b.covers(p, nil); takes {
-			return true
-		}
-	}
-	return false
+func (b *Binding[In]) Changed(d Diff) bool { return slices.ContainsFunc(d.changed, b.Takes) }
+
+// Takes tells whether the binding sends a top-level property.
+func (b *Binding[In]) Takes(property string) bool {
+	takes, _ := b.covers(property, nil)
+	return takes
 }
 
 // cleared returns the properties, with the values that reset what was removed.

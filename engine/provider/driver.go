@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
@@ -95,7 +96,7 @@ func (d *Driver) identify(r *Request, made *Created) {
 func (d *Driver) complete(ctx context.Context, r *Request, made Created) (Created, error) {
 	fail := func(err error) (Created, error) { return made, &PartialError{Made: made, Err: err} }
 	var now, settled []Satellite
-	for _, s := range d.res.Satellites {
+	for _, s := range append(d.untaken(r), d.res.Satellites...) {
 		switch {
 		case !slices.ContainsFunc(s.Properties, r.Properties.Has):
 		case s.Settled:
@@ -136,6 +137,26 @@ func (d *Driver) complete(ctx context.Context, r *Request, made Created) (Create
 		made.Attributes = merge(made.Attributes, read)
 	}
 	return made, nil
+}
+
+// untaken is the satellite, if any, that sends what a create's call did not take.
+func (d *Driver) untaken(r *Request) []Satellite {
+	if d.res.Untaken == nil {
+		return nil
+	}
+	names := d.res.Untaken(r)
+	return []Satellite{{Properties: names, Settled: true, After: propertiesOf(d.res.Satellites), Put: func(ctx context.Context, r *Request) error {
+		rest := *r
+		rest.Previous, rest.Properties = value.NewObject(), value.NewObject()
+		for _, name := range names {
+			rest.Properties.Set(name, r.Properties.Value(name))
+		}
+		if _, err := d.res.Update(ctx, &rest, Diff{Old: rest.Previous, New: rest.Properties}); err != nil {
+			return err
+		}
+		_, err := d.settle(ctx, r, false)
+		return err
+	}}}
 }
 
 // Settle makes the wait that an earlier run let go of after it had made the
@@ -345,6 +366,9 @@ func (d *Driver) Unprotect(ctx context.Context, r *Request) error {
 func (d *Driver) prepare(r *Request) *Request {
 	c := *r
 	c.Properties, c.Previous = d.known(c.Properties), d.known(c.Previous)
+	if c.Previous != nil { // what is no change to a plan is none to an update
+		c.Properties, c.Previous = plan.WithoutDefaults(r.Type, c.Properties), plan.WithoutDefaults(r.Type, c.Previous)
+	}
 	if d.res.Recast != nil {
 		c.Properties, c.Previous = d.res.Recast.To(c.Properties), d.res.Recast.To(c.Previous)
 	}

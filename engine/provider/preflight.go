@@ -127,7 +127,11 @@ type returning struct {
 }
 
 func (p *returning) Update(ctx context.Context, r *Request) (Updated, error) {
-	live, err := p.cloud.Read(ctx, r)
+	read := p.cloud.Read
+	if p.res.SDKOnly != "" { // Cloud Control may not find what it made
+		read = p.Driver.Read
+	}
+	live, err := read(ctx, r)
 	if err != nil {
 		return Updated{}, fmt.Errorf("read %s (%s) before it returns to the SDK: %w", r.LogicalID, r.Type, err)
 	}

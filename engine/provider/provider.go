@@ -84,6 +84,10 @@ type Request struct {
 	// Wait says how long to wait for resources to settle.
 	Wait WaitMode
 
+	// Recorded, when set, gives the properties of all resources of a type in all
+	// stacks, for a Read to tell what they put on its resource from what a person did.
+	Recorded func(typ string) ([]*value.Object, error)
+
 	// Made, when set, is told the id (and the attributes known so far) as soon
 	// as a create was answered, before anything else is done or waited for.
 	Made func(Created)

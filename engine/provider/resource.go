@@ -43,6 +43,9 @@ type Resource struct {
 	// Create makes the resource. It returns as soon as the id is known; an error
 	// after that point carries it: return it together with the Created.
 	Create func(ctx context.Context, r *Request) (Created, error)
+	// Untaken names the properties of a request that its create's call does not
+	// take. They are sent by Update, alone, once the resource has settled.
+	Untaken func(r *Request) []string
 	// Update changes in place what satellites and tags do not; it is called only
 	// when there is such a change. nil: there is no such change, as every one
 	// replaces.

@@ -31,11 +31,11 @@ func (l *lab) drift(t *testing.T, ctx context.Context, assembly string) (faults 
 			for _, r := range s.Resources {
 				own, sdk := readers[r.Type]
 				switch {
-				case sdk && !own:
-					// Cloud Control here knows nothing of what the SDK made.
+				case sdk && !own && baseline == "declared" && r.Drift == result.DriftFound:
+					// Cloud Control here tells what the SDK made only roughly in a template's form.
 				case r.Drift == result.DriftFound:
 					for _, d := range r.Differences {
-						if baseline == "declared" && attachedFromOutside[assembly] == d.Path.Property() {
+						if baseline == "declared" && notAsDeclared[assembly] == d.Path.Property() {
 							continue
 						}
 						faults = append(faults, fmt.Sprintf("%s: %s %s: %s: %s -> %s", baseline, r.LogicalID, r.Type, d.Path, plan.Readable(d.Expected), value.JSON(d.Actual)))
@@ -54,7 +54,15 @@ func (l *lab) drift(t *testing.T, ctx context.Context, assembly string) (faults 
 	return faults
 }
 
-// attachedFromOutside are assemblies in which a stack attaches something to a
-// resource of a stack that is nested in it, and the property in which that is
-// seen. Until the resource is read back that is told as drift.
-var attachedFromOutside = map[string]string{"cdk-aws-dynamodb-global": "ManagedPolicyArns"}
+// notAsDeclared are assemblies with a property that is drift until it was read back.
+var notAsDeclared = map[string]string{
+	"cdk-aws-dynamodb-global": "ManagedPolicyArns", // a stack attaches to a role of one that is nested in it
+
+	// Several stacks set the one role that API Gateway has in a region.
+	"cp-the-lambda-trilogy-typescript":                   "CloudWatchRoleArn",
+	"sc-aws-restaurant-management-demo-basic-deployment": "CloudWatchRoleArn",
+
+	// moto does not tell it of an instance that was made with it.
+	"cdkd-ec2-instance":      "DisableApiTermination",
+	"cdkd-remove-protection": "DisableApiTermination",
+}

@@ -55,9 +55,13 @@ func TestLifecycle(t *testing.T) {
 						if always[e.Name] && !testing.Short() {
 							b = nil
 						}
+						defer func() {
+							if t.Failed() {
+								tally.add("FAILED")
+							}
+						}()
 						made := lab.lifecycle(t, e, b)
 						if t.Failed() {
-							tally.add("FAILED")
 							return
 						}
 						tally.add("passed")
@@ -150,6 +154,9 @@ func leftOut(e entry) string {
 	return ""
 }
 
+// bootstrapped matches the names of the CDK's asset storage.
+var bootstrapped = regexp.MustCompile(`^cdk-.*-assets-\d`)
+
 // A lab is an account to try assemblies in, one after the other.
 type lab struct {
 	s     *sandbox.Sandbox
@@ -211,7 +218,7 @@ func (l *lab) lifecycle(t *testing.T, e entry, b *budget) []resource {
 	made := recorded(t, ctx, newEngine(t, l.s, nil))
 	foreign := func(id string) bool {
 		return slices.Contains(seeded, id) || id == bucket || id == assetBucket || strings.HasPrefix(id, "/aws/service/") ||
-			strings.HasPrefix(id, "cdk-") && strings.Contains(id, "-assets-")
+			strings.Contains(id, ":secret:rds!") || bootstrapped.MatchString(id)
 	}
 	lists := listings(made, func(resource) bool { return true })
 	for _, fault := range append(look(ctx, l.s, b, lists, foreign), inspect(ctx, l.s, b, made)...) {

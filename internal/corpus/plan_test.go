@@ -111,10 +111,8 @@ func judge(t *testing.T, e entry, err error) string {
 		return "refused: properties that do not exist"
 	case hasTypes:
 		got := unsupportedTypes(says)
-		for _, typ := range got {
-			if !slices.Contains(types, typ) {
-				t.Errorf("%s cannot be provisioned, and is not listed", typ)
-			}
+		if !slices.Equal(got, types) {
+			t.Errorf("%v cannot be provisioned, and %v are listed", got, types)
 		}
 		switch {
 		case err == nil:

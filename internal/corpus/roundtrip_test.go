@@ -149,6 +149,9 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
 		l.untouched(t, "a deploy of what was there")
 	}
 	deployed()
+	if e.Name == "cdk-aws-iam-managed-policy" { // moto's CloudFormation does not attach a user's policies
+		l.drifted(t, ctx, result.DriftRevert, map[string][]string{"aws-cdk-iam-managed-policy MyUserDC45028B": {"ManagedPolicyArns"}})
+	}
 	l.drifted(t, ctx, result.DriftDetect, nil)
 
 	want := map[string][]string{}

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/org/cdkd-action/internal/sandbox/cloudformation"
+	"github.com/org/cdkd-action/internal/sandbox/model"
 )
 
 // newCloudFormation joins CloudFormation to the rest of the sandbox.
@@ -105,7 +106,7 @@ func (s *Sandbox) exists(ctx context.Context, region, typ string, identifier map
 	if s.upstream == nil {
 		return false
 	}
-	if s.kind == Moto && descriptions[typ] != nil {
+	if s.kind == Moto && model.Reads(typ) {
 		return s.elsewhere(region, typ, id) != nil
 	}
 	config := s.upstreamConfig(region)
@@ -119,6 +120,8 @@ func (s *Sandbox) exists(ctx context.Context, region, typ string, identifier map
 		_, err = dynamodb.NewFromConfig(config).DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &id})
 	case "AWS::IAM::Role":
 		_, err = iam.NewFromConfig(config).GetRole(ctx, &iam.GetRoleInput{RoleName: &id})
+	case "AWS::IAM::User":
+		_, err = iam.NewFromConfig(config).GetUser(ctx, &iam.GetUserInput{UserName: &id})
 	case "AWS::Logs::LogGroup":
 		var out *cloudwatchlogs.DescribeLogGroupsOutput
 		out, err = cloudwatchlogs.NewFromConfig(config).DescribeLogGroups(ctx, &cloudwatchlogs.DescribeLogGroupsInput{LogGroupNamePrefix: &id})

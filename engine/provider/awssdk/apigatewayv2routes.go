@@ -36,6 +36,7 @@ var (
 		provider.Custom("ResponseParameters", responseParameters),
 		provider.Clear{
 			"ConnectionId":                "",
+			"ConnectionType":              "INTERNET",
 			"ContentHandlingStrategy":     "",
 			"CredentialsArn":              "",
 			"Description":                 "",
@@ -197,7 +198,13 @@ func httpRoute() provider.Resource {
 }
 
 var (
-	createHTTPAuthorizerInput = provider.Bind[apigatewayv2.CreateAuthorizerInput]()
+	createHTTPAuthorizerInput = provider.Bind[apigatewayv2.CreateAuthorizerInput](
+		provider.Finish(func(_ *provider.Request, in *apigatewayv2.CreateAuthorizerInput) error {
+			if in.IdentitySource == nil {
+				in.IdentitySource = []string{} // the API wants to be told of none
+			}
+			return nil
+		}))
 	updateHTTPAuthorizerInput = provider.Bind[apigatewayv2.UpdateAuthorizerInput](
 		provider.Clear{
 			"AuthorizerCredentialsArn":     "",

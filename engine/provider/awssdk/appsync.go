@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"strings"
@@ -213,10 +214,9 @@ var (
 	updateGraphKeyInput = provider.Bind[appsync.UpdateApiKeyInput](provider.Clear{"Description": ""})
 )
 
-// A key is known by its ARN, whose end is the key itself: AWS holds it for no
-// secret.
+// A key is known by its API and itself: AWS holds it for no secret.
 func graphKey() provider.Resource {
-	keyOf := func(r *provider.Request) *string { return aws.String(lastSegment(r.PhysicalID, "/")) }
+	keyOf := func(r *provider.Request) *string { return aws.String(lastSegment(graphID(r), "|")) }
 	return provider.Resource{
 		Type:    "AWS::AppSync::ApiKey",
 		Inputs:  []provider.Input{createGraphKeyInput},
@@ -226,9 +226,7 @@ func graphKey() provider.Resource {
 			if err != nil {
 				return provider.Created{}, err
 			}
-			id := aws.ToString(out.ApiKey.Id)
-			keyARN := arn(r, "appsync", "apis/"+text(r.Properties, "ApiId")+"/apikey/"+id)
-			return provider.Created{PhysicalID: keyARN, Attributes: value.NewObject("ApiKey", id, "ApiKeyId", id, "Arn", keyARN)}, nil
+			return provider.Created{PhysicalID: *graphAPIOf(r) + "|" + aws.ToString(out.ApiKey.Id)}, nil
 		},
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			in, err := updateGraphKeyInput.Input(r)
@@ -243,6 +241,24 @@ func graphKey() provider.Resource {
 			_, err := appSyncClient(r.Session).DeleteApiKey(ctx, &appsync.DeleteApiKeyInput{ApiId: aws.String(text(r.Properties, "ApiId")), Id: keyOf(r)})
 			return err
 		},
-		Gone: appSyncGone,
+		Gone:  appSyncGone,
+		Adopt: adoptedBy(func(r *provider.Request) string { return *graphAPIOf(r) + "|" + *keyOf(r) }),
+		Known: func(r *provider.Request) *value.Object {
+			if r.PhysicalID == "" {
+				return nil
+			}
+			id := *keyOf(r)
+			return value.NewObject("ApiKey", id, "ApiKeyId", id, "Arn", arn(r, "appsync", "apis/"+*graphAPIOf(r)+"/apikey/"+id))
+		},
+		Read: readPart(func(ctx context.Context, r *provider.Request) (*types.ApiKey, error) {
+			keys, err := everyPage(ctx, appsync.NewListApiKeysPaginator(appSyncClient(r.Session), &appsync.ListApiKeysInput{ApiId: graphAPIOf(r)}),
+				func(o *appsync.ListApiKeysOutput) []types.ApiKey { return o.ApiKeys })
+			for _, key := range keys {
+				if aws.ToString(key.Id) == *keyOf(r) {
+					return &key, nil
+				}
+			}
+			return nil, cmp.Or(err, provider.ErrNotFound)
+		}),
 	}
 }

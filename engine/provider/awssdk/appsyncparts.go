@@ -2,6 +2,8 @@ package awssdk
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/appsync"
@@ -29,15 +31,43 @@ func readPart[T any](get func(context.Context, *provider.Request) (*T, error)) f
 	}
 }
 
-// findPart is the Find of what an API has one of.
-func findPart[T any](get func(context.Context, *provider.Request) (*T, error), id func(*T) *string) func(context.Context, *provider.Request) (string, error) {
-	return func(ctx context.Context, r *provider.Request) (string, error) {
-		part, err := get(ctx, r)
-		if err != nil {
-			return "", unlessGone(err, appSyncGone)
+// graphPart completes the description of what an API has one of under a key. It is
+// recorded by the key; CloudFormation and Cloud Control know it by its ARN, in which
+// each part of the key comes after a word of path.
+func graphPart(k composite, path []string, arnAttribute string, res provider.Resource) provider.Resource {
+	res = partOf(k, res)
+	res.Adopt = adoptedBy(graphID)
+	res.Identifier = func(r *provider.Request) string {
+		var segments []string
+		for i, part := range strings.SplitN(graphID(r), "|", len(k)) {
+			segments = append(segments, path[i], part)
 		}
-		return aws.ToString(id(part)), nil
+		return arn(r, "appsync", strings.Join(segments, "/"))
 	}
+	res.Known = func(r *provider.Request) *value.Object {
+		if r.PhysicalID == "" {
+			return nil
+		}
+		known := value.NewObject(arnAttribute, res.Identifier(r))
+		for _, name := range k[1:] {
+			known.Set(name, text(k.open(r).Properties, name))
+		}
+		return known
+	}
+	return res
+}
+
+// graphID is the id that is recorded of a part of an API, also where it is named by
+// its ARN: a|t|f of …:apis/a/types/t/resolvers/f.
+func graphID(r *provider.Request) string {
+	if !isARN(r.PhysicalID) {
+		return r.PhysicalID
+	}
+	var parts []string
+	for pair := range slices.Chunk(strings.Split(r.PhysicalID, "/"), 2) {
+		parts = append(parts, pair[len(pair)-1])
+	}
+	return strings.Join(parts, "|")
 }
 
 var (
@@ -46,7 +76,7 @@ var (
 	deleteSourceInput = provider.Bind[appsync.DeleteDataSourceInput]()
 )
 
-// A data source is known by its ARN; the calls name API and source.
+// A data source is known by API and name.
 func graphSource() provider.Resource {
 	get := func(ctx context.Context, r *provider.Request) (*types.DataSource, error) {
 		out, err := appSyncClient(r.Session).GetDataSource(ctx, &appsync.GetDataSourceInput{ApiId: graphAPIOf(r), Name: aws.String(text(r.Properties, "Name"))})
@@ -55,24 +85,17 @@ func graphSource() provider.Resource {
 		}
 		return out.DataSource, nil
 	}
-	return provider.Resource{
+	key := composite{"ApiId", "Name"}
+	return graphPart(key, []string{"apis", "datasources"}, "DataSourceArn", provider.Resource{
 		Type:    "AWS::AppSync::DataSource",
 		Inputs:  []provider.Input{createSourceInput},
 		Updates: []provider.Input{updateSourceInput},
-		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
-			out, err := provider.Invoke(ctx, r, appSyncOnce, (*appsync.Client).CreateDataSource, createSourceInput)
-			if err != nil {
-				return provider.Created{}, err
-			}
-			return provider.Created{PhysicalID: aws.ToString(out.DataSource.DataSourceArn), Attributes: value.NewObject(
-				"DataSourceArn", aws.ToString(out.DataSource.DataSourceArn), "Name", aws.ToString(out.DataSource.Name))}, nil
-		},
-		Update: updateBy(appSyncClient, (*appsync.Client).UpdateDataSource, updateSourceInput),
-		Delete: provider.Call(appSyncClient, (*appsync.Client).DeleteDataSource, deleteSourceInput),
-		Gone:   appSyncGone,
-		Find:   findPart(get, func(s *types.DataSource) *string { return s.DataSourceArn }),
-		Read:   readPart(get),
-	}
+		Create:  key.made(provider.Call(appSyncOnce, (*appsync.Client).CreateDataSource, createSourceInput)),
+		Update:  updateBy(appSyncClient, (*appsync.Client).UpdateDataSource, updateSourceInput),
+		Delete:  provider.Call(appSyncClient, (*appsync.Client).DeleteDataSource, deleteSourceInput),
+		Gone:    appSyncGone,
+		Read:    readPart(get),
+	})
 }
 
 // inBuckets are the properties of resolvers and functions that may lie in a bucket.
@@ -157,7 +180,7 @@ var (
 	deleteResolverInput = provider.Bind[appsync.DeleteResolverInput]()
 )
 
-// A resolver is known by its ARN; the calls name API, type and field.
+// A resolver is known by API, type and field.
 func graphResolver() provider.Resource {
 	get := func(ctx context.Context, r *provider.Request) (*types.Resolver, error) {
 		out, err := appSyncClient(r.Session).GetResolver(ctx, &appsync.GetResolverInput{
@@ -168,27 +191,22 @@ func graphResolver() provider.Resource {
 		}
 		return out.Resolver, nil
 	}
-	return provider.Resource{
+	key := composite{"ApiId", "TypeName", "FieldName"}
+	return graphPart(key, []string{"apis", "types", "resolvers"}, "ResolverArn", provider.Resource{
 		Type:    "AWS::AppSync::Resolver",
 		Inputs:  []provider.Input{createResolverInput},
 		Updates: []provider.Input{updateResolverInput},
 		Handled: located(),
-		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
-			out, err := invokeInlined(ctx, r, appSyncOnce, (*appsync.Client).CreateResolver, createResolverInput)
-			if err != nil {
-				return provider.Created{}, err
-			}
-			id := aws.ToString(out.Resolver.ResolverArn)
-			return provider.Created{PhysicalID: id, Attributes: value.NewObject("FieldName", aws.ToString(out.Resolver.FieldName),
-				"ResolverArn", id, "TypeName", aws.ToString(out.Resolver.TypeName))}, nil
-		},
+		Create: key.made(func(ctx context.Context, r *provider.Request) error {
+			_, err := invokeInlined(ctx, r, appSyncOnce, (*appsync.Client).CreateResolver, createResolverInput)
+			return err
+		}),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			_, err := invokeInlined(ctx, r, appSyncClient, (*appsync.Client).UpdateResolver, updateResolverInput)
 			return provider.Updated{}, err
 		},
 		Delete: provider.Call(appSyncClient, (*appsync.Client).DeleteResolver, deleteResolverInput),
 		Gone:   appSyncGone,
-		Find:   findPart(get, func(s *types.Resolver) *string { return s.ResolverArn }),
 		Read:   readPart(get),
-	}
+	})
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
@@ -248,6 +249,12 @@ func less(a, b []string) []string {
 		}
 	}
 	return out
+}
+
+// nameWithin is a name of at most so many letters, digits and hyphens, for a type
+// whose names the plan leaves to its create.
+func nameWithin(r *provider.Request, limit int) string {
+	return plan.NameRule{Max: limit}.Generate(r.Stack.Name, r.LogicalID)
 }
 
 // lastSegment returns the text after the last separator.

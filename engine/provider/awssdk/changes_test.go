@@ -1,6 +1,8 @@
 package awssdk
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -114,5 +116,42 @@ func TestDatabasesAreChangedAtOnce(t *testing.T) {
 				}
 			})
 		}
+	}
+}
+
+// What AWS would keep as it is, or do without, unless it is told.
+func TestWhatHasToBeSaid(t *testing.T) {
+	rec := startRecorder(t)
+	const index = `{"BillingMode": "PAY_PER_REQUEST", "GlobalSecondaryIndexes": [{"IndexName": "by"%s}]}`
+	const factors = `{"EnabledMfas": ["SOFTWARE_TOKEN_MFA"], "MfaConfiguration": "ON"%s}`
+	for name, test := range map[string]struct{ typ, before, after, operation, want string }{
+		"a restored database's password":    {"RDS::DBInstance", "", `{"DBSnapshotIdentifier": "s", "MasterUserPassword": "new"}`, "ModifyDBInstance", "MasterUserPassword=new"},
+		"a restored cluster's":              {"RDS::DBCluster", "", `{"Engine": "e", "SnapshotIdentifier": "s", "MasterUserPassword": "new"}`, "ModifyDBCluster", "MasterUserPassword=new"},
+		"a replica's window":                {"RDS::DBInstance", "", `{"SourceDBInstanceIdentifier": "s", "PreferredMaintenanceWindow": "w"}`, "ModifyDBInstance", "PreferredMaintenanceWindow=w"},
+		"a snapshot without a name is none": {"RDS::DBInstance", "", `{"DBSnapshotIdentifier": "", "Engine": "e", "DBInstanceClass": "c"}`, "CreateDBInstance", "Engine=e"},
+		"a name that fits":                  {"Scheduler::Schedule", "", `{"ScheduleExpression": "e", "FlexibleTimeWindow": {"Mode": "OFF"}, "Target": {"Arn": "a", "RoleArn": "r"}}`, "CreateSchedule", "/Shop-" + strings.Repeat("R", 50) + "-"},
+		"no more processing": {"KinesisFirehose::DeliveryStream", `{"ExtendedS3DestinationConfiguration": {"ProcessingConfiguration": {"Enabled": true}}}`, `{"ExtendedS3DestinationConfiguration": {}}`,
+			"UpdateDestination", `"ProcessingConfiguration":{"Enabled":false}`},
+		"no more limit of an index":      {"DynamoDB::Table", fmt.Sprintf(index, `, "OnDemandThroughput": {"MaxReadRequestUnits": 5}`), fmt.Sprintf(index, ""), "UpdateTable", `"MaxReadRequestUnits":-1`},
+		"another key of a replica":       {"SecretsManager::Secret", `{"ReplicaRegions": [{"Region": "r"}]}`, `{"ReplicaRegions": [{"Region": "r", "KmsKeyId": "k"}]}`, "ReplicateSecretToRegions", `"KmsKeyId":"k"`},
+		"no more VPC link":               {"ApiGatewayV2::Integration", `{"ApiId": "a", "ConnectionType": "VPC_LINK"}`, `{"ApiId": "a"}`, "UpdateIntegration", "INTERNET"},
+		"a second factor stays demanded": {"Cognito::UserPool", fmt.Sprintf(factors, ""), fmt.Sprintf(factors, `, "UserPoolTier": "PLUS"`), "UpdateUserPool", `"MfaConfiguration":"ON"`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := &provider.Request{Session: rec.session(), Stack: stack, LogicalID: strings.Repeat("R", 70), Type: "AWS::" + test.typ, Name: "made", Properties: object(t, test.after)}
+			var err error
+			if d := provider.Drive(describe(t, r.Type), nil); test.before == "" {
+				_, err = d.Create(t.Context(), r)
+			} else {
+				r.PhysicalID, r.Previous = "made", object(t, test.before)
+				_, err = d.Update(t.Context(), r)
+			}
+			sent := rec.take()
+			if err != nil || !slices.ContainsFunc(sent, func(s sentRequest) bool {
+				return strings.HasSuffix(s.operation, test.operation) && strings.Contains(s.text, test.want)
+			}) {
+				t.Errorf("%v; no %s with %s in %v", err, test.operation, test.want, sent)
+			}
+		})
 	}
 }

@@ -29,7 +29,7 @@ var trailShape = provider.Options(provider.Rename{"TrailName": "Name"}, provider
 var (
 	createTrailInput = provider.Bind[cloudtrail.CreateTrailInput](trailShape, provider.Rename{"Tags": "TagsList"}, provider.Finish(func(r *provider.Request, in *cloudtrail.CreateTrailInput) error {
 		if in.Name == nil {
-			in.Name = aws.String(r.Stack.Name + "-" + r.LogicalID)
+			in.Name = aws.String(nameWithin(r, 128))
 		}
 		return nil
 	}))

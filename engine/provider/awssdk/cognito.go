@@ -47,7 +47,7 @@ var poolFactors = []string{
 // pool cannot want a second factor before it has one.
 func withoutFactors[In any](clear func(*In)) func(*provider.Request, *In) error {
 	return func(r *provider.Request, in *In) error {
-		if r.Properties.Has("EnabledMfas") {
+		if r.Properties.Has("EnabledMfas") && (len(r.Previous.List("EnabledMfas")) == 0 || text(r.Previous, "MfaConfiguration") == "OFF") {
 			clear(in)
 		}
 		return nil

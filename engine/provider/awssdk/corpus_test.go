@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -9,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/smithy-go"
+
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
@@ -16,12 +19,15 @@ import (
 
 // Every resource of a described type in the corpus is provisioned without
 // Cloud Control, but for what a type recast as another cannot carry, and every
-// value that it has can be bound.
+// value that it has can be bound. Its create lacks nothing that the API demands,
+// also where no emulator takes it.
 func TestCorpus(t *testing.T) {
 	dirs := []string{"../../../testdata/corpus"}
 	if dir := os.Getenv("CDKD_CORPUS"); dir != "" {
 		dirs = append(dirs, dir)
 	}
+	rec := startRecorder(t)
+	session := rec.session()
 	described := map[string]provider.Resource{}
 	for _, r := range Resources() {
 		described[r.Type] = r
@@ -49,7 +55,8 @@ func TestCorpus(t *testing.T) {
 				declared, _ := v.(*value.Object)
 				if r, ok := described[declared.String("Type")]; ok {
 					count++
-					checkBinds(t, path, id, r, declared.Object("Properties"))
+					checkBinds(t, session, path, id, r, declared.Object("Properties"))
+					rec.take()
 				}
 			}
 			return nil
@@ -63,7 +70,7 @@ func TestCorpus(t *testing.T) {
 	}
 }
 
-func checkBinds(t *testing.T, path, id string, r provider.Resource, declared *value.Object) {
+func checkBinds(t *testing.T, s *provider.Session, path, id string, r provider.Resource, declared *value.Object) {
 	t.Helper()
 	props, _ := withoutIntrinsics(declared).(*value.Object)
 	if props == nil {
@@ -97,6 +104,12 @@ func checkBinds(t *testing.T, path, id string, r provider.Resource, declared *va
 			t.Errorf("%s: %v", path, err)
 		}
 	}
+	ended := make(chan struct{})
+	close(ended) // nothing is waited for
+	request.Session, request.PhysicalID, request.Token, request.Wait, request.Draining = s, "", "token", provider.WaitNone, ended
+	if _, err := provider.Drive(r, nil).Create(t.Context(), request); errors.As(err, new(smithy.InvalidParamsError)) {
+		t.Errorf("%s: %s: %v", path, id, err)
+	}
 }
 
 // withoutIntrinsics puts a value in the place of what a deploy would resolve.
@@ -115,7 +128,9 @@ func withoutIntrinsics(v any) any {
 		}
 		o := &value.Object{}
 		for k, m := range v.All() {
-			o.Set(k, withoutIntrinsics(m))
+			if m = withoutIntrinsics(m); m != nil {
+				o.Set(k, m)
+			}
 		}
 		return o
 	case []any:

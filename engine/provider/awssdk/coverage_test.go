@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/schema"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files")
@@ -17,6 +18,9 @@ func TestTypesAreDescribedOnce(t *testing.T) {
 			t.Errorf("%s is described twice", r.Type)
 		}
 		seen[r.Type] = true
+		if typ, _ := schema.Lookup(r.Type); r.Read == nil && !typ.Provisionable {
+			t.Errorf("%s has no reader, and Cloud Control has none either", r.Type)
+		}
 		if len(r.Gone) == 0 {
 			t.Errorf("%s does not say how its service tells that a resource is gone", r.Type)
 		}

@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -94,6 +95,12 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 		u, err := indexCapacity(next)
 		if err != nil {
 			return nil, err
+		}
+		if had, _ := indexCapacity(old); had.OnDemandThroughput != nil && u.ProvisionedThroughput == nil {
+			limit, none := cmp.Or(u.OnDemandThroughput, &types.OnDemandThroughput{}), aws.Int64(-1)
+			u.OnDemandThroughput = &types.OnDemandThroughput{
+				MaxReadRequestUnits: cmp.Or(limit.MaxReadRequestUnits, none), MaxWriteRequestUnits: cmp.Or(limit.MaxWriteRequestUnits, none),
+			}
 		}
 		if u.ProvisionedThroughput != nil || u.OnDemandThroughput != nil || u.WarmThroughput != nil {
 			capacity.GlobalSecondaryIndexUpdates = append(capacity.GlobalSecondaryIndexUpdates, types.GlobalSecondaryIndexUpdate{Update: &u})

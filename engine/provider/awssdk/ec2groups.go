@@ -113,8 +113,12 @@ func readGroup(ctx context.Context, r *provider.Request) (*value.Object, error) 
 	props := shaped(r.Type, g, g.Tags, provider.Rename{"GroupDescription": "Description"},
 		provider.Skip(ingress.property, egress.property))
 	for _, d := range []direction{ingress, egress} {
-		if own := d.own(r.Properties, d.rules(d.permissions(g))); len(own) > 0 {
-			props.Set(d.property, own)
+		added, err := d.unclaimed(r, g)
+		if err != nil {
+			return nil, err
+		}
+		if rules := append(d.own(r.Properties, d.rules(d.permissions(g))), added...); len(rules) > 0 {
+			props.Set(d.property, rules)
 		}
 	}
 	return props, nil

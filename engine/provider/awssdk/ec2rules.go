@@ -3,6 +3,7 @@ package awssdk
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -174,6 +175,36 @@ func (d direction) own(props *value.Object, live []any) []any {
 		out = append(out, rule)
 	}
 	return out
+}
+
+// unclaimed are the rules of a group that neither it nor a rule resource of any stack
+// declares. Outbound ones count only beside a declared list: to take the last one
+// of a list away opens the group.
+func (d direction) unclaimed(r *provider.Request, g *types.SecurityGroup) ([]any, error) {
+	if r.Recorded == nil || r.Properties.Len() == 0 || d.outbound && len(r.Properties.List(d.property)) == 0 {
+		return nil, nil
+	}
+	left := d.rules(d.permissions(g))
+	claim := func(rule *value.Object) {
+		key := d.key(rule) + "|"
+		if rule.Has("SourceSecurityGroupName") || strings.ContainsAny(key, "*{") { // by name, or a secret: its peer cannot be told
+			key = protocol(rule) + "|"
+		}
+		left = slices.DeleteFunc(left, func(live any) bool { return strings.HasPrefix(d.key(live.(*value.Object))+"|", key) })
+	}
+	for _, rule := range d.byKey(r.Properties.List(d.property)).All() {
+		claim(rule.(*value.Object))
+	}
+	if len(left) == 0 {
+		return nil, nil
+	}
+	rules, err := r.Recorded("AWS::EC2::" + d.property)
+	for _, rule := range rules {
+		if text(rule, "GroupId") == r.PhysicalID || text(rule, "GroupName") == aws.ToString(g.GroupName) {
+			claim(rule)
+		}
+	}
+	return left, err
 }
 
 func (d direction) byKey(rules []any) *value.Object {

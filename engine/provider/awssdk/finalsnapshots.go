@@ -69,12 +69,12 @@ var snapshotFailed = []string{"failed", "error", "deleting"}
 // returns when it is complete. One that an earlier attempt began is waited for
 // instead, so it can be let go and called again: it returns
 // [provider.ErrDraining] when r.Draining closes. It takes none of a resource
-// that is gone.
-func TakeSnapshot(ctx context.Context, r *provider.Request) error {
+// that is gone: the id is "" then.
+func TakeSnapshot(ctx context.Context, r *provider.Request) (string, error) {
 	how := finalSnapshots[r.Type]
 	id, err := how.begin(ctx, r)
 	if err != nil || id == "" {
-		return err
+		return "", err
 	}
 	missed := 0
 	waiter := &provider.Waiter{
@@ -94,7 +94,7 @@ func TakeSnapshot(ctx context.Context, r *provider.Request) error {
 			return "not listed yet", "", nil
 		},
 	}
-	return waiter.Wait(ctx, r)
+	return id, waiter.Wait(ctx, r)
 }
 
 // begin returns the id of a snapshot that is under way, or just done; "" for a

@@ -115,13 +115,16 @@ func TestSnapshotBeforeADelete(t *testing.T) {
 				defer server.Close()
 				ended := make(chan struct{})
 				close(ended)
-				err := TakeSnapshot(t.Context(), &provider.Request{
+				id, err := TakeSnapshot(t.Context(), &provider.Request{
 					Session: &provider.Session{Config: aws.Config{
 						Region: stack.Region, Credentials: credentials.NewStaticCredentialsProvider("id", "secret", ""), BaseEndpoint: &server.URL,
 						Retryer: func() aws.Retryer { return aws.NopRetryer{} },
 					}},
 					LogicalID: "Res", Type: typ, PhysicalID: "res", FinalSnapshot: "res-final-20260801-120509", Draining: ended,
 				})
+				if (id == "") != (test.refuse != "") {
+					t.Errorf("its id is %q", id)
+				}
 				if test.err == "" && err != nil || test.err != "" && (err == nil || !strings.Contains(err.Error(), test.err)) {
 					t.Errorf("got %v, want %q", err, test.err)
 				}

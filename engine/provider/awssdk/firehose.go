@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -26,7 +27,7 @@ var (
 	createDeliveryInput = provider.Bind[firehose.CreateDeliveryStreamInput]()
 	// A destination is called its update here, and so is the bucket inside.
 	updateDeliveryInput = provider.Bind[firehose.UpdateDestinationInput](
-		provider.ID("DeliveryStreamName"),
+		provider.ID("DeliveryStreamName"), destinationDefaults(),
 		provider.Rename{
 			"AmazonOpenSearchServerlessDestinationConfiguration":                 "AmazonOpenSearchServerlessDestinationUpdate",
 			"AmazonOpenSearchServerlessDestinationConfiguration.S3Configuration": "S3Update",
@@ -50,6 +51,24 @@ var (
 		})
 	startDeliveryEncryption = provider.Bind[firehose.StartDeliveryStreamEncryptionInput](provider.ID("DeliveryStreamName"), provider.Only("DeliveryStreamEncryptionConfigurationInput"))
 )
+
+// destinationDefaults are what a destination goes back to: an update is merged with
+// what it has.
+func destinationDefaults() provider.Clear {
+	off := value.NewObject("Enabled", false)
+	all := provider.Clear{"ExtendedS3DestinationConfiguration.DataFormatConversionConfiguration": off, "ExtendedS3DestinationConfiguration.FileExtension": ""}
+	for _, kind := range []string{"AmazonOpenSearchServerless", "Amazonopensearchservice", "Elasticsearch", "ExtendedS3", "HttpEndpoint", "Iceberg", "Redshift", "S3", "Snowflake", "Splunk"} {
+		at := kind + "DestinationConfiguration."
+		all[at+"ProcessingConfiguration"], all[at+"CloudWatchLoggingOptions"] = off, off
+		if !strings.HasSuffix(kind, "S3") {
+			at += "S3Configuration."
+		}
+		all[at+"Prefix"], all[at+"ErrorOutputPrefix"], all[at+"CompressionFormat"] = "", "", "UNCOMPRESSED"
+		all[at+"BufferingHints"] = value.NewObject("SizeInMBs", "5", "IntervalInSeconds", "300")
+		all[at+"EncryptionConfiguration"] = value.NewObject("NoEncryptionConfig", "NoEncryption")
+	}
+	return all
+}
 
 func describeDelivery(ctx context.Context, r *provider.Request, name string) (*types.DeliveryStreamDescription, error) {
 	out, err := firehoseClient(r.Session).DescribeDeliveryStream(ctx, &firehose.DescribeDeliveryStreamInput{DeliveryStreamName: &name})
@@ -114,7 +133,9 @@ func deliveryStream() provider.Resource {
 		},
 		// An update names the version that it changes, and the one destination.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			in, err := updateDeliveryInput.Input(r)
+			kept := *r // of a destination that is left for another, nothing is set back
+			kept.Previous = provider.Without(r.Previous, less(r.Previous.Keys(), r.Properties.Keys()))
+			in, err := updateDeliveryInput.Input(&kept)
 			if err != nil {
 				return provider.Updated{}, err
 			}

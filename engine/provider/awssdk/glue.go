@@ -112,7 +112,7 @@ func othersToo(there, wanted map[string]string, before *value.Object) map[string
 
 // generatedGlueName is a name of the letters that Glue takes.
 func generatedGlueName(r *provider.Request) string {
-	return strings.ToLower(strings.ReplaceAll(r.Stack.Name+"_"+r.LogicalID, "-", "_"))
+	return strings.ToLower(strings.ReplaceAll(nameWithin(r, 255), "-", "_"))
 }
 
 // icebergTable maps the table that Glue makes with its metadata. A column's type
@@ -133,16 +133,16 @@ var (
 	}))
 	updateGlueTableInput = provider.Bind[glue.UpdateTableInput](provider.Finish(func(r *provider.Request, in *glue.UpdateTableInput) error {
 		if in.TableInput != nil {
-			in.TableInput.Name = &r.PhysicalID
+			in.TableInput.Name = ownID(r)
 		}
 		return nil
 	}), provider.Only("CatalogId", "DatabaseName", "TableInput"))
 )
 
-// A table is known by its name; the calls name its database, too.
+// A table is known by its database and its name.
 func glueTable() provider.Resource {
 	get := func(ctx context.Context, r *provider.Request) (*glue.GetTableOutput, error) {
-		return glueClient(r.Session).GetTable(ctx, &glue.GetTableInput{Name: &r.PhysicalID, CatalogId: catalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
+		return glueClient(r.Session).GetTable(ctx, &glue.GetTableInput{Name: ownID(r), CatalogId: catalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
 	}
 	return provider.Resource{
 		Type:    "AWS::Glue::Table",
@@ -164,8 +164,9 @@ func glueTable() provider.Resource {
 			if _, err := glueOnce(r.Session).CreateTable(ctx, in); err != nil {
 				return provider.Created{}, err
 			}
-			return provider.Created{PhysicalID: name}, nil
+			return provider.Created{PhysicalID: text(r.Properties, "DatabaseName") + "|" + name}, nil
 		},
+		Adopt: adoptedWhole(func(r *provider.Request) string { return text(r.Properties, "DatabaseName") + "|" + r.PhysicalID }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			in, err := updateGlueTableInput.Input(r)
 			if err != nil || in.TableInput == nil {
@@ -183,7 +184,7 @@ func glueTable() provider.Resource {
 			return provider.Updated{}, err
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			_, err := glueClient(r.Session).DeleteTable(ctx, &glue.DeleteTableInput{Name: &r.PhysicalID, CatalogId: catalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
+			_, err := glueClient(r.Session).DeleteTable(ctx, &glue.DeleteTableInput{Name: ownID(r), CatalogId: catalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
 			return err
 		},
 		Gone: glueGone,

@@ -283,7 +283,7 @@ func TestUserAndGroup(t *testing.T) {
 			_, err := c.GetUser(ctx, &iam.GetUserInput{UserName: &name})
 			return err
 		},
-		noRead: true,
+		unread: []string{"LoginProfile"},
 	}.run(t, s)
 	life{
 		typ: "AWS::IAM::Group", physical: "Shop-Group", id: "Shop-Group",
@@ -296,6 +296,5 @@ func TestUserAndGroup(t *testing.T) {
 			_, err := c.GetGroup(ctx, &iam.GetGroupInput{GroupName: &name})
 			return err
 		},
-		noRead: true,
 	}.run(t, s)
 }

@@ -68,7 +68,31 @@ func user() provider.Resource {
 			return &provider.Holder{PhysicalID: *out.User.UserName, Tags: ownerOf(out.User.Tags)}, nil
 		}),
 		Known: knownARN("user"),
+		Read:  readUser,
 	}
+}
+
+func readUser(ctx context.Context, r *provider.Request) (*value.Object, error) {
+	c := iamClient(r.Session)
+	out, err := c.GetUser(ctx, &iam.GetUserInput{UserName: &r.PhysicalID})
+	if err != nil {
+		return nil, err
+	}
+	props := value.NewObject("UserName", aws.ToString(out.User.UserName), "Path", aws.ToString(out.User.Path))
+	if b := out.User.PermissionsBoundary; b != nil {
+		props.Set("PermissionsBoundary", aws.ToString(b.PermissionsBoundaryArn))
+	}
+	if l := tagList(ownerOf(out.User.Tags)); len(l) > 0 {
+		props.Set("Tags", l)
+	}
+	member, err := c.ListGroupsForUser(ctx, &iam.ListGroupsForUserInput{UserName: &r.PhysicalID}) // of ten at most
+	if err != nil {
+		return nil, err
+	}
+	for _, g := range member.Groups {
+		props.Set("Groups", append(props.List("Groups"), aws.ToString(g.GroupName)))
+	}
+	return props, users.readPolicies(ctx, r, props)
 }
 
 func putMemberships(ctx context.Context, r *provider.Request) error {
@@ -181,5 +205,13 @@ func group() provider.Resource {
 		},
 		Gone:  iamGone,
 		Known: knownARN("group"),
+		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
+			out, err := iamClient(r.Session).GetGroup(ctx, &iam.GetGroupInput{GroupName: &r.PhysicalID})
+			if err != nil {
+				return nil, err
+			}
+			props := value.NewObject("GroupName", aws.ToString(out.Group.GroupName), "Path", aws.ToString(out.Group.Path))
+			return props, groups.readPolicies(ctx, r, props)
+		},
 	}
 }

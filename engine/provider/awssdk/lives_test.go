@@ -155,7 +155,7 @@ func TestLives(t *testing.T) {
 			{name: "described", props: `{"CatalogId": "123456789012", "DatabaseInput": {"Name": "lives", "Description": "one"}}`},
 			{name: "described otherwise", props: `{"CatalogId": "123456789012", "DatabaseInput": {"Name": "lives", "Description": "two", "Parameters": {"k": "v"}}}`},
 		}},
-		"Glue table": {typ: "AWS::Glue::Table", id: "orders", unread: []string{"CatalogId", "TableInput"}, steps: []step{
+		"Glue table": {typ: "AWS::Glue::Table", id: "tables|orders", unread: []string{"CatalogId", "TableInput"}, steps: []step{
 			{name: "of one column", props: fmt.Sprintf(`{"CatalogId": "123456789012", "DatabaseName": %q, "TableInput": {"Name": "orders", "StorageDescriptor": {"Columns": [{"Name": "id", "Type": "string"}]}}}`, database)},
 			{name: "of two", props: fmt.Sprintf(`{"CatalogId": "123456789012", "DatabaseName": %q, "TableInput": {"Name": "orders", "StorageDescriptor": {"Columns": [{"Name": "id", "Type": "string"}, {"Name": "at", "Type": "date"}]}}}`, database)},
 		}},

@@ -79,7 +79,6 @@ var peculiarities = map[string]peculiar{
 	"AWS::IAM::ServiceLinkedRole":               {needs: []string{"AWSServiceName"}},
 	"AWS::Route53::HostedZone":                  {needs: []string{"Name"}},
 	"AWS::ApiGateway::Stage":                    {needs: []string{"StageName", "DeploymentId"}},
-	"AWS::ApiGatewayV2::Authorizer":             {needs: []string{"IdentitySource"}},
 	"AWS::ElasticLoadBalancingV2::ListenerRule": {needs: []string{"ListenerArn"}},
 	"AWS::ElasticLoadBalancingV2::LoadBalancer": {without: [][]string{{"SubnetMappings"}, {"Subnets"}}, needs: []string{"SecurityGroups"}},
 	"AWS::ECS::TaskDefinition":                  {needs: []string{"ContainerDefinitions"}},
@@ -130,9 +129,8 @@ var peculiarities = map[string]peculiar{
 		"RootDirectory.CreationInfo.OwnerGid": exactly("12324"), "RootDirectory.CreationInfo.OwnerUid": exactly("12325"),
 	}},
 	"AWS::ElastiCache::CacheCluster": {stays: []string{"TransitEncryptionEnabled", "PreferredAvailabilityZone"}},
-	"AWS::ServiceDiscovery::Service": {needs: []string{"Name"}},
 	"AWS::WAFv2::WebACL":             {fixed: searches(), without: [][]string{pathsEnding("AWS::WAFv2::WebACL", ".SearchStringBase64"), pathsEnding("AWS::WAFv2::WebACL", ".SearchString")}},
-	"AWS::Scheduler::Schedule": {fixed: map[string]fixed{
+	"AWS::Scheduler::Schedule": {stays: []string{"GroupName"}, fixed: map[string]fixed{
 		"StartDate": marked(someTime, "1927857906"), "EndDate": marked("2031-02-03T04:05:07Z", "1927857907"),
 	}},
 	"AWS::Glue::Database":      {without: [][]string{{"DatabaseName"}, {"DatabaseInput.Name"}}},

@@ -183,3 +183,20 @@ func applyNow(now **bool) {
 		*now = aws.Bool(true)
 	}
 }
+
+// A taker is the binding of a call.
+type taker interface{ Takes(property string) bool }
+
+// untaken are the properties that a database made anew would get by its create, and
+// that one made by another call has to be given afterwards: its password, for one.
+func untaken(r *provider.Request, used, create, modify taker) []string {
+	return slices.DeleteFunc(r.Properties.Keys(), func(p string) bool {
+		return used.Takes(p) || !create.Takes(p) || !modify.Takes(p) || p == "Engine" // which is its source's
+	})
+}
+
+// anyGiven tells whether one of some properties says something: an empty snapshot's
+// name stands for none.
+func anyGiven(r *provider.Request, properties ...string) bool {
+	return slices.ContainsFunc(properties, func(p string) bool { return text(r.Properties, p) != "" && text(r.Properties, p) != "false" })
+}

@@ -103,17 +103,32 @@ func (in clusterInputs) all() []provider.Input {
 	return []provider.Input{in.create, in.restore, in.rewind}
 }
 
+// source is the binding of the call that makes a cluster.
+func (in clusterInputs) source(r *provider.Request) taker {
+	switch {
+	case anyGiven(r, "SnapshotIdentifier"):
+		return in.restore
+	case anyGiven(r, "SourceDBClusterIdentifier", "SourceDbClusterResourceId"):
+		return in.rewind
+	}
+	return in.create
+}
+
+func (in clusterInputs) untaken(modify taker) func(*provider.Request) []string {
+	return func(r *provider.Request) []string { return untaken(r, in.source(r), in.create, modify) }
+}
+
 func createCluster(in clusterInputs) func(context.Context, *provider.Request) (provider.Created, error) {
 	return func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 		var cluster *types.DBCluster
-		switch {
-		case r.Properties.Has("SnapshotIdentifier"):
+		switch in.source(r) {
+		case in.restore:
 			out, err := provider.Invoke(ctx, r, rdsOnce, (*rds.Client).RestoreDBClusterFromSnapshot, in.restore)
 			if err != nil {
 				return provider.Created{}, err
 			}
 			cluster = out.DBCluster
-		case r.Properties.Has("SourceDBClusterIdentifier") || r.Properties.Has("SourceDbClusterResourceId"):
+		case in.rewind:
 			out, err := provider.Invoke(ctx, r, rdsOnce, (*rds.Client).RestoreDBClusterToPointInTime, in.rewind)
 			if err != nil {
 				return provider.Created{}, err
@@ -181,6 +196,7 @@ func dbCluster() provider.Resource {
 		Tags:          rdsTags("cluster"),
 
 		Create:     createCluster(inputs),
+		Untaken:    inputs.untaken(modifyDBClusterInput),
 		Update:     updateBy(rdsClient, (*rds.Client).ModifyDBCluster, modifyDBClusterInput),
 		Delete:     deleteCluster,
 		Gone:       databaseGone,

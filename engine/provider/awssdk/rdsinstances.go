@@ -84,22 +84,35 @@ var databaseAvailable = available("the database", "aws rds wait db-instance-avai
 	return aws.ToString(d.DBInstanceStatus), nil
 })
 
+// databaseSource is the binding of the call that makes an instance.
+func databaseSource(r *provider.Request) taker {
+	switch {
+	case anyGiven(r, "DBSnapshotIdentifier", "DBClusterSnapshotIdentifier"):
+		return restoreDatabaseInput
+	case anyGiven(r, "RestoreTime", "UseLatestRestorableTime", "SourceDbiResourceId", "SourceDBInstanceAutomatedBackupsArn"):
+		return rewindDatabaseInput
+	case anyGiven(r, "SourceDBInstanceIdentifier", "SourceDBClusterIdentifier"):
+		return replicaInput
+	}
+	return createDatabaseInput
+}
+
 // createDatabase makes an instance by the call that its source asks for.
 func createDatabase(ctx context.Context, r *provider.Request) (*types.DBInstance, error) {
-	switch has := r.Properties.Has; {
-	case has("DBSnapshotIdentifier") || has("DBClusterSnapshotIdentifier"):
+	switch databaseSource(r) {
+	case restoreDatabaseInput:
 		out, err := provider.Invoke(ctx, r, rdsOnce, (*rds.Client).RestoreDBInstanceFromDBSnapshot, restoreDatabaseInput)
 		if err != nil {
 			return nil, err
 		}
 		return out.DBInstance, nil
-	case has("RestoreTime") || has("UseLatestRestorableTime") || has("SourceDbiResourceId") || has("SourceDBInstanceAutomatedBackupsArn"):
+	case rewindDatabaseInput:
 		out, err := provider.Invoke(ctx, r, rdsOnce, (*rds.Client).RestoreDBInstanceToPointInTime, rewindDatabaseInput)
 		if err != nil {
 			return nil, err
 		}
 		return out.DBInstance, nil
-	case has("SourceDBInstanceIdentifier") || has("SourceDBClusterIdentifier"):
+	case replicaInput:
 		out, err := provider.Invoke(ctx, r, rdsOnce, (*rds.Client).CreateDBInstanceReadReplica, replicaInput)
 		if err != nil {
 			return nil, err
@@ -156,6 +169,9 @@ func dbInstance() provider.Resource {
 				return provider.Created{}, err
 			}
 			return provider.Created{PhysicalID: aws.ToString(d.DBInstanceIdentifier)}, nil
+		},
+		Untaken: func(r *provider.Request) []string {
+			return untaken(r, databaseSource(r), createDatabaseInput, modifyDatabaseInput)
 		},
 		Update:     updateBy(rdsClient, (*rds.Client).ModifyDBInstance, modifyDatabaseInput),
 		Delete:     deleteDatabase,

@@ -59,6 +59,7 @@ func relatedCluster(typ string, in relatedClusterInputs) provider.Resource {
 		Satellites: []provider.Satellite{clusterRoles()},
 		Tags:       rdsTags("cluster"),
 		Create:     createCluster(in.clusterInputs),
+		Untaken:    in.untaken(in.modify),
 		Update:     updateBy(rdsClient, (*rds.Client).ModifyDBCluster, in.modify),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			c := *r

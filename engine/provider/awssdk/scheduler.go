@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -45,7 +46,7 @@ func schedule() provider.Resource {
 				return provider.Created{}, err
 			}
 			if in.Name == nil { // it is nobody's but this stack's
-				in.Name = aws.String(r.Stack.Name + "-" + r.LogicalID)
+				in.Name = aws.String(nameWithin(r, 64))
 			}
 			out, err := schedulerClient(r.Session).CreateSchedule(ctx, in)
 			if err != nil {
@@ -53,7 +54,13 @@ func schedule() provider.Resource {
 			}
 			return provider.Created{PhysicalID: *in.Name, Attributes: value.NewObject("Arn", aws.ToString(out.ScheduleArn))}, nil
 		},
-		Update: updateBy(schedulerClient, (*scheduler.Client).UpdateSchedule, updateScheduleInput),
+		Update: func(ctx context.Context, r *provider.Request, _ provider.Diff) (provider.Updated, error) {
+			if cmp.Or(text(r.Previous, "GroupName"), "default") != cmp.Or(text(r.Properties, "GroupName"), "default") {
+				return provider.Updated{}, &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"GroupName"}}
+			}
+			_, err := provider.Invoke(ctx, r, schedulerClient, (*scheduler.Client).UpdateSchedule, updateScheduleInput)
+			return provider.Updated{}, err
+		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := schedulerClient(r.Session).DeleteSchedule(ctx, &scheduler.DeleteScheduleInput{Name: &r.PhysicalID, GroupName: group(r)})
 			return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
@@ -85,7 +86,7 @@ func secret() provider.Resource {
 		Update: updateSecret,
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			c := secretsClient(r.Session)
-			if regions := regionsOf(r.Properties); len(regions) > 0 {
+			if regions := replicasBeyond(r.Properties, nil); len(regions) > 0 {
 				_, err := c.RemoveRegionsFromReplication(ctx, &secretsmanager.RemoveRegionsFromReplicationInput{SecretId: &r.PhysicalID, RemoveReplicaRegions: regions})
 				if err != nil {
 					return err
@@ -144,7 +145,7 @@ func updateSecret(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 	if !d.Changed("ReplicaRegions") {
 		return provider.Updated{}, nil
 	}
-	if gone := less(regionsOf(r.Previous), regionsOf(r.Properties)); len(gone) > 0 {
+	if gone := replicasBeyond(r.Previous, r.Properties); len(gone) > 0 {
 		_, err := c.RemoveRegionsFromReplication(ctx, &secretsmanager.RemoveRegionsFromReplicationInput{SecretId: &r.PhysicalID, RemoveReplicaRegions: gone})
 		if err != nil {
 			return provider.Updated{}, err
@@ -154,7 +155,7 @@ func updateSecret(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 	if err != nil {
 		return provider.Updated{}, err
 	}
-	fresh := less(regionsOf(r.Properties), regionsOf(r.Previous))
+	fresh := replicasBeyond(r.Properties, r.Previous)
 	var add []types.ReplicaRegionType
 	for _, region := range in.AddReplicaRegions {
 		for _, f := range fresh {
@@ -171,10 +172,12 @@ func updateSecret(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 	return provider.Updated{}, err
 }
 
-func regionsOf(props *value.Object) []string {
+// replicasBeyond are the regions of the replicas that other does not have, or has
+// with another key: that of a replica cannot be changed.
+func replicasBeyond(props, other *value.Object) []string {
 	var out []string
 	for _, v := range props.List("ReplicaRegions") {
-		if o, ok := v.(*value.Object); ok {
+		if o, ok := v.(*value.Object); ok && !slices.ContainsFunc(other.List("ReplicaRegions"), func(w any) bool { return value.Equal(v, w) }) {
 			out = append(out, text(o, "Region"))
 		}
 	}

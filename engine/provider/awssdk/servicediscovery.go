@@ -215,6 +215,7 @@ func getDiscovery(ctx context.Context, r *provider.Request) (*types.Service, err
 func discoveryService() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::ServiceDiscovery::Service",
+		Name:    "Name",
 		Inputs:  []provider.Input{createDiscoveryInput},
 		Updates: []provider.Input{updateDiscoveryInput},
 		Tags:    cloudMapTags("service"),

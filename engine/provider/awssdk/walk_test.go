@@ -70,6 +70,11 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 	observe := func() { recorded.Observed = read(request(nil, base)) }
 	observe()
 	readable := !gone
+	if readable && res.Read == nil { // the steps have compared what has a reader of its own
+		for _, d := range drift.Compare(&state.Resource{ResourceType: l.typ, Properties: base}, recorded.Observed).Differences {
+			remark("%s is declared as %.60s and read as %.60s", d.Path, chosen.ReplaceAllString(value.JSON(d.Expected), "…"), chosen.ReplaceAllString(value.JSON(d.Actual), "…"))
+		}
+	}
 	for _, name := range sortedNames(typ.Properties) {
 		known := base.Has(name) || name == res.Tags.Property
 		if !typ.Settable(name) || typ.Replaces(name) != schema.InPlace || name == res.Name || known && !readable ||
@@ -179,7 +184,7 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 // was looked for.
 var walks, compared = map[string]int{}, map[string]bool{}
 
-// notCompared are the types with a reader of which the emulator carries none, or none
+// notCompared are the types of which the emulator carries none, or none
 // that it lets one change, in its own words.
 var notCompared = map[string]string{
 	"AWS::AppSync::DataSource":                        "status 404",
@@ -195,11 +200,11 @@ var notCompared = map[string]string{
 	"AWS::DocDB::DBInstance":                          "of a cluster, which see",
 }
 
-// uncompared are types with a reader of which no life tells whether drift is seen,
+// uncompared are types of which no life tells whether drift is seen,
 // and those that are said to be so in vain.
 func uncompared() (left []string) {
 	for _, r := range Resources() {
-		if r.Read != nil && compared[r.Type] == (notCompared[r.Type] != "") {
+		if compared[r.Type] == (notCompared[r.Type] != "") {
 			left = append(left, r.Type)
 		}
 	}

@@ -22,7 +22,7 @@ func desired(r *provider.Request, typ *schema.Type) *value.Object {
 	if r.Name != "" && r.NameProperty != "" && !props.Has(r.NameProperty) {
 		props.Set(r.NameProperty, r.Name)
 	}
-	if r.OwnerTag == "" || r.PhysicalID != "" || typ == nil || typ.TagProperty == "" {
+	if r.OwnerTag == "" || r.PhysicalID != "" || !ownable(typ) {
 		return props
 	}
 	if shape := typ.Properties[typ.TagProperty]; shape != nil && shape.Items == nil {
@@ -39,8 +39,21 @@ func desired(r *provider.Request, typ *schema.Type) *value.Object {
 	return props
 }
 
+// ownable tells whether a type takes the ownership tag: its tags are a map, or a
+// list of keys and values.
+func ownable(typ *schema.Type) bool {
+	if typ == nil || typ.TagProperty == "" {
+		return false
+	}
+	shape := typ.Properties[typ.TagProperty]
+	if shape != nil && shape.Items != nil {
+		return len(shape.Items.Properties) == 0 || shape.Items.Properties["Key"] != nil && shape.Items.Properties["Value"] != nil
+	}
+	return shape == nil || len(shape.Properties) == 0
+}
+
 func tagged(props *value.Object, r *provider.Request, typ *schema.Type) bool {
-	return r.OwnerTag != "" && typ != nil && props.Has(typ.TagProperty)
+	return r.OwnerTag != "" && ownable(typ) && props.Has(typ.TagProperty)
 }
 
 // withoutOwner leaves out the tags that are ours.

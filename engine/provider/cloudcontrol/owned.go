@@ -25,7 +25,7 @@ const mostOwned = 1000
 // request's ownership tag: what the create with it made. "" is nothing.
 func (p *Provider) FindOwned(ctx context.Context, r *provider.Request) (identifier string, err error) {
 	typ, ok := schema.Lookup(r.Type)
-	if !ok || typ.TagProperty == "" || r.OwnerTag == "" {
+	if !ok || !ownable(typ) || r.OwnerTag == "" {
 		return "", ErrUntold
 	}
 	pages := cloudcontrol.NewListResourcesPaginator(client(r), &cloudcontrol.ListResourcesInput{TypeName: &r.Type})

@@ -22,52 +22,69 @@ type difference struct {
 // named, not even unchanged below a container that is replaced.
 func compare(typ *schema.Type, old, want *value.Object) *difference {
 	d := &difference{typ: typ}
-	writeOnly := d.tops(func(t *schema.Type) []string { return t.WriteOnly })
-	known := value.NewObject()
-	for name, v := range old.All() {
-		switch {
-		case !slices.Contains(writeOnly, name):
-			known.Set(name, v)
-		case !want.Has(name):
-			d.removed = append(d.removed, name)
-		}
-	}
-	d.object(nil, known, want)
+	d.object(nil, old, want)
 	return d
-}
-
-func (d *difference) tops(paths func(*schema.Type) []string) []string {
-	if d.typ == nil {
-		return nil
-	}
-	var tops []string
-	for _, p := range paths(d.typ) {
-		top, _, _ := strings.Cut(p, "/")
-		tops = append(tops, top)
-	}
-	return tops
 }
 
 func (d *difference) object(path []string, old, want *value.Object) {
 	for name, v := range want.All() {
 		p := append(slices.Clip(path), name)
 		was, ok := old.Get(name)
-		switch {
-		case ok && value.Equal(was, v), d.fixed(p):
+		switch again := d.unread(p, v); {
+		case d.fixed(p), ok && !again && value.Equal(was, v):
+		case d.writeOnly(p):
+			d.ops = append(d.ops, operation("add", pointer(p), d.withoutFixed(p, v)))
 		case ok && d.fixedBelow(p) && objects(was, v):
 			d.object(p, was.(*value.Object), v.(*value.Object))
-		case ok:
+		case ok && !again && !d.unread(p, was):
 			d.ops = append(d.ops, operation("replace", pointer(p), v))
 		default:
 			d.ops = append(d.ops, operation("add", pointer(p), v))
 		}
 	}
 	for name := range old.All() {
-		if p := append(slices.Clip(path), name); !want.Has(name) && !d.fixed(p) {
-			op := value.NewObject("op", "remove", "path", pointer(p))
-			d.ops = append(d.ops, op)
+		switch p := append(slices.Clip(path), name); {
+		case want.Has(name), d.fixed(p):
+		case d.writeOnly(p):
+			d.removed = append(d.removed, strings.Join(p, "."))
+		default:
+			d.ops = append(d.ops, value.NewObject("op", "remove", "path", pointer(p)))
 		}
 	}
+}
+
+func (d *difference) writeOnly(path []string) bool {
+	return d.typ != nil && slices.Contains(d.typ.WriteOnly, strings.Join(path, "/"))
+}
+
+// unread tells whether a value has something that the model lacks and that a patch
+// may name.
+func (d *difference) unread(path []string, v any) bool {
+	if d.fixed(path) || d.writeOnly(path) {
+		return !d.fixed(path)
+	}
+	switch v := v.(type) {
+	case []any: // not all schemas say * for an element
+		return slices.ContainsFunc(v, func(e any) bool { return d.unread(append(slices.Clip(path), "*"), e) || d.unread(path, e) })
+	case *value.Object:
+		return slices.ContainsFunc(v.Keys(), func(name string) bool { return d.unread(append(slices.Clip(path), name), v.Value(name)) })
+	}
+	return false
+}
+
+// withoutFixed is a value without the members that a patch may not name.
+func (d *difference) withoutFixed(path []string, v any) any {
+	o, ok := v.(*value.Object)
+	if !ok {
+		return v
+	}
+	out := value.NewObject()
+	for name, member := range o.All() {
+		if p := append(slices.Clip(path), name); !d.fixed(p) {
+			out.Set(name, d.withoutFixed(p, member))
+		}
+	}
+	return out
 }
 
 func objects(a, b any) bool {

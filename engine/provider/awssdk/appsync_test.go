@@ -1,0 +1,52 @@
+package awssdk
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// The parts of an API are recorded as the cdkd command line records them, and go by
+// that id as by CloudFormation's (S-49, T-249).
+func TestGraphPartIDs(t *testing.T) {
+	const api = "arn:aws:appsync:eu-west-1:123456789012:apis/a"
+	rec := startRecorder(t)
+	for _, tt := range []struct{ typ, props, id, attribute, arn, deletes string }{
+		{"DataSource", `{"ApiId": "a", "Name": "n", "Type": "NONE"}`, "a|n", "DataSourceArn", api + "/datasources/n", "/v1/apis/a/datasources/n\n"},
+		{"Resolver", `{"ApiId": "a", "TypeName": "t", "FieldName": "f"}`, "a|t|f", "ResolverArn", api + "/types/t/resolvers/f", "/v1/apis/a/types/t/resolvers/f\n"},
+		{"ApiKey", `{"ApiId": "a"}`, "a|made", "Arn", api + "/apikey/made", "/v1/apis/a/apikeys/made\n"},
+	} {
+		t.Run(tt.typ, func(t *testing.T) {
+			r := &provider.Request{Session: rec.session(), Stack: stack, LogicalID: "Res", Type: "AWS::AppSync::" + tt.typ, Properties: object(t, tt.props)}
+			d := provider.Drive(describe(t, r.Type), nil)
+			made, err := d.Create(t.Context(), r)
+			if err != nil || made.PhysicalID != tt.id || made.Attributes.String(tt.attribute) != tt.arn {
+				t.Errorf("made %q as %q: %v", made.PhysicalID, made.Attributes.String(tt.attribute), err)
+			}
+			for _, r.PhysicalID = range []string{tt.id, tt.arn} {
+				if id, err := d.Adopt(t.Context(), r); id != tt.id {
+					t.Errorf("%s is adopted as %q: %v", r.PhysicalID, id, err)
+				}
+				rec.take()
+				_, err := d.Delete(t.Context(), r)
+				if sent := fmt.Sprint(rec.take()); err != nil || !strings.Contains(sent, tt.deletes) {
+					t.Errorf("%s is deleted by %s: %v", r.PhysicalID, sent, err)
+				}
+			}
+		})
+	}
+}
+
+func TestGraphKey(t *testing.T) {
+	s := emulated(t)
+	// The emulator tells times with a fraction, which the SDK cannot read.
+	defer moto.RemoveFault(moto.AddFault(sandbox.Fault{Service: "appsync", Replace: [2]string{".0", ""}}))
+	api := lastSegment(made(t, s, "AWS::AppSync::GraphQLApi", "", `{"Name": "keyed", "AuthenticationType": "API_KEY"}`), "/")
+	life{typ: "AWS::AppSync::ApiKey", deletedOnce: true, steps: []step{
+		{name: "described", props: fmt.Sprintf(`{"ApiId": %q, "Description": "one"}`, api)},
+		{name: "described otherwise", props: fmt.Sprintf(`{"ApiId": %q, "Description": "two"}`, api)},
+	}}.run(t, s)
+}

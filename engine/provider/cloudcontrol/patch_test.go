@@ -1,0 +1,35 @@
+package cloudcontrol
+
+import (
+	"testing"
+
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// What is write-only deep in a property decides only where it is used (T-1005).
+func TestPatchAroundWriteOnlyMembers(t *testing.T) {
+	typ := &schema.Type{WriteOnly: []string{"A/Once", "A/Secret", "B/Secret", "C"}, CreateOnly: []string{"A/Once", "C/Once"}}
+	for _, tt := range []struct{ old, want, patch string }{
+		{`{"A":{"Once":1},"N":1}`, `{"A":{"Once":1},"N":2}`, `[{"op":"replace","path":"/N","value":2}]`},
+		{`{"A":{"Once":1,"Secret":1}}`, `{"A":{"Once":1,"Secret":1}}`, `[{"op":"add","path":"/A/Secret","value":1}]`},
+		{`{"B":{"Secret":1,"N":1}}`, `{"B":{"Secret":1,"N":1}}`, `[{"op":"add","path":"/B","value":{"Secret":1,"N":1}}]`},
+		{`{"B":{"N":1}}`, `{}`, `[{"op":"remove","path":"/B"}]`},
+		{`{"C":{"Once":1,"N":1}}`, `{"C":{"Once":1,"N":1}}`, `[{"op":"add","path":"/C","value":{"N":1}}]`},
+	} {
+		old, _ := value.ParseObject([]byte(tt.old))
+		want, _ := value.ParseObject([]byte(tt.want))
+		if d := compare(typ, old, want); value.JSON(d.ops) != tt.patch || d.partial() != "" {
+			t.Errorf("%s to %s: %s %s, want %s", tt.old, tt.want, value.JSON(d.ops), d.partial(), tt.patch)
+		}
+	}
+}
+
+// Tags of another form than a map or a list of pairs get none of ours (S-213).
+func TestOwnershipTagOfOddTags(t *testing.T) {
+	typ, _ := schema.Lookup("AWS::CloudFront::AnycastIpList")
+	if got := desired(&provider.Request{OwnerTag: "ours", Properties: value.NewObject()}, typ); got.Len() > 0 {
+		t.Errorf("sent is %s", value.JSON(got))
+	}
+}

@@ -1,0 +1,288 @@
+// Package model reads a resource from its service as Cloud Control's read handler
+// would: by the primary identifier of its schema, and in the schema's names.
+//
+// It lets the sandbox's Cloud Control tell of what direct calls made, so that drift
+// and import of those types can be tried. It shares nothing with the providers,
+// which it is there to check.
+package model
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/org/cdkd-action/engine/schema"
+)
+
+type object = map[string]any
+
+// A step adds to what is known of a resource, which is its identifier at first.
+type step func(ctx context.Context, config aws.Config, m object) error
+
+// Reads tells whether it is written down how to read a type.
+func Reads(typeName string) bool { return steps[typeName] != nil }
+
+// Read returns the properties of a resource. An error says that there is none of
+// that identifier, or that nobody wrote down how to read its type.
+func Read(ctx context.Context, config aws.Config, t *schema.Type, identifier string) (map[string]any, error) {
+	parts := strings.Split(identifier, "|")
+	if !Reads(t.Name) || len(parts) != len(t.PrimaryIdentifier) {
+		return nil, fmt.Errorf("%s %q cannot be read", t.Name, identifier)
+	}
+	m := object{}
+	for i, name := range t.PrimaryIdentifier {
+		m[name] = parts[i]
+	}
+	for _, step := range steps[t.Name] {
+		if err := step(ctx, config, m); err != nil {
+			return nil, err
+		}
+	}
+	return conform(m, &schema.Property{Properties: t.Properties}).(object), nil
+}
+
+var errNone = errors.New("there is none")
+
+// ask is a step that makes a call. Of its input, in says "Member=Property", with []
+// behind the member for a list of one and ' before what is meant as it stands. out
+// says "Property=Path" of the answer, or only the path of what is to be taken whole.
+func ask[C, O, In, Out any](client func(aws.Config, ...func(*O)) *C, call func(*C, context.Context, *In, ...func(*O)) (*Out, error), in, out string) step {
+	return func(ctx context.Context, config aws.Config, m object) error {
+		members := object{}
+		for field := range strings.FieldsSeq(in) {
+			member, property, renamed := strings.Cut(field, "=")
+			if !renamed {
+				property = member
+			}
+			v := m[property]
+			if literal, ok := strings.CutPrefix(property, "'"); ok {
+				v = literal
+			}
+			member, list := strings.CutSuffix(member, "[]")
+			if list {
+				v = []any{v}
+			}
+			members[member] = v
+		}
+		input := new(In)
+		if err := json.Unmarshal([]byte(encoded(members)), input); err != nil {
+			return err
+		}
+		output, err := call(client(config), ctx, input)
+		if err != nil {
+			return err
+		}
+		return take(m, pruned(parsed(encoded(output))), out)
+	}
+}
+
+func take(m object, from any, what string) error {
+	for field := range strings.FieldsSeq(what) {
+		if property, path, ok := strings.Cut(field, "="); ok {
+			m[property] = at(from, path)
+		} else if whole, ok := at(from, field).(object); ok {
+			maps.Copy(m, whole)
+		} else {
+			return errNone
+		}
+	}
+	return nil
+}
+
+// at follows a path with dots, in which 0 is the first of a list and * each.
+func at(v any, path string) any {
+	name, rest, _ := strings.Cut(path, ".")
+	if name == "" {
+		return v
+	}
+	if o, ok := v.(object); ok {
+		return at(o[name], rest)
+	}
+	var each []any
+	for _, element := range list(v) {
+		if name == "0" {
+			return at(element, rest)
+		}
+		each = append(each, at(element, rest))
+	}
+	return pruned(each)
+}
+
+// called is a step that gives values the names that they have in the schema.
+func called(what string) step { return inEach(".", what) }
+
+// inEach is called for the object at a path, or for each of a list there.
+func inEach(path, what string) step {
+	return edit(func(m object) {
+		there := at(m, path)
+		for _, v := range append([]any{there}, list(there)...) {
+			if o, ok := v.(object); ok {
+				_ = take(o, o, what) // nothing is taken whole
+			}
+		}
+	})
+}
+
+// without is a step for a property of which the service has another form.
+func without(property string) step { return edit(func(m object) { delete(m, property) }) }
+
+// within is a step that takes the named groups of a pattern out of a property.
+func within(property, pattern string) step {
+	return goneWhen(func(m object) bool {
+		re := regexp.MustCompile(pattern)
+		groups := re.FindStringSubmatch(text(m[property]))
+		for i, group := range groups {
+			m[re.SubexpNames()[i]] = pruned(group)
+		}
+		return groups == nil
+	})
+}
+
+// theOne is a step that finds the resource by a property in the list called All.
+func theOne(property string) step {
+	return func(_ context.Context, _ aws.Config, m object) error {
+		for _, v := range list(m["All"]) {
+			if at(v, property) == m[property] {
+				return take(m, v, ".")
+			}
+		}
+		return errNone
+	}
+}
+
+// edit is a step for what takes more than another name.
+func edit(do func(m object)) step {
+	return func(_ context.Context, _ aws.Config, m object) error {
+		do(m)
+		return nil
+	}
+}
+
+// optional is a step for a part whose absence the service says by an error.
+func optional(s step) step {
+	return func(ctx context.Context, config aws.Config, m object) error {
+		_ = s(ctx, config, m)
+		return ctx.Err()
+	}
+}
+
+// goneWhen is a step for what a service goes on telling of after its delete.
+func goneWhen(gone func(m object) bool) step {
+	return func(_ context.Context, _ aws.Config, m object) error {
+		if gone(m) {
+			return errNone
+		}
+		return nil
+	}
+}
+
+// conform leaves of a value what the schema has, in its spelling and form.
+func conform(v any, shape *schema.Property) any {
+	if shape == nil {
+		return v
+	}
+	switch v := v.(type) {
+	case string:
+		if shape.Type != "string" && (shape.Type != "" || strings.HasPrefix(v, "{")) {
+			return parsed(v)
+		}
+	case []any:
+		if shape.Type == "object" { // tags
+			tags := object{}
+			for _, tag := range v {
+				tags[text(at(tag, "Key"))] = at(tag, "Value")
+			}
+			return tags
+		}
+		for i := range v {
+			v[i] = conform(v[i], shape.Items)
+		}
+	case object:
+		return conformObject(v, shape)
+	}
+	return v
+}
+
+func conformObject(o object, shape *schema.Property) any {
+	switch {
+	case shape.Items != nil && (o["Quantity"] != nil || o["Items"] != nil):
+		return conform(o["Items"], shape)
+	case shape.Items != nil: // tags
+		var tags []any
+		for _, key := range slices.Sorted(maps.Keys(o)) {
+			tags = append(tags, object{"Key": key, "Value": o[key]})
+		}
+		return tags
+	case len(shape.Properties) == 0:
+		return o
+	}
+	out := object{}
+	for name, member := range shape.Properties {
+		for has, v := range o {
+			if strings.EqualFold(has, name) {
+				if v = conform(v, member); v != nil {
+					out[name] = v
+				}
+			}
+		}
+	}
+	return out
+}
+
+// pruned is a value without what is empty, nil when that is all of it.
+func pruned(v any) any {
+	switch v := v.(type) {
+	case object:
+		maps.DeleteFunc(v, func(_ string, member any) bool { return pruned(member) == nil })
+		if len(v) == 0 {
+			return nil
+		}
+	case []any:
+		for _, element := range v {
+			pruned(element)
+		}
+		if len(v) == 0 {
+			return nil
+		}
+	case string:
+		if v == "" {
+			return nil
+		}
+	}
+	return v
+}
+
+func encoded(v any) string {
+	b, err := json.Marshal(v)
+	if err != nil {
+		panic(err) // it came as JSON or XML
+	}
+	return string(b)
+}
+
+// parsed is the value of JSON, and any other text itself.
+func parsed(text string) (v any) {
+	d := json.NewDecoder(strings.NewReader(text))
+	d.UseNumber()
+	if !json.Valid([]byte(text)) || d.Decode(&v) != nil {
+		return text
+	}
+	return v
+}
+
+func text(v any) string {
+	s, _ := v.(string)
+	return s
+}
+
+func list(v any) []any {
+	l, _ := v.([]any)
+	return l
+}

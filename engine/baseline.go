@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
+	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -85,7 +87,7 @@ func (d *deployment) captureBaseline(ctx context.Context) error {
 	eachRow(ctx, rows, readsAtOnce, func(ctx context.Context, i int, id string, row *state.Resource) {
 		var known bool
 		if found[i], errs[i], known = d.readBacks.of(id, row); !known {
-			found[i], errs[i] = d.observed(ctx, id, row)
+			found[i], errs[i] = d.nextBaseline(ctx, id, row)
 		}
 	})
 	if ctx.Err() != nil {
@@ -111,4 +113,46 @@ func (d *deployment) captureBaseline(ctx context.Context) error {
 		return changed, nil
 	}, nil)
 	return errors.Join(unread, err)
+}
+
+// givenOnly are properties that no update of others changes on the side.
+var givenOnly = []string{"Tags", "ManagedPolicyArns", "PermissionsBoundary", "SecurityGroupIngress"}
+
+// nextBaseline reads a resource back after a deploy. An update sends what the app
+// changed, so what had drifted beside that still has, and keeps its baseline.
+func (d *deployment) nextBaseline(ctx context.Context, id string, row *state.Resource) (*value.Object, error) {
+	found, err := d.observed(ctx, id, row)
+	was := d.asRead.Row(id)
+	if err != nil || was == nil || was.PhysicalID != row.PhysicalID {
+		return found, err
+	}
+	unlike := d.againstTemplate(row, found).Properties()
+	var taken []string
+	for _, name := range drift.Compare(was, d.withoutAttached(was, found)).Properties() {
+		declared, given := row.Properties.Has(name), slices.Contains(givenOnly, name)
+		switch {
+		case !value.Equal(was.Properties.Value(name), row.Properties.Value(name)):
+			if given && slices.Contains(unlike, name) {
+				found.Delete(name) // of these only the difference was sent
+			}
+		case declared && found.Has(name) && !slices.Contains(unlike, name):
+		case !declared && !given:
+			taken = append(taken, name)
+		case was.Observed.Has(name):
+			found.Set(name, was.Observed.Value(name))
+		default:
+			found.Delete(name)
+		}
+	}
+	if taken != nil {
+		d.observe(Event{Kind: Notice, LogicalID: id, Type: row.ResourceType,
+			Text: "not declared, and changed with this update or by hand before it: " + strings.Join(taken, ", ") + "; drift goes by what is there now"})
+	}
+	return found, nil
+}
+
+// againstTemplate compares what was read with what a row declares.
+func (d *deployment) againstTemplate(row *state.Resource, found *value.Object) drift.Comparison {
+	declared := &state.Resource{ResourceType: row.ResourceType, Properties: row.Properties}
+	return drift.Compare(declared, d.withoutAttached(declared, found))
 }

@@ -59,6 +59,9 @@ func (e *Engine) drift(ctx context.Context, run *result.DriftRun, opt DriftOptio
 	reads, cancel := e.config.Window.Interruptible(ctx)
 	defer cancel()
 	found, unlisted := e.driftRecords(reads, opt)
+	if unlisted == nil && !slices.ContainsFunc(found, func(r driftRecords) bool { return len(r.refs) > 0 }) {
+		e.observe(Event{Kind: Warning, Text: "no stack is recorded, so nothing is compared: are state-bucket and state-prefix those of the deploys?"})
+	}
 	opt.Concurrency = cmp.Or(opt.Concurrency, 4)
 	opt.ResourceTimeout = cmp.Or(opt.ResourceTimeout, 30*time.Minute)
 	for _, r := range found {
@@ -209,7 +212,7 @@ func (c *comparing) finish(err error) {
 			err = &InterruptedError{}
 		}
 		s.Outcome, s.Reason = Classify(err)
-		s.Message, s.Remedy, s.Page = c.e.config.Secrets.Mask(err.Error()), Remedy(err), c.e.page(err)
+		s.Message, s.Remedy, s.Page = c.e.config.Secrets.Mask(err.Error()), c.e.Aim(Remedy(err)), c.e.page(err)
 	case s.Drifted() && c.opt.Mode == result.DriftDetect:
 		s.Outcome, s.Page = result.Drifted, guide.Drifted.URL(c.e.config.Version)
 	case s.Incomparable(), left > 0 && !s.Declined:
@@ -312,6 +315,9 @@ func (c *comparing) compareRow(ctx context.Context, logicalID string, row *state
 	}
 	found = c.withoutAttached(row, found)
 	r.Comparison = drift.Compare(row, found)
+	if len(r.Differences) > 0 {
+		c.learnSecrets(ctx, row)
+	}
 	for i := range r.Differences {
 		f := &r.Differences[i]
 		f.Expected, _ = c.e.config.Secrets.Redact(f.Expected, nil)

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/org/cdkd-action/engine"
@@ -69,5 +70,22 @@ func TestFirstDeployOfAStackOfCloudFormation(t *testing.T) {
 			}
 			f.unchanged()
 		})
+	}
+}
+
+// An import says what CloudFormation goes on to own, and a migration which parameters
+// a deploy would set back (S-315).
+func TestImportWarnsOfWhatCloudFormationHas(t *testing.T) {
+	f := form(t, `{"Parameters": {"Stage": {"Type": "String", "Default": "test"}}, "Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`)
+	if _, err := f.export(func(o *engine.ExportOptions) { o.Parameters = map[string]string{"Stage": "production"} }); err != nil {
+		t.Fatal(err)
+	}
+	for migrate, want := range map[bool]string{false: "has two owners", true: "parameter Stage has another value"} {
+		var said atomic.Bool
+		config := configOn(t, f.aws)
+		config.Observe = func(ev engine.Event) { said.CompareAndSwap(false, strings.Contains(ev.Text, want)) }
+		if _, err := engine.New(config).Import(t.Context(), engine.ImportOptions{Selection: f.selection(), DryRun: true, FromCloudFormation: migrate}); err != nil || !said.Load() {
+			t.Errorf("%q was not said: %v", want, err)
+		}
 	}
 }

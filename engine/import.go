@@ -167,6 +167,12 @@ func (e *Engine) Import(ctx context.Context, opt ImportOptions) (*Imported, erro
 	if err := i.look(ctx); err != nil {
 		return nil, err
 	}
+	if t.parent == nil && i.before.record == nil {
+		if status, _ := e.cloudFormation(i.deployment).Status(ctx, t.Name); status != "" {
+			i.warn("CloudFormation has a stack %s (%s): what is imported from it has two owners, and either may delete it. To take the stack over: %s",
+				t.Name, status, migration(t.Name, ""))
+		}
+	}
 	return i.out, i.carryOut(ctx)
 }
 

@@ -81,8 +81,7 @@ func (i *importing) holdToTemplate(row *state.Resource) (differs, untold []strin
 	if row == nil || row.Observed == nil {
 		return nil, nil
 	}
-	declared := &state.Resource{ResourceType: row.ResourceType, Properties: row.Properties}
-	c := drift.Compare(declared, i.withoutAttached(declared, row.Observed))
+	c := i.againstTemplate(row, row.Observed)
 	for _, g := range c.Gaps {
 		if g.Why == drift.Untold {
 			untold = append(untold, g.Path.Property())
@@ -110,7 +109,7 @@ func (i *importing) find(ctx context.Context, r *template.Resource) error {
 	case is[*NotReadableError](err), is[*provider.Unroutable](err):
 		found.Outcome = SkippedNoImpl
 	case err != nil:
-		found.Outcome = ImportFailed
+		found.Outcome, row = ImportFailed, i.before.record.Row(r.LogicalID) // what could not be read stays as it is recorded
 	default:
 		found.PhysicalID = row.PhysicalID
 	}
@@ -120,7 +119,7 @@ func (i *importing) find(ctx context.Context, r *template.Resource) error {
 	i.mu.Lock()
 	i.found[r.LogicalID] = found
 	i.mu.Unlock()
-	if err == nil {
+	if row != nil {
 		i.world.mu.Lock()
 		i.world.record.Set(r.LogicalID, row)
 		i.world.mu.Unlock()

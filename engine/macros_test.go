@@ -104,7 +104,7 @@ func TestMacros(t *testing.T) {
 		t.Fatalf("deploy: %v, %s %s", err, run.Outcome, run.Stacks[0].Message)
 	}
 	// Last comes whether it has the stack: the app declares a name.
-	if want := "CreateChangeSet,DescribeChangeSet,GetTemplate,DeleteStack,"; strings.Join(f.actions, ",") != want+want+"DescribeStacks" {
+	if want := "CreateChangeSet,DescribeChangeSet,GetTemplate,DeleteStack,DescribeStacks"; strings.Join(f.actions, ",") != want+","+want {
 		t.Errorf("CloudFormation was asked %v", f.actions)
 	}
 	lent, err := url.Parse(f.lent)

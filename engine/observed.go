@@ -44,6 +44,9 @@ func (d *deployment) readNow(ctx context.Context, logicalID string, row *state.R
 	}
 	req := d.request(logicalID, row.ResourceType)
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
+	if d.t.Template == nil { // no deploy is at work
+		req.Recorded = func(typ string) ([]*value.Object, error) { return d.recordedOfType(ctx, typ) }
+	}
 	var found *value.Object
 	err = retry.Do(ctx, retry.ForReading(), retry.Task{Name: logicalID, Draining: req.Draining}, func(ctx context.Context) (err error) {
 		found, err = decision.Provider.Read(ctx, req)
@@ -58,6 +61,33 @@ func (d *deployment) readNow(ctx context.Context, logicalID string, row *state.R
 		return nil, fmt.Errorf("read %s (%s) %s: %w", logicalID, row.ResourceType, row.PhysicalID, errors.New("the answer is empty"))
 	}
 	return found, nil
+}
+
+// recordedOfType are the properties of the resources of a type in the stack's region.
+func (d *deployment) recordedOfType(ctx context.Context, typ string) (found []*value.Object, err error) {
+	all, err := d.recordedElsewhere(ctx)
+	for _, s := range all {
+		if s.Region != d.t.Region {
+			continue
+		}
+		if s.Record == nil {
+			return nil, s.Err
+		}
+		for _, row := range s.Record.Resources {
+			if row.ResourceType == typ {
+				found = append(found, row.Properties)
+			}
+		}
+	}
+	return found, err
+}
+
+// learnSecrets has those of a row masked wherever somebody has copied them to. Who may
+// not read them goes without.
+func (d *deployment) learnSecrets(ctx context.Context, row *state.Resource) {
+	if secretive(row.Properties) {
+		_, _ = d.scope.ResolveRecorded(ctx, row.Properties)
+	}
 }
 
 // storable is what was read without secrets. Where the record has a secret's

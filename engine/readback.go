@@ -90,7 +90,7 @@ func (b *readBacks) read(id string) {
 	}
 	ctx, cancel := context.WithTimeout(b.ctx, readLimit)
 	defer cancel()
-	observed, err := b.d.observed(ctx, id, row)
+	observed, err := b.d.nextBaseline(ctx, id, row)
 	if err != nil && !is[*NotReadableError](err) {
 		return // CaptureBaselines tries again, and says what it cannot read
 	}

@@ -171,6 +171,7 @@ func (d *deployment) lookAgain(ctx context.Context, logicalID string, row *state
 		r.Refresh, r.Reason = RefreshRefused, "the record forbids a baseline: "+row.BaselineRefusalReason
 		return r, nil
 	}
+	d.learnSecrets(ctx, row)
 	found, err := d.observed(ctx, logicalID, row)
 	switch {
 	case errors.As(err, new(*NotReadableError)):

@@ -191,6 +191,9 @@ func (i *importing) deployedFrom(live *cloudformation.Live) error {
 				missing = append(missing, p.Name)
 			}
 		}
+		if text, has := value.Text(p.Default); ok && has && !p.NoEcho && v != text {
+			i.warn("parameter %s has another value in CloudFormation than its Default: give it with parameters on every deploy, since no earlier value is kept", p.Name)
+		}
 		if stored, had := live.Stored[p.Name]; had && !p.NoEcho {
 			// What its name leads to by now, the resources do not have.
 			v, *p = stored, p.Plain()

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -12,6 +13,8 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -59,7 +62,8 @@ func (s *step) importStack(ctx context.Context) error {
 	}
 	s.done(i.Saved)
 	if failed := i.Count(engine.ImportFailed); failed > 0 {
-		s.surface.Warning(ci.Annotation{Title: "Stack " + refText(i.Ref), Message: fmt.Sprintf("%s could not be imported; the log says why", amount.Of(failed, "resource"))})
+		s.surface.Warning(ci.Annotation{Title: "Stack " + refText(i.Ref), Message: fmt.Sprintf("%s could not be imported; the log says why", amount.Of(failed, "resource")), Page: guide.ImportRefused.URL(version)})
+		return cmp.Or(shown, s.partial(result.ReasonResource))
 	}
 	return shown
 }

@@ -66,7 +66,7 @@ inputs:
     required: false
     default: 'false'
   parameters:
-    description: 'Values of template parameters, as `Name=value` for every stack that has the parameter or `Stack:Name=value` for one. A value of several lines needs the form of an object, whose values the function toJSON makes of secrets. Takes a list of name=value, one entry a line, or a JSON object.'
+    description: 'Values of template parameters, as `Name=value` for every stack that has the parameter or `Stack:Name=value` for one. One that is not given has its Default, whatever an earlier deploy gave. A value of several lines needs the form of an object, whose values the function toJSON makes of secrets. Takes a list of name=value, one entry a line, or a JSON object.'
     required: false
   region:
     description: 'The AWS region of stacks that do not name one; for `state migrate`, the one in the old bucket''s name. Without it, `AWS_REGION` or the profile''s; where none of them names one, us-east-1, with a warning.'

@@ -89,10 +89,6 @@ func (s *Surface) SetRun(run *result.Run, end Ending) error {
 	unaddressed, pending := []result.Unaddressed{}, []result.Pending{}
 	var lock *result.Lock
 	outputs := value.NewObject()
-	of := map[string]int{}
-	for _, st := range run.Stacks {
-		of[st.Name]++
-	}
 	for _, st := range run.Stacks {
 		unaddressed = append(unaddressed, st.Unaddressed...)
 		pending = append(pending, st.Pending...)
@@ -100,11 +96,7 @@ func (s *Surface) SetRun(run *result.Run, end Ending) error {
 			lock = st.Lock
 		}
 		if st.Outputs.Len() > 0 {
-			key := st.Name
-			if of[key] > 1 {
-				key += " (" + st.Place() + ")"
-			}
-			outputs.Set(key, st.Outputs)
+			outputs.Set(st.Name+run.Apart(st), st.Outputs)
 		}
 	}
 	lockJSON := ""

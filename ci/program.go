@@ -175,7 +175,7 @@ func bind(cmd *cobra.Command, g given, in Input) {
 	// The flag library takes the first `quoted` word for the value's name.
 	usage = strings.ReplaceAll(usage, "`", "")
 	flags := cmd.Flags()
-	flag := flags.VarPF(&collector{g: g, in: in}, in.Name, "", usage)
+	flag := flags.VarPF(&collector{g: g, in: in}, in.Name, map[string]string{"context": "c", "yes": "y", "force": "f"}[in.Name], usage)
 	if !in.isBool() {
 		return
 	}

@@ -80,7 +80,7 @@ var table = []Input{
 	{Name: "ignore-errors", Field: func(in *Inputs) any { return &in.IgnoreErrors }, Default: "false", Commands: readApp,
 		Description: "Go on although the app reports errors. `strict` wins over it."},
 	{Name: "parameters", Field: func(in *Inputs) any { return &in.Parameters }, Commands: []Name{Deploy, Diff, Check, Import, Export, Scrub}, Secret: true,
-		Description: "Values of template parameters, as `Name=value` for every stack that has the parameter or `Stack:Name=value` for one. A value of several lines needs the form of an object, whose values the function toJSON makes of secrets."},
+		Description: "Values of template parameters, as `Name=value` for every stack that has the parameter or `Stack:Name=value` for one. One that is not given has its Default, whatever an earlier deploy gave. A value of several lines needs the form of an object, whose values the function toJSON makes of secrets."},
 
 	{Name: "region", Field: func(in *Inputs) any { return &in.Region }, Commands: slices.Concat(onState, []Name{StateMigrate, Synth, List}),
 		Description: "The AWS region of stacks that do not name one; for `state migrate`, the one in the old bucket's name. Without it, `AWS_REGION` or the profile's; where none of them names one, us-east-1, with a warning."},
@@ -99,7 +99,7 @@ var table = []Input{
 		Description: "Update resources in AWS back to what is recorded. What can only be replaced, or was deleted, is left and reported."},
 	{Name: "fail", Field: func(in *Inputs) any { return &in.Fail }, Default: "false", Commands: []Name{Diff, Scrub},
 		Description: "Exit with 1 when something would change; for `scrub`, when a secret was found."},
-	{Name: "yes", Field: func(in *Inputs) any { return &in.Yes }, Default: "false", Commands: slices.Concat(changing, []Name{Bootstrap, GC, OrphanPaths, Import, Export, StateOrphan, StateMigrate, EventsPrune, Drift}),
+	{Name: "yes", Field: func(in *Inputs) any { return &in.Yes }, Default: "false", Commands: slices.Concat(changing, []Name{Bootstrap, GC, OrphanPaths, Import, Export, StateOrphan, StateMigrate, StateRefresh, EventsPrune, Drift}),
 		Description: "Consent to what would be asked on a terminal. Without a terminal, commands that would ask need it."},
 	{Name: "require-approval", Field: func(in *Inputs) any { return &in.RequireApproval }, Default: string(ApprovalNever), Commands: []Name{Deploy},
 		Allowed:     []string{string(ApprovalNever), string(ApprovalBroadening), string(ApprovalAnyChange)},

@@ -27,6 +27,22 @@ type Account struct {
 	RoleARN string // as Config.RoleARN
 }
 
+// A RoleError says that STS refuses a session of a role. Whatever was to be asked
+// with it failed for that.
+type RoleError struct {
+	ARN string
+	Err error
+}
+
+func (e *RoleError) Error() string { return fmt.Sprintf("assume role %s: %v", e.ARN, e.Err) }
+
+func (e *RoleError) Unwrap() error { return e.Err }
+
+// Remedy says what to do about it.
+func (e *RoleError) Remedy() string {
+	return "look whether role " + e.ARN + " exists, and whether its trust policy lets this job or its credentials assume it"
+}
+
 // ofAccount is the engine of another account.
 func (e *Engine) ofAccount(a Account) *Engine {
 	config := e.config

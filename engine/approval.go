@@ -68,11 +68,11 @@ func (e *Engine) agree(ctx context.Context, sel *selected, opt *DeployOptions, r
 // errNotPlanned says that a stack could not be planned. Why is in its result.
 var errNotPlanned = fmt.Errorf("what would be done could not be told")
 
-// planAll compares all stacks with what is recorded now, so that none waits for
-// another.
+// planAll compares all stacks with what is recorded now, each after those that it
+// depends on, whether or not these can be planned.
 func (e *Engine) planAll(ctx context.Context, sel *selected, limit int, run *result.Run, opt DeployOptions, agreed map[string]*agreement) {
 	apart := *sel
-	apart.after = nil
+	apart.regardless = true
 	opt.DryRun = true
 	custodies := map[*portion]*custody{}
 	for _, p := range sel.portions {
@@ -99,6 +99,9 @@ func (d *deployment) stillAgreed(etag state.ETag) error {
 		return nil
 	}
 	a := d.opt.agreed[d.t.key()]
+	if d.pending.since != nil {
+		etag = *d.pending.since // to record what was open is no change by another run
+	}
 	if a.plan == nil || etag != a.etag {
 		return &PlanChangedError{
 			What: fmt.Sprintf("stack %s in %s was changed by another run since its plan was approved; nothing of it was touched", d.t.Name, d.t.Region),

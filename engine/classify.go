@@ -18,6 +18,9 @@ func Remedy(err error) string {
 	if errors.Is(err, context.Canceled) {
 		return ""
 	}
+	if role, ok := errors.AsType[*RoleError](err); ok {
+		return role.Remedy()
+	}
 	r, ok := errors.AsType[interface {
 		error
 		Remedy() string

@@ -26,6 +26,8 @@ type custody struct {
 	live map[state.Ref]member // as far as the run has come
 	held map[thing]*hold
 
+	rehearsed sync.Map // plans that are not carried out, by the keys of their targets
+
 	reading  sync.Mutex
 	others   map[state.Ref]*state.Record // of stacks that are not live, as they were first read
 	surveyed []state.Surveyed            // the records of all stacks; nil: not read

@@ -48,6 +48,7 @@ type DeployOptions struct {
 	// locked or changed. Its error, an *ApprovalError or a *PlanChangedError, is
 	// the run's.
 	Approve func(rehearsal *result.Run) error
+	among   []Locked              // all stacks of the run
 	agreed  map[string]*agreement // by stack; nil when nobody was asked
 
 	LockWait         time.Duration // beyond the ordinary attempts
@@ -105,6 +106,9 @@ func (e *Engine) Deploy(ctx context.Context, opt DeployOptions) (*result.Run, er
 	}
 	defer sel.closePublishers()
 	var late sync.Map // the stacks that were put off
+	for _, t := range sel.targets {
+		opt.among = append(opt.among, Locked{state.Ref{Stack: t.Name, Region: t.Region}, e.in(t.account).named})
+	}
 	opt.share = share(opt.Concurrency)
 	e.eachStack(sel, opt.StackConcurrency, run, func(t target, _ func()) *result.Stack {
 		p := sel.of(t)
@@ -165,8 +169,9 @@ func (d *deployment) finished(err error) *result.Stack {
 		}
 	}
 	d.e.pageOfEnd(d.res)
+	d.e.aimAll(d.res)
 	if d.agreement == nil { // of a plan that is only asked about nothing is finished
-		d.observe(Event{Kind: StackFinished, Result: d.res, Elapsed: d.res.Duration})
+		d.observe(Event{Kind: StackFinished, Result: d.res, Among: d.opt.among, Elapsed: d.res.Duration})
 	}
 	return d.res
 }

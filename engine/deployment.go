@@ -108,7 +108,7 @@ func (d *deployment) observe(ev Event) {
 }
 
 func (d *deployment) warn(format string, args ...any) {
-	text := d.e.config.Secrets.Mask(fmt.Sprintf(format, args...))
+	text := d.e.config.Secrets.Mask(d.e.Aim(fmt.Sprintf(format, args...)))
 	d.mu.Lock()
 	d.res.Warnings = add(d.res.Warnings, text)
 	d.mu.Unlock()

@@ -118,12 +118,13 @@ func (e *InUseError) Error() string {
 func (e *InUseError) Remedy() string { return "destroy those stacks first, or in the same run" }
 
 // refused takes what speaks against a destroy for what it is: nothing went
-// wrong, the stack is as it was, and somebody has to do something first.
+// wrong, what is left of the stack is as it was, and somebody has to do something first.
 func (d *deployment) refused(err error) error {
 	switch {
 	case is[*state.RegisteredError](err), is[*state.UnansweredError](err):
 		d.res.Reason = result.ReasonRegistry
 	case is[*ProtectedError](err), is[*InUseError](err):
+	case errors.Is(err, errLost), is[*state.ConflictError](err): // the rest of it is another run's now
 	default:
 		return err
 	}

@@ -22,7 +22,7 @@ import (
 // can be.
 func (c *comparing) refusal(r *result.DriftedResource, row *state.Resource) string {
 	accept := c.opt.Mode == result.DriftAccept
-	forget := fmt.Sprintf("cdkd-action state orphan %s --stack-region %s --resource %s", c.Name, c.Region, r.LogicalID)
+	forget := c.e.Aim(fmt.Sprintf("cdkd-action state orphan %s --stack-region %s --resource %s", c.Name, c.Region, r.LogicalID))
 	switch {
 	case r.Drift == result.DriftDeleted && accept:
 		return "it is gone: have it forgotten (" + forget + "), and the next deploy makes it again"
@@ -36,7 +36,7 @@ func (c *comparing) refusal(r *result.DriftedResource, row *state.Resource) stri
 		}
 		return ""
 	case hasMasks(row):
-		return "it has a NoEcho value, which is not stored and so cannot be sent again: deploy, with the value of the parameter"
+		return "it has a NoEcho value, which is not stored and so cannot be sent again: change it back by hand, or accept the drift and deploy, with the value of the parameter"
 	}
 	if typ, ok := schema.Lookup(r.Type); ok {
 		for _, name := range r.Properties() {

@@ -25,6 +25,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"net/http"
 	"sync"
 	"time"
 
@@ -198,6 +199,9 @@ func (e *CredentialsError) Remedy() string {
 	if op, ok := errors.AsType[*smithy.OperationError](e.Err); ok && op.ServiceID == sts.ServiceID &&
 		!is[*smithy.OperationError](op.Err) && is[*smithyhttp.RequestSendError](op.Err) {
 		return "AWS could not be reached: check the network of the machine, and its proxy if it has one; what is recorded is as it was"
+	}
+	if answer, ok := errors.AsType[*smithyhttp.ResponseError](e.Err); ok && answer.HTTPStatusCode() == http.StatusProxyAuthRequired {
+		return "the proxy wants to know who is calling: give user and password in its URL"
 	}
 	switch (retry.Classifier{}).Of(e.Err) {
 	case retry.Throttle, retry.Server:

@@ -65,4 +65,5 @@ type Event struct {
 	Text   string
 	Plan   *plan.Plan
 	Result *result.Stack
+	Among  []Locked // beside the Result of a deploy: all stacks of the run
 }

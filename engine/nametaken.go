@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/plan"
@@ -44,11 +45,11 @@ func (e *NameTakenError) Remedy() string {
 	return "give one of the two another name; to move the resource, " + move
 }
 
-// takeName waits until the declared name of a create is nobody else's to work
+// takeName waits until the name of a create is nobody else's to work
 // with, and refuses the create when another stack keeps it.
 func (d *deployment) takeName(ctx context.Context, c *plan.Change, properties *value.Object) (release func(), err error) {
 	name := plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, properties)
-	if name.Generated || name.Value == "" {
+	if name.Value == "" {
 		return func() {}, nil
 	}
 	if release, err = d.hold(ctx, Event{LogicalID: c.LogicalID, Type: c.Type, Action: c.Action}, name.Value); err != nil {
@@ -82,12 +83,15 @@ func (d *deployment) mayTakeName(ctx context.Context, logicalID, typ string, nam
 	live := map[state.Ref]member{}
 	for _, other := range d.custody.stacks() {
 		live[other.ref()] = other
-		if !near(other.ref()) {
+		if !near(other.ref()) || name.Generated && !alike(other.t.Name, d.t.Name) {
 			continue
 		}
 		if id := other.keeping(named); id != "" {
 			return held(other.ref(), id, true)
 		}
+	}
+	if name.Generated {
+		return nil // what was there before this run is looked up in AWS
 	}
 	// The others, those nested in what there is included, are as recorded.
 	var waiting []idle
@@ -134,6 +138,11 @@ func (d *deployment) mayTakeName(ctx context.Context, logicalID, typ string, nam
 		}
 	}
 	return nil
+}
+
+// alike tells whether two stacks may generate the same names, as A-B and A~B do.
+func alike(a, b string) bool {
+	return strings.EqualFold(strings.ReplaceAll(a, "~", "-"), strings.ReplaceAll(b, "~", "-"))
 }
 
 // eachIdle visits stacks of the app, and those nested in them, with what is

@@ -177,3 +177,16 @@ func TestDiesBetweenTheEffectAndTheSave(t *testing.T) {
 		})
 	}
 }
+
+// What a killed create made is kept by a destroy if the app says so (S-40, S-306).
+func TestStrayThatIsToBeRetained(t *testing.T) {
+	_, aws := newEngine(t)
+	f := &forsaken{t: t, aws: aws, dir: t.TempDir()}
+	f.dies("CreateQueue", 1, sandbox.Fault{Status: 400, Code: "Gone"}, func() {
+		_, _ = f.try(false, false, `"A": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}`)
+	})
+	run, err := f.engine().Destroy(t.Context(), engine.DestroyOptions{Selection: deployAll(f.dir).Selection, ResourceTimeout: time.Minute})
+	if got := f.timeouts(); err != nil || run.Outcome != result.Success || got != "Shop-A 30" {
+		t.Errorf("%v %s, and there is %q", err, run.Outcome, got)
+	}
+}

@@ -15,7 +15,8 @@ import (
 
 // pending is that object while a run holds the stack's lock.
 type pending struct {
-	there bool // as listed
+	there bool        // as listed
+	since *state.ETag // the record before this run settled it; nil: it did not
 
 	mu       sync.Mutex
 	file     *state.PendingFile // nil until it is needed

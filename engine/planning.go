@@ -114,6 +114,7 @@ func (d *deployment) compute(p *planned, visit map[string]bool) error {
 	if p.Plan, err = plan.Compute(p.input); err != nil {
 		return err
 	}
+	p.Account = d.account
 	p.recordNewLayer(d.router)
 	d.refuse(p, p.compared)
 	d.revisit(p)
@@ -179,7 +180,7 @@ func (p *planned) recordNewLayer(router *provider.Router) {
 func (d *deployment) newWorld(record *state.Record) *world {
 	return &world{
 		Resolver: d.e.session(d.t.Region).reference, store: d.store, t: d.t, environment: d.environment(),
-		run: d.run, rehearsing: d.opt.DryRun,
+		run: d.run, rehearsing: d.opt.DryRun, upstream: d.upstream(),
 		record: record, clear: map[string]*state.Resource{}, live: d.live, warn: d.warn, foreign: d.e.foreign,
 		strictGetAtt: d.opt.StrictGetAtt, noCFN: d.opt.NoCloudFormationExports,
 	}

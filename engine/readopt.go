@@ -23,7 +23,7 @@ func (d *deployment) readopt(ctx context.Context, record *state.Record, declared
 	}
 	var elsewhere []state.Surveyed
 	var kept []state.Orphan
-	for _, o := range record.Orphans {
+	for _, o := range slices.Clone(record.Orphans) { // to set a row takes its orphan out
 		r := declaring(declared, o)
 		if r == nil || record.Row(o.LogicalID) != nil || named(d.t.Name, r) {
 			kept = append(kept, o)

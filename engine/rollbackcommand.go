@@ -176,7 +176,7 @@ func (d *deployment) rollBack(ctx context.Context, opt RollbackOptions) (err err
 	if r.record, r.etag, err = d.place.Read(reads); err != nil {
 		return err
 	}
-	journal, err := d.place.ReadJournal(reads)
+	journal, err := d.place.ReadUndoable(reads)
 	if err != nil {
 		return err
 	}
@@ -190,7 +190,7 @@ func (d *deployment) rollBack(ctx context.Context, opt RollbackOptions) (err err
 		return err
 	}
 	if d.pending.file != nil { // what was settled is in it
-		if journal, err = d.place.ReadJournal(reads); err != nil {
+		if journal, err = d.place.ReadUndoable(reads); err != nil {
 			return err
 		}
 		if journal == nil {

@@ -40,8 +40,8 @@ func (s *Scrubbed) Clean() bool { return len(s.Found)+len(s.Keys)+s.Versions == 
 // of them, in what a rollback goes by and in what is open, and puts the references
 // back. It is for records that an older release
 // or another program wrote: what is recorded now holds none. A place where the
-// template has a reference and the record another value is left to the next
-// deploy, which has a change to make there.
+// template has a reference and the record another value, of a secret that was
+// rotated perhaps, is masked: the next deploy has a change to make there.
 //
 // Earlier versions of a record that held a secret are removed from the bucket.
 // Where they may not be looked at, or not be removed, the stack is not scrubbed,
@@ -100,10 +100,16 @@ func (e *Engine) learn(ctx context.Context, store *state.Store, t target) (all [
 func (s *scrubbing) learn(ctx context.Context) (nested []target, err error) {
 	d := s.d
 	record, _, err := d.place.Read(ctx)
-	if err != nil || record == nil {
+	if err != nil {
 		return nil, err
 	}
-	s.Recorded = true
+	if s.Recorded = record != nil; !s.Recorded {
+		// Of a stack that was destroyed the earlier versions are still there.
+		if n, err := d.place.EarlierVersions(ctx, func([]byte) bool { return true }); n == 0 {
+			return nil, err
+		}
+		record = state.NewRecord(d.t.Name, d.t.Region)
+	}
 	if err := d.identify(ctx, record); err != nil {
 		return nil, err
 	}
@@ -117,11 +123,13 @@ func (s *scrubbing) learn(ctx context.Context) (nested []target, err error) {
 		return nil, err
 	}
 	for _, r := range d.scope.Resources() {
-		row := record.Row(r.LogicalID)
-		if row == nil {
+		if s.Recorded && record.Row(r.LogicalID) == nil {
 			continue
 		}
 		resolved, err := d.scope.ResolvedProperties(ctx, r.LogicalID)
+		if err != nil && !s.Recorded { // what it refers to went with the stack: its places tell
+			resolved, err = template.Resolved{Clear: r.Properties, Stored: r.Properties}, nil
+		}
 		if err != nil {
 			return nil, fmt.Errorf("find the secrets that %s refers to: %w", r.LogicalID, err)
 		}
@@ -131,7 +139,7 @@ func (s *scrubbing) learn(ctx context.Context) (nested []target, err error) {
 			continue
 		}
 		parameters, err := nestedParameters(&provider.Request{LogicalID: r.LogicalID, Properties: resolved.Stored.(*value.Object)})
-		if err != nil {
+		if err != nil && s.Recorded {
 			return nil, err
 		}
 		var hidden []string
@@ -144,7 +152,7 @@ func (s *scrubbing) learn(ctx context.Context) (nested []target, err error) {
 	}
 	d.world.masks = true
 	for _, o := range d.scope.Outputs() {
-		if _, _, _, err := d.scope.Output(ctx, o.Name); err != nil && refersToSecret(value.JSON(o.Value)) {
+		if _, _, _, err := d.scope.Output(ctx, o.Name); err != nil && s.Recorded && refersToSecret(value.JSON(o.Value)) {
 			return nil, fmt.Errorf("find the secrets that output %s refers to: %w", o.Name, err)
 		}
 	}
@@ -172,13 +180,13 @@ func (s *scrubbing) resolveRecorded(ctx context.Context, record *state.Record) e
 
 func (s *scrubbing) run(ctx context.Context, opt ScrubOptions) error {
 	d := s.d
-	if !s.Recorded {
-		return nil
+	if d.planned == nil {
+		return nil // nothing is recorded, nor was
 	}
 	var beside, versions error // which do not keep the record from being cleaned
 	look := func(record *state.Record) (changed bool, err error) {
 		if record == nil {
-			return false, nil
+			record = state.NewRecord(d.t.Name, d.t.Region)
 		}
 		s.Found, s.Keys = nil, nil
 		s.record(record)

@@ -31,8 +31,12 @@ func TestScrubRow(t *testing.T) {
 			found: []string{"resource R properties.A", "resource R properties.B", "resource R properties.C"},
 		},
 		{
-			name: "another value in its place is left to the next deploy", recorded: `{"A":"literal"}`,
-			clear: `{"A":"hunter2-one"}`, stored: `{"A":"` + one + `"}`, want: `{"A":"literal"}`,
+			name: "another value in its place may be what it was before a rotation", recorded: `{"A":"literal"}`,
+			clear: `{"A":"hunter2-one"}`, stored: `{"A":"` + one + `"}`, want: `{"A":"***"}`, found: []string{"resource R properties.A"},
+		},
+		{
+			name: "another text than the template's around it", recorded: `{"A":"literal"}`,
+			clear: `{"A":"u:hunter2-one"}`, stored: `{"A":"u:` + one + `"}`, want: `{"A":"literal"}`,
 		},
 		{name: "clean", recorded: `{"A":"` + one + `","B":[1,null,true]}`, want: `{"A":"` + one + `","B":[1,null,true]}`},
 		{name: "in a name", recorded: `{"hunter2-one":"x"}`, want: `{"hunter2-one":"x"}`, names: []string{"resource R properties.***"}},

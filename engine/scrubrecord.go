@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
@@ -149,7 +150,7 @@ func (s *scrubbing) note(where string, before, after, written any) {
 // agreed is what a template stores, in the places where a record has what the
 // template resolves to. Elsewhere the record is of an earlier template, or of a
 // secret that changed since; its references must not be put over that, since the
-// next deploy would see nothing to change.
+// next deploy would see nothing to change. What stands in the place of one is masked.
 func agreed(recorded, clear, stored any) any {
 	switch recorded := recorded.(type) {
 	case *value.Object:
@@ -174,8 +175,26 @@ func agreed(recorded, clear, stored any) any {
 		}
 		return out
 	}
-	if recorded == nil || !value.Equal(recorded, clear) {
-		return nil
+	if recorded != nil && value.Equal(recorded, clear) {
+		return stored
 	}
-	return stored
+	if text, ok := recorded.(string); ok && inPlaceOfSecret(text, stored) {
+		return secret.Masked
+	}
+	return nil
+}
+
+// inPlaceOfSecret tells whether a text is what a template stores, with anything in
+// the places of its references.
+func inPlaceOfSecret(text string, stored any) bool {
+	written, _ := stored.(string)
+	around := recordedReference.Split(written, -1)
+	if len(around) < 2 || standsForSecret(text) {
+		return false
+	}
+	for i := range around {
+		around[i] = regexp.QuoteMeta(around[i])
+	}
+	fits, _ := regexp.MatchString("(?s)^"+strings.Join(around, ".+")+"$", text)
+	return fits
 }

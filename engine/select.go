@@ -34,6 +34,8 @@ type selected struct {
 	after   graph.Edges // by their keys, among the targets
 	depends graph.Edges // the same, whatever the order of the run
 
+	regardless bool // a stack that fails keeps none from starting
+
 	apart []idle // the app's stacks that are not selected
 
 	portions []*portion // one for each account
@@ -226,7 +228,7 @@ func (e *Engine) eachStack(sel *selected, limit int, run *result.Run, work func(
 			if results[i] == nil {
 				return errPutOff
 			}
-			if o := results[i].Outcome; o.ExitCode() == 1 || o == result.Cancelled {
+			if o := results[i].Outcome; !sel.regardless && (o.ExitCode() == 1 || o == result.Cancelled) {
 				return errors.New("a stack that others wait for did not get done")
 			}
 			return nil

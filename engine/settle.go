@@ -156,6 +156,7 @@ func (d *deployment) settleFound(ctx context.Context, r reading, cancel, once bo
 	if err := d.knowRecord(ctx, record); err != nil {
 		return r, err
 	}
+	d.pending.since = new(r.etag)
 	d.saveFrom(ctx, r.etag, r.record, nil)
 	defer func() { d.saver = nil }()
 	s := &settler{deployment: d, found: found, cancel: cancel, once: once, slots: make(chan struct{}, 10)}

@@ -570,3 +570,11 @@ func TestUnresolved(t *testing.T) {
 		t.Error("a destroy forgot what nobody can tell")
 	}
 }
+
+// To settle is no change of what was approved (P-12).
+func TestApprovedAfterTheSeal(t *testing.T) {
+	s := startSlow(t, only("Group"))
+	s.cancelled("CreateResource")
+	s.finish()
+	s.want(s.run().deployWith(engine.DeployOptions{Approve: func(*result.Run) error { return nil }}), result.NoChange)
+}

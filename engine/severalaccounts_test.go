@@ -369,3 +369,21 @@ func TestDriftBesideAnAccountThatFails(t *testing.T) {
 		t.Errorf("%+v", run)
 	}
 }
+
+// A plan is approved for one account, and advice leads to the stack that it is about.
+func TestStacksOfOneNameAreNotMistaken(t *testing.T) {
+	_, o := newOrganization(t)
+	config := o.config(t)
+	config.Prefix = "pr 7"
+	e := engine.New(config)
+	opt := deployAll(appOf(t, madeFor{id: "A", name: "Shop", account: ours, resources: queueNamed("shop")}, madeFor{id: "B", name: "Shop", account: theirs, resources: queueNamed("shop")}))
+	run, err := e.Deploy(t.Context(), opt)
+	if err != nil || run.Stacks[0].Plan.Digest() == run.Stacks[1].Plan.Digest() {
+		t.Fatalf("one digest for both accounts: %v", err)
+	}
+	o.theirs.AddFault(sandbox.Fault{Service: "sqs", Action: "DeleteQueue", Status: 400, Code: "Refused"})
+	run, _ = engine.New(config).Destroy(t.Context(), engine.DestroyOptions{Selection: opt.Selection, ResourceTimeout: time.Minute})
+	if got := fmt.Sprint(run.Stacks[1].Unaddressed); !strings.Contains(got, "state orphan Shop --role-arn arn:aws:iam::"+theirs+":role/deploy --state-prefix 'pr 7' ") {
+		t.Errorf("advised is %s", got)
+	}
+}

@@ -107,6 +107,11 @@ func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) []string {
 				if d.router.Driver(entry.Type()) == nil {
 					row.ProvisionedBy = state.ByCloudControl
 				}
+				if d.t.Template != nil && takenDown {
+					if declared := d.t.Template.Resource(id); declared != nil && declared.DeletionPolicy == "Retain" {
+						row.DeletionPolicy = "Retain"
+					}
+				}
 				r.Set(id, row)
 			})
 			d.forgetStray(id)

@@ -91,12 +91,15 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 			u.report(op, errStopped)
 			continue
 		}
+		before := undoneBefore(op, u.world.row(op.LogicalID))
 		err := u.operation(ctx, op)
 		u.report(op, err)
 		if err != nil {
 			continue
 		}
-		u.undone(op)
+		if u.own || !before {
+			u.undone(op)
+		}
 		if op.ResourceType == nestedType {
 			left = left[:len(left)-1]
 		}
@@ -248,6 +251,13 @@ func (u *undoing) discount(op *state.Operation, whole bool) (n int) {
 // one before.
 func replaced(op *state.Operation) bool {
 	return op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID && (op.WasReplaced == nil || *op.WasReplaced)
+}
+
+// undoneBefore tells whether an earlier rollback has brought back what an update or a
+// replacement changed.
+func undoneBefore(op *state.Operation, row *state.Resource) bool {
+	return row != nil && op.Previous != nil && op.ResourceType != nestedType &&
+		value.Equal(row.Properties, op.Previous.Properties) && !value.Equal(row.Properties, op.Properties)
 }
 
 // operation undoes an update, a replacement or a delete.

@@ -34,7 +34,7 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 		}
 		for _, op := range slices.Backward(g.Operations) {
 			row := record.Row(op.LogicalID)
-			if row != nil && !seen[op.LogicalID] && op.ChangeType != state.OpDelete {
+			if row != nil && !seen[op.LogicalID] && op.ChangeType != state.OpDelete && !undoneBefore(op, row) {
 				seen[op.LogicalID] = true
 				p.Changes = append(p.Changes, undoChange(op, row))
 			}

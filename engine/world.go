@@ -11,6 +11,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/org/cdkd-action/engine/attribute"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/reference"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
@@ -26,9 +27,10 @@ type world struct {
 	store       *state.Store
 	t           target
 	environment template.Environment
-	run         *selected // the stacks that may export what is imported; nil: just this one
-	rehearsing  bool      // a plan that nothing is done by
-	noCFN       bool      // CloudFormation's exports do not count
+	run         *selected    // the stacks that may export what is imported; nil: just this one
+	rehearsing  bool         // a plan that nothing is done by
+	upstream    []*plan.Plan // of a rehearsal: what is to be done before
+	noCFN       bool         // CloudFormation's exports do not count
 	live        func(ctx context.Context, logicalID string, row *state.Resource) (*value.Object, error)
 	warn        func(format string, args ...any)
 	foreign     func(roleARN string) (*foreign, error)
@@ -274,7 +276,7 @@ func (w *world) Import(ctx context.Context, name string) (any, error) {
 			w.values = map[state.Import]any{}
 		}
 		w.values[i] = e.Value
-		return e.Value, nil
+		return w.foreseen(e.ProducerStack, e.ProducerRegion, name, e.Value)
 	}
 	if w.noCFN {
 		err = &ImportError{Name: name, Region: w.t.Region}
@@ -328,5 +330,5 @@ func (w *world) StackOutput(ctx context.Context, ref template.StackOutput) (any,
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reads = add(w.reads, state.OutputRead{SourceStack: ref.StackName, SourceRegion: region, OutputName: ref.OutputName})
-	return v, nil
+	return w.foreseen(ref.StackName, region, ref.OutputName, v)
 }

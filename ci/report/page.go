@@ -188,7 +188,7 @@ func unchanged(run *result.Run) string {
 		case len(names) == few:
 			more++
 		default:
-			names = append(names, code(s.Name))
+			names = append(names, code(s.Name+run.Apart(s)))
 		}
 	}
 	if more > 0 {
@@ -279,7 +279,7 @@ func (p *page) warnings(stacks ...*result.Stack) {
 		for _, w := range s.Warnings {
 			stack := ""
 			if len(stacks) > 1 && !strings.Contains(w, s.Name) {
-				stack = code(s.Name) + ": "
+				stack = code(s.Name+p.run.Apart(s)) + ": "
 			}
 			b.WriteString("- " + stack + prose(w) + "\n")
 		}
@@ -296,7 +296,7 @@ func (p *page) kept() {
 	p.eachPlan(func(s *result.Stack, pl *plan.Plan) {
 		for _, c := range pl.Changes {
 			if s.Outcome == result.Success && c.Action == plan.Retain {
-				rows = append(rows, []string{code(pl.Stack), code(c.LogicalID), code(c.Type), code(c.PhysicalID)})
+				rows = append(rows, []string{code(pl.Stack + p.run.Apart(s)), code(c.LogicalID), code(c.Type), code(c.PhysicalID)})
 			}
 		}
 	})
@@ -386,7 +386,7 @@ func (p *page) outputs() {
 			}
 			stack := ""
 			if len(p.run.Stacks) > 1 {
-				stack = code(s.Name)
+				stack = code(s.Name + p.run.Apart(s))
 			}
 			rows = append(rows, []string{stack, code(name), code(shorten(outputValue(v), wide))})
 		}

@@ -23,7 +23,7 @@ func (p *page) exposures() {
 				n[r.Kind]++
 				stack := ""
 				if len(p.run.Stacks) > 1 || pl != s.Plan {
-					stack = code(pl.Stack)
+					stack = code(pl.Stack + p.run.Apart(s))
 				}
 				if r.Broadens() && r.Public() {
 					fmt.Fprintf(&public, "- %s (%s) lets in **everybody**: %s\n", code(r.Change.LogicalID), code(r.Change.Type), code(r.What))

@@ -27,7 +27,7 @@ func (p *page) destructive() {
 					p.listed[c] = true
 					in := ""
 					if len(p.run.Stacks) > 1 || pl != s.Plan {
-						in = " in " + code(pl.Stack)
+						in = " in " + code(pl.Stack+p.run.Apart(s))
 					}
 					fmt.Fprintf(&b, "- **%s** %s (%s)%s%s%s\n", labelsOf[action], code(c.LogicalID), code(c.Type), in, note(c), why(p.run, c))
 				}
@@ -71,7 +71,7 @@ func (p *page) stack(s *result.Stack) {
 			p.outputChanges(pl)
 		}
 		if !planned(p.run) {
-			p.folded("Plan of "+htmlCode(pl.Stack)+": "+cmp.Or(toDo(pl.Counts()), "only outputs"), false, show)
+			p.folded("Plan of "+htmlCode(pl.Stack+p.run.Apart(s))+": "+cmp.Or(toDo(pl.Counts()), "only outputs"), false, show)
 			return
 		}
 		heading := "#### " + code(pl.Stack) + " in " + code(s.Place())

@@ -18,6 +18,7 @@ func Text(run *result.Run) string {
 	if planned(run) {
 		for i, s := range run.Stacks {
 			if s.Plan != nil {
+				s.Plan.Stack += run.Apart(s)
 				b.WriteString(planText(s.Plan) + exposureText(all.Stacks[i].Plan))
 			}
 		}

@@ -54,7 +54,7 @@ func title(run *result.Run, name func(string) string) string {
 			break // what differs is the failure
 		}
 		if one := onlyFailed(run); one != nil {
-			subject = name(one.Name)
+			subject = name(one.Name + run.Apart(one))
 			run = &result.Run{Stacks: []*result.Stack{one}}
 		}
 		return command + " of " + subject + " failed" + rolledBack(run)
@@ -100,7 +100,7 @@ func whereChanged(run *result.Run, all string, name func(string) string) string 
 	case len(changed) == 0 || len(changed) == len(run.Stacks):
 		return all
 	case len(changed) == 1:
-		return fmt.Sprintf("%s, 1 of %s", name(changed[0].Name), all)
+		return fmt.Sprintf("%s, 1 of %s", name(changed[0].Name+run.Apart(changed[0])), all)
 	}
 	return fmt.Sprintf("%d of %s", len(changed), all)
 }

@@ -1,8 +1,10 @@
 package report
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 )
 
@@ -30,5 +32,18 @@ func TestTitleOfAPartialDestroy(t *testing.T) {
 	}}
 	if got, want := Title(run), "Destroyed Shop, 1 of 2 stacks, with 1 resource left to take care of"; got != want {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestStacksOfOneNameAreToldApart(t *testing.T) {
+	goes := &plan.Plan{Stack: "Shop", Changes: []*plan.Change{{LogicalID: "Q", Type: "AWS::SQS::Queue", Action: plan.Delete}}}
+	run := &result.Run{Command: "diff", Outcome: result.Success, Stacks: []*result.Stack{
+		{Name: "Shop", Region: "eu-west-1", Plan: &plan.Plan{Stack: "Shop"}},
+		{Name: "Shop", Region: "us-east-1", Plan: goes, Changed: true},
+	}}
+	for _, got := range []string{Title(run), Text(run)} {
+		if !strings.Contains(got, "Shop (us-east-1)") {
+			t.Errorf("which one is not said: %s", got)
+		}
 	}
 }

@@ -13,6 +13,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/credentials/stscreds"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/sethvargo/go-githubactions"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/provider"
 )
 
 const sessionName = "cdkd-action"
@@ -31,7 +34,53 @@ func (s *step) assumeRole(ctx context.Context, cfg *aws.Config, roleARN string) 
 		role = stscreds.NewAssumeRoleProvider(sts.NewFromConfig(*cfg), roleARN,
 			func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName = sessionName })
 	}
-	cfg.Credentials = aws.NewCredentialsCache(role, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = 5 * time.Minute })
+	cfg.Credentials = &session{role: roleARN, cache: aws.NewCredentialsCache(role, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = renewAhead })}
+}
+
+const (
+	renewAhead = 5 * time.Minute        // of a session's end
+	renewWait  = 500 * time.Millisecond // of a request, for a renewal that goes on without it
+	renewPause = 10 * time.Second       // after one that was not there in time
+)
+
+// A session of a role is used to its end when STS refuses the next one, or does not
+// answer: those minutes are enough to save and to unlock.
+type session struct {
+	role  string
+	cache *aws.CredentialsCache
+
+	mu   sync.Mutex
+	last aws.Credentials // as the cache gave them: they end renewAhead later than they say
+	next time.Time       // of an attempt
+}
+
+// Retrieve implements aws.CredentialsProvider.
+func (s *session) Retrieve(ctx context.Context) (aws.Credentials, error) {
+	s.mu.Lock()
+	last, next := s.last, s.next
+	s.mu.Unlock()
+	valid := time.Since(last.Expires) < renewAhead-renewPause
+	if valid {
+		if time.Now().Before(next) {
+			return last, nil
+		}
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, renewWait)
+		defer cancel()
+	}
+	fresh, err := s.cache.Retrieve(ctx)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch {
+	case err == nil:
+		s.last = fresh
+	case valid:
+		s.next = time.Now().Add(renewPause)
+		return last, nil
+	case provider.AccessDenied(err):
+		err = &engine.RoleError{ARN: s.role, Err: err}
+	}
+	return fresh, err
 }
 
 // hasIDToken tells whether the role is to be assumed with the job's own OIDC

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -20,8 +21,12 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+	"github.com/aws/smithy-go"
 
 	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -261,4 +266,34 @@ type answers func(*http.Request) string
 
 func (a answers) Do(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, Request: r, Body: io.NopCloser(strings.NewReader(a(r)))}, nil
+}
+
+// A session is used to its end when the next is refused, or never comes.
+func TestSessionThatIsNotRenewed(t *testing.T) {
+	for _, takes := range []time.Duration{0, time.Minute} {
+		synctest.Test(t, func(t *testing.T) {
+			began := time.Now()
+			sts := aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
+				if time.Since(began) > 0 {
+					time.Sleep(takes)
+					return aws.Credentials{}, &smithy.GenericAPIError{Code: "AccessDenied"}
+				}
+				return aws.Credentials{AccessKeyID: "first", SecretAccessKey: "s", CanExpire: true, Expires: began.Add(time.Hour)}, nil
+			})
+			s := &session{role: "deploy", cache: aws.NewCredentialsCache(sts, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = renewAhead })}
+			for _, later := range []time.Duration{0, 56 * time.Minute, 0, 3 * time.Minute} {
+				time.Sleep(later)
+				asked := time.Now()
+				if c, err := s.Retrieve(t.Context()); c.AccessKeyID != "first" || time.Since(asked) > time.Second {
+					t.Errorf("after %s, in %s: %v", asked.Sub(began), time.Since(asked), err)
+				}
+			}
+			time.Sleep(5 * time.Minute)
+			_, err := s.Retrieve(t.Context())
+			err = &state.AccessError{Err: err}
+			if _, reason := engine.Classify(err); reason != result.ReasonCredentials || !strings.Contains(engine.Remedy(err), "role deploy") {
+				t.Errorf("at its end: %s: %s", reason, engine.Remedy(err))
+			}
+		})
+	}
 }

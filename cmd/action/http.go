@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
@@ -44,9 +45,22 @@ func proxyFromEnv() func(*url.URL) (*url.URL, error) {
 	c.NoProxy = strings.Join(append(names, networks...), ",")
 	byAddress := c.ProxyFunc()
 	return func(u *url.URL) (*url.URL, error) {
+		if name := strings.ToUpper(u.Scheme) + "_PROXY"; !proxyURL(either(name)) {
+			// Go would connect directly. The value may hold a password.
+			return nil, fmt.Errorf("%s is not a URL: special characters of a password have to be percent-encoded", name)
+		}
 		if net.ParseIP(u.Hostname()) != nil {
 			return byAddress(u)
 		}
 		return byName(u)
 	}
+}
+
+// proxyURL tells whether a variable's value can be read, with or without a scheme.
+func proxyURL(text string) bool {
+	if !strings.Contains(text, "://") {
+		text = "http://" + text
+	}
+	_, err := url.Parse(text)
+	return err == nil
 }

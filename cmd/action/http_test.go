@@ -2,6 +2,7 @@ package main
 
 import (
 	"net/url"
+	"strings"
 	"testing"
 )
 
@@ -47,5 +48,12 @@ func TestProxyFromEnv(t *testing.T) {
 				t.Errorf("got %q, want %q", text, tt.want)
 			}
 		})
+	}
+}
+
+func TestProxyThatCannotBeReadIsNotBypassed(t *testing.T) {
+	t.Setenv("https_proxy", "http://me:hunter2#%SS@proxy:3128")
+	if _, err := proxyFromEnv()(&url.URL{Scheme: "https", Host: "sts.amazonaws.com"}); err == nil || strings.Contains(err.Error(), "hunter2") {
+		t.Errorf("got %v", err)
 	}
 }

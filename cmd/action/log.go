@@ -116,6 +116,9 @@ func (s *step) observe(ev engine.Event) {
 	subject := ""
 	if ev.Stack != "" {
 		subject = ev.Stack + ": "
+		if ev.Account != "" && ev.Kind != engine.StackStarted {
+			subject = ev.Stack + " (" + ev.Account + "): "
+		}
 	}
 	if ev.LogicalID != "" {
 		subject += ev.LogicalID + " (" + ev.Type + ") "
@@ -129,7 +132,11 @@ func appMessage(ev engine.Event) ci.Annotation {
 
 func (s *step) outputs(ev engine.Event) {
 	if ev.Result.Outputs.Len() > 0 {
-		s.check(s.surface.SetStack(ci.NewOutputNames(nil), ev.Result))
+		var all []ci.StackID
+		for _, st := range ev.Among {
+			all = append(all, ci.StackID{Name: st.Stack, Region: st.Region, Account: st.Account})
+		}
+		s.check(s.surface.SetStack(ci.NewOutputNames(all), ev.Result))
 	}
 }
 

@@ -33,9 +33,9 @@ const byFail = "what differs is the failure, which is what fail asks for, and it
 // each by its type, and the tests beside the type provoke it.
 var unseen = []guide.Page{
 	guide.CloudFormationFailed, guide.CloudFormationStack, guide.CustomResource, guide.CustomResourceTimeout, guide.ExportRefused,
-	guide.FailedEarlier, guide.FinalSnapshot, guide.HandoverUnfinished, guide.ImportWithdrawn, guide.Internal, guide.LockLost, guide.NameTaken, guide.Network, guide.NoContainerBuilder,
+	guide.FailedEarlier, guide.FinalSnapshot, guide.HandoverUnfinished, guide.ImportWithdrawn, guide.Internal, guide.LockLost, guide.Network, guide.NoContainerBuilder,
 	guide.NoProgram, guide.NotStable, guide.OperationOpen, guide.OperationUnresolved,
-	guide.ResourceFailed, guide.ResourceGone, guide.StateBucketFailed, guide.UpdateNotSupported, guide.WrongRegion,
+	guide.ResourceFailed, guide.ResourceGone, guide.UpdateNotSupported, guide.WrongRegion,
 }
 
 // shown are the pages whose example is what a script prints. Those of the others are

@@ -98,7 +98,7 @@ func scrubbedText(all []engine.Scrubbed, dryRun bool) string {
 // nothing was there to hold any.
 func scrubbedSummary(s engine.Scrubbed, dryRun bool) string {
 	switch {
-	case !s.Recorded && s.Err == nil:
+	case !s.Recorded && s.Clean() && s.Err == nil:
 		return "nothing is recorded"
 	case s.Clean() && s.Err == nil:
 		return "no secrets"

@@ -243,6 +243,9 @@ func (s *step) check(err error) {
 func (s *step) annotation(title string, err error) ci.Annotation {
 	message := s.secrets.Mask(err.Error())
 	if remedy := engine.Remedy(err); remedy != "" {
+		if s.engine != nil && len(s.in.RoleARNs) < 2 { // else whose it is cannot be told
+			remedy = s.engine.Aim(remedy)
+		}
 		message += "\nwhat to do: " + remedy
 	}
 	return ci.Annotation{Title: title, Message: message, Page: page(err)}

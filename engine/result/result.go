@@ -257,6 +257,15 @@ type Lock struct {
 // its account.
 func (s *Stack) Place() string { return place(s.Region, s.Account) }
 
+// Apart is what follows the name of a stack, or of one nested in it, where the run has
+// others of that name: its place in brackets. Else it is "".
+func (r *Run) Apart(s *Stack) string {
+	if slices.ContainsFunc(r.Stacks, func(o *Stack) bool { return o.Name == s.Name && o.Place() != s.Place() }) {
+		return " (" + s.Place() + ")"
+	}
+	return ""
+}
+
 func place(region, account string) string {
 	if account == "" {
 		return region

@@ -2,9 +2,11 @@ package state
 
 import (
 	"context"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -124,7 +126,8 @@ func (s *Store) Mentions(ctx context.Context, names ...string) (found []string, 
 	}
 	var mu sync.Mutex
 	err = s.bodies(ctx, keys, func(key string, body []byte) error {
-		if slices.ContainsFunc(names, func(name string) bool { return strings.Contains(string(body), name) }) {
+		text := string(withDecoded(body))
+		if slices.ContainsFunc(names, func(name string) bool { return strings.Contains(text, name) }) {
 			mu.Lock()
 			found = append(found, key)
 			mu.Unlock()
@@ -161,9 +164,21 @@ func (s *Store) Texts(ctx context.Context, see func(text []byte)) error {
 		default:
 			_, err = ParseJournal(key, body)
 		}
-		see(body)
+		see(withDecoded(body))
 		return err
 	})
+}
+
+var base64Text = regexp.MustCompile(`[A-Za-z0-9+/]{24,}`)
+
+// withDecoded is a body followed by what it holds in base64: the user data of a
+// machine names its scripts so.
+func withDecoded(body []byte) []byte {
+	out := slices.Clone(body)
+	for _, text := range base64Text.FindAll(body, -1) {
+		out, _ = base64.RawStdEncoding.AppendDecode(append(out, '\n'), text) // or it is some other word
+	}
+	return out
 }
 
 // whole is an error when an operation does not say all of what it named.

@@ -1,7 +1,9 @@
 package state
 
 import (
+	"encoding/base64"
 	"errors"
+	"strings"
 	"testing"
 )
 
@@ -28,6 +30,16 @@ func TestAssetStorageMarker(t *testing.T) {
 		}
 		if !c.newer && !c.bad && (a == nil || *a != AssetStorage{region, "b", "r"}) {
 			t.Errorf("%s: got %+v, %v", c.rule, a, err)
+		}
+	}
+}
+
+// An asset that only a machine's user data names is in use (S-330).
+func TestNamesInBase64(t *testing.T) {
+	for _, script := range []string{"aws s3 cp s3://assets/boot.sh", " aws s3 cp s3://assets/boot.sh", "  aws s3 cp s3://assets/boot.sh"} {
+		body := `{"UserData": "` + base64.StdEncoding.EncodeToString([]byte(script)) + `"}`
+		if got := string(withDecoded([]byte(body))); !strings.Contains(got, script) || !strings.Contains(got, body) {
+			t.Errorf("looked through is %q", got)
 		}
 	}
 }

@@ -262,6 +262,9 @@ func Resolve(ctx context.Context, cfg aws.Config, w Wanted, account Account) (Ch
 		if !hasState(ctx, cfg, id, names[0]) && hasState(ctx, cfg, id, names[1]) {
 			return legacy, nil
 		}
+		if begun, _ := hasKeys(ctx, cfg, id, names[0], migrating(names[1])); begun {
+			return Choice{}, &MigratingError{From: names[1], To: names[0], Region: region}
+		}
 		return current, nil
 	case exists[0]:
 		return current, nil
@@ -288,9 +291,12 @@ func bucketExists(ctx context.Context, client *s3.Client, bucket string) (bool, 
 // hasState tells whether a bucket holds anything under the default prefix. A
 // bucket that cannot be looked into counts as used.
 func hasState(ctx context.Context, cfg aws.Config, account, bucket string) bool {
+	has, err := hasKeys(ctx, cfg, account, bucket, DefaultPrefix+"/")
+	return has || err != nil
+}
+
+func hasKeys(ctx context.Context, cfg aws.Config, account, bucket, prefix string) (bool, error) {
 	region, _ := bucketLocation(ctx, cfg, bucket)
-	out, err := newClient(cfg, region, account).ListObjectsV2(ctx, &s3.ListObjectsV2Input{
-		Bucket: &bucket, Prefix: aws.String(DefaultPrefix + "/"), MaxKeys: aws.Int32(1),
-	})
-	return err != nil || len(out.Contents) > 0
+	out, err := newClient(cfg, region, account).ListObjectsV2(ctx, &s3.ListObjectsV2Input{Bucket: &bucket, Prefix: &prefix, MaxKeys: aws.Int32(1)})
+	return err == nil && len(out.Contents) > 0, err
 }

@@ -15,7 +15,7 @@ type Consumer struct {
 }
 
 // Consumers finds the stacks whose records import exports of a stack. Records
-// that cannot be read are passed over.
+// that may not be read, or cannot be understood, are passed over with a warning.
 func (s *Store) Consumers(ctx context.Context, stack, region string) ([]Consumer, error) {
 	return s.consumers(ctx, stack, region, func(name string) bool { return name == stack })
 }
@@ -33,7 +33,13 @@ func (s *Store) consumers(ctx context.Context, stack, region string, of func(nam
 	}
 	var found []Consumer
 	for _, f := range records {
-		if f.err != nil {
+		switch {
+		case errors.Is(f.err, errAbsent):
+			continue
+		case is[*RequestError](f.err):
+			return nil, fmt.Errorf("find what imports from stack %s in %s: %w", stack, region, f.err)
+		case f.err != nil:
+			s.warnOnce("consumer "+f.ref.Stack, fmt.Sprintf("what stack %s imports was not checked: %v", f.ref.Stack, f.err))
 			continue
 		}
 		c := Consumer{Stack: f.ref.Stack, Region: f.ref.Region}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/value"
@@ -130,6 +131,29 @@ func (k *Stack) ReadJournal(ctx context.Context) (*Journal, error) {
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the journal of stack %s in %s: %w", k.Name, k.Region, err)
+	}
+	return j, nil
+}
+
+// ReadUndoable is ReadJournal without what a deploy has built on since that
+// succeeded, by the index of runs, and could not remove the journal.
+func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
+	j, err := k.ReadJournal(ctx)
+	if j == nil {
+		return nil, err
+	}
+	top, _, _ := strings.Cut(k.Name, "~")
+	runs, err := k.store.Stack(top, k.Region).RunIndex(ctx)
+	if is[*AccessError](err) || err == nil && runs.index == nil {
+		return j, nil // there is no history to go by
+	} else if err != nil {
+		return nil, err
+	}
+	committed := false
+	for _, run := range runs.index.Runs {
+		if committed = committed || run.Command == "deploy" && run.Result == Succeeded; committed {
+			j.Segments = slices.DeleteFunc(j.Segments, func(g *Segment) bool { return g.RunID == run.RunID && len(g.Operations) > 0 })
+		}
 	}
 	return j, nil
 }

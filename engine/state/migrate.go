@@ -75,6 +75,22 @@ func (e *DifferingError) Remedy() string {
 	return "nothing was copied over; look at both, delete the one of each that is out of date, and migrate again"
 }
 
+// A MigratingError says that the default bucket has only a part of what the older
+// one has: a stack that it lacks would be deployed a second time.
+type MigratingError struct{ From, To, Region string }
+
+func (e *MigratingError) Error() string {
+	return fmt.Sprintf("the migration of state bucket %s to %s was begun and is not finished", e.From, e.To)
+}
+
+// Remedy says what to do about it.
+func (e *MigratingError) Remedy() string {
+	return "finish it: cdkd-action state migrate --region " + e.Region
+}
+
+// migrating is the key that a bucket has while another is copied into it.
+func migrating(from string) string { return "_cdkd-migrating/" + from }
+
 func firstOf(keys []string) []string {
 	const most = 5
 	if len(keys) <= most {
@@ -151,11 +167,21 @@ func (m *migration) run(ctx context.Context, cfg aws.Config) (err error) {
 	if m.to, err = Open(ctx, cfg, Options{Bucket: m.opt.To, Region: made.Region, Account: account}); err != nil {
 		return err
 	}
+	if len(missing) > 0 {
+		if _, err := m.to.put(ctx, migrating(m.opt.From), []byte("{}"), typeJSON, always); err != nil {
+			return err
+		}
+	}
 	if err := m.copyAll(ctx, missing); err != nil {
 		return err
 	}
 	if err := m.verify(ctx, before); err != nil {
 		return err
+	}
+	if _, begun := there[migrating(m.opt.From)]; begun || len(missing) > 0 {
+		if err := m.to.remove(ctx, migrating(m.opt.From)); err != nil {
+			return err
+		}
 	}
 	if !m.opt.Remove {
 		return nil

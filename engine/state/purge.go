@@ -118,15 +118,15 @@ var withProperties = [...]string{recordName, journalName, pendingName}
 
 // PurgeVersions removes the earlier versions of the record, the journal and what
 // is open. Only what must not stay readable is a reason to: they are what those are
-// restored from.
+// restored from. Those of the index of exports, which repeats outputs, go too.
 func (k *Stack) PurgeVersions(ctx context.Context) error {
 	var errs []error
 	for _, name := range withProperties {
 		err := k.store.purge(ctx, k.key(name))
 		errs = append(errs, err)
 		if is[*AccessError](err) {
-			break // who may not remove these may not remove the others
+			return errors.Join(errs...) // who may not remove these may not remove the others
 		}
 	}
-	return errors.Join(errs...)
+	return errors.Join(append(errs, k.store.purge(ctx, k.store.Exports(k.Region).key()))...)
 }

@@ -23,6 +23,7 @@ var families = []*family{
 	{key: regexp.MustCompile(`^cdkd-bootstrap/[^/]+\.json$`), contentType: typeJSON, shape: members(map[string]member{
 		"assetBucket": must(filled), "containerRepo": must(filled), "assetSupportVersion": must(whole(1, 1)), "createdAt": must(iso),
 	})},
+	{key: regexp.MustCompile(`^_cdkd-migrating/[^/]+$`)},
 	{key: regexp.MustCompile(`^custom-resource-responses/[^/]+\.json$`)},
 	{key: regexp.MustCompile(`^cdkd-migrate-tmp/[^/]+/\d+\.json$`)},
 	{key: regexp.MustCompile(`(?:^|/)_index/[^/]+/exports\.json$`), contentType: typeJSON, guarded: true, shape: exports},

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -98,7 +97,7 @@ func (d *Driver) complete(ctx context.Context, r *Request, made Created) (Create
 	var now, settled []Satellite
 	for _, s := range append(d.untaken(r), d.res.Satellites...) {
 		switch {
-		case !slices.ContainsFunc(s.Properties, r.Properties.Has):
+		case !s.wanted(r):
 		case s.Settled:
 			settled = append(settled, s)
 		default:

@@ -17,7 +17,9 @@ import (
 func puts(ctx context.Context, r *Request, satellites []Satellite) error {
 	for len(satellites) > 0 {
 		ready, later := split(satellites, func(s Satellite) bool {
-			return !slices.ContainsFunc(satellites, func(o Satellite) bool { return s.follows(o) })
+			return !slices.ContainsFunc(satellites, func(o Satellite) bool {
+				return s.follows(o) && s.wanted(r) || o.follows(s) && !o.wanted(r) // what is taken away goes before what it needed
+			})
 		})
 		if len(ready) == 0 {
 			return fmt.Errorf("%s (%s): its satellites wait for each other: %v", r.LogicalID, r.Type, satellites[0].Properties)
@@ -63,10 +65,14 @@ func (s Satellite) follows(o Satellite) bool {
 	})
 }
 
+func (s Satellite) wanted(r *Request) bool {
+	return slices.ContainsFunc(s.Properties, r.Properties.Has)
+}
+
 // apply puts a satellite, or resets it when nothing of it is wanted any more.
 func (s Satellite) apply(ctx context.Context, r *Request) error {
 	names := strings.Join(s.Properties, ", ")
-	if s.Reset != nil && !slices.ContainsFunc(s.Properties, r.Properties.Has) {
+	if s.Reset != nil && !s.wanted(r) {
 		if err := s.Reset(ctx, r); err != nil {
 			return fmt.Errorf("reset %s of %s (%s): %w", names, r.LogicalID, r.Type, err)
 		}

@@ -141,7 +141,7 @@ func TestRestPatches(t *testing.T) {
 				"add /requestParameters/method.request.header.C false", "add /requestModels/application~1json M"}},
 		"settings of methods": {"stage",
 			`{"MethodSettings": [{"ResourcePath": "/*", "HttpMethod": "*", "LoggingLevel": "INFO", "MetricsEnabled": true}, {"ResourcePath": "/old", "HttpMethod": "GET", "CachingEnabled": true}]}`,
-			`{"MethodSettings": [{"ResourcePath": "/*", "HttpMethod": "*", "MetricsEnabled": true}, {"ResourcePath": "/a/b", "HttpMethod": "GET", "ThrottlingRateLimit": 2}]}`,
+			`{"MethodSettings": [{"ResourcePath": "/*", "HttpMethod": "*", "MetricsEnabled": true}, {"ResourcePath": "/~1a~1b", "HttpMethod": "GET", "ThrottlingRateLimit": 2}]}`,
 			[]string{"remove /~1old/GET -", "replace /*/*/logging/loglevel OFF", "replace /~1a~1b/GET/throttling/rateLimit 2"}},
 		"a stage's parts": {"stage",
 			`{"AccessLogSetting": {"DestinationArn": "a", "Format": "f"}, "CanarySetting": {"PercentTraffic": 5}, "ClientCertificateId": "c", "Variables": {"a": "1", "b": "2"}}`,

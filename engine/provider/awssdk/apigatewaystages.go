@@ -254,7 +254,10 @@ func byMethod(settings []any) *value.Object {
 			if method == "" {
 				method = "*"
 			}
-			keyed.Set("/"+pointer(path)+"/"+method, s)
+			if !strings.HasPrefix(path, "/~1") { // as CloudFormation wants it, and the CDK writes it
+				path = "/" + pointer(path)
+			}
+			keyed.Set(path+"/"+method, s)
 		}
 	}
 	return keyed

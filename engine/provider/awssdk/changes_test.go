@@ -123,6 +123,8 @@ func TestDatabasesAreChangedAtOnce(t *testing.T) {
 func TestWhatHasToBeSaid(t *testing.T) {
 	rec := startRecorder(t)
 	const index = `{"BillingMode": "PAY_PER_REQUEST", "GlobalSecondaryIndexes": [{"IndexName": "by"%s}]}`
+	const distribution = `{"DistributionConfig": {"Enabled": true, "Origins": [{"Id": "o", "DomainName": "d"}], "CustomErrorResponses": [{"ErrorCode": 404}],
+		"DefaultCacheBehavior": {"TargetOriginId": "o", "ViewerProtocolPolicy": "allow-all", "ForwardedValues": {"QueryString": false}}}}`
 	const factors = `{"EnabledMfas": ["SOFTWARE_TOKEN_MFA"], "MfaConfiguration": "ON"%s}`
 	for name, test := range map[string]struct{ typ, before, after, operation, want string }{
 		"a restored database's password":    {"RDS::DBInstance", "", `{"DBSnapshotIdentifier": "s", "MasterUserPassword": "new"}`, "ModifyDBInstance", "MasterUserPassword=new"},
@@ -132,8 +134,16 @@ func TestWhatHasToBeSaid(t *testing.T) {
 		"a name that fits":                  {"Scheduler::Schedule", "", `{"ScheduleExpression": "e", "FlexibleTimeWindow": {"Mode": "OFF"}, "Target": {"Arn": "a", "RoleArn": "r"}}`, "CreateSchedule", "/Shop-" + strings.Repeat("R", 50) + "-"},
 		"no more processing": {"KinesisFirehose::DeliveryStream", `{"ExtendedS3DestinationConfiguration": {"ProcessingConfiguration": {"Enabled": true}}}`, `{"ExtendedS3DestinationConfiguration": {}}`,
 			"UpdateDestination", `"ProcessingConfiguration":{"Enabled":false}`},
-		"no more limit of an index":      {"DynamoDB::Table", fmt.Sprintf(index, `, "OnDemandThroughput": {"MaxReadRequestUnits": 5}`), fmt.Sprintf(index, ""), "UpdateTable", `"MaxReadRequestUnits":-1`},
-		"another key of a replica":       {"SecretsManager::Secret", `{"ReplicaRegions": [{"Region": "r"}]}`, `{"ReplicaRegions": [{"Region": "r", "KmsKeyId": "k"}]}`, "ReplicateSecretToRegions", `"KmsKeyId":"k"`},
+		"no more limit of an index": {"DynamoDB::Table", fmt.Sprintf(index, `, "OnDemandThroughput": {"MaxReadRequestUnits": 5}`), fmt.Sprintf(index, ""), "UpdateTable", `"MaxReadRequestUnits":-1`},
+		"another key of a replica":  {"SecretsManager::Secret", `{"ReplicaRegions": [{"Region": "r"}]}`, `{"ReplicaRegions": [{"Region": "r", "KmsKeyId": "k"}]}`, "ReplicateSecretToRegions", `"KmsKeyId":"k"`},
+		"no more crossing of zones": {"ElasticLoadBalancingV2::LoadBalancer", `{"Type": "network", "LoadBalancerAttributes": [{"Key": "load_balancing.cross_zone.enabled", "Value": "true"}]}`, `{"Type": "network"}`,
+			"ModifyLoadBalancerAttributes", "Value=false"},
+		"no more word of credits":      {"EC2::Instance", `{"CreditSpecification": {"CPUCredits": "standard"}}`, `{}`, "ModifyInstanceCreditSpecification", "unlimited"},
+		"a restore to a newer version": {"RDS::DBInstance", "", `{"DBSnapshotIdentifier": "s", "EngineVersion": "17", "AllowMajorVersionUpgrade": true}`, "ModifyDBInstance", "AllowMajorVersionUpgrade=true"},
+		"an expiration by itself": {"S3::Bucket", `{}`, `{"LifecycleConfiguration": {"Rules": [{"Status": "Enabled", "ExpirationInDays": 1, "ExpiredObjectDeleteMarker": false}]}}`,
+			"PutBucketLifecycleConfiguration", "<Expiration><Days>1</Days></Expiration>"},
+		"no page for an error":           {"CloudFront::Distribution", `{}`, distribution, "UpdateDistribution", "<ResponsePagePath></"},
+		"no headers to forward":          {"CloudFront::Distribution", `{}`, distribution, "UpdateDistribution", "<Headers><Quantity>0"},
 		"no more VPC link":               {"ApiGatewayV2::Integration", `{"ApiId": "a", "ConnectionType": "VPC_LINK"}`, `{"ApiId": "a"}`, "UpdateIntegration", "INTERNET"},
 		"a second factor stays demanded": {"Cognito::UserPool", fmt.Sprintf(factors, ""), fmt.Sprintf(factors, `, "UserPoolTier": "PLUS"`), "UpdateUserPool", `"MfaConfiguration":"ON"`},
 	} {
@@ -153,5 +163,22 @@ func TestWhatHasToBeSaid(t *testing.T) {
 				t.Errorf("%v; no %s with %s in %v", err, test.operation, test.want, sent)
 			}
 		})
+	}
+}
+
+// S3 refuses each of these in the other order.
+func TestOrderOfABucketsChanges(t *testing.T) {
+	rec := startRecorder(t)
+	const versioned = `"VersioningConfiguration": {"Status": "Enabled"}}`
+	for _, test := range []struct{ before, after, first string }{
+		{`{"AccessControl": "PublicRead"}`, `{"OwnershipControls": {"Rules": [{"ObjectOwnership": "BucketOwnerEnforced"}]}}`, "PutBucketAcl"},
+		{`{"ReplicationConfiguration": {"Role": "r"}, ` + versioned, `{}`, "DeleteBucketReplication"},
+		{`{}`, `{"ObjectLockEnabled": true, ` + versioned, "PutBucketVersioning"},
+	} {
+		r := &provider.Request{Session: rec.session(), Stack: stack, Type: "AWS::S3::Bucket", PhysicalID: "made", Previous: object(t, test.before), Properties: object(t, test.after)}
+		_, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r)
+		if sent := rec.take(); err != nil || len(sent) < 2 || !strings.HasSuffix(sent[0].operation, test.first) {
+			t.Errorf("%v; want %s first: %v", err, test.first, sent)
+		}
 	}
 }

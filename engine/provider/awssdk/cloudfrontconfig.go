@@ -53,12 +53,20 @@ func completeDistribution(c *types.DistributionConfig) {
 			b.AllowedMethods, b.TrustedKeyGroups, b.TrustedSigners = same.AllowedMethods, same.TrustedKeyGroups, same.TrustedSigners
 			b.ForwardedValues, b.MinTTL, b.SmoothStreaming, b.Compress = same.ForwardedValues, same.MinTTL, same.SmoothStreaming, same.Compress
 			b.LambdaFunctionAssociations, b.FunctionAssociations = same.LambdaFunctionAssociations, same.FunctionAssociations
-			b.FieldLevelEncryptionId = same.FieldLevelEncryptionId
+			b.FieldLevelEncryptionId, b.DefaultTTL, b.MaxTTL = same.FieldLevelEncryptionId, same.DefaultTTL, same.MaxTTL
 		}
 	}
 	if c.Origins != nil {
 		for i := range c.Origins.Items {
 			completeOrigin(&c.Origins.Items[i])
+		}
+	}
+	if c.CustomErrorResponses != nil {
+		for i := range c.CustomErrorResponses.Items {
+			e := &c.CustomErrorResponses.Items[i]
+			orElse(&e.ResponseCode, "")
+			orElse(&e.ResponsePagePath, "")
+			orElse(&e.ErrorCachingMinTTL, int64(300))
 		}
 	}
 	if !single {
@@ -94,7 +102,7 @@ func ofCacheBehavior(b *types.CacheBehavior) *behavior {
 		AllowedMethods: b.AllowedMethods, TrustedKeyGroups: b.TrustedKeyGroups, TrustedSigners: b.TrustedSigners,
 		ForwardedValues: b.ForwardedValues, MinTTL: b.MinTTL, SmoothStreaming: b.SmoothStreaming, Compress: b.Compress,
 		LambdaFunctionAssociations: b.LambdaFunctionAssociations, FunctionAssociations: b.FunctionAssociations,
-		FieldLevelEncryptionId: b.FieldLevelEncryptionId,
+		FieldLevelEncryptionId: b.FieldLevelEncryptionId, DefaultTTL: b.DefaultTTL, MaxTTL: b.MaxTTL,
 	}
 }
 
@@ -124,7 +132,12 @@ func completeBehavior(b *behavior, single bool) {
 	if f := b.ForwardedValues; f != nil { // what there was before cache policies
 		orElse(&f.QueryString, false)
 		orElse(&f.Cookies, types.CookiePreference{Forward: types.ItemSelectionNone})
+		orElse(&f.Headers, types.Headers{Quantity: aws.Int32(0)})
+		orElse(&f.QueryStringCacheKeys, types.QueryStringCacheKeys{Quantity: aws.Int32(0)})
+		const day = 24 * 60 * 60
 		orElse(&b.MinTTL, int64(0))
+		orElse(&b.MaxTTL, max(365*day, *b.MinTTL, aws.ToInt64(b.DefaultTTL)))
+		orElse(&b.DefaultTTL, min(max(day, *b.MinTTL), *b.MaxTTL))
 	}
 }
 

@@ -83,18 +83,60 @@ func everywhere() []any {
 }
 
 // putEgress takes an empty list for none, as CloudFormation does: then the
-// group is open.
+// group is open, unless it has rules that are resources of their own.
 func putEgress(ctx context.Context, r *provider.Request) error {
 	old, wanted := r.Previous.List(egress.property), r.Properties.List(egress.property)
 	switch {
 	case len(wanted) == 0 && len(old) == 0:
 		return nil
-	case len(wanted) == 0:
-		wanted = everywhere()[:1]
-	case len(old) == 0:
+	case r.Previous == nil:
 		old = everywhere()
+	case len(wanted) == 0 || len(old) == 0:
+		live, err := outbound(ctx, r, r.PhysicalID)
+		if err != nil {
+			return err
+		}
+		if len(old) == 0 {
+			old = defaultEgress(live)
+		} else if len(less(live.Keys(), egress.byKey(append(everywhere(), old...)).Keys())) == 0 {
+			wanted = everywhere()[:1]
+		}
 	}
 	return egress.change(ctx, r, r.PhysicalID, old, wanted)
+}
+
+// revokeDefaultEgress closes the group of an outbound rule to all else. CloudFormation
+// does, and the CDK's allowAllOutbound: false counts on it:
+// https://github.com/aws/aws-cdk/issues/987
+func revokeDefaultEgress(ctx context.Context, r *provider.Request) error {
+	if egress.byKey(everywhere()).Has(egress.key(r.Properties)) {
+		return nil
+	}
+	live, err := outbound(ctx, r, ruleGroup(r))
+	if err != nil {
+		return err
+	}
+	return egress.change(ctx, r, ruleGroup(r), defaultEgress(live), nil)
+}
+
+// outbound reads a group's outbound rules, by their keys.
+func outbound(ctx context.Context, r *provider.Request, group string) (*value.Object, error) {
+	g, err := describeGroup(ctx, r, group)
+	if err != nil {
+		return nil, err
+	}
+	return egress.byKey(egress.rules(g.IpPermissionsEgress)), nil
+}
+
+// defaultEgress are the rules that a group still has from when it was made. One with
+// a description is somebody's.
+func defaultEgress(live *value.Object) (rules []any) {
+	for key := range egress.byKey(everywhere()).All() {
+		if rule := live.Object(key); rule != nil && text(rule, "Description") == "" {
+			rules = append(rules, rule)
+		}
+	}
+	return rules
 }
 
 func describeGroup(ctx context.Context, r *provider.Request, id string) (*types.SecurityGroup, error) {

@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -220,8 +221,28 @@ func TestSecurityGroupEgress(t *testing.T) {
 	life{
 		typ: "AWS::EC2::SecurityGroupEgress", owner: t.Name() + "5",
 		steps: []step{
-			{"create", `{` + rest + `}`, seen, []string{"out -1 -1 0.0.0.0/0 ", "out tcp 443 10.0.0.0/8 "}},
-			{"describe", `{` + rest + `, "Description": "b"}`, seen, []string{"out -1 -1 0.0.0.0/0 ", "out tcp 443 10.0.0.0/8 b"}},
+			{"create", `{` + rest + `}`, seen, []string{"out tcp 443 10.0.0.0/8 "}},
+			{"describe", `{` + rest + `, "Description": "b"}`, seen, []string{"out tcp 443 10.0.0.0/8 b"}},
 		},
 	}.run(t, s)
+}
+
+// A group with an outbound rule that is a resource of its own is as open as it says.
+func TestEgressBesideARuleResource(t *testing.T) {
+	s := emulated(t)
+	n := newNetwork(t, s, "10.116.0.0/16")
+	closed := `{"VpcId": "` + n.vpc + `", "GroupDescription": "d"}`
+	open := strings.Replace(closed, "{", `{"SecurityGroupEgress": [{"IpProtocol": "-1", "CidrIp": "0.0.0.0/0", "Description": "all"}], `, 1)
+	r := &provider.Request{Session: s, Stack: stack, Type: "AWS::EC2::SecurityGroup", Properties: object(t, open)}
+	r.PhysicalID = made(t, s, r.Type, "", open)
+	made(t, s, "AWS::EC2::SecurityGroupEgress", "", `{"GroupId": "`+r.PhysicalID+`", "IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"}`)
+	for _, next := range []string{open, closed, open} {
+		r.Previous, r.Properties = r.Properties, object(t, next)
+		if _, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := n.rulesSeen(t.Context(), r.PhysicalID); err != nil || strings.Contains(fmt.Sprint(got), "0.0.0.0/0") != (next == open) {
+			t.Errorf("%s has %v: %v", next, got, err)
+		}
+	}
 }

@@ -1,10 +1,12 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -67,7 +69,11 @@ func changeRunning(ctx context.Context, r *provider.Request, property string) er
 	c := ec2Client(r.Session)
 	switch property {
 	case "CreditSpecification":
-		credits := text(r.Properties.Object(property), "CPUCredits")
+		credits := "unlimited"
+		if strings.HasPrefix(text(r.Properties, "InstanceType"), "t2.") {
+			credits = "standard"
+		}
+		credits = cmp.Or(text(r.Properties.Object(property), "CPUCredits"), credits)
 		_, err := c.ModifyInstanceCreditSpecification(ctx, &ec2.ModifyInstanceCreditSpecificationInput{
 			InstanceCreditSpecifications: []types.InstanceCreditSpecificationRequest{{InstanceId: &r.PhysicalID, CpuCredits: optional(credits)}},
 		})

@@ -40,13 +40,16 @@ var (
 // rule id.
 func groupRule(d direction) provider.Resource {
 	typ, input := "AWS::EC2::SecurityGroupIngress", provider.Input(createIngressInput)
+	var satellites []provider.Satellite
 	if d.outbound {
 		typ, input = "AWS::EC2::SecurityGroupEgress", createEgressInput
+		satellites = []provider.Satellite{{Properties: []string{"GroupId"}, Put: revokeDefaultEgress}}
 	}
 	return provider.Resource{
-		Type:    typ,
-		Inputs:  []provider.Input{input},
-		Updates: []provider.Input{describeRuleInput},
+		Type:       typ,
+		Satellites: satellites,
+		Inputs:     []provider.Input{input},
+		Updates:    []provider.Input{describeRuleInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			rules, err := d.create(ctx, r)
 			if err != nil {

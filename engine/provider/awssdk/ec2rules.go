@@ -204,6 +204,9 @@ func (d direction) unclaimed(r *provider.Request, g *types.SecurityGroup) ([]any
 			claim(rule)
 		}
 	}
+	if len(left) == 0 {
+		return nil, nil // whatever the records say that could not be read
+	}
 	return left, err
 }
 

@@ -12,13 +12,17 @@ import (
 
 // elbAttributes is the satellite of a list of keys and values that one call
 // sets. Keys that are not mentioned keep their value, so one that was removed
-// is set to what the service has without it; those that depend on the kind of
+// is set to what the service has without it; most that depend on the kind of
 // load balancer are in no table, and stay as they are.
 func elbAttributes[A any](property string, defaults map[string]string,
 	put func(context.Context, *provider.Request, []A) error, make func(key, value string) A) provider.Satellite {
 	return provider.Satellite{
 		Properties: []string{property},
 		Put: func(ctx context.Context, r *provider.Request) error {
+			defaults := maps.Clone(defaults)
+			if kind := text(r.Properties, "Type"); kind == "network" || kind == "gateway" {
+				defaults["load_balancing.cross_zone.enabled"] = "false"
+			}
 			changes := attributeChanges(provider.TagMap(r.Previous.Value(property)), provider.TagMap(r.Properties.Value(property)), defaults)
 			if len(changes) == 0 {
 				return nil

@@ -191,6 +191,9 @@ type taker interface{ Takes(property string) bool }
 // that one made by another call has to be given afterwards: its password, for one.
 func untaken(r *provider.Request, used, create, modify taker) []string {
 	return slices.DeleteFunc(r.Properties.Keys(), func(p string) bool {
+		if p == "AllowMajorVersionUpgrade" {
+			return used.Takes("EngineVersion") || !r.Properties.Has("EngineVersion")
+		}
 		return used.Takes(p) || !create.Takes(p) || !modify.Takes(p) || p == "Engine" // which is its source's
 	})
 }

@@ -133,6 +133,14 @@ func bucket() provider.Resource {
 			if text(r.Properties, "ObjectLockEnabled") != "true" {
 				return provider.Updated{}, &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: d.Properties()}
 			}
+			if text(r.Properties.Object("VersioningConfiguration"), "Status") == "Enabled" { // the lock needs it, and satellites come later
+				_, err := S3Client(r.Session).PutBucketVersioning(ctx, &s3.PutBucketVersioningInput{
+					Bucket: &r.PhysicalID, VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusEnabled},
+				})
+				if err != nil {
+					return provider.Updated{}, err
+				}
+			}
 			_, err := S3Client(r.Session).PutObjectLockConfiguration(ctx, &s3.PutObjectLockConfigurationInput{
 				Bucket: &r.PhysicalID, ObjectLockConfiguration: &types.ObjectLockConfiguration{ObjectLockEnabled: types.ObjectLockEnabledEnabled},
 			})

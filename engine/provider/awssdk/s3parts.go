@@ -183,6 +183,9 @@ func putACL(ctx context.Context, r *provider.Request) error {
 		return nil
 	}
 	_, err := S3Client(r.Session).PutBucketAcl(ctx, &s3.PutBucketAclInput{Bucket: &r.PhysicalID, ACL: acl})
+	if acl == types.BucketCannedACLPrivate && provider.HasCode(err, "AccessControlListNotSupported") {
+		return nil
+	}
 	return err
 }
 

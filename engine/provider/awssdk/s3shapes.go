@@ -94,6 +94,9 @@ func lifecycleRule(v any) any {
 	if !ok {
 		return v
 	}
+	if e := o.Object("Expiration"); e.Len() > 1 && text(e, "ExpiredObjectDeleteMarker") == "false" {
+		e.Delete("ExpiredObjectDeleteMarker") // S3 takes it only by itself
+	}
 	f := filter(o, "Prefix", "ObjectSizeGreaterThan", "ObjectSizeLessThan")
 	if f == nil {
 		f = value.NewObject("Prefix", "") // all objects; a rule must have one

@@ -3,6 +3,7 @@ package ci
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -176,6 +177,16 @@ func bind(cmd *cobra.Command, g given, in Input) {
 	usage = strings.ReplaceAll(usage, "`", "")
 	flags := cmd.Flags()
 	flag := flags.VarPF(&collector{g: g, in: in}, in.Name, map[string]string{"context": "c", "yes": "y", "force": "f"}[in.Name], usage)
+	if in.Name == "wait" { // as the cdkd command line spells it
+		for name, v := range map[string]string{"no-wait": "none", "full-wait": "full"} {
+			flags.BoolFunc(name, "The same as --wait="+v, func(string) error {
+				if len(g[in.Name]) > 0 {
+					return errors.New("give one of --wait, --no-wait and --full-wait")
+				}
+				return flag.Value.Set(v)
+			})
+		}
+	}
 	if !in.isBool() {
 		return
 	}

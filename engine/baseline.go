@@ -122,13 +122,17 @@ var givenOnly = []string{"Tags", "ManagedPolicyArns", "PermissionsBoundary", "Se
 // changed, so what had drifted beside that still has, and keeps its baseline.
 func (d *deployment) nextBaseline(ctx context.Context, id string, row *state.Resource) (*value.Object, error) {
 	found, err := d.observed(ctx, id, row)
-	was := d.asRead.Row(id)
-	if err != nil || was == nil || was.PhysicalID != row.PhysicalID {
-		return found, err
+	if err != nil {
+		return nil, err
+	}
+	read, was := found, d.asRead.Row(id)
+	found = d.withoutAttached(&state.Resource{Properties: row.Properties}, read) // which come and go without it
+	if was == nil || was.PhysicalID != row.PhysicalID {
+		return found, nil
 	}
 	unlike := d.againstTemplate(row, found).Properties()
 	var taken []string
-	for _, name := range drift.Compare(was, d.withoutAttached(was, found)).Properties() {
+	for _, name := range drift.Compare(was, d.withoutAttached(was, read)).Properties() {
 		declared, given := row.Properties.Has(name), slices.Contains(givenOnly, name)
 		switch {
 		case !value.Equal(was.Properties.Value(name), row.Properties.Value(name)):

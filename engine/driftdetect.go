@@ -329,35 +329,31 @@ func (c *comparing) compareRow(ctx context.Context, logicalID string, row *state
 	return r, found
 }
 
-// withoutAttached leaves the policies out of what was read of a principal that
-// other resources of the stack attach to it, unless they were there before.
+// withoutAttached leaves the policies and groups out of what was read of a principal
+// that other resources of the stack give it, unless they were there before.
 func (d *deployment) withoutAttached(row *state.Resource, found *value.Object) *value.Object {
-	const property = "ManagedPolicyArns"
-	read := found.List(property)
-	if len(read) == 0 {
+	if !found.Has("ManagedPolicyArns") && !found.Has("Groups") {
 		return found
 	}
-	attached := map[any]bool{}
+	attached := map[string][]string{}
 	d.world.mu.Lock()
 	for _, other := range d.world.record.Resources {
-		if other.ResourceType == "AWS::IAM::ManagedPolicy" {
-			attached[other.PhysicalID] = true
+		switch {
+		case other.ResourceType == "AWS::IAM::ManagedPolicy":
+			attached["ManagedPolicyArns"] = append(attached["ManagedPolicyArns"], other.PhysicalID)
+		case other.ResourceType == "AWS::IAM::UserToGroupAddition" && slices.Contains(other.Properties.List("Users"), any(found.String("UserName"))):
+			attached["Groups"] = append(attached["Groups"], other.Properties.String("GroupName"))
 		}
 	}
 	d.world.mu.Unlock()
-	for _, arn := range drift.Baseline(row).List(property) {
-		if text, ok := arn.(string); ok {
-			delete(attached, text)
+	out := found.Clone()
+	for property, given := range attached {
+		if read := found.List(property); len(read) > 0 {
+			out.Set(property, slices.DeleteFunc(slices.Clone(read), func(v any) bool {
+				text, ok := v.(string)
+				return ok && slices.Contains(given, text) && !slices.Contains(drift.Baseline(row).List(property), v)
+			}))
 		}
 	}
-	kept := slices.DeleteFunc(slices.Clone(read), func(arn any) bool {
-		text, ok := arn.(string)
-		return ok && attached[text]
-	})
-	if len(kept) == len(read) {
-		return found
-	}
-	out := found.Clone()
-	out.Set(property, kept)
 	return out
 }

@@ -269,6 +269,9 @@ func (e *Engine) StateBucket(account string) string {
 // Account is the id of the caller's account; a failure is a *CredentialsError.
 func (e *Engine) Account(ctx context.Context) (string, error) { return e.account(ctx) }
 
+// OtherAccounts are those beside the caller's for which there are credentials.
+func (e *Engine) OtherAccounts() []string { return sortedKeys(e.others) }
+
 // ConfigOf is the configuration of calls in a region.
 func (e *Engine) ConfigOf(region string) aws.Config { return e.session(region).provider.Config }
 

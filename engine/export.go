@@ -139,6 +139,9 @@ func (e *Engine) Export(ctx context.Context, opt ExportOptions) (*Exported, erro
 	if refused := x.out.refused(""); refused != nil {
 		return x.out, &ExportRefusedError{Stack: t.Name, Region: t.Region, Resources: refused}
 	}
+	if t.storage != nil && !x.out.Already {
+		x.warn("the assets of stack %s are in cdkd's storage, where gc keeps only what a record names: after the export, run cdk deploy before the next gc", t.Name)
+	}
 	if opt.DryRun || x.out.Already {
 		return x.out, nil
 	}

@@ -415,6 +415,12 @@ func (i *importing) findNested(ctx context.Context, r *template.Resource) error 
 	if err != nil {
 		return err
 	}
+	if slices.Contains(unresolved, "Parameters") && i.live == nil && i.before.record.Row(r.LogicalID) == nil {
+		i.mu.Lock()
+		defer i.mu.Unlock()
+		i.found[r.LogicalID] = ImportedResource{LogicalID: r.LogicalID, Type: r.Type, Outcome: SkippedNotFound, Reason: "what its parameters refer to is not recorded"}
+		return nil
+	}
 	t, err := i.childTarget(r.LogicalID, n, resolved)
 	if err != nil {
 		return err

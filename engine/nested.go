@@ -232,7 +232,14 @@ func (n *nested) Delete(ctx context.Context, r *provider.Request) (provider.Dele
 	d.unmaking = p.unmaking
 	err := d.destroy(ctx)
 	left := len(d.res.Unaddressed) > d.others
+	gone := err == nil && !left && len(d.res.Pending) == 0
 	n.adopt(d)
+	if gone { // and what was open in it
+		p.pending.mu.Lock()
+		delete(p.pending.children, r.LogicalID)
+		p.pending.mu.Unlock()
+		p.finish(r.LogicalID, state.OpCreate)
+	}
 	if !p.unmaking {
 		n.show(d)
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -64,6 +65,7 @@ func (d *deployment) readNow(ctx context.Context, logicalID string, row *state.R
 }
 
 // recordedOfType are the properties of the resources of a type in the stack's region.
+// With an error they are those of the records that could be read.
 func (d *deployment) recordedOfType(ctx context.Context, typ string) (found []*value.Object, err error) {
 	all, err := d.recordedElsewhere(ctx)
 	for _, s := range all {
@@ -71,7 +73,8 @@ func (d *deployment) recordedOfType(ctx context.Context, typ string) (found []*v
 			continue
 		}
 		if s.Record == nil {
-			return nil, s.Err
+			err = cmp.Or(err, s.Err)
+			continue
 		}
 		for _, row := range s.Record.Resources {
 			if row.ResourceType == typ {

@@ -346,6 +346,7 @@ func (p *planned) outputs(ctx context.Context) ([]plan.Output, error) {
 	for _, o := range p.scope.Outputs() {
 		v, export, unresolved, err := p.scope.PreviewOutput(ctx, o.Name)
 		out := plan.Output{Name: o.Name, Value: v, Unresolved: unresolved, Exported: o.ExportName != nil, ExportName: export}
+		out.Upstream = unresolved && p.world.readsUpstream(o.Value)
 		switch {
 		case err != nil:
 			// Whether an output can be told is decided when it is needed: after

@@ -1,13 +1,16 @@
 package engine_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 func (r *slowRun) rollback() *result.Stack {
@@ -64,5 +67,61 @@ func TestRollbackAfterTheSeal(t *testing.T) {
 				t.Errorf("the journal is left:\n%s", body)
 			}
 		})
+	}
+}
+
+// The update by which a cancelled deploy was bringing a custom resource back is
+// settled like any other (P-18, P-26).
+func TestRollbackThatWasLetGo(t *testing.T) {
+	for next, want := range map[string]string{"deploy": "3>4 4>3 3>4 ", "rollback": "3>4 4>3 "} {
+		t.Run(next, func(t *testing.T) {
+			s := startSlow(t, only("Thing"))
+			r, updates := s.run(), ""
+			s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				if old, ok := event["OldResourceProperties"].(map[string]any); ok {
+					updates += fmt.Sprintf("%v>%v ", old["Size"], event["ResourceProperties"].(map[string]any)["Size"])
+				}
+				if updates == "3>4 4>3 " {
+					s.events = append(s.events, event)
+					r.signals <- syscall.SIGINT
+					return nil, nil
+				}
+				return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing-1"}, nil
+			})
+			s.want(s.run().deploy(), result.Success)
+			s.edit(`"Size":3}}`, `"Size":4}}, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Thing"}`)
+			fault := s.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
+			if _, err := r.e.Deploy(t.Context(), engine.DeployOptions{Selection: engine.Selection{Assembly: s.dir}, ResourceTimeout: time.Hour}); err != nil {
+				t.Fatal(err)
+			}
+			s.RemoveFault(fault)
+			s.answer(succeeded)
+			if next == "deploy" {
+				s.want(s.run().deploy(), result.Success)
+			} else {
+				s.want(s.run().rollback(), result.Success)
+			}
+			if s.wantSettled(); updates != want {
+				t.Errorf("updates %q, want %q\n%s", updates, want, s.log.String())
+			}
+		})
+	}
+}
+
+// What was open in a nested stack goes with it (P-23).
+func TestRollbackOfANestedStackAfterTheSeal(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
+		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
+	s.write("inner.template.json", only("Thing"))
+	s.want(s.cancelled("Invoke"), result.Cancelled)
+	s.answer(succeeded)
+	s.Handle("handler", func(context.Context, map[string]any) (any, error) {
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing-1"}, nil
+	})
+	s.want(s.run().rollback(), result.Success)
+	if s.wantSettled(); s.object(slowKey+"state.json") != "" {
+		t.Errorf("the stack is still on record\n%s", s.log.String())
 	}
 }

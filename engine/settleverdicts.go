@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // What was learned of open operations is written down and said.
@@ -191,7 +192,7 @@ func (s *settler) amendJournal(ctx context.Context, verdicts []verdict) error {
 			g.Failed = slices.DeleteFunc(g.Failed, func(op *state.Operation) bool {
 				return op.LogicalID == v.op.LogicalID && op.ChangeType == v.op.ChangeType
 			})
-			if v.made != nil && !undoneCreate(g, v.made) {
+			if v.made != nil && !undoes(g, v.made) {
 				g.Operations = append(g.Operations, v.made)
 			}
 			changed = true
@@ -204,9 +205,10 @@ func (s *settler) amendJournal(ctx context.Context, verdicts []verdict) error {
 	return s.place.WriteJournal(ctx, journal)
 }
 
-// undoneCreate tells whether a delete is that of what the same run made.
-func undoneCreate(g *state.Segment, op *state.Operation) bool {
-	return op.ChangeType == state.OpDelete && slices.ContainsFunc(g.Operations, func(o *state.Operation) bool {
-		return o.LogicalID == op.LogicalID && o.PhysicalID == op.PhysicalID
+// undoes tells whether an operation is the rollback of one of the same run.
+func undoes(g *state.Segment, op *state.Operation) bool {
+	return slices.ContainsFunc(g.Operations, func(o *state.Operation) bool {
+		return o.LogicalID == op.LogicalID && (op.ChangeType == state.OpDelete && o.PhysicalID == op.PhysicalID ||
+			op.ChangeType == state.OpUpdate && !replaced(op) && o.Previous != nil && value.Equal(o.Previous.Properties, op.Properties))
 	})
 }

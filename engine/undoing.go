@@ -427,6 +427,8 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 		return err
 	}
 	req.Unsure = unsure
+	f := u.depart(req, state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row,
+		Properties: op.Previous.Properties, ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy})
 	var updated provider.Updated
 	ev := Event{Action: plan.Update, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Rollback: true}
 	err = u.deployment.operation(ctx, ev, u.limit(op.ResourceType), func(ctx context.Context) (string, error) {
@@ -434,6 +436,7 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 		updated, err = u.provider(decision, retry.ForCreate(retry.Classifier{})).Update(ctx, req)
 		return updated.PhysicalID, err
 	})
+	u.arrive(f, err)
 	if err != nil {
 		return err
 	}

@@ -1,8 +1,11 @@
 package engine
 
 import (
+	"strings"
+
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A stack that is only planned reads outputs that the stacks before it have not
@@ -34,4 +37,10 @@ func (w *world) foreseen(stack, region, name string, recorded any) (any, error) 
 		}
 	}
 	return recorded, nil
+}
+
+// readsUpstream tells whether an expression may be one that foreseen answers.
+func (w *world) readsUpstream(expression any) bool {
+	text := value.JSON(expression)
+	return w.upstream != nil && (strings.Contains(text, `"Fn::ImportValue":`) || strings.Contains(text, `"Fn::GetStackOutput":`))
 }

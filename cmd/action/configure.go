@@ -147,12 +147,15 @@ func (s *step) assembly(ctx context.Context, state bool) (string, error) {
 	var made *synth.Result
 	options := synth.Options{
 		Command: app.Command, Dir: dir, Output: output, Context: s.project.Context, Overrides: overrides,
-		Region: s.engine.Region(), Account: s.engine.Account, Config: s.engine.ConfigIn,
+		Region: s.engine.Region(), Account: s.engine.Account, Config: s.engine.ConfigIn, Others: s.engine.OtherAccounts(),
 		Environ: os.Environ(), Stdout: s.children, Stderr: s.children,
 		Environment: synth.EnvironmentOptions{Keep: s.in.SynthKeepEnv, Remove: s.in.SynthRemoveEnv, NoCredentials: !s.in.SynthCredentials},
 		Validate:    s.in.SynthValidation, Timeout: s.in.SynthTimeout,
 		Inform: func(text string) { s.log.Info().Msg(report.Line(text)) },
 		Warn:   func(text string) { s.surface.Warning(ci.Annotation{Title: "Synthesis", Message: text}) },
+	}
+	if s.project.Build != "" && !strings.Contains(app.Command, s.project.Build) {
+		options.Warn(fmt.Sprintf("build of cdk.json is not run; unless an earlier step did, set app to: %s && %s", s.project.Build, app.Command))
 	}
 	synthesize := func(ctx context.Context) (err error) {
 		made, err = synth.Synthesize(ctx, options)

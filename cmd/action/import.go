@@ -133,6 +133,9 @@ func (s *step) recordMapping(i *engine.Imported) error {
 	if s.in.RecordResourceMapping == "" {
 		return nil
 	}
+	for _, nested := range i.Nested {
+		s.log.Warn().Msgf("the mapping has nothing of nested stack %s: import that by its name, or give auto with the mapping", report.Line(nested.Stack))
+	}
 	o := value.NewObject()
 	for _, r := range i.Resources {
 		if id, ok := i.Mapping()[r.LogicalID]; ok {

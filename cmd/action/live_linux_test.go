@@ -61,6 +61,15 @@ func watch(t *testing.T, environ []string, args ...string) *terminal {
 	if w.pty, tty, err = pty.Open(); err != nil {
 		t.Fatal(err)
 	}
+	// Else Ctrl-C has the kernel drop what was written and not read yet.
+	modes, err := unix.IoctlGetTermios(int(tty.Fd()), unix.TCGETS)
+	if err != nil {
+		t.Fatal(err)
+	}
+	modes.Lflag |= unix.NOFLSH
+	if err := unix.IoctlSetTermios(int(tty.Fd()), unix.TCSETS, modes); err != nil {
+		t.Fatal(err)
+	}
 	w.name = tty.Name()
 	w.size(100)
 	w.cmd.Stdin, w.cmd.Stdout, w.cmd.Stderr = tty, tty, tty

@@ -383,6 +383,9 @@ func (c *comparer) tags(at place, want, is []any) {
 			c.value(nil, at.member(key), w, v)
 		}
 	}
+	if !c.observed && strings.HasSuffix(at.schema, "Attributes") {
+		return // settings in the shape of tags: the others are defaults
+	}
 	for _, t := range is {
 		key, v := tag(t)
 		if _, left := read[key]; left {

@@ -56,6 +56,8 @@ func TestCompare(t *testing.T) {
 		want               []string
 	}{
 		{name: "nothing differs", typ: "AWS::SQS::Queue", observed: `{"DelaySeconds":5}`, read: `{"DelaySeconds":5}`},
+		{name: "defaults among attributes", typ: "AWS::ElasticLoadBalancingV2::TargetGroup", declared: `{"TargetGroupAttributes":[{"Key":"a","Value":"1"}]}`,
+			read: `{"TargetGroupAttributes":[{"Key":"a","Value":"2"},{"Key":"b","Value":"3"}]}`, want: []string{`TargetGroupAttributes.a: "1" -> "2"`}},
 		{name: "a value", typ: "AWS::SQS::Queue", observed: `{"DelaySeconds":5}`, read: `{"DelaySeconds":7}`, want: []string{`DelaySeconds: 5 -> 7`}},
 		{name: "removed", typ: "AWS::SQS::Queue", observed: `{"DelaySeconds":5}`, read: `{}`, want: []string{`DelaySeconds: 5 -> none`}},
 		{name: "added to what was read back", typ: "AWS::SQS::Queue", declared: `{}`, observed: `{"QueueName":"q"}`, read: `{"QueueName":"q","DelaySeconds":5}`, want: []string{`DelaySeconds: none -> 5`}},

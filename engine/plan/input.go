@@ -62,6 +62,7 @@ type Output struct {
 	Name       string
 	Value      any  // as written where Unresolved
 	Unresolved bool // cannot be told before the deploy
+	Upstream   bool // Unresolved, and reads a stack that is deployed before
 	Secret     bool // the value holds a secret
 	References []Reference
 

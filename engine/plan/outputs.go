@@ -107,7 +107,7 @@ func (c *computation) output(name string, o Output, export bool) (OutputChange, 
 	}
 	switch {
 	case change.Unresolved:
-		return change, c.moving(o.References)
+		return change, o.Upstream || c.moving(o.References)
 	case old.has && value.Equal(old.v, o.Value):
 		change.Unresolved = c.replacing(o.References)
 		return change, change.Unresolved

@@ -17,6 +17,7 @@ type Project struct {
 	Dir    string
 	App    string // "" when they do not say
 	Output string // as written; "" when they do not say
+	Build  string // what the CDK command line runs before the app; "" for nothing
 	// Settings are context.cdkd of cdk.json, for this program.
 	Settings *value.Object
 	// Context is that of ~/.cdk.json and, over it, that of cdk.json.
@@ -42,7 +43,7 @@ func ReadProject(dir, home string) *Project {
 		user = read(filepath.Join(home, ".cdk.json"))
 	}
 	own := read(filepath.Join(dir, "cdk.json"))
-	p.App, p.Output = own.String("app"), own.String("output")
+	p.App, p.Output, p.Build = own.String("app"), own.String("output"), own.String("build")
 	p.Settings = own.Object("context").Object("cdkd")
 	if p.Settings.Value("prefixUserSuppliedNames") == true {
 		p.Warnings = append(p.Warnings, filepath.Join(dir, "cdk.json")+": context.cdkd.prefixUserSuppliedNames is not used: "+

@@ -51,6 +51,8 @@ type Options struct {
 	// Config gives the AWS configuration of an account and region, for lookups.
 	// The account may be "" for the caller's, or one without credentials of its own.
 	Config func(account, region string) aws.Config
+	// Others are the accounts beside the caller's that have credentials of their own.
+	Others []string
 
 	// Environ is what the app's environment is made from, usually os.Environ().
 	Environ     []string
@@ -106,18 +108,26 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("look up what the app asks for: %w", context.Cause(ctx))
 		}
-		found := value.NewObject()
+		found, borrowed := value.NewObject(), value.NewObject()
 		for _, a := range last {
 			if a.Err != nil {
 				s.warn(fmt.Sprintf("lookup %s: %v", a.Key, a.Err))
 				continue
 			}
+			if of := a.Props.String("account"); of != "" && s.account != "" && of != s.account && !slices.Contains(opt.Others, of) {
+				s.warn(fmt.Sprintf("lookup %s is about account %s and was answered by %s: the answer is not kept, and no stack of %[2]s "+
+					"is to be deployed from this assembly; name a role of that account in role-arn", a.Key, of, s.account))
+				borrowed.Set(a.Key, a.Value)
+				continue
+			}
 			found.Set(a.Key, a.Value)
 		}
-		if found.Len() == 0 { // so the app would ask the same again
+		if found.Len()+borrowed.Len() == 0 { // so the app would ask the same again
 			return nil, &LookupError{Dir: opt.Dir, Answers: last}
 		}
-		s.keep(found)
+		if s.found = merge(s.found, borrowed); found.Len() > 0 {
+			s.keep(found)
+		}
 	}
 }
 

@@ -418,3 +418,15 @@ func TestNoTokenOfTheWorkflowReachesTheApp(t *testing.T) { // T-28
 		t.Errorf("the app saw\n%s", out)
 	}
 }
+
+func TestAnAnswerOfAnotherAccountIsNotKept(t *testing.T) {
+	ask := strings.Replace(missing("db"), `"props":{`, `"props":{"account":"2",`, 1)
+	for _, others := range [][]string{nil, {"2"}} {
+		r := newRun(t, `case $CDK_CONTEXT_JSON in *answered*) true`+finished+`;; *) `+ask+`;; esac`)
+		r.parameters(t, map[string]string{"db": "answered"})
+		r.Account, r.Others = func(context.Context) (string, error) { return "1", nil }, others
+		if saved := r.succeed(t).Saved; len(saved) != len(others) || len(r.warnings) != 1-len(others) {
+			t.Errorf("with credentials of %v: saved %v, warned %q", others, saved, r.warnings)
+		}
+	}
+}

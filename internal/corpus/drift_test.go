@@ -33,6 +33,8 @@ func (l *lab) drift(t *testing.T, ctx context.Context, assembly string) (faults 
 				switch {
 				case sdk && !own && baseline == "declared" && r.Drift == result.DriftFound:
 					// Cloud Control here tells what the SDK made only roughly in a template's form.
+				case r.Type == "AWS::AutoScaling::LifecycleHook" && baseline == "declared" && r.Drift == result.DriftFound:
+					// moto tells the ARNs of an example for its target and its role.
 				case r.Drift == result.DriftFound:
 					for _, d := range r.Differences {
 						if baseline == "declared" && notAsDeclared[assembly] == d.Path.Property() {

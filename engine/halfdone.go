@@ -22,9 +22,7 @@ func (d *deployment) halfUpdated(err error, had bool, f *flight, op *state.Opera
 	if errors.Is(err, errNotBegun) || op.ResourceType == nestedType || !took(had, err, op) || d.ending(err) != err {
 		return
 	}
-	open := f.op
-	open.Stage, open.RequestToken, open.ResponseKey, open.RequestID, open.AnswerBy = state.StageSent, "", "", "", 0
-	d.noteHalf(open)
+	d.noteHalf(unanswerable(f.op))
 }
 
 // halfDeleted notes a delete that failed when AWS had taken it, as one does that may

@@ -84,7 +84,7 @@ func (d *deployment) mayReplace(c *plan.Change, properties *value.Object, old *s
 	if c.Recreate != "" && c.UpdateReplacePolicy != "Retain" {
 		return true, nil
 	}
-	if old.ResourceType != c.Type {
+	if old.ResourceType != c.Type || c.Type == "AWS::Lambda::LayerVersion" { // versions share their layer's name
 		return false, nil
 	}
 	name := plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, properties)

@@ -22,10 +22,25 @@ import (
 // A flight is an operation under way, as it is to be written down if the run
 // has to let it go.
 type flight struct {
-	op    state.OpenOperation
-	req   *provider.Request
-	sent  []customresource.Sent
-	noted bool // written down already
+	op     state.OpenOperation
+	req    *provider.Request
+	sent   []customresource.Sent
+	noted  bool // written down already
+	unsure bool // it undoes op, so its answer does not tell what came of that
+}
+
+// entry is what is written down of it.
+func (f *flight) entry() state.OpenOperation {
+	if f.unsure {
+		return unanswerable(f.op)
+	}
+	return f.op
+}
+
+// unanswerable is an operation without what its outcome could be asked for by.
+func unanswerable(op state.OpenOperation) state.OpenOperation {
+	op.Stage, op.RequestToken, op.ResponseKey, op.RequestID, op.AnswerBy = state.StageSent, "", "", "", 0
+	return op
 }
 
 func flightKey(logicalID, changeType string) string { return changeType + " " + logicalID }
@@ -51,7 +66,7 @@ func (d *deployment) arrive(f *flight, err error) {
 	delete(d.pending.flights, flightKey(f.op.LogicalID, f.op.ChangeType))
 	switch {
 	case d.letGoOf(&f.op, err):
-		d.pending.let = append(d.pending.let, f.op)
+		d.pending.let = append(d.pending.let, f.entry())
 	case f.noted:
 		d.pending.closing = append(d.pending.closing, f)
 	}
@@ -124,7 +139,7 @@ func (d *deployment) sending(ctx context.Context, r *provider.Request, requestTy
 	}
 	f.op.RequestID, f.op.ResponseKey, f.op.AnswerBy = s.RequestID, s.ResponseKey, s.AnswerBy.UnixMilli()
 	f.sent, f.noted, d.pending.noted = append(f.sent, s), true, true
-	op := f.op
+	op := f.entry()
 	d.pending.mu.Unlock()
 	return d.changePending(ctx, func(p *state.Pending) { p.Enter(op) })
 }

@@ -125,3 +125,27 @@ func TestRollbackOfANestedStackAfterTheSeal(t *testing.T) {
 		t.Errorf("the stack is still on record\n%s", s.log.String())
 	}
 }
+
+// An update that failed halfway stays open when putting it back is let go.
+func TestPuttingBackThatWasLetGo(t *testing.T) {
+	s, set := halfway(t)
+	s.edit(`"Setting": "first"`, `"Setting": "bad"`)
+	s.want(s.run().deploy(), result.Failed)
+	r, asked := s.run(), 0
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if asked++; asked == 1 {
+			r.signals <- syscall.SIGINT
+			return nil, nil
+		}
+		*set = fmt.Sprint(event["ResourceProperties"].(map[string]any)["Setting"])
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing"}, nil
+	})
+	if _, err := r.e.Rollback(t.Context(), engine.RollbackOptions{Stack: "Slow", RevertFailed: true, ResourceTimeout: time.Hour}); err != nil {
+		t.Fatal(err)
+	}
+	s.edit(`"Setting": "bad"`, `"Setting": "first"`)
+	s.want(s.run().deploy(), result.Success)
+	s.wantFirst(set)
+}

@@ -426,9 +426,14 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 	if err != nil {
 		return err
 	}
-	req.Unsure = unsure
-	f := u.depart(req, state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row,
-		Properties: op.Previous.Properties, ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy})
+	req.Unsure, req.Rollback = unsure, true
+	open := state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row,
+		Properties: op.Previous.Properties, ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy}
+	if unsure { // what stays open is the update that failed
+		open.Previous, open.Properties = op.Previous, row.Properties
+	}
+	f := u.depart(req, open)
+	f.unsure = unsure
 	var updated provider.Updated
 	ev := Event{Action: plan.Update, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Rollback: true}
 	err = u.deployment.operation(ctx, ev, u.limit(op.ResourceType), func(ctx context.Context) (string, error) {

@@ -77,7 +77,7 @@ func Of(p *plan.Plan) []Rule {
 		case c.Action == plan.Delete:
 			out = append(out, lifted(p, c)...)
 		case c.Action != plan.NoChange && c.Desired != nil:
-			out = append(append(out, difference(p, c)...), followed(p, c)...)
+			out = append(append(out, difference(c)...), followed(p, c)...)
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Rule) int { return cmp.Compare(rank(a), rank(b)) })
@@ -143,14 +143,7 @@ func followed(p *plan.Plan, c *plan.Change) (out []Rule) {
 	return out
 }
 
-// ruled tells whether a group has an outbound rule that is a resource of its own.
-func ruled(p *plan.Plan, group string) bool {
-	return slices.ContainsFunc(p.Changes, func(c *plan.Change) bool {
-		return c.Type == "AWS::EC2::SecurityGroupEgress" && c.Action != plan.Delete && c.Desired.Value("GroupId") == group
-	})
-}
-
-func difference(p *plan.Plan, c *plan.Change) []Rule {
+func difference(c *plan.Change) []Rule {
 	before, after := &value.Object{}, c.Desired.Clone()
 	if c.Action != plan.Create {
 		before = c.Desired.Clone()
@@ -174,9 +167,6 @@ func difference(p *plan.Plan, c *plan.Change) []Rule {
 	var was []Rule
 	if c.Action != plan.Create {
 		was = rules(c, before)
-		if c.Type == "AWS::EC2::SecurityGroup" && len(before.List("SecurityGroupEgress")) > 0 && len(list(after.Value("SecurityGroupEgress"))) == 0 && !ruled(p, c.PhysicalID) {
-			is = append(is, Rule{Kind: Network, Who: "0.0.0.0/0", What: outgoing + "everything"}) // as a group is made
-		}
 	}
 	var out []Rule
 	add := func(rules, others []Rule, added bool) {

@@ -157,7 +157,7 @@ func TestWhatBroadens(t *testing.T) {
 		"another value of a condition":      {changes{change("AWS::IAM::Role", trust(`"main"`), trust(`"*"`))}, true},
 		"its values in another order":       {changes{change("AWS::IAM::Role", trust(`["a","b"]`), trust(`["b","a"]`))}, false},
 		"another source":                    {changes{change("AWS::Lambda::Permission", `{"Principal":"s3","Action":"a","SourceAccount":"1"}`, `{"Principal":"s3","Action":"a","SourceAccount":"2"}`)}, true},
-		"the last outbound rule goes":       {changes{change("AWS::EC2::SecurityGroup", `{"SecurityGroupEgress":[{"IpProtocol":"tcp"}]}`, `{}`)}, true},
+		"the last outbound rule goes":       {changes{change("AWS::EC2::SecurityGroup", `{"SecurityGroupEgress":[{"IpProtocol":"tcp"}]}`, `{}`)}, false},
 		"a user joins a group":              {changes{change("AWS::IAM::User", `{}`, `{"Groups":["admins"]}`)}, true},
 		"a group takes a user":              {changes{change("AWS::IAM::UserToGroupAddition", "", `{"GroupName":"admins","Users":["u"]}`)}, true},
 		"a policy on one more queue":        {changes{change("AWS::SQS::QueuePolicy", `{"Queues":["a"],`+open+`}`, `{"Queues":["a","b"],`+open+`}`)}, true},

@@ -361,3 +361,14 @@ func TestLongest(t *testing.T) {
 		t.Errorf("of nothing: %v, %s", ids, cost)
 	}
 }
+
+func TestAHandlerRunsWithItsRoutes(t *testing.T) {
+	waits, _, err := Creation([]Resource{
+		{LogicalID: "Route", Type: "AWS::EC2::Route"},
+		{LogicalID: "Handler", Type: "AWS::Lambda::Function", DependsOn: []string{"Route"}},
+		{LogicalID: "Thing", Type: "Custom::Thing", References: []string{"Handler"}},
+	}, false)
+	if d := cmp.Diff(Edges{"Thing": {"Handler", "Route"}}, waits); d != "" || err != nil {
+		t.Error(d, err)
+	}
+}

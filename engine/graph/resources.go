@@ -44,6 +44,7 @@ func Creation(resources []Resource, declared bool) (waits, recorded Edges, err e
 			}
 		}
 	}
+	addHandlerRoutes(resources, waits, recorded)
 	addHandlerPolicies(resources, waits)
 	if err := recorded.Check(); err != nil {
 		return nil, nil, err
@@ -62,6 +63,25 @@ var (
 		"AWS::EC2::Route": true, "AWS::EC2::SubnetRouteTableAssociation": true,
 	}
 )
+
+func (r Resource) custom() bool {
+	return strings.HasPrefix(r.Type, "Custom::") || r.Type == "AWS::CloudFormation::CustomResource"
+}
+
+// addHandlerRoutes gives custom resources the waits back that their functions were
+// spared: a function is made without its routes, but does not run without them.
+func addHandlerRoutes(resources []Resource, waits, recorded Edges) {
+	for _, route := range resources {
+		if !networkOnly[route.Type] {
+			continue
+		}
+		for _, r := range resources {
+			if r.custom() && reaches(recorded, r.LogicalID, route.LogicalID) {
+				waits.Add(r.LogicalID, route.LogicalID)
+			}
+		}
+	}
+}
 
 // addHandlerPolicies makes a custom resource wait for the policies of the role
 // of the function behind it, and of the functions that this one calls (the
@@ -87,7 +107,7 @@ func addHandlerPolicies(resources []Resource, waits Edges) {
 		return
 	}
 	for _, r := range resources {
-		if !strings.HasPrefix(r.Type, "Custom::") && r.Type != "AWS::CloudFormation::CustomResource" {
+		if !r.custom() {
 			continue
 		}
 		seen := map[string]bool{r.LogicalID: true}

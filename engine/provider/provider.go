@@ -62,6 +62,8 @@ type Request struct {
 	// Unsure says that Previous may not be what is in AWS, because an earlier
 	// update had no answer.
 	Unsure bool
+	// Rollback says that the resource is brought back to what it was.
+	Rollback bool
 	// Attributes are the recorded ones, nil before a create.
 	Attributes *value.Object
 

@@ -22,6 +22,7 @@ func TestClasses(t *testing.T) {
 		{"a rate is not a quota (T-902)", Classifier{}, awsError("LimitExceededException", "Too many concurrent table operations", 400), Throttle},
 		{"the code counts, not only the message (T-905)", Classifier{}, awsError("DependencyViolation", "resource has a dependent object", 400), Transient},
 		{"another operation on the same resource", Classifier{}, awsError("ConcurrentOperationException", "There is already one", 400), Transient},
+		{"a role too young for a state machine's rule", Classifier{}, awsError("AccessDeniedException", "'r' is not authorized to create managed-rule.", 400), Propagation},
 		{"does not exist: on create (T-909)", Classifier{}, awsError("InvalidParameterValue", "The role does not exist", 400), Transient},
 		{"does not exist: not code in S3", Classifier{}, awsError("InvalidParameterValueException", "Error occurred while GetObject. S3 Error Code: NoSuchKey. S3 Error Message: The specified key does not exist.", 400), Final},
 		{"does not exist: not on delete (T-909)", Classifier{Deleting: true}, awsError("InvalidParameterValue", "The role does not exist", 400), Final},

@@ -82,6 +82,11 @@ var propagationPatterns = []string{
 	"does not have a trust relationship allowing",
 	"Unable to assume given IAM role",
 	"Unable to assume the service linked role",
+	"not authorized to create managed-rule",
+	"Unable to publish test message to notification target",
+	"Invalid repository policy provided",
+	"Could not execute the lambda function",
+	"The provided principal was invalid",
 }
 
 // cooldownPatterns are codes and texts of a name that was freed moments ago.

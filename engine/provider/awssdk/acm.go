@@ -160,8 +160,11 @@ func proveDomains(ctx context.Context, r *provider.Request) error {
 		What: "the records that prove the certificate's domains", OK: []string{"told"}, Failed: []string{"FAILED"}, First: time.Second, Cap: 5 * time.Second,
 		Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 			c, err := describeCertificate(ctx, r)
-			if err != nil || c.Status == types.CertificateStatusFailed {
-				return "FAILED", string(c.FailureReason), err
+			if err != nil {
+				return "", "", err
+			}
+			if c.Status == types.CertificateStatusFailed {
+				return "FAILED", string(c.FailureReason), nil
 			}
 			clear(records)
 			covered := 0

@@ -142,8 +142,11 @@ func TestWhatHasToBeSaid(t *testing.T) {
 		"a restore to a newer version": {"RDS::DBInstance", "", `{"DBSnapshotIdentifier": "s", "EngineVersion": "17", "AllowMajorVersionUpgrade": true}`, "ModifyDBInstance", "AllowMajorVersionUpgrade=true"},
 		"an expiration by itself": {"S3::Bucket", `{}`, `{"LifecycleConfiguration": {"Rules": [{"Status": "Enabled", "ExpirationInDays": 1, "ExpiredObjectDeleteMarker": false}]}}`,
 			"PutBucketLifecycleConfiguration", "<Expiration><Days>1</Days></Expiration>"},
-		"no page for an error":           {"CloudFront::Distribution", `{}`, distribution, "UpdateDistribution", "<ResponsePagePath></"},
-		"no headers to forward":          {"CloudFront::Distribution", `{}`, distribution, "UpdateDistribution", "<Headers><Quantity>0"},
+		"no page for an error":       {"CloudFront::Distribution", `{}`, distribution, "UpdateDistribution", "<ResponsePagePath></"},
+		"no headers to forward":      {"CloudFront::Distribution", `{}`, distribution, "UpdateDistribution", "<Headers><Quantity>0"},
+		"a substitution of any name": {"StepFunctions::StateMachine", "", `{"RoleArn": "r", "DefinitionString": "${a-b}", "DefinitionSubstitutions": {"a-b": "put"}}`, "CreateStateMachine", `"definition":"put"`},
+		"an eleventh tag by itself": {"Route53::HostedZone", `{}`, `{"HostedZoneTags": [{"Key": "` + strings.Join(strings.Split("abcdefghijk", ""), `", "Value": "v"}, {"Key": "`) + `", "Value": "v"}]}`,
+			"ChangeTagsForResource", "<AddTags><Tag><Key>k<"},
 		"no more VPC link":               {"ApiGatewayV2::Integration", `{"ApiId": "a", "ConnectionType": "VPC_LINK"}`, `{"ApiId": "a"}`, "UpdateIntegration", "INTERNET"},
 		"a second factor stays demanded": {"Cognito::UserPool", fmt.Sprintf(factors, ""), fmt.Sprintf(factors, `, "UserPoolTier": "PLUS"`), "UpdateUserPool", `"MfaConfiguration":"ON"`},
 	} {
@@ -180,5 +183,15 @@ func TestOrderOfABucketsChanges(t *testing.T) {
 		if sent := rec.take(); err != nil || len(sent) < 2 || !strings.HasSuffix(sent[0].operation, test.first) {
 			t.Errorf("%v; want %s first: %v", err, test.first, sent)
 		}
+	}
+}
+
+func TestANestedFilterGoesBeforeItsScope(t *testing.T) {
+	rec := startRecorder(t)
+	r := &provider.Request{Session: rec.session(), Stack: stack, Type: "AWS::SNS::Subscription", PhysicalID: "made",
+		Previous: object(t, `{"FilterPolicyScope": "MessageBody", "FilterPolicy": {"a": {"b": [1]}}}`), Properties: object(t, `{}`)}
+	_, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r)
+	if sent := rec.take(); err != nil || len(sent) != 2 || !strings.Contains(sent[1].text, "FilterPolicyScope") {
+		t.Errorf("%v: %v", sent, err)
 	}
 }

@@ -97,6 +97,13 @@ func gatewayAttachment() provider.Resource {
 			return unblocked(ctx, r, "DependencyViolation", func() error { return detachGateway(ctx, r) })
 		},
 		Gone: attachmentGone,
+		// CloudFormation's id has the kind of gateway in the gateway's place.
+		Adopt: adoptedBy(func(r *provider.Request) string {
+			if kind, vpc, _ := strings.Cut(r.PhysicalID, "|"); kind == "IGW" || kind == "VGW" {
+				return text(r.Properties, "InternetGatewayId") + text(r.Properties, "VpnGatewayId") + "|" + vpc
+			}
+			return ""
+		}),
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			c := *r
 			c.PhysicalID = attachmentID(r)

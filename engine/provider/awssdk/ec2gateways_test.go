@@ -169,3 +169,10 @@ func TestReleaseOfAnAddressInUse(t *testing.T) {
 		t.Error("the address is still there")
 	}
 }
+
+func TestAnAttachmentOfCloudFormation(t *testing.T) {
+	r := &provider.Request{Type: "AWS::EC2::VPCGatewayAttachment", PhysicalID: "IGW|vpc-1", Properties: object(t, `{"InternetGatewayId": "igw-1", "VpcId": "vpc-1"}`)}
+	if id, err := provider.Drive(describe(t, r.Type), nil).Adopt(t.Context(), r); id != "igw-1|vpc-1" {
+		t.Errorf("it is adopted as %q: %v", id, err)
+	}
+}

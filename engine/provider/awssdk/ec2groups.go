@@ -2,11 +2,13 @@ package awssdk
 
 import (
 	"context"
+	"errors"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+	"github.com/aws/smithy-go"
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
@@ -82,8 +84,9 @@ func everywhere() []any {
 	}
 }
 
-// putEgress takes an empty list for none, as CloudFormation does: then the
-// group is open, unless it has rules that are resources of their own.
+// putEgress takes an empty list for none. A group whose last outbound rule is taken
+// away is closed, unless that is a rollback's doing and it has no other:
+// https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-securitygroup.html
 func putEgress(ctx context.Context, r *provider.Request) error {
 	old, wanted := r.Previous.List(egress.property), r.Properties.List(egress.property)
 	switch {
@@ -91,7 +94,7 @@ func putEgress(ctx context.Context, r *provider.Request) error {
 		return nil
 	case r.Previous == nil:
 		old = everywhere()
-	case len(wanted) == 0 || len(old) == 0:
+	case len(wanted) == 0 && r.Rollback || len(old) == 0:
 		live, err := outbound(ctx, r, r.PhysicalID)
 		if err != nil {
 			return err
@@ -105,18 +108,28 @@ func putEgress(ctx context.Context, r *provider.Request) error {
 	return egress.change(ctx, r, r.PhysicalID, old, wanted)
 }
 
-// revokeDefaultEgress closes the group of an outbound rule to all else. CloudFormation
-// does, and the CDK's allowAllOutbound: false counts on it:
-// https://github.com/aws/aws-cdk/issues/987
-func revokeDefaultEgress(ctx context.Context, r *provider.Request) error {
-	if egress.byKey(everywhere()).Has(egress.key(r.Properties)) {
-		return nil
+// createEgress makes a rule that takes the place of those that its group was made
+// with. CloudFormation does, and the CDK's allowAllOutbound: false counts on it:
+// https://github.com/aws/aws-cdk/issues/987. They go first: a rule that is found
+// again after a kill counts as done.
+func createEgress(ctx context.Context, r *provider.Request) ([]types.SecurityGroupRule, error) {
+	group := ruleGroup(r)
+	live, err := outbound(ctx, r, group)
+	if errors.Is(err, provider.ErrNotFound) {
+		err = &smithy.GenericAPIError{Code: groupGone[0], Message: "The security group '" + group + "' does not exist"} // perhaps not yet
 	}
-	live, err := outbound(ctx, r, ruleGroup(r))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return egress.change(ctx, r, ruleGroup(r), defaultEgress(live), nil)
+	open := defaultEgress(live)
+	if err := egress.change(ctx, r, group, open, nil); err != nil {
+		return nil, err
+	}
+	out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AuthorizeSecurityGroupEgress, createEgressInput)
+	if err != nil {
+		return nil, err
+	}
+	return out.SecurityGroupRules, nil
 }
 
 // outbound reads a group's outbound rules, by their keys.

@@ -55,7 +55,7 @@ func TestSecurityGroup(t *testing.T) {
 					{"IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "SourceSecurityGroupId": "` + other + `"}],
 				"SecurityGroupEgress": [{"IpProtocol": "icmp", "FromPort": 252, "ToPort": 86, "CidrIp": "255.255.255.255/32"}]}`, n.rulesSeen,
 				[]string{"in tcp 22 " + other + " ", "in tcp 443 0.0.0.0/0 tls", "out icmp 252 255.255.255.255/32 "}},
-			{"without lists it is as it was made", `{` + fixed + `}`, n.rulesSeen, []string{"out -1 -1 0.0.0.0/0 "}},
+			{"without lists it is closed", `{` + fixed + `}`, n.rulesSeen, []string{}},
 		},
 		gone: func(ctx context.Context, id string) error {
 			_, err := n.DescribeSecurityGroups(ctx, &ec2.DescribeSecurityGroupsInput{GroupIds: []string{id}})
@@ -68,7 +68,7 @@ func TestSecurityGroup(t *testing.T) {
 			{"closed to the outside", `{"VpcId": "` + n.vpc + `", "GroupDescription": "d", "Tags": [{"Key": "a", "Value": "1"}],
 				"SecurityGroupEgress": [{"IpProtocol": "icmp", "FromPort": 252, "ToPort": 86, "CidrIp": "255.255.255.255/32"}]}`, n.rulesSeen,
 				[]string{"out icmp 252 255.255.255.255/32 "}},
-			{"an empty list is none", `{"VpcId": "` + n.vpc + `", "GroupDescription": "d", "Tags": [{"Key": "a", "Value": "2"}]}`, n.rulesSeen, []string{"out -1 -1 0.0.0.0/0 "}},
+			{"an empty list is none", `{"VpcId": "` + n.vpc + `", "GroupDescription": "d", "Tags": [{"Key": "a", "Value": "2"}]}`, n.rulesSeen, []string{}},
 		},
 	}.run(t, s)
 }
@@ -236,6 +236,7 @@ func TestEgressBesideARuleResource(t *testing.T) {
 	r := &provider.Request{Session: s, Stack: stack, Type: "AWS::EC2::SecurityGroup", Properties: object(t, open)}
 	r.PhysicalID = made(t, s, r.Type, "", open)
 	made(t, s, "AWS::EC2::SecurityGroupEgress", "", `{"GroupId": "`+r.PhysicalID+`", "IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"}`)
+	r.Rollback = true
 	for _, next := range []string{open, closed, open} {
 		r.Previous, r.Properties = r.Properties, object(t, next)
 		if _, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r); err != nil {
@@ -244,5 +245,12 @@ func TestEgressBesideARuleResource(t *testing.T) {
 		if got, err := n.rulesSeen(t.Context(), r.PhysicalID); err != nil || strings.Contains(fmt.Sprint(got), "0.0.0.0/0") != (next == open) {
 			t.Errorf("%s has %v: %v", next, got, err)
 		}
+	}
+	// Without such a rule, a rollback brings it back to how it was made.
+	narrow := strings.Replace(open, "0.0.0.0/0", "10.0.0.0/8", 1)
+	r.PhysicalID, r.Previous, r.Properties = made(t, s, r.Type, "", strings.Replace(narrow, "{", `{"GroupName": "narrow", `, 1)), object(t, narrow), object(t, closed)
+	_, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r)
+	if got, _ := n.rulesSeen(t.Context(), r.PhysicalID); err != nil || fmt.Sprint(got) != "[out -1 -1 0.0.0.0/0 ]" {
+		t.Errorf("it has %v: %v", got, err)
 	}
 }

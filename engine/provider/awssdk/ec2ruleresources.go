@@ -40,16 +40,13 @@ var (
 // rule id.
 func groupRule(d direction) provider.Resource {
 	typ, input := "AWS::EC2::SecurityGroupIngress", provider.Input(createIngressInput)
-	var satellites []provider.Satellite
 	if d.outbound {
 		typ, input = "AWS::EC2::SecurityGroupEgress", createEgressInput
-		satellites = []provider.Satellite{{Properties: []string{"GroupId"}, Put: revokeDefaultEgress}}
 	}
 	return provider.Resource{
-		Type:       typ,
-		Satellites: satellites,
-		Inputs:     []provider.Input{input},
-		Updates:    []provider.Input{describeRuleInput},
+		Type:    typ,
+		Inputs:  []provider.Input{input},
+		Updates: []provider.Input{describeRuleInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			rules, err := d.create(ctx, r)
 			if err != nil {
@@ -136,11 +133,7 @@ func ingressID(r *provider.Request) string {
 
 func (d direction) create(ctx context.Context, r *provider.Request) ([]types.SecurityGroupRule, error) {
 	if d.outbound {
-		out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AuthorizeSecurityGroupEgress, createEgressInput)
-		if err != nil {
-			return nil, err
-		}
-		return out.SecurityGroupRules, nil
+		return createEgress(ctx, r)
 	}
 	out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AuthorizeSecurityGroupIngress, createIngressInput)
 	if err != nil {

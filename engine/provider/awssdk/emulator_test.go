@@ -34,7 +34,7 @@ func TestMain(m *testing.M) {
 	code := m.Run()
 	if moto.Sandbox != nil {
 		moto.Close()
-		whole := flag.Lookup("test.run").Value.String() == "" && flag.Lookup("test.skip").Value.String() == ""
+		whole := flag.Lookup("test.run").Value.String() == "" // the gate skips tests, but none of these
 		if left := uncompared(); code == 0 && whole && len(left) > 0 {
 			fmt.Println("drift is looked for, against notCompared, or not looked for in:", left)
 			code = 1

@@ -3,6 +3,7 @@ package awssdk
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -81,18 +82,10 @@ func hostedZone() provider.Resource {
 		Tags: provider.Tags{
 			Property: "HostedZoneTags",
 			Add: func(ctx context.Context, r *provider.Request, tags map[string]string) error {
-				in := &route53.ChangeTagsForResourceInput{ResourceId: &r.PhysicalID, ResourceType: types.TagResourceTypeHostedzone}
-				for k, v := range tags {
-					in.AddTags = append(in.AddTags, types.Tag{Key: aws.String(k), Value: aws.String(v)})
-				}
-				_, err := route53Client(r.Session).ChangeTagsForResource(ctx, in)
-				return err
+				return changeZoneTags(ctx, r, slices.Sorted(maps.Keys(tags)), tags)
 			},
 			Remove: func(ctx context.Context, r *provider.Request, keys []string) error {
-				_, err := route53Client(r.Session).ChangeTagsForResource(ctx, &route53.ChangeTagsForResourceInput{
-					ResourceId: &r.PhysicalID, ResourceType: types.TagResourceTypeHostedzone, RemoveTagKeys: keys,
-				})
-				return err
+				return changeZoneTags(ctx, r, keys, nil)
 			},
 		},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
@@ -270,4 +263,22 @@ func asDeclared(r *provider.Request, property, live string) string {
 		return declared
 	}
 	return live
+}
+
+// changeZoneTags sets the keys that have a value and removes the others, ten a call.
+func changeZoneTags(ctx context.Context, r *provider.Request, keys []string, values map[string]string) error {
+	for some := range slices.Chunk(keys, 10) {
+		in := &route53.ChangeTagsForResourceInput{ResourceId: &r.PhysicalID, ResourceType: types.TagResourceTypeHostedzone}
+		for _, k := range some {
+			if v, ok := values[k]; ok {
+				in.AddTags = append(in.AddTags, types.Tag{Key: &k, Value: &v})
+			} else {
+				in.RemoveTagKeys = append(in.RemoveTagKeys, k)
+			}
+		}
+		if _, err := route53Client(r.Session).ChangeTagsForResource(ctx, in); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -3,6 +3,7 @@ package awssdk
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -65,7 +66,11 @@ func subscription() provider.Resource {
 			return provider.Created{PhysicalID: *out.SubscriptionArn}, nil
 		},
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			for _, a := range subscriptionDefaults {
+			order := slices.Clone(subscriptionDefaults)
+			if text(r.Properties, "FilterPolicyScope") != "MessageBody" { // the other scope refuses a nested policy that is still there
+				slices.Reverse(order[:2])
+			}
+			for _, a := range order {
 				if !d.Changed(a.property) {
 					continue
 				}

@@ -66,7 +66,7 @@ func definitionFromS3(ctx context.Context, r *provider.Request) (string, error) 
 	return string(converted), nil
 }
 
-var placeholder = regexp.MustCompile(`\$\{[a-zA-Z0-9_]+\}`)
+var placeholder = regexp.MustCompile(`\$\{[^{}]+\}`)
 
 // substituted replaces ${name} by the substitution of that name. Other
 // placeholders stay: they may mean something to the definition.

@@ -198,6 +198,8 @@ var notCompared = map[string]string{
 	"AWS::CodeBuild::Project":                         "UpdateProject: status 500",
 	"AWS::DocDB::DBCluster":                           "InvalidParameterValue: Engine 'docdb' is not supported to satisfy constraint",
 	"AWS::DocDB::DBInstance":                          "of a cluster, which see",
+	"AWS::DynamoDB::GlobalTable":                      "not the emulator's fault: its life is not walked yet",
+	"AWS::Logs::MetricFilter":                         "the emulator keeps the first of two puts",
 }
 
 // uncompared are types of which no life tells whether drift is seen,

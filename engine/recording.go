@@ -168,7 +168,7 @@ func (d *deployment) unwritten() map[string]difference {
 		"once the record can be saved, deploy again", "once the record can be saved, roll back or destroy: both take off the record what is gone"
 	if d.takenOver() {
 		made = "the record is another run's now: deploy again, and import or delete by hand what that does not find"
-		changed = "the record is another run's now, and a deploy compares with that: drift tells what AWS has, and drift with revert puts it right"
+		changed = "the record is another run's now, and a deploy compares with that: deploy to settle what is open; then drift tells what AWS has, and drift with revert puts it right"
 		deleted = changed
 	}
 	d.world.mu.Lock()

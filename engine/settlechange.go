@@ -33,6 +33,8 @@ func (s *settler) settleUpdate(ctx context.Context, op state.OpenOperation, row 
 		made, err = s.custom.Settle(ctx, req, "Update", *sentOf(op))
 	case op.RequestToken != "":
 		made, err = s.cloudControl.Settle(ctx, req, op.RequestToken, types.OperationUpdate, time.UnixMilli(op.StartedAt))
+	case op.Previous != nil && op.ResourceType != nestedType && inDoubt(&op, row) == nil:
+		return verdict{text: "another run has changed the same since; drift tells which of the two AWS has"}, nil
 	default:
 		return unknown, nil
 	}

@@ -26,17 +26,25 @@ func (d *deployment) doubtful(record *state.Record) map[string][]string {
 			all[id] = row.Properties.Keys()
 			continue
 		}
-		for name := range merged(op.Properties, previousOf(op)).All() {
-			sent, hasSent := op.Properties.Get(name)
-			before, had := previousOf(op).Get(name)
-			recorded, has := row.Properties.Get(name)
-			changed := hasSent != had || !value.Equal(sent, before)
-			if changed && has == had && value.Equal(recorded, before) {
-				all[id] = append(all[id], name)
-			}
+		if names := inDoubt(op, row); names != nil {
+			all[id] = names
 		}
 	}
 	return all
+}
+
+// inDoubt are the properties that an update changed and no run has recorded since.
+func inDoubt(op *state.OpenOperation, row *state.Resource) (names []string) {
+	for name := range merged(op.Properties, previousOf(op)).All() {
+		sent, hasSent := op.Properties.Get(name)
+		before, had := previousOf(op).Get(name)
+		recorded, has := row.Properties.Get(name)
+		changed := hasSent != had || !value.Equal(sent, before)
+		if changed && has == had && value.Equal(recorded, before) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func previousOf(op *state.OpenOperation) *value.Object {

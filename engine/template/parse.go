@@ -174,6 +174,7 @@ func (b *builder) mapped(at string, v any) {
 
 var resourceAttributes = []string{
 	"Type", "Properties", "Condition", "DependsOn", "Metadata", "CreationPolicy", "DeletionPolicy", "UpdatePolicy", "UpdateReplacePolicy", "Description", "Version",
+	"Transform", // which the CDK's example of overrides puts there
 }
 
 func (b *builder) resource(id string, v any) {

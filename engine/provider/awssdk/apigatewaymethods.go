@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -241,7 +242,7 @@ func (m methodKey) removeResponse(ctx context.Context, r *provider.Request, elem
 
 // unlessGone is err, but nil for one that says that there is nothing any more.
 func unlessGone(err error, gone []string) error {
-	if provider.HasCode(err, gone...) {
+	if errors.Is(err, provider.ErrNotFound) || provider.HasCode(err, gone...) {
 		return nil
 	}
 	return err

@@ -49,6 +49,9 @@ var (
 		},
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.UpdateIntegrationInput) error {
 			in.IntegrationId = ownID(r)
+			if in.TimeoutInMillis != nil && !r.Properties.Has("TimeoutInMillis") && !r.Properties.Has("PayloadFormatVersion") {
+				*in.TimeoutInMillis = 29000 // of a WebSocket API: an HTTP API's has a format
+			}
 			// Entries that are not mentioned stay; empty ones go.
 			for k := range r.Previous.Object("RequestParameters").All() {
 				if _, stays := in.RequestParameters[k]; !stays {

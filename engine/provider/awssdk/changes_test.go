@@ -147,6 +147,11 @@ func TestWhatHasToBeSaid(t *testing.T) {
 		"a substitution of any name": {"StepFunctions::StateMachine", "", `{"RoleArn": "r", "DefinitionString": "${a-b}", "DefinitionSubstitutions": {"a-b": "put"}}`, "CreateStateMachine", `"definition":"put"`},
 		"an eleventh tag by itself": {"Route53::HostedZone", `{}`, `{"HostedZoneTags": [{"Key": "` + strings.Join(strings.Split("abcdefghijk", ""), `", "Value": "v"}, {"Key": "`) + `", "Value": "v"}]}`,
 			"ChangeTagsForResource", "<AddTags><Tag><Key>k<"},
+		"the buffer of a stream that partitions": {"KinesisFirehose::DeliveryStream", `{"ExtendedS3DestinationConfiguration": {"BufferingHints": {"SizeInMBs": 64}}}`,
+			`{"ExtendedS3DestinationConfiguration": {"DynamicPartitioningConfiguration": {"Enabled": true}}}`, "UpdateDestination", `"SizeInMBs":128`},
+		"the timeout of a WebSocket API": {"ApiGatewayV2::Integration", `{"ApiId": "a", "TimeoutInMillis": 50}`, `{"ApiId": "a"}`, "UpdateIntegration", "29000"},
+		"the attribute of a time to live that ends": {"DynamoDB::Table", `{"TimeToLiveSpecification": {"AttributeName": "t", "Enabled": true}}`,
+			`{"TimeToLiveSpecification": {"Enabled": false}}`, "UpdateTimeToLive", `"t","Enabled":false`},
 		"no more VPC link":               {"ApiGatewayV2::Integration", `{"ApiId": "a", "ConnectionType": "VPC_LINK"}`, `{"ApiId": "a"}`, "UpdateIntegration", "INTERNET"},
 		"a second factor stays demanded": {"Cognito::UserPool", fmt.Sprintf(factors, ""), fmt.Sprintf(factors, `, "UserPoolTier": "PLUS"`), "UpdateUserPool", `"MfaConfiguration":"ON"`},
 	} {

@@ -172,6 +172,9 @@ func addAttributes(ctx context.Context, r *provider.Request) error {
 	if len(before) > 0 {
 		return &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"Schema"}}
 	}
+	if added == nil {
+		return nil
+	}
 	add := *r
 	add.Properties = value.NewObject("Schema", added)
 	_, err := provider.Invoke(ctx, &add, cognitoClient, (*cognito.Client).AddCustomAttributes, addAttributesInput)

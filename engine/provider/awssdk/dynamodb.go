@@ -221,8 +221,8 @@ func streamARN(t *types.TableDescription) *value.Object {
 func putTimeToLive(ctx context.Context, r *provider.Request) error {
 	now, before := r.Properties.Object("TimeToLiveSpecification"), r.Previous.Object("TimeToLiveSpecification")
 	was := text(before, "Enabled") == "true"
-	if text(now, "Enabled") != "true" && !was {
-		return nil // it is off already, and switching it off again is refused
+	if text(now, "Enabled") != "true" {
+		return resetTimeToLive(ctx, r)
 	}
 	if was && text(before, "AttributeName") != text(now, "AttributeName") {
 		if err := resetTimeToLive(ctx, r); err != nil {
@@ -236,7 +236,7 @@ func putTimeToLive(ctx context.Context, r *provider.Request) error {
 func resetTimeToLive(ctx context.Context, r *provider.Request) error {
 	before := r.Previous.Object("TimeToLiveSpecification")
 	if text(before, "Enabled") != "true" {
-		return nil
+		return nil // switching it off again is refused
 	}
 	_, err := dynamoClient(r.Session).UpdateTimeToLive(ctx, &dynamodb.UpdateTimeToLiveInput{
 		TableName: &r.PhysicalID,

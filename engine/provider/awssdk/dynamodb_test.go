@@ -125,10 +125,13 @@ func TestTableSteps(t *testing.T) {
 			`{` + keys + `, "GlobalSecondaryIndexes": [` + index("a", "ALL", "") + `,` + index("b", "ALL", "") + `]}`,
 			`{` + keys + `, "GlobalSecondaryIndexes": [` + index("c", "ALL", "") + `,` + index("d", "ALL", "") + `]}`,
 			[]string{"delete a", "delete b", "create c", "create d"}},
-		"an index that holds something else is made anew": {
+		"an index that holds something else is refused": {
 			`{` + keys + `, "GlobalSecondaryIndexes": [` + index("a", "ALL", "") + `]}`,
 			`{` + keys + `, "GlobalSecondaryIndexes": [` + index("a", "KEYS_ONLY", "") + `]}`,
-			[]string{"delete a", "create a"}},
+			[]string{"refused"}},
+		"the order of what it holds is no change": {
+			`{"GlobalSecondaryIndexes": [{"IndexName": "a", "Projection": {"NonKeyAttributes": ["x", "y"]}}]}`,
+			`{"GlobalSecondaryIndexes": [{"IndexName": "a", "Projection": {"NonKeyAttributes": ["y", "x"]}}]}`, nil},
 		"provisioned billing comes with the indexes' capacity": {
 			`{` + keys + `, "BillingMode": "PAY_PER_REQUEST", "GlobalSecondaryIndexes": [` + index("a", "ALL", "") + `]}`,
 			`{` + keys + `, "ProvisionedThroughput": {"ReadCapacityUnits": 1, "WriteCapacityUnits": 1}, "GlobalSecondaryIndexes": [` +
@@ -144,10 +147,10 @@ func TestTableSteps(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			r := &provider.Request{PhysicalID: "t", Previous: object(t, test.old), Properties: object(t, test.new)}
 			steps, err := tableSteps(r, provider.Compare(r.Previous, r.Properties))
-			if err != nil {
-				t.Fatal(err)
-			}
 			var got []string
+			if err != nil {
+				got = []string{"refused"}
+			}
 			for _, in := range steps {
 				got = append(got, stepSeen(in))
 			}

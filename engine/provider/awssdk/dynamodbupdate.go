@@ -3,6 +3,8 @@ package awssdk
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
@@ -19,6 +21,13 @@ func updateTable(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 	steps, err := tableSteps(r, d)
 	if err != nil {
 		return provider.Updated{}, err
+	}
+	if r.Unsure && d.Changed("GlobalSecondaryIndexes") {
+		now, err := dynamoClient(r.Session).DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &r.PhysicalID})
+		if err != nil {
+			return provider.Updated{}, err
+		}
+		steps = slices.DeleteFunc(steps, func(in *dynamodb.UpdateTableInput) bool { return indexIsSo(now.Table, in) })
 	}
 	var out provider.Updated
 	for i, in := range steps {
@@ -51,6 +60,19 @@ func updateTable(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 	return out, err
 }
 
+// indexIsSo tells whether a step would create an index that the table has, or delete one
+// that it has not.
+func indexIsSo(t *types.TableDescription, step *dynamodb.UpdateTableInput) bool {
+	has := func(name *string) bool {
+		return slices.ContainsFunc(t.GlobalSecondaryIndexes, func(i types.GlobalSecondaryIndexDescription) bool {
+			return aws.ToString(i.IndexName) == aws.ToString(name) && i.IndexStatus != types.IndexStatusDeleting
+		})
+	}
+	return slices.ContainsFunc(step.GlobalSecondaryIndexUpdates, func(u types.GlobalSecondaryIndexUpdate) bool {
+		return u.Create != nil && has(u.Create.IndexName) || u.Delete != nil && !has(u.Delete.IndexName)
+	})
+}
+
 // tableSteps plans the calls of an update.
 func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableInput, error) {
 	want, err := updateTableInput.Input(r)
@@ -67,7 +89,9 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 	// An index that is deleted need not be given the capacity that a change to
 	// provisioned billing asks for.
 	for name, old := range was.All() {
-		if next, ok := now.Get(name); !ok || rebuilt(old, next) {
+		if next, ok := now.Get(name); ok && rebuilt(old, next) {
+			return nil, fmt.Errorf("keys and projection of index %s cannot be changed: add one of another name, and remove this one when nothing reads it any more", name)
+		} else if !ok {
 			add(dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{
 				{Delete: &types.DeleteGlobalSecondaryIndexAction{IndexName: aws.String(name)}},
 			}})
@@ -89,7 +113,7 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 	}
 	for name, next := range now.All() {
 		old, ok := was.Get(name)
-		if !ok || rebuilt(old, next) || value.Equal(old, next) && !d.Changed("BillingMode") {
+		if !ok || sameIn(old, next, "ProvisionedThroughput", "OnDemandThroughput", "WarmThroughput") && !d.Changed("BillingMode") {
 			continue
 		}
 		u, err := indexCapacity(next)
@@ -132,7 +156,7 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 	}
 
 	for name, next := range now.All() {
-		if old, ok := was.Get(name); ok && !rebuilt(old, next) {
+		if was.Has(name) {
 			continue
 		}
 		create, err := newIndex(next)
@@ -163,10 +187,20 @@ func indexes(props *value.Object) *value.Object {
 	return out
 }
 
-// rebuilt tells whether an index has to be made anew: what it indexes and what
-// it holds never change.
+// rebuilt tells whether an index would have to be made anew, during which its queries
+// fail. CloudFormation refuses that, too.
 func rebuilt(old, new any) bool {
+	holds := func(v any) string {
+		index, _ := v.(*value.Object)
+		projection := index.Object("Projection")
+		return fmt.Sprint(text(projection, "ProjectionType"), slices.Sorted(slices.Values(texts(projection, "NonKeyAttributes"))))
+	}
+	return holds(old) != holds(new) || !sameIn(old, new, "KeySchema")
+}
+
+// sameIn tells whether two indexes agree in some members.
+func sameIn(old, new any, members ...string) bool {
 	a, _ := old.(*value.Object)
 	b, _ := new.(*value.Object)
-	return !value.Equal(a.Value("KeySchema"), b.Value("KeySchema")) || !value.Equal(a.Value("Projection"), b.Value("Projection"))
+	return value.Equal(part(a, members...), part(b, members...))
 }

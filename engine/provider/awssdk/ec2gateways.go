@@ -108,7 +108,7 @@ func gatewayAttachment() provider.Resource {
 			c := *r
 			c.PhysicalID = attachmentID(r)
 			if _, err := readAttachment(ctx, &c); err != nil {
-				return "", nil
+				return "", unlessGone(err, nil)
 			}
 			return c.PhysicalID, nil
 		},

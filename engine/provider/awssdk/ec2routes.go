@@ -126,7 +126,7 @@ func findRoute(ctx context.Context, r *provider.Request) (string, error) {
 	id := routeID(r)
 	props, err := readRoute(ctx, r, id)
 	if err != nil {
-		return "", nil
+		return "", unlessGone(err, nil)
 	}
 	for name, v := range r.Properties.All() {
 		if !value.Equal(props.Value(name), v) {
@@ -164,7 +164,7 @@ func routeTableAssociation() provider.Resource {
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			a, err := association(ctx, r, having("association.subnet-id", text(r.Properties, "SubnetId")))
 			if err != nil || aws.ToString(a.RouteTableId) != text(r.Properties, "RouteTableId") {
-				return "", nil
+				return "", unlessGone(err, nil)
 			}
 			return aws.ToString(a.RouteTableAssociationId), nil
 		},

@@ -76,7 +76,7 @@ func groupRule(d direction) provider.Resource {
 			rule, _, err := d.find(ctx, r)
 			switch {
 			case err != nil:
-				return "", nil
+				return "", unlessGone(err, nil)
 			case d.outbound:
 				return aws.ToString(rule.SecurityGroupRuleId), nil
 			}

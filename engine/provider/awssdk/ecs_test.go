@@ -201,3 +201,17 @@ func TestSteadiness(t *testing.T) {
 		}
 	}
 }
+
+func TestRolledBackByECS(t *testing.T) {
+	r := &provider.Request{Previous: object(t, `{"TaskDefinition": "a:1"}`), Properties: object(t, `{"TaskDefinition": "a:2"}`)}
+	both := []types.Deployment{{TaskDefinition: new("a:1")}, {TaskDefinition: new("a:2")}}
+	for name, s := range map[string]types.Service{
+		"rolled back": {TaskDefinition: new("a:1"), Deployments: both},
+		"rolling out": {TaskDefinition: new("a:2"), Deployments: both},
+		"stale":       {TaskDefinition: new("a:1"), Deployments: both[:1]},
+	} {
+		if got := rolledBack(r, &s); got != (name == "rolled back") {
+			t.Errorf("%s: %t", name, got)
+		}
+	}
+}

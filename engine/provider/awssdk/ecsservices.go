@@ -3,6 +3,7 @@ package awssdk
 import (
 	"context"
 	"encoding/json"
+	"slices"
 	"strings"
 	"time"
 
@@ -126,6 +127,9 @@ func ecsService() provider.Resource {
 				if s == nil || err != nil {
 					return "MISSING", "", err
 				}
+				if rolledBack(r, s) {
+					return "FAILED", "ECS has gone back to " + *s.TaskDefinition, nil
+				}
 				state, detail = steadiness(s)
 				return state, detail, nil
 			},
@@ -201,4 +205,15 @@ func steadiness(s *types.Service) (state, detail string) {
 		return "starting tasks", ""
 	}
 	return "steady", ""
+}
+
+// rolledBack tells whether a circuit breaker or an alarm has taken an update back: the
+// service becomes steady then, too. A read that is merely stale has no deployment of
+// what was sent, which stays until its tasks have ended.
+func rolledBack(r *provider.Request, s *types.Service) bool {
+	sent := text(r.Properties, "TaskDefinition")
+	if s.TaskDefinition == nil || *s.TaskDefinition == sent || text(r.Previous, "TaskDefinition") == sent {
+		return false
+	}
+	return slices.ContainsFunc(s.Deployments, func(d types.Deployment) bool { return aws.ToString(d.TaskDefinition) == sent })
 }

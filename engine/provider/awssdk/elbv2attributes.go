@@ -23,7 +23,12 @@ func elbAttributes[A any](property string, defaults map[string]string,
 			if kind := text(r.Properties, "Type"); kind == "network" || kind == "gateway" {
 				defaults["load_balancing.cross_zone.enabled"] = "false"
 			}
-			changes := attributeChanges(provider.TagMap(r.Previous.Value(property)), provider.TagMap(r.Properties.Value(property)), defaults)
+			old, wanted := provider.TagMap(r.Previous.Value(property)), provider.TagMap(r.Properties.Value(property))
+			changes := attributeChanges(old, wanted, defaults)
+			known := slices.AppendSeq(slices.Collect(maps.Keys(wanted)), maps.Keys(defaults))
+			if left := less(slices.Sorted(maps.Keys(old)), known); len(left) > 0 && r.Notice != nil {
+				r.Notice(r.LogicalID + ": no longer declared, and left as it was: " + strings.Join(left, ", ") + "; declare the value that you want")
+			}
 			if len(changes) == 0 {
 				return nil
 			}

@@ -70,6 +70,14 @@ func destinationDefaults() provider.Clear {
 	return all
 }
 
+// buffersMore tells whether a destination has the larger default buffer of those that
+// convert or partition, which refuse one under 64 MiB.
+func buffersMore(to *value.Object) bool {
+	conversion := to.Object("DataFormatConversionConfiguration")
+	return !to.Has("BufferingHints") &&
+		(conversion != nil && text(conversion, "Enabled") != "false" || isTrue(to.Object("DynamicPartitioningConfiguration"), "Enabled"))
+}
+
 func describeDelivery(ctx context.Context, r *provider.Request, name string) (*types.DeliveryStreamDescription, error) {
 	out, err := firehoseClient(r.Session).DescribeDeliveryStream(ctx, &firehose.DescribeDeliveryStreamInput{DeliveryStreamName: &name})
 	if err != nil {
@@ -138,6 +146,9 @@ func deliveryStream() provider.Resource {
 			in, err := updateDeliveryInput.Input(&kept)
 			if err != nil {
 				return provider.Updated{}, err
+			}
+			if to := in.ExtendedS3DestinationUpdate; to != nil && to.BufferingHints != nil && buffersMore(r.Properties.Object("ExtendedS3DestinationConfiguration")) {
+				to.BufferingHints.SizeInMBs = aws.Int32(128)
 			}
 			now, err := describeDelivery(ctx, r, r.PhysicalID)
 			if err != nil {

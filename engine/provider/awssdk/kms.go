@@ -165,8 +165,10 @@ func findKey(ctx context.Context, r *provider.Request) (string, error) {
 		}
 		err = forEach(ctx, page.Keys, func(ctx context.Context, k types.KeyListEntry) error {
 			out, err := c.ListResourceTags(ctx, &kms.ListResourceTagsInput{KeyId: k.KeyId})
-			if err != nil {
+			if provider.AccessDenied(err) {
 				return nil // not one that this identity may look at, so not its own
+			} else if err != nil {
+				return unlessGone(err, []string{"NotFoundException"})
 			}
 			for _, t := range out.Tags {
 				if aws.ToString(t.TagKey) == provider.OwnerTagKey && aws.ToString(t.TagValue) == r.OwnerTag {

@@ -14,31 +14,6 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// provisionedConcurrency is the satellite of a version or an alias.
-func provisionedConcurrency() provider.Satellite {
-	return provider.Satellite{
-		Properties: []string{"ProvisionedConcurrencyConfig"},
-		Put: func(ctx context.Context, r *provider.Request) error {
-			n, ok := value.Integer(r.Properties.Object("ProvisionedConcurrencyConfig").Value("ProvisionedConcurrentExecutions"))
-			if !ok || n != int64(int32(n)) {
-				return errors.New("ProvisionedConcurrentExecutions is no whole number")
-			}
-			name, qualifier := qualified(r)
-			_, err := lambdaClient(r.Session).PutProvisionedConcurrencyConfig(ctx, &lambda.PutProvisionedConcurrencyConfigInput{
-				FunctionName: name, Qualifier: qualifier, ProvisionedConcurrentExecutions: aws.Int32(int32(n)),
-			})
-			return err
-		},
-		Reset: func(ctx context.Context, r *provider.Request) error {
-			name, qualifier := qualified(r)
-			_, err := lambdaClient(r.Session).DeleteProvisionedConcurrencyConfig(ctx, &lambda.DeleteProvisionedConcurrencyConfigInput{
-				FunctionName: name, Qualifier: qualifier,
-			})
-			return err
-		},
-	}
-}
-
 var scalingInput = provider.Bind[lambda.PutFunctionScalingConfigInput](provider.Only("FunctionScalingConfig"))
 
 // scalingOf is the satellite that bounds the environments of a published
@@ -76,17 +51,32 @@ var functionActive = &provider.Waiter{
 	What: "the function to be active", First: 300 * time.Millisecond, Cap: 3 * time.Second,
 	OK: []string{"settled"}, Failed: []string{string(types.StateFailed)},
 	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
-		out, err := lambdaClient(r.Session).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: aws.String(text(r.Properties, "FunctionName"))})
-		if err != nil {
-			return "", "", err
-		}
-		if out.State == types.StateFailed {
-			return string(out.State), aws.ToString(out.StateReason), nil
-		}
-		if out.State == types.StatePending || out.LastUpdateStatus == types.LastUpdateStatusInProgress {
-			return string(types.StatePending), aws.ToString(out.StateReason), nil
-		}
-		return "settled", "", nil
+		return functionState(ctx, r, aws.String(text(r.Properties, "FunctionName")), nil)
+	},
+}
+
+func functionState(ctx context.Context, r *provider.Request, name, qualifier *string) (state, detail string, err error) {
+	out, err := lambdaClient(r.Session).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: name, Qualifier: qualifier})
+	if err != nil {
+		return "", "", err
+	}
+	if out.State == types.StateFailed {
+		return string(out.State), aws.ToString(out.StateReason), nil
+	}
+	if out.State == types.StatePending || out.LastUpdateStatus == types.LastUpdateStatusInProgress {
+		return string(types.StatePending), aws.ToString(out.StateReason), nil
+	}
+	return "settled", "", nil
+}
+
+// versionActive is for SnapStart: a version cannot be invoked until its snapshot is
+// taken, so no alias may be pointed at it before.
+var versionActive = &provider.Waiter{
+	From: provider.WaitNone, What: "the version to be active", Timeout: 20 * time.Minute,
+	OK: functionActive.OK, Failed: functionActive.Failed,
+	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
+		name, qualifier := qualified(r)
+		return functionState(ctx, r, name, qualifier)
 	},
 }
 
@@ -129,6 +119,7 @@ func lambdaVersion() provider.Resource {
 			return err
 		},
 		Gone: lambdaGone,
+		Wait: versionActive,
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil
@@ -166,7 +157,8 @@ func lambdaAlias() provider.Resource {
 		Updates:    []provider.Input{updateAliasInput},
 		Satellites: []provider.Satellite{provisionedConcurrency()},
 		Create:     createBy(lambdaOnce, (*lambda.Client).CreateAlias, createAliasInput, func(o *lambda.CreateAliasOutput) *string { return o.AliasArn }),
-		Update:     updateBy(lambdaClient, (*lambda.Client).UpdateAlias, updateAliasInput),
+		Update:     updateAlias,
+		Wait:       aliasMoved,
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			function, alias := qualified(r)
 			_, err := lambdaClient(r.Session).DeleteAlias(ctx, &lambda.DeleteAliasInput{FunctionName: function, Name: alias})

@@ -1,7 +1,9 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -75,7 +77,7 @@ func recordSet() provider.Resource {
 			}
 			live, err := liveRecord(ctx, r, zone, r.Properties)
 			if err != nil || !sameRecord(live, wanted) {
-				return "", nil
+				return "", unlessGone(err, nil)
 			}
 			return recordID(zone, wanted), nil
 		},
@@ -130,7 +132,10 @@ func updateRecord(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 	if d.Changed("Type", "SetIdentifier") {
 		old, err := liveRecord(ctx, r, zone, r.Previous)
 		switch {
-		case err == nil:
+		case err == nil: // so one that is in the new place is somebody else's
+			if _, err := liveRecord(ctx, r, zone, r.Properties); err != provider.ErrNotFound {
+				return provider.Updated{}, cmp.Or(err, errors.New("the zone has a record of that name, type and SetIdentifier already"))
+			}
 			changes = append([]types.Change{{Action: types.ChangeActionDelete, ResourceRecordSet: old}}, changes...)
 		case err != provider.ErrNotFound:
 			return provider.Updated{}, err

@@ -137,6 +137,10 @@ func updateSecret(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 			if in.SecretString, err = generateSecret(ctx, r); err != nil {
 				return provider.Updated{}, err
 			}
+			if r.Rollback && r.Notice != nil {
+				r.Notice(r.LogicalID + ": its value is generated once more; the one from before the deploy is among those of: " +
+					"aws secretsmanager list-secret-version-ids --include-deprecated --secret-id " + r.PhysicalID)
+			}
 		}
 		if _, err := c.UpdateSecret(ctx, in); err != nil {
 			return provider.Updated{}, err

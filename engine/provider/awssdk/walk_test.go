@@ -157,6 +157,9 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 		}
 		recorded.Observed = got
 	}
+	if res.Recast != nil {
+		_ = d.Unprotect(t.Context(), request(nil, base)) // one property holds many, and was refused halfway
+	}
 	if readable {
 		compared[l.typ] = true
 	}
@@ -198,7 +201,6 @@ var notCompared = map[string]string{
 	"AWS::CodeBuild::Project":                         "UpdateProject: status 500",
 	"AWS::DocDB::DBCluster":                           "InvalidParameterValue: Engine 'docdb' is not supported to satisfy constraint",
 	"AWS::DocDB::DBInstance":                          "of a cluster, which see",
-	"AWS::DynamoDB::GlobalTable":                      "not the emulator's fault: its life is not walked yet",
 	"AWS::Logs::MetricFilter":                         "the emulator keeps the first of two puts",
 }
 

@@ -70,19 +70,11 @@ var steps = map[string][]step{
 		ask(cloudwatch.NewFromConfig, (*cloudwatch.Client).DescribeAlarms, "AlarmNames[]=AlarmName", "MetricAlarms.0"),
 		ask(cloudwatch.NewFromConfig, (*cloudwatch.Client).ListTagsForResource, "ResourceARN=AlarmArn", "Tags=Tags"),
 	},
-	"AWS::DynamoDB::Table": {
-		table,
-		timeToLive,
-		ask(dynamodb.NewFromConfig, (*dynamodb.Client).ListTagsOfResource, "ResourceArn=Arn", "Tags=Tags"),
-		ask(dynamodb.NewFromConfig, (*dynamodb.Client).DescribeContinuousBackups, "TableName", "Recovery=ContinuousBackupsDescription.PointInTimeRecoveryDescription.PointInTimeRecoveryStatus"),
-		edit(tableSwitches),
-	},
-	"AWS::DynamoDB::GlobalTable": {
-		table,
-		timeToLive,
-		edit(tableSwitches),
-		without("Replicas"),
-	},
+	"AWS::DynamoDB::Table": tableSteps,
+	"AWS::DynamoDB::GlobalTable": slices.Concat(tableSteps, []step{
+		within("Arn", `^arn:[^:]+:dynamodb:(?P<Region>[^:]+):`),
+		edit(func(m object) { m["Replicas"] = []any{maps.Clone(m)} }), // the schema says what of it is a replica's
+	}),
 	"AWS::ECS::Cluster": {
 		ask(ecs.NewFromConfig, (*ecs.Client).DescribeClusters, "Clusters[]=ClusterName Include[]='TAGS", "Clusters.0"),
 		inactive,
@@ -252,4 +244,12 @@ func method(m object) {
 		integration["IntegrationHttpMethod"] = integration["HttpMethod"]
 		listed(integration, "IntegrationResponses")
 	}
+}
+
+var tableSteps = []step{
+	table,
+	timeToLive,
+	ask(dynamodb.NewFromConfig, (*dynamodb.Client).ListTagsOfResource, "ResourceArn=Arn", "Tags=Tags"),
+	ask(dynamodb.NewFromConfig, (*dynamodb.Client).DescribeContinuousBackups, "TableName", "Recovery=ContinuousBackupsDescription.PointInTimeRecoveryDescription.PointInTimeRecoveryStatus"),
+	edit(tableSwitches),
 }

@@ -1,0 +1,89 @@
+package awssdk
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/lambda/types"
+
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// provisionedConcurrency is the satellite of a version or an alias.
+func provisionedConcurrency() provider.Satellite {
+	return provider.Satellite{
+		Properties: []string{"ProvisionedConcurrencyConfig"}, Settled: true,
+		Put: func(ctx context.Context, r *provider.Request) error {
+			n, ok := value.Integer(r.Properties.Object("ProvisionedConcurrencyConfig").Value("ProvisionedConcurrentExecutions"))
+			if !ok || n != int64(int32(n)) {
+				return errors.New("ProvisionedConcurrentExecutions is no whole number")
+			}
+			name, qualifier := qualified(r)
+			_, err := lambdaClient(r.Session).PutProvisionedConcurrencyConfig(ctx, &lambda.PutProvisionedConcurrencyConfigInput{
+				FunctionName: name, Qualifier: qualifier, ProvisionedConcurrentExecutions: aws.Int32(int32(n)),
+			})
+			if err != nil || !concurrencyReady.Applies(r.Wait) {
+				return err
+			}
+			return concurrencyReady.Wait(ctx, r)
+		},
+		Reset: func(ctx context.Context, r *provider.Request) error {
+			name, qualifier := qualified(r)
+			_, err := lambdaClient(r.Session).DeleteProvisionedConcurrencyConfig(ctx, &lambda.DeleteProvisionedConcurrencyConfigInput{
+				FunctionName: name, Qualifier: qualifier,
+			})
+			return err
+		},
+	}
+}
+
+// concurrencyReady is where code that cannot start shows.
+var concurrencyReady = &provider.Waiter{
+	From: provider.WaitDefault, What: "provisioned concurrency to be READY", Timeout: 25 * time.Minute,
+	OK: []string{"READY"}, Failed: []string{"FAILED"},
+	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
+		name, qualifier := qualified(r)
+		out, err := lambdaClient(r.Session).GetProvisionedConcurrencyConfig(ctx, &lambda.GetProvisionedConcurrencyConfigInput{FunctionName: name, Qualifier: qualifier})
+		if err != nil {
+			return "", "", err
+		}
+		return string(out.Status), aws.ToString(out.StatusReason), nil
+	},
+}
+
+// aliasMoved is for an alias with provisioned concurrency: Lambda gives the version before
+// all weight until the new one is warm. So long that cannot be deleted, nor the
+// concurrency changed.
+var aliasMoved = &provider.Waiter{
+	From: provider.WaitNone, What: "the alias to have moved", Timeout: concurrencyReady.Timeout,
+	OK: []string{"moved"}, Failed: concurrencyReady.Failed,
+	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
+		if !r.Previous.Has("ProvisionedConcurrencyConfig") || len(r.Properties.Object("RoutingConfig").List("AdditionalVersionWeights")) > 0 {
+			return "moved", "", nil
+		}
+		function, alias := qualified(r)
+		out, err := lambdaClient(r.Session).GetAlias(ctx, &lambda.GetAliasInput{FunctionName: function, Name: alias})
+		if err != nil || out.RoutingConfig == nil || len(out.RoutingConfig.AdditionalVersionWeights) == 0 {
+			return "moved", "", err
+		}
+		return concurrencyReady.Read(ctx, r)
+	},
+}
+
+// updateAlias also takes away the weight that a move which failed has left: no alias
+// can be pointed back at a version that has one.
+func updateAlias(ctx context.Context, r *provider.Request, _ provider.Diff) (provider.Updated, error) {
+	in, err := updateAliasInput.Input(r)
+	if err != nil {
+		return provider.Updated{}, err
+	}
+	if in.RoutingConfig == nil && r.Previous.Has("ProvisionedConcurrencyConfig") {
+		in.RoutingConfig = &types.AliasRoutingConfiguration{AdditionalVersionWeights: map[string]float64{}}
+	}
+	_, err = lambdaClient(r.Session).UpdateAlias(ctx, in)
+	return provider.Updated{}, err
+}

@@ -81,6 +81,10 @@ inputs:
     description: 'What the keys in the state bucket begin with.'
     required: false
     default: 'cdkd'
+  state-schema-version:
+    description: 'The version that records are written in. Lower it where [an older cdkd command line](state.md#beside-an-older-cdkd) works on the same stacks. Takes one of 8, 9, 10, 11.'
+    required: false
+    default: '11'
   dry-run:
     description: 'Say what would be done and write nothing. Takes true or false (on or off).'
     required: false

@@ -130,10 +130,11 @@ type Inputs struct {
 	IgnoreErrors     bool
 	Parameters       map[string]string // by Name or Stack:Name
 
-	Region      string
-	RoleARNs    []string // of one account each, the first for all stacks that name none
-	StateBucket string
-	StatePrefix string
+	Region             string
+	RoleARNs           []string // of one account each, the first for all stacks that name none
+	StateBucket        string
+	StatePrefix        string
+	StateSchemaVersion string
 
 	Rollback         bool
 	RevertFailed     bool

@@ -90,6 +90,8 @@ var table = []Input{
 		Description: "The S3 bucket that keeps the state. Without it, `CDKD_STATE_BUCKET`, then `context.cdkd.stateBucket` of `cdk.json`, then `cdkd-state-<account>`."},
 	{Name: "state-prefix", Field: func(in *Inputs) any { return &in.StatePrefix }, Default: "cdkd", Commands: onState,
 		Description: "What the keys in the state bucket begin with."},
+	{Name: "state-schema-version", Field: func(in *Inputs) any { return &in.StateSchemaVersion }, Default: "11", Allowed: []string{"8", "9", "10", "11"}, Commands: onState,
+		Description: "The version that records are written in. Lower it where [an older cdkd command line](state.md#beside-an-older-cdkd) works on the same stacks."},
 
 	{Name: "dry-run", Field: func(in *Inputs) any { return &in.DryRun }, Default: "false", Commands: []Name{Deploy, Drift, GC, OrphanPaths, Import, Export, Scrub, Sweep, StateMigrate, StateRefresh}, Restricts: true,
 		Description: "Say what would be done and write nothing."},

@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Advice names commands to paste. Without the role and the prefix of the run they
+// Advice names commands to paste. Without the role, bucket and prefix of the run they
 // would work on a stack of the same name somewhere else.
 
 var (
@@ -29,6 +29,9 @@ func (e *Engine) Aim(text string) string {
 	}
 	if e.config.RoleARN != "" {
 		add("--role-arn", e.config.RoleARN)
+	}
+	if e.config.Bucket.Input != "" {
+		add("--state-bucket", e.config.Bucket.Input)
 	}
 	if e.config.Prefix != state.DefaultPrefix {
 		add("--state-prefix", e.config.Prefix)

@@ -106,7 +106,7 @@ func (l *late) deploy(t *testing.T, strict bool) (*result.Stack, *state.Record) 
 	cfg.HTTPClient = l
 	cfg.RetryMaxAttempts = 1
 	run, err := engine.New(engine.Config{
-		AWS: cfg, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix,
+		AWS: cfg, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix,
 		Owner: "me@test-" + t.Name(), Version: "test", Window: window,
 	}).Deploy(t.Context(), engine.DeployOptions{
 		Selection:    engine.Selection{Assembly: l.dir, Selection: assembly.Selection{All: true}},

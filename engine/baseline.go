@@ -10,6 +10,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -126,9 +127,13 @@ func (d *deployment) nextBaseline(ctx context.Context, id string, row *state.Res
 		return nil, err
 	}
 	read, was := found, d.asRead.Row(id)
-	found = d.withoutAttached(&state.Resource{Properties: row.Properties}, read) // which come and go without it
+	found = d.withoutAttached(rowOf(row.ResourceType, row.PhysicalID, row.Properties), read) // which come and go without it
 	if was == nil || was.PhysicalID != row.PhysicalID {
 		return found, nil
+	}
+	if left := stayed(plan.WithoutDefaults(row.ResourceType, was.Properties), row.Properties, found); left != nil {
+		d.observe(Event{Kind: Notice, LogicalID: id, Type: row.ResourceType,
+			Text: "no longer declared, and in AWS as it was: " + strings.Join(left, ", ") + "; unless that is the default, declare the value that you want"})
 	}
 	unlike := d.againstTemplate(row, found).Properties()
 	var taken []string
@@ -157,6 +162,24 @@ func (d *deployment) nextBaseline(ctx context.Context, id string, row *state.Res
 
 // againstTemplate compares what was read with what a row declares.
 func (d *deployment) againstTemplate(row *state.Resource, found *value.Object) drift.Comparison {
-	declared := &state.Resource{ResourceType: row.ResourceType, Properties: row.Properties}
+	declared := rowOf(row.ResourceType, row.PhysicalID, row.Properties)
 	return drift.Compare(declared, d.withoutAttached(declared, found))
+}
+
+// stayed are the paths of what a template declared before and not after, and was found
+// all the same: of some settings AWS has no default to go back to.
+func stayed(before, after, found *value.Object) (paths []string) {
+	for name, v := range before.All() {
+		if members, ok := v.(*value.Object); ok {
+			for _, below := range stayed(members, after.Object(name), found.Object(name)) {
+				paths = append(paths, name+"."+below)
+			}
+			continue
+		}
+		off := slices.Contains([]string{"false", "0", "", "[]", "null"}, strings.Trim(value.JSON(v), `"`))
+		if !off && !after.Has(name) && plan.Equal(nil, v, found.Value(name)) {
+			paths = append(paths, name)
+		}
+	}
+	return paths
 }

@@ -86,7 +86,7 @@ func TestLedgerIsSettledBesideTheLastSave(t *testing.T) {
 	defer window.Close()
 	config := cloud.Config()
 	config.HTTPClient = pacemaker{cloud}
-	e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
+	e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `"Made": {"Type": "AWS::S3::Bucket", "Properties": {"VersioningConfiguration": {"Status": "Enabled"}}}}, "Outputs": {"Last": {"Value": "the last word"}`})
 	run, err := e.Deploy(t.Context(), deployAll(dir))

@@ -108,13 +108,15 @@ func (d *deployment) succeed(before reading, differs bool, err error) error {
 		}
 		wg.Go(func() { d.settleLedger(ctx) })
 		wg.Go(d.seal)
+		record := d.world.record
 		if changed := d.kept; differs {
-			record := d.world.record
 			wg.Go(func() {
 				if err := d.place.Retain(ctx, before.presence.Retained, changed, record); err != nil {
 					d.warn("%v", err)
 				}
 			})
+		}
+		if differs || len(record.Exports()) > 0 || d.lock.TookOver != nil { // the run before may not have got to it
 			wg.Go(func() {
 				if err := d.store.Exports(d.t.Region).Update(ctx, d.t.Name, record); err != nil {
 					d.warn("%v", err)

@@ -40,7 +40,7 @@ func configOn(t *testing.T, aws *sandbox.Sandbox) engine.Config {
 	window := signals.Open(signals.Options{Signals: make(chan os.Signal)})
 	t.Cleanup(window.Close)
 	return engine.Config{
-		AWS: aws.Config(), Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix,
+		AWS: aws.Config(), Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix,
 		Owner: "me@test-" + t.Name(), Version: "test", Window: window,
 	}
 }

@@ -239,8 +239,7 @@ func (d *deployment) recordedElsewhere(ctx context.Context) ([]state.Surveyed, e
 
 // sameThing tells whether rows of two stacks stand for one resource.
 func sameThing(a, b *state.Resource) bool {
-	return a.ResourceType == b.ResourceType && state.SameResource(a.ResourceType, a.PhysicalID, b.PhysicalID) &&
-		sameScope(a, b) && samePlace(a.ResourceType, a.Properties, b.Properties)
+	return a.Is(b) && samePlace(a.ResourceType, a.Properties, b.Properties)
 }
 
 // samePlace tells apart resources that have one name in different places, such as

@@ -273,6 +273,9 @@ func (d *deployment) destroy(ctx context.Context) error {
 			return err
 		}
 		d.observe(Event{Kind: Notice, Text: "nothing is recorded of the stack"})
+		if err := d.store.Exports(d.t.Region).Update(reads, d.t.Name, nil); err != nil { // an earlier run may not have got to it
+			d.warn("%v", err)
+		}
 		if d.purge && (!r.presence.Listed || len(r.presence.Histories) > 0) { // of an earlier run that did not purge
 			d.purgeEvents()
 		}

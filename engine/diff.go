@@ -117,5 +117,10 @@ func (d *deployment) rehearse(ctx context.Context) error {
 	d.markPending(open)
 	d.announceRefusals()
 	d.observe(Event{Kind: StackPlanned, Plan: d.Plan})
+	if t := d.t; len(d.res.Warnings) > 0 { // what a diff tolerates, to show the rest, no deploy may take
+		if err := joined(checkTemplate(ctx, t.Name, t.Region, t.account, t.Template, t.Nested)); err != nil {
+			return err
+		}
+	}
 	return cmp.Or(d.exportsAreFree(ctx), d.keepAllExports(ctx, record))
 }

@@ -52,7 +52,7 @@ func TestDoctorReadsTheClock(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cfg := sandboxed.Config()
 			cfg.HTTPClient = skewed{http.DefaultClient, tt.by}
-			e := engine.New(engine.Config{AWS: cfg, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix, Window: window})
+			e := engine.New(engine.Config{AWS: cfg, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix, Window: window})
 			for _, f := range e.Doctor(t.Context(), "") {
 				if f.Subject == "clock" {
 					if f.Verdict != tt.want || (f.Verdict == result.OK) != (f.Remedy == "") {

@@ -192,7 +192,11 @@ func (c *comparing) run(ctx, reads context.Context) error {
 	case c.opt.DryRun || c.opt.Mode == result.DriftDetect:
 		return c.look(reads)
 	case c.opt.Mode == result.DriftAccept:
-		return c.acceptAll(reads)
+		err := c.acceptAll(reads)
+		for i := range c.Resources {
+			c.Resources[i].Settled = c.Resources[i].Settled && err == nil // only what is saved is accepted
+		}
+		return err
 	}
 	return c.revertAll(ctx, reads)
 }
@@ -299,7 +303,7 @@ func (c *comparing) compareRow(ctx context.Context, logicalID string, row *state
 		r.Drift, r.Reason = result.DriftRefused, "the record forbids a baseline: "+row.BaselineRefusalReason
 		return r, nil
 	}
-	found, err := c.readNow(ctx, logicalID, row)
+	found, err := c.readOwn(ctx, logicalID, row)
 	switch {
 	case errors.As(err, new(*NotReadableError)):
 		r.Drift = result.DriftUnsupported
@@ -313,7 +317,6 @@ func (c *comparing) compareRow(ctx context.Context, logicalID string, row *state
 		r.Reason = c.e.config.Secrets.Mask(err.Error())
 		return r, nil
 	}
-	found = c.withoutAttached(row, found)
 	r.Comparison = drift.Compare(row, found)
 	if len(r.Differences) > 0 {
 		c.learnSecrets(ctx, row)
@@ -327,33 +330,4 @@ func (c *comparing) compareRow(ctx context.Context, logicalID string, row *state
 		r.Drift = result.DriftFound
 	}
 	return r, found
-}
-
-// withoutAttached leaves the policies and groups out of what was read of a principal
-// that other resources of the stack give it, unless they were there before.
-func (d *deployment) withoutAttached(row *state.Resource, found *value.Object) *value.Object {
-	if !found.Has("ManagedPolicyArns") && !found.Has("Groups") {
-		return found
-	}
-	attached := map[string][]string{}
-	d.world.mu.Lock()
-	for _, other := range d.world.record.Resources {
-		switch {
-		case other.ResourceType == "AWS::IAM::ManagedPolicy":
-			attached["ManagedPolicyArns"] = append(attached["ManagedPolicyArns"], other.PhysicalID)
-		case other.ResourceType == "AWS::IAM::UserToGroupAddition" && slices.Contains(other.Properties.List("Users"), any(found.String("UserName"))):
-			attached["Groups"] = append(attached["Groups"], other.Properties.String("GroupName"))
-		}
-	}
-	d.world.mu.Unlock()
-	out := found.Clone()
-	for property, given := range attached {
-		if read := found.List(property); len(read) > 0 {
-			out.Set(property, slices.DeleteFunc(slices.Clone(read), func(v any) bool {
-				text, ok := v.(string)
-				return ok && slices.Contains(given, text) && !slices.Contains(drift.Baseline(row).List(property), v)
-			}))
-		}
-	}
-	return out
 }

@@ -164,7 +164,7 @@ func (c *comparing) revertRow(ctx context.Context, r *result.DriftedResource, ro
 	if err != nil {
 		return err
 	}
-	recorded, err := c.scope.ResolveRecorded(ctx, row.Properties)
+	recorded, err := c.scope.ResolveRecorded(ctx, drift.Accepted(row, r.Properties()))
 	if err != nil {
 		return fmt.Errorf("resolve the references in its recorded properties: %w", err)
 	}
@@ -174,6 +174,9 @@ func (c *comparing) revertRow(ctx context.Context, r *result.DriftedResource, ro
 	req := c.request(r.LogicalID, row.ResourceType)
 	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
 	req.Previous, req.Properties = drift.Revert(clear, baseline, raw, r.Comparison)
+	if maskedLeaves(req.Properties, nil) != nil {
+		return errors.New("its baseline has a secret, which is not stored and so cannot be sent again: change it back by hand")
+	}
 	c.name(req)
 
 	was := row.Clone()
@@ -209,11 +212,11 @@ func (c *comparing) revertRow(ctx context.Context, r *result.DriftedResource, ro
 // revertedTo makes sure of a revert: an update that AWS accepted need not have
 // changed everything.
 func (c *comparing) revertedTo(ctx context.Context, r *result.DriftedResource, row *state.Resource) error {
-	found, err := c.readNow(ctx, r.LogicalID, row)
+	found, err := c.readOwn(ctx, r.LogicalID, row)
 	if err != nil {
 		return fmt.Errorf("updated, and then: %w", err)
 	}
-	if left := drift.Compare(row, c.withoutAttached(row, found)).Properties(); len(left) > 0 {
+	if left := drift.Compare(row, found).Properties(); len(left) > 0 {
 		return errors.New("updated, and still not as recorded: " + strings.Join(left, ", ") + "; look at them by hand, or accept them")
 	}
 	return nil

@@ -54,8 +54,9 @@ type Config struct {
 	// the default bucket of its account.
 	Others []Account
 
-	Bucket state.Wanted // which state bucket; zero: the account's default one
-	Prefix string       // first part of the keys in it, usually state.DefaultPrefix
+	Bucket        state.Wanted // which state bucket; zero: the account's default one
+	Prefix        string       // first part of the keys in it, usually state.DefaultPrefix
+	SchemaVersion int          // of the records that are written; 0 is state.Version
 
 	// CDKStorage leaves assets where the app puts them, in regions too that have
 	// asset storage of cdkd's own.
@@ -237,7 +238,7 @@ func (e *Engine) openStore(ctx context.Context) (*state.Store, error) {
 		e.observe(Event{Kind: Warning, Text: choice.Notice})
 	}
 	store, err := state.Open(ctx, e.config.AWS, state.Options{
-		Bucket: choice.Bucket, Prefix: e.config.Prefix, Account: e.account, Draining: e.config.Window.Draining(),
+		Bucket: choice.Bucket, Prefix: e.config.Prefix, Version: e.config.SchemaVersion, Account: e.account, Draining: e.config.Window.Draining(),
 		Warn: func(text string) { e.observe(Event{Kind: Warning, Text: text}) },
 	})
 	if err != nil {

@@ -228,7 +228,9 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	if err != nil {
 		return d.fail(c, "", fmt.Errorf("look for what an earlier run may have made: %w", err))
 	}
-	another := func(id string) bool { return id != "" && (old == nil || id != old.PhysicalID) } // the old one may have the same key
+	another := func(id string) bool {
+		return id != "" && !sameCopy(old, rowOf(c.Type, id, resolved.Stored.(*value.Object)))
+	} // the old one may have the same key
 	if another(id) {
 		return d.adopt(ctx, c, req, resolved, old, id)
 	}
@@ -350,8 +352,11 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	d.name(req)
 
 	d.unsure(req, c.LogicalID)
-	f := d.depart(req, state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row,
-		Properties: resolved.Stored.(*value.Object), ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: d.scope.Resource(c.LogicalID).UpdateReplacePolicy})
+	open := state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Dependencies: d.recorded[c.LogicalID],
+		Properties: d.withDoubts(c.LogicalID, row, resolved.Stored.(*value.Object)), ProvisionedBy: decision.Route.ProvisionedBy}
+	open.DeletionPolicy, open.UpdateReplacePolicy = d.policies(c.LogicalID)
+	f := d.depart(req, open)
+	f.unsure = !value.Equal(open.Properties, resolved.Stored)
 	var updated provider.Updated
 	var effect provider.Effect
 	ev := Event{Action: plan.Update, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: row.PhysicalID}
@@ -366,8 +371,10 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 		if c.Action == plan.MayReplace && errors.As(err, new(*provider.UnsupportedUpdateError)) {
 			return err // the caller replaces it
 		}
-		d.halfUpdated(err, effect.Had(), f, &state.Operation{LogicalID: c.LogicalID, ResourceType: c.Type, ChangeType: state.OpUpdate,
-			PhysicalID: row.PhysicalID, Previous: row, Properties: resolved.Stored.(*value.Object), ProvisionedBy: decision.Route.ProvisionedBy})
+		op := &state.Operation{LogicalID: c.LogicalID, ResourceType: c.Type, ChangeType: state.OpUpdate,
+			PhysicalID: row.PhysicalID, Previous: row, Properties: resolved.Stored.(*value.Object), ProvisionedBy: decision.Route.ProvisionedBy}
+		d.half(err, op)
+		d.halfUpdated(err, effect.Had(), f, op)
 		return d.fail(c, row.PhysicalID, err)
 	}
 	id, attributes := row.PhysicalID, row.Attributes

@@ -63,6 +63,12 @@ func (d *deployment) existing(ctx context.Context, logicalID, typ string, resolv
 	if !retry.NameTaken(err) || Remedy(err) != "" {
 		return err
 	}
+	for _, l := range d.pending.earlier {
+		if l.LogicalID == logicalID && l.Reason == state.LeftReplaced {
+			return &keptError{fmt.Sprintf("if that is its own copy %s, which an earlier run did not get to delete: `cdkd-action rollback %s` takes back "+
+				"what is left of that run; or deploy the app as it is recorded, which deletes the copy", l.PhysicalID, d.top().t.Name), err}
+		}
+	}
 	e := &ExistsError{Stack: d.t.Name, LogicalID: logicalID, Err: err}
 	if row := d.asRead.Row(logicalID); row != nil {
 		e.Recorded = row.PhysicalID

@@ -47,7 +47,7 @@ func TestLedgerOfAFailedCreate(t *testing.T) {
 				defer window.Close()
 				config := cloud.Config()
 				config.HTTPClient = &http.Client{Transport: unscheduled{cloud}}
-				e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
+				e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
 				opt := deployAll(dir)
 				opt.NoRollback, opt.ResourceTimeout = true, opt.ResourceTimeout*30
 				run, err := e.Deploy(t.Context(), opt)

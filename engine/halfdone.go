@@ -16,9 +16,8 @@ import (
 // changed again, also when the template agrees with the record. A delete that failed
 // may have been taken, too.
 
-// halfUpdated notes an update that failed, and whether it had an effect.
+// halfUpdated notes an update that failed, a rollback's too, if it had an effect.
 func (d *deployment) halfUpdated(err error, had bool, f *flight, op *state.Operation) {
-	d.half(err, op)
 	if errors.Is(err, errNotBegun) || op.ResourceType == nestedType || !took(had, err, op) || d.ending(err) != err {
 		return
 	}

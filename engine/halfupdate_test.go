@@ -181,3 +181,68 @@ func TestFailedUpdateThatIsNotPutBack(t *testing.T) {
 		})
 	}
 }
+
+// The record says what the deploy made of the queue, and AWS has half of what it was
+// before (P-21).
+func TestRollbackThatFailsHalfway(t *testing.T) {
+	for want, then := range map[string]func(*slow){
+		"5 second": func(s *slow) {
+			s.edit(`"Setting": "bad"`, `"Setting": "first"`)
+			s.want(s.run().deployWith(engine.DeployOptions{}), result.Success)
+		},
+		"300 first": func(s *slow) {
+			if _, err := s.run().e.Rollback(s.t.Context(), engine.RollbackOptions{Stack: "Slow", ResourceTimeout: time.Minute}); err != nil {
+				s.t.Fatal(err)
+			}
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			s, _ := halfway(t)
+			s.edit(`300, "Tags": [{"Key": "is", "Value": "first"`, `5, "Tags": [{"Key": "is", "Value": "second"`)
+			s.edit(`"Setting": "first"}`, `"Setting": "bad"}, "DependsOn": "Queue"`)
+			s.AddFault(sandbox.Fault{Action: "TagQueue", Mentions: "first", Status: 403, Code: "AccessDenied", ID: "tag"})
+			s.want(s.run().deployWith(engine.DeployOptions{}), result.Failed)
+			if got := s.queue(); got != "300 second" {
+				t.Fatalf("the queue is %s, which is not halfway", got)
+			}
+			s.RemoveFault("tag")
+			then(s)
+			if got := s.queue(); got != want {
+				t.Errorf("the queue is %s\n%s", got, s.log.String())
+			}
+			s.wantSettled()
+		})
+	}
+}
+
+// P-21.
+func TestSecondOpenUpdateKeepsTheDoubtsOfTheFirst(t *testing.T) {
+	s, _ := halfway(t)
+	s.edit(`300, "Tags": [{"Key": "is", "Value": "first"`, `5, "Tags": [{"Key": "is", "Value": "second"`)
+	s.AddFault(sandbox.Fault{Action: "TagQueue", Status: 403, Code: "AccessDenied", ID: "tag"})
+	s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
+	s.RemoveFault("tag")
+	s.edit(`5, "Tags"`, `300, "Tags"`)
+	s.ClearLog()
+	s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Hold: true, Drop: true, Count: 1})
+	s.want(s.cancelled("SetQueueAttributes"), result.Cancelled)
+	s.want(s.run().deploy(), result.Success)
+	if got := s.queue(); got != "300 second" {
+		t.Errorf("the queue is %s\n%s", got, s.log.String())
+	}
+	s.wantSettled()
+}
+
+// P-3.
+func TestSettledUpdateBringsItsPolicy(t *testing.T) {
+	s, _ := halfway(t)
+	s.CloudControl.SetDelay(time.Hour)
+	s.edit(`"Description": "first"}`, `"Description": "second"}, "DeletionPolicy": "Retain"`)
+	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
+	s.CloudControl.SetDelay(0)
+	s.CloudControl.Finish()
+	s.want(s.run().destroy(), result.Success)
+	if len(s.groups()) != 1 {
+		t.Error(s.log.String())
+	}
+}

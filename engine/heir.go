@@ -2,7 +2,6 @@ package engine
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/plan"
@@ -25,30 +24,16 @@ func (d *deployment) heir(logicalID string, row *state.Resource, going map[strin
 	d.world.mu.Lock()
 	defer d.world.mu.Unlock()
 	for id, other := range d.world.record.Resources {
-		if id != logicalID && going[id] == nil && other.ResourceType == row.ResourceType &&
-			state.SameResource(row.ResourceType, other.PhysicalID, row.PhysicalID) && sameScope(row, other) {
+		if id != logicalID && going[id] == nil && row.Is(other) {
 			return id
 		}
 	}
 	return ""
 }
 
-// sameScope tells apart resources of types whose physical id is only unique
-// within what they belong to.
-func sameScope(a, b *state.Resource) bool {
-	switch a.ResourceType {
-	case "AWS::IAM::Policy":
-		return slices.ContainsFunc([]string{"Roles", "Users", "Groups"}, func(property string) bool {
-			of, _ := a.Properties.Value(property).([]any)
-			with, _ := b.Properties.Value(property).([]any)
-			return slices.ContainsFunc(of, func(v any) bool {
-				return slices.ContainsFunc(with, func(w any) bool { return value.Equal(v, w) })
-			})
-		})
-	case "AWS::Lambda::Permission":
-		return value.Equal(a.Properties.Value("FunctionName"), b.Properties.Value("FunctionName"))
-	}
-	return true
+// rowOf is as much of a row as tells which resource it is.
+func rowOf(typ, physicalID string, properties *value.Object) *state.Resource {
+	return &state.Resource{ResourceType: typ, PhysicalID: physicalID, Properties: properties}
 }
 
 // goneRows are the rows that the template does not have any more and the

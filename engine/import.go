@@ -283,7 +283,7 @@ type importing struct {
 	elsewhere []state.Surveyed
 	children  map[string]*importing // by logical id
 	found     map[string]ImportedResource
-	taken     map[string]string // logical ids, by type and physical id
+	taken     map[string]*state.Resource // by logical id
 
 	live    *cloudformation.Live // that is taken over; nil: none is
 	already bool                 // an earlier run recorded what is found
@@ -292,7 +292,7 @@ type importing struct {
 func (e *Engine) importing(store *state.Store, t target, opt ImportOptions) *importing {
 	i := &importing{
 		deployment: e.recordedDeployment(store, state.Ref{Stack: t.Name, Region: t.Region}),
-		opt:        opt, children: map[string]*importing{}, found: map[string]ImportedResource{}, taken: map[string]string{},
+		opt:        opt, children: map[string]*importing{}, found: map[string]ImportedResource{}, taken: map[string]*state.Resource{},
 	}
 	i.t, i.deployment.opt.Router = t, opt.Router
 	i.router = e.router(i.deployment)

@@ -147,7 +147,7 @@ func (i *importing) existing(ctx context.Context, r *template.Resource) (row *st
 	if err != nil {
 		return nil, "", err
 	}
-	if err := i.ours(r, seen.id); err != nil {
+	if err := i.ours(r.LogicalID, rowOf(r.Type, seen.id, clear)); err != nil {
 		return nil, "", err
 	}
 	if _, named := i.given[r.LogicalID]; named && i.live == nil {
@@ -159,7 +159,7 @@ func (i *importing) existing(ctx context.Context, r *template.Resource) (row *st
 	row = &state.Resource{
 		PhysicalID: seen.id, ResourceType: r.Type, Properties: properties, Attributes: i.redact(seen.attributes),
 		Dependencies: i.recorded[r.LogicalID], ProvisionedBy: decision.Route.ProvisionedBy,
-		DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy,
+		DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy, Sources: resolved.Sources,
 	}
 	for _, path := range resolved.Masked {
 		row.NoEchoLeaves = append(row.NoEchoLeaves, recordedPath(path))
@@ -388,17 +388,18 @@ func (i *importing) belongs(typ, id string) error {
 }
 
 // ours makes sure that nothing else names a resource.
-func (i *importing) ours(r *template.Resource, id string) error {
-	if other := i.namedBy(i.elsewhere, r.Type, id); other != "" {
+func (i *importing) ours(logicalID string, what *state.Resource) error {
+	if other := i.namedBy(i.elsewhere, what); other != "" {
 		return fmt.Errorf("the record of stack %s names it, or cannot be read", other)
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	key := r.Type + " " + id
-	if other, ok := i.taken[key]; ok && other != r.LogicalID {
-		return fmt.Errorf("it is %s already", other)
+	for other, row := range i.taken {
+		if other != logicalID && row.Is(what) {
+			return fmt.Errorf("it is %s already", other)
+		}
 	}
-	i.taken[key] = r.LogicalID
+	i.taken[logicalID] = what
 	return nil
 }
 

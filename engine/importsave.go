@@ -51,7 +51,7 @@ func (i *importing) look(ctx context.Context) error {
 		i.next.ParentStack, i.next.ParentLogicalID, i.next.ParentRegion = p.t.Name, i.t.parentLogicalID, i.t.Region
 	}
 	for _, id := range i.next.LogicalIDs() {
-		i.taken[i.next.Row(id).ResourceType+" "+i.next.Row(id).PhysicalID] = id
+		i.taken[id] = i.next.Row(id)
 	}
 	if err := i.bind(ctx, i.next); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (i *importing) look(ctx context.Context) error {
 	}
 	i.next.Orphans = slices.DeleteFunc(i.next.Orphans, func(o state.Orphan) bool {
 		row := i.next.Row(o.LogicalID)
-		return row != nil && row.ResourceType == o.State.ResourceType && state.SameResource(row.ResourceType, row.PhysicalID, o.State.PhysicalID)
+		return row.Is(o.State)
 	})
 	if i.live != nil && i.before.record != nil && !i.opt.Force {
 		if err := i.recordedBefore(); err != nil {

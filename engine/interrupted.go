@@ -45,5 +45,5 @@ func (e *InterruptedError) Remedy() string {
 	if e.Planned == 0 {
 		return ""
 	}
-	return "run the same command again: it goes on where this one stopped"
+	return "run the same command again: it goes on where this one stopped (a plan that was approved is another one now, to be approved again)"
 }

@@ -53,7 +53,7 @@ func (d *deployment) abandoned(op *state.Operation) bool {
 	if row := d.world.record.Row(op.LogicalID); isCustom(op.ResourceType) && row != nil && row.ResourceType == op.ResourceType {
 		return false // its handler was told before it made that
 	}
-	return !inUse(d.world.record, state.Leftover{LogicalID: op.LogicalID, ResourceType: op.ResourceType, PhysicalID: op.PhysicalID})
+	return !inUse(d.world.record, state.Leftover{LogicalID: op.LogicalID, ResourceType: op.ResourceType, PhysicalID: op.PhysicalID, Previous: &state.Resource{Properties: op.Properties}})
 }
 
 func (d *deployment) deleteAbandoned(ctx context.Context, op *state.Operation, began time.Time) bool {
@@ -102,5 +102,5 @@ func (d *deployment) namedElsewhere(ctx context.Context, op *state.Operation) (s
 	if err != nil {
 		return "", fmt.Errorf("look whether another stack names it: %w", err)
 	}
-	return d.namedBy(all, op.ResourceType, op.PhysicalID), nil
+	return d.namedBy(all, rowOf(op.ResourceType, op.PhysicalID, op.Properties)), nil
 }

@@ -65,6 +65,7 @@ var kinds = []kind{
 	{guide.OutputsIncomplete, result.ReasonOutput, is[*OutputsError]},
 
 	{guide.RecordNewer, result.ReasonStateConflict, is[*state.VersionError]},
+	{guide.RecordNewer, result.ReasonInput, is[*state.PinError]},
 	{guide.RecordMalformed, result.ReasonStateConflict, is[*state.MalformedError]},
 	{guide.HandoverUnfinished, result.ReasonStateConflict, is[*HandoverError]},
 	{guide.OperationUnresolved, result.ReasonStateConflict, is[*UnresolvedError]},

@@ -60,11 +60,10 @@ func inUse(record *state.Record, l state.Leftover) bool {
 	if record == nil {
 		return false
 	}
+	left := l.Row()
 	same := func(logicalID string, row *state.Resource) bool {
 		// Ids of custom resources are whatever their handlers say.
-		return (!isCustom(l.ResourceType) || logicalID == l.LogicalID) && row.ResourceType == l.ResourceType &&
-			state.SameResource(l.ResourceType, row.PhysicalID, l.PhysicalID) &&
-			(l.Previous == nil || l.Previous.Properties.Len() == 0 || sameScope(row, l.Previous))
+		return (!isCustom(l.ResourceType) || logicalID == l.LogicalID) && row.Is(left)
 	}
 	for id, row := range record.Resources {
 		if same(id, row) {
@@ -77,16 +76,6 @@ func inUse(record *state.Record, l state.Leftover) bool {
 		}
 	}
 	return false
-}
-
-// leftoverRow is what a leftover is deleted by.
-func leftoverRow(l state.Leftover) *state.Resource {
-	row := l.Previous.Clone()
-	if row == nil {
-		row = &state.Resource{}
-	}
-	row.PhysicalID, row.ResourceType, row.ProvisionedBy = l.PhysicalID, l.ResourceType, l.ProvisionedBy
-	return row
 }
 
 // cleanUp deletes the old copies of what was replaced, those that earlier runs
@@ -132,7 +121,13 @@ func (d *deployment) cleanUp(ctx context.Context, opt graph.Options) error {
 
 func (d *deployment) newIsOld(l leftover) bool {
 	row := d.world.row(l.logicalID)
-	return row != nil && state.SameResource(l.row.ResourceType, row.PhysicalID, l.row.PhysicalID) && !isCustom(row.ResourceType)
+	return sameCopy(row, l.row) && !isCustom(row.ResourceType)
+}
+
+// sameCopy tells whether the two copies of a replacement are one resource, which two
+// types may describe. a may be nil.
+func sameCopy(a, b *state.Resource) bool {
+	return a != nil && b.Is(rowOf(b.ResourceType, a.PhysicalID, a.Properties))
 }
 
 // deleteOld deletes old copies.
@@ -170,10 +165,10 @@ func (d *deployment) earlierLeftovers(ctx context.Context) ([]leftover, error) {
 	}
 	var left []leftover
 	for _, l := range d.pending.earlier {
-		row := leftoverRow(l)
+		row, now := l.Row(), d.world.row(l.LogicalID)
 		holder := ""
 		if !isCustom(l.ResourceType) {
-			holder = d.namedBy(all, l.ResourceType, l.PhysicalID)
+			holder = d.namedBy(all, row)
 		}
 		switch {
 		case d.taken(l):
@@ -181,7 +176,7 @@ func (d *deployment) earlierLeftovers(ctx context.Context) ([]leftover, error) {
 		case holder != "":
 			d.unaddressed(l.LogicalID, l.ResourceType, l.PhysicalID, fmt.Sprintf("an earlier run left it to be deleted, and it was not: stack %s names it", holder),
 				"look whose it is, then have it forgotten: "+forgetCommand(d.t.Name, l.LogicalID))
-		case plan.Keeps(row.UpdateReplacePolicy):
+		case plan.Keeps(row.UpdateReplacePolicy), l.Reason == state.LeftReplaced && now != nil && plan.Keeps(now.UpdateReplacePolicy):
 			d.retained(l.LogicalID, row)
 			d.goneLeftover(row)
 		case l.Reason == state.LeftSuperseded && plan.Stateful(l.ResourceType):

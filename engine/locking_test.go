@@ -72,7 +72,7 @@ func TestWhoLocks(t *testing.T) {
 	defer window.Close()
 	config := cloud.Config()
 	config.HTTPClient = w
-	e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Version: "test", Window: window})
+	e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Version: "test", Window: window})
 
 	dir := t.TempDir()
 	write := func(delay string) {
@@ -168,7 +168,7 @@ func TestWhoLocks(t *testing.T) {
 		{"state orphan", nil, func(ctx context.Context) error {
 			_, err := e.StateOrphan(ctx, engine.OrphanOptions{Stacks: []string{"Shop"}})
 			return err
-		}, nil},
+		}, []string{"orphan"}},
 		{"destroy", func() { cloud.S3.PutObject(bucket, shopKey+"state.json", shop("P")) }, func(ctx context.Context) error {
 			_, err := e.Destroy(ctx, engine.DestroyOptions{Selection: sel, ResourceTimeout: time.Minute})
 			return err
@@ -188,7 +188,7 @@ func TestWhoLocks(t *testing.T) {
 		if diff := cmp.Diff(tt.want, w.operations); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", tt.command, diff)
 		}
-		if tt.want == nil && tt.command != "state orphan" && len(w.writes) > 0 {
+		if tt.want == nil && len(w.writes) > 0 {
 			t.Errorf("%s wrote %q", tt.command, w.writes)
 		}
 		if _, left := cloud.S3.Object(bucket, shopKey+"lock.json"); left {

@@ -86,7 +86,7 @@ func TestMacros(t *testing.T) {
 	cfg := aws.Config()
 	cfg.HTTPClient = f
 	e := engine.New(engine.Config{
-		AWS: cfg, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix,
+		AWS: cfg, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix,
 		Owner: "me@test-" + t.Name(), Version: "test", Window: window,
 	})
 	selection := engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}

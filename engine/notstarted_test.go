@@ -26,7 +26,7 @@ func TestInterruptedBeforeAStack(t *testing.T) {
 	sent := make(chan os.Signal, 1)
 	window := signals.Open(signals.Options{Actions: true, Signals: sent})
 	defer window.Close()
-	e := engine.New(engine.Config{AWS: cloud.Config(), Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
+	e := engine.New(engine.Config{AWS: cloud.Config(), Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"A": `"Q": {"Type": "AWS::SQS::Queue"}`, "B": `"Q": {"Type": "AWS::SQS::Queue"}`})
 	held := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/provider"
@@ -61,7 +62,22 @@ func (d *deployment) readNow(ctx context.Context, logicalID string, row *state.R
 	case found == nil:
 		return nil, fmt.Errorf("read %s (%s) %s: %w", logicalID, row.ResourceType, row.PhysicalID, errors.New("the answer is empty"))
 	}
+	if d.t.Template == nil && len(row.NoEchoLeaves) > 0 {
+		d.learnMasked(found, row.Properties)
+	}
 	return found, nil
+}
+
+// learnMasked takes what was read in the place of a mask for a secret, so that it is masked
+// wherever somebody has copied it to. Lists may come back in another order.
+func (d *deployment) learnMasked(found, recorded *value.Object) {
+	for name, v := range recorded.All() {
+		if members, ok := v.(*value.Object); ok {
+			d.learnMasked(found.Object(name), members)
+		} else if v == secret.Masked {
+			d.e.config.Secrets.AddNoEcho(found.String(name))
+		}
+	}
 }
 
 // recordedOfType are the properties of the resources of a type in the stack's region.
@@ -130,8 +146,9 @@ func bearsAll(read, recorded any) bool {
 		if !ok {
 			return !secretive(recorded)
 		}
+		renamed := slices.ContainsFunc(o.Keys(), func(name string) bool { return !recorded.Has(name) })
 		for name, m := range recorded.All() {
-			if !bearsAll(o.Value(name), m) {
+			if !bearsAll(o.Value(name), m) || renamed && !o.Has(name) && secretive(m) {
 				return false
 			}
 		}

@@ -187,7 +187,7 @@ func TestRegionInLowerCase(t *testing.T) {
 			config.Region = "US-East-1"
 			window := signals.Open(signals.Options{Signals: make(chan os.Signal)})
 			defer window.Close()
-			e = engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
+			e = engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
 		}
 		if run, err := e.Deploy(t.Context(), deployAll(dir)); err != nil || run.Outcome != result.Success {
 			t.Fatalf("%v %+v", err, run.Stacks)

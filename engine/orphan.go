@@ -77,7 +77,7 @@ func (e *Engine) StateOrphan(ctx context.Context, opt OrphanOptions) ([]Orphaned
 		if e.config.Window.Interrupted() {
 			return targets[:i], errInterrupted
 		}
-		if err := e.orphan(store, t); err != nil {
+		if err := e.orphan(store, t, opt.Force); err != nil {
 			return targets[:i], err
 		}
 	}
@@ -251,11 +251,21 @@ func (e *Engine) unheld(ctx context.Context, store *state.Store, targets []Orpha
 
 // orphan removes everything that names a stack's resources, and then gives its
 // name back. Once begun it is not called off.
-func (e *Engine) orphan(store *state.Store, t Orphaned) error {
+func (e *Engine) orphan(store *state.Store, t Orphaned, force bool) error {
 	ctx, cancel := e.config.Window.Cleanup(2 * journalLimit)
 	defer cancel()
 	place := store.Stack(t.Stack, t.Region)
-	if _, _, err := place.ForceUnlock(ctx); err != nil {
+	if !force && t.Region != "" { // a deploy may have begun since it was looked at
+		lock, err := place.Lock(ctx, state.LockOptions{Owner: e.config.Owner, Operation: "orphan", FailFast: true})
+		if err != nil {
+			return err
+		}
+		defer func() {
+			if err := lock.Release(ctx); err != nil {
+				e.warnOf(place, err.Error())
+			}
+		}()
+	} else if _, _, err := place.ForceUnlock(ctx); err != nil {
 		return err
 	}
 	if err := place.Forget(ctx, t.etag); err != nil {

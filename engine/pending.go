@@ -148,9 +148,7 @@ func (d *deployment) tidyLeftovers(p *state.Pending) {
 	gone := slices.Clone(d.pending.gone)
 	d.pending.mu.Unlock()
 	p.Leftovers = slices.DeleteFunc(p.Leftovers, func(l state.Leftover) bool {
-		return l.Malformed == "" && (d.taken(l) || slices.ContainsFunc(gone, func(row *state.Resource) bool {
-			return row.ResourceType == l.ResourceType && row.PhysicalID == l.PhysicalID
-		}))
+		return l.Malformed == "" && (d.taken(l) || slices.ContainsFunc(gone, l.Row().Is))
 	})
 }
 

@@ -231,6 +231,11 @@ func (n *needs) place(t target) permission.Place {
 
 func (n *needs) sdk(r *template.Resource) {
 	actions, _ := awssdk.ActionsOf(r.Type)
+	if r.Type == "AWS::S3::Bucket" && !strings.Contains(value.JSON(r.Properties), "aws-cdk:auto-delete-objects") { // no other is emptied
+		emptying := func(action string) bool { return strings.HasPrefix(action, "s3:DeleteObject") }
+		actions.Deploy = slices.DeleteFunc(slices.Clone(actions.Deploy), emptying)
+		actions.Destroy = slices.DeleteFunc(slices.Clone(actions.Destroy), emptying)
+	}
 	switch n.opt.For {
 	case permission.Plan, permission.Export:
 		n.policy.Allow("", actions.Plan, permission.Anything)

@@ -69,6 +69,11 @@ func (d *deployment) plan(ctx context.Context, record *state.Record) (*planned, 
 	if err != nil {
 		return nil, err
 	}
+	for _, r := range desired {
+		if err := d.place.MayMask(r.LogicalID); err != nil && maskedLeaves(r.Properties, nil) != nil {
+			return nil, err
+		}
+	}
 	if err := checkNames(t.Name, desired, d.router); err != nil {
 		return nil, err
 	}
@@ -225,6 +230,7 @@ func (p *planned) desired(ctx context.Context, t target, recreate map[string]pla
 			DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy,
 			Supplied: p.supplied(ctx, r, t), Uncertain: p.doubtful[r.LogicalID],
 		}
+		p.keepMasks(ctx, &d)
 		for _, ref := range p.scope.References(r.LogicalID) {
 			if ref.Property != "" {
 				d.References[ref.Property] = append(d.References[ref.Property], plan.Reference{LogicalID: ref.LogicalID, Attribute: ref.Attribute})
@@ -242,10 +248,11 @@ func refersToSecrets(t *template.Template) bool {
 
 // supplied names the properties that hold a NoEcho value given in this run. A
 // value given is a new value: the old one is not stored, so none can tell, but
-// where it is the physical id.
+// where it is the physical id. So is a mask that is made of something else than before.
 func (p *planned) supplied(ctx context.Context, r *template.Resource, t target) (properties []string) {
+	_, changed := p.behindMasks(ctx, r.LogicalID)
 	for name, v := range r.Properties.All() {
-		if len(suppliedTo(v, t)) > 0 && !p.identifies(ctx, r, name) {
+		if (len(suppliedTo(v, t)) > 0 || slices.Contains(changed, name)) && !p.identifies(ctx, r, name) {
 			properties = append(properties, name)
 		}
 	}

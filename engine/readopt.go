@@ -35,7 +35,7 @@ func (d *deployment) readopt(ctx context.Context, record *state.Record, declared
 			}
 		}
 		what := fmt.Sprintf("%s (%s, %s), which a rollback left in AWS,", o.LogicalID, o.State.ResourceType, o.State.PhysicalID)
-		if other := d.namedBy(elsewhere, o.State.ResourceType, o.State.PhysicalID); other != "" {
+		if other := d.namedBy(elsewhere, o.State); other != "" {
 			warnings = append(warnings, fmt.Sprintf("%s is not taken back: the record of stack %s names it, or cannot be read", what, other))
 			kept = append(kept, o)
 			continue
@@ -71,7 +71,7 @@ func named(stack string, r *template.Resource) bool {
 
 // namedBy returns which other stack names a resource. One that cannot be read
 // may.
-func (d *deployment) namedBy(all []state.Surveyed, typ, physicalID string) string {
+func (d *deployment) namedBy(all []state.Surveyed, what *state.Resource) string {
 	for _, s := range all {
 		if s.Stack == d.t.Name && s.Region == d.t.Region {
 			continue
@@ -79,11 +79,11 @@ func (d *deployment) namedBy(all []state.Surveyed, typ, physicalID string) strin
 		if s.Record == nil && s.Err != nil {
 			return s.Stack
 		}
-		if s.Record == nil || s.Region != d.t.Region && !global(typ) {
+		if s.Record == nil || s.Region != d.t.Region && !global(what.ResourceType) {
 			continue
 		}
 		for _, row := range s.Record.Resources {
-			if row.ResourceType == typ && state.SameResource(typ, row.PhysicalID, physicalID) {
+			if row.Is(what) {
 				return s.Stack
 			}
 		}

@@ -50,7 +50,7 @@ func TestHeldNameIsLookedAtAgain(t *testing.T) {
 				defer window.Close()
 				config := cloud.Config()
 				config.HTTPClient = &http.Client{Transport: unscheduled{cloud}}
-				e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
+				e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
 				start := time.Now()
 				if tt.gone > 0 {
 					time.AfterFunc(tt.gone, func() {

@@ -54,7 +54,7 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 	switch {
 	case made.PhysicalID == "":
 		return err
-	case row != nil && req.Type == row.ResourceType && state.SameResource(req.Type, made.PhysicalID, row.PhysicalID):
+	case row.Is(previous(op, made.PhysicalID)):
 		return &skip{reason: "making it again was answered with the copy that is there, which was kept as it is"}
 	case err != nil && !is[*provider.SettlingError](err):
 		l := oldCopy(op.LogicalID, previous(op, made.PhysicalID), "")

@@ -84,11 +84,11 @@ func (d *deployment) mayReplace(c *plan.Change, properties *value.Object, old *s
 	if c.Recreate != "" && c.UpdateReplacePolicy != "Retain" {
 		return true, nil
 	}
-	if old.ResourceType != c.Type || c.Type == "AWS::Lambda::LayerVersion" { // versions share their layer's name
+	if old.ResourceType != c.Type {
 		return false, nil
 	}
 	name := plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, properties)
-	if name.Value == "" || name.Value != plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, old.Properties).Value {
+	if name.Value == "" || name.Shared || name.Value != plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, old.Properties).Value {
 		return false, nil
 	}
 	if d.mayClear(c) {
@@ -443,16 +443,18 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	f := d.depart(req, state.OpenOperation{ChangeType: state.OpDelete, PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
 	ev := Event{Action: plan.Delete, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID, Rollback: undoing}
 	var effect provider.Effect
+	var unprotected bool
 	err = d.operation(ctx, ev, d.limit(row.ResourceType), func(ctx context.Context) (string, error) {
-		if d.unprotect {
-			d.removeProtection(ctx, decision, req)
-		}
+		unprotected = d.unprotect && d.removeProtection(ctx, decision, req)
 		deleted, err := d.provider(decision, policy).Delete(provider.Observing(ctx, &effect), req)
 		skipped = deleted.Skipped
 		return "", err
 	})
 	d.arrive(f, err)
 	d.halfDeleted(err, effect.Had(), f)
+	if err != nil && unprotected && protected(row.Properties) {
+		d.warn("%s (%s): its deletion protection was switched off and stays off; if it is to stay, drift --revert switches it on again", id, row.ResourceType)
+	}
 	return skipped, d.whyKept(row, err)
 }
 

@@ -70,6 +70,7 @@ func (d *deployment) record(c *plan.Change, resolved template.Resolved, old *sta
 	}
 	attributes := withoutEchoes(d.redact(made.Attributes), resolved)
 	row := d.row(c, old, made.PhysicalID, properties, leaves, attributes)
+	row.Sources = resolved.Sources
 	if made.NoEcho {
 		row.Attributes = &value.Object{}
 		for name := range made.Attributes.All() {

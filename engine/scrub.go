@@ -78,6 +78,7 @@ type scrubbing struct {
 	d       *deployment
 	texts   map[string]template.Resolved // by logical id
 	written map[string]*value.Object     // properties as the template has them, by logical id
+	masked  []string                     // what stood where a mask is now
 }
 
 // learn resolves the secrets that a stack refers to, and those nested in it.
@@ -193,7 +194,7 @@ func (s *scrubbing) run(ctx context.Context, opt ScrubOptions) error {
 		if changed = len(s.Found) > 0; changed {
 			record.Drop("skippedOutputs")
 		}
-		beside, versions = s.beside(ctx, !opt.DryRun), nil
+		beside, versions = errors.Join(s.beside(ctx, !opt.DryRun), s.index(ctx, record, !opt.DryRun)), nil
 		if s.Versions, err = d.place.EarlierVersions(ctx, s.holds); err != nil {
 			versions = fmt.Errorf("whether earlier versions hold a secret could not be looked at: %w", err)
 		}
@@ -218,12 +219,7 @@ func (s *scrubbing) run(ctx context.Context, opt ScrubOptions) error {
 			purge(ctx)
 		}
 		return changed, err
-	}, func(ctx context.Context, record *state.Record) {
-		if err := d.store.Exports(d.t.Region).Update(ctx, d.t.Name, record); err != nil {
-			d.warn("%v", err)
-		}
-		purge(ctx)
-	})
+	}, func(ctx context.Context, _ *state.Record) { purge(ctx) })
 	return errors.Join(err, beside, versions)
 }
 
@@ -258,6 +254,20 @@ func (s *scrubbing) beside(ctx context.Context, write bool) error {
 	}
 	defer file.End(ctx)
 	return file.Change(ctx, func(p *state.Pending) { p.Operations, p.Leftovers = open.Operations, open.Leftovers })
+}
+
+// index has the index of exports say what a clean record does, where it holds a secret.
+func (s *scrubbing) index(ctx context.Context, clean *state.Record, write bool) error {
+	exports, before := s.d.store.Exports(s.Region), len(s.Found)
+	listed, err := exports.Of(ctx, s.Stack)
+	if err != nil {
+		return err
+	}
+	s.clean("index of exports", listed, clean.Outputs, clean.Outputs)
+	if !write || len(s.Found) == before {
+		return nil
+	}
+	return exports.Update(ctx, s.Stack, clean)
 }
 
 // holds tells whether a secret stands in a body where it would be taken out. What

@@ -26,7 +26,7 @@ func (s *scrubbing) record(r *state.Record) {
 		o := &r.Orphans[i]
 		s.row("orphan "+o.LogicalID, o.State, template.Resolved{}, nil)
 	}
-	r.Outputs = s.clean("outputs", r.Outputs, nil, nil)
+	r.Outputs = s.clean("outputs", r.Outputs, s.echoes(r.Outputs), nil)
 	for _, i := range r.Imports {
 		if s.d.e.config.Secrets.Contains(i.ExportName) {
 			s.Keys = add(s.Keys, "an export imported from "+i.SourceStack)
@@ -67,7 +67,7 @@ func (s *scrubbing) row(where string, row *state.Resource, known template.Resolv
 		row.NoEchoLeaves = leaves
 	}
 	row.Observed = s.clean(where+" observedProperties", row.Observed, agreed(row.Observed, known.Clear, known.Stored), written)
-	row.Attributes = s.clean(where+" attributes", row.Attributes, nil, nil)
+	row.Attributes = s.clean(where+" attributes", row.Attributes, s.echoes(row.Attributes), nil)
 	for name, v := range row.Attributes.All() {
 		if masked(v) {
 			row.NoEchoAttributes = add(row.NoEchoAttributes, name)
@@ -81,10 +81,27 @@ func (s *scrubbing) clean(where string, o *value.Object, source any, written *va
 	if o == nil {
 		return nil
 	}
-	v, _ := s.d.e.config.Secrets.Redact(o, source)
+	v, paths := s.d.e.config.Secrets.Redact(o, source)
 	v = writtenOut(o, v, written)
+	for _, path := range paths {
+		if text, _ := at(o, path).(string); text != "" && masked(at(v, path)) {
+			s.masked = append(s.masked, text)
+		}
+	}
 	s.note(where, o, v, written)
 	return v.(*value.Object)
+}
+
+// echoes has a mask for each member that repeats what was masked before: a secret that
+// was rotated is known by its place alone.
+func (s *scrubbing) echoes(o *value.Object) *value.Object {
+	masks := &value.Object{}
+	for name, v := range o.All() {
+		if text, _ := v.(string); slices.Contains(s.masked, text) {
+			masks.Set(name, secret.Masked)
+		}
+	}
+	return masks
 }
 
 // writtenOut takes back what was done to texts that the template has written out.
@@ -178,7 +195,7 @@ func agreed(recorded, clear, stored any) any {
 	if recorded != nil && value.Equal(recorded, clear) {
 		return stored
 	}
-	if text, ok := recorded.(string); ok && inPlaceOfSecret(text, stored) {
+	if text, ok := recorded.(string); ok && (stored == secret.Masked && !standsForSecret(text) || inPlaceOfSecret(text, stored)) {
 		return secret.Masked
 	}
 	return nil

@@ -26,7 +26,7 @@ type flight struct {
 	req    *provider.Request
 	sent   []customresource.Sent
 	noted  bool // written down already
-	unsure bool // it undoes op, so its answer does not tell what came of that
+	unsure bool // it sends something else than op says, so its answer does not tell what came of that
 }
 
 // entry is what is written down of it.

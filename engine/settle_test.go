@@ -128,7 +128,7 @@ func (s *slow) run() *slowRun {
 	cfg := s.Config()
 	cfg.HTTPClient = s
 	r.e = engine.New(engine.Config{
-		AWS: cfg, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix,
+		AWS: cfg, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix,
 		Owner: fmt.Sprintf("me@test-%p", r), Version: "test", Window: r.window,
 		Observe: func(ev engine.Event) {
 			s.mu.Lock()

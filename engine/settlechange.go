@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,6 +49,10 @@ func (s *settler) settleUpdate(ctx context.Context, op state.OpenOperation, row 
 	}
 	next := row.Next()
 	next.PhysicalID, next.Properties = made.PhysicalID, op.Properties
+	next.DeletionPolicy, next.UpdateReplacePolicy = cmp.Or(op.DeletionPolicy, row.DeletionPolicy), cmp.Or(op.UpdateReplacePolicy, row.UpdateReplacePolicy)
+	if len(op.Dependencies) > 0 {
+		next.Dependencies = op.Dependencies
+	}
 	if made.Attributes != nil {
 		next.Attributes = s.redact(made.Attributes)
 	}
@@ -93,7 +98,7 @@ func (s *settler) settleOldDelete(ctx context.Context, op state.OpenOperation) (
 		if l.Malformed != "" || l.ResourceType != op.ResourceType || l.PhysicalID != op.PhysicalID {
 			continue
 		}
-		gone, text, err := s.deleted(ctx, op, leftoverRow(l))
+		gone, text, err := s.deleted(ctx, op, l.Row())
 		if is[*unreadError](err) {
 			text, err = err.Error(), nil // it stays a leftover
 		}

@@ -48,7 +48,7 @@ type finding struct {
 // settleCreate finds out what a create made. row is what is recorded under its
 // logical id.
 func (s *settler) settleCreate(ctx context.Context, op state.OpenOperation, row *state.Resource) (verdict, error) {
-	old := op.Replacing && row != nil && op.Previous != nil && row.PhysicalID == op.Previous.PhysicalID && row.ResourceType == op.Previous.ResourceType
+	old := op.Replacing && row.Is(op.Previous)
 	if isCustom(op.ResourceType) && row != nil && !old && row.ResourceType == op.ResourceType && value.Equal(row.Properties, op.Properties) {
 		return s.settleRecorded(ctx, op, row), nil
 	}
@@ -68,7 +68,7 @@ func (s *settler) settleCreate(ctx context.Context, op state.OpenOperation, row 
 			v.leftover = s.leftoverOf(op, f.remnant, state.LeftRemnant)
 		}
 		return v, nil
-	case row != nil && !old && (state.SameResource(op.ResourceType, f.made.PhysicalID, row.PhysicalID) || f.by == byName):
+	case row != nil && !old && (sameCopy(row, rowOf(op.ResourceType, f.made.PhysicalID, op.Properties)) || f.by == byName):
 		v.text = "it is recorded"
 		return v, nil
 	case row != nil && !old:

@@ -65,7 +65,7 @@ func (s *settler) conclude(ctx context.Context, verdicts []verdict, gone []state
 // among tells whether a leftover is one of several.
 func among(some []state.Leftover, l state.Leftover) bool {
 	return slices.ContainsFunc(some, func(o state.Leftover) bool {
-		return o.Malformed == "" && l.Malformed == "" && o.ResourceType == l.ResourceType && o.PhysicalID == l.PhysicalID
+		return o.Malformed == "" && l.Malformed == "" && o.PhysicalID == l.PhysicalID && o.Row().Is(l.Row())
 	})
 }
 

@@ -33,7 +33,7 @@ func (s *settler) settleVoid(ctx context.Context, op state.OpenOperation, row *s
 		return s.unresolvedBy(op, err.Error()), nil
 	case made == "":
 		return verdict{text: "its create made nothing", sent: sentOf(op)}, nil
-	case row != nil && row.ResourceType == op.ResourceType && state.SameResource(op.ResourceType, row.PhysicalID, made):
+	case row.Is(rowOf(op.ResourceType, made, op.Properties)):
 		return verdict{text: "it is recorded", sent: sentOf(op)}, nil
 	}
 	v := s.unresolvedBy(op, fmt.Sprintf("there is %s, which nothing proves to be this stack's", made))
@@ -97,7 +97,7 @@ func (s *settler) goneLeftovers(ctx context.Context) (gone []state.Leftover) {
 		if !l.Void || l.Malformed != "" || isCustom(l.ResourceType) {
 			continue
 		}
-		if err := s.read(ctx, leftoverRow(l), s.request(l.LogicalID, l.ResourceType)); errors.Is(err, provider.ErrNotFound) {
+		if err := s.read(ctx, l.Row(), s.request(l.LogicalID, l.ResourceType)); errors.Is(err, provider.ErrNotFound) {
 			gone = append(gone, l)
 		}
 	}

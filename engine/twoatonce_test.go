@@ -146,7 +146,7 @@ func (a *arena) engine(who, bucket string, client aws.HTTPClient) *engine.Engine
 	config := a.aws.Config()
 	config.HTTPClient = client
 	return engine.New(engine.Config{
-		AWS: config, Bucket: state.Wanted{Input: bucket}, Prefix: state.DefaultPrefix, Owner: who, Version: "test", Window: window,
+		AWS: config, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix, Owner: who, Version: "test", Window: window,
 		Observe: func(e engine.Event) {
 			if e.Kind == engine.Warning || e.Kind == engine.ResourceFailed {
 				a.note("%s: %s %s %s", who, e.Kind, e.LogicalID, e.Text)

@@ -85,6 +85,24 @@ func (d *deployment) unsure(req *provider.Request, logicalID string) {
 	}
 }
 
+// withDoubts is what to write down of an update that takes the place of an open one:
+// until it is over, AWS may still have what that one sent.
+func (d *deployment) withDoubts(logicalID string, row *state.Resource, sending *value.Object) *value.Object {
+	op := d.pending.uncertain[logicalID]
+	if op == nil || op.PropertiesOmitted {
+		return sending
+	}
+	both := sending.Clone()
+	for _, name := range d.planned.doubtful[logicalID] {
+		if v := either(sending.Value(name), op.Properties.Value(name), row.Properties.Value(name)); v != nil {
+			both.Set(name, v)
+		} else {
+			both.Delete(name)
+		}
+	}
+	return both
+}
+
 // either is a value that differs from the one wanted wherever one of two does,
 // and has the members of both.
 func either(a, b, want any) any {

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -27,6 +28,8 @@ type undoing struct {
 	orphan []string // logical ids to leave in AWS
 	// alsoFailed brings back what failed operations may have changed, too.
 	alsoFailed bool
+	// last is what is deleted when all else is undone, by logical id.
+	last map[string]*unwanted
 	// going are the rows that undoing their creates takes off the record.
 	going map[string]*state.Resource
 	// forbidden is why nothing may be deleted, nil when it may: the stack may be
@@ -42,13 +45,19 @@ type undoing struct {
 	foreign []string
 }
 
+// An unwanted is what a create made, or the new copy of a replacement.
+type unwanted struct {
+	op  *state.Operation
+	row *state.Resource
+}
+
 // clean tells whether everything was undone.
 func (u *undoing) clean() bool { return u.failed == 0 && u.skipped == 0 }
 
 // deletes tells whether undoing the operations deletes something.
 func (u *undoing) deletes(completed []*state.Operation) bool {
 	return slices.ContainsFunc(completed, func(op *state.Operation) bool {
-		return op.ChangeType == state.OpCreate || op.ResourceType == nestedType || op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID
+		return op.ChangeType == state.OpCreate || op.ResourceType == nestedType || replaced(op) || op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID
 	})
 }
 
@@ -74,17 +83,18 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 	stop, done := u.stopping(false)
 	defer done()
 	u.noteUndoing(ctx, completed)
-	created, order := map[string]*state.Operation{}, []string{}
+	u.last = map[string]*unwanted{}
+	for _, op := range completed {
+		if op.ChangeType == state.OpCreate {
+			u.last[op.LogicalID] = &unwanted{op, cmp.Or(u.world.row(op.LogicalID), &state.Resource{})}
+		}
+	}
 	if u.own {
 		u.putBack(ctx, stop, false)
 	}
 	for _, op := range slices.Backward(completed) {
 		left = append(left, op)
 		if op.ChangeType == state.OpCreate {
-			if created[op.LogicalID] == nil {
-				order = append(order, op.LogicalID)
-			}
-			created[op.LogicalID] = op
 			continue
 		}
 		if isClosed(stop) {
@@ -108,18 +118,32 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 		u.putBack(ctx, stop, true)
 	}
 	slices.Reverse(left)
-	slices.Reverse(order)
-	rows := map[string]*state.Resource{}
+	u.deleteLast(ctx, stop, completed)
+	u.tellDangling(completed)
+	return slices.DeleteFunc(left, func(op *state.Operation) bool { return slices.Contains(u.foreign, op.LogicalID) })
+}
+
+// deleteLast deletes what was made, each after what depends on it.
+func (u *undoing) deleteLast(ctx context.Context, stop <-chan struct{}, completed []*state.Operation) {
+	last, rows := u.last, map[string]*state.Resource{}
+	u.last, u.going = nil, map[string]*state.Resource{}
 	var tasks []graph.Task
-	for _, id := range order {
-		op := created[id]
-		row := u.world.row(id)
-		if row == nil {
-			continue // gone already
+	var order []string
+	for _, done := range completed {
+		id := done.LogicalID
+		if last[id] == nil || rows[id] != nil {
+			continue
 		}
-		rows[id] = row
+		op, row, undo := last[id].op, last[id].row, u.deleteNew
+		if op.ChangeType == state.OpCreate {
+			if row, undo = u.world.row(id), u.uncreate; row == nil {
+				continue // gone already
+			}
+			u.going[id] = row
+		}
+		rows[id], order = row, append(order, id)
 		tasks = append(tasks, graph.Task{ID: id, API: service(row.ResourceType), Run: func(ctx context.Context) error {
-			err := u.uncreate(ctx, op, row)
+			err := undo(ctx, op, row)
 			u.report(op, err)
 			if errors.As(err, new(*skip)) {
 				return nil
@@ -127,21 +151,18 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 			return err
 		}})
 	}
-	order = slices.DeleteFunc(order, func(id string) bool { return rows[id] == nil })
-	u.going = rows
-	u.lookOver(ctx, u.doomed(rows))
+	u.lookOver(ctx, u.doomed(u.going))
 	opt := u.pace(stop)
 	opt.KeepGoing = true
 	outcomes := graph.Run(ctx, tasks, deletion(order, rows), opt)
 	for _, id := range order {
 		switch outcomes[id].Status {
 		case graph.NotStarted:
-			u.report(created[id], errStopped)
+			u.report(last[id].op, errStopped)
 		case graph.Skipped:
-			u.report(created[id], errors.New("not deleted: something that depends on it is still there"))
+			u.report(last[id].op, errors.New("not deleted: something that depends on it is still there"))
 		}
 	}
-	return slices.DeleteFunc(left, func(op *state.Operation) bool { return slices.Contains(u.foreign, op.LogicalID) })
 }
 
 // doomed are the rows that undoing their creates deletes, unless they turn out to
@@ -182,7 +203,12 @@ func (u *undoing) notUndone(op *state.Operation, err error, what, again string) 
 	if err == nil {
 		return
 	}
-	reason, remedy := what+": "+err.Error(), cmp.Or(Remedy(err), "remove what stands in the way")+", then "+again
+	reason, remedy := what+": "+err.Error(), cmp.Or(Remedy(err), "remove what stands in the way")
+	if strings.Contains(remedy, "\n") { // its last line is to be pasted
+		remedy += "\nthen " + again
+	} else {
+		remedy += ", then " + again
+	}
 	stopped := errors.Is(err, errStopped) || letGo(err)
 	if stopped { // nothing stands in the way
 		remedy = again
@@ -250,7 +276,15 @@ func (u *undoing) discount(op *state.Operation, whole bool) (n int) {
 // replaced tells whether an operation put another resource in the place of the
 // one before.
 func replaced(op *state.Operation) bool {
-	return op.Previous != nil && op.Previous.PhysicalID != op.PhysicalID && (op.WasReplaced == nil || *op.WasReplaced)
+	if op.Previous == nil || op.WasReplaced != nil && !*op.WasReplaced {
+		return false
+	}
+	if op.Previous.PhysicalID != op.PhysicalID {
+		return true
+	}
+	property := state.Apart(op.ResourceType, op.Previous.Properties, op.Properties)
+	typ, known := schema.Lookup(op.ResourceType)
+	return property != "" && known && typ.Replaces(property) == schema.Replaces
 }
 
 // undoneBefore tells whether an earlier rollback has brought back what an update or a
@@ -435,14 +469,18 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 	f := u.depart(req, open)
 	f.unsure = unsure
 	var updated provider.Updated
+	var effect provider.Effect
 	ev := Event{Action: plan.Update, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Rollback: true}
 	err = u.deployment.operation(ctx, ev, u.limit(op.ResourceType), func(ctx context.Context) (string, error) {
 		var err error
-		updated, err = u.provider(decision, retry.ForCreate(retry.Classifier{})).Update(ctx, req)
+		updated, err = u.provider(decision, retry.ForCreate(retry.Classifier{})).Update(provider.Observing(ctx, &effect), req)
 		return updated.PhysicalID, err
 	})
 	u.arrive(f, err)
 	if err != nil {
+		if !unsure {
+			u.halfUpdated(err, effect.Had(), f, op)
+		}
 		return err
 	}
 	if err := u.noteSuperseded(ctx, op, row, updated.PhysicalID); err != nil {

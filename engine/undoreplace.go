@@ -4,27 +4,46 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // takeBack undoes a replacement whose old copy still exists: the old one's row
 // comes back, the new one goes.
 func (u *undoing) takeBack(ctx context.Context, op *state.Operation, row *state.Resource) error {
+	goes, err := u.mayGo(ctx, op, op.Previous, row, u.createOf(ctx, op.LogicalID, row, state.RunBegan(u.run)))
+	if goes {
+		u.leaveBehind(ctx, oldCopy(op.LogicalID, row, row.UpdateReplacePolicy))
+	}
 	u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous) })
-	return u.letGo(ctx, op, row, u.createOf(ctx, op.LogicalID, row, state.RunBegan(u.run)))
+	if !goes {
+		return err
+	}
+	return u.deleteOrPutOff(ctx, op, row)
 }
 
-// letGo deletes the new copy of a replacement that is undone, by its
-// UpdateReplacePolicy. No record names it any more.
+// letGo deletes the new copy of a replacement that is undone, which no record names any
+// more and is written down as a leftover.
 func (u *undoing) letGo(ctx context.Context, op *state.Operation, row *state.Resource, sent authorship.Create) error {
-	if back := u.world.row(op.LogicalID); back != nil && state.SameResource(row.ResourceType, back.PhysicalID, row.PhysicalID) || u.heir(op.LogicalID, row, nil) != "" {
-		return nil
+	if goes, err := u.mayGo(ctx, op, u.world.row(op.LogicalID), row, sent); !goes {
+		u.goneLeftover(row)
+		return err
+	}
+	return u.deleteOrPutOff(ctx, op, row)
+}
+
+// mayGo tells whether a new copy is to be deleted when back is recorded in its place.
+func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *state.Resource, sent authorship.Create) (bool, error) {
+	if sameCopy(back, row) || u.heir(op.LogicalID, row, nil) != "" {
+		return false, nil
 	}
 	if row.UpdateReplacePolicy == "Retain" {
-		return &skip{
+		return false, &skip{
 			reason: fmt.Sprintf("the old copy is recorded again; its new copy %s was kept, as its UpdateReplacePolicy says", row.PhysicalID),
 			remedy: "delete the new copy by hand if it is not wanted: no record names it any more",
 		}
@@ -37,15 +56,32 @@ func (u *undoing) letGo(ctx context.Context, op *state.Operation, row *state.Res
 		}
 	}
 	if doubt != "" {
-		return &skip{
+		return false, &skip{
 			reason: fmt.Sprintf("the old copy is recorded again; what the replacement was answered with, %s, was kept: %s", row.PhysicalID, doubt),
 			remedy: "look whose it is, and put right what the deploy changed of it, or delete it by hand: no record names it any more",
 		}
 	}
+	return true, nil
+}
+
+// deleteOrPutOff deletes a new copy, unless something was made in it that is still to
+// go: then it goes with the creates, in their order.
+func (u *undoing) deleteOrPutOff(ctx context.Context, op *state.Operation, row *state.Resource) error {
+	for _, other := range u.last {
+		if u.last[op.LogicalID] == nil && slices.Contains(other.row.Dependencies, op.LogicalID) {
+			u.last[op.LogicalID] = &unwanted{op, row}
+			return nil
+		}
+	}
+	return u.deleteNew(ctx, op, row)
+}
+
+// deleteNew deletes a new copy by its UpdateReplacePolicy. One that stays is a leftover.
+func (u *undoing) deleteNew(ctx context.Context, op *state.Operation, row *state.Resource) error {
 	skipped, err := u.delete(ctx, op.LogicalID, governed(row, row.UpdateReplacePolicy), retry.ForDelete(retry.Classifier{}), true)
 	if e, ok := errors.AsType[*ElsewhereError](err); ok {
 		u.givenAway(op.LogicalID, row, e)
-		return nil
+		err = nil
 	}
 	if skipped != "" {
 		err = errors.Join(err, errors.New(skipped))
@@ -53,10 +89,28 @@ func (u *undoing) letGo(ctx context.Context, op *state.Operation, row *state.Res
 	if err != nil {
 		return &skip{
 			reason: fmt.Sprintf("its new copy %s was left behind: %v", row.PhysicalID, err),
-			remedy: "delete the new copy by hand: no record names it any more",
+			remedy: "the next deploy that succeeds deletes it, and so does a destroy",
 		}
 	}
+	u.goneLeftover(row)
 	return nil
+}
+
+// tellDangling names what was brought back to refer to an old copy that could only be
+// made again under another id.
+func (u *undoing) tellDangling(completed []*state.Operation) {
+	for _, op := range completed {
+		now := u.world.row(op.LogicalID)
+		if !u.wasRemade(op.LogicalID) || op.Previous == nil || now == nil || now.PhysicalID == op.Previous.PhysicalID {
+			continue
+		}
+		for _, reader := range completed {
+			row := u.world.row(reader.LogicalID)
+			if row != nil && slices.Contains(row.Dependencies, op.LogicalID) && strings.Contains(value.JSON(row.Properties), op.Previous.PhysicalID) {
+				u.report(reader, &skip{reason: fmt.Sprintf("it refers to %s, which is gone: %s was made again as %s", op.Previous.PhysicalID, op.LogicalID, now.PhysicalID)})
+			}
+		}
+	}
 }
 
 // governed is a row whose deletion another policy decides about.
@@ -89,10 +143,7 @@ func (u *undoing) revive(ctx context.Context, op *state.Operation, row *state.Re
 	}
 	if !op.OldDeletedFirst { // else the two have one name
 		if err = remake(retry.ForCreate(retry.Classifier{})); err == nil {
-			if err = u.letGo(ctx, op, row, sent); !letGo(err) {
-				u.goneLeftover(row) // it is gone, or was named as left behind
-			}
-			return err
+			return u.letGo(ctx, op, row, sent)
 		}
 		if !retry.NameTaken(err) {
 			return err
@@ -140,9 +191,5 @@ func (u *undoing) superseded(ctx context.Context, op *state.Operation, row *stat
 	if u.world.row(op.LogicalID).PhysicalID == row.PhysicalID {
 		return nil
 	}
-	err := u.letGo(ctx, op, row, authorship.Create{})
-	if !letGo(err) {
-		u.goneLeftover(row) // it is gone, or was named as left behind
-	}
-	return err
+	return u.letGo(ctx, op, row, authorship.Create{})
 }

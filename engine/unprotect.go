@@ -10,14 +10,16 @@ import (
 
 // removeProtection switches deletion protection off, by the layer that made the
 // resource where that knows how. If it fails, the delete says why it cannot be done.
-func (d *deployment) removeProtection(ctx context.Context, decision provider.Decision, req *provider.Request) {
+func (d *deployment) removeProtection(ctx context.Context, decision provider.Decision, req *provider.Request) (done bool) {
 	off := d.cloudControl.Unprotect
 	if driver := d.router.Driver(req.Type); driver != nil && (decision.Route.ProvisionedBy != state.ByCloudControl || !cloudcontrol.Protects(req.Type)) {
 		off = driver.Unprotect
 	}
 	if err := off(ctx, req); err != nil {
 		d.warn("%s (%s): switch deletion protection off: %v", req.LogicalID, req.Type, err)
+		return false
 	}
+	return d.unprotects(req.Type)
 }
 
 // unprotects tells whether the deletion protection of a type can be switched off.

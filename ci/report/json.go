@@ -114,6 +114,7 @@ func propertyNode(p plan.PropertyChange) *value.Object {
 	o.Set("requiresReplacement", p.Replaces)
 	setTrue(o, "replacementPropagated", p.Propagated)
 	setTrue(o, "mayReplace", p.MayReplace)
+	setTrue(o, "refersToReplaced", p.Stale)
 	setTrue(o, "unresolved", p.Unresolved)
 	setTrue(o, "noEcho", p.NoEcho)
 	setTrue(o, "outcomeUnknown", p.Uncertain)

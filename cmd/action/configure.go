@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -34,6 +35,7 @@ func (s *step) newEngine(ctx context.Context, owner string) (*engine.Engine, err
 	if server, repo := s.surface.Getenv("GITHUB_SERVER_URL"), s.surface.Getenv("GITHUB_REPOSITORY"); server != "" && repo != "" {
 		runs = server + "/" + repo + "/actions/runs"
 	}
+	schemaVersion, _ := strconv.Atoi(s.in.StateSchemaVersion) // one of a few numbers
 	return engine.New(engine.Config{
 		AWS: accounts[0].AWS, RoleARN: accounts[0].RoleARN, Others: accounts[1:],
 		Bucket: state.Wanted{
@@ -41,13 +43,14 @@ func (s *step) newEngine(ctx context.Context, owner string) (*engine.Engine, err
 			Environment: s.surface.Getenv("CDKD_STATE_BUCKET"),
 			CDKJSON:     s.project.Settings.String("stateBucket"),
 		},
-		CDKStorage: s.in.CDKStorage || s.project.Settings.Value("useCdkBootstrapAssets") == true,
-		Prefix:     s.in.StatePrefix,
-		Owner:      owner,
-		NoOwnerTag: !s.in.OwnershipTag,
-		RunsURL:    runs,
-		Version:    "cdkd-action/" + version,
-		Environ:    os.Environ(), Children: s.children,
+		CDKStorage:    s.in.CDKStorage || s.project.Settings.Value("useCdkBootstrapAssets") == true,
+		Prefix:        s.in.StatePrefix,
+		SchemaVersion: schemaVersion,
+		Owner:         owner,
+		NoOwnerTag:    !s.in.OwnershipTag,
+		RunsURL:       runs,
+		Version:       "cdkd-action/" + version,
+		Environ:       os.Environ(), Children: s.children,
 		HandlerRetries: s.surface.Getenv("CDKD_CR_AUTHZ_MAX_RETRIES"), RecycleHandlers: s.in.RecycleHandlers,
 		AssetPublishes: s.in.AssetPublishConcurrency, ImageBuilds: s.in.ImageBuildConcurrency,
 		// Credentials are for publishing; those of the app are another matter.
@@ -146,16 +149,13 @@ func (s *step) assembly(ctx context.Context, state bool) (string, error) {
 	s.log.Info().Msgf("running the app: %s", report.Line(app.Command))
 	var made *synth.Result
 	options := synth.Options{
-		Command: app.Command, Dir: dir, Output: output, Context: s.project.Context, Overrides: overrides,
+		Command: app.Command, Build: s.project.Build, Dir: dir, Output: output, Context: s.project.Context, Overrides: overrides,
 		Region: s.engine.Region(), Account: s.engine.Account, Config: s.engine.ConfigIn, Others: s.engine.OtherAccounts(),
 		Environ: os.Environ(), Stdout: s.children, Stderr: s.children,
 		Environment: synth.EnvironmentOptions{Keep: s.in.SynthKeepEnv, Remove: s.in.SynthRemoveEnv, NoCredentials: !s.in.SynthCredentials},
 		Validate:    s.in.SynthValidation, Timeout: s.in.SynthTimeout,
 		Inform: func(text string) { s.log.Info().Msg(report.Line(text)) },
 		Warn:   func(text string) { s.surface.Warning(ci.Annotation{Title: "Synthesis", Message: text}) },
-	}
-	if s.project.Build != "" && !strings.Contains(app.Command, s.project.Build) {
-		options.Warn(fmt.Sprintf("build of cdk.json is not run; unless an earlier step did, set app to: %s && %s", s.project.Build, app.Command))
 	}
 	synthesize := func(ctx context.Context) (err error) {
 		made, err = synth.Synthesize(ctx, options)

@@ -468,6 +468,10 @@ func (w *crashWorld) kept() map[string]string {
 		case strings.Contains(o.Key, "/deployments/"), strings.HasPrefix(o.Key, "custom-resource-responses/"):
 		case strings.HasSuffix(o.Key, "/retained.json"):
 			kept[o.Key] = strings.Join(regexp.MustCompile(`"physicalId": .*`).FindAllString(string(o.Body), -1), "\n")
+		case strings.HasSuffix(o.Key, "/exports.json"):
+			if names := regexp.MustCompile(`"producerStack": .*`).FindAllString(string(o.Body), -1); names != nil {
+				kept[o.Key] = strings.Join(names, "\n")
+			}
 		case strings.HasSuffix(o.Key, "/state.json"):
 			kept[o.Key] = w.recorded(o.Key, o.Body, ids)
 		default:

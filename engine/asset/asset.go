@@ -13,7 +13,9 @@
 package asset
 
 import (
+	"bytes"
 	"context"
+	"encoding/base64"
 	"slices"
 	"strings"
 
@@ -137,7 +139,8 @@ func (f *File) namedIn(properties any) bool {
 func mentions(v any, text string) bool {
 	switch v := v.(type) {
 	case string:
-		return strings.Contains(v, text)
+		decoded, _ := base64.StdEncoding.DecodeString(v) // user data names its scripts so
+		return strings.Contains(v, text) || bytes.Contains(decoded, []byte(text))
 	case []any:
 		return slices.ContainsFunc(v, func(member any) bool { return mentions(member, text) })
 	case *value.Object:

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -136,6 +137,9 @@ func TestNeeded(t *testing.T) {
 	uses := value.NewObject("Code", value.NewObject("S3Key", "abc.zip"))
 	if got := asset.Needed(files, uses); len(got) != 1 {
 		t.Errorf("want the file that is named, got %v", got)
+	}
+	if got := asset.Needed(files, value.NewObject("UserData", base64.StdEncoding.EncodeToString([]byte("get abc.zip")))); len(got) != 1 {
+		t.Errorf("want the file that a script names, got %v", got)
 	}
 	if got := asset.Needed(files, value.NewObject("Name", "n")); len(got) != 0 {
 		t.Errorf("want none, got %v", got)

@@ -1,6 +1,11 @@
 package drift
 
-import "github.com/org/cdkd-action/engine/value"
+import (
+	"slices"
+
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
 
 // Apply returns what bears the values of from in the places that a comparison
 // names, and for the rest is to: what was accepted, or what is to be put back.
@@ -35,6 +40,17 @@ func apply(to, from *value.Object, path Path) {
 	} else {
 		to.Delete(name)
 	}
+}
+
+// Accepted is what a row declares, but as its baseline has it where some properties were
+// taken to be otherwise: an update of one of them sends all of it.
+func Accepted(row *state.Resource, properties []string) *value.Object {
+	baseline := Baseline(row)
+	c := Compare(&state.Resource{ResourceType: row.ResourceType, Properties: row.Properties}, baseline)
+	return Apply(row.Properties, baseline, c, func(at Path) bool {
+		name, _ := at[0].(string)
+		return slices.Contains(properties, name)
+	})
 }
 
 // Revert returns the update that makes a resource again what its baseline says:

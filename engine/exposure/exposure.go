@@ -144,10 +144,10 @@ func followed(p *plan.Plan, c *plan.Change) (out []Rule) {
 }
 
 func difference(c *plan.Change) []Rule {
-	before, after := &value.Object{}, c.Desired.Clone()
-	if c.Action != plan.Create {
-		before = c.Desired.Clone()
-	}
+	before, after := c.Desired.Clone(), c.Desired.Clone()
+	fresh := c.Action == plan.Create || slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool {
+		return p.Path == "Type" && p.New == c.Type // one of another type takes its place
+	})
 	for _, p := range c.Properties {
 		if p.Secret || p.NoEcho || p.Path == "Type" && p.Replaces {
 			before.Delete(p.Path)
@@ -161,11 +161,11 @@ func difference(c *plan.Change) []Rule {
 		}
 	}
 	is := rules(c, after)
-	if c.Action == plan.Create && c.Type == "AWS::S3::Bucket" { // what it keeps from everybody, nobody had before
+	if fresh && c.Type == "AWS::S3::Bucket" { // what it keeps from everybody, nobody had before
 		is = slices.DeleteFunc(is, func(r Rule) bool { return r.Deny })
 	}
 	var was []Rule
-	if c.Action != plan.Create {
+	if !fresh {
 		was = rules(c, before)
 	}
 	var out []Rule

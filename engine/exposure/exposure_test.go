@@ -176,3 +176,11 @@ func TestWhatBroadens(t *testing.T) {
 		}
 	}
 }
+
+func TestAnotherTypeIsANewResource(t *testing.T) {
+	c := change("AWS::IAM::Role", "", `{"ManagedPolicyArns": ["arn:aws:iam::aws:policy/AdministratorAccess"]}`)
+	c.Action, c.Properties = plan.Replace, []plan.PropertyChange{{Path: "Type", Old: "AWS::SQS::Queue", New: c.Type, Replaces: true}}
+	if !Broadens(&plan.Plan{Changes: []*plan.Change{c}}) {
+		t.Error("a queue that becomes an administrator broadens nothing")
+	}
+}

@@ -220,7 +220,7 @@ func TestPropagation(t *testing.T) {
 			Current: recordOf(t, append(replaced, "P", "AWS::SQS::QueuePolicy", `{"Queues":["q"]}`)...),
 			Desired: []Resource{queue, ref(t, "P", "AWS::SQS::QueuePolicy", "Queues", `["q","r"]`, `[{"Ref":"Q"},"r"]`, toQueue)},
 		})
-		want := []PropertyChange{{Path: "Queues", Old: parse(t, `["q"]`), New: parse(t, `["q","r"]`), HasOld: true, HasNew: true}}
+		want := []PropertyChange{{Path: "Queues", Old: parse(t, `["q"]`), New: parse(t, `["q","r"]`), HasOld: true, HasNew: true, Stale: true}}
 		if d := cmp.Diff(want, p.Change("P").Properties, same); d != "" {
 			t.Errorf("(-want +got)\n%s", d)
 		}

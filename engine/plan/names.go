@@ -14,6 +14,7 @@ type Name struct {
 	Property  string // the property that declares it; "" for types that have none here
 	Value     string // "" when AWS makes it up, or when a declared one cannot be told yet
 	Generated bool
+	Shared    bool // several resources can have it at once, as the versions of a layer do
 }
 
 // PhysicalName returns the name that a resource is created under. A declared
@@ -30,12 +31,12 @@ func PhysicalName(stack, logicalID, typ string, properties *value.Object) Name {
 	}
 	if declared, ok := properties.Get(r.Property); ok && !noValue(declared) {
 		text, _ := declared.(string)
-		return Name{Property: r.Property, Value: text}
+		return Name{Property: r.Property, Value: text, Shared: r.shared}
 	}
 	if fifo, _ := value.Text(properties.Value(r.fifo)); fifo == "true" {
 		r.Suffix = ".fifo"
 	}
-	return Name{Property: r.Property, Value: r.Generate(stack, logicalID), Generated: true}
+	return Name{Property: r.Property, Value: r.Generate(stack, logicalID), Generated: true, Shared: r.shared}
 }
 
 // A NameRule says what names of a type may look like.
@@ -47,6 +48,7 @@ type NameRule struct {
 	Letter   bool   // must start with a letter
 	Suffix   string // counted in Max
 
+	shared   bool     // see Name.Shared
 	fifo     string   // the property that makes it a FIFO resource
 	reserved []string // beginnings that AWS keeps for itself, in lower case
 }
@@ -158,7 +160,7 @@ var names = map[string]NameRule{
 	"AWS::IAM::User":                            {Property: "UserName", Max: 64},
 	"AWS::Kinesis::Stream":                      {Property: "Name", Max: 128},
 	"AWS::Lambda::Function":                     {Property: "FunctionName", Max: 64},
-	"AWS::Lambda::LayerVersion":                 {Property: "LayerName", Max: 64},
+	"AWS::Lambda::LayerVersion":                 {Property: "LayerName", Max: 64, shared: true},
 	"AWS::Logs::LogGroup":                       {Property: "LogGroupName", Max: 512},
 	"AWS::Neptune::DBCluster":                   {Property: "DBClusterIdentifier", Max: 63, Lower: true, Letter: true},
 	"AWS::Neptune::DBInstance":                  {Property: "DBInstanceIdentifier", Max: 63, Lower: true, Letter: true},

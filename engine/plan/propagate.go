@@ -61,6 +61,7 @@ func (r *row) follow(producer *row) bool {
 			r.Properties = append(r.Properties, p)
 			i = len(r.Properties) - 1
 		} else if p := &r.Properties[i]; !p.Propagated && !p.Carried {
+			p.Stale = p.Stale || producer.Action == Replace
 			continue // it changes anyway
 		}
 		p := &r.Properties[i]

@@ -33,7 +33,7 @@ var rules = map[string]rule{
 	"AWS::CloudWatch::Alarm":           {replace: []string{"AlarmName"}},
 	"AWS::CodeCommit::Repository":      {update: []string{"RepositoryName"}},
 	"AWS::Cognito::UserPool":           {when: map[string]func(old, new side) verdict{"Schema": whenElement("Name", "", true)}},
-	"AWS::DynamoDB::Table":             {replace: []string{"TableName", "KeySchema"}, when: map[string]func(old, new side) verdict{"AttributeDefinitions": whenElement("AttributeName", "AttributeType", false)}},
+	"AWS::DynamoDB::Table":             {replace: []string{"TableName", "KeySchema", "LocalSecondaryIndexes"}, when: map[string]func(old, new side) verdict{"AttributeDefinitions": whenElement("AttributeName", "AttributeType", false)}},
 	"AWS::EC2::Instance":               {replace: []string{"AvailabilityZone", "ImageId", "SubnetId", "KeyName", "NetworkInterfaces"}},
 	"AWS::EC2::Subnet":                 {replace: []string{"VpcId", "CidrBlock", "AvailabilityZone"}},
 	"AWS::EC2::Volume":                 {replace: []string{"AvailabilityZone", "AvailabilityZoneId", "Encrypted", "KmsKeyId", "OutpostArn", "SnapshotId"}},

@@ -250,18 +250,20 @@ func (r *Resolver) parameter(ctx context.Context, service, name string, decrypt 
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/dynamic-references-secretsmanager.html
 func (r *Resolver) secretsManager(ctx context.Context, reference string) (string, error) {
 	segments := strings.Split(reference, ":")
-	id, part := reference, make([]string, 3)
-	if i := slices.IndexFunc(segments, func(s string) bool { return s == "SecretString" || s == "SecretBinary" }); i >= 0 {
-		if segments[i] == "SecretBinary" {
-			return "", errors.New("only SecretString can be referred to")
-		}
-		if len(segments) > i+4 {
-			return "", errors.New("after SecretString come a JSON key, a version stage and a version id, and nothing else")
-		}
-		id = strings.Join(segments[:i], ":")
-		copy(part, segments[i+1:])
+	n := 1 // a secret's name has no colon
+	if segments[0] == "arn" {
+		n = min(7, len(segments))
 	}
-	key, stage, version := part[0], part[1], part[2]
+	id, part := strings.Join(segments[:n], ":"), make([]string, 4)
+	switch copy(part, segments[n:]); {
+	case part[0] == "SecretBinary":
+		return "", errors.New("only SecretString can be referred to")
+	case part[0] != "SecretString" && part[0] != "":
+		return "", errors.New("what follows the secret's name has to be SecretString")
+	case len(segments) > n+len(part):
+		return "", errors.New("after SecretString come a JSON key, a version stage and a version id, and nothing else")
+	}
+	key, stage, version := part[1], part[2], part[3]
 	if id == "" {
 		return "", errors.New("it names no secret")
 	}
@@ -275,13 +277,10 @@ func (r *Resolver) secretsManager(ctx context.Context, reference string) (string
 	}
 	from := r
 	if f := strings.Split(id, ":"); f[0] == "arn" {
-		// A secret's name has no colon, so that one of these means another form.
 		if len(f) != 7 || !regionName.MatchString(f[3]) {
 			return "", fmt.Errorf("%s is not the ARN of a secret", id)
 		}
 		from = r.in(f[3])
-	} else if len(f) > 1 {
-		return "", errors.New("what follows the secret's name has to be SecretString")
 	}
 	out, err := secretsmanager.NewFromConfig(from.config).GetSecretValue(ctx, in)
 	if err != nil {

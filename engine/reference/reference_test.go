@@ -67,6 +67,7 @@ func TestDynamic(t *testing.T) {
 		"missing parameter":           {"ssm", "/shop/none", "", false, "{{resolve:ssm:/shop/none}}"},
 		"whole secret":                {"secretsmanager", "text", hidden, true, ""},
 		"SecretString":                {"secretsmanager", "text:SecretString", hidden, true, ""},
+		"all left empty":              {"secretsmanager", "text::::", hidden, true, ""},
 		"key":                         {"secretsmanager", "json:SecretString:pass", hidden, true, ""},
 		"key of a number":             {"secretsmanager", "json:SecretString:port", "5432", true, ""},
 		"key of an object":            {"secretsmanager", "json:SecretString:deep", `{"k":[1]}`, true, ""},

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,9 @@ type Options struct {
 	Bucket string
 	Prefix string // used as it is, "" and a trailing slash included
 
+	// Version is the one that records are written in, from 8 on; 0 is [Version].
+	Version int
+
 	// Region is the bucket's when it is known; "" has it looked up.
 	Region string
 
@@ -54,6 +58,7 @@ type Store struct {
 	bucket  string
 	prefix  string
 	region  string
+	version int
 	located bool // the region is known, not assumed
 	profile string
 	warn    func(string)
@@ -109,7 +114,7 @@ func newStore(cfg aws.Config, opt Options, region string, located bool, account 
 		prefix:  opt.Prefix,
 		region:  region,
 		located: located,
-		profile: opt.Profile,
+		profile: opt.Profile, version: cmp.Or(opt.Version, Version),
 	}
 }
 

@@ -10,7 +10,11 @@ import (
 )
 
 // Own refuses a record that says it is another stack's than its key.
+// One of a later version than is written is a *PinError.
 func (k *Stack) Own(r *Record) error {
+	if err := k.notAbovePin(r); err != nil {
+		return err
+	}
 	if r == nil || r.StackName == "" || r.StackName == k.Name {
 		return k.Deletable(r)
 	}

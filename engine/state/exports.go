@@ -75,6 +75,21 @@ func (x *Exports) Lookup(ctx context.Context, importer, name string) (e Export, 
 	return e, found, nil
 }
 
+// Of reads what the index says that a stack exports, by name.
+func (x *Exports) Of(ctx context.Context, stack string) (*value.Object, error) {
+	index, err := x.load(ctx)
+	if err != nil {
+		return nil, x.doing("read the exports of stack "+stack, err)
+	}
+	all := &value.Object{}
+	for name := range index.entries.All() {
+		if e, ok := export(index.entries, name); ok && e.ProducerStack == stack {
+			all.Set(name, e.Value)
+		}
+	}
+	return all, nil
+}
+
 // Others names the stacks that export names according to the index, but for one
 // stack's own exports. The index may be behind.
 func (x *Exports) Others(ctx context.Context, stack string, names []string) (map[string]string, error) {

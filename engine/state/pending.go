@@ -153,7 +153,7 @@ func (p *Pending) Enter(op OpenOperation) {
 // Leave adds a leftover, or replaces the one of the same resource.
 func (p *Pending) Leave(l Leftover) {
 	i := slices.IndexFunc(p.Leftovers, func(o Leftover) bool {
-		return o.Malformed == "" && o.ResourceType == l.ResourceType && o.PhysicalID == l.PhysicalID
+		return o.Malformed == "" && o.PhysicalID == l.PhysicalID && o.Row().Is(l.Row())
 	})
 	if i >= 0 {
 		p.Leftovers[i] = l

@@ -60,6 +60,9 @@ type Resource struct {
 	// such attributes.
 	NoEchoLeaves     []any
 	NoEchoAttributes []string
+	// Sources are digests of what the properties that hold a mask were made of, by their names; nil
+	// when that is not known. They are kept in the row's metadata.
+	Sources *value.Object
 
 	// BaselineRefused forbids making Observed out of Properties; the reason is
 	// one of the format's own words, or "".
@@ -96,7 +99,7 @@ type Orphan struct {
 
 // same tells whether a row is about the resource that was left.
 func (o Orphan) same(row *Resource) bool {
-	return o.State != nil && o.State.ResourceType == row.ResourceType && SameResource(row.ResourceType, o.State.PhysicalID, row.PhysicalID)
+	return row.Is(o.State)
 }
 
 // NewRecord returns an empty record.
@@ -219,7 +222,7 @@ func (r *Resource) Clone() *Resource {
 // keeps nothing.
 func (r *Resource) Next() *Resource {
 	c := r.Clone()
-	c.Observed, c.NoEchoLeaves, c.NoEchoAttributes = nil, nil, nil
+	c.Observed, c.NoEchoLeaves, c.NoEchoAttributes, c.Sources = nil, nil, nil, nil
 	w := over(c.read)
 	for _, name := range []string{
 		"noEchoLeaves", "noEchoAttributeNames", "noEchoExactEchoLeaves",

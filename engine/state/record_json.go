@@ -77,6 +77,7 @@ func parseRow(where string, v any, problems *[]string, whole bool) *Resource {
 		ProvisionedBy:         in.text("provisionedBy"),
 		NoEchoLeaves:          in.list("noEchoLeaves"),
 		NoEchoAttributes:      in.texts("noEchoAttributeNames"),
+		Sources:               o.Object("metadata").Object(sourcesKey),
 		BaselineRefused:       in.flag("observedBaselineRefused"),
 		BaselineRefusalReason: in.text("observedBaselineRefusalReason"),
 		read:                  o,
@@ -143,9 +144,11 @@ func parseOrphans(in reader) (l []Orphan) {
 
 // Marshal writes the record in version Version: members in the order in which
 // they were read, new ones after them, unknown ones as they were.
-func (r *Record) Marshal() ([]byte, error) {
+func (r *Record) Marshal() ([]byte, error) { return r.marshal(Version) }
+
+func (r *Record) marshal(version int) ([]byte, error) {
 	w := over(r.read)
-	w.o.Set("version", value.Int(Version))
+	w.o.Set("version", value.Int(version))
 	w.o.Set("stackName", r.StackName)
 	w.o.Set("region", r.Region)
 	rows := &value.Object{}
@@ -155,6 +158,9 @@ func (r *Record) Marshal() ([]byte, error) {
 	w.o.Set("resources", rows)
 	w.object("outputs", r.Outputs)
 	r.references(w)
+	if version < versionOfExportNames {
+		w.o.Delete("exportNames")
+	}
 	r.orphans(w)
 	w.text("parentStack", r.ParentStack)
 	w.text("parentLogicalId", r.ParentLogicalID)
@@ -240,5 +246,12 @@ func (r *Resource) object() *value.Object {
 	w.text("observedBaselineRefusalReason", r.BaselineRefusalReason)
 	w.list("noEchoLeaves", r.NoEchoLeaves)
 	w.texts("noEchoAttributeNames", r.NoEchoAttributes)
+	if had := w.o.Object("metadata"); r.Sources != nil || had.Object(sourcesKey) != nil {
+		metadata := over(had)
+		metadata.object(sourcesKey, r.Sources)
+		w.o.Set("metadata", metadata.o)
+	}
 	return w.o
 }
+
+const sourcesKey = "cdkd-action:sources"

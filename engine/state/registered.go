@@ -34,6 +34,9 @@ func (e *RegisteredError) Remedy() string {
 		advice = "wait until that deploy is done; only if you know that it is dead, unlock it with the command force-unlock"
 		command = cli("force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.Prefix)
 	}
+	if command != "" && e.Prefix == DefaultPrefix {
+		command += " --state-prefix " + DefaultPrefix // left out, it would be taken for this run's
+	}
 	if command != "" {
 		advice += ":\n" + command
 	}

@@ -50,6 +50,11 @@ func ReadProject(dir, home string) *Project {
 			"names that the app declares are taken as they are; declare those of resources that were made with it as they are in AWS")
 	}
 	p.Context = merge(user.Object("context"), own.Object("context"))
+	for _, s := range [][2]string{{"pathMetadata", "enable-path-metadata"}, {"assetMetadata", "enable-asset-metadata"}, {"versionReporting", "version-reporting"}} {
+		if merge(user, own).Value(s[0]) == false {
+			p.Context.Set("aws:cdk:"+s[1], false)
+		}
+	}
 	return p
 }
 

@@ -26,11 +26,6 @@ const cliVersion = "2.1000.0"
 
 // run runs the app once and returns what it asks for.
 func (s *synthesis) run(ctx context.Context) ([]assembly.Missing, error) {
-	if s.Timeout > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeoutCause(ctx, s.Timeout, &TimeoutError{Command: s.Command, Dir: s.Dir, After: s.Timeout})
-		defer cancel()
-	}
 	// The manifest of an earlier run must not be taken for this one's.
 	manifest := filepath.Join(s.Output, assembly.ManifestFile)
 	if err := os.Remove(manifest); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -50,27 +45,38 @@ func (s *synthesis) run(ctx context.Context) ([]assembly.Missing, error) {
 		return nil, err
 	}
 	defer remove()
-	env = s.with(env, contextVariable)
+	if err := s.execute(ctx, s.Command, command, s.with(env, contextVariable)); err != nil {
+		return nil, err
+	}
+	return s.missing(manifest)
+}
 
+// execute has sh run a command of the app's, which errors name as it is written.
+func (s *synthesis) execute(ctx context.Context, written, command string, env []string) error {
+	if s.Timeout > 0 {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, s.Timeout, &TimeoutError{Command: written, Dir: s.Dir, After: s.Timeout})
+		defer cancel()
+	}
 	hide := hider(env)
 	left := shown
 	c := child.Command{
 		Args: []string{"sh", "-c", command}, Dir: s.Dir, Env: env, Grace: s.Grace,
 		Stdout: &printed{hide, &left, s.Stdout}, Stderr: &printed{hide, &left, s.Stderr},
 	}
-	err = c.Run(ctx)
+	err := c.Run(ctx)
 	exit, failed := errors.AsType[*child.ExitError](err)
 	switch {
 	case failed:
-		return nil, &AppError{Command: s.Command, Dir: s.Dir, Code: exit.Code, Status: exit.Status, Stderr: hide.Replace(exit.Tail)}
+		return &AppError{Command: written, Dir: s.Dir, Code: exit.Code, Status: exit.Status, Stderr: hide.Replace(exit.Tail)}
 	case errors.Is(err, exec.ErrNotFound):
-		return nil, &NoProgramError{Program: "sh", Command: s.Command}
+		return &NoProgramError{Program: "sh", Command: written}
 	case errors.As(err, new(*TimeoutError)):
-		return nil, err
+		return err
 	case err != nil:
-		return nil, fmt.Errorf("run the app: %w", err)
+		return fmt.Errorf("run the app: %w", err)
 	}
-	return s.missing(manifest)
+	return nil
 }
 
 // contextFor is the variable by which the app gets its context. remove is

@@ -36,6 +36,7 @@ import (
 // Options say which app is run, and with what.
 type Options struct {
 	Command string // for sh
+	Build   string // likewise, run once before it; "" for nothing
 	Dir     string // where it is run, the folder of cdk.json and cdk.context.json
 	Output  string // where the assembly is wanted; absolute, made when it is not there
 
@@ -90,6 +91,12 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 	s, err := prepare(ctx, opt)
 	if err != nil {
 		return nil, err
+	}
+	if s.Build != "" {
+		s.inform("build of cdk.json: " + s.Build)
+		if err := s.execute(ctx, s.Build, s.Build, Environment(s.Environ, s.Environment)); err != nil {
+			return nil, fmt.Errorf("build of cdk.json: %w", err)
+		}
 	}
 	var last []lookup.Answer
 	for {

@@ -204,6 +204,9 @@ func (e *evaluation) base64(arg any, at *place) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(s) > longestText {
+		return nil, errTooLong
+	}
 	return e.s.derive(base64.StdEncoding.EncodeToString([]byte(s)), mark), nil
 }
 

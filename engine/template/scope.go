@@ -202,7 +202,11 @@ func (s *Scope) ResolvedProperties(ctx context.Context, logicalID string) (Resol
 	if v, err = asProperties(v, logicalID); err != nil {
 		return Resolved{}, err
 	}
-	return resolve(v), nil
+	resolved := resolve(v)
+	if resolved.Masked != nil {
+		resolved.Sources = s.Sources(ctx, logicalID, resolved.Stored.(*value.Object))
+	}
+	return resolved, nil
 }
 
 // Property evaluates a property of a resource as it is sent, secrets included. ok

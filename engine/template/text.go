@@ -36,6 +36,8 @@ type Resolved struct {
 	Clear  any
 	Stored any           // {{resolve:…}} expressions and secret.Masked in place of secrets
 	Masked []secret.Path // the leaves of Stored that are secret.Masked
+	// Sources are those of a resource's properties: see [Scope.Sources].
+	Sources *value.Object
 }
 
 // resolve turns what evaluation made into values.
@@ -152,6 +154,8 @@ func (s *Scope) derive(result string, from *marked) any {
 // longestText is more than any property takes. Functions in functions multiply.
 const longestText = 16 << 20
 
+var errTooLong = fmt.Errorf("the text is longer than %d MiB", longestText>>20)
+
 // concat joins evaluated texts. The parts that are no secret are looked at
 // together, because a template composes a dynamic reference from pieces.
 func (e *evaluation) concat(parts []any) (any, error) {
@@ -169,7 +173,7 @@ func (e *evaluation) concat(parts []any) (any, error) {
 	for _, part := range parts {
 		if s, ok := part.(string); ok {
 			if run.WriteString(s); run.Len() > longestText {
-				return nil, fmt.Errorf("the text is longer than %d MiB", longestText>>20)
+				return nil, errTooLong
 			}
 			continue
 		}
@@ -189,13 +193,14 @@ func (e *evaluation) concat(parts []any) (any, error) {
 
 func glue(pieces []any) any {
 	var all marked
-	secretive := false
+	secretive, masked := false, false
 	for _, piece := range pieces {
 		m, ok := piece.(marked)
 		if !ok {
 			m = marked{clear: piece.(string), stored: piece.(string)}
 		}
 		secretive = secretive || ok
+		masked = masked || ok && m.stored == secret.Masked
 		all.clear += m.clear
 		all.stored += m.stored
 		all.noEcho = all.noEcho || m.noEcho
@@ -203,6 +208,9 @@ func glue(pieces []any) any {
 	}
 	if !secretive {
 		return all.clear
+	}
+	if masked { // a mask in the middle of a text would be taken for a part of it
+		all.stored = secret.Masked
 	}
 	return all
 }

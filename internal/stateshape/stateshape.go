@@ -60,7 +60,9 @@ func Written(p s3.Put) error {
 		if err != nil {
 			return err
 		}
-		if got := value.JSON(v.Value("version")); got != fmt.Sprint(f.newest) {
+		got := value.JSON(v.Value("version"))
+		pinned := got == "8" && v.Has("resources") && !v.Has("exportNames")
+		if got != fmt.Sprint(f.newest) && !pinned {
 			return fmt.Errorf("%s: written in version %s, want %d", p.Key, got, f.newest)
 		}
 	}

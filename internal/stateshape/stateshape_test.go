@@ -53,7 +53,7 @@ func TestWritten(t *testing.T) {
 		{"an unknown member that was there (S-2)", put(recordName, future, `"1"`, map[string]string{recordName: future}), ""},
 		{"one of a record of the oldest form (S-73)", put(recordName, future, "", map[string]string{"cdkd/Shop/state.json": future}), ""},
 		{"without what has to be there", put(recordName, edit(`"resourceType": "AWS::SQS::Queue",`, ""), "", nil), "resources.Queue lacks resourceType"},
-		{"another version (S-31)", put(recordName, edit(`11`, `8`), "", nil), "written in version 8, want 11"},
+		{"another version (S-31)", put(recordName, edit(`11`, `7`), "", nil), "written in version 7, want 11"},
 		{"of another stack (S-31)", put(recordName, edit(`Shop`, `Other`), "", nil), `stackName is "Other"`},
 		{"a time in seconds (S-4)", put(recordName, edit(`1700000000000`, `1700000000`), "", nil), "lastModified"},
 		{"a time with an exponent (S-5)", put(recordName, edit(`1700000000000`, `1.7e12`), "", nil), "lastModified"},

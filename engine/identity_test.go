@@ -1,0 +1,99 @@
+package engine_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/route53"
+
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// Resources that are recorded under one physical id (S-49) come and go each by itself.
+func TestResourcesOfOneID(t *testing.T) {
+	if !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
+	e, aws := newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	ctx := t.Context()
+	var apis string
+	for _, n := range "1234" {
+		apis += fmt.Sprintf(`"Api%c": {"Type": "AWS::ApiGatewayV2::Api", "Properties": {"Name": "%[1]c", "ProtocolType": "HTTP"}}, `, n)
+	}
+	aws.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException"})
+	for stack, tt := range map[string]struct {
+		around, each string
+		there        func() []string
+	}{
+		"Rules": {`"Group": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "d"}}, `,
+			`"AWS::EC2::SecurityGroupIngress", "Properties": {"GroupId": {"Fn::GetAtt": ["Group", "GroupId"]}, "IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "%c.0.0.0/8"}`,
+			func() (all []string) {
+				for _, rule := range answered(ec2.NewFromConfig(aws.Config()).DescribeSecurityGroupRules(ctx, nil)).SecurityGroupRules {
+					if !*rule.IsEgress && rule.CidrIpv4 != nil {
+						all = append(all, (*rule.CidrIpv4)[:1])
+					}
+				}
+				return all
+			}},
+		"Records": {`"Zone": {"Type": "AWS::Route53::HostedZone", "Properties": {"Name": "a.example"}}, `,
+			`"AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "w.a.example.", "Type": "A", "TTL": "1", "ResourceRecords": ["1.1.1.1"], "Weight": 1, "SetIdentifier": "%c"}`,
+			func() (all []string) {
+				c := route53.NewFromConfig(aws.Config())
+				zone := answered(c.ListHostedZones(ctx, nil)).HostedZones[0].Id
+				for _, set := range answered(c.ListResourceRecordSets(ctx, &route53.ListResourceRecordSetsInput{HostedZoneId: zone})).ResourceRecordSets {
+					if set.SetIdentifier != nil {
+						all = append(all, *set.SetIdentifier)
+					}
+				}
+				return all
+			}},
+		"Stages": {apis, `"AWS::ApiGatewayV2::Stage", "Properties": {"StageName": "prod", "ApiId": {"Ref": "Api%c"}}`,
+			func() (all []string) {
+				c := apigatewayv2.NewFromConfig(aws.Config())
+				for _, api := range answered(c.GetApis(ctx, nil)).Items {
+					for range answered(c.GetStages(ctx, &apigatewayv2.GetStagesInput{ApiId: api.ApiId})).Items {
+						all = append(all, *api.Name)
+					}
+				}
+				return all
+			}},
+	} {
+		t.Run(stack, func(t *testing.T) {
+			// A deploy that is to leave something else than it declares fails at its end.
+			for _, step := range [][2]string{{"12", "12"}, {"34", "12"}, {"123", "12"}, {"22", "12"}, {"34", "34"}, {"3", "3"}} {
+				if step[0] == "22" && stack != "Records" {
+					continue // only a record is moved in place, where it could overwrite another
+				}
+				var resources, ids []string
+				for i, n := range step[0] {
+					ids = append(ids, fmt.Sprintf(`"R%d"`, i))
+					resources = append(resources, ids[i]+`: {"Type": `+fmt.Sprintf(tt.each, n)+"}")
+				}
+				want := result.Success
+				if step[0] != step[1] {
+					want = result.Failed
+					resources = append(resources, `"Bad": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}, "DependsOn": [`+strings.Join(ids, ",")+"]}")
+				}
+				dir := t.TempDir()
+				writeApp(t, dir, map[string]string{stack: tt.around + strings.Join(resources, ",")})
+				run := answered(e.Deploy(ctx, deployAll(dir)))
+				got := strings.Join(slices.Sorted(slices.Values(tt.there())), "")
+				if got != step[1] || run.Outcome != want || len(run.Stacks[0].Unaddressed) > 0 {
+					t.Fatalf("after a deploy of %s there are %s, want %s: %+v", step[0], got, step[1], run.Stacks[0])
+				}
+			}
+		})
+	}
+}
+
+func answered[T any](answer T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return answer
+}

@@ -1,0 +1,47 @@
+package engine_test
+
+import (
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// What is otherwise in AWS than the app makes one think is said.
+func TestWhatStaysIsSaid(t *testing.T) {
+	if !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
+	_, aws := newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	var mu sync.Mutex
+	var said string
+	config := configOn(t, aws)
+	config.Observe = func(ev engine.Event) {
+		mu.Lock()
+		defer mu.Unlock()
+		said += ev.Text + "\n"
+	}
+	e, dir := engine.New(config), t.TempDir()
+	for _, more := range []string{`, "Description": "d", "EndpointConfiguration": {"Types": ["PRIVATE"]}`, ""} {
+		writeApp(t, dir, map[string]string{"A": `"Api": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "a"` + more + `}},
+			"Table": {"Type": "AWS::DynamoDB::Table", "Properties": {"DeletionProtectionEnabled": true, "BillingMode": "PAY_PER_REQUEST",
+				"AttributeDefinitions": [{"AttributeName": "k", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}]}}`})
+		if run, err := e.Deploy(t.Context(), deployAll(dir)); err != nil || run.Outcome != result.Success {
+			t.Fatalf("%v %+v", err, run.Stacks)
+		}
+		e.CaptureBaselines(t.Context())
+	}
+	aws.AddFault(sandbox.Fault{Action: "DeleteTable", Status: 403, Code: "AccessDenied"})
+	if _, err := e.Destroy(t.Context(), engine.DestroyOptions{Selection: deployAll(dir).Selection, RemoveProtection: true, ResourceTimeout: time.Minute}); err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"in AWS as it was: EndpointConfiguration.Types;", "protection was switched off and stays off"} {
+		if !strings.Contains(said, want) {
+			t.Errorf("want %q in\n%s", want, said)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package engine_test
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+const (
+	copied = `{"Resources": {"Place": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "old"}}}}`
+	// The topic is replaced, something is made in the new one, and then the deploy fails.
+	copiedAndFailing = `{"Resources": {"Place": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "new"}},
+		"Inside": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "Place"}}},
+		"Bad": {"Type": "AWS::SQS::Queue", "DependsOn": "Inside"}}}`
+)
+
+func startCopied(t *testing.T) *slow {
+	s := startSlow(t, copied)
+	s.want(s.run().deploy(), result.Success)
+	s.edit(copied, copiedAndFailing)
+	s.AddFault(sandbox.Fault{ID: "bad", Action: "CreateQueue", Status: 400, Code: "InvalidAttributeValue"})
+	return s
+}
+
+func TestNewCopyGoesAfterWhatWasMadeInIt(t *testing.T) {
+	s := startCopied(t)
+	st := s.run().deployWith(engine.DeployOptions{})
+	turn := func(action string) int {
+		return slices.IndexFunc(s.Log(), func(r sandbox.Request) bool { return r.Action == action })
+	}
+	if !st.RolledBack || turn("DeleteTopic") < turn("DeleteParameter") {
+		t.Error(s.log.String())
+	}
+	s.wantSettled()
+}
+
+// P-35.
+func TestNewCopyOfAKilledRollbackIsNotForgotten(t *testing.T) {
+	s := startCopied(t)
+	s.AddFault(sandbox.Fault{Action: "DeleteParameter", Delay: 300 * time.Millisecond}) // for the record to be saved
+	revive := s.kill(1, true, func(r *http.Request) bool { return strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DeleteParameter") })
+	s.run().deployWith(engine.DeployOptions{})
+	revive()
+	s.want(s.run().destroy(), result.Success)
+	if n := s.count("DeleteTopic"); n != 2 {
+		t.Errorf("%d of two topics were deleted\n%s", n, s.log.String())
+	}
+}
+
+func TestOldCopyIsKeptByAPolicyThatCameLater(t *testing.T) {
+	s := startCopied(t)
+	s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
+	s.RemoveFault("bad")
+	s.edit(`"new"}`, `"new"}, "UpdateReplacePolicy": "Retain"`)
+	s.want(s.run().deploy(), result.Success)
+	if s.count("DeleteTopic") > 0 {
+		t.Error(s.log.String())
+	}
+}

@@ -1,0 +1,68 @@
+package state
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// scopes are the types of which several resources have one physical id, in the form that
+// records have it, and the properties that tell those apart.
+var scopes = map[string][]string{
+	"AWS::ApiGateway::Stage":         {"RestApiId"},
+	"AWS::ApiGatewayV2::Stage":       {"ApiId"},
+	"AWS::EC2::SecurityGroupIngress": {"CidrIp", "CidrIpv6", "SourcePrefixListId", "SourceSecurityGroupId", "SourceSecurityGroupName"},
+	"AWS::Lambda::Permission":        {"FunctionName"},
+	"AWS::Route53::RecordSet":        {"SetIdentifier"},
+	"AWS::Scheduler::Schedule":       {"GroupName"},
+}
+
+// Is tells whether two rows, either of which may be nil, stand for one resource.
+func (r *Resource) Is(o *Resource) bool {
+	return r != nil && o != nil && r.ResourceType == o.ResourceType &&
+		SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Properties, o.Properties) == ""
+}
+
+// Apart names a property by which two resources of a type are two although they have
+// one physical id. It is "" when there is none, or the properties of one are not known.
+func Apart(typ string, a, b *value.Object) (property string) {
+	if a.Len() == 0 || b.Len() == 0 {
+		return ""
+	}
+	if typ == "AWS::IAM::Policy" && !slices.ContainsFunc([]string{"Roles", "Users", "Groups"}, func(principals string) bool {
+		return slices.ContainsFunc(a.List(principals), func(v any) bool {
+			return slices.ContainsFunc(b.List(principals), func(w any) bool { return value.Equal(v, w) })
+		})
+	}) {
+		return "Roles"
+	}
+	for _, property := range scopes[typ] {
+		if scope(a, property) != scope(b, property) {
+			return property
+		}
+	}
+	return ""
+}
+
+// scope is the value of such a property, in one spelling.
+func scope(properties *value.Object, name string) string {
+	text, _ := value.Text(properties.Value(name))
+	if _, function, ok := strings.Cut(text, ":function:"); ok && name == "FunctionName" {
+		return function
+	}
+	if name == "GroupName" && text == "default" {
+		return ""
+	}
+	return text
+}
+
+// Row is what a leftover is deleted by.
+func (l Leftover) Row() *Resource {
+	row := l.Previous.Clone()
+	if row == nil {
+		row = &Resource{}
+	}
+	row.PhysicalID, row.ResourceType, row.ProvisionedBy = l.PhysicalID, l.ResourceType, l.ProvisionedBy
+	return row
+}

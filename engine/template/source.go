@@ -1,0 +1,65 @@
+package template
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"regexp"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/secret"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// Sources tell what those of a resource's stored properties that hold a mask are made of,
+// by their names; nil for none. Two masks cannot be compared, and their sources can. Each
+// is a digest, into which no secret goes, followed by the hashes of the assets it names.
+func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Object) *value.Object {
+	r, err := s.declared(logicalID)
+	if err != nil {
+		return nil
+	}
+	e, all := &evaluation{context: ctx, s: s, preview: true}, &value.Object{}
+	for name, v := range stored.All() {
+		if written, ok := r.properties().Get(name); ok && strings.Contains(value.JSON(v), `"`+secret.Masked+`"`) {
+			text := value.JSON(e.source(written, resourcePlace(logicalID)))
+			all.Set(name, fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text)))+strings.Join(assetHash.FindAllString(text, -1), ""))
+		}
+	}
+	if all.Len() == 0 {
+		return nil
+	}
+	return all
+}
+
+var assetHash = regexp.MustCompile(`[/:][0-9a-f]{64}`)
+
+// source evaluates all but the functions whose result would be a mask, or cannot be told
+// without a secret.
+func (e *evaluation) source(v any, at *place) any {
+	if whole, err := e.value(v, at); err == nil {
+		if r := resolve(whole); r.Masked == nil {
+			return r.Stored
+		}
+	}
+	switch v := v.(type) {
+	case []any:
+		out := make([]any, len(v))
+		for i, member := range v {
+			out[i] = e.source(member, at)
+		}
+		return out
+	case *value.Object:
+		if name, arg, _ := function(v); name == "Fn::If" {
+			if branch, _, err := e.branch(arg, at); err == nil {
+				return e.source(branch, at)
+			}
+		}
+		out := &value.Object{}
+		for name, member := range v.All() {
+			out.Set(name, e.source(member, at))
+		}
+		return out
+	}
+	return v
+}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -385,16 +387,7 @@ func (d *deployment) removeAll(ctx context.Context) error {
 	d.world.record.Imports, d.world.record.OutputReads = nil, nil
 	d.world.mu.Unlock()
 
-	stop, done := d.stopping(false)
-	opt := d.pace(stop)
-	opt.KeepGoing = true
-	outcomes := d.remove(ctx, order, rows, opt, retry.ForDestroy(retry.Classifier{Deleting: true}))
-	done()
-	d.handOverElsewhere()
-	err := d.settle(outcomes)
-	if err == nil {
-		err = d.cleanUp(ctx, d.pace(d.e.config.Window.Draining()))
-	}
+	err := d.removeInTurn(ctx, order, rows)
 	d.world.mu.Lock()
 	left := d.world.record.LogicalIDs()
 	d.world.mu.Unlock()
@@ -465,4 +458,40 @@ func (d *deployment) lookForRemains(ctx context.Context) func() *state.Remains {
 		found.Journal = found.Journal || d.journaled
 		return &found
 	}
+}
+
+// removeInTurn deletes the rows, which may still use old copies; then those; and last the
+// rows that old copies were made in.
+func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[string]*state.Resource) (err error) {
+	if d.leftovers, err = d.earlierLeftovers(ctx); err != nil { // while the rows tell their policies
+		return err
+	}
+	var last []string
+	for _, l := range d.leftovers {
+		last = add(last, l.row.Dependencies...)
+	}
+	for i := 0; i < len(last); i++ {
+		if row := rows[last[i]]; row != nil {
+			last = add(last, row.Dependencies...)
+		}
+	}
+	remove := func(late bool) error {
+		other := func(id string) bool { return slices.Contains(last, id) != late }
+		some := maps.Clone(rows)
+		maps.DeleteFunc(some, func(id string, _ *state.Resource) bool { return other(id) })
+		stop, done := d.stopping(false)
+		opt := d.pace(stop)
+		opt.KeepGoing, d.retiring = true, false
+		outcomes := d.remove(ctx, slices.DeleteFunc(slices.Clone(order), other), some, opt, retry.ForDestroy(retry.Classifier{Deleting: true}))
+		done()
+		d.handOverElsewhere()
+		return d.settle(outcomes)
+	}
+	if err := remove(false); err != nil {
+		return err
+	}
+	if err := d.cleanUp(ctx, d.pace(d.e.config.Window.Draining())); err != nil || len(last) == 0 {
+		return err
+	}
+	return remove(true)
 }

@@ -27,16 +27,22 @@ func (d *deployment) readOwn(ctx context.Context, logicalID string, row *state.R
 		return nil, err
 	}
 	found = d.withoutAttached(row, found)
-	if service(row.ResourceType) != service("AWS::IAM::Role") || len(drift.Compare(row, found).Differences) == 0 {
+	if !slices.ContainsFunc([]string{"ManagedPolicyArns", "Groups"}, func(name string) bool {
+		return len(found.List(name)) > 0 && !value.Equal(found.Value(name), drift.Baseline(row).Value(name))
+	}) {
 		return found, nil
 	}
 	all, err := d.recordedElsewhere(ctx)
+	return withoutGivenByAny(all, row, found), err
+}
+
+func withoutGivenByAny(all []state.Surveyed, row *state.Resource, found *value.Object) *value.Object {
 	for _, s := range all {
 		if s.Record != nil {
 			found = withoutGiven(s.Record, row, found)
 		}
 	}
-	return found, err
+	return found
 }
 
 // withoutGiven leaves out what the rows of a record give to a principal, unless its

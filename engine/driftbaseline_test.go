@@ -52,6 +52,8 @@ func TestDriftGoesByTheBaseline(t *testing.T) {
 	answered(iam.NewFromConfig(aws.Config()).AttachRolePolicy(ctx, &iam.AttachRolePolicyInput{RoleName: new("other"), PolicyArn: new("arn:aws:iam::123456789012:policy/all")}))
 	look(result.DriftRevert, result.Success)
 
+	answered(e.RefreshObserved(ctx, engine.RefreshOptions{RecordSelection: engine.RecordSelection{All: true}}))
+
 	functions := lambda.NewFromConfig(aws.Config())
 	set := func(name, a, b string) {
 		answered(functions.UpdateFunctionConfiguration(ctx, &lambda.UpdateFunctionConfigurationInput{
@@ -67,10 +69,11 @@ func TestDriftGoesByTheBaseline(t *testing.T) {
 	look(result.DriftAccept, result.Success)
 	record := answered(s3.NewFromConfig(aws.Config()).GetObject(ctx, &s3.GetObjectInput{Bucket: new(bucket), Key: new("cdkd/A/us-east-1/state.json")})).Body
 	defer record.Close()
-	if strings.Contains(string(answered(io.ReadAll(record))), "hunter2") {
-		t.Error("the copy of a NoEcho value is recorded")
+	if body := string(answered(io.ReadAll(record))); strings.Contains(body, "hunter2") || strings.Contains(body, "policy/all") {
+		t.Errorf("the copy of a NoEcho value is recorded, or another stack's policy:\n%s", body)
 	}
-	set("plain", "2", "accepted")
+	set("plain", "{{resolve:secretsmanager:anothers}}", "accepted")
+	look(result.DriftAccept, result.Partial)
 	look(result.DriftRevert, result.Success)
 	look(result.DriftDetect, result.NoChange)
 }

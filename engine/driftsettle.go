@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/drift"
@@ -30,6 +31,9 @@ func (c *comparing) refusal(r *result.DriftedResource, row *state.Resource) stri
 		return "it is gone, and no update brings it back: have it forgotten (" + forget + "), then deploy"
 	case accept:
 		for _, f := range r.Differences {
+			if name, _ := f.Path[0].(string); refersToSecret(value.JSON(c.raw[r.LogicalID].Value(name))) {
+				return name + " has the text of a dynamic reference in AWS, which a later run would resolve for whoever put it there: revert it"
+			}
 			if f.Hidden {
 				return f.Path.String() + " holds a secret, which is not recorded as it is. To keep what AWS has, write it into the app and deploy with the value of the NoEcho parameter; to undo it, change it in AWS by hand"
 			}
@@ -164,7 +168,11 @@ func (c *comparing) revertRow(ctx context.Context, r *result.DriftedResource, ro
 	if err != nil {
 		return err
 	}
-	recorded, err := c.scope.ResolveRecorded(ctx, drift.Accepted(row, r.Properties()))
+	accepted := drift.Accepted(row, r.Properties())
+	if refs := func(o *value.Object) []string { return recordedReference.FindAllString(value.JSON(o), -1) }; !slices.Equal(refs(accepted), refs(row.Properties)) {
+		return errors.New("its baseline has other references to secrets than were deployed, which are not resolved: change it back by hand")
+	}
+	recorded, err := c.scope.ResolveRecorded(ctx, accepted)
 	if err != nil {
 		return fmt.Errorf("resolve the references in its recorded properties: %w", err)
 	}

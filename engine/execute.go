@@ -137,6 +137,10 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 	}
 	switch {
 	case c.Action == plan.NoChange:
+		if next := d.world.row(c.LogicalID).Clone(); next != nil && next.Sources == nil && resolved.Sources != nil {
+			next.Sources = resolved.Sources // so that the next plan can tell
+			d.change(func(r *state.Record) { r.Set(c.LogicalID, next) })
+		}
 		d.count(func(n *result.Counts) { n.Unchanged++ })
 		return nil
 	case c.MetadataOnly():

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -126,11 +127,13 @@ func (e *Engine) GC(ctx context.Context, opt GCOptions) (c Collected, err error)
 		return c, nil
 	}
 	all := c.Garbage
-	if err := unlocked(ctx, stores); err != nil { // that took a while
+	// That took a while, in which a deploy may have begun, or ended.
+	still, err := unnamed(ctx, stores, all)
+	if err = cmp.Or(err, unlocked(ctx, stores)); err != nil {
 		c.Garbage = nil
 		return c, err
 	}
-	c.Garbage, err = g.remove(ctx, all)
+	c.Garbage, err = g.remove(ctx, still)
 	c.Kept += len(all) - len(c.Garbage)
 	return c, err
 }

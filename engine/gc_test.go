@@ -67,6 +67,17 @@ func TestGC(t *testing.T) {
 	named := []string{hash("a") + ".zip", hash("b") + ".zip", hash("d"), "named/by hand.json"}
 	old := engine.GCOptions{OlderThan: time.Nanosecond}
 
+	t.Run("what a deploy names while the question is open stays", func(t *testing.T) {
+		e, cloud, left := setup(t)
+		opt := old
+		opt.Consent = func(engine.Collected) bool {
+			cloud.S3.PutObject(bucket, "cdkd/E/us-east-1/state.json", []byte(record(hash("c")+".zip")))
+			return true
+		}
+		if _, err := e.GC(t.Context(), opt); err != nil || !slices.Contains(left(), hash("c")+".zip") {
+			t.Errorf("%v; left are %q", err, left())
+		}
+	})
 	for rule, c := range map[string]struct {
 		opt     engine.GCOptions
 		before  func(*sandbox.Sandbox)

@@ -34,7 +34,7 @@ func (d *deployment) halfDeleted(err error, had bool, f *flight) {
 	}
 	row := d.world.row(f.op.LogicalID)
 	if errors.Is(err, errNotBegun) || f.op.ResourceType == nestedType || isCustom(f.op.ResourceType) ||
-		!had && !provider.Ambiguous(err) || d.ending(err) != err || row == nil || row.PhysicalID != f.op.PhysicalID {
+		!had && !provider.Ambiguous(err) || d.ending(err) != err || !row.Is(subjectOf(f.op)) {
 		return
 	}
 	open := f.op

@@ -2,6 +2,7 @@ package engine
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/plan"
@@ -36,6 +37,46 @@ func rowOf(typ, physicalID string, properties *value.Object) *state.Resource {
 	return &state.Resource{ResourceType: typ, PhysicalID: physicalID, Properties: properties}
 }
 
+// spread are the types that put one thing on several resources: the property that says
+// which thing, if there can be more than one, and those that say on what.
+var spread = map[string]struct {
+	which string
+	on    []string
+}{
+	"AWS::IAM::Policy":              {"PolicyName", []string{"Roles", "Users", "Groups"}},
+	"AWS::IAM::UserToGroupAddition": {"GroupName", []string{"Users"}},
+	"AWS::SNS::TopicPolicy":         {"", []string{"Topics"}},
+	"AWS::SQS::QueuePolicy":         {"", []string{"Queues"}},
+}
+
+// unshared is a row of such a type without the resources on which rows that stay have put
+// the same, nil when none is left. by is one of those rows.
+func (d *deployment) unshared(row *state.Resource, going map[string]*state.Resource) (rest *state.Resource, by string) {
+	d.world.mu.Lock()
+	defer d.world.mu.Unlock()
+	kind, properties := spread[row.ResourceType], row.Properties.Clone()
+	for _, on := range kind.on {
+		left := slices.DeleteFunc(slices.Clone(properties.List(on)), func(target any) bool {
+			for id, other := range d.world.record.Resources {
+				if going[id] == nil && other.ResourceType == row.ResourceType && other.Properties.String(kind.which) == properties.String(kind.which) &&
+					slices.ContainsFunc(other.Properties.List(on), func(v any) bool { return value.Equal(v, target) }) {
+					by = id
+					return true
+				}
+			}
+			return false
+		})
+		if properties.Has(on) {
+			properties.Set(on, left)
+		}
+		if len(left) > 0 {
+			rest = row.Clone()
+			rest.Properties = properties
+		}
+	}
+	return rest, by
+}
+
 // goneRows are the rows that the template does not have any more and the
 // strays, the order of those to delete, and the heirs of the others.
 func (d *deployment) goneRows(strays []string) (order []string, rows map[string]*state.Resource, heirs map[string]string) {
@@ -50,7 +91,13 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 		rows[id] = d.world.row(id)
 	}
 	for _, id := range gone {
-		if heir := d.heir(id, rows[id], rows); heir != "" {
+		heir := d.heir(id, rows[id], rows)
+		if rest, by := d.unshared(rows[id], rows); rest != nil {
+			rows[id], heir = rest, ""
+		} else if by != "" {
+			heir = by
+		}
+		if heir != "" {
 			heirs[id] = heir
 		} else {
 			order = append(order, id)

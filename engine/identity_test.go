@@ -9,6 +9,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/route53"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -88,6 +90,26 @@ func TestResourcesOfOneID(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A policy under a new logical id, and for one of two queues only.
+func TestPolicyIsTakenOffWhatItsHeirDoesNotName(t *testing.T) {
+	for _, stays := range []string{"One", "Two"} {
+		const both = `{"Ref": "One"}, {"Ref": "Two"}`
+		s := startSlow(t, `{"Resources": {"One": {"Type": "AWS::SQS::Queue"}, "Two": {"Type": "AWS::SQS::Queue"},
+			"Old": {"Type": "AWS::SQS::QueuePolicy", "Properties": {"PolicyDocument": {"Statement": []}, "Queues": [`+both+`]}}}}`)
+		s.want(s.run().deploy(), result.Success)
+		s.edit(`"Old"`, `"New"`)
+		s.edit(both, `{"Ref": "`+stays+`"}`)
+		s.want(s.run().deploy(), result.Success)
+		c := sqs.NewFromConfig(s.Config())
+		for _, url := range answered(c.ListQueues(t.Context(), nil)).QueueUrls {
+			policy := answered(c.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []types.QueueAttributeName{"All"}})).Attributes["Policy"]
+			if (policy != "") != strings.HasSuffix(url, stays) {
+				t.Errorf("it is for %s, and %s has %q", stays, url, policy)
+			}
+		}
 	}
 }
 

@@ -81,6 +81,8 @@ func (i *importing) holdToTemplate(row *state.Resource) (differs, untold []strin
 	if row == nil || row.Observed == nil {
 		return nil, nil
 	}
+	declared := rowOf(row.ResourceType, row.PhysicalID, row.Properties)
+	row.Observed = withoutGivenByAny(i.elsewhere, declared, i.withoutAttached(declared, row.Observed))
 	c := i.againstTemplate(row, row.Observed)
 	for _, g := range c.Gaps {
 		if g.Why == drift.Untold {

@@ -29,7 +29,10 @@ func (e *IncomparableError) because() string {
 // Remedy says what to do about it.
 func (e *IncomparableError) Remedy() string {
 	write := "write " + e.Property + " without a NoEcho value"
-	if len(e.Parameters) == 0 || e.nested {
+	if len(e.Parameters) == 0 {
+		return write + " or a function of a secret, or give the resource another logical id"
+	}
+	if e.nested {
 		return write
 	}
 	return "leave " + strings.Join(e.Parameters, " and ") + " out, which takes a Default and nothing else that changes and holds it, so that the stored value stays, or " + write
@@ -37,7 +40,7 @@ func (e *IncomparableError) Remedy() string {
 
 func (e *IncomparableError) source() string {
 	if len(e.Parameters) == 0 {
-		return "a NoEcho value"
+		return "a NoEcho value or a function of a secret"
 	}
 	return "the NoEcho " + several("parameter", e.Parameters)
 }

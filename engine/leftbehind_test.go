@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -43,5 +46,37 @@ func TestWhatStaysIsSaid(t *testing.T) {
 		if !strings.Contains(said, want) {
 			t.Errorf("want %q in\n%s", want, said)
 		}
+	}
+}
+
+// P-34.
+func TestCreateIsNotSentAgainWhileNobodyCanLook(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Key": {"Type": "AWS::KMS::Key"}}}`)
+	s.AddFault(sandbox.Fault{Action: "CreateKey", After: true, Status: 500, Code: "KMSInternalException", Count: 1})
+	s.AddFault(sandbox.Fault{Action: "ListKeys", Status: 403, Code: "AccessDeniedException", Count: 1})
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("CreateKey")
+}
+
+func TestNoVersionOfAnAnswerStays(t *testing.T) {
+	s, _ := halfway(t)
+	c := s3.NewFromConfig(s.Config())
+	answered(c.PutBucketVersioning(t.Context(), &s3.PutBucketVersioningInput{Bucket: new(bucket), VersioningConfiguration: &types.VersioningConfiguration{Status: "Enabled"}}))
+	s.edit(`"Setting": "first"`, `"Setting": "second"`)
+	s.want(s.run().deploy(), result.Success)
+	left := answered(c.ListObjectVersions(t.Context(), &s3.ListObjectVersionsInput{Bucket: new(bucket), Prefix: new("custom-resource-responses/")}))
+	if len(left.Versions) > 0 || len(left.DeleteMarkers) == 0 {
+		t.Errorf("%d versions are left of %d answers", len(left.Versions), len(left.DeleteMarkers))
+	}
+}
+
+func TestOrphanThatWasOvertakenRemovesNothing(t *testing.T) {
+	s := startCopied(t)
+	_, err := s.run().e.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}, Consent: func([]engine.Orphaned) bool {
+		s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
+		return true
+	}})
+	if err == nil || s.object(slowKey+"create-tokens.json") == "" {
+		t.Errorf("%v, and the ledger is %q", err, s.object(slowKey+"create-tokens.json"))
 	}
 }

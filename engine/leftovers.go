@@ -166,6 +166,9 @@ func (d *deployment) earlierLeftovers(ctx context.Context) ([]leftover, error) {
 	var left []leftover
 	for _, l := range d.pending.earlier {
 		row, now := l.Row(), d.world.row(l.LogicalID)
+		if l.Reason == state.LeftReplaced && now != nil && (plan.Keeps(now.UpdateReplacePolicy) || now.UpdateReplacePolicy == "Snapshot") {
+			row.UpdateReplacePolicy = now.UpdateReplacePolicy // added since, to save it
+		}
 		holder := ""
 		if !isCustom(l.ResourceType) {
 			holder = d.namedBy(all, row)
@@ -176,7 +179,7 @@ func (d *deployment) earlierLeftovers(ctx context.Context) ([]leftover, error) {
 		case holder != "":
 			d.unaddressed(l.LogicalID, l.ResourceType, l.PhysicalID, fmt.Sprintf("an earlier run left it to be deleted, and it was not: stack %s names it", holder),
 				"look whose it is, then have it forgotten: "+forgetCommand(d.t.Name, l.LogicalID))
-		case plan.Keeps(row.UpdateReplacePolicy), l.Reason == state.LeftReplaced && now != nil && plan.Keeps(now.UpdateReplacePolicy):
+		case plan.Keeps(row.UpdateReplacePolicy):
 			d.retained(l.LogicalID, row)
 			d.goneLeftover(row)
 		case l.Reason == state.LeftSuperseded && plan.Stateful(l.ResourceType):

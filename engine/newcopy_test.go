@@ -29,15 +29,15 @@ func startCopied(t *testing.T) *slow {
 }
 
 func TestNewCopyGoesAfterWhatWasMadeInIt(t *testing.T) {
-	s := startCopied(t)
-	st := s.run().deployWith(engine.DeployOptions{})
-	turn := func(action string) int {
-		return slices.IndexFunc(s.Log(), func(r sandbox.Request) bool { return r.Action == action })
+	for _, recreate := range [][]string{nil, {"Place"}} {
+		s := startCopied(t)
+		st := s.run().deployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: recreate}})
+		deletes := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" && r.Action != "DeleteParameter" })
+		if !st.RolledBack || deletes[len(deletes)-1].Action != "DeleteTopic" {
+			t.Error(s.log.String())
+		}
+		s.wantSettled()
 	}
-	if !st.RolledBack || turn("DeleteTopic") < turn("DeleteParameter") {
-		t.Error(s.log.String())
-	}
-	s.wantSettled()
 }
 
 // P-35.
@@ -62,4 +62,30 @@ func TestOldCopyIsKeptByAPolicyThatCameLater(t *testing.T) {
 	if s.count("DeleteTopic") > 0 {
 		t.Error(s.log.String())
 	}
+}
+
+// P-24.
+func TestDestroyDeletesAnOldCopyBeforeWhatItIsIn(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Outer": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}},
+		"Place": {"Type": "AWS::SNS::Topic", "DependsOn": "Outer", "Properties": {"TopicName": "old"}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`"old"}}`, `"new"}}, "Bad": {"Type": "AWS::SQS::Queue", "DependsOn": "Place"}`)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeValue"})
+	s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
+	s.AddFault(sandbox.Fault{Action: "DeleteParameter", Status: 400, Code: "ValidationException"})
+	s.want(s.run().destroy(), result.Partial)
+	if s.count("DeleteTopic") != 2 {
+		t.Error(s.log.String())
+	}
+}
+
+func TestRollbackFinishesTheDeleteOfANewCopy(t *testing.T) {
+	s := startCopied(t)
+	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 400, Code: "InvalidParameter", Count: 1})
+	s.want(s.run().deployWith(engine.DeployOptions{}), result.Failed)
+	s.rollBack()
+	if s.count("DeleteTopic") != 2 {
+		t.Error(s.log.String())
+	}
+	s.wantSettled()
 }

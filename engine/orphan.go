@@ -265,6 +265,9 @@ func (e *Engine) orphan(store *state.Store, t Orphaned, force bool) error {
 				e.warnOf(place, err.Error())
 			}
 		}()
+		if err := place.Confirm(ctx, t.etag); err != nil { // or ended
+			return err
+		}
 	} else if _, _, err := place.ForceUnlock(ctx); err != nil {
 		return err
 	}

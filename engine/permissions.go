@@ -262,7 +262,7 @@ func (n *needs) custom(t target, r *template.Resource) {
 	if n.opt.For != permission.Deploy && n.opt.For != permission.Destroy {
 		return
 	}
-	n.policy.Allow("Responses", []string{"s3:GetObject", "s3:PutObject", "s3:DeleteObject"}, n.responses)
+	n.policy.Allow("Responses", []string{"s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion"}, n.responses)
 	invoke := []string{"lambda:InvokeFunction", "lambda:GetFunctionConfiguration", "lambda:UpdateFunctionConfiguration"}
 	token := r.Properties.Value("ServiceToken")
 	if text, ok := token.(string); ok && strings.Contains(text, ":sns:") {

@@ -172,7 +172,12 @@ func (d *deployment) lookAgain(ctx context.Context, logicalID string, row *state
 		return r, nil
 	}
 	d.learnSecrets(ctx, row)
-	found, err := d.observed(ctx, logicalID, row)
+	declared := row.Clone()
+	declared.Observed = nil
+	found, err := d.readOwn(ctx, logicalID, declared)
+	if err == nil {
+		found = d.storable(found, row.Properties)
+	}
 	switch {
 	case errors.As(err, new(*NotReadableError)):
 		r.Refresh = Unreadable

@@ -392,7 +392,7 @@ func (d *deployment) oldGone(logicalID string, row *state.Resource) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, op := range d.completed {
-		if op.LogicalID == logicalID && op.Previous != nil && op.Previous.PhysicalID == row.PhysicalID {
+		if op.LogicalID == logicalID && row.Is(op.Previous) {
 			op.OldRetained = false
 		}
 	}

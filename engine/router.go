@@ -24,7 +24,7 @@ func (e *Engine) router(d *deployment) *provider.Router {
 	d.cloud = d.cloudControl
 	d.custom = customresource.New(customresource.Options{
 		Responses: customresource.Bucket{
-			Client: awssdk.S3Client(e.session(d.store.Region()).provider), Name: d.store.Bucket(),
+			Client: awssdk.S3Client(e.session(d.store.Region()).provider), Name: d.store.Bucket(), Purge: d.store.Purge,
 		},
 		AuthzRetries: customresource.AuthzRetries(d.e.config.HandlerRetries), Recycle: d.e.config.RecycleHandlers,
 		Sending: d.sending, Over: d.undelivered, KeepResponses: true,

@@ -97,7 +97,8 @@ func (s *scrubbing) clean(where string, o *value.Object, source any, written *va
 func (s *scrubbing) echoes(o *value.Object) *value.Object {
 	masks := &value.Object{}
 	for name, v := range o.All() {
-		if text, _ := v.(string); slices.Contains(s.masked, text) {
+		text, _ := v.(string)
+		if slices.ContainsFunc(s.masked, func(was string) bool { return text == was || len(was) >= 8 && strings.Contains(text, was) }) {
 			masks.Set(name, secret.Masked)
 		}
 	}

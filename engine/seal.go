@@ -14,6 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider/customresource"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
@@ -206,9 +207,11 @@ func (d *deployment) recordedFlights(closing []*flight) []*flight {
 }
 
 func (d *deployment) discardResponses(ctx context.Context, over []*flight) {
+	var wg routine.Group
+	defer wg.Wait()
 	for _, f := range over {
 		for _, s := range f.sent {
-			d.custom.Discard(ctx, f.req, s)
+			wg.Go(func() { d.custom.Discard(ctx, f.req, s) })
 		}
 	}
 }

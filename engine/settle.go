@@ -250,13 +250,25 @@ func action(op state.OpenOperation) plan.Action {
 	return plan.Update
 }
 
+// subjectOf tells which resource an operation is about.
+func subjectOf(op state.OpenOperation) *state.Resource {
+	row := rowOf(op.ResourceType, op.PhysicalID, nil)
+	switch {
+	case op.ChangeType == state.OpDelete:
+		row.Properties = previousOf(&op)
+	case op.Replacing:
+		row.Properties = op.Properties
+	}
+	return row
+}
+
 // settleOne finds out what became of one operation. An error leaves it as it is.
 func (s *settler) settleOne(ctx context.Context, op state.OpenOperation) (verdict, error) {
 	if op.Malformed != "" {
 		return s.unresolvedBy(op, "its entry cannot be understood: "+op.Malformed), nil
 	}
 	row := s.world.row(op.LogicalID)
-	same := row != nil && row.ResourceType == op.ResourceType && state.SameResource(op.ResourceType, row.PhysicalID, op.PhysicalID)
+	same := row.Is(subjectOf(op))
 	switch {
 	case op.ResourceType == nestedType:
 		if row == nil {

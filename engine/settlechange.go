@@ -95,7 +95,7 @@ func (s *settler) settleDelete(ctx context.Context, op state.OpenOperation, row 
 // settleOldDelete does so for an old copy that no row names.
 func (s *settler) settleOldDelete(ctx context.Context, op state.OpenOperation) (verdict, error) {
 	for _, l := range s.found.Leftovers {
-		if l.Malformed != "" || l.ResourceType != op.ResourceType || l.PhysicalID != op.PhysicalID {
+		if l.Malformed != "" || !l.Row().Is(subjectOf(op)) {
 			continue
 		}
 		gone, text, err := s.deleted(ctx, op, l.Row())

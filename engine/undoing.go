@@ -101,6 +101,9 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 			u.report(op, errStopped)
 			continue
 		}
+		if op.OldDeletedFirst && !undoneBefore(op, u.world.row(op.LogicalID)) { // its new copy cannot wait until last
+			u.deleteAll(ctx, stop, completed, u.takeDependents(op.LogicalID))
+		}
 		before := undoneBefore(op, u.world.row(op.LogicalID))
 		err := u.operation(ctx, op)
 		u.report(op, err)
@@ -118,15 +121,29 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 		u.putBack(ctx, stop, true)
 	}
 	slices.Reverse(left)
-	u.deleteLast(ctx, stop, completed)
+	u.deleteAll(ctx, stop, completed, u.last)
+	u.last = nil
 	u.tellDangling(completed)
 	return slices.DeleteFunc(left, func(op *state.Operation) bool { return slices.Contains(u.foreign, op.LogicalID) })
 }
 
-// deleteLast deletes what was made, each after what depends on it.
-func (u *undoing) deleteLast(ctx context.Context, stop <-chan struct{}, completed []*state.Operation) {
-	last, rows := u.last, map[string]*state.Resource{}
-	u.last, u.going = nil, map[string]*state.Resource{}
+// takeDependents takes what depends on a resource out of what is deleted last.
+func (u *undoing) takeDependents(logicalID string) map[string]*unwanted {
+	taken := map[string]*unwanted{}
+	for id, other := range u.last {
+		if slices.Contains(other.row.Dependencies, logicalID) {
+			taken[id] = other
+			delete(u.last, id)
+			maps.Copy(taken, u.takeDependents(id))
+		}
+	}
+	return taken
+}
+
+// deleteAll deletes what was made, each after what depends on it.
+func (u *undoing) deleteAll(ctx context.Context, stop <-chan struct{}, completed []*state.Operation, last map[string]*unwanted) {
+	rows := map[string]*state.Resource{}
+	u.going = map[string]*state.Resource{}
 	var tasks []graph.Task
 	var order []string
 	for _, done := range completed {
@@ -313,6 +330,9 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 	case op.ResourceType == nestedType:
 		return u.revertNested(ctx, op)
 	case replaced && row.PhysicalID == op.Previous.PhysicalID && (!sameID || value.Equal(row.Properties, op.Previous.Properties)):
+		if l := u.leftBefore(rowOf(op.ResourceType, op.PhysicalID, op.Properties)); l != nil && !l.Is(row) && u.forbidden == nil {
+			return u.deleteOrPutOff(ctx, op, l)
+		}
 		return nil // undone already
 	case row.PhysicalID != op.PhysicalID && value.Equal(row.Properties, op.Previous.Properties):
 		return nil

@@ -39,7 +39,7 @@ func (u *undoing) letGo(ctx context.Context, op *state.Operation, row *state.Res
 
 // mayGo tells whether a new copy is to be deleted when back is recorded in its place.
 func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *state.Resource, sent authorship.Create) (bool, error) {
-	if sameCopy(back, row) || u.heir(op.LogicalID, row, nil) != "" {
+	if sameCopy(back, row) || u.own && u.leftBefore(row) != nil || u.heir(op.LogicalID, row, nil) != "" {
 		return false, nil
 	}
 	if row.UpdateReplacePolicy == "Retain" {
@@ -62,6 +62,17 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 		}
 	}
 	return true, nil
+}
+
+// leftBefore is the row of a resource that an earlier run left to be deleted, nil for
+// any other.
+func (u *undoing) leftBefore(what *state.Resource) *state.Resource {
+	for _, l := range u.pending.earlier {
+		if row := l.Row(); row.Is(what) && !isCustom(row.ResourceType) {
+			return row
+		}
+	}
+	return nil
 }
 
 // deleteOrPutOff deletes a new copy, unless something was made in it that is still to

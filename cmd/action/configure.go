@@ -42,6 +42,7 @@ func (s *step) newEngine(ctx context.Context, owner string) (*engine.Engine, err
 			Input:       s.in.StateBucket,
 			Environment: s.surface.Getenv("CDKD_STATE_BUCKET"),
 			CDKJSON:     s.project.Settings.String("stateBucket"),
+			Prefix:      s.in.StatePrefix,
 		},
 		CDKStorage:    s.in.CDKStorage || s.project.Settings.Value("useCdkBootstrapAssets") == true,
 		Prefix:        s.in.StatePrefix,

@@ -68,8 +68,8 @@ func (c *Client) Import(ctx context.Context, stack string, template *value.Objec
 
 // noSet tells whether an answer says that there is no such change set.
 func noSet(err error) bool {
-	_, ok := errors.AsType[*types.ChangeSetNotFoundException](err)
-	return ok
+	answer, ok := errors.AsType[smithy.APIError](err)
+	return ok && answer.ErrorCode() == "ChangeSetNotFound"
 }
 
 // made returns when a change set can be carried out.

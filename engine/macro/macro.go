@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 	"github.com/aws/smithy-go"
 
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/template"
 )
 
@@ -104,6 +105,9 @@ func (x *Expander) expand(ctx context.Context, t *template.Template, body []byte
 	if err != nil {
 		return nil, fmt.Errorf("what came back: %w", err)
 	}
+	if len(expanded.Resources) == 0 && len(t.Resources) > 0 {
+		return nil, errors.New("what came back has no resources")
+	}
 	if left := expanded.Macros(); len(left) > 0 {
 		return nil, fmt.Errorf("what came back still uses %s", strings.Join(left, ", "))
 	}
@@ -130,8 +134,11 @@ func (x *Expander) roundTrip(ctx context.Context, body []byte, parameters []type
 		defer remove()
 		in.TemplateURL = &url
 	}
-	defer x.discard(stack)
-	if _, err := x.Client.CreateChangeSet(ctx, in); err != nil {
+	_, err = x.Client.CreateChangeSet(ctx, in)
+	if !provider.AccessDenied(err) {
+		defer x.discard(stack)
+	}
+	if err != nil {
 		return "", err
 	}
 	if err := x.await(ctx, stack, set); err != nil {

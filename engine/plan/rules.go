@@ -33,7 +33,7 @@ var rules = map[string]rule{
 	"AWS::CloudWatch::Alarm":           {replace: []string{"AlarmName"}},
 	"AWS::CodeCommit::Repository":      {update: []string{"RepositoryName"}},
 	"AWS::Cognito::UserPool":           {when: map[string]func(old, new side) verdict{"Schema": whenElement("Name", "", true)}},
-	"AWS::DynamoDB::Table":             {replace: []string{"TableName", "KeySchema", "LocalSecondaryIndexes"}, when: map[string]func(old, new side) verdict{"AttributeDefinitions": whenElement("AttributeName", "AttributeType", false)}},
+	"AWS::DynamoDB::Table":             {replace: []string{"TableName", "KeySchema"}, when: map[string]func(old, new side) verdict{"LocalSecondaryIndexes": whenOtherIndexes, "AttributeDefinitions": whenElement("AttributeName", "AttributeType", false)}},
 	"AWS::EC2::Instance":               {replace: []string{"AvailabilityZone", "ImageId", "SubnetId", "KeyName", "NetworkInterfaces"}},
 	"AWS::EC2::Subnet":                 {replace: []string{"VpcId", "CidrBlock", "AvailabilityZone"}},
 	"AWS::EC2::Volume":                 {replace: []string{"AvailabilityZone", "AvailabilityZoneId", "Encrypted", "KmsKeyId", "OutpostArn", "SnapshotId"}},
@@ -68,6 +68,15 @@ func whenPresence(old, new side) verdict {
 		return replaces
 	}
 	return inPlace
+}
+
+// whenOtherIndexes replaces when an index comes, goes or has other keys.
+func whenOtherIndexes(old, new side) verdict {
+	lost := whenElement("IndexName", "KeySchema", true)
+	if v := lost(old, new); v != inPlace {
+		return v
+	}
+	return lost(new, old)
 }
 
 // whenMember replaces when one member of the property differs.

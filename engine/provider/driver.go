@@ -7,6 +7,8 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
@@ -406,6 +408,10 @@ func (d *Driver) gone(r *Request, err error) error {
 	}
 	if in := r.Session.Config.Region; r.Stack.Region != "" && in != r.Stack.Region {
 		return &RegionError{LogicalID: r.LogicalID, Client: in, Recorded: r.Stack.Region}
+	}
+	// A subscription is made, and asked for, in the region of its topic.
+	if id, _ := arn.Parse(r.PhysicalID); id.Region != "" && id.Region != r.Session.Config.Region && r.Type != "AWS::SNS::Subscription" {
+		return &RegionError{LogicalID: r.LogicalID, Client: r.Session.Config.Region, Recorded: id.Region}
 	}
 	if errors.Is(err, ErrNotFound) {
 		return err

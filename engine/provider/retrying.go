@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net"
 	"strings"
 
@@ -65,7 +66,9 @@ func (w *retrying) Create(ctx context.Context, r *Request) (made Created, err er
 	var last error
 	err = retry.Do(ctx, w.Policies.Create, w.task(r), func(ctx context.Context) error {
 		if partial == nil && Ambiguous(last) {
-			if id := w.find(ctx, r); id != "" {
+			if id, err := w.find(ctx, r); err != nil {
+				return fmt.Errorf("%w; it is not sent again, since whether it was carried out could not be looked up: %v", last, err)
+			} else if id != "" {
 				partial = &PartialError{Made: Created{PhysicalID: id}, Err: last}
 			}
 		}
@@ -77,7 +80,7 @@ func (w *retrying) Create(ctx context.Context, r *Request) (made Created, err er
 	})
 	// No answer is no reason to try again, but one to look what became of it.
 	if err != nil && partial == nil && ctx.Err() == nil && Ambiguous(err) {
-		if id := w.find(ctx, r); id != "" {
+		if id, _ := w.find(ctx, r); id != "" {
 			return w.create(ctx, r, &PartialError{Made: Created{PhysicalID: id}, Err: err})
 		}
 	}
@@ -91,18 +94,17 @@ func (w *retrying) create(ctx context.Context, r *Request, partial *PartialError
 	return w.p.Create(ctx, r)
 }
 
-// find looks for what an unanswered create made. A failing search finds
-// nothing: the create's own refusal then tells.
-func (w *retrying) find(ctx context.Context, r *Request) string {
+// find looks for what an unanswered create made.
+func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 	f, ok := w.p.(finder)
 	if !ok {
-		return ""
+		return "", nil
 	}
 	id, err := f.Find(ctx, r)
-	if err != nil {
-		return ""
+	if errors.Is(err, ErrUntagged) || errors.Is(err, ErrNotFound) {
+		return "", nil // the create's own refusal has to tell
 	}
-	return id
+	return id, err
 }
 
 func (w *retrying) Update(ctx context.Context, r *Request) (out Updated, err error) {

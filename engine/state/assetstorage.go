@@ -112,7 +112,7 @@ func (s *Store) UnmarkAssetStorage(ctx context.Context, region string) error {
 	if err := s.remove(ctx, key); err != nil {
 		return fmt.Errorf("remove the marker of the asset storage of %s: %w", region, err)
 	}
-	s.purgeOrWarn(ctx, key)
+	s.Purge(ctx, key)
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -207,6 +208,7 @@ type Wanted struct {
 	Input       string
 	Environment string // CDKD_STATE_BUCKET
 	CDKJSON     string // context.cdkd.stateBucket
+	Prefix      string // of the run: of the two default buckets, the one counts that has something under it
 }
 
 // A Choice is a bucket that was chosen.
@@ -264,8 +266,13 @@ func Resolve(ctx context.Context, cfg aws.Config, w Wanted, account Account) (Ch
 		names[1], names[0], region)}
 	switch {
 	case exists[0] && exists[1]:
-		if !hasState(ctx, cfg, id, names[0]) && hasState(ctx, cfg, id, names[1]) {
-			return legacy, nil
+		for _, prefix := range slices.Compact([]string{cmp.Or(w.Prefix, DefaultPrefix), DefaultPrefix}) {
+			if hasState(ctx, cfg, id, names[0], prefix) {
+				break
+			}
+			if hasState(ctx, cfg, id, names[1], prefix) {
+				return legacy, nil
+			}
 		}
 		if begun, _ := hasKeys(ctx, cfg, id, names[0], migrating(names[1])); begun {
 			return Choice{}, &MigratingError{From: names[1], To: names[0], Region: region}
@@ -293,10 +300,10 @@ func bucketExists(ctx context.Context, client *s3.Client, bucket string) (bool, 
 	return false, &RequestError{Bucket: bucket, Doing: "look for", Err: err}
 }
 
-// hasState tells whether a bucket holds anything under the default prefix. A
+// hasState tells whether a bucket holds anything under a prefix. A
 // bucket that cannot be looked into counts as used.
-func hasState(ctx context.Context, cfg aws.Config, account, bucket string) bool {
-	has, err := hasKeys(ctx, cfg, account, bucket, DefaultPrefix+"/")
+func hasState(ctx context.Context, cfg aws.Config, account, bucket, prefix string) bool {
+	has, err := hasKeys(ctx, cfg, account, bucket, prefix+"/")
 	return has || err != nil
 }
 

@@ -183,9 +183,9 @@ func TestResolve(t *testing.T) { // (T-1201)
 		want   Choice // its Notice is only whether there is one
 		err    string
 	}{
-		{"the input first (S-10)", Wanted{"a", "b", "c"}, nil, Choice{"a", FromInput, ""}, ""},
-		{"then the environment (S-10)", Wanted{"", "b", "c"}, nil, Choice{"b", FromEnvironment, ""}, ""},
-		{"then cdk.json (S-10)", Wanted{"", "", "c"}, nil, Choice{"c", FromCDKJSON, ""}, ""},
+		{"the input first (S-10)", Wanted{"a", "b", "c", ""}, nil, Choice{"a", FromInput, ""}, ""},
+		{"then the environment (S-10)", Wanted{"", "b", "c", ""}, nil, Choice{"b", FromEnvironment, ""}, ""},
+		{"then cdk.json (S-10)", Wanted{"", "", "c", ""}, nil, Choice{"c", FromCDKJSON, ""}, ""},
 		{
 			"the default name (S-11)", Wanted{},
 			func(c *cloud) { c.AddBucket(current, "us-east-1", "") },
@@ -215,6 +215,15 @@ func TestResolve(t *testing.T) { // (T-1201)
 			"the default name, denied (S-12)", Wanted{},
 			func(c *cloud) { c.AddBucket(current, "us-east-1", "999999999999") },
 			Choice{current, FromDefault, ""}, "",
+		},
+		{
+			"the legacy name has what is under the run's prefix (S-12)", Wanted{Prefix: "team"},
+			func(c *cloud) {
+				c.AddBucket(current, "us-east-1", "")
+				c.AddBucket(legacy, "eu-west-1", "")
+				c.PutObject(legacy, "team/Shop/eu-west-1/state.json", nil)
+			},
+			Choice{legacy, FromLegacyDefault, "notice"}, "",
 		},
 		{
 			"only the legacy name (S-12)", Wanted{},
@@ -274,7 +283,7 @@ func TestResolve(t *testing.T) { // (T-1201)
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
-			if tt.wanted != (Wanted{}) && len(c.requests()) > 0 {
+			if tt.wanted.CDKJSON != "" && len(c.requests()) > 0 {
 				t.Error("a bucket that was named was looked for")
 			}
 		})

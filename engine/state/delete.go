@@ -158,7 +158,7 @@ func (k *Stack) delete(ctx context.Context, read ETag, found Remains, unread boo
 	if err := k.store.remove(ctx, pending); err != nil {
 		return err
 	}
-	k.store.purgeOrWarn(ctx, pending)
+	k.store.Purge(ctx, pending)
 	return nil
 }
 

@@ -217,7 +217,7 @@ func (k *Stack) DeleteJournal(ctx context.Context) error {
 	if err := k.store.remove(ctx, key); err != nil {
 		return k.journaling("delete", err)
 	}
-	k.store.purgeOrWarn(ctx, key)
+	k.store.Purge(ctx, key)
 	return nil
 }
 

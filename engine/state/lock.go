@@ -226,6 +226,6 @@ func (k *Stack) ForceUnlock(ctx context.Context) (holder *LockRecord, there bool
 			return r, there, fmt.Errorf("unlock stack %s in %s: %w", k.Name, k.Region, err)
 		}
 	}
-	k.store.purgeOrWarn(ctx, k.key(lockName))
+	k.store.Purge(ctx, k.key(lockName))
 	return r, there, nil // what cannot be read can be removed all the same
 }

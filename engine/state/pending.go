@@ -211,7 +211,7 @@ func (k *Stack) RemovePending(ctx context.Context) error {
 	if err := k.store.remove(ctx, key); err != nil {
 		return fmt.Errorf("remove the open operations of stack %s in %s: %w", k.Name, k.Region, err)
 	}
-	k.store.purgeOrWarn(ctx, key)
+	k.store.Purge(ctx, key)
 	return nil
 }
 

@@ -92,12 +92,12 @@ func (s *Store) purgeAll(ctx context.Context, prefix string, wanted func(key str
 	return s.removeVersions(ctx, old)
 }
 
-// purgeOrWarn purges, and says once a run when it may not.
-func (s *Store) purgeOrWarn(ctx context.Context, key string) {
+// Purge removes the earlier versions of an object, and says once a run when it may not.
+func (s *Store) Purge(ctx context.Context, key string) {
 	s.unpurged(key, s.purge(ctx, key))
 }
 
-// purgeFolder is purgeOrWarn for objects in a folder.
+// purgeFolder is Purge for objects in a folder.
 func (s *Store) purgeFolder(ctx context.Context, folder string, wanted func(key string) bool) {
 	s.unpurged(folder, s.purgeAll(ctx, folder, wanted))
 }

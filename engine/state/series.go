@@ -234,7 +234,7 @@ func (s *series[D]) send(next D, body []byte, etag ETag) (ETag, error) {
 		err = nil
 	}
 	if err == nil {
-		s.store.purgeOrWarn(s.writing, s.key)
+		s.store.Purge(s.writing, s.key)
 	}
 	return Absent, err
 }

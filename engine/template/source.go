@@ -32,7 +32,10 @@ func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Obj
 	return all
 }
 
-var assetHash = regexp.MustCompile(`[/:][0-9a-f]{64}`)
+var (
+	assetHash   = regexp.MustCompile(`[/:][0-9a-f]{64}`)
+	substituted = regexp.MustCompile(`\$\{[\w.:]+\}`)
+)
 
 // source evaluates all but the functions whose result would be a mask, or cannot be told
 // without a secret.
@@ -58,6 +61,13 @@ func (e *evaluation) source(v any, at *place) any {
 		out := &value.Object{}
 		for name, member := range v.All() {
 			out.Set(name, e.source(member, at))
+		}
+		if v.Has("Fn::Sub") { // its text refers to more
+			for _, name := range substituted.FindAllString(value.JSON(v), -1) {
+				if part, err := e.value(value.NewObject("Fn::Sub", name), at); err == nil && !special(part) {
+					out.Set(name, part)
+				}
+			}
 		}
 		return out
 	}

@@ -33,6 +33,8 @@ var ErrNoResponse = errors.New("no response yet")
 type Bucket struct {
 	Client *s3.Client // of the bucket's own region
 	Name   string
+	// Purge, when set, removes the versions that a delete leaves of a key: answers hold secrets.
+	Purge func(ctx context.Context, key string)
 }
 
 var _ Responses = Bucket{}
@@ -88,6 +90,9 @@ func (b Bucket) Read(ctx context.Context, key string) ([]byte, error) {
 
 // Delete implements Responses.
 func (b Bucket) Delete(ctx context.Context, key string) error {
-	_, err := b.Client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: aws.String(b.Name), Key: &key})
+	out, err := b.Client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: aws.String(b.Name), Key: &key})
+	if err == nil && out.VersionId != nil && b.Purge != nil {
+		b.Purge(ctx, key)
+	}
 	return err
 }

@@ -147,7 +147,7 @@ func (s *Server) Answer(ctx context.Context, region string, form url.Values) (ou
 	call := call{s, ctx, region, form}
 	name := form.Get("StackName")
 	action := form.Get("Action")
-	if answer := answers[action]; answer != nil && (name == "" || s.knows(region, name) || s.o.Upstream == nil || form.Get("ChangeSetType") == "IMPORT") {
+	if answer := answers[action]; answer != nil && (name == "" || s.knows(region, name) || s.o.Upstream == nil || form.Get("ChangeSetType") == "IMPORT" || action == "DeleteChangeSet") {
 		if form.Get("ChangeSetType") == "CREATE" || action == "GetTemplate" && form.Get("ChangeSetName") != "" {
 			return nil, false, nil // the expansion of a macro
 		}

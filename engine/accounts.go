@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -46,7 +47,7 @@ func (e *RoleError) Remedy() string {
 // ofAccount is the engine of another account.
 func (e *Engine) ofAccount(a Account) *Engine {
 	config := e.config
-	config.AWS, config.RoleARN, config.Bucket, config.Others = a.AWS, a.RoleARN, state.Wanted{}, nil
+	config.AWS, config.RoleARN, config.Bucket, config.Others = a.AWS, a.RoleARN, state.Wanted{Prefix: config.Prefix}, nil
 	o := New(config)
 	o.account = func(context.Context) (string, error) { return a.ID, nil } // a role is of one account
 	o.named, o.publishing, o.locks = a.ID, e.publishing, e.locks
@@ -115,7 +116,7 @@ func (e *Engine) checkAccounts(ctx context.Context, sel *selected) error {
 		}
 	}
 	for _, p := range sel.portions {
-		if p.e != e && e.config.Bucket != (state.Wanted{}) {
+		if named := e.config.Bucket; p.e != e && cmp.Or(named.Input, named.Environment, named.CDKJSON) != "" {
 			return &InputError{
 				What: fmt.Sprintf("a state bucket is named, and stack %s is of another account (%s), whose state is in a bucket of its own", p.targets[0].Name, p.e.named),
 				Next: "leave state-bucket, CDKD_STATE_BUCKET and context.cdkd.stateBucket away, so that each account's bucket is its default one; or make a step for each account",

@@ -490,8 +490,9 @@ func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[
 	if err := remove(false); err != nil {
 		return err
 	}
-	if err := d.cleanUp(ctx, d.pace(d.e.config.Window.Draining())); err != nil || len(last) == 0 {
-		return err
+	named := len(d.res.Unaddressed)
+	if err := d.cleanUp(ctx, d.pace(d.e.config.Window.Draining())); err != nil || len(last) == 0 || len(d.res.Unaddressed) > named {
+		return err // an old copy that stays keeps what it needs
 	}
 	return remove(true)
 }

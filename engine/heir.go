@@ -51,14 +51,14 @@ var spread = map[string]struct {
 
 // unshared is a row of such a type without the resources on which rows that stay have put
 // the same, nil when none is left. by is one of those rows.
-func (d *deployment) unshared(row *state.Resource, going map[string]*state.Resource) (rest *state.Resource, by string) {
+func (d *deployment) unshared(logicalID string, row *state.Resource, going map[string]*state.Resource) (rest *state.Resource, by string) {
 	d.world.mu.Lock()
 	defer d.world.mu.Unlock()
 	kind, properties := spread[row.ResourceType], row.Properties.Clone()
 	for _, on := range kind.on {
 		left := slices.DeleteFunc(slices.Clone(properties.List(on)), func(target any) bool {
 			for id, other := range d.world.record.Resources {
-				if going[id] == nil && other.ResourceType == row.ResourceType && other.Properties.String(kind.which) == properties.String(kind.which) &&
+				if id != logicalID && going[id] == nil && other.ResourceType == row.ResourceType && other.Properties.String(kind.which) == properties.String(kind.which) &&
 					slices.ContainsFunc(other.Properties.List(on), func(v any) bool { return value.Equal(v, target) }) {
 					by = id
 					return true
@@ -92,7 +92,7 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 	}
 	for _, id := range gone {
 		heir := d.heir(id, rows[id], rows)
-		if rest, by := d.unshared(rows[id], rows); rest != nil {
+		if rest, by := d.unshared(id, rows[id], rows); rest != nil {
 			rows[id], heir = rest, ""
 		} else if by != "" {
 			heir = by

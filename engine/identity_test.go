@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
+	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -102,14 +103,21 @@ func TestPolicyIsTakenOffWhatItsHeirDoesNotName(t *testing.T) {
 		s.want(s.run().deploy(), result.Success)
 		s.edit(`"Old"`, `"New"`)
 		s.edit(both, `{"Ref": "`+stays+`"}`)
-		s.want(s.run().deploy(), result.Success)
-		c := sqs.NewFromConfig(s.Config())
-		for _, url := range answered(c.ListQueues(t.Context(), nil)).QueueUrls {
-			policy := answered(c.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []types.QueueAttributeName{"All"}})).Attributes["Policy"]
-			if (policy != "") != strings.HasSuffix(url, stays) {
-				t.Errorf("it is for %s, and %s has %q", stays, url, policy)
+		wantOn := func(suffix string) {
+			c := sqs.NewFromConfig(s.Config())
+			for _, url := range answered(c.ListQueues(t.Context(), nil)).QueueUrls {
+				policy := answered(c.GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []types.QueueAttributeName{"All"}})).Attributes["Policy"]
+				if (policy != "") != strings.HasSuffix(url, suffix) {
+					t.Errorf("it is for %s, and %s has %q", stays, url, policy)
+				}
 			}
 		}
+		s.edit(`"New"`, `"Bad": {"Type": "AWS::SNS::Topic", "DependsOn": "New"}, "New"`)
+		s.AddFault(sandbox.Fault{Action: "CreateTopic", Status: 400, Code: "InvalidParameter", Count: 1})
+		s.want(s.run().deployWith(engine.DeployOptions{}), result.Failed)
+		wantOn("")
+		s.want(s.run().deploy(), result.Success)
+		wantOn(stays)
 	}
 }
 

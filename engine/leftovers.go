@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
@@ -166,8 +167,12 @@ func (d *deployment) earlierLeftovers(ctx context.Context) ([]leftover, error) {
 	var left []leftover
 	for _, l := range d.pending.earlier {
 		row, now := l.Row(), d.world.row(l.LogicalID)
-		if l.Reason == state.LeftReplaced && now != nil && (plan.Keeps(now.UpdateReplacePolicy) || now.UpdateReplacePolicy == "Snapshot") {
-			row.UpdateReplacePolicy = now.UpdateReplacePolicy // added since, to save it
+		if l.Reason == state.LeftReplaced && now != nil && !slices.Contains([]string{"", "Delete", row.UpdateReplacePolicy}, now.UpdateReplacePolicy) {
+			// It was added since, to save the old copy, and the row that says so may go first.
+			row.UpdateReplacePolicy, l.Previous = now.UpdateReplacePolicy, row
+			if err := d.changePending(ctx, func(p *state.Pending) { p.Leave(l) }); err != nil {
+				return nil, err
+			}
 		}
 		holder := ""
 		if !isCustom(l.ResourceType) {

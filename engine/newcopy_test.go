@@ -72,11 +72,13 @@ func TestDestroyDeletesAnOldCopyBeforeWhatItIsIn(t *testing.T) {
 	s.edit(`"old"}}`, `"new"}}, "Bad": {"Type": "AWS::SQS::Queue", "DependsOn": "Place"}`)
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeValue"})
 	s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
-	s.AddFault(sandbox.Fault{Action: "DeleteParameter", Status: 400, Code: "ValidationException"})
+	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Nth: 2, Count: 1, Status: 400, Code: "InvalidParameter"})
 	s.want(s.run().destroy(), result.Partial)
-	if s.count("DeleteTopic") != 2 {
+	if s.count("DeleteParameter") > 0 {
 		t.Error(s.log.String())
 	}
+	s.want(s.run().destroy(), result.Success)
+	s.wantOnce("DeleteParameter")
 }
 
 func TestRollbackFinishesTheDeleteOfANewCopy(t *testing.T) {

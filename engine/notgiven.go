@@ -87,8 +87,7 @@ func (d *deployment) handDown(child *target, before map[string]string) {
 			continue
 		}
 		// Of an attribute that is as it was, only the mask is known on both sides.
-		same := child.Parameters[name] == secret.Masked && before[name] == secret.Masked && len(suppliedTo(v, d.t)) == 0 &&
-			!(d.remasked[child.parentLogicalID] && holdsReference(v))
+		same := child.Parameters[name] == secret.Masked && before[name] == secret.Masked && len(suppliedTo(v, d.t)) == 0
 		if !same && (slices.Contains(child.Hidden, name) || before[name] != child.Parameters[name]) {
 			child.renewed = append(child.renewed, name)
 		}

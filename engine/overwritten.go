@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -20,7 +21,11 @@ func (d *deployment) noteOverwritten() {
 		if op.ChangeType != state.OpCreate || row == nil {
 			continue
 		}
-		if id := d.heir(op.LogicalID, row, nil); id != "" {
+		_, shared := d.unshared(op.LogicalID, row, nil)
+		if d.asRead.Row(shared) == nil {
+			shared = "" // it is as new
+		}
+		if id := cmp.Or(d.heir(op.LogicalID, row, nil), shared); id != "" {
 			d.overwritten(id, row)
 		}
 	}

@@ -27,7 +27,6 @@ type planned struct {
 	feeds     map[string][]string // what the exports mention, by their names
 	told      map[string]evaluated
 	readopted bool                // the record is not what was read: orphans were taken back, or forgotten
-	remasked  map[string]bool     // resources with a mask that is made of something else than before
 	doubtful  map[string][]string // properties of which it is not known what AWS has
 	unmade    map[string]refusal  // what of the plan is known not to be done
 	below     []*deployment       // nested stacks, as far as they are planned with this one
@@ -40,7 +39,7 @@ type planned struct {
 // plan compares the stack with its record, which may be nil. It writes nothing.
 func (d *deployment) plan(ctx context.Context, record *state.Record) (*planned, error) {
 	t := d.t
-	p := &planned{remasked: map[string]bool{}, decisions: map[string]provider.Decision{}, world: d.newWorld(record), doubtful: d.doubtful(record)}
+	p := &planned{decisions: map[string]provider.Decision{}, world: d.newWorld(record), doubtful: d.doubtful(record)}
 	options := []template.Option{template.Secrets(d.e.config.Secrets), template.Hidden(t.Hidden...), template.Attributes(d.hasAttribute)}
 	options = append(options, template.Unknown(t.unknown...))
 	if d.tolerant != nil {
@@ -231,7 +230,7 @@ func (p *planned) desired(ctx context.Context, t target, recreate map[string]pla
 			DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy,
 			Supplied: p.supplied(ctx, r, t), Uncertain: p.doubtful[r.LogicalID],
 		}
-		p.keepMasks(ctx, &d)
+		p.keepMasks(ctx, &d, t)
 		for _, ref := range p.scope.References(r.LogicalID) {
 			if ref.Property != "" {
 				d.References[ref.Property] = append(d.References[ref.Property], plan.Reference{LogicalID: ref.LogicalID, Attribute: ref.Attribute})

@@ -25,7 +25,7 @@ func (p *planned) behindMasks(ctx context.Context, logicalID string) (same, chan
 	typ, known := schema.Lookup(row.ResourceType)
 	for name, now := range p.scope.Sources(ctx, logicalID, row.Properties).All() {
 		written := p.scope.Resource(logicalID).Properties.Value(name)
-		ofReference := holdsReference(written) && p.scope.Parameters(written) == nil
+		ofReference := strings.Contains(value.JSON(written), "{{resolve:") && p.scope.Parameters(written) == nil
 		switch was, kept := row.Sources.Get(name); {
 		case kept && value.Equal(was, now):
 			same = append(same, name)
@@ -38,18 +38,13 @@ func (p *planned) behindMasks(ctx context.Context, logicalID string) (same, chan
 
 // keepMasks takes for unchanged what only a secret's value would tell and is made of the
 // same as before, as a reference by itself is.
-func (p *planned) keepMasks(ctx context.Context, r *plan.Resource) {
-	same, changed := p.behindMasks(ctx, r.LogicalID)
-	if changed != nil {
-		p.remasked[r.LogicalID] = true
-	}
+func (p *planned) keepMasks(ctx context.Context, r *plan.Resource, t target) {
+	same, _ := p.behindMasks(ctx, r.LogicalID)
 	for _, name := range same {
-		if i := slices.Index(r.Unresolved, name); i >= 0 {
+		untold := slices.ContainsFunc(p.scope.Parameters(r.Written.Value(name)), func(parameter string) bool { return slices.Contains(t.unknown, parameter) })
+		if i := slices.Index(r.Unresolved, name); i >= 0 && !untold {
 			r.Properties.Set(name, p.world.row(r.LogicalID).Properties.Value(name))
 			r.Unresolved = slices.Delete(r.Unresolved, i, i+1)
 		}
 	}
 }
-
-// holdsReference tells whether a template has written a dynamic reference, in pieces too.
-func holdsReference(written any) bool { return strings.Contains(value.JSON(written), "{{resolve:") }

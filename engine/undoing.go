@@ -356,8 +356,8 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	if u.forbidden != nil {
 		return &skip{reason: fmt.Sprintf("it was kept: %v", u.forbidden)}
 	}
-	if heir := u.heir(op.LogicalID, row, nil); heir != "" { // what it was answered with was there before
-		err := u.giveBack(ctx, row, u.heir(op.LogicalID, row, u.going))
+	if _, shared := u.unshared(op.LogicalID, row, u.going); shared != "" || u.heir(op.LogicalID, row, nil) != "" { // it was there before
+		err := u.giveBack(ctx, row, cmp.Or(u.heir(op.LogicalID, row, u.going), shared))
 		if err == nil || is[*skip](err) {
 			u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
 		}

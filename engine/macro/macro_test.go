@@ -171,7 +171,7 @@ func TestExpandRefuses(t *testing.T) {
 		{"what comes back is no template (T-85)", formation{statuses: []string{"CREATE_COMPLETE"}, processed: "Resources: {}"}, sam, "what came back: template sam.json: not JSON", "correct", 1},
 		{"resources are no object (T-85)", formation{statuses: []string{"CREATE_COMPLETE"}, processed: `{"Resources": []}`}, sam, "Resources: want an object", "correct", 1},
 		{"it is too long (T-82)", formation{}, `{"Transform": "M", "Description": "` + strings.Repeat("x", 1<<20) + `"}`, "CloudFormation takes 1048576", "correct", 0},
-		{"the caller must not", formation{denied: "CreateChangeSet"}, sam, "AccessDenied", "allow cloudformation:CreateChangeSet", 1},
+		{"the caller must not", formation{denied: "CreateChangeSet"}, sam, "AccessDenied", "allow cloudformation:CreateChangeSet", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			tr := try(t, &c.f)

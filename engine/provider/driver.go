@@ -223,6 +223,9 @@ func (d *Driver) Delete(ctx context.Context, r *Request) (Deleted, error) {
 	if r.PhysicalID == "" {
 		return Deleted{}, fmt.Errorf("delete %s (%s): no physical id is recorded", r.LogicalID, r.Type)
 	}
+	if err := inRegion(r); err != nil {
+		return Deleted{}, err
+	}
 	if err := d.res.Delete(ctx, r); err != nil {
 		if err = d.gone(r, err); errors.Is(err, ErrNotFound) {
 			return Deleted{}, nil
@@ -400,6 +403,15 @@ func (d *Driver) settle(ctx context.Context, r *Request, needed bool) (unsettled
 	return "", nil
 }
 
+// inRegion refuses a resource whose ARN is of another region than would be asked. A
+// subscription is asked for in that of its topic.
+func inRegion(r *Request) error {
+	if id, _ := arn.Parse(r.PhysicalID); id.Region != "" && id.Region != r.Session.Config.Region && r.Type != "AWS::SNS::Subscription" {
+		return &RegionError{LogicalID: r.LogicalID, Client: r.Session.Config.Region, Recorded: id.Region}
+	}
+	return nil
+}
+
 // gone turns an error that says that the resource does not exist into
 // ErrNotFound, unless the client may have looked in the wrong region.
 func (d *Driver) gone(r *Request, err error) error {
@@ -408,10 +420,6 @@ func (d *Driver) gone(r *Request, err error) error {
 	}
 	if in := r.Session.Config.Region; r.Stack.Region != "" && in != r.Stack.Region {
 		return &RegionError{LogicalID: r.LogicalID, Client: in, Recorded: r.Stack.Region}
-	}
-	// A subscription is made, and asked for, in the region of its topic.
-	if id, _ := arn.Parse(r.PhysicalID); id.Region != "" && id.Region != r.Session.Config.Region && r.Type != "AWS::SNS::Subscription" {
-		return &RegionError{LogicalID: r.LogicalID, Client: r.Session.Config.Region, Recorded: id.Region}
 	}
 	if errors.Is(err, ErrNotFound) {
 		return err

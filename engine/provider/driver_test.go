@@ -369,8 +369,8 @@ func TestRetriedCreateIsResumedNotRepeated(t *testing.T) {
 			[]string{"create shop-thing", "find", "putPolicy 1", "wait", "attributes box-1"}, true},
 		{"so is one that no schedule repeats", map[string][]error{"create": {&statusError{0}}},
 			[]string{"create shop-thing", "find", "putPolicy 1", "wait", "attributes box-1"}, true},
-		{"a search that fails finds nothing", map[string][]error{"create": {&statusError{500}}, "find": {refusedWith("X")}},
-			[]string{"create shop-thing", "find", "create shop-thing", "putPolicy 1", "wait", "attributes box-1"}, true},
+		{"a search that fails is made again", map[string][]error{"create": {&statusError{500}}, "find": {refusedWith("X")}},
+			[]string{"create shop-thing", "find", "find", "putPolicy 1", "wait", "attributes box-1"}, true},
 		{"a refusal is final", map[string][]error{"create": {refusedWith("Bad")}}, []string{"create shop-thing"}, false},
 	} {
 		t.Run(c.rule, func(t *testing.T) {

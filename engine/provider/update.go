@@ -12,6 +12,9 @@ func (d *Driver) Update(ctx context.Context, r *Request) (Updated, error) {
 	if r.PhysicalID == "" {
 		return Updated{}, fmt.Errorf("update %s (%s): no physical id is recorded", r.LogicalID, r.Type)
 	}
+	if err := inRegion(r); err != nil {
+		return Updated{}, err
+	}
 	diff := Compare(r.Previous, r.Properties)
 	var changed []Satellite
 	rest := diff

@@ -64,8 +64,8 @@ func (e *evaluation) source(v any, at *place) any {
 		}
 		if v.Has("Fn::Sub") { // its text refers to more
 			for _, name := range substituted.FindAllString(value.JSON(v), -1) {
-				if part, err := e.value(value.NewObject("Fn::Sub", name), at); err == nil && !special(part) {
-					out.Set(name, part)
+				if part, err := e.value(value.NewObject("Fn::Sub", name), at); err == nil && resolve(part).Masked == nil {
+					out.Set(name, resolve(part).Stored)
 				}
 			}
 		}

@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -198,5 +199,13 @@ func TestANestedFilterGoesBeforeItsScope(t *testing.T) {
 	_, err := provider.Drive(describe(t, r.Type), nil).Update(t.Context(), r)
 	if sent := rec.take(); err != nil || len(sent) != 2 || !strings.Contains(sent[1].text, "FilterPolicyScope") {
 		t.Errorf("%v: %v", sent, err)
+	}
+}
+
+// SNS answers the delete of a topic that it does not have with success.
+func TestTopicOfAnotherRegion(t *testing.T) {
+	r := &provider.Request{Session: startRecorder(t).session(), Stack: stack, Type: "AWS::SNS::Topic", PhysicalID: "arn:aws:sns:us-west-2:123456789012:t"}
+	if _, err := provider.Drive(describe(t, r.Type), nil).Delete(t.Context(), r); !errors.As(err, new(*provider.RegionError)) {
+		t.Errorf("got %v", err)
 	}
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/sns"
+	"github.com/aws/aws-sdk-go-v2/service/sns/types"
+
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -90,4 +93,21 @@ func TestRollbackFinishesTheDeleteOfANewCopy(t *testing.T) {
 		t.Error(s.log.String())
 	}
 	s.wantSettled()
+}
+
+// A replacement back to the first name is answered with the first copy, which no rollback
+// may take for a new one.
+func TestRollbackKeepsTheFirstCopy(t *testing.T) {
+	s := startCopied(t)
+	s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
+	s.edit(`"new"`, `"old"`)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Nth: 2, Count: 1, Status: 400, Code: "ValidationException"})
+	if st := s.run().deployWith(engine.DeployOptions{}); !st.RollbackIncomplete {
+		t.Fatal(s.log.String())
+	}
+	s.rollBack()
+	topics := answered(sns.NewFromConfig(s.Config()).ListTopics(t.Context(), nil)).Topics
+	if !slices.ContainsFunc(topics, func(topic types.Topic) bool { return strings.HasSuffix(*topic.TopicArn, ":old") }) {
+		t.Error(s.log.String())
+	}
 }

@@ -330,7 +330,10 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 	case op.ResourceType == nestedType:
 		return u.revertNested(ctx, op)
 	case replaced && row.PhysicalID == op.Previous.PhysicalID && (!sameID || value.Equal(row.Properties, op.Previous.Properties)):
-		if l := u.leftBefore(rowOf(op.ResourceType, op.PhysicalID, op.Properties)); l != nil && !l.Is(row) && u.forbidden == nil {
+		// What was left before the run is an old copy that it was answered with, and an earlier part of the journal takes back.
+		began := state.RunBegan(u.run)
+		l := u.leftBefore(rowOf(op.ResourceType, op.PhysicalID, op.Properties), began)
+		if l != nil && !began.IsZero() && !l.Is(row) && !plan.Keeps(l.UpdateReplacePolicy) && u.forbidden == nil {
 			return u.deleteOrPutOff(ctx, op, l)
 		}
 		return nil // undone already

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/retry"
@@ -39,7 +40,7 @@ func (u *undoing) letGo(ctx context.Context, op *state.Operation, row *state.Res
 
 // mayGo tells whether a new copy is to be deleted when back is recorded in its place.
 func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *state.Resource, sent authorship.Create) (bool, error) {
-	if sameCopy(back, row) || u.own && u.leftBefore(row) != nil || u.heir(op.LogicalID, row, nil) != "" {
+	if sameCopy(back, row) || u.own && u.leftBefore(row, time.Time{}) != nil || u.heir(op.LogicalID, row, nil) != "" {
 		return false, nil
 	}
 	if row.UpdateReplacePolicy == "Retain" {
@@ -64,11 +65,11 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 	return true, nil
 }
 
-// leftBefore is the row of a resource that an earlier run left to be deleted, nil for
-// any other.
-func (u *undoing) leftBefore(what *state.Resource) *state.Resource {
+// leftBefore is the row of a resource that an earlier run left to be deleted, at a time
+// or later; nil for any other.
+func (u *undoing) leftBefore(what *state.Resource, since time.Time) *state.Resource {
 	for _, l := range u.pending.earlier {
-		if row := l.Row(); row.Is(what) && !isCustom(row.ResourceType) {
+		if row := l.Row(); row.Is(what) && !isCustom(row.ResourceType) && l.Since >= since.UnixMilli() {
 			return row
 		}
 	}

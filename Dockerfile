@@ -23,7 +23,7 @@ ARG VERSION=dev TARGETOS TARGETARCH
 RUN CGO_ENABLED=0 GOOS=$TARGETOS GOARCH=$TARGETARCH go build \
 	-trimpath -buildvcs=false -tags release,timetzdata \
 	-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l \
-	-ldflags "-s -w -buildid= -X main.version=$VERSION" \
+	-ldflags "-s -w -funcalign=16 -buildid= -X main.version=$VERSION" \
 	-o /image/cdkd-action ./cmd/action
 RUN mkdir -p /image/etc/ssl/certs && \
 	cp /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ && \

@@ -79,9 +79,10 @@ var unsupported = map[string][]string{
 }
 
 // mistaken are the assemblies with a property that the schema of its type does not
-// have. CloudFormation refuses the first as well; the second is newer than the
-// schema that is embedded.
+// have, or a reference that leads nowhere. CloudFormation refuses them as well, but for
+// the last, which is newer than the schema that is embedded.
 var mistaken = map[string]string{
+	"cdkd-local-start-api":                  `there is no resource "ImportedAuthFn"`,
 	"cdkd-route53":                          "AWS::Route53::HostedZone has no property HostedZoneFeatures.AcceleratedRecoveryStatus",
 	"sp-waf-cloudfront-ai-monetization-cdk": "AWS::WAFv2::WebACL has no properties MonetizationConfig, Rules.Action.Monetize",
 }
@@ -89,8 +90,6 @@ var mistaken = map[string]string{
 // broken are the assemblies whose templates a diff warns of, with what is wrong
 // in them.
 var broken = map[string]string{
-	"cdkd-local-start-api": "Fn::Sub names resources that the template does not have",
-
 	"app-automated-security-response-on-aws-source-solution_deploy": "nested stacks are given parameters that their templates do not have",
 }
 
@@ -161,7 +160,6 @@ var undeployed = map[string]string{
 	"cdkd-lambda-config-field-removal":                                              motoRuntime,
 	"cdkd-lambda-microvm-image":                                                     schema,
 	"cdkd-local-invoke-agentcore":                                                   images,
-	"cdkd-local-start-api":                                                          mistakes,
 	"chub-domain-redirect":                                                          outside,
 	"cp-the-simple-graphql-service-typescript":                                      motoAppSync,
 	"crd-tests-integration-elasticache-rg-readgap":                                  motoCaches,
@@ -227,7 +225,6 @@ const (
 	motoBuild       = "moto refuses build projects whose source or artifacts are a pipeline's, or that have none"
 	content         = "code or definitions are in buckets of others, or made by custom resources"
 	outside         = "templates or parameters name resources outside of the assembly"
-	mistakes        = "a template names resources that it does not have, which CloudFormation refuses, too"
 	sameName        = "two of its stacks make a policy of the same name"
 	acl             = "AWS refuses its ACL, made before buckets had owners"
 	schema          = "properties that the embedded schemas do not have, so that Cloud Control's emulator refuses them"

@@ -108,7 +108,7 @@ func judge(t *testing.T, e entry, err error) string {
 		if !strings.Contains(says, mistake) {
 			t.Errorf("got error %q, want one that says %q", says, mistake)
 		}
-		return "refused: properties that do not exist"
+		return "refused: properties or resources that do not exist"
 	case hasTypes:
 		got := unsupportedTypes(says)
 		if !slices.Equal(got, types) {

@@ -5,16 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
 
-	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -43,12 +39,6 @@ type undoing struct {
 	// foreign are the logical ids of what was left because it may be somebody
 	// else's: no journal may say that this stack made it.
 	foreign []string
-}
-
-// An unwanted is what a create made, or the new copy of a replacement.
-type unwanted struct {
-	op  *state.Operation
-	row *state.Resource
 }
 
 // clean tells whether everything was undone.
@@ -125,74 +115,6 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 	u.last = nil
 	u.tellDangling(completed)
 	return slices.DeleteFunc(left, func(op *state.Operation) bool { return slices.Contains(u.foreign, op.LogicalID) })
-}
-
-// takeDependents takes what depends on a resource out of what is deleted last.
-func (u *undoing) takeDependents(logicalID string) map[string]*unwanted {
-	taken := map[string]*unwanted{}
-	for id, other := range u.last {
-		if slices.Contains(other.row.Dependencies, logicalID) {
-			taken[id] = other
-			delete(u.last, id)
-			maps.Copy(taken, u.takeDependents(id))
-		}
-	}
-	return taken
-}
-
-// deleteAll deletes what was made, each after what depends on it.
-func (u *undoing) deleteAll(ctx context.Context, stop <-chan struct{}, completed []*state.Operation, last map[string]*unwanted) {
-	rows := map[string]*state.Resource{}
-	u.going = map[string]*state.Resource{}
-	var tasks []graph.Task
-	var order []string
-	for _, done := range completed {
-		id := done.LogicalID
-		if last[id] == nil || rows[id] != nil {
-			continue
-		}
-		op, row, undo := last[id].op, last[id].row, u.deleteNew
-		if op.ChangeType == state.OpCreate {
-			if row, undo = u.world.row(id), u.uncreate; row == nil {
-				continue // gone already
-			}
-			u.going[id] = row
-		}
-		rows[id], order = row, append(order, id)
-		tasks = append(tasks, graph.Task{ID: id, API: service(row.ResourceType), Run: func(ctx context.Context) error {
-			err := undo(ctx, op, row)
-			u.report(op, err)
-			if errors.As(err, new(*skip)) {
-				return nil
-			}
-			return err
-		}})
-	}
-	u.lookOver(ctx, u.doomed(u.going))
-	opt := u.pace(stop)
-	opt.KeepGoing = true
-	outcomes := graph.Run(ctx, tasks, deletion(order, rows), opt)
-	for _, id := range order {
-		switch outcomes[id].Status {
-		case graph.NotStarted:
-			u.report(last[id].op, errStopped)
-		case graph.Skipped:
-			u.report(last[id].op, errors.New("not deleted: something that depends on it is still there"))
-		}
-	}
-}
-
-// doomed are the rows that undoing their creates deletes, unless they turn out to
-// be somebody else's.
-func (u *undoing) doomed(rows map[string]*state.Resource) map[string]*state.Resource {
-	if u.forbidden != nil {
-		return nil
-	}
-	rows = maps.Clone(rows)
-	maps.DeleteFunc(rows, func(id string, row *state.Resource) bool {
-		return plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy) == "Retain" || slices.Contains(u.orphan, id)
-	})
-	return rows
 }
 
 func isClosed(c <-chan struct{}) bool {
@@ -349,180 +271,4 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return u.revive(ctx, op, row)
 	}
 	return u.revert(ctx, op, row, false)
-}
-
-// uncreate deletes what was created, or lets it go where it is to stay.
-func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.Resource) error {
-	if row.PhysicalID != op.PhysicalID {
-		return &skip{reason: fmt.Sprintf("the record names another resource by now, %s", row.PhysicalID)}
-	}
-	if u.forbidden != nil {
-		return &skip{reason: fmt.Sprintf("it was kept: %v", u.forbidden)}
-	}
-	if _, shared := u.unshared(op.LogicalID, row, u.going); shared != "" || u.heir(op.LogicalID, row, nil) != "" { // it was there before
-		err := u.giveBack(ctx, row, cmp.Or(u.heir(op.LogicalID, row, u.going), shared))
-		if err == nil || is[*skip](err) {
-			u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
-		}
-		return err
-	}
-	if err := u.elsewhere(ctx, op.LogicalID, row); err != nil {
-		return u.letElsewhere(op, row, err)
-	}
-	policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
-	if policy == "Retain" || slices.Contains(u.orphan, op.LogicalID) {
-		u.retained(op.LogicalID, row)
-		var displaced *state.Orphan
-		u.change(func(r *state.Record) {
-			if row.ResourceType == nestedType { // that has a record of its own
-				r.Remove(op.LogicalID)
-			} else {
-				displaced = r.Orphan(op.LogicalID, row, now())
-			}
-		})
-		if displaced != nil {
-			u.setAside(ctx, *displaced)
-		}
-		return nil
-	}
-	doubt, err := u.doubt(ctx, op.LogicalID, row, state.RunBegan(u.run))
-	if err != nil {
-		return err
-	}
-	if doubt != "" {
-		u.mu.Lock()
-		u.foreign = append(u.foreign, op.LogicalID)
-		u.mu.Unlock()
-		u.leave(op.LogicalID, row, doubt, state.RollbackResourceSkipped, op.ChangeType)
-		if u.own {
-			u.undone(op) // it is no longer a resource that was made
-		}
-		return nil
-	}
-	if row.ResourceType == nestedType {
-		if whole, err := u.madeByRun(ctx, op); !whole || err != nil {
-			return err
-		}
-	}
-	skipped, err := u.delete(ctx, op.LogicalID, row, retry.ForDelete(retry.Classifier{}), true)
-	if err != nil {
-		return u.letElsewhere(op, row, err)
-	}
-	if skipped != "" {
-		return &skip{reason: skipped}
-	}
-	u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
-	u.undone(op)
-	return nil
-}
-
-// setAside tells of a resource that an earlier rollback left, and that the record
-// has no room for beside the one that is left now.
-func (u *undoing) setAside(ctx context.Context, o state.Orphan) {
-	kept := state.Kept{LogicalID: o.LogicalID, ResourceType: o.State.ResourceType, PhysicalID: o.State.PhysicalID, KeptAt: o.OrphanedAt}
-	u.warn("%s (%s, %s), which an earlier rollback left, is on the stack's list of kept resources now: delete it, or import it", kept.LogicalID, kept.ResourceType, kept.PhysicalID)
-	if err := u.place.Retain(ctx, true, []state.Kept{kept}, state.NewRecord(u.t.Name, u.t.Region)); err != nil {
-		u.warn("%v", err)
-	}
-}
-
-// letElsewhere drops the row of a create that was answered with what another
-// stack has, and passes every other error on.
-func (u *undoing) letElsewhere(op *state.Operation, row *state.Resource, err error) error {
-	e, ok := errors.AsType[*ElsewhereError](err)
-	if !ok {
-		return err
-	}
-	u.givenAway(op.LogicalID, row, e)
-	u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
-	if u.own {
-		u.undone(op)
-	}
-	return nil
-}
-
-var errNoEcho = &skip{
-	reason: "it had a NoEcho value, which is not stored and so cannot be put back",
-	remedy: "deploy the version of the app that you want, with the value that the parameter is to have",
-}
-
-// hasMasks tells whether properties of a row were NoEcho values. They are equal
-// whatever they stand for.
-func hasMasks(row *state.Resource) bool {
-	return len(row.NoEchoLeaves) > 0 || strings.Contains(value.JSON(row.Properties), `"`+state.Masked+`"`)
-}
-
-// back is the request that brings a resource back to what it was before op.
-func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Resource) (*provider.Request, provider.Decision, error) {
-	if hasMasks(op.Previous) {
-		return nil, provider.Decision{}, errNoEcho
-	}
-	decision, err := u.router.Recorded(op.LogicalID, op.Previous.ResourceType, op.Previous.ProvisionedBy)
-	if err != nil {
-		return nil, decision, err
-	}
-	before, err := u.scope.ResolveRecorded(ctx, op.Previous.Properties)
-	if err != nil {
-		return nil, decision, fmt.Errorf("resolve the references in its previous properties: %w", err)
-	}
-	req := u.request(op.LogicalID, op.Previous.ResourceType)
-	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
-	req.Properties, req.Previous = before.Clear.(*value.Object), row.Properties
-	u.name(req)
-	return req, decision, nil
-}
-
-// revert updates a resource back to the properties that it had. Where the update
-// failed, AWS may have either.
-func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Resource, unsure bool) error {
-	if !hasMasks(op.Previous) && value.Equal(row.Properties, op.Previous.Properties) {
-		u.change(func(r *state.Record) { r.Set(op.LogicalID, previous(op, row.PhysicalID)) }) // only policies differ
-		return nil
-	}
-	req, decision, err := u.back(ctx, op, row)
-	if err != nil {
-		return err
-	}
-	req.Unsure, req.Rollback = unsure, true
-	open := state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row,
-		Properties: op.Previous.Properties, ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy}
-	if unsure { // what stays open is the update that failed
-		open.Previous, open.Properties = op.Previous, row.Properties
-	}
-	f := u.depart(req, open)
-	f.unsure = unsure
-	var updated provider.Updated
-	var effect provider.Effect
-	ev := Event{Action: plan.Update, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Rollback: true}
-	err = u.deployment.operation(ctx, ev, u.limit(op.ResourceType), func(ctx context.Context) (string, error) {
-		var err error
-		updated, err = u.provider(decision, retry.ForCreate(retry.Classifier{})).Update(provider.Observing(ctx, &effect), req)
-		return updated.PhysicalID, err
-	})
-	u.arrive(f, err)
-	if err != nil {
-		if !unsure {
-			u.halfUpdated(err, effect.Had(), f, op)
-		}
-		return err
-	}
-	if err := u.noteSuperseded(ctx, op, row, updated.PhysicalID); err != nil {
-		u.warn("%v", err)
-	}
-	u.change(func(r *state.Record) {
-		row := previous(op, cmp.Or(updated.PhysicalID, row.PhysicalID))
-		if updated.Attributes != nil {
-			row.Attributes = u.redact(updated.Attributes)
-		}
-		r.Set(op.LogicalID, row)
-	})
-	return u.superseded(ctx, op, row)
-}
-
-// previous is the row before an operation, with the id that the resource has
-// now.
-func previous(op *state.Operation, physicalID string) *state.Resource {
-	row := op.Previous.Clone()
-	row.PhysicalID = physicalID
-	return row
 }

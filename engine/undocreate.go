@@ -1,0 +1,179 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// An unwanted is what a create made, or the new copy of a replacement.
+type unwanted struct {
+	op  *state.Operation
+	row *state.Resource
+}
+
+// takeDependents takes what depends on a resource out of what is deleted last.
+func (u *undoing) takeDependents(logicalID string) map[string]*unwanted {
+	taken := map[string]*unwanted{}
+	for id, other := range u.last {
+		if slices.Contains(other.row.Dependencies, logicalID) {
+			taken[id] = other
+			delete(u.last, id)
+			maps.Copy(taken, u.takeDependents(id))
+		}
+	}
+	return taken
+}
+
+// deleteAll deletes what was made, each after what depends on it.
+func (u *undoing) deleteAll(ctx context.Context, stop <-chan struct{}, completed []*state.Operation, last map[string]*unwanted) {
+	rows := map[string]*state.Resource{}
+	u.going = map[string]*state.Resource{}
+	var tasks []graph.Task
+	var order []string
+	for _, done := range completed {
+		id := done.LogicalID
+		if last[id] == nil || rows[id] != nil {
+			continue
+		}
+		op, row, undo := last[id].op, last[id].row, u.deleteNew
+		if op.ChangeType == state.OpCreate {
+			if row, undo = u.world.row(id), u.uncreate; row == nil {
+				continue // gone already
+			}
+			u.going[id] = row
+		}
+		rows[id], order = row, append(order, id)
+		tasks = append(tasks, graph.Task{ID: id, API: service(row.ResourceType), Run: func(ctx context.Context) error {
+			err := undo(ctx, op, row)
+			u.report(op, err)
+			if errors.As(err, new(*skip)) {
+				return nil
+			}
+			return err
+		}})
+	}
+	u.lookOver(ctx, u.doomed(u.going))
+	opt := u.pace(stop)
+	opt.KeepGoing = true
+	outcomes := graph.Run(ctx, tasks, deletion(order, rows), opt)
+	for _, id := range order {
+		switch outcomes[id].Status {
+		case graph.NotStarted:
+			u.report(last[id].op, errStopped)
+		case graph.Skipped:
+			u.report(last[id].op, errors.New("not deleted: something that depends on it is still there"))
+		}
+	}
+}
+
+// doomed are the rows that undoing their creates deletes, unless they turn out to
+// be somebody else's.
+func (u *undoing) doomed(rows map[string]*state.Resource) map[string]*state.Resource {
+	if u.forbidden != nil {
+		return nil
+	}
+	rows = maps.Clone(rows)
+	maps.DeleteFunc(rows, func(id string, row *state.Resource) bool {
+		return plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy) == "Retain" || slices.Contains(u.orphan, id)
+	})
+	return rows
+}
+
+// uncreate deletes what was created, or lets it go where it is to stay.
+func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.Resource) error {
+	if row.PhysicalID != op.PhysicalID {
+		return &skip{reason: fmt.Sprintf("the record names another resource by now, %s", row.PhysicalID)}
+	}
+	if u.forbidden != nil {
+		return &skip{reason: fmt.Sprintf("it was kept: %v", u.forbidden)}
+	}
+	if _, shared := u.unshared(op.LogicalID, row, u.going); shared != "" || u.heir(op.LogicalID, row, nil) != "" { // it was there before
+		err := u.giveBack(ctx, row, cmp.Or(u.heir(op.LogicalID, row, u.going), shared))
+		if err == nil || is[*skip](err) {
+			u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
+		}
+		return err
+	}
+	if err := u.elsewhere(ctx, op.LogicalID, row); err != nil {
+		return u.letElsewhere(op, row, err)
+	}
+	policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
+	if policy == "Retain" || slices.Contains(u.orphan, op.LogicalID) {
+		u.retained(op.LogicalID, row)
+		var displaced *state.Orphan
+		u.change(func(r *state.Record) {
+			if row.ResourceType == nestedType { // that has a record of its own
+				r.Remove(op.LogicalID)
+			} else {
+				displaced = r.Orphan(op.LogicalID, row, now())
+			}
+		})
+		if displaced != nil {
+			u.setAside(ctx, *displaced)
+		}
+		return nil
+	}
+	doubt, err := u.doubt(ctx, op.LogicalID, row, state.RunBegan(u.run))
+	if err != nil {
+		return err
+	}
+	if doubt != "" {
+		u.mu.Lock()
+		u.foreign = append(u.foreign, op.LogicalID)
+		u.mu.Unlock()
+		u.leave(op.LogicalID, row, doubt, state.RollbackResourceSkipped, op.ChangeType)
+		if u.own {
+			u.undone(op) // it is no longer a resource that was made
+		}
+		return nil
+	}
+	if row.ResourceType == nestedType {
+		if whole, err := u.madeByRun(ctx, op); !whole || err != nil {
+			return err
+		}
+	}
+	skipped, err := u.delete(ctx, op.LogicalID, row, retry.ForDelete(retry.Classifier{}), true)
+	if err != nil {
+		return u.letElsewhere(op, row, err)
+	}
+	if skipped != "" {
+		return &skip{reason: skipped}
+	}
+	u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
+	u.undone(op)
+	return nil
+}
+
+// setAside tells of a resource that an earlier rollback left, and that the record
+// has no room for beside the one that is left now.
+func (u *undoing) setAside(ctx context.Context, o state.Orphan) {
+	kept := state.Kept{LogicalID: o.LogicalID, ResourceType: o.State.ResourceType, PhysicalID: o.State.PhysicalID, KeptAt: o.OrphanedAt}
+	u.warn("%s (%s, %s), which an earlier rollback left, is on the stack's list of kept resources now: delete it, or import it", kept.LogicalID, kept.ResourceType, kept.PhysicalID)
+	if err := u.place.Retain(ctx, true, []state.Kept{kept}, state.NewRecord(u.t.Name, u.t.Region)); err != nil {
+		u.warn("%v", err)
+	}
+}
+
+// letElsewhere drops the row of a create that was answered with what another
+// stack has, and passes every other error on.
+func (u *undoing) letElsewhere(op *state.Operation, row *state.Resource, err error) error {
+	e, ok := errors.AsType[*ElsewhereError](err)
+	if !ok {
+		return err
+	}
+	u.givenAway(op.LogicalID, row, e)
+	u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
+	if u.own {
+		u.undone(op)
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+var errNoEcho = &skip{
+	reason: "it had a NoEcho value, which is not stored and so cannot be put back",
+	remedy: "deploy the version of the app that you want, with the value that the parameter is to have",
+}
+
+// hasMasks tells whether properties of a row were NoEcho values. They are equal
+// whatever they stand for.
+func hasMasks(row *state.Resource) bool {
+	return len(row.NoEchoLeaves) > 0 || strings.Contains(value.JSON(row.Properties), `"`+state.Masked+`"`)
+}
+
+// back is the request that brings a resource back to what it was before op.
+func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Resource) (*provider.Request, provider.Decision, error) {
+	if hasMasks(op.Previous) {
+		return nil, provider.Decision{}, errNoEcho
+	}
+	decision, err := u.router.Recorded(op.LogicalID, op.Previous.ResourceType, op.Previous.ProvisionedBy)
+	if err != nil {
+		return nil, decision, err
+	}
+	before, err := u.scope.ResolveRecorded(ctx, op.Previous.Properties)
+	if err != nil {
+		return nil, decision, fmt.Errorf("resolve the references in its previous properties: %w", err)
+	}
+	req := u.request(op.LogicalID, op.Previous.ResourceType)
+	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
+	req.Properties, req.Previous = before.Clear.(*value.Object), row.Properties
+	u.name(req)
+	return req, decision, nil
+}
+
+// revert updates a resource back to the properties that it had. Where the update
+// failed, AWS may have either.
+func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Resource, unsure bool) error {
+	if !hasMasks(op.Previous) && value.Equal(row.Properties, op.Previous.Properties) {
+		u.change(func(r *state.Record) { r.Set(op.LogicalID, previous(op, row.PhysicalID)) }) // only policies differ
+		return nil
+	}
+	req, decision, err := u.back(ctx, op, row)
+	if err != nil {
+		return err
+	}
+	req.Unsure, req.Rollback = unsure, true
+	open := state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row,
+		Properties: op.Previous.Properties, ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy}
+	if unsure { // what stays open is the update that failed
+		open.Previous, open.Properties = op.Previous, row.Properties
+	}
+	f := u.depart(req, open)
+	f.unsure = unsure
+	var updated provider.Updated
+	var effect provider.Effect
+	ev := Event{Action: plan.Update, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Rollback: true}
+	err = u.deployment.operation(ctx, ev, u.limit(op.ResourceType), func(ctx context.Context) (string, error) {
+		var err error
+		updated, err = u.provider(decision, retry.ForCreate(retry.Classifier{})).Update(provider.Observing(ctx, &effect), req)
+		return updated.PhysicalID, err
+	})
+	u.arrive(f, err)
+	if err != nil {
+		if !unsure {
+			u.halfUpdated(err, effect.Had(), f, op)
+		}
+		return err
+	}
+	if err := u.noteSuperseded(ctx, op, row, updated.PhysicalID); err != nil {
+		u.warn("%v", err)
+	}
+	u.change(func(r *state.Record) {
+		row := previous(op, cmp.Or(updated.PhysicalID, row.PhysicalID))
+		if updated.Attributes != nil {
+			row.Attributes = u.redact(updated.Attributes)
+		}
+		r.Set(op.LogicalID, row)
+	})
+	return u.superseded(ctx, op, row)
+}
+
+// previous is the row before an operation, with the id that the resource has
+// now.
+func previous(op *state.Operation, physicalID string) *state.Resource {
+	row := op.Previous.Clone()
+	row.PhysicalID = physicalID
+	return row
+}

@@ -31,7 +31,7 @@ func (c *comparing) refusal(r *result.DriftedResource, row *state.Resource) stri
 		return "it is gone, and no update brings it back: have it forgotten (" + forget + "), then deploy"
 	case accept:
 		for _, f := range r.Differences {
-			if name, _ := f.Path[0].(string); refersToSecret(value.JSON(c.raw[r.LogicalID].Value(name))) {
+			if name := f.Path.Property(); refersToSecret(value.JSON(c.raw[r.LogicalID].Value(name))) {
 				return name + " has the text of a dynamic reference in AWS, which a later run would resolve for whoever put it there: revert it"
 			}
 			if f.Hidden {

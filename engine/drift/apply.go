@@ -47,10 +47,7 @@ func apply(to, from *value.Object, path Path) {
 func Accepted(row *state.Resource, properties []string) *value.Object {
 	baseline := Baseline(row)
 	c := Compare(&state.Resource{ResourceType: row.ResourceType, Properties: row.Properties}, baseline)
-	return Apply(row.Properties, baseline, c, func(at Path) bool {
-		name, _ := at[0].(string)
-		return slices.Contains(properties, name)
-	})
+	return Apply(row.Properties, baseline, c, func(at Path) bool { return slices.Contains(properties, at.Property()) })
 }
 
 // Revert returns the update that makes a resource again what its baseline says:

@@ -53,6 +53,9 @@ func (e *Engine) amend(ctx context.Context, place *state.Stack, opt state.LockOp
 	if err != nil || !changed {
 		return err
 	}
+	if err := place.Fits(record); err != nil {
+		return err
+	}
 	select {
 	case <-lock.Lost():
 		return errLost

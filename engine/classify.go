@@ -25,10 +25,15 @@ func Remedy(err error) string {
 		error
 		Remedy() string
 	}](err)
-	if !ok {
-		return ""
+	switch {
+	case ok:
+		return r.Remedy()
+	case credentialsRefused(err):
+		return "AWS does not accept the credentials (any more): renew them, and run the same command again"
+	case unreachable(err):
+		return "AWS could not be reached: check the network of the machine, and its proxy if it has one, and run the same command again"
 	}
-	return r.Remedy()
+	return ""
 }
 
 // Classify says what an error means for the outcome of a run.

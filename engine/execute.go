@@ -118,6 +118,9 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 		return d.fail(c, "", err)
 	}
 	resolved = sent(resolved, d.decisions[c.LogicalID])
+	if err := d.place.MayMask(c.LogicalID); err != nil && resolved.Masked != nil {
+		return d.fail(c, "", err)
+	}
 	row := d.sentRow(d.world.row(c.LogicalID))
 	if row != nil {
 		if c, err = d.decide(ctx, c, row, resolved); err != nil {

@@ -26,7 +26,10 @@ func (d *deployment) work() ([]graph.Task, graph.Edges) {
 				_, err := d.ready(ctx, c, template.Resolved{})
 				return err
 			}
-			return d.perform(ctx, c)
+			if err := d.perform(ctx, c); err != nil {
+				return err
+			}
+			return d.withinPin(c)
 		}})
 	}
 	return tasks, d.waits.Restrict(func(id string) bool { return changing[id] })

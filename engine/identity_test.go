@@ -94,6 +94,31 @@ func TestResourcesOfOneID(t *testing.T) {
 	}
 }
 
+func TestRulesWhoseSourcesAreMasks(t *testing.T) {
+	if !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
+	e, aws := newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	for _, step := range []string{"12", "1"} {
+		resources := `"Group": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "d"}}`
+		for _, n := range step {
+			resources += fmt.Sprintf(`, "R%c": {"Type": "AWS::EC2::SecurityGroupIngress", "Properties": {"GroupId": {"Fn::GetAtt": ["Group", "GroupId"]},
+				"IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": {"Fn::Sub": "%[1]c.${Rest}"}}}`, n)
+		}
+		dir := t.TempDir()
+		writeApp(t, dir, map[string]string{"Rules": resources + `}, "Parameters": {"Rest": {"Type": "String", "NoEcho": true, "Default": "0.0.0/8"}`})
+		run, open := answered(e.Deploy(t.Context(), deployAll(dir))), 0
+		for _, rule := range answered(ec2.NewFromConfig(aws.Config()).DescribeSecurityGroupRules(t.Context(), nil)).SecurityGroupRules {
+			if !*rule.IsEgress && rule.CidrIpv4 != nil {
+				open++
+			}
+		}
+		if open != len(step) || run.Outcome != result.Success {
+			t.Fatalf("after a deploy of %s there are %d rules: %+v", step, open, run.Stacks[0])
+		}
+	}
+}
+
 // A policy under a new logical id, and for one of two queues only.
 func TestPolicyIsTakenOffWhatItsHeirDoesNotName(t *testing.T) {
 	for _, stays := range []string{"One", "Two"} {

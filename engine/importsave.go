@@ -79,6 +79,9 @@ func (i *importing) look(ctx context.Context) error {
 				Outcome: ImportFailed, Reason: "its condition is false, so the stack has no such resource"})
 		}
 	}
+	if err := i.place.Fits(i.next); err != nil {
+		return err
+	}
 	return i.readOutputs(ctx)
 }
 

@@ -128,7 +128,7 @@ func (d *deployment) newIsOld(l leftover) bool {
 // sameCopy tells whether the two copies of a replacement are one resource, which two
 // types may describe. a may be nil.
 func sameCopy(a, b *state.Resource) bool {
-	return a != nil && b.Is(rowOf(b.ResourceType, a.PhysicalID, a.Properties))
+	return a != nil && b.Is(&state.Resource{ResourceType: b.ResourceType, PhysicalID: a.PhysicalID, Properties: a.Properties, Attributes: a.Attributes})
 }
 
 // deleteOld deletes old copies.

@@ -65,8 +65,9 @@ func recordedPath(path secret.Path) []any {
 func (d *deployment) record(c *plan.Change, resolved template.Resolved, old *state.Resource, made provider.Created) {
 	properties, leaves := resolved.Stored.(*value.Object), resolved.Masked
 	if made.Effective != nil {
-		v, paths := d.e.config.Secrets.Redact(made.Effective, properties)
-		properties, leaves = v.(*value.Object), paths
+		if v, paths := d.e.config.Secrets.Redact(made.Effective, properties); paths == nil || d.place.MayMask(c.LogicalID) == nil {
+			properties, leaves = v.(*value.Object), paths
+		}
 	}
 	attributes := withoutEchoes(d.redact(made.Attributes), resolved)
 	row := d.row(c, old, made.PhysicalID, properties, leaves, attributes)
@@ -93,6 +94,16 @@ func (d *deployment) record(c *plan.Change, resolved template.Resolved, old *sta
 		d.world.mu.Unlock()
 	}
 	d.change(func(r *state.Record) { r.Set(c.LogicalID, row) })
+}
+
+// withinPin fails a resource that has answered with a secret, if the version in which
+// the record is written has no masks. It is recorded without it, so that it can be undone.
+func (d *deployment) withinPin(c *plan.Change) error {
+	row := d.world.row(c.LogicalID)
+	if err := d.place.MayMask(c.LogicalID); err != nil && row != nil && len(row.NoEchoAttributes) > 0 {
+		return d.fail(c, row.PhysicalID, err)
+	}
+	return nil
 }
 
 // withoutEchoes masks the attributes that are a NoEcho value which the resource

@@ -88,3 +88,32 @@ func TestHandlerThatAnswersASecret(t *testing.T) {
 	}
 	deploy(given, "2", "one", result.Failed)
 }
+
+// What shows only on the way to need a mask fails, and the record stays of its version (S-32).
+func TestMasksUnderAPin(t *testing.T) {
+	_, cloud := newEngine(t)
+	config := configOn(t, cloud)
+	config.SchemaVersion = 8
+	cloud.Handle("handler", func(context.Context, map[string]any) (any, error) {
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing", "NoEcho": true, "Data": map[string]any{"Key": "made-secret-value"}}, nil
+	})
+	makeFunction(t, cloud, "handler")
+	answered(ssm.NewFromConfig(cloud.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/s"), Value: new("kept-secret-value"), Type: "SecureString"}))
+	for stack, resource := range map[string]string{
+		"Answer":   `"Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler"}`,
+		"Function": `"AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Base64": "{{resolve:ssm-secure:/s}}"}}`,
+	} {
+		dir := t.TempDir()
+		writeApp(t, dir, map[string]string{stack: `"First": {"Type": "AWS::SNS::Topic"}, "It": {"DependsOn": "First", "Type": ` + resource + "}"})
+		opt := deployAll(dir)
+		opt.NoRollback = true
+		s := answered(engine.New(config).Deploy(t.Context(), opt)).Stacks[0]
+		if len(s.Failures) != 1 || !strings.Contains(s.Failures[0].Message, "cannot be written in version 8: It holds a secret") {
+			t.Errorf("%s: %+v", stack, s)
+		}
+		o, _ := cloud.S3.Object(bucket, "cdkd/"+stack+"/us-east-1/state.json")
+		if text := string(o.Body); !strings.Contains(text, `"version": 8`) || strings.Contains(text, secret.Masked) || strings.Contains(text, `"thing"`) != (stack == "Answer") {
+			t.Errorf("%s: %s", stack, text)
+		}
+	}
+}

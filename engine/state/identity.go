@@ -21,7 +21,13 @@ var scopes = map[string][]string{
 // Is tells whether two rows, either of which may be nil, stand for one resource.
 func (r *Resource) Is(o *Resource) bool {
 	return r != nil && o != nil && r.ResourceType == o.ResourceType &&
-		SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Properties, o.Properties) == ""
+		SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Properties, o.Properties) == "" && !r.otherRule(o)
+}
+
+// otherRule tells inbound rules apart by their own ids where their sources are masks.
+func (r *Resource) otherRule(o *Resource) bool {
+	a, b := r.Attributes.String("Id"), o.Attributes.String("Id")
+	return r.ResourceType == "AWS::EC2::SecurityGroupIngress" && len(r.NoEchoLeaves) > 0 && a != "" && b != "" && a != b
 }
 
 // Apart names a property by which two resources of a type are two although they have

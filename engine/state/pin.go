@@ -41,28 +41,39 @@ func (k *Stack) notAbovePin(r *Record) error {
 	return &PinError{k.Name, fmt.Sprintf("it is of version %d already", r.Version), k.store.version, r.Version}
 }
 
-// leastVersion is the one below which a record must not be written.
-func (r *Record) leastVersion() (v int) {
-	if r.read != nil {
-		v = r.Version
+// Fits is a *PinError for a record that says what the version that is written cannot.
+func (k *Stack) Fits(r *Record) error {
+	if k.store.version >= versionOfMasks {
+		return nil
 	}
-	for _, row := range r.Resources {
-		if len(row.NoEchoLeaves)+len(row.NoEchoAttributes) > 0 {
-			v = max(v, versionOfMasks)
-		} else if row.BaselineRefused {
-			v = max(v, versionOfRefusals)
+	for _, id := range r.LogicalIDs() {
+		switch row := r.Row(id); {
+		case len(row.NoEchoLeaves)+len(row.NoEchoAttributes) > 0:
+			return k.MayMask(id)
+		case row.BaselineRefused && k.store.version < versionOfRefusals:
+			return &PinError{k.Name, "the properties of " + id + " are not all known, which an older reader would not see", k.store.version, versionOfRefusals}
 		}
 	}
-	return v
+	return k.notAbovePin(r)
 }
 
-// body is a record in the version that is written. What turns out to need a later one is
-// in AWS by then, and has to be recorded: the pin gives way.
-func (s *Saver) body(r *Record) ([]byte, error) {
-	s.version = max(s.version, s.stack.store.version)
-	if least := r.leastVersion(); least > s.version {
-		s.stack.store.warn(fmt.Sprintf("the record of stack %s is written in version %d, whatever state-schema-version says: %d cannot hold it", s.stack.Name, least, s.version))
-		s.version = least
+// body is a record in the version that is written. Below that of masks it lacks the
+// attributes that are secret: those show only when the resource is there, and has to be recorded.
+func (k *Stack) body(r *Record) ([]byte, error) {
+	if k.store.version < versionOfMasks {
+		r = r.Clone()
+		for _, id := range r.LogicalIDs() {
+			row := r.Row(id).Clone()
+			row.Attributes = row.Attributes.Clone()
+			for _, name := range row.NoEchoAttributes {
+				row.Attributes.Delete(name)
+			}
+			row.NoEchoAttributes = nil
+			r.Set(id, row)
+		}
 	}
-	return r.marshal(s.version)
+	if err := k.Fits(r); err != nil {
+		return nil, err
+	}
+	return r.marshal(k.store.version)
 }

@@ -30,7 +30,6 @@ type Saver struct {
 
 	// Of the goroutine that writes.
 	writing    context.Context
-	version    int                 // of the last record that was sent
 	unanswered [][sha256.Size]byte // digests of what may have been written
 	warned     bool                // since the last write that succeeded
 
@@ -277,7 +276,7 @@ func (s *Saver) run(busy chan struct{}, done func()) {
 // write saves the record once. It may meet an earlier save of its own, of
 // which it never had the answer, and goes on from that.
 func (s *Saver) write(r *Record, etag ETag) (ETag, error) {
-	body, err := s.body(r)
+	body, err := s.stack.body(r)
 	if err != nil {
 		return "", err
 	}

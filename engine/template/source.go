@@ -32,10 +32,7 @@ func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Obj
 	return all
 }
 
-var (
-	assetHash   = regexp.MustCompile(`[/:][0-9a-f]{64}`)
-	substituted = regexp.MustCompile(`\$\{[\w.:]+\}`)
-)
+var assetHash = regexp.MustCompile(`[/:][0-9a-f]{64}`)
 
 // source evaluates all but the functions whose result would be a mask, or cannot be told
 // without a secret.
@@ -63,8 +60,9 @@ func (e *evaluation) source(v any, at *place) any {
 			out.Set(name, e.source(member, at))
 		}
 		if v.Has("Fn::Sub") { // its text refers to more
-			for _, name := range substituted.FindAllString(value.JSON(v), -1) {
-				if part, err := e.value(value.NewObject("Fn::Sub", name), at); err == nil && resolve(part).Masked == nil {
+			for _, p := range placeholders(value.JSON(v)) {
+				name := "${" + p.name + "}"
+				if part, err := e.value(value.NewObject("Fn::Sub", name), at); err == nil && !p.literal && resolve(part).Masked == nil {
 					out.Set(name, resolve(part).Stored)
 				}
 			}

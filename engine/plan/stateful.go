@@ -11,7 +11,9 @@ import (
 
 var stateful = []string{
 	"AWS::CloudFront::Distribution",
+	"AWS::CodeCommit::Repository",
 	"AWS::Cognito::UserPool",
+	"AWS::DirectoryService::MicrosoftAD",
 	"AWS::DocDB::DBCluster",
 	"AWS::DocDB::DBInstance",
 	"AWS::DynamoDB::GlobalTable",

@@ -101,6 +101,15 @@ func (r Resource) Coverage(t *schema.Type) Coverage {
 		if !t.Settable(name) {
 			continue
 		}
+		if slices.Contains(t.Recent, name) && name != r.Tags.Property && !slices.Contains(r.Handled, name) {
+			c.Unhandled = append(c.Unhandled, name)
+			continue
+		}
+		for _, path := range recent(name, shape, nil) {
+			if !slices.Contains(r.Handled, path) && !slices.Contains(readOnly, path) {
+				c.Unhandled = append(c.Unhandled, path)
+			}
+		}
 		if r.Recast != nil {
 			if !slices.Contains(r.Recast.Lost, name) {
 				c.Handled = append(c.Handled, name)
@@ -120,11 +129,29 @@ func (r Resource) Coverage(t *schema.Type) Coverage {
 		}
 	}
 	if r.Recast != nil {
-		c.Unhandled = slices.Clone(r.Recast.Lost)
+		c.Unhandled = append(c.Unhandled, r.Recast.Lost...)
 	}
 	slices.Sort(c.Handled)
 	slices.Sort(c.Unhandled)
+	c.Unhandled = slices.Compact(c.Unhandled)
 	return c
+}
+
+// recent lists the recent members below a path. That the SDK has a place for one does not
+// say that it is updated, removed and read: a description has to name it as handled.
+func recent(path string, shape *schema.Property, above []*schema.Property) (paths []string) {
+	if shape == nil || slices.Contains(above, shape) {
+		return nil
+	}
+	above = append(slices.Clip(above), shape)
+	for name, member := range shape.Properties {
+		if slices.Contains(shape.Recent, name) {
+			paths = append(paths, join(path, name))
+		} else {
+			paths = append(paths, recent(join(path, name), member, above)...)
+		}
+	}
+	return append(paths, recent(path, shape.Items, above)...)
 }
 
 // missing lists the paths of a property that no part of the description

@@ -86,6 +86,7 @@ var ordered = map[string][]string{
 	"AWS::Lightsail::Container":     {"ContainerServiceDeployment/Containers/*/Command"},
 	"AWS::Logs::Transformer":        {"TransformerConfig", "TransformerConfig/*/Csv/Columns"},
 	"AWS::SSMContacts::Plan":        {"Stages"},
+	"AWS::SageMaker::Model":         {"Containers"},
 	"AWS::SageMaker::ProcessingJob": {"AppSpecification/ContainerArguments", "AppSpecification/ContainerEntrypoint"},
 	"AWS::Scheduler::Schedule":      {"Target/EcsParameters/PlacementStrategy"},
 }
@@ -96,6 +97,7 @@ func newType(full string, f *schemafile.Type) *Type {
 		Name:                  full,
 		Properties:            b.members(f.Properties),
 		Required:              f.Required,
+		Recent:                f.Recent,
 		PrimaryIdentifier:     f.PrimaryIdentifier,
 		RefIdentifier:         f.Ref,
 		CreateOnly:            f.CreateOnly,
@@ -158,7 +160,7 @@ func (b *builder) property(s *schemafile.Shape) *Property {
 }
 
 func (b *builder) fill(p *Property, s *schemafile.Shape) {
-	p.Type, p.Unordered, p.JSON = s.Type, s.Unordered, s.JSON
+	p.Type, p.Unordered, p.JSON, p.Recent = s.Type, s.Unordered, s.JSON, s.Recent
 	p.Properties = b.members(s.Properties)
 	p.Items = b.property(s.Items)
 	p.Values = b.property(s.Values)

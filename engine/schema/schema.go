@@ -21,6 +21,7 @@ type Type struct {
 
 	Properties map[string]*Property // top level, by name; read-only ones included
 	Required   []string
+	Recent     []string // as in Property
 
 	PrimaryIdentifier     []string // in the order in which a composite identifier has them
 	RefIdentifier         []string // what Ref gives: PrimaryIdentifier, but for some types
@@ -49,6 +50,9 @@ type Property struct {
 	Values     *Property            // of a map (an object with free names)
 	Unordered  bool                 // an array whose order means nothing
 	JSON       bool                 // an object that may be given as its JSON text
+	// Recent are the members that AWS added after the full schema that is embedded: no
+	// provider of our own was written with them in mind.
+	Recent []string
 }
 
 // Lookup returns a type by its full name. It is cheap after the first type of

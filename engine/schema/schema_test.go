@@ -129,7 +129,7 @@ func TestEveryType(t *testing.T) {
 	if len(names) < 1800 {
 		t.Errorf("%d types: the archive lost some", len(names))
 	}
-	if n := len(archive); n > 500_000 {
+	if n := len(archive); n > 550_000 {
 		t.Errorf("the archive has %d bytes; every run of the action loads them", n)
 	}
 	refused := 0
@@ -153,8 +153,8 @@ func TestEveryType(t *testing.T) {
 			}
 		}
 	}
-	if refused < 180 || refused > 260 {
-		t.Errorf("%d types are not provisionable; about 200 were known when this was written", refused)
+	if refused < 130 || refused > 200 {
+		t.Errorf("%d types are not provisionable; 156 were known when this was written", refused)
 	}
 }
 

@@ -42,6 +42,7 @@ type Type struct {
 	TagProperty           string   `json:"t,omitempty"`
 	DeleteFirst           bool     `json:"df,omitempty"`
 	NotProvisionable      bool     `json:"np,omitempty"`
+	Recent                []string `json:"y,omitempty"` // as in Shape
 }
 
 // A Shape is the form of one value. Use, when set, is all there is to it.
@@ -53,6 +54,7 @@ type Shape struct {
 	Values     *Shape            `json:"v,omitempty"`
 	Unordered  bool              `json:"u,omitempty"`
 	JSON       bool              `json:"j,omitempty"` // may be given as its JSON text
+	Recent     []string          `json:"y,omitempty"` // the members that only the younger source has
 }
 
 // Split divides a type name into the member that holds it and its name there:

@@ -7,13 +7,13 @@
 // (Apache-2.0), OUT the archive to write:
 //
 //	pip download --no-deps cfn-lint==1.51.0 && unzip -q cfn_lint-*.whl -d lint
-//	npm pack @aws-cdk/aws-service-spec@0.1.216 && tar xzf aws-cdk-aws-service-spec-*.tgz
+//	npm pack @aws-cdk/aws-service-spec@0.1.239 && tar xzf aws-cdk-aws-service-spec-*.tgz
 //	go run ./internal/schemagen lint/cfnlint/data/schemas package/db.json.gz engine/schema/schemas.zip
 //
 // Both sources are made from the schemas that AWS publishes. cfn-lint has them
 // whole but for descriptions and handlers, so it wins where both know a type;
 // of its regions us-east-1 wins, the others add what they alone have. The
-// service specification adds younger types, the attributes that are documented
+// service specification adds younger types and properties, the attributes that are documented
 // but not in a schema, and the types whose Ref is not the primary identifier.
 //
 // Neither source says which types Cloud Control can manage; see provisionable.

@@ -14,9 +14,14 @@ func merge(lint map[string]*schemafile.Registry, spec map[string]*specType) map[
 	}
 	for name, s := range spec {
 		t := types[name]
-		if t == nil {
-			t = s.convert()
+		if younger := s.convert(); t == nil || migrated(name, lint[name], t, younger) {
+			t = younger
 			types[name] = t
+		} else {
+			supplement(t, younger)
+		}
+		if ref := partOfIdentifier[name]; ref != "" {
+			t.Ref = []string{ref}
 		}
 		if t.TagProperty == "" && lint[name] != nil && lint[name].Tagging == nil && s.Tags != nil && t.Properties[s.Tags.Property] != nil {
 			t.TagProperty = s.Tags.Property
@@ -42,13 +47,18 @@ func merge(lint map[string]*schemafile.Registry, spec map[string]*specType) map[
 // has a provider of its own for most of them.
 var refused = []string{
 	"AWS::AmazonMQ::ConfigurationAssociation",
+	"AWS::ApiGatewayV2::Stage",
 	"AWS::CDK::Metadata",
+	"AWS::CertificateManager::Certificate",
 	"AWS::CloudFormation::CustomResource",
 	"AWS::CloudFormation::Stack",
 	"AWS::CloudFormation::WaitCondition",
 	"AWS::CloudFormation::WaitConditionHandle",
-	"AWS::CodeDeploy::DeploymentGroup",
+	"AWS::CodeBuild::Project",
+	"AWS::DocDB::DBInstance",
+	"AWS::DocDB::DBSubnetGroup",
 	"AWS::ElastiCache::CacheCluster",
+	"AWS::Glue::Table",
 	"AWS::IAM::Group",
 	"AWS::IAM::InstanceProfile",
 	"AWS::IAM::Policy",
@@ -56,6 +66,7 @@ var refused = []string{
 	"AWS::IAM::User",
 	"AWS::Lambda::LayerVersion",
 	"AWS::Route53::HostedZone",
+	"AWS::Route53::RecordSet",
 	"AWS::S3::BucketPolicy",
 }
 

@@ -152,6 +152,34 @@ func TestMerge(t *testing.T) {
 	}
 }
 
+func TestYoungerSource(t *testing.T) {
+	got := sources(t, map[string]string{
+		"AWS::A::Grown": `{"properties": {"List": {"type": "array", "items": {"type": "object", "properties": {"Old": {"type": "string"}}}}}, "primaryIdentifier": ["/properties/Name"]}`,
+		"AWS::A::Moved": `{"properties": {"Id": {"type": "string"}}, "primaryIdentifier": ["/properties/Id"]}`,
+	}, `{"schema": {
+		"resource": {"entities": [
+			{"cloudFormationType": "AWS::A::Moved", "primaryIdentifier": ["Name"]},
+			{"cloudFormationType": "AWS::A::Grown", "properties": {
+				"List": {"type": {"type": "array", "element": {"type": "ref", "reference": {"$ref": "1"}}}},
+				"Fixed": {"type": {"type": "ref", "reference": {"$ref": "1"}}, "causesReplacement": "yes"}}}]},
+		"typeDefinition": {"entities": [{"$id": "1", "name": "Item", "properties": {"New": {"type": {"type": "string"}}}}]}
+	}}`)
+	if moved := got["AWS::A::Moved"]; moved.NotProvisionable || moved.PrimaryIdentifier[0] != "Name" {
+		t.Errorf("the migrated type is %+v", moved)
+	}
+	want := &schemafile.Type{
+		Properties: map[string]*schemafile.Shape{
+			"List":  {Type: "array", Items: &schemafile.Shape{Type: "object", Properties: map[string]*schemafile.Shape{"Old": text(), "New": text()}, Recent: []string{"New"}}},
+			"Fixed": {Use: "Item"},
+		},
+		Shapes:            map[string]*schemafile.Shape{"Item": {Type: "object", Properties: map[string]*schemafile.Shape{"New": text()}}},
+		PrimaryIdentifier: []string{"Name"}, CreateOnly: []string{"Fixed"}, Recent: []string{"Fixed"},
+	}
+	if d := cmp.Diff(want, got["AWS::A::Grown"]); d != "" {
+		t.Errorf("(-want +got)\n%s", d)
+	}
+}
+
 func TestProvisionable(t *testing.T) {
 	id, name := []string{"Id"}, []string{"Name"}
 	parse := func(schema string) *schemafile.Registry {

@@ -55,7 +55,7 @@ type sampler struct {
 func (s *sampler) sample() sample {
 	props := value.NewObject()
 	for _, name := range sortedNames(s.typ.Properties) {
-		if s.typ.Settable(name) {
+		if s.typ.Settable(name) && !slices.Contains(s.typ.Recent, name) {
 			s.member(props, name, name, s.typ.Properties[name], nil)
 		}
 	}
@@ -101,7 +101,9 @@ func (s *sampler) value(path string, shape *schema.Property, above []*schema.Pro
 	case len(shape.Properties) > 0:
 		o := value.NewObject()
 		for _, name := range sortedNames(shape.Properties) {
-			s.member(o, name, path+"."+name, shape.Properties[name], above)
+			if !slices.Contains(shape.Recent, name) { // those are Cloud Control's
+				s.member(o, name, path+"."+name, shape.Properties[name], above)
+			}
 		}
 		if o.Len() == 0 {
 			return nil

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/internal/schemafile"
+)
+
+// migrated tells whether a type from before the registry has moved there between the two
+// sources, which gives it a real identifier.
+func migrated(name string, l *schemafile.Registry, t, younger *schemafile.Type) bool {
+	return !provisionable(name, l, t) && provisionable(name, l, younger)
+}
+
+// partOfIdentifier is what Ref gives of migrated types, by their pages in the CloudFormation
+// reference, where the service specification does not say.
+var partOfIdentifier = map[string]string{
+	"AWS::EC2::ClientVpnTargetNetworkAssociation": "AssociationId",
+	"AWS::EMR::InstanceFleetConfig":               "InstanceFleetId",
+	"AWS::EMR::InstanceGroupConfig":               "InstanceGroupId",
+	"AWS::Glue::Connection":                       "Name",
+	"AWS::SES::ReceiptRule":                       "RuleName",
+}
+
+// supplement adds to a type the properties, at any depth, that only its younger description has.
+func supplement(t, younger *schemafile.Type) {
+	var take func(*schemafile.Shape)
+	take = func(s *schemafile.Shape) { // the shared shapes that it uses
+		if s == nil {
+			return
+		}
+		if s.Use != "" && t.Shapes[s.Use] == nil {
+			t.Shapes[s.Use] = younger.Shapes[s.Use]
+			take(t.Shapes[s.Use])
+		}
+		take(s.Items)
+		take(s.Values)
+		for _, member := range s.Properties {
+			take(member)
+		}
+	}
+	seen := map[[2]*schemafile.Shape]bool{}
+	var walk func(old, young *schemafile.Shape, path string)
+	walk = func(old, young *schemafile.Shape, path string) {
+		old, young = shared(t, old), shared(younger, young)
+		pair := [2]*schemafile.Shape{old, young}
+		if old == nil || young == nil || seen[pair] {
+			return
+		}
+		seen[pair] = true
+		walk(old.Items, young.Items, path+"*/")
+		walk(old.Values, young.Values, path+"*/")
+		if len(old.Properties) == 0 {
+			return // anything goes
+		}
+		for _, name := range slices.Sorted(maps.Keys(young.Properties)) {
+			member, at := young.Properties[name], path+name
+			if old.Properties[name] == nil && !slices.Contains(younger.ReadOnly, at) {
+				old.Properties[name], old.Recent = member, append(old.Recent, name)
+				take(member)
+				t.CreateOnly = withPathsAt(t.CreateOnly, younger.CreateOnly, at)
+				t.ConditionalCreateOnly = withPathsAt(t.ConditionalCreateOnly, younger.ConditionalCreateOnly, at)
+			}
+			walk(old.Properties[name], member, at+"/")
+		}
+	}
+	top := &schemafile.Shape{Properties: t.Properties}
+	walk(top, &schemafile.Shape{Properties: younger.Properties}, "")
+	t.Recent = top.Recent
+}
+
+// shared is the shape that one stands for.
+func shared(t *schemafile.Type, s *schemafile.Shape) *schemafile.Shape {
+	if s != nil && s.Use != "" {
+		return t.Shapes[s.Use]
+	}
+	return s
+}
+
+// withPathsAt adds those of more that are a path, or below it.
+func withPathsAt(paths, more []string, at string) []string {
+	for _, p := range more {
+		if strings.HasPrefix(p+"/", at+"/") {
+			paths = append(paths, p)
+		}
+	}
+	return schemafile.Sorted(paths)
+}

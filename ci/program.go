@@ -3,7 +3,6 @@ package ci
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -119,7 +118,7 @@ func (p Program) subcommand(c Command, name string) *cobra.Command {
 				return err
 			}
 			if len(args) > 0 {
-				g["stacks"] = args
+				g["stacks"] = append(g["stacks"], args...)
 			}
 			return p.run(cmd.Context(), g, c.Name, p.Surface.Interactive())
 		},
@@ -131,6 +130,7 @@ func (p Program) subcommand(c Command, name string) *cobra.Command {
 		}
 		bind(cmd, g, in)
 	}
+	spellings(cmd.Flags(), g, c)
 	return cmd
 }
 
@@ -176,17 +176,7 @@ func bind(cmd *cobra.Command, g given, in Input) {
 	// The flag library takes the first `quoted` word for the value's name.
 	usage = strings.ReplaceAll(usage, "`", "")
 	flags := cmd.Flags()
-	flag := flags.VarPF(&collector{g: g, in: in}, in.Name, map[string]string{"context": "c", "yes": "y", "force": "f"}[in.Name], usage)
-	if in.Name == "wait" { // as the cdkd command line spells it
-		for name, v := range map[string]string{"no-wait": "none", "full-wait": "full"} {
-			flags.BoolFunc(name, "The same as --wait="+v, func(string) error {
-				if len(g[in.Name]) > 0 {
-					return errors.New("give one of --wait, --no-wait and --full-wait")
-				}
-				return flag.Value.Set(v)
-			})
-		}
-	}
+	flag := flags.VarPF(&collector{g: g, in: in}, in.Name, map[string]string{"context": "c", "yes": "y", "force": "f", "long": "l"}[in.Name], usage)
 	if !in.isBool() {
 		return
 	}

@@ -110,7 +110,7 @@ func (d *deployment) stillAgreed(etag state.ETag) error {
 	}
 	if unseen := unseen(d.Plan, a.plan); len(unseen) > 0 {
 		return &PlanChangedError{
-			What: fmt.Sprintf("what other stacks of the run did would destroy resources of stack %s in %s that the approved plan keeps; nothing of it was touched: %s",
+			What: fmt.Sprintf("what other stacks of the run did, or an earlier run left open, would destroy resources of stack %s in %s that the approved plan keeps; nothing of it was touched: %s",
 				d.t.Name, d.t.Region, strings.Join(unseen, ", ")),
 			Next: "run diff, review what would be done now, and deploy again",
 		}

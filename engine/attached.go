@@ -97,7 +97,7 @@ func (d *deployment) putAgain(ctx context.Context, logicalID string, row, owner 
 	if err != nil {
 		return err
 	}
-	resolved, err := d.scope.ResolveRecorded(ctx, row.Properties)
+	resolved, err := d.resolveRecorded(ctx, row.Properties)
 	if err != nil {
 		return err
 	}

@@ -35,7 +35,10 @@ func (d *deployment) carryOut(ctx context.Context, before reading) error {
 		})
 	} else {
 		d.res.Counts.Unchanged = len(d.Changes)
-		if err := d.holdExports(ctx); err != nil {
+		if err := d.withAssets(ctx, d.holdExports); err != nil { // an output may name one
+			if d.initial {
+				d.forget()
+			}
 			d.finishHistory(err)
 			return err // nothing was done that could be undone
 		}
@@ -49,11 +52,15 @@ func (d *deployment) carryOut(ctx context.Context, before reading) error {
 			d.handUp(ctx)
 			d.world.mu.Lock()
 			d.references(d.world.record, true)
-			differs := changing || d.initial || d.readopted || outputsDiffer(old, d.world.record) ||
+			differs := d.recordDependencies(changing) || changing || d.initial || d.readopted || outputsDiffer(old, d.world.record) ||
 				before.record.TerminationProtection != d.t.Protected
 			d.world.mu.Unlock()
 			if err = d.saveWhole(differs); err == nil || errors.As(err, new(*state.ConflictError)) {
 				return d.succeed(before, differs, err)
+			}
+			if !changing && !d.initial {
+				d.finishHistory(err)
+				return err
 			}
 			d.takeBackOutputs(old)
 		}

@@ -114,7 +114,7 @@ func (d *deployment) isNew(c *plan.Change) bool {
 
 func (d *deployment) intent(c *plan.Change) state.Intent {
 	i := d.making(c)
-	if n := d.creates.names[c.LogicalID]; n != nil {
+	if n := d.creates.names[c.LogicalID]; n != nil && c.Action == plan.Create {
 		i.Keep = n.taken
 	} else {
 		// The same token again, so that what an earlier run may have made is found.
@@ -125,8 +125,8 @@ func (d *deployment) intent(c *plan.Change) state.Intent {
 
 // making is the create that a change comes to.
 func (d *deployment) making(c *plan.Change) state.Intent {
-	i := state.Intent{LogicalID: c.LogicalID, Type: c.Type}
-	if n := d.creates.names[c.LogicalID]; n != nil {
+	i := state.Intent{LogicalID: c.LogicalID, Type: c.Type, Retain: c.DeletionPolicy == "Retain" && c.Action == plan.Create}
+	if n := d.creates.names[c.LogicalID]; n != nil && c.Action == plan.Create {
 		i.Name = n.request.Name
 		return i
 	}

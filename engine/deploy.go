@@ -216,6 +216,7 @@ func (d *deployment) deploy(ctx context.Context) (err error) {
 		d.res.Plan = d.Plan
 		return err
 	}
+	d.tellLegacy(before.etag)
 	d.enroll()
 	keep := d.keepAllExports(reads, before.record)
 	if errors.Is(keep, errPutOff) {
@@ -232,7 +233,7 @@ func (d *deployment) deploy(ctx context.Context) (err error) {
 	}
 	d.initial = before.record == nil
 	if d.t.parent == nil {
-		if d.changing() {
+		if d.Plan.Changed() || d.initial {
 			if err := d.prepare(reads, d.publisher); err != nil {
 				return err
 			}
@@ -247,6 +248,12 @@ func (d *deployment) deploy(ctx context.Context) (err error) {
 	d.emitSettled()
 	begun = true
 	return d.carryOut(ctx, before)
+}
+
+func (d *deployment) tellLegacy(etag state.ETag) {
+	if etag == state.Legacy {
+		d.warn("the record is at a key of the oldest form, without a region: the next save moves it")
+	}
 }
 
 func (d *deployment) subject() string {

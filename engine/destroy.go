@@ -47,6 +47,15 @@ func (e *Engine) Destroy(ctx context.Context, opt DestroyOptions) (*result.Run, 
 
 	work, cancel := e.config.Window.Context(ctx)
 	defer cancel()
+	for _, name := range opt.Patterns {
+		if root, _, nested := strings.Cut(name, "~"); nested {
+			d := &deployment{e: e, t: target{Name: name, DisplayName: name, Region: e.defaultRegion()}}
+			d.res = e.resultOf(d.t)
+			d.left("", "", "", "it is nested in stack "+root+", and goes with that; nothing was destroyed", "destroy "+root+", or take it out of the app and deploy")
+			run.Add(d.finished(nil))
+			return run, e.end(run, nil)
+		}
+	}
 	// A stack that others depend on is not destroyed because they are: only the
 	// named ones go.
 	opt.Exclusively = true
@@ -154,6 +163,9 @@ func (d *deployment) takeDown(ctx context.Context, opt DestroyOptions) error {
 			return err
 		}
 		if opt.Consent != nil {
+			if users, _ := d.store.ConsumersOfAll(ctx, d.t.Name, d.t.Region); users != nil && record.Outputs.Len() > 0 { // asked again under the lock
+				return &InUseError{d.t.Name, users}
+			}
 			if len(record.Resources) > 0 && !opt.Consent(d.t.Name, removal(d.t, record)) {
 				d.observe(Event{Kind: Notice, Text: "not destroyed: declined"})
 				return nil
@@ -383,13 +395,15 @@ func (d *deployment) removeAll(ctx context.Context) error {
 	}
 	// Outputs go with the first resource: what they name may be gone.
 	d.world.mu.Lock()
+	exported := len(d.world.record.Exports()) > 0
+	d.spared = map[string]bool{}
 	d.world.record.Outputs, d.world.record.ExportNames = &value.Object{}, []string{}
 	d.world.record.Imports, d.world.record.OutputReads = nil, nil
 	d.world.mu.Unlock()
 
 	err := d.removeInTurn(ctx, order, rows)
 	d.world.mu.Lock()
-	left := d.world.record.LogicalIDs()
+	left := slices.DeleteFunc(slices.Clone(d.world.record.LogicalIDs()), func(id string) bool { return d.spared[id] })
 	d.world.mu.Unlock()
 	if err != nil || len(left) > 0 || len(d.res.Unaddressed) > d.others {
 		d.change(func(*state.Record) {})
@@ -397,7 +411,9 @@ func (d *deployment) removeAll(ctx context.Context) error {
 		if d.e.config.Window.Interrupted() {
 			wg.Go(d.seal) // neither waits for the other in the little time left
 		}
-		d.saved()
+		if d.saved() == nil && exported {
+			d.publish()
+		}
 		wg.Wait()
 		d.seal()
 		d.settleLedgerAtEnd()
@@ -410,6 +426,9 @@ func (d *deployment) removeAll(ctx context.Context) error {
 			return nil
 		}
 		return err
+	}
+	for _, o := range d.world.record.Orphans {
+		d.retained(o.LogicalID, o.State)
 	}
 	d.seal() // before the record: what is left to remove then is all of this stack's
 	if err := d.discard(); err != nil && !errors.As(err, new(*state.RequestError)) && !errors.As(err, new(*state.AccessError)) {

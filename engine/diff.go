@@ -81,9 +81,17 @@ func (d *deployment) rehearse(ctx context.Context) error {
 	})
 	record, etag, err := d.place.Read(ctx)
 	wg.Wait()
-	if err != nil {
+	if err == nil {
+		err = d.place.Deletable(record)
+	}
+	if is[*state.MalformedError](err) && record != nil && d.tolerant != nil && d.agreement == nil {
+		d.warn("a deploy is refused, and this plan is of what could be read: %s", told(err))
+		record.Region = d.t.Region
+	} else if err != nil {
 		return err
 	}
+	d.tellLegacy(etag)
+	d.foreseeDoubts(open)
 	if openErr != nil {
 		d.warn("%v", openErr)
 	}
@@ -101,6 +109,11 @@ func (d *deployment) rehearse(ctx context.Context) error {
 	}
 	if err := d.makePlan(ctx, record); err != nil {
 		return err
+	}
+	if d.tolerant == nil && (record == nil || d.destructive()) { // a deploy's dry run
+		if err := d.place.Registry().Look(ctx); err != nil {
+			return err
+		}
 	}
 	if err := d.foreseeTaken(ctx); err != nil {
 		return err

@@ -172,7 +172,7 @@ func (c *comparing) revertRow(ctx context.Context, r *result.DriftedResource, ro
 	if refs := func(o *value.Object) []string { return recordedReference.FindAllString(value.JSON(o), -1) }; !slices.Equal(refs(accepted), refs(row.Properties)) {
 		return errors.New("its baseline has other references to secrets than were deployed, which are not resolved: change it back by hand")
 	}
-	recorded, err := c.scope.ResolveRecorded(ctx, accepted)
+	recorded, err := c.resolveRecorded(ctx, accepted)
 	if err != nil {
 		return fmt.Errorf("resolve the references in its recorded properties: %w", err)
 	}

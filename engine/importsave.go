@@ -230,6 +230,17 @@ func (i *importing) save() error {
 	}
 	ctx, cancel := i.e.config.Window.Cleanup(2 * journalLimit)
 	defer cancel()
+	var ids []string
+	for _, r := range i.out.Resources {
+		if r.Outcome == ImportDone {
+			ids = append(ids, r.LogicalID)
+		}
+	}
+	if i.before.presence.Journal {
+		if err := i.place.MarkImported(ctx, i.next, ids); err != nil {
+			return err
+		}
+	}
 	saver := state.NewSaver(ctx, i.place, i.before.etag, state.SaverOptions{Read: i.before.record, Warn: func(text string) { i.warn("%s", text) }})
 	defer saver.End()
 	if err := saver.Save(i.next); err != nil {
@@ -239,22 +250,16 @@ func (i *importing) save() error {
 		return err
 	}
 	i.out.Saved = true
-	i.tidy(ctx)
+	i.tidy(ctx, ids)
 	return nil
 }
 
 // tidy brings up to date what stands beside the record. Nothing of it undoes the
 // import.
-func (i *importing) tidy(ctx context.Context) {
+func (i *importing) tidy(ctx context.Context, ids []string) {
 	check := func(err error) {
 		if err != nil {
 			i.warn("%v", err)
-		}
-	}
-	var ids []string
-	for _, r := range i.out.Resources {
-		if r.Outcome == ImportDone {
-			ids = append(ids, r.LogicalID)
 		}
 	}
 	if i.t.parent == nil {

@@ -98,5 +98,5 @@ func (d *deployment) leftOver(f result.Failure) {
 	if f.Action == plan.Delete && !strings.Contains(f.LogicalID, "/") {
 		remedy += fmt.Sprintf("; or leave it in AWS: cdkd-action state orphan %s --stack-region %s --resource %s --yes", d.t.Name, d.t.Region, f.LogicalID)
 	}
-	d.unaddressed(f.LogicalID, f.Type, f.PhysicalID, f.Message, remedy)
+	d.left(f.LogicalID, f.Type, f.PhysicalID, f.Message, remedy)
 }

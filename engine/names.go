@@ -30,13 +30,16 @@ type nameCheck struct {
 func (d *deployment) named() *creates {
 	all := newCreates()
 	for _, c := range d.Changes {
-		if c.Action != plan.Create {
+		if !d.isNew(c) {
 			continue
 		}
 		driver := d.router.Driver(c.Type)
 		name := plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, c.Desired)
 		if driver == nil || driver.Resource().Lookup == nil || !name.Generated || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
 			continue
+		}
+		if row := d.world.row(c.LogicalID); row != nil && row.ResourceType == c.Type && state.NameIn(c.Type, row.PhysicalID) == name.Value {
+			continue // it has the name itself
 		}
 		req := d.request(c.LogicalID, c.Type)
 		req.Properties, req.Name, req.NameProperty = c.Desired, name.Value, name.Property

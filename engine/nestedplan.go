@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
@@ -28,7 +27,6 @@ import (
 func (d *deployment) planNested(ctx context.Context, record *state.Record) error {
 	below := map[string]*deployment{}
 	fed := map[string][]string{}
-	visit := map[string]bool{}
 	var looking routine.Group
 	var open []string
 	var openErr error
@@ -36,20 +34,17 @@ func (d *deployment) planNested(ctx context.Context, record *state.Record) error
 	if !d.opt.DryRun && slices.ContainsFunc(d.Changes, func(c *plan.Change) bool { return c.Type == nestedType && record.Row(c.LogicalID) != nil }) {
 		looking.Go(func() { open, openErr = d.place.OpenBelow(ctx) })
 	}
-	for {
+	for again := true; again; {
 		var rows []*plan.Change
 		for _, c := range d.Changes {
 			if c.Type != nestedType || c.Action == plan.Retain {
 				continue
 			}
 			unknown := d.unknownTo(c)
-			if _, planned := fed[c.LogicalID]; !planned || len(fed[c.LogicalID]) != len(unknown) {
+			if _, planned := fed[c.LogicalID]; !planned || !slices.Equal(fed[c.LogicalID], unknown) {
 				fed[c.LogicalID] = unknown
 				rows = append(rows, c)
 			}
-		}
-		if len(rows) == 0 {
-			break
 		}
 		found := make([]*deployment, len(rows))
 		faults := make([]error, len(rows))
@@ -62,17 +57,11 @@ func (d *deployment) planNested(ctx context.Context, record *state.Record) error
 		if err := joined(nonNil(append(faults, openErr)...)); err != nil {
 			return err
 		}
-		again := false
 		for i, c := range rows {
 			below[c.LogicalID] = found[i]
-			b, name := found[i], d.t.Name+"~"+c.LogicalID
-			differs := b != nil && b.planned != nil && b.Plan.Changed()
-			if c.Action == plan.NoChange && (differs || slices.ContainsFunc(open, func(s string) bool { return s == name || strings.HasPrefix(s, name+"~") })) {
-				visit[c.LogicalID], again = true, true // to go on there
-			}
 		}
-		if again {
-			if err := d.compute(d.planned, visit); err != nil {
+		if again = d.learnFrom(below, open); again {
+			if err := d.compute(d.planned); err != nil {
 				return err
 			}
 		}
@@ -90,23 +79,54 @@ func (d *deployment) planNested(ctx context.Context, record *state.Record) error
 	return nil
 }
 
+// learnFrom has the stack's plan go by those of the nested ones, and tells whether it has
+// to be made again for that. open are the stacks below in which something is open.
+func (d *deployment) learnFrom(below map[string]*deployment, open []string) (again bool) {
+	for i := range d.input.Desired {
+		r := &d.input.Desired[i]
+		if r.Type != nestedType {
+			continue
+		}
+		b, row := below[r.LogicalID], d.compared.Row(r.LogicalID)
+		planned := b != nil && b.planned != nil
+		unsettled := slices.ContainsFunc(open, func(s string) bool { return strings.HasPrefix(s+"~", d.t.Name+"~"+r.LogicalID+"~") })
+		if d.Plan.Change(r.LogicalID).Action == plan.NoChange && (unsettled || planned && b.Plan.Changed()) {
+			r.ChildChanged, again = true, true // to go on there
+		}
+		var steady []string
+		if planned && !unsettled && row != nil {
+			steady = b.steady(row)
+		}
+		again = again || !slices.Equal(steady, r.Steady)
+		r.Steady = steady
+	}
+	return again
+}
+
+// steady are the attributes of a nested stack's row that its plan leaves as they are.
+func (p *planned) steady(row *state.Resource) (attributes []string) {
+	for _, o := range p.input.Outputs {
+		if !o.Unresolved && !masked(o.Value) && value.Equal(o.Value, row.Attributes.Value("Outputs."+o.Name)) &&
+			!slices.ContainsFunc(p.Plan.Outputs, func(c plan.OutputChange) bool { return c.Name == o.Name }) {
+			attributes = append(attributes, "Outputs."+o.Name)
+		}
+	}
+	return attributes
+}
+
 // unknownTo names the parameters of a nested stack whose values are not there yet,
 // or may be others when it is its turn.
 func (d *deployment) unknownTo(c *plan.Change) (parameters []string) {
 	if c.Gone() {
 		return nil
 	}
-	followed := slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool {
-		return p.Path == "Parameters" && (p.Propagated || p.Carried)
-	})
-	moves := func(logicalID string) bool {
-		from := d.Plan.Change(logicalID)
-		return from != nil && (from.Action == plan.Create || from.Action == plan.Replace || from.Action == plan.MayReplace ||
-			from.Action == plan.Update && followed)
+	moves := func(ref plan.Reference) bool {
+		from := d.Plan.Change(ref.LogicalID)
+		return from != nil && (from.Action == plan.Create || from.Moves(ref.Attribute))
 	}
 	written := d.scope.Resource(c.LogicalID).Properties.Object("Parameters")
 	for name, v := range c.Desired.Object("Parameters").All() {
-		if plan.Unresolved(v) || slices.ContainsFunc(graph.Mentioned(written.Value(name)), moves) {
+		if plan.Unresolved(v) || slices.ContainsFunc(d.producers(written.Value(name)), moves) {
 			parameters = append(parameters, name)
 		}
 	}

@@ -149,7 +149,7 @@ func (u *undoing) madeByRun(ctx context.Context, op *state.Operation) (bool, err
 func (u *undoing) undoNested(ctx context.Context, logicalID string) (found bool, err error) {
 	d := u.within(logicalID)
 	below := &undoing{
-		deployment: d, own: u.own, run: u.run, orphan: u.orphanedIn(logicalID),
+		deployment: d, own: u.own, run: u.run, orphan: orphanedIn(u.orphan, logicalID),
 		alsoFailed: u.alsoFailed, forbidden: u.forbidden,
 	}
 	found, err = below.fromJournal(ctx)
@@ -173,8 +173,8 @@ func (u *undoing) undoNested(ctx context.Context, logicalID string) (found bool,
 
 // orphanedIn are the resources of a nested stack that are to be left: they are
 // named as in the report, by the path to them.
-func (u *undoing) orphanedIn(logicalID string) (ids []string) {
-	for _, id := range u.orphan {
+func orphanedIn(orphans []string, logicalID string) (ids []string) {
+	for _, id := range orphans {
 		if rest, ok := strings.CutPrefix(id, logicalID+"/"); ok {
 			ids = append(ids, rest)
 		}

@@ -101,6 +101,11 @@ func (d *deployment) changePending(ctx context.Context, edit func(*state.Pending
 		}
 	}
 	return file.Change(ctx, func(p *state.Pending) {
+		for i, op := range p.Operations {
+			if op.RunID == "" && d.runID != "" && p.RunID != d.runID {
+				p.Operations[i].RunID = p.RunID
+			}
+		}
 		edit(p)
 		if d.runID != "" { // else only an earlier run's are left
 			p.RunID, p.Owner, p.WrittenAt = d.runID, d.e.config.Owner, now().UnixMilli()

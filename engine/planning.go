@@ -105,16 +105,11 @@ func (d *deployment) plan(ctx context.Context, record *state.Record) (*planned, 
 		},
 	}
 	p.compared = record
-	return p, d.compute(p, nil)
+	return p, d.compute(p)
 }
 
-// compute makes the plan of what was found out. visit are nested stacks that
-// differ although their rows may not.
-func (d *deployment) compute(p *planned, visit map[string]bool) error {
-	for i := range p.input.Desired {
-		r := &p.input.Desired[i]
-		r.ChildChanged = visit[r.LogicalID]
-	}
+// compute makes the plan of what was found out.
+func (d *deployment) compute(p *planned) error {
 	var err error
 	if p.Plan, err = plan.Compute(p.input); err != nil {
 		return err
@@ -230,15 +225,27 @@ func (p *planned) desired(ctx context.Context, t target, recreate map[string]pla
 			DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy,
 			Supplied: p.supplied(ctx, r, t), Uncertain: p.doubtful[r.LogicalID],
 		}
-		p.keepMasks(ctx, &d, t)
-		for _, ref := range p.scope.References(r.LogicalID) {
-			if ref.Property != "" {
-				d.References[ref.Property] = append(d.References[ref.Property], plan.Reference{LogicalID: ref.LogicalID, Attribute: ref.Attribute})
+		p.keepMasks(ctx, &d)
+		for name, v := range r.Properties.All() {
+			if read := p.producers(v); read != nil {
+				d.References[name] = read
 			}
 		}
 		all = append(all, d)
 	}
 	return all, joined(faults)
+}
+
+func (p *planned) producers(v any) (all []plan.Reference) {
+	for _, ref := range p.scope.Reads(v) {
+		all = append(all, plan.Reference{LogicalID: ref.LogicalID, Attribute: ref.Attribute})
+	}
+	return all
+}
+
+// untold tells whether a value hangs on a parameter that is not known yet.
+func (p *planned) untold(v any) bool {
+	return slices.ContainsFunc(p.scope.Parameters(v), func(parameter string) bool { return slices.Contains(p.world.t.unknown, parameter) })
 }
 
 func refersToSecrets(t *template.Template) bool {
@@ -353,7 +360,7 @@ func (p *planned) outputs(ctx context.Context) ([]plan.Output, error) {
 	for _, o := range p.scope.Outputs() {
 		v, export, unresolved, err := p.scope.PreviewOutput(ctx, o.Name)
 		out := plan.Output{Name: o.Name, Value: v, Unresolved: unresolved, Exported: o.ExportName != nil, ExportName: export}
-		out.Upstream = unresolved && p.world.readsUpstream(o.Value)
+		out.Upstream = unresolved && (p.world.readsUpstream(o.Value) || p.untold(o.Value))
 		switch {
 		case err != nil:
 			// Whether an output can be told is decided when it is needed: after
@@ -372,9 +379,7 @@ func (p *planned) outputs(ctx context.Context) ([]plan.Output, error) {
 			}
 			p.feeds[export] = graph.Mentioned(o.Value)
 		}
-		for _, id := range graph.Mentioned(o.Value) {
-			out.References = append(out.References, plan.Reference{LogicalID: id})
-		}
+		out.References = p.producers(o.Value)
 		all = append(all, out)
 	}
 	return all, nil

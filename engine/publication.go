@@ -22,7 +22,6 @@ const publishes = 8
 // A publication is the publishing of one stack's assets. It goes on beside the
 // work on resources, and holds up only those that name an asset.
 type publication struct {
-	slots     chan struct{} // of all stacks of the run
 	publisher *asset.Publisher
 	files     []asset.Asset
 
@@ -35,7 +34,7 @@ type publication struct {
 // publisher returns the publisher that all stacks of a run share.
 func (e *Engine) publisher(account string) *asset.Publisher {
 	return &asset.Publisher{
-		AccountID: account, Builds: e.config.ImageBuilds,
+		AccountID: account, Builds: e.config.ImageBuilds, Slots: e.publishing,
 		Env: synth.Environment(e.config.Environ, e.config.Environment),
 		Client: func(region string) *s3.Client {
 			return awssdk.S3Client(e.session(region).provider)
@@ -50,7 +49,7 @@ func (e *Engine) publisher(account string) *asset.Publisher {
 // prepare finds out what a stack's changes need published. What cannot be
 // published is refused here.
 func (d *deployment) prepare(ctx context.Context, publisher *asset.Publisher) error {
-	d.assets = &publication{publisher: publisher, slots: d.e.publishing}
+	d.assets = &publication{publisher: publisher}
 	if d.opt.SkipAssets {
 		return nil
 	}
@@ -82,12 +81,6 @@ func (p *publication) start(ctx context.Context, published func(asset.Asset)) {
 	ctx, p.cancel = context.WithCancel(ctx)
 	for _, f := range p.files {
 		p.wg.Go(func() {
-			select {
-			case p.slots <- struct{}{}:
-			case <-ctx.Done():
-				return
-			}
-			defer func() { <-p.slots }()
 			err := p.publisher.Publish(ctx, f)
 			if err == nil {
 				published(f)

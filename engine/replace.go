@@ -323,7 +323,13 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 			policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
 			if old == nil && plan.Keeps(policy) && !(d.unmaking && policy == "RetainExceptOnCreate") {
 				d.retained(id, row)
-				d.change(func(r *state.Record) { r.Remove(id) })
+				d.change(func(r *state.Record) {
+					if d.spared != nil {
+						d.spared[id] = true
+					} else {
+						r.Remove(id)
+					}
+				})
 				return nil
 			}
 			c := &plan.Change{LogicalID: id, Type: row.ResourceType, Action: plan.Delete}

@@ -49,7 +49,7 @@ func (d *deployment) undo(ctx context.Context) (stopped bool) {
 	d.change(func(*state.Record) {})
 	if d.saved() != nil || !u.clean() || d.res.RollbackIncomplete {
 		d.res.RollbackIncomplete = true
-		if len(left) < len(d.completed) || len(d.failed) < failed {
+		if (len(left) < len(d.completed) || len(d.failed) < failed) && !isClosed(d.lock.Lost()) {
 			d.completed = left
 			d.journal(state.RollbackStarted)
 		}

@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -84,6 +85,7 @@ func rollbackTarget(ctx context.Context, store *state.Store, opt RollbackOptions
 	if err != nil {
 		return nil, err
 	}
+	refs = slices.DeleteFunc(refs, func(r state.Ref) bool { return opt.Region != "" && r.Region != opt.Region })
 	if opt.Stack != "" {
 		refs = slices.DeleteFunc(refs, func(r state.Ref) bool { return r.Stack != opt.Stack })
 	} else {
@@ -214,7 +216,7 @@ func (d *deployment) rollBack(ctx context.Context, opt RollbackOptions) (err err
 	if len(opt.DropFailed) > 0 {
 		return d.dropFailed(journal, opt.DropFailed)
 	}
-	if d.Plan, err = d.undoPlan(reads, r.record, journal, opt.RevertFailed); err != nil {
+	if d.Plan, err = d.undoPlan(reads, r.record, journal, opt); err != nil {
 		return err
 	}
 	d.res.Plan, d.res.Changed = d.Plan, true
@@ -347,7 +349,7 @@ func (d *deployment) undoJournal(ctx context.Context, journal *state.Journal, op
 		g := journal.Segments[len(journal.Segments)-1]
 		u := &undoing{deployment: d, run: g.RunID, orphan: opt.Orphan, alsoFailed: opt.RevertFailed}
 		err := u.undoSegment(ctx, journal, g)
-		if is[*state.ConflictError](err) {
+		if is[*state.ConflictError](err) || errors.Is(err, errLost) {
 			d.unaddressed("", "", "", err.Error(), "find out who changes the stack, then roll back again: the journal is kept")
 			d.res.Page = d.e.page(err)
 			return nil
@@ -363,7 +365,10 @@ func (d *deployment) undoJournal(ctx context.Context, journal *state.Journal, op
 // is not undone whole stays.
 func (u *undoing) undoSegment(ctx context.Context, journal *state.Journal, g *state.Segment) error {
 	initial := journal.Segments[0].InitialDeploy
-	g.Failed = u.revertFailed(ctx, g.Failed)
+	for _, op := range g.SpareImported() {
+		u.warn("%s was imported since, so the %s of %s is not undone", op.LogicalID, lower(op.ChangeType), cmp.Or(op.PhysicalID, "it"))
+	}
+	g.Failed = u.revertFailed(ctx, g)
 	left := u.operations(ctx, g.Operations)
 	u.change(func(r *state.Record) {
 		r.Drop("skippedOutputs") // what it says is of outputs that are undone
@@ -408,6 +413,9 @@ func (d *deployment) publish() {
 func (d *deployment) writeJournal(journal *state.Journal) error {
 	ctx, cancel := d.e.config.Window.Cleanup(journalLimit)
 	defer cancel()
+	if errors.Is(d.lock.Assure(ctx), state.ErrLost) { // only the lock guards it
+		return errLost
+	}
 	return d.place.WriteJournal(ctx, journal)
 }
 

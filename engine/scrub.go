@@ -78,6 +78,7 @@ type scrubbing struct {
 	d       *deployment
 	texts   map[string]template.Resolved // by logical id
 	written map[string]*value.Object     // properties as the template has them, by logical id
+	outputs map[string]template.Resolved // by name, and by that of the export
 	masked  []string                     // what stood where a mask is now
 }
 
@@ -151,9 +152,13 @@ func (s *scrubbing) learn(ctx context.Context) (nested []target, err error) {
 		}
 		nested = append(nested, d.t.child(d, r.LogicalID, n, parameters, hidden))
 	}
-	d.world.masks = true
+	d.world.masks, s.outputs = true, map[string]template.Resolved{}
 	for _, o := range d.scope.Outputs() {
-		if _, _, _, err := d.scope.Output(ctx, o.Name); err != nil && s.Recorded && refersToSecret(value.JSON(o.Value)) {
+		_, export, _, err := d.scope.Output(ctx, o.Name)
+		if both, err := d.scope.ResolveBoth(ctx, o.Value); err == nil {
+			s.outputs[export], s.outputs[o.Name] = both, both
+		}
+		if err != nil && s.Recorded && refersToSecret(value.JSON(o.Value)) {
 			return nil, fmt.Errorf("find the secrets that output %s refers to: %w", o.Name, err)
 		}
 	}
@@ -273,7 +278,7 @@ func (s *scrubbing) index(ctx context.Context, clean *state.Record, write bool) 
 // holds tells whether a secret stands in a body where it would be taken out. What
 // identifies a resource stays as it is, and is not looked at.
 func (s *scrubbing) holds(body []byte) bool {
-	version := &scrubbing{d: s.d, texts: s.texts, written: s.written}
+	version := &scrubbing{d: s.d, texts: s.texts, written: s.written, outputs: s.outputs}
 	if r, err := state.ParseRecord("", body); err == nil {
 		version.record(r)
 		return !version.Clean()

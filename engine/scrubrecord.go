@@ -24,9 +24,9 @@ func (s *scrubbing) record(r *state.Record) {
 	}
 	for i := range r.Orphans {
 		o := &r.Orphans[i]
-		s.row("orphan "+o.LogicalID, o.State, template.Resolved{}, nil)
+		s.row("orphan "+o.LogicalID, o.State, s.texts[o.LogicalID], nil)
 	}
-	r.Outputs = s.clean("outputs", r.Outputs, s.echoes(r.Outputs), nil)
+	r.Outputs = s.cleanOutputs("outputs", r.Outputs)
 	for _, i := range r.Imports {
 		if s.d.e.config.Secrets.Contains(i.ExportName) {
 			s.Keys = add(s.Keys, "an export imported from "+i.SourceStack)
@@ -38,9 +38,7 @@ func (s *scrubbing) record(r *state.Record) {
 func (s *scrubbing) journal(j *state.Journal) {
 	for _, g := range j.Segments {
 		for _, op := range slices.Concat(g.Operations, g.Failed) {
-			where := "journal " + op.LogicalID
-			op.Properties = s.clean(where+" properties", op.Properties, nil, nil)
-			s.row(where+" before", op.Previous, template.Resolved{}, nil)
+			op.Properties = s.operation("journal ", op.LogicalID, op.Properties, op.Previous)
 		}
 		g.PreviousOutputs = s.clean("journal outputs", g.PreviousOutputs, nil, nil)
 	}
@@ -50,12 +48,31 @@ func (s *scrubbing) journal(j *state.Journal) {
 func (s *scrubbing) open(p *state.Pending) {
 	for i := range p.Operations {
 		op := &p.Operations[i]
-		op.Properties = s.clean("open "+op.LogicalID+" properties", op.Properties, nil, nil)
-		s.row("open "+op.LogicalID+" before", op.Previous, template.Resolved{}, nil)
+		op.Properties = s.operation("open ", op.LogicalID, op.Properties, op.Previous)
 	}
 	for _, l := range p.Leftovers {
-		s.row("open "+l.LogicalID+" before", l.Previous, template.Resolved{}, nil)
+		s.operation("open ", l.LogicalID, nil, l.Previous)
 	}
+}
+
+// operation cleans the row before an operation, and returns what that sent, cleaned.
+func (s *scrubbing) operation(in, id string, sent *value.Object, before *state.Resource) *value.Object {
+	known := s.texts[id]
+	sent = s.clean(in+id+" properties", sent, agreed(sent, known.Clear, known.Stored), nil)
+	s.row(in+id+" before", before, known, nil)
+	return sent
+}
+
+func (s *scrubbing) cleanOutputs(where string, outputs *value.Object) *value.Object {
+	source := s.echoes(outputs)
+	for name, v := range outputs.All() {
+		if known, ok := s.outputs[name]; ok && !value.Equal(known.Clear, known.Stored) {
+			if stored := agreed(v, known.Clear, known.Stored); stored != nil {
+				source.Set(name, stored)
+			}
+		}
+	}
+	return s.clean(where, outputs, source, nil)
 }
 
 func (s *scrubbing) row(where string, row *state.Resource, known template.Resolved, written *value.Object) {

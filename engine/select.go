@@ -131,6 +131,7 @@ func (e *Engine) selectStacks(s Selection, parameters map[string]string) (*selec
 			return nil, err
 		}
 		t := e.targetOf(stack, parameters)
+		t.Assets = a.AssetsOf(stack)
 		if stack.AccountID != "" {
 			t.account = stack.AccountID
 		}

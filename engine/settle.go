@@ -232,6 +232,8 @@ func (s *settler) settleAll(ctx context.Context) error {
 		case s.once && !s.e.config.Window.Interrupted() && (letGo(errs[i]) || errors.Is(errs[i], errOpen)):
 			errs[i] = nil
 			s.warn("%s (%s): an earlier run's %s is still open, and is left alone; the next deploy settles it", ops[i].LogicalID, ops[i].ResourceType, lower(ops[i].ChangeType))
+		case Remedy(errs[i]) == "" && !s.e.config.Window.Interrupted():
+			errs[i] = &keptError{"it stays written down: take away what keeps it from being followed, and run the command again", errs[i]}
 		}
 	}
 	if err := s.conclude(ctx, decided, s.goneLeftovers(ctx)); err != nil {

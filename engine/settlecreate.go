@@ -42,6 +42,7 @@ type finding struct {
 	remnant string // what a failed create left
 	failed  bool
 	again   bool   // its create is to be sent as it was
+	unsent  bool   // it was not sent once more to find out
 	unknown string // why nobody can tell
 }
 
@@ -189,35 +190,36 @@ func (s *settler) find(ctx context.Context, op state.OpenOperation) (finding, er
 	case isCustom(op.ResourceType):
 		return s.findAnswer(ctx, op, req)
 	case op.RequestToken != "":
-		f, err := s.followCreate(ctx, op, req)
-		if err == nil && f.unknown == tokenForgotten {
-			return s.replay(ctx, op, req)
-		}
-		return f, err
-	case op.ProvisionedBy == state.ByCloudControl:
-		f, err := s.replay(ctx, op, req)
-		if err != nil || f.unknown == "" {
+		if f, err := s.followCreate(ctx, op, req); err != nil || f.unknown != tokenForgotten {
 			return f, err
 		}
-		req.OwnerTag = state.OwnerTagOf(op.ClientToken)
-		if id, err := s.cloudControl.FindOwned(ctx, req); err == nil && id != "" {
-			return finding{made: provider.Created{PhysicalID: id}, by: byTag}, nil
-		}
-		return f, nil
+	case op.ProvisionedBy != state.ByCloudControl:
+		return s.search(ctx, op, req)
 	}
-	return s.search(ctx, op, req)
+	f, err := s.replay(ctx, op, req)
+	if err != nil || f.unknown == "" {
+		return f, err
+	}
+	switch id, err := s.cloudControl.FindOwned(ctx, req); {
+	case id != "":
+		return finding{made: provider.Created{PhysicalID: id}, by: byTag}, nil
+	case err == nil && f.unsent && op.RequestToken == "" && // one that is under way need not be listed yet
+		now().Sub(time.UnixMilli(op.StartedAt)) > cloudcontrol.Limit(op.ResourceType, types.OperationCreate)+lateArrival:
+		return finding{text: "its create made nothing"}, nil
+	}
+	return f, nil
 }
 
 // requestOf is the request that an operation was sent with, as far as it can be
 // told.
 func (s *settler) requestOf(ctx context.Context, op state.OpenOperation) (*provider.Request, error) {
 	req := s.request(op.LogicalID, op.ResourceType)
-	req.PhysicalID, req.Name = op.PhysicalID, op.Name
+	req.PhysicalID, req.Name, req.OwnerTag = op.PhysicalID, op.Name, state.OwnerTagOf(op.ClientToken)
 	req.Properties = op.Properties
 	if req.Properties == nil {
 		req.Properties = &value.Object{}
 	}
-	resolved, err := s.scope.ResolveRecorded(ctx, req.Properties)
+	resolved, err := s.resolveRecorded(ctx, req.Properties)
 	if err != nil {
 		return nil, fmt.Errorf("the secrets in what it was sent with cannot be resolved again: %w", err)
 	}
@@ -235,6 +237,13 @@ func (s *settler) followCreate(ctx context.Context, op state.OpenOperation, req 
 		}
 	}
 	made, err := s.cloudControl.Settle(ctx, req, op.RequestToken, types.OperationCreate, time.UnixMilli(op.StartedAt))
+	if failed, ok := errors.AsType[*cloudcontrol.FailedError](err); ok {
+		if f := s.leftBy(ctx, op, req, failed.Left(), "failed"); f.unknown != "" {
+			return f, nil
+		} else if f.remnant != "" { // at once: its name may be needed
+			s.cloudControl.Sweep(ctx, req, failed)
+		}
+	}
 	return s.fromCloud(ctx, op, req, made, byRequest, err)
 }
 
@@ -252,29 +261,27 @@ func (s *settler) fromCloud(ctx context.Context, op state.OpenOperation, req *pr
 	case isFailed:
 		return finding{text: "its create failed: " + failed.Error(), failed: true, remnant: failed.Remnant}, nil
 	case isCancelled:
-		return s.fromCancelled(ctx, op, req, cancelled.Identifier), nil
+		return s.leftBy(ctx, op, req, cancelled.Identifier, "was cancelled"), nil
 	case provider.HasCode(err, "RequestTokenNotFoundException"):
 		return finding{unknown: tokenForgotten}, nil
 	}
 	return finding{unknown: err.Error()}, nil
 }
 
-// fromCancelled looks what a create left that was cancelled. It goes when it
-// carries the tag that only this create gave.
-func (s *settler) fromCancelled(ctx context.Context, op state.OpenOperation, req *provider.Request, id string) finding {
-	nothing := finding{text: "its create was cancelled, and made nothing", failed: true}
-	if id == "" {
+// leftBy looks what a create left that failed or was cancelled. It goes when it carries the
+// tag that only this create gave.
+func (s *settler) leftBy(ctx context.Context, op state.OpenOperation, req *provider.Request, id, ended string) finding {
+	nothing := finding{text: "its create " + ended + ", and made nothing", failed: true}
+	if id == "" || s.world.row(op.LogicalID).Is(rowOf(op.ResourceType, id, op.Properties)) {
 		return nothing
 	}
-	half := *req
-	half.PhysicalID, half.OwnerTag = id, state.OwnerTagOf(op.ClientToken)
-	if _, err := s.cloudControl.Read(ctx, &half); errors.Is(err, provider.ErrNotFound) {
+	switch owner, err := s.cloudControl.Owner(ctx, req, id); {
+	case owner != "" && owner == req.OwnerTag:
+		return finding{text: fmt.Sprintf("its create %s, and left %s, which goes", ended, id), failed: true, remnant: id}
+	case owner != "", errors.Is(err, provider.ErrNotFound):
 		return nothing
 	}
-	if owned, err := s.cloudControl.FindOwned(ctx, &half); err == nil && owned == id {
-		return finding{text: fmt.Sprintf("its create was cancelled, and left %s, which goes", id), failed: true, remnant: id}
-	}
-	return finding{unknown: fmt.Sprintf("it was cancelled, and there is %s, which it may have made", id), made: provider.Created{PhysicalID: id}}
+	return finding{unknown: fmt.Sprintf("it %s, and there is %s, which it may have made", ended, id), made: provider.Created{PhysicalID: id}}
 }
 
 // replay sends a create once more with its token: the answer is the first one's.
@@ -285,15 +292,13 @@ func (s *settler) replay(ctx context.Context, op state.OpenOperation, req *provi
 	case op.ClientToken == "":
 		return finding{unknown: "it was sent without a token, so that it cannot be found"}, nil
 	case s.cancel || !s.declared(op.LogicalID, op.ResourceType):
-		return finding{unknown: "the template does not have it any more, so that it is not sent once more to find out"}, nil
+		return finding{unsent: true, unknown: "it is not wanted any more, so that it is not sent once more to find out"}, nil
 	case now().Sub(time.UnixMilli(op.StartedAt)) > cloudTokens:
-		return finding{unknown: "its token is too old to tell"}, nil
+		return finding{unsent: true, unknown: "its token is too old to tell"}, nil
 	case op.PropertiesOmitted || masked(op.Properties):
-		return finding{unknown: "what it was sent with is not recorded whole, so that it cannot be sent once more to find out"}, nil
+		return finding{unsent: true, unknown: "what it was sent with is not recorded whole, so that it cannot be sent once more to find out"}, nil
 	}
-	// The tag was part of what was sent.
 	req.PhysicalID, req.Token = "", op.ClientToken
-	req.OwnerTag = state.OwnerTagOf(op.ClientToken)
 	made, err := s.cloudControl.Create(ctx, req)
 	if provider.HasCode(err, tokenConflict) {
 		return finding{unknown: "its first request arrived, and what came of it cannot be found"}, nil

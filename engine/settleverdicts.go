@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -10,11 +11,14 @@ import (
 
 // What was learned of open operations is written down and said.
 
-// conclude writes down what was learned: the record first, then the journal,
-// then what is open, without the leftovers that are gone, and last the answers of
-// handlers go. Whatever ends the run in between is decided the same way again.
+// conclude writes down what was learned. Whatever ends the run in between is decided the
+// same way again, but what is recorded is not asked about any more: so old copies and the
+// journal come before the record. Then what is open, and last the answers of handlers go.
 func (s *settler) conclude(ctx context.Context, verdicts []verdict, gone []state.Leftover) error {
 	s.remember(verdicts)
+	if err := s.beforeRecord(verdicts); err != nil {
+		return err
+	}
 	edited := false
 	for _, v := range verdicts {
 		if v.edit != nil {
@@ -29,9 +33,6 @@ func (s *settler) conclude(ctx context.Context, verdicts []verdict, gone []state
 	}
 	writes, cancel := s.e.config.Window.Cleanup(journalLimit)
 	defer cancel()
-	if err := s.amendJournal(writes, verdicts); err != nil {
-		s.warn("%v", err)
-	}
 	s.dropIntents(writes, verdicts)
 	err := s.changePending(writes, func(p *state.Pending) {
 		if s.void {
@@ -60,6 +61,23 @@ func (s *settler) conclude(ctx context.Context, verdicts []verdict, gone []state
 		}
 	}
 	return nil
+}
+
+func (s *settler) beforeRecord(verdicts []verdict) error {
+	ctx, cancel := s.e.config.Window.Cleanup(journalLimit)
+	defer cancel()
+	if err := s.amendJournal(ctx, verdicts); err != nil {
+		s.warn("%v", err)
+	}
+	replacing := slices.DeleteFunc(slices.Clone(verdicts), func(v verdict) bool { return v.edit == nil || v.leftover == nil })
+	if len(replacing) == 0 {
+		return nil
+	}
+	return s.changePending(ctx, func(p *state.Pending) {
+		for _, v := range replacing {
+			p.Leave(*v.leftover)
+		}
+	})
 }
 
 // among tells whether a leftover is one of several.
@@ -182,17 +200,16 @@ func (s *settler) amendJournal(ctx context.Context, verdicts []verdict) error {
 	}
 	changed := false
 	for _, g := range journal.Segments {
-		if g.RunID != s.found.RunID {
-			continue
-		}
 		for _, v := range verdicts {
-			if v.made == nil && !v.nothing {
+			if v.made == nil && !v.nothing || g.RunID != cmp.Or(v.op.RunID, s.found.RunID) {
 				continue
 			}
 			g.Failed = slices.DeleteFunc(g.Failed, func(op *state.Operation) bool {
 				return op.LogicalID == v.op.LogicalID && op.ChangeType == v.op.ChangeType
 			})
-			if v.made != nil && !undoes(g, v.made) {
+			if v.made != nil && !undoes(g, v.made) && !slices.ContainsFunc(g.Operations, func(o *state.Operation) bool {
+				return o.LogicalID == v.made.LogicalID && o.ChangeType == v.made.ChangeType && o.PhysicalID == v.made.PhysicalID
+			}) {
 				g.Operations = append(g.Operations, v.made)
 			}
 			changed = true

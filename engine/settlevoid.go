@@ -58,16 +58,15 @@ func (s *settler) lookUpCreate(ctx context.Context, op state.OpenOperation, req 
 		}
 		return made.PhysicalID, err
 	case op.RequestToken != "":
-		made, err := s.cloudControl.Outcome(ctx, req, op.RequestToken, types.OperationCreate, time.UnixMilli(op.StartedAt))
+		made, err := s.cloudControl.Settle(ctx, req, op.RequestToken, types.OperationCreate, time.UnixMilli(op.StartedAt))
 		if failed, ok := errors.AsType[*cloudcontrol.FailedError](err); ok {
-			return failed.Identifier, nil
+			return failed.Left(), nil
 		}
 		if is[*cloudcontrol.CancelledError](err) {
 			return "", nil
 		}
 		return made.PhysicalID, err
 	case op.ProvisionedBy == state.ByCloudControl:
-		req.OwnerTag = state.OwnerTagOf(op.ClientToken)
 		physicalID, err = s.cloudControl.FindOwned(ctx, req)
 	case driver == nil:
 		return "", errors.New("this version cannot provision its type")
@@ -77,7 +76,7 @@ func (s *settler) lookUpCreate(ctx context.Context, op state.OpenOperation, req 
 			physicalID = held.PhysicalID
 		}
 	case driver.Resource().Find != nil:
-		req.Token, req.OwnerTag = op.ClientToken, state.OwnerTagOf(op.ClientToken)
+		req.Token = op.ClientToken
 		physicalID, err = driver.Find(ctx, req)
 	default:
 		return "", errors.New(notFindable(op.ResourceType))

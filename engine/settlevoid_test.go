@@ -131,9 +131,9 @@ func TestDestroyOfHalfACreate(t *testing.T) {
 			if err := json.Unmarshal([]byte(s.object(slowPending)), &open); err != nil {
 				t.Fatal(err)
 			}
-			tag := map[string]any{"Key": provider.OwnerTagKey, "Value": "another"}
+			tag := map[string]any{"Key": "team", "Value": "another"}
 			if mine {
-				tag["Value"] = open.Operations[0].ClientToken
+				tag["Key"], tag["Value"] = provider.OwnerTagKey, open.Operations[0].ClientToken
 			}
 			s.instead = func(r *http.Request) *http.Response {
 				if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CancelResourceRequest") {

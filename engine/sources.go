@@ -38,11 +38,10 @@ func (p *planned) behindMasks(ctx context.Context, logicalID string) (same, chan
 
 // keepMasks takes for unchanged what only a secret's value would tell and is made of the
 // same as before, as a reference by itself is.
-func (p *planned) keepMasks(ctx context.Context, r *plan.Resource, t target) {
+func (p *planned) keepMasks(ctx context.Context, r *plan.Resource) {
 	same, _ := p.behindMasks(ctx, r.LogicalID)
 	for _, name := range same {
-		untold := slices.ContainsFunc(p.scope.Parameters(r.Written.Value(name)), func(parameter string) bool { return slices.Contains(t.unknown, parameter) })
-		if i := slices.Index(r.Unresolved, name); i >= 0 && !untold {
+		if i := slices.Index(r.Unresolved, name); i >= 0 && !p.untold(r.Written.Value(name)) {
 			r.Properties.Set(name, p.world.row(r.LogicalID).Properties.Value(name))
 			r.Unresolved = slices.Delete(r.Unresolved, i, i+1)
 		}

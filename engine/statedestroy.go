@@ -159,13 +159,17 @@ func (e *Engine) selectRecorded(ctx context.Context, store *state.Store, refs []
 	if err != nil {
 		return nil, err
 	}
+	goesWith := func(r state.Ref) int { // a nested stack with the one that it is part of
+		return slices.IndexFunc(refs, func(o state.Ref) bool { return o.Region == r.Region && strings.HasPrefix(r.Stack+"~", o.Stack+"~") })
+	}
 	for _, f := range all {
-		if f.Record == nil || !slices.Contains(refs, f.Ref) {
+		consumer := goesWith(f.Ref)
+		if f.Record == nil || consumer < 0 {
 			continue
 		}
 		for _, i := range f.Record.Imports {
-			if producer := (state.Ref{Stack: i.SourceStack, Region: i.SourceRegion}); producer != f.Ref && slices.Contains(refs, producer) {
-				sel.after.Add(recordKey(producer), recordKey(f.Ref))
+			if producer := goesWith(state.Ref{Stack: i.SourceStack, Region: i.SourceRegion}); producer >= 0 && producer != consumer {
+				sel.after.Add(recordKey(refs[producer]), recordKey(refs[consumer]))
 			}
 		}
 	}

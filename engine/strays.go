@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -107,10 +108,8 @@ func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) []string {
 				if d.router.Driver(entry.Type()) == nil {
 					row.ProvisionedBy = state.ByCloudControl
 				}
-				if d.t.Template != nil && takenDown {
-					if declared := d.t.Template.Resource(id); declared != nil && declared.DeletionPolicy == "Retain" {
-						row.DeletionPolicy = "Retain"
-					}
+				if entry.Retain || d.t.Template != nil && cmp.Or(d.t.Template.Resource(id), &template.Resource{}).DeletionPolicy == "Retain" {
+					row.DeletionPolicy = "Retain"
 				}
 				r.Set(id, row)
 			})

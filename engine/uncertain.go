@@ -33,6 +33,19 @@ func (d *deployment) doubtful(record *state.Record) map[string][]string {
 	return all
 }
 
+// foreseeDoubts has a plan that settles nothing show the updates that a deploy applies again.
+func (d *deployment) foreseeDoubts(open *state.Pending) {
+	if open == nil {
+		return
+	}
+	d.pending.uncertain = map[string]*state.OpenOperation{}
+	for _, op := range open.Operations {
+		if op.ChangeType == state.OpUpdate && op.Stage != state.StageSettling && op.ResourceType != nestedType && !op.Void && op.Malformed == "" {
+			d.pending.uncertain[op.LogicalID] = &op
+		}
+	}
+}
+
 // inDoubt are the properties that an update changed and no run has recorded since.
 func inDoubt(op *state.OpenOperation, row *state.Resource) (names []string) {
 	for name := range merged(op.Properties, previousOf(op)).All() {

@@ -11,10 +11,13 @@ import (
 // those that are left. What a nested stack completed before it failed is undone
 // in any case: the operation failed, those did not. So is what a failed create
 // made: nothing else would name it any more.
-func (u *undoing) revertFailed(ctx context.Context, failed []*state.Operation) (left []*state.Operation) {
-	for _, op := range slices.Backward(failed) {
-		if !u.alsoFailed && !halfMade(op) && (op.ResourceType != nestedType || op.ChangeType != state.OpUpdate) {
+func (u *undoing) revertFailed(ctx context.Context, g *state.Segment) (left []*state.Operation) {
+	for _, op := range slices.Backward(g.Failed) {
+		if !u.alsoFailed && !halfMade(op) && !cutShort(g, op) && (op.ResourceType != nestedType || op.ChangeType != state.OpUpdate) {
 			left = append(left, op)
+			continue
+		}
+		if op.ChangeType == state.OpUpdate && slices.Contains(u.orphan, op.LogicalID) {
 			continue
 		}
 		err := u.failedOperation(ctx, op)
@@ -32,6 +35,11 @@ func (u *undoing) revertFailed(ctx context.Context, failed []*state.Operation) (
 	}
 	slices.Reverse(left)
 	return left
+}
+
+// cutShort tells an update that a signal found under way from one that failed.
+func cutShort(g *state.Segment, op *state.Operation) bool {
+	return g.Reason == state.Interrupted && op.ChangeType == state.OpUpdate && op.ResourceType != nestedType
 }
 
 func (u *undoing) failedOperation(ctx context.Context, op *state.Operation) error {

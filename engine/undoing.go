@@ -100,7 +100,7 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 		if err != nil {
 			continue
 		}
-		if u.own || !before {
+		if u.own || !before && !slices.Contains(u.orphan, op.LogicalID) {
 			u.undone(op)
 		}
 		if op.ResourceType == nestedType {
@@ -265,7 +265,7 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return &skip{reason: fmt.Sprintf("the record names another resource by now, %s", row.PhysicalID)}
 	case replaced && u.forbidden != nil:
 		return &skip{reason: fmt.Sprintf("its new copy was kept: %v", u.forbidden)}
-	case replaced && op.OldRetained:
+	case replaced && op.OldKept():
 		return u.takeBack(ctx, op, row)
 	case replaced:
 		return u.revive(ctx, op, row)

@@ -12,9 +12,27 @@ import (
 // undoPlan shows a rollback: what was created goes, what was changed goes back,
 // in the stack and in those nested in it that were changed; of what failed, only
 // where that is to be reverted.
-func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal *state.Journal, failed bool) (*plan.Plan, error) {
+func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal *state.Journal, opt RollbackOptions) (*plan.Plan, error) {
 	p := &plan.Plan{Stack: d.t.Name, Region: d.t.Region}
-	seen := map[string]bool{}
+	show := func(g *state.Segment, op *state.Operation, row *state.Resource) {
+		c, orphan := undoChange(op, row), slices.Contains(opt.Orphan, op.LogicalID)
+		if g.Imported(op.LogicalID) || orphan && !c.Gone() {
+			return
+		} else if orphan {
+			c.Action = plan.Retain
+		}
+		newer := p.Change(op.LogicalID)
+		if newer == nil {
+			p.Changes = append(p.Changes, c)
+			return
+		}
+		if newer.Action == plan.Replace && c.Action == plan.Update {
+			c.Action = plan.Replace
+		}
+		if !newer.Gone() { // the oldest operation says what it goes back to
+			*newer = *c
+		}
+	}
 	inside := map[string][]string{} // the runs that worked on a nested stack, newest first
 	var nested []string
 	for _, g := range slices.Backward(journal.Segments) {
@@ -25,23 +43,19 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 			}
 		}
 		for _, op := range slices.Backward(g.Failed) {
-			if failed || halfMade(op) {
-				if row := triedRow(op, record.Row(op.LogicalID)); row != nil && !seen[op.LogicalID] {
-					seen[op.LogicalID] = true
-					p.Changes = append(p.Changes, undoChange(op, row))
-				}
+			if row := triedRow(op, record.Row(op.LogicalID)); row != nil && (opt.RevertFailed || halfMade(op) || cutShort(g, op)) {
+				show(g, op, row)
 			}
 		}
 		for _, op := range slices.Backward(g.Operations) {
 			row := record.Row(op.LogicalID)
-			if row != nil && !seen[op.LogicalID] && op.ChangeType != state.OpDelete && !undoneBefore(op, row) {
-				seen[op.LogicalID] = true
-				p.Changes = append(p.Changes, undoChange(op, row))
+			if row != nil && op.ChangeType != state.OpDelete && !undoneBefore(op, row) {
+				show(g, op, row)
 			}
 		}
 	}
 	for _, id := range nested {
-		child, err := d.undoPlanWithin(ctx, id, inside[id], failed)
+		child, err := d.undoPlanWithin(ctx, id, inside[id], opt)
 		if err != nil {
 			return nil, err
 		}
@@ -54,7 +68,7 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 
 // undoPlanWithin is undoPlan for what some runs did in a nested stack, nil when
 // its journal has nothing of them.
-func (d *deployment) undoPlanWithin(ctx context.Context, logicalID string, runs []string, failed bool) (*plan.Plan, error) {
+func (d *deployment) undoPlanWithin(ctx context.Context, logicalID string, runs []string, opt RollbackOptions) (*plan.Plan, error) {
 	child := &deployment{store: d.store, t: target{Name: d.t.Name + "~" + logicalID, Region: d.t.Region}}
 	place := d.store.Stack(child.t.Name, child.t.Region)
 	journal, err := place.ReadJournal(ctx)
@@ -74,7 +88,8 @@ func (d *deployment) undoPlanWithin(ctx context.Context, logicalID string, runs 
 	if record == nil || err != nil {
 		return nil, err
 	}
-	return child.undoPlan(ctx, record, part, failed)
+	opt.Orphan = orphanedIn(opt.Orphan, logicalID)
+	return child.undoPlan(ctx, record, part, opt)
 }
 
 func undoChange(op *state.Operation, row *state.Resource) *plan.Change {
@@ -82,7 +97,9 @@ func undoChange(op *state.Operation, row *state.Resource) *plan.Change {
 		DeletionPolicy: plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)}
 	switch {
 	case op.ChangeType == state.OpUpdate && op.Previous != nil:
-		c.Action = plan.Update
+		if c.Action = plan.Update; replaced(op) || op.OldDeletedFirst {
+			c.Action, c.UpdateReplacePolicy = plan.Replace, row.UpdateReplacePolicy
+		}
 		for name := range merged(row.Properties, op.Previous.Properties).All() {
 			old, hasOld := row.Properties.Get(name)
 			new, hasNew := op.Previous.Properties.Get(name)

@@ -33,7 +33,7 @@ func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Reso
 	if err != nil {
 		return nil, decision, err
 	}
-	before, err := u.scope.ResolveRecorded(ctx, op.Previous.Properties)
+	before, err := u.resolveRecorded(ctx, op.Previous.Properties)
 	if err != nil {
 		return nil, decision, fmt.Errorf("resolve the references in its previous properties: %w", err)
 	}

@@ -260,7 +260,11 @@ func (e *ImportError) Remedy() string {
 
 // Import implements template.World.
 func (w *world) Import(ctx context.Context, name string) (any, error) {
-	e, found, err := w.store.Exports(w.t.Region).Lookup(ctx, w.t.Name, name)
+	lookup := w.store.Exports(w.t.Region).Lookup
+	if w.rehearsing {
+		lookup = w.store.Exports(w.t.Region).Peek
+	}
+	e, found, err := lookup(ctx, w.t.Name, name)
 	if err != nil {
 		return nil, err
 	}

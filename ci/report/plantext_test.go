@@ -95,12 +95,16 @@ Stack S:
       - Environment:
           old: {
                 "Variables": {
-                  "B": "2"
+                  "B": "2",
+                  "C": "https://q"
                 }
               }
           new: {
                 "Variables": {
-                  "B": "3"
+                  "B": "3",
+                  "C": {
+                    "Ref": "Q"
+                  }
                 }
               }
       - Description:
@@ -130,7 +134,7 @@ func TestReferenceText(t *testing.T) {
 		t.Errorf("(-want +got)\n%s", d)
 	}
 	// Shown are not the values of environment variables (G-5.3).
-	shown := strings.Replace(strings.Replace(reference, `"B": "2"`, `"B": (hidden)`, 1), `"B": "3"`, `"B": (hidden, changed)`, 1)
+	shown := strings.NewReplacer(`"B": "2"`, `"B": (hidden)`, `"B": "3"`, `"B": (hidden, changed)`, `"C": "https://q"`, `"C": (hidden)`).Replace(reference)
 	if d := cmp.Diff(shown, PlanText(p)); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
 	}

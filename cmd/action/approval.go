@@ -144,7 +144,7 @@ func (s *step) agreed(ctx context.Context, run *result.Run) error {
 		for _, st := range run.Stacks {
 			s.surface.Print(report.PlanText(st.Plan))
 		}
-		if s.surface.Confirm(ctx, "Deploy this?", false) {
+		if s.confirm(ctx, "Deploy this?", false) {
 			return nil
 		}
 	}

@@ -48,7 +48,7 @@ func (s *step) dismantle(ctx context.Context) error {
 	if !s.in.Yes {
 		opt.Consent = func(d engine.Dismantled) bool {
 			s.surface.Print(dismantledText(d, "to delete"))
-			return s.surface.Confirm(ctx, "Delete this, with everything in it?", false)
+			return s.confirm(ctx, "Delete this, with everything in it?", false)
 		}
 	}
 	d, err := s.engine.Dismantle(ctx, opt)

@@ -131,7 +131,7 @@ func (s *step) destroyOptions(ctx context.Context) engine.DestroyOptions {
 func (s *step) consent(ctx context.Context, question string, byDefault bool) func(string, *plan.Plan) bool {
 	return func(stack string, p *plan.Plan) bool {
 		s.surface.Print(report.PlanText(p))
-		return s.surface.Confirm(ctx, fmt.Sprintf(question, stack), byDefault)
+		return s.confirm(ctx, fmt.Sprintf(question, stack), byDefault)
 	}
 }
 
@@ -214,7 +214,7 @@ func (s *step) stateShow(ctx context.Context) error {
 	if end := s.show(form, shownText(shown, time.Now())); end != nil || err == nil {
 		return end
 	}
-	return s.refusal(err) // only a part could be shown
+	return s.inPart(err)
 }
 
 // printJSON prints a form as it is. A step's log is read by more people than the

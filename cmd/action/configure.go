@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/smithy-go/logging"
+	"github.com/gofrs/flock"
 
 	"github.com/org/cdkd-action/ci"
 	"github.com/org/cdkd-action/ci/report"
@@ -155,6 +156,7 @@ func (s *step) assembly(ctx context.Context, state bool) (string, error) {
 		Environ: os.Environ(), Stdout: s.children, Stderr: s.children,
 		Environment: synth.EnvironmentOptions{Keep: s.in.SynthKeepEnv, Remove: s.in.SynthRemoveEnv, NoCredentials: !s.in.SynthCredentials},
 		Validate:    s.in.SynthValidation, Timeout: s.in.SynthTimeout,
+		Claim:  s.claimOutput,
 		Inform: func(text string) { s.log.Info().Msg(report.Line(text)) },
 		Warn:   func(text string) { s.surface.Warning(ci.Annotation{Title: "Synthesis", Message: text}) },
 	}
@@ -221,4 +223,16 @@ func (s *step) replacements() engine.Replacements {
 		DeleteFirst: s.in.Replace, LoseData: s.in.LoseData,
 		Recreate: s.in.Recreate, ViaCloudControl: s.in.RecreateViaCC, ViaSDK: s.in.RecreateViaSDK,
 	}
+}
+
+// claimOutput keeps other runs from writing their assembly where this one reads its own. A
+// file system that has no locks does without.
+func (s *step) claimOutput(folder string) error {
+	if s.output == nil {
+		s.output = flock.New(folder, flock.SetFlag(os.O_RDONLY))
+	}
+	if got, err := s.output.TryLock(); err == nil && !got {
+		return &engine.InputError{What: "another run has its assembly in " + folder, Next: "wait for it, or name another folder with output"}
+	}
+	return nil
 }

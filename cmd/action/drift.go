@@ -35,7 +35,7 @@ func (s *step) drift(ctx context.Context) error {
 	if !s.in.Yes {
 		opt.Consent = func(st *result.DriftedStack) bool {
 			s.surface.Print(report.DriftedStackText(&result.DriftRun{Mode: opt.Mode, ShowValues: s.in.ShowValues}, st))
-			return s.surface.Confirm(ctx, strings.ReplaceAll(question, "%s", report.Line(st.Name)), false)
+			return s.confirm(ctx, strings.ReplaceAll(question, "%s", report.Line(st.Name)), false)
 		}
 	}
 	return s.finishDrift(ctx, s.engine.Drift(ctx, opt))

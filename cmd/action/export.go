@@ -31,7 +31,7 @@ func (s *step) export(ctx context.Context) error {
 	if !s.in.Yes {
 		opt.Consent = func(x *engine.Exported) bool {
 			s.surface.Print(exportedText(x))
-			return s.surface.Confirm(ctx, "Hand this to CloudFormation, and forget the stack here?", false)
+			return s.confirm(ctx, "Hand this to CloudFormation, and forget the stack here?", false)
 		}
 	}
 	x, err := s.engine.Export(ctx, opt)

@@ -19,7 +19,7 @@ func (s *step) gc(ctx context.Context) error {
 	if !s.in.Yes {
 		opt.Consent = func(c engine.Collected) bool {
 			s.surface.Print(garbageText(c))
-			return s.surface.Confirm(ctx, fmt.Sprintf("Delete %s of %s?", amount.Of(len(c.Garbage), "asset"), c.Storage.Region), false)
+			return s.confirm(ctx, fmt.Sprintf("Delete %s of %s?", amount.Of(len(c.Garbage), "asset"), c.Storage.Region), false)
 		}
 	}
 	c, err := s.engine.GC(ctx, opt)

@@ -99,7 +99,7 @@ func (s *step) pruneEvents(ctx context.Context) error {
 	if !s.in.Yes {
 		opt.Consent = func(p *engine.Pruned) bool {
 			s.surface.Print(strings.Join(p.Deleted, "\n"))
-			return s.surface.Confirm(ctx, fmt.Sprintf("Delete the histories of %s of %s (%s), and keep %d?", amount.Of(len(p.Deleted), "run"), p.Stack, p.Region, p.Kept), false)
+			return s.confirm(ctx, fmt.Sprintf("Delete the histories of %s of %s (%s), and keep %d?", amount.Of(len(p.Deleted), "run"), p.Stack, p.Region, p.Kept), false)
 		}
 	}
 	p, err := s.engine.PruneEvents(ctx, s.in.Stacks[0], opt)

@@ -44,7 +44,7 @@ func (s *step) importStack(ctx context.Context) error {
 	if !s.in.Yes {
 		opt.Consent = func(i *engine.Imported) bool {
 			s.surface.Print(importedText(i, true))
-			return s.surface.Confirm(ctx, question, false)
+			return s.confirm(ctx, question, false)
 		}
 	}
 	i, err := s.engine.Import(ctx, opt)

@@ -21,7 +21,7 @@ func (s *step) orphanPaths(ctx context.Context) error {
 	if !s.in.Yes {
 		opt.Consent = func(o *engine.OrphanedPaths) bool {
 			s.surface.Print(orphanedText(o, "to forget"))
-			return s.surface.Confirm(ctx, "Forget this, and leave the resources in AWS?", false)
+			return s.confirm(ctx, "Forget this, and leave the resources in AWS?", false)
 		}
 	}
 	o, err := s.engine.OrphanPaths(ctx, opt)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -71,7 +72,7 @@ func (s *step) stateResources(ctx context.Context) error {
 	if shown := s.show(rowsJSON(r), text); shown != nil || err == nil {
 		return shown
 	}
-	return s.refusal(err) // only a part could be shown
+	return s.inPart(err)
 }
 
 func (s *step) stateOrphan(ctx context.Context) error {
@@ -81,7 +82,7 @@ func (s *step) stateOrphan(ctx context.Context) error {
 	if !s.in.Yes && !s.in.Force {
 		opt.Consent = func(targets []engine.Orphaned) bool {
 			s.surface.Print(orphansText(targets, "to forget"))
-			return s.surface.Confirm(ctx, "Forget this, and leave the resources in AWS?", false)
+			return s.confirm(ctx, "Forget this, and leave the resources in AWS?", false)
 		}
 	}
 	done, err := s.engine.StateOrphan(ctx, opt)
@@ -108,7 +109,7 @@ func (s *step) takeDown(ctx context.Context, stacks engine.RecordSelection, toge
 			for _, r := range refs {
 				s.surface.Print(refText(r))
 			}
-			return s.surface.Confirm(ctx, fmt.Sprintf("Destroy %s?", amount.Form(len(refs), "this stack", fmt.Sprintf("these %d stacks", len(refs)))), false)
+			return s.confirm(ctx, fmt.Sprintf("Destroy %s?", amount.Form(len(refs), "this stack", fmt.Sprintf("these %d stacks", len(refs)))), false)
 		}
 	}
 	run, _ := s.engine.StateDestroy(ctx, stacks, opt)
@@ -118,7 +119,7 @@ func (s *step) takeDown(ctx context.Context, stacks engine.RecordSelection, toge
 func (s *step) stateMigrate(ctx context.Context) error {
 	opt := engine.MigrateOptions{From: s.in.LegacyBucket, To: s.in.NewBucket, DryRun: s.in.DryRun, Remove: s.in.RemoveLegacy}
 	if opt.Remove && !opt.DryRun && !s.in.Yes &&
-		!s.surface.Confirm(ctx, "Delete the old bucket, with every version of what is in it, when all of it is copied?", false) {
+		!s.confirm(ctx, "Delete the old bucket, with every version of what is in it, when all of it is copied?", false) {
 		s.surface.Print("declined: nothing was done")
 		s.done(false)
 		return nil
@@ -161,4 +162,13 @@ func regionJSON(r state.Ref) any {
 		return nil
 	}
 	return r.Region
+}
+
+// inPart ends a command that could show only a part. To look at what is malformed is no failure.
+func (s *step) inPart(err error) error {
+	if !errors.As(err, new(*state.MalformedError)) {
+		return s.refusal(err)
+	}
+	s.surface.Warning(ci.Annotation{Title: "State", Message: err.Error() + "\nwhat to do: " + engine.Remedy(err)})
+	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/gofrs/flock"
 	"github.com/rs/zerolog"
 
 	"github.com/org/cdkd-action/ci"
@@ -35,6 +36,7 @@ type step struct {
 	children    *children // what other programs print
 	memory      *memory   // of the post step
 	project     *synth.Project
+	output      *flock.Flock // of the folder that the app wrote to; held until the process ends
 	engine      *engine.Engine
 	environment *environment  // of a deploy
 	shown       []review.Plan // what the comment holds a deploy to
@@ -285,4 +287,11 @@ func (s *step) refusal(err error) error {
 	s.set("failure-reason", string(reason))
 	s.set("exit-code", fmt.Sprint(outcome.ExitCode()))
 	return ended(outcome.ExitCode())
+}
+
+// confirm asks on the terminal. A signal is a no.
+func (s *step) confirm(ctx context.Context, question string, byDefault bool) bool {
+	ctx, cancel := s.window.Interruptible(ctx)
+	defer cancel()
+	return s.surface.Confirm(ctx, question, byDefault)
 }

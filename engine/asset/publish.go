@@ -24,6 +24,8 @@ import (
 // for any number of assets; how many is up to the caller. A Publisher that has
 // published images must be closed.
 type Publisher struct {
+	// Slots has a place for each asset that may be published at once; nil for no limit.
+	Slots chan struct{}
 	// AccountID is the caller's account. A bucket that bears it in its name must
 	// belong to it: such names can be guessed, and taken by somebody else.
 	AccountID string
@@ -107,6 +109,14 @@ func (p *Publisher) env() []string {
 // after a failure it is tried again.
 func (p *Publisher) Publish(ctx context.Context, a Asset) error {
 	return p.once(ctx, a.URL(), func() error {
+		if p.Slots != nil {
+			select {
+			case p.Slots <- struct{}{}:
+				defer func() { <-p.Slots }()
+			case <-ctx.Done():
+				return ctx.Err()
+			}
+		}
 		if err := a.publish(ctx, p); err != nil {
 			return fmt.Errorf("publish %s to %s: %w", a, a.URL(), err)
 		}

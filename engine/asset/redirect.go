@@ -3,6 +3,7 @@ package asset
 import (
 	"cmp"
 	"fmt"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -309,6 +310,9 @@ func (r *Redirection) missed(v any, path string) error {
 	return nil
 }
 
-// isTemplate tells whether a file asset is a template, which is read from the
-// assembly and never published.
-func isTemplate(path string) bool { return strings.HasSuffix(path, ".template.json") }
+// isTemplate tells whether a file asset is the template of a stack, which is read from the
+// assembly and never published. Those of products and stack sets are read by AWS.
+func isTemplate(path string) bool {
+	name, ok := strings.CutSuffix(path, ".template.json")
+	return ok && !strings.HasSuffix(name, ".product") && !strings.HasSuffix(name, ".stackset") && !strings.HasPrefix(filepath.Base(name), "asset.")
+}

@@ -100,16 +100,15 @@ func Broadens(p *plan.Plan) bool {
 	return slices.ContainsFunc(Of(p), Rule.Broadens) || slices.ContainsFunc(p.Children, Broadens)
 }
 
-// lifted are the denials of a policy that is deleted from something that stays.
+// lifted is what a resource that is deleted allowed, and what it denied if it is a policy
+// of something that stays.
 func lifted(p *plan.Plan, c *plan.Change) (out []Rule) {
 	stays := func(id string) bool {
 		return id != "" && !slices.ContainsFunc(p.Changes, func(o *plan.Change) bool { return o != c && o.Action == plan.Delete && o.PhysicalID == id })
 	}
-	if !strings.HasSuffix(c.Type, "Policy") || !slices.ContainsFunc(strings.Split(attached(c, c.Recorded)+", "+putOn(c.Recorded), ", "), stays) {
-		return nil
-	}
+	guards := strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attached(c, c.Recorded)+", "+putOn(c.Recorded), ", "), stays)
 	for _, r := range rules(c, c.Recorded) {
-		if r.Change = c; r.Deny {
+		if r.Change = c; !r.Deny || guards {
 			out = append(out, r)
 		}
 	}
@@ -158,6 +157,12 @@ func difference(c *plan.Change) []Rule {
 			before.Set(p.Path, p.Old)
 		} else {
 			before.Delete(p.Path)
+		}
+	}
+	if c.Type == "AWS::S3::Bucket" && after.Has(publicAccess) && !before.Has(publicAccess) { // it had S3's default
+		before.Set(publicAccess, &value.Object{})
+		for _, name := range blocks {
+			before.Object(publicAccess).Set(name, true)
 		}
 	}
 	is := rules(c, after)

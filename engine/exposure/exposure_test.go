@@ -105,6 +105,7 @@ func TestRules(t *testing.T) {
 		{"a database on the internet", "AWS::RDS::DBInstance", `{"PubliclyAccessible":false}`, `{"PubliclyAccessible":true}`, "+ allow the internet | connections |  |  broadens\n"},
 		{"a function's address without authentication", "AWS::Lambda::Url", "", `{"AuthType":"NONE","TargetFunctionArn":"f"}`, "+ allow * | calls without authentication | f |  broadens public\n"},
 		{"a bucket that stops keeping the public out", "AWS::S3::Bucket", `{"PublicAccessBlockConfiguration":{"BlockPublicAcls":true}}`, `{}`, "- deny * | BlockPublicAcls |  |  broadens\n"},
+		{"a bucket that had the default", "AWS::S3::Bucket", `{}`, `{"PublicAccessBlockConfiguration":{"BlockPublicPolicy":true,"IgnorePublicAcls":true,"RestrictPublicBuckets":true}}`, "- deny * | BlockPublicAcls |  |  broadens\n"},
 		{"a new bucket keeps nobody out who was in", "AWS::S3::Bucket", "", `{"PublicAccessBlockConfiguration":{"BlockPublicAcls":true}}`, ""},
 		{"a new bucket that everybody may list", "AWS::S3::Bucket", "", `{"AccessControl":"PublicRead","PublicAccessBlockConfiguration":{"BlockPublicAcls":true}}`, "+ allow * | list objects |  |  broadens public\n"},
 		{"a way to the internet", "AWS::EC2::Route", "", `{"DestinationCidrBlock":"0.0.0.0/0","GatewayId":{"Ref":"Igw"},"RouteTableId":{"Ref":"Table"}}`, "+ allow the internet | connections by ${Igw} | ${Table} |  broadens\n"},

@@ -40,8 +40,8 @@ func network(resourceType string, p *value.Object) []Rule {
 		if who, what := acl(p.String("AccessControl")); who != "" {
 			out = append(out, Rule{Kind: Permission, Who: who, What: what})
 		}
-		block := p.Object("PublicAccessBlockConfiguration")
-		for _, name := range []string{"BlockPublicAcls", "BlockPublicPolicy", "IgnorePublicAcls", "RestrictPublicBuckets"} {
+		block := p.Object(publicAccess)
+		for _, name := range blocks {
 			if text, _ := value.Text(block.Value(name)); text == "true" {
 				out = append(out, Rule{Kind: Permission, Deny: true, Who: "*", What: name})
 			}
@@ -52,6 +52,11 @@ func network(resourceType string, p *value.Object) []Rule {
 	}
 	return out
 }
+
+// publicAccess is the property of a bucket that has the blocks.
+const publicAccess = "PublicAccessBlockConfiguration"
+
+var blocks = []string{"BlockPublicAcls", "BlockPublicPolicy", "IgnorePublicAcls", "RestrictPublicBuckets"}
 
 // acl is what a canned ACL lets strangers do with a bucket:
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/acl-overview.html#canned-acl

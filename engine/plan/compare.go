@@ -191,8 +191,8 @@ func equalPrefixes(a, b any) bool {
 }
 
 // Reduce cuts two values of a property down to what differs between them, for
-// a reader: of objects the members that are equal go, and those where either
-// side is a function call that was not evaluated; lists stay whole. When
+// a reader: of objects the members that are equal go; lists and function
+// calls that were not evaluated stay whole. When
 // nothing would remain, the values are returned as they are.
 func Reduce(shape *schema.Property, old, new any) (any, any) {
 	a, ok1 := old.(*value.Object)
@@ -212,13 +212,12 @@ func reduceObjects(shape *schema.Property, a, b *value.Object) (x, y *value.Obje
 	for k, m := range a.All() {
 		n, both := b.Get(k)
 		switch {
-		case Intrinsic(m), both && Intrinsic(n):
 		case !both:
 			x.Set(k, m)
 		case !Equal(shape.Member(k), m, n):
 			p, ok1 := m.(*value.Object)
 			q, ok2 := n.(*value.Object)
-			if !ok1 || !ok2 {
+			if !ok1 || !ok2 || Intrinsic(m) || Intrinsic(n) {
 				x.Set(k, m)
 				y.Set(k, n)
 				continue
@@ -230,7 +229,7 @@ func reduceObjects(shape *schema.Property, a, b *value.Object) (x, y *value.Obje
 		}
 	}
 	for k, n := range b.All() {
-		if !a.Has(k) && !Intrinsic(n) {
+		if !a.Has(k) {
 			y.Set(k, n)
 		}
 	}

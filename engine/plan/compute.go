@@ -90,7 +90,7 @@ func (c *computation) wanted(want *Resource) *row {
 	record := c.in.Current.Row(want.LogicalID)
 	r := &row{
 		Change: &Change{
-			LogicalID: want.LogicalID, Type: want.Type, Path: want.Path,
+			LogicalID: want.LogicalID, Type: want.Type, Path: want.Path, Steady: want.Steady,
 			Desired:        withoutAbsent(want.Properties),
 			DeletionPolicy: want.DeletionPolicy, UpdateReplacePolicy: want.UpdateReplacePolicy,
 		},

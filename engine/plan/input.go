@@ -45,6 +45,8 @@ type Resource struct {
 	// ChildChanged is set for a nested stack that differs, whether or not its row
 	// does.
 	ChildChanged bool
+	// Steady are the attributes of a nested stack that its own plan leaves as they are.
+	Steady []string
 
 	// The following name top-level properties.
 	Unresolved []string // cannot be told, although no intrinsic shows it
@@ -62,7 +64,7 @@ type Output struct {
 	Name       string
 	Value      any  // as written where Unresolved
 	Unresolved bool // cannot be told before the deploy
-	Upstream   bool // Unresolved, and reads a stack that is deployed before
+	Upstream   bool // Unresolved, and reads a stack that is deployed before, or a parameter that is not known yet
 	Secret     bool // the value holds a secret
 	References []Reference
 

@@ -36,6 +36,10 @@ func PhysicalName(stack, logicalID, typ string, properties *value.Object) Name {
 	if fifo, _ := value.Text(properties.Value(r.fifo)); fifo == "true" {
 		r.Suffix = ".fifo"
 	}
+	if typ == "AWS::S3Express::DirectoryBucket" { // https://docs.aws.amazon.com/AmazonS3/latest/userguide/directory-bucket-naming-rules.html
+		r.Suffix = "--" + properties.String("LocationName") + "--x-s3"
+		r.Max = max(r.Max, len(r.Suffix)+10) // AWS refuses what is no location
+	}
 	return Name{Property: r.Property, Value: r.Generate(stack, logicalID), Generated: true, Shared: r.shared}
 }
 

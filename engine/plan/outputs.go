@@ -93,7 +93,7 @@ func (c *computation) recordedOutput(name string) (s side) {
 }
 
 // output compares one declared output, or its export. An output whose value
-// cannot be told, or that reads from a resource that is replaced, is a change
+// cannot be told, or that reads what a change gives anew, is a change
 // only if such a resource changes.
 func (c *computation) output(name string, o Output, export bool) (OutputChange, bool) {
 	old := c.recordedOutput(name)
@@ -107,33 +107,26 @@ func (c *computation) output(name string, o Output, export bool) (OutputChange, 
 	}
 	switch {
 	case change.Unresolved:
-		return change, o.Upstream || c.moving(o.References)
+		return change, o.Upstream || c.changing(o.References)
 	case old.has && value.Equal(old.v, o.Value):
-		change.Unresolved = c.replacing(o.References)
+		change.Unresolved = c.moved(o.References)
 		return change, change.Unresolved
 	}
-	change.Unresolved = c.mayReplace(o.References) // what it refers to has another id then
+	change.Unresolved = c.moved(o.References)
 	return change, true
 }
 
-func (c *computation) moving(refs []Reference) bool {
+func (c *computation) changing(refs []Reference) bool {
 	return slices.ContainsFunc(refs, func(ref Reference) bool {
 		r := c.byID[ref.LogicalID]
 		return r != nil && r.Action != NoChange
 	})
 }
 
-func (c *computation) mayReplace(refs []Reference) bool {
-	return c.replacing(refs) || slices.ContainsFunc(refs, func(ref Reference) bool {
-		r := c.byID[ref.LogicalID]
-		return r != nil && r.Action == MayReplace
-	})
-}
-
-func (c *computation) replacing(refs []Reference) bool {
+func (c *computation) moved(refs []Reference) bool {
 	return slices.ContainsFunc(refs, func(ref Reference) bool {
 		r := c.byID[ref.LogicalID]
-		return r != nil && r.Action == Replace
+		return r != nil && r.Moves(ref.Attribute)
 	})
 }
 

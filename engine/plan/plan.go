@@ -69,6 +69,7 @@ type Change struct {
 	Properties []PropertyChange
 	Attributes []AttributeChange
 	Route      Route
+	Steady     []string // as in Resource
 
 	// Desired are the properties as far as they can be told now; intrinsics
 	// that cannot are left as written. nil for a resource that goes.

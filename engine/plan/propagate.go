@@ -42,7 +42,7 @@ func (r *row) follow(producer *row) bool {
 	}
 	for _, property := range written.Keys() {
 		fed := slices.ContainsFunc(r.want.References[property], func(ref Reference) bool {
-			return ref.LogicalID == producer.LogicalID && producer.moves(ref.Attribute)
+			return ref.LogicalID == producer.LogicalID && producer.Moves(ref.Attribute)
 		})
 		if !fed || r.record.ResourceType != r.Type || !r.Desired.Has(property) {
 			continue // also where a condition took the property away
@@ -62,6 +62,9 @@ func (r *row) follow(producer *row) bool {
 			i = len(r.Properties) - 1
 		} else if p := &r.Properties[i]; !p.Propagated && !p.Carried {
 			p.Stale = p.Stale || producer.Action == Replace
+			if v >= mayReplace && !p.Replaces && !p.MayReplace {
+				p.MayReplace, changed = true, true
+			}
 			continue // it changes anyway
 		}
 		p := &r.Properties[i]
@@ -80,12 +83,12 @@ func (r *row) follow(producer *row) bool {
 	return changed
 }
 
-// moves tells whether what a reference reads may be another value once r is
+// Moves tells whether what a reference reads may be another value once r is
 // done. Only a replacement gives another id and all attributes anew. An update
 // in place moves the attributes that show what it changes, and of what answers
 // with values of its own, any: a custom resource's handler, which may even give
 // another id, and the outputs of a nested stack.
-func (r *row) moves(attribute string) bool {
+func (r *Change) Moves(attribute string) bool {
 	switch {
 	case r.Action == Replace || r.Action == MayReplace:
 		return true
@@ -94,7 +97,7 @@ func (r *row) moves(attribute string) bool {
 	case custom(r.Type):
 		return true
 	case r.Type == "AWS::CloudFormation::Stack":
-		return strings.HasPrefix(attribute, "Outputs.")
+		return strings.HasPrefix(attribute, "Outputs.") && !slices.Contains(r.Steady, attribute)
 	case r.Type == "AWS::EC2::LaunchTemplate":
 		return attribute == "LatestVersionNumber" || attribute == "DefaultVersionNumber"
 	case r.Type == "AWS::StepFunctions::StateMachine" && attribute == "StateMachineRevisionId":

@@ -102,11 +102,11 @@ func (r Resource) Coverage(t *schema.Type) Coverage {
 			continue
 		}
 		if slices.Contains(t.Recent, name) && name != r.Tags.Property && !slices.Contains(r.Handled, name) {
-			c.Unhandled = append(c.Unhandled, name)
+			c.Unhandled = append(c.Unhandled, name) // that a create has a place for it does not say that it is updated
 			continue
 		}
 		for _, path := range recent(name, shape, nil) {
-			if !slices.Contains(r.Handled, path) && !slices.Contains(readOnly, path) {
+			if !r.carries(strings.Split(path, ".")) && !slices.Contains(readOnly, path) {
 				c.Unhandled = append(c.Unhandled, path)
 			}
 		}
@@ -137,8 +137,8 @@ func (r Resource) Coverage(t *schema.Type) Coverage {
 	return c
 }
 
-// recent lists the recent members below a path. That the SDK has a place for one does not
-// say that it is updated, removed and read: a description has to name it as handled.
+// recent lists the recent members below a path. What takes a whole property by hand
+// knows nothing of them.
 func recent(path string, shape *schema.Property, above []*schema.Property) (paths []string) {
 	if shape == nil || slices.Contains(above, shape) {
 		return nil

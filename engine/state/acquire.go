@@ -134,14 +134,14 @@ func (k *Stack) claim(ctx context.Context, opt LockOptions) (*Lock, *meeting, er
 		met := &meeting{}
 		var readErr error
 		met.record, met.etag, readErr = k.peek(ctx)
+		if readErr != nil && (ctx.Err() != nil || passing(readErr)) {
+			opt.Warn(fmt.Sprintf("S3 did not say whether the lock of %s %s in %s is taken: if it is, it frees itself at %s, and force-unlock removes it sooner",
+				opt.Subject, printable(k.Name), printable(k.Region), r.Expires.UTC().Format(time.RFC3339)))
+		}
 		switch {
 		case readErr == nil && met.record != nil && met.record.same(r):
 			etag = met.etag
 		case !contended(err):
-			if ctx.Err() != nil {
-				opt.Warn(fmt.Sprintf("S3 did not say whether the lock of %s %s in %s is taken: if it is, it frees itself at %s, and force-unlock removes it sooner",
-					opt.Subject, printable(k.Name), printable(k.Region), r.Expires.UTC().Format(time.RFC3339)))
-			}
 			return nil, nil, err
 		case readErr != nil:
 			return nil, nil, readErr

@@ -45,6 +45,9 @@ func (e *MalformedError) Error() string {
 		more = fmt.Sprintf(" and %d more", len(shown)-most)
 		shown = shown[:most]
 	}
+	if strings.HasSuffix(e.Key, "/"+recordName) {
+		more += " (" + CodeMalformed + ")"
+	}
 	return fmt.Sprintf("%s is malformed: %s%s", e.Key, strings.Join(shown, "; "), more)
 }
 

@@ -54,6 +54,15 @@ func (x *Exports) key() string { return x.store.prefix + "/_index/" + x.region +
 // Lookup finds an export for a stack that imports it; its own do not count.
 // The index is read once a run and then follows Update.
 func (x *Exports) Lookup(ctx context.Context, importer, name string) (e Export, found bool, err error) {
+	return x.lookup(ctx, importer, name, true)
+}
+
+// Peek is Lookup for who writes nothing: an index that lacks the export stays as it is.
+func (x *Exports) Peek(ctx context.Context, importer, name string) (e Export, found bool, err error) {
+	return x.lookup(ctx, importer, name, false)
+}
+
+func (x *Exports) lookup(ctx context.Context, importer, name string, mend bool) (e Export, found bool, err error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if x.loaded == nil {
@@ -69,7 +78,7 @@ func (x *Exports) Lookup(ctx context.Context, importer, name string) (e Export, 
 		return e, false, x.doing("look up export "+name, err)
 	}
 	e, found = export(without(all, importer), name)
-	if found {
+	if found && mend {
 		x.patch(ctx, all, name, e)
 	}
 	return e, found, nil

@@ -87,6 +87,13 @@ type Operation struct {
 	read *value.Object
 }
 
+// OldKept is OldRetained, also of a journal from before that was written down: there only
+// a policy kept an old copy.
+func (op *Operation) OldKept() bool {
+	return op.OldRetained || op.read != nil && !op.read.Has("oldResourceRetained") && !op.OldDeletedFirst &&
+		op.Previous != nil && op.Previous.UpdateReplacePolicy == "Retain"
+}
+
 // Put adds a segment as the newest, or in place of the one of the same run.
 func (j *Journal) Put(g *Segment) {
 	if i := j.find(g.RunID); i >= 0 {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -156,7 +157,7 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	if old, ok := d.sent[i.LogicalID]; ok && i.Keep && old.Answers(i) {
 		return false
 	}
-	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called}
+	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain}
 	if e.Token == "" {
 		e.Token = randomHex(16)
 		if bare {
@@ -227,7 +228,9 @@ func (l *Ledger) Drop(ctx context.Context, logicalIDs ...string) error {
 func (l *Ledger) Renew(ctx context.Context, logicalIDs ...string) error {
 	return l.amend(ctx, func(d *ledgerDoc) bool {
 		d.drop(logicalIDs)
-		d.nonce = newLedgerDoc().nonce
+		if !slices.ContainsFunc(slices.Collect(maps.Values(d.sent)), Entry.ByName) { // whose tags are made of it
+			d.nonce = newLedgerDoc().nonce
+		}
 		return d.there
 	})
 }

@@ -23,6 +23,7 @@ type Entry struct {
 	FirstSentAt int64  // Unix milliseconds, by the clock of the run
 	FailedAt    int64  // when it came back without saying what it did; 0: it did not
 	Called      string // the name it is made under where Token is none, "" if not known
+	Retain      bool   // as in Intent
 
 	read *value.Object
 }
@@ -114,7 +115,7 @@ func parseEntry(v any) (Entry, bool) {
 	}
 	var problems []string
 	in := reader{o, "", &problems}
-	e := Entry{Base: in.text("base"), Token: in.text("token"), FirstSentAt: in.time("firstSentAt"), FailedAt: in.time("failedAt"), read: o}
+	e := Entry{Base: in.text("base"), Token: in.text("token"), FirstSentAt: in.time("firstSentAt"), FailedAt: in.time("failedAt"), Retain: in.flag("retain"), read: o}
 	if o.Has("failedAt") && e.FailedAt <= 0 {
 		return Entry{}, false // it would license more without
 	}
@@ -149,5 +150,6 @@ func (e Entry) object() *value.Object {
 	w.o.Set("token", e.Token)
 	w.o.Set("firstSentAt", value.Int(e.FirstSentAt))
 	w.put("failedAt", value.Int(e.FailedAt), e.FailedAt > 0)
+	w.flag("retain", e.Retain)
 	return w.o
 }

@@ -460,7 +460,13 @@ func TestLedgerDropAndRenew(t *testing.T) { // (S-244, S-246)
 	if err := l.Renew(t.Context(), "B"); err != nil {
 		t.Fatal(err)
 	}
-	if d := c.ledger(t); len(d.sent) != 1 || d.nonce == nonce || d.nonce != l.Nonce() {
+	if d := c.ledger(t); len(d.sent) != 1 || d.nonce != nonce { // C's tag is made of it (S-213)
+		t.Errorf("ledger %+v", d)
+	}
+	if err := l.Renew(t.Context(), "C"); err != nil {
+		t.Fatal(err)
+	}
+	if d := c.ledger(t); len(d.sent) != 0 || d.nonce == nonce || d.nonce != l.Nonce() {
 		t.Errorf("ledger %+v", d)
 	}
 }

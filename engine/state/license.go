@@ -32,6 +32,8 @@ type Intent struct {
 	// Replaces is the physical id of the old copy, when this is the create half
 	// of a replacement.
 	Replaces string
+	// Retain says that what it makes is never to be deleted.
+	Retain bool
 
 	// Keep goes on from what an earlier run wrote: the name is held by what its
 	// entry licensed, or the create is sent once more with the same token. The

@@ -69,6 +69,8 @@ type OpenOperation struct {
 	Dependencies                        []string
 	RoleARN                             string
 
+	// RunID is the run that sent it, where that is not the one that wrote last.
+	RunID string
 	// Void is set once the record was removed or handed over: the entry then
 	// proves nothing, also when another ledger is begun.
 	Void bool

@@ -22,7 +22,7 @@ type EnvironmentOptions struct {
 // tokens, inputs, which may be secrets, and files by which it could speak for
 // the step.
 var workflow = []string{
-	"INPUT_*", "STATE_*", "ACTIONS_*", "GITHUB_TOKEN",
+	"INPUT_*", "STATE_*", "ACTIONS_*", "GITHUB_TOKEN", "GH_TOKEN",
 	"GITHUB_OUTPUT", "GITHUB_ENV", "GITHUB_PATH", "GITHUB_STATE", "GITHUB_STEP_SUMMARY",
 }
 

@@ -35,6 +35,9 @@ import (
 
 // Options say which app is run, and with what.
 type Options struct {
+	// Claim, when set, is asked whether the app may write to Output, once that is there.
+	Claim func(folder string) error
+
 	Command string // for sh
 	Build   string // likewise, run once before it; "" for nothing
 	Dir     string // where it is run, the folder of cdk.json and cdk.context.json
@@ -161,6 +164,11 @@ func prepare(ctx context.Context, opt Options) (*synthesis, error) {
 	}
 	if err := os.MkdirAll(opt.Output, 0o755); err != nil {
 		return nil, fmt.Errorf("make the folder for the assembly: %w", err)
+	}
+	if opt.Claim != nil {
+		if err := opt.Claim(opt.Output); err != nil {
+			return nil, err
+		}
 	}
 	if opt.Account != nil {
 		account, err := opt.Account(ctx)

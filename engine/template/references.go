@@ -64,6 +64,21 @@ func (s *Scope) References(logicalID string) []Reference {
 	return all
 }
 
+// Reads lists what a value of the template reads of Resources. A branch that is not taken
+// does not count.
+func (s *Scope) Reads(v any) (all []Reference) {
+	names(v, nil, func(name string) (yes, no bool) {
+		c, decided := s.conditions[name]
+		open := !decided || c.err != nil
+		return open || c.value, open || !c.value
+	}, func(n name) {
+		if s.resources[n.id] != nil {
+			all = append(all, Reference{LogicalID: n.id, Attribute: n.attribute, GetAtt: n.byGetAtt})
+		}
+	})
+	return all
+}
+
 // Parameters names the parameters that a value of the template hangs on: those
 // that it refers to, and those by which the conditions were decided that it asks.
 // A branch that is not taken does not count.

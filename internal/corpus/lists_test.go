@@ -96,7 +96,9 @@ var undeployed = map[string]string{
 	"cdk-aws-codebuild-github-webhook-batch":                                        motoWebhook,
 	"cdk-aws-codebuild-project-buildspec-artifacts":                                 motoBuild,
 	"cdk-aws-codepipeline-actions-pipeline-with-pipeline-triggers":                  motoBuild,
+	"cdk-aws-docdb-cluster":                                                         motoDocuments,
 	"cdk-aws-docdb-cluster-copy-tags-to-snapshot":                                   motoDocuments,
+	"cdk-aws-docdb-cluster-removal-policy-snapshot":                                 motoDocuments,
 	"cdk-aws-ec2-vpc-ipam":                                                          ipam,
 	"cdk-aws-ecr-assets-assets-tarball":                                             images,
 	"cdk-aws-ecr-assets-nested-stacks-docker":                                       images,
@@ -114,6 +116,7 @@ var undeployed = map[string]string{
 	"cdk-aws-logs-log-group":                                                        motoProtection,
 	"cdk-aws-route53-patterns-hosted-redirect":                                      outside,
 	"cdk-aws-route53-patterns-hosted-redirect-same-region":                          outside,
+	"cdk-aws-stepfunctions-tasks-databrew-start-job-run":                            schema,
 	"cdk-pipelines-newpipeline":                                                     motoBuild,
 	"cdk-pipelines-newpipeline-with-codebuild-logging":                              motoBuild,
 	"cdk-pipelines-newpipeline-with-file-system-locations":                          motoBuild,
@@ -129,11 +132,15 @@ var undeployed = map[string]string{
 	"cdkd-ec2-route-targets":                                                        motoForgets,
 	"cdkd-efs-standalone":                                                           motoFiles,
 	"cdkd-lambda-config-field-removal":                                              motoRuntime,
+	"cdkd-lambda-microvm-image":                                                     schema,
 	"cdkd-local-invoke-agentcore":                                                   images,
 	"chub-domain-redirect":                                                          outside,
 	"cp-the-simple-graphql-service-typescript":                                      motoAppSync,
 	"crd-tests-integration-elasticache-rg-readgap":                                  motoCaches,
+	"crd-tests-integration-harvest11":                                               motoServers,
 	"crd-tests-integration-harvest6":                                                motoBuild,
+	"crd-tests-integration-miscbarest2-hunt":                                        schema,
+	"crd-tests-integration-variants2-hunt":                                          unnamed,
 	"crd-tests-integration-variants3-hunt":                                          motoBuild,
 	"ex-appsync-graphql-dynamodb":                                                   motoAppSync,
 	"ex-aws-transfer-sftp-server":                                                   sameName,
@@ -157,6 +164,7 @@ var undeployed = map[string]string{
 	"sc-aws-cloudfront-oai-s3-cftoais3-no-arguments":                                motoIdentity,
 	"sc-aws-lambda-elasticachememcached-lammem-existingResources":                   motoCaches,
 	"sc-aws-lambda-elasticachememcached-lammem-withClientProps":                     motoCaches,
+	"sc-aws-lambda-sagemakerendpoint-lamsag-deployFunction":                         unnamed,
 	"sc-aws-openapigateway-lambda-opilam-apiFromAssetNewLambdaFunctions":            content,
 	"sc-aws-openapigateway-lambda-opilam-substringUriNames":                         content,
 	"sc-aws-wafwebacl-cloudfront-wafcft-existing-waf-to-multiple-cloudfront":        motoOrigins,
@@ -183,6 +191,7 @@ var undeployed = map[string]string{
 	"sp-lambda-web-adapter-cdk-cdk":                                                 extension,
 	"sp-s3-eventbridge-fargate-cdk":                                                 images,
 	"sp-sns-firehose-opensearch-cdk-typescript":                                     motoSearch,
+	"sp-waf-agentcore-gateway-bedrock-cdk-cdk":                                      schema,
 }
 
 // The reasons.
@@ -193,7 +202,8 @@ const (
 	outside         = "templates or parameters name resources outside of the assembly"
 	sameName        = "two of its stacks make a policy of the same name"
 	acl             = "AWS refuses its ACL, made before buckets had owners"
-	schema          = "properties that the embedded schemas do not have, so that Cloud Control's emulator refuses them"
+	schema          = "properties that are not as the embedded schemas want them, so that Cloud Control's emulator refuses them"
+	unnamed         = "Cloud Control's emulator makes up no name for a SageMaker model"
 	ipam            = "Cloud Control's emulator gives a VPC no block from a pool"
 	amis            = "moto has no such public AMI parameter"
 	motoParameters  = "moto does not know a parameter group that Cloud Control made"

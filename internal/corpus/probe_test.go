@@ -38,7 +38,7 @@ type check struct {
 // of Cloud Control.
 var probes = map[string]probe{
 	"AWS::IAM::Role": {
-		global: true, list: args("iam list-roles --query Roles"), key: "RoleName",
+		global: true, list: args("iam list-roles --query Roles[?!starts_with(RoleName,'AWSServiceRoleFor')]"), key: "RoleName",
 		want: picks("Path", "AssumeRolePolicyDocument"),
 		show: func(r resource) []check {
 			if !r.has("ManagedPolicyArns") {

@@ -158,13 +158,14 @@ func TestYoungerSource(t *testing.T) {
 		"AWS::A::Moved": `{"properties": {"Id": {"type": "string"}}, "primaryIdentifier": ["/properties/Id"]}`,
 	}, `{"schema": {
 		"resource": {"entities": [
-			{"cloudFormationType": "AWS::A::Moved", "primaryIdentifier": ["Name"]},
+			{"cloudFormationType": "AWS::A::Moved", "primaryIdentifier": ["Name"],
+			 "properties": {"Name": {"type": {"type": "string"}}}, "attributes": {"Name": {"type": {"type": "string"}}}},
 			{"cloudFormationType": "AWS::A::Grown", "properties": {
 				"List": {"type": {"type": "array", "element": {"type": "ref", "reference": {"$ref": "1"}}}},
 				"Fixed": {"type": {"type": "ref", "reference": {"$ref": "1"}}, "causesReplacement": "yes"}}}]},
 		"typeDefinition": {"entities": [{"$id": "1", "name": "Item", "properties": {"New": {"type": {"type": "string"}}}}]}
 	}}`)
-	if moved := got["AWS::A::Moved"]; moved.NotProvisionable || moved.PrimaryIdentifier[0] != "Name" {
+	if moved := got["AWS::A::Moved"]; moved.NotProvisionable || moved.ReadOnly != nil || moved.PrimaryIdentifier[0] != "Name" {
 		t.Errorf("the migrated type is %+v", moved)
 	}
 	want := &schemafile.Type{

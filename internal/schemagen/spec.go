@@ -110,6 +110,9 @@ func (s *specType) convert() *schemafile.Type {
 		}
 	}
 	for name, p := range s.Attributes {
+		if s.Properties[name] != nil {
+			continue // it can be asked for, and is set all the same
+		}
 		top, _, dotted := strings.Cut(name, ".")
 		if t.Properties[top] == nil && !dotted {
 			t.Properties[name] = s.shape(t.Shapes, p.Type)

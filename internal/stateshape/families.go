@@ -38,7 +38,7 @@ var families = []*family{
 		"ledgerVersion": must(whole(1, 1)), "nonce": must(filled), "stateRecorded": opt(yes), "abandonedAt": opt(millis),
 		"sent": must(each(members(map[string]member{
 			"base": must(matching(`(?:adopt-by-name|create):.+|replace:.+:[0-9a-f]{8}`)), "token": must(filled),
-			"firstSentAt": must(millis), "failedAt": opt(millis),
+			"firstSentAt": must(millis), "failedAt": opt(millis), "retain": opt(boolean),
 		}))),
 	})},
 	{key: of(`retained\.json`), contentType: typeJSON, shape: members(map[string]member{
@@ -189,7 +189,7 @@ var pending = members(map[string]member{
 		"name": opt(filled), "nameOrigin": opt(one("generated", "declared")),
 		"responseKey": opt(filled), "requestId": opt(filled), "answerBy": opt(millis),
 		"properties": opt(object), "propertiesOmitted": opt(boolean), "previous": opt(resource),
-		"deletionPolicy": opt(policy), "updateReplacePolicy": opt(policy), "dependencies": opt(list(filled)), "roleArn": opt(filled), "void": opt(boolean),
+		"deletionPolicy": opt(policy), "updateReplacePolicy": opt(policy), "dependencies": opt(list(filled)), "roleArn": opt(filled), "runId": opt(filled), "void": opt(boolean),
 	}))),
 	"leftovers": must(list(members(map[string]member{
 		"logicalId": must(filled), "resourceType": must(filled), "physicalId": must(filled), "provisionedBy": must(layer),

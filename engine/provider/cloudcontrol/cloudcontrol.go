@@ -88,19 +88,19 @@ func (p *Provider) create(ctx context.Context, r *provider.Request, want *value.
 	var failed *FailedError
 	if errors.As(err, &failed) {
 		p.attempts.failed(r.Token)
-		p.sweep(ctx, r, failed)
+		p.Sweep(ctx, r, failed)
 	}
 	return event, err
 }
 
-// sweep deletes what a failed create left behind, so that another attempt can
+// Sweep deletes what a failed create left behind, so that another attempt can
 // succeed. Whatever may be somebody else's stays.
-func (p *Provider) sweep(ctx context.Context, r *provider.Request, f *FailedError) {
-	switch {
-	case f.Identifier == "", f.Code == types.HandlerErrorCodeAlreadyExists, f.Code == types.HandlerErrorCodeResourceConflict:
+func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedError) {
+	if f.Left() == "" || p.Recorded != nil && p.Recorded(r.Stack, r.Type, f.Identifier) {
 		return
-	case p.Recorded != nil && p.Recorded(r.Stack, r.Type, f.Identifier):
-		return
+	}
+	if owner, _ := p.Owner(ctx, r, f.Identifier); owner != "" && owner != r.OwnerTag {
+		return // the failure is an old one, told again for its token
 	}
 	remnant := *r
 	remnant.PhysicalID, remnant.Token = f.Identifier, ""
@@ -196,7 +196,15 @@ func (p *Provider) Delete(ctx context.Context, r *provider.Request) (provider.De
 
 // Read returns the resource's model.
 func (p *Provider) Read(ctx context.Context, r *provider.Request) (*value.Object, error) {
-	out, err := client(r).GetResource(ctx, &cloudcontrol.GetResourceInput{TypeName: &r.Type, Identifier: aws.String(Identifier(r))})
+	props, err := read(ctx, r, Identifier(r))
+	if err != nil {
+		return nil, err
+	}
+	return withoutOwner(props, r), nil
+}
+
+func read(ctx context.Context, r *provider.Request, identifier string) (*value.Object, error) {
+	out, err := client(r).GetResource(ctx, &cloudcontrol.GetResourceInput{TypeName: &r.Type, Identifier: &identifier})
 	if err != nil {
 		return nil, gone(r, fmt.Errorf("read %s (%s): %w", r.LogicalID, r.Type, err))
 	}
@@ -207,7 +215,7 @@ func (p *Provider) Read(ctx context.Context, r *provider.Request) (*value.Object
 	if err != nil {
 		return nil, fmt.Errorf("read %s (%s): its model: %w", r.LogicalID, r.Type, err)
 	}
-	return withoutOwner(props, r), nil
+	return props, nil
 }
 
 // Existing reads a resource that something else made: its properties, and what

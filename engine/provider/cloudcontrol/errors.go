@@ -53,6 +53,14 @@ func (e *FailedError) Error() string {
 	return s
 }
 
+// Left is what a failed create may have made, "" for nothing.
+func (e *FailedError) Left() string {
+	if e.Code == types.HandlerErrorCodeAlreadyExists || e.Code == types.HandlerErrorCodeResourceConflict {
+		return ""
+	}
+	return e.Identifier
+}
+
 // ErrorCode and the two after it make it an API error.
 func (e *FailedError) ErrorCode() string             { return string(e.Code) }
 func (e *FailedError) ErrorMessage() string          { return e.Message }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
-	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
@@ -38,9 +37,12 @@ func (p *Provider) FindOwned(ctx context.Context, r *provider.Request) (identifi
 			return "", ErrUntold
 		}
 		for _, d := range page.ResourceDescriptions {
-			owner, err := p.owner(ctx, r, typ, d)
-			if err != nil {
-				return "", err
+			listed, _ := value.ParseObject([]byte(aws.ToString(d.Properties)))
+			owner := ownerOf(typ, listed)
+			if !listed.Has(typ.TagProperty) { // a listing may say no more than the identifier
+				if owner, err = p.Owner(ctx, r, aws.ToString(d.Identifier)); err != nil && !errors.Is(err, provider.ErrNotFound) {
+					return "", err
+				}
 			}
 			if owner == r.OwnerTag {
 				return aws.ToString(d.Identifier), nil
@@ -50,28 +52,21 @@ func (p *Provider) FindOwned(ctx context.Context, r *provider.Request) (identifi
 	return "", nil
 }
 
-// owner is the ownership tag of a listed resource. What a listing says of one
-// may be no more than its identifier.
-func (p *Provider) owner(ctx context.Context, r *provider.Request, typ *schema.Type, d types.ResourceDescription) (string, error) {
-	props, err := value.ParseObject([]byte(aws.ToString(d.Properties)))
-	if err != nil || !props.Has(typ.TagProperty) {
-		out, err := client(r).GetResource(ctx, &cloudcontrol.GetResourceInput{TypeName: &r.Type, Identifier: d.Identifier})
-		if errors.Is(gone(r, err), provider.ErrNotFound) {
-			return "", nil // deleted since it was listed
-		}
-		if err != nil {
-			return "", fmt.Errorf("read %s %s for its tags: %w", r.Type, aws.ToString(d.Identifier), err)
-		}
-		if out.ResourceDescription == nil {
-			return "", nil
-		}
-		if props, err = value.ParseObject([]byte(aws.ToString(out.ResourceDescription.Properties))); err != nil {
-			return "", fmt.Errorf("read %s %s for its tags: %w", r.Type, aws.ToString(d.Identifier), err)
-		}
+// Owner reads the ownership tag of a resource of the request's type, "" when it has none.
+// The error is provider.ErrNotFound when it is not there.
+func (p *Provider) Owner(ctx context.Context, r *provider.Request, identifier string) (string, error) {
+	props, err := read(ctx, r, identifier)
+	typ, known := schema.Lookup(r.Type)
+	if err != nil || !known {
+		return "", err
 	}
+	return ownerOf(typ, props), nil
+}
+
+func ownerOf(typ *schema.Type, props *value.Object) string {
 	if tags, ok := props.Value(typ.TagProperty).(*value.Object); ok {
 		owner, _ := value.Text(tags.Value(provider.OwnerTagKey))
-		return owner, nil
+		return owner
 	}
-	return provider.TagMap(props.List(typ.TagProperty))[provider.OwnerTagKey], nil
+	return provider.TagMap(props.List(typ.TagProperty))[provider.OwnerTagKey]
 }

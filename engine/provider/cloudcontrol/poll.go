@@ -85,17 +85,8 @@ func (p *Provider) follow(ctx context.Context, r *provider.Request, accepted *ty
 // request token, until its type's deadline counted from when it was sent, and
 // for two minutes at least. It returns the outcome as Create would have: what
 // there is now, or a *FailedError. It looks once at least, also when waits are
-// to be abandoned.
+// to be abandoned. What a failed create left stays: it may be another's by now.
 func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestToken string, op types.Operation, since time.Time) (provider.Created, error) {
-	made, err := p.Outcome(ctx, r, requestToken, op, since)
-	if failed, ok := errors.AsType[*FailedError](err); ok && op == types.OperationCreate {
-		p.sweep(ctx, r, failed)
-	}
-	return made, err
-}
-
-// Outcome is Settle for who may not touch what a failed create left.
-func (p *Provider) Outcome(ctx context.Context, r *provider.Request, requestToken string, op types.Operation, since time.Time) (provider.Created, error) {
 	limit := max(2*time.Minute, Limit(r.Type, op)-time.Since(since))
 	event, err := p.poll(ctx, r, &types.ProgressEvent{
 		RequestToken: &requestToken, Operation: op, OperationStatus: types.OperationStatusInProgress, Identifier: optional(r.PhysicalID),
@@ -218,16 +209,14 @@ func carry(last, next *types.ProgressEvent) *types.ProgressEvent {
 }
 
 // byIdentifier finds out how an operation ended whose token is not known any
-// more.
+// more. That a resource is there proves no update, and a create only with its tag.
 func (p *Provider) byIdentifier(ctx context.Context, r *provider.Request, event *types.ProgressEvent, lost error) (*types.ProgressEvent, error) {
 	if aws.ToString(event.Identifier) == "" {
 		return nil, retry.Terminal(fmt.Errorf("follow the %s of %s (%s): %w", verb(event), r.LogicalID, r.Type, lost))
 	}
-	read := *r
-	read.PhysicalID = *event.Identifier
-	_, err := p.Read(ctx, &read)
-	switch deleting := event.Operation == types.OperationDelete; {
-	case err == nil && !deleting, deleting && errors.Is(err, provider.ErrNotFound):
+	switch owner, err := p.Owner(ctx, r, *event.Identifier); {
+	case event.Operation == types.OperationCreate && owner != "" && owner == r.OwnerTag,
+		event.Operation == types.OperationDelete && errors.Is(err, provider.ErrNotFound):
 		return event, nil
 	case err != nil && !errors.Is(err, provider.ErrNotFound):
 		lost = errors.Join(lost, err)

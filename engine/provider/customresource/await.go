@@ -170,7 +170,7 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestType 
 	for {
 		body, err := p.Responses.Read(ctx, s.ResponseKey)
 		if err != nil && !errors.Is(err, ErrNoResponse) {
-			return provider.Created{}, fmt.Errorf("read the response of %s (%s): %w", r.LogicalID, r.Type, err)
+			return provider.Created{}, p.open(r, event{requestType: requestType}, s, fmt.Errorf("read the response: %w", err))
 		}
 		var o *value.Object
 		if err == nil {

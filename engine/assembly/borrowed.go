@@ -1,0 +1,44 @@
+package assembly
+
+import (
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// AssetsOf returns a stack's asset manifest, with the assets of other stacks beside it that
+// its templates name: the CDK lists an asset only in the stack that declares it. It may be nil.
+func (a *Assembly) AssetsOf(s *Stack) *AssetManifest {
+	text := sync.OnceValue(func() (all string) {
+		for t := range s.templates() {
+			all += value.JSON(t.Body)
+		}
+		return all
+	})
+	m := s.Assets
+	for _, other := range a.Stacks {
+		from := other.Assets
+		if from == nil || from == s.Assets || m != nil && m.Dir != from.Dir || other.Region != s.Region || other.AccountID != s.AccountID {
+			continue
+		}
+		next := AssetManifest{File: from.File, Dir: from.Dir, Root: from.Root}
+		if m != nil {
+			next = *m
+		}
+		for _, f := range from.Files {
+			if !slices.ContainsFunc(next.Files, func(own FileAsset) bool { return own.ID == f.ID }) &&
+				slices.ContainsFunc(f.Destinations, func(d FileDestination) bool { return strings.Contains(text(), d.Key) }) {
+				next.Files, m = append(slices.Clip(next.Files), f), &next
+			}
+		}
+		for _, i := range from.Images {
+			if !slices.ContainsFunc(next.Images, func(own ImageAsset) bool { return own.ID == i.ID }) &&
+				slices.ContainsFunc(i.Destinations, func(d ImageDestination) bool { return strings.Contains(text(), d.Repository+":"+d.Tag) }) {
+				next.Images, m = append(slices.Clip(next.Images), i), &next
+			}
+		}
+	}
+	return m
+}

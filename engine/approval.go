@@ -110,7 +110,7 @@ func (d *deployment) stillAgreed(etag state.ETag) error {
 	}
 	if unseen := unseen(d.Plan, a.plan); len(unseen) > 0 {
 		return &PlanChangedError{
-			What: fmt.Sprintf("what other stacks of the run did, or an earlier run left open, would destroy resources of stack %s in %s that the approved plan keeps; nothing of it was touched: %s",
+			What: fmt.Sprintf("what other stacks of the run did, or an earlier run left open, would destroy or make anew resources of stack %s in %s that the approved plan keeps; nothing of it was touched: %s",
 				d.t.Name, d.t.Region, strings.Join(unseen, ", ")),
 			Next: "run diff, review what would be done now, and deploy again",
 		}
@@ -118,14 +118,15 @@ func (d *deployment) stillAgreed(etag state.ETag) error {
 	return nil
 }
 
-// unseen names what a plan destroys and the one that was agreed to keeps.
+// unseen names what a plan destroys, or makes again, and the one that was agreed to keeps.
 func unseen(now, agreed *plan.Plan) (all []string) {
 	for _, c := range now.Changes {
 		var before *plan.Change
 		if agreed != nil {
 			before = agreed.Change(c.LogicalID)
 		}
-		if destroys(c.Action) && (before == nil || !destroys(before.Action) && !before.Untold) {
+		if destroys(c.Action) && (before == nil || !destroys(before.Action) && !before.Untold) ||
+			c.Action == plan.Create && before != nil && before.Action != plan.Create {
 			all = append(all, fmt.Sprintf("%s (%s) of %s: %s", c.LogicalID, c.Type, now.Stack, c.Action))
 		}
 	}

@@ -50,9 +50,13 @@ func (d *deployment) carryOut(ctx context.Context, before reading) error {
 		old := d.world.record.Clone()
 		if err = routine.Try(func() error { return d.resolveOutputs(ctx) }); err == nil {
 			d.handUp(ctx)
+			if changing {
+				d.tellOvertaken()
+			}
+			reordered := d.recordDependencies(changing)
 			d.world.mu.Lock()
 			d.references(d.world.record, true)
-			differs := d.recordDependencies(changing) || changing || d.initial || d.readopted || outputsDiffer(old, d.world.record) ||
+			differs := reordered || changing || d.initial || d.readopted || outputsDiffer(old, d.world.record) ||
 				before.record.TerminationProtection != d.t.Protected
 			d.world.mu.Unlock()
 			if err = d.saveWhole(differs); err == nil || errors.As(err, new(*state.ConflictError)) {

@@ -290,5 +290,8 @@ func (i *importing) forgetOpenOf(ctx context.Context, ids []string) error {
 			i.warn("an earlier run made %s for %s (%s), which is not what was imported: look at it, and delete it if nobody needs it", op.PhysicalID, op.LogicalID, op.ResourceType)
 		}
 	}
-	return file.Change(ctx, func(p *state.Pending) { dropEntries(p, ids) })
+	return file.Change(ctx, func(p *state.Pending) {
+		p.Operations = slices.DeleteFunc(p.Operations, func(op state.OpenOperation) bool { return slices.Contains(ids, op.LogicalID) })
+		p.Leftovers = slices.DeleteFunc(p.Leftovers, func(l state.Leftover) bool { return l.Malformed == "" && inUse(i.next, l) })
+	})
 }

@@ -132,7 +132,7 @@ func (d *deployment) judge(ctx context.Context, n *nameCheck, held *provider.Hol
 	}
 	<-d.creates.opened
 	verdict := d.creates.evidence.License(ctx, holder)
-	if verdict.Proof != "" {
+	if verdict.Proof != "" || slices.ContainsFunc(d.pending.earlier, func(l state.Leftover) bool { return l.Row().Is(rowOf(holder.Type, holder.PhysicalID, nil)) }) {
 		n.taken = true
 		return
 	}

@@ -27,6 +27,7 @@ func (d *deployment) resent(c *plan.Change) bool {
 func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provider.Request, p provider.Provider) (provider.Created, error) {
 	var answered provider.Created
 	again := *req
+	again.Resent = true
 	again.Made = func(m provider.Created) { answered = m } // recorded once it is known to be there
 	created, err := p.Create(ctx, &again)
 	if provider.HasCode(err, tokenConflict) {
@@ -42,9 +43,7 @@ func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provi
 	if err != nil {
 		return created, err
 	}
-	there := again
-	there.PhysicalID = created.PhysicalID
-	if _, err := d.cloudControl.Read(ctx, &there); errors.Is(err, provider.ErrNotFound) {
+	if d.goneSince(ctx, req, created.PhysicalID) {
 		i := d.intent(c)
 		i.Keep = false
 		if err := d.enter(ctx, []state.Intent{i}); err != nil {
@@ -59,6 +58,12 @@ func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provi
 		req.Made(answered)
 	}
 	return created, nil
+}
+
+// goneSince tells whether what a create made is not there any more, or another create's is in its place.
+func (d *deployment) goneSince(ctx context.Context, req *provider.Request, id string) bool {
+	owner, err := d.cloudControl.Owner(ctx, req, id)
+	return errors.Is(err, provider.ErrNotFound) || owner != "" && owner != req.OwnerTag
 }
 
 // tokenConflict is the code of the answer to a known token with other

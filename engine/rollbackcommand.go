@@ -368,6 +368,11 @@ func (u *undoing) undoSegment(ctx context.Context, journal *state.Journal, g *st
 	for _, op := range g.SpareImported() {
 		u.warn("%s was imported since, so the %s of %s is not undone", op.LogicalID, lower(op.ChangeType), cmp.Or(op.PhysicalID, "it"))
 	}
+	before := &state.Record{} // what is put back may have been read from other stacks than what is there
+	g.Restore(before)
+	u.world.mu.Lock()
+	u.world.record.OutputReads = add(u.world.record.OutputReads, before.OutputReads...)
+	u.world.mu.Unlock()
 	g.Failed = u.revertFailed(ctx, g)
 	left := u.operations(ctx, g.Operations)
 	u.change(func(r *state.Record) {

@@ -1,8 +1,6 @@
 package engine
 
 import (
-	"slices"
-
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
@@ -130,26 +128,4 @@ func (d *deployment) redact(o *value.Object) *value.Object {
 	}
 	v, _ := d.e.config.Secrets.Redact(o, nil)
 	return v.(*value.Object)
-}
-
-// recordDependencies has the rows of resources that did not change say what they depend on
-// by now: they are deleted by that. Only a new one is by itself a reason to. The world is locked.
-func (d *deployment) recordDependencies(anyway bool) (changed bool) {
-	lacks := func(list, other []string) bool {
-		return slices.ContainsFunc(other, func(id string) bool { return !slices.Contains(list, id) })
-	}
-	next := map[string]*state.Resource{}
-	for id, row := range d.world.record.Resources {
-		if now := d.recorded[id]; d.scope.Resource(id) != nil && (lacks(row.Dependencies, now) || lacks(now, row.Dependencies)) {
-			changed = changed || anyway || lacks(row.Dependencies, now)
-			next[id] = row.Clone()
-			next[id].Dependencies = now
-		}
-	}
-	if changed {
-		for id, row := range next {
-			d.world.record.Set(id, row)
-		}
-	}
-	return changed
 }

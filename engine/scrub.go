@@ -200,7 +200,7 @@ func (s *scrubbing) run(ctx context.Context, opt ScrubOptions) error {
 			record.Drop("skippedOutputs")
 		}
 		beside, versions = errors.Join(s.beside(ctx, !opt.DryRun), s.index(ctx, record, !opt.DryRun)), nil
-		if s.Versions, err = d.place.EarlierVersions(ctx, s.holds); err != nil {
+		if s.Versions, err = s.earlierVersions(ctx); err != nil {
 			versions = fmt.Errorf("whether earlier versions hold a secret could not be looked at: %w", err)
 		}
 		return changed, nil
@@ -273,6 +273,18 @@ func (s *scrubbing) index(ctx context.Context, clean *state.Record, write bool) 
 		return nil
 	}
 	return exports.Update(ctx, s.Stack, clean)
+}
+
+// earlierVersions counts those that hold a secret: of the index too, if an output is one.
+func (s *scrubbing) earlierVersions(ctx context.Context) (int, error) {
+	n, err := s.d.place.EarlierVersions(ctx, s.holds)
+	for _, o := range s.outputs {
+		if err == nil && !value.Equal(o.Clear, o.Stored) {
+			more, err := s.d.place.EarlierIndexes(ctx, s.holds)
+			return n + more, err
+		}
+	}
+	return n, err
 }
 
 // holds tells whether a secret stands in a body where it would be taken out. What

@@ -46,6 +46,15 @@ func (s *settler) settleUpdate(ctx context.Context, op state.OpenOperation, row 
 		unknown.text = fmt.Sprintf("its update did not succeed, and is applied again: %v", err)
 		unknown.sent, unknown.failed = sentOf(op), true
 		return unknown, nil
+	case s.recordedSince(op, row):
+		v := verdict{text: "its update succeeded, and another run has changed it since", sent: sentOf(op)}
+		if inDoubt(&op, row) != nil {
+			v.later = state.StageSent
+		}
+		if made.PhysicalID != row.PhysicalID {
+			v.leftover = s.leftoverOf(op, made.PhysicalID, state.LeftSuperseded)
+		}
+		return v, nil
 	}
 	next := row.Next()
 	next.PhysicalID, next.Properties = made.PhysicalID, op.Properties
@@ -74,6 +83,12 @@ func (s *settler) settleUpdate(ctx context.Context, op state.OpenOperation, row 
 	return v, nil
 }
 
+// recordedSince tells whether another engine has changed a row since an operation on it was sent.
+func (s *settler) recordedSince(op state.OpenOperation, row *state.Resource) bool {
+	return op.Previous != nil && !op.PropertiesOmitted && op.ResourceType != nestedType &&
+		!value.Equal(s.sentRow(row).Properties, s.sentRow(op.Previous).Properties)
+}
+
 // settleDelete finds out whether what the record names is gone.
 func (s *settler) settleDelete(ctx context.Context, op state.OpenOperation, row *state.Resource) (verdict, error) {
 	gone, text, err := s.deleted(ctx, op, row)
@@ -82,6 +97,9 @@ func (s *settler) settleDelete(ctx context.Context, op state.OpenOperation, row 
 	}
 	if err != nil {
 		return verdict{}, err
+	}
+	if gone && op.RequestToken != "" && s.recordedSince(op, row) && !errors.Is(s.read(ctx, row, s.request(op.LogicalID, op.ResourceType)), provider.ErrNotFound) {
+		gone, text = false, "it was deleted, and another run has made it again"
 	}
 	v := verdict{text: text, sent: sentOf(op), warn: !gone && op.ResponseKey != ""}
 	if gone {

@@ -252,6 +252,8 @@ func (s *settler) fromCloud(ctx context.Context, op state.OpenOperation, req *pr
 	failed, isFailed := errors.AsType[*cloudcontrol.FailedError](err)
 	cancelled, isCancelled := errors.AsType[*cloudcontrol.CancelledError](err)
 	switch {
+	case err == nil && made.PhysicalID != "" && s.goneSince(ctx, req, made.PhysicalID):
+		return finding{text: fmt.Sprintf("its create made %s, which was deleted since", made.PhysicalID)}, nil
 	case err == nil && made.PhysicalID != "":
 		return finding{made: made, by: by}, nil
 	case err == nil:
@@ -298,7 +300,7 @@ func (s *settler) replay(ctx context.Context, op state.OpenOperation, req *provi
 	case op.PropertiesOmitted || masked(op.Properties):
 		return finding{unsent: true, unknown: "what it was sent with is not recorded whole, so that it cannot be sent once more to find out"}, nil
 	}
-	req.PhysicalID, req.Token = "", op.ClientToken
+	req.PhysicalID, req.Token, req.Resent = "", op.ClientToken, true
 	made, err := s.cloudControl.Create(ctx, req)
 	if provider.HasCode(err, tokenConflict) {
 		return finding{unknown: "its first request arrived, and what came of it cannot be found"}, nil

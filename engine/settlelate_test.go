@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -30,6 +31,7 @@ func TestSettlingSparesOthers(t *testing.T) {
 	}{
 		"forgotten, its own":    {true, false, "", result.Success},
 		"forgotten, a person's": {true, false, "team", result.Partial},
+		"made, a stack's":       {false, false, provider.OwnerTagKey, result.Success},
 		"a remnant, its own":    {false, true, "", result.Success},
 		"a remnant, a person's": {false, true, "team", result.Partial},
 		"a remnant, a stack's":  {false, true, provider.OwnerTagKey, result.Success},
@@ -68,6 +70,58 @@ func TestUpdateWhoseRequestIsForgotten(t *testing.T) { // (P-14, P-21)
 	if got := s.described(); got != "group two\n" {
 		t.Errorf("there is %s", got)
 	}
+}
+
+// A token that is sent again is answered with its old failure (P-35).
+func TestReplaySparesOthers(t *testing.T) {
+	s := startSlow(t, only("Group"))
+	s.finish()
+	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "NotStabilized", Remnant: true})
+	s.AddFault(sandbox.Fault{Action: "CreateResource", After: true, Hold: true, Count: 1})
+	s.want(s.cancelled("CreateResource"), result.Cancelled)
+	s.groups() // by which it has failed
+	s.CloudControl.Put("us-east-1", workGroup, map[string]any{"Name": "group", "Description": "theirs"})
+	s.want(s.run().deploy(), result.Failed)
+	if got := s.described(); got != "group theirs\n" {
+		t.Errorf("there is %s", got)
+	}
+}
+
+// What another engine recorded since is not overwritten by an older outcome (P-29).
+func TestOutcomeThatIsOvertaken(t *testing.T) {
+	two := strings.Replace(only("Group"), "one", "two", 1)
+	for _, cancelled := range []string{two, `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`} {
+		s := startSlow(t, only("Group"))
+		s.finish()
+		s.want(s.run().deploy(), result.Success)
+		s.CloudControl.SetDelay(time.Hour)
+		s.ClearLog()
+		s.write("Slow.template.json", cancelled)
+		s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
+		s.finish()
+		s.groups() // by which it is over
+		s.CloudControl.Put("us-east-1", workGroup, map[string]any{"Name": "group", "Description": "three"})
+		s.S3.PutObject(bucket, slowKey+"state.json", []byte(strings.ReplaceAll(s.object(slowKey+"state.json"), `"one"`, `"three"`)))
+		s.write("Slow.template.json", two)
+		s.want(s.run().deploy(), result.Success)
+		if got := s.described(); got != "group two\n" {
+			t.Errorf("there is %s", got)
+		}
+	}
+}
+
+// A delete that turns out to have arrived makes a create of what was agreed to as unchanged.
+func TestSettledDeleteNeedsApproval(t *testing.T) {
+	s := startSlow(t, only("Group"))
+	s.finish()
+	s.want(s.run().deploy(), result.Success)
+	s.CloudControl.SetDelay(time.Hour)
+	s.ClearLog()
+	s.write("Slow.template.json", `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`)
+	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
+	s.finish()
+	s.write("Slow.template.json", only("Group"))
+	s.want(s.run().deployWith(engine.DeployOptions{Approve: func(*result.Run) error { return nil }}), result.PlanChanged)
 }
 
 func TestCreateThatNeverReachedCloudControl(t *testing.T) { // (P-16)

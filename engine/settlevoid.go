@@ -62,7 +62,7 @@ func (s *settler) lookUpCreate(ctx context.Context, op state.OpenOperation, req 
 		if failed, ok := errors.AsType[*cloudcontrol.FailedError](err); ok {
 			return failed.Left(), nil
 		}
-		if is[*cloudcontrol.CancelledError](err) {
+		if is[*cloudcontrol.CancelledError](err) || made.PhysicalID != "" && s.goneSince(ctx, req, made.PhysicalID) {
 			return "", nil
 		}
 		return made.PhysicalID, err

@@ -102,7 +102,7 @@ func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) []string {
 			}
 		case physicalID != "":
 			d.observe(Event{Kind: Notice, LogicalID: id, Type: entry.Type(), PhysicalID: physicalID,
-				Text: "found: an earlier run made it and ended before it knew; it goes"})
+				Text: "found: an earlier run made it and ended before it knew"})
 			d.change(func(r *state.Record) {
 				row := &state.Resource{PhysicalID: physicalID, ResourceType: entry.Type(), Properties: stray.properties, ProvisionedBy: state.BySDK}
 				if d.router.Driver(entry.Type()) == nil {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
@@ -245,6 +246,9 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return nil
 	case row == nil && op.OldDeletedFirst && op.Previous != nil && op.ResourceType != nestedType:
 		return u.revive(ctx, op, nil)
+	case row == nil && replaced && op.OldRetained && u.leftBefore(op.Previous, time.Time{}) != nil: // the new copy failed later, and went
+		u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous.Clone()) })
+		return nil
 	case row == nil:
 		return &skip{reason: "it is not recorded any more"}
 	case op.Previous == nil:
@@ -265,7 +269,7 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return &skip{reason: fmt.Sprintf("the record names another resource by now, %s", row.PhysicalID)}
 	case replaced && u.forbidden != nil:
 		return &skip{reason: fmt.Sprintf("its new copy was kept: %v", u.forbidden)}
-	case replaced && op.OldKept():
+	case replaced && op.OldRetained:
 		return u.takeBack(ctx, op, row)
 	case replaced:
 		return u.revive(ctx, op, row)

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -27,16 +28,25 @@ func (d *deployment) upstream() (plans []*plan.Plan) {
 	return plans
 }
 
-// foreseen is what an output or export of another stack will be.
-func (w *world) foreseen(stack, region, name string, recorded any) (any, error) {
+// moved is what becomes of an output or export of another stack, nil when it stays.
+func (w *world) moved(stack, region, name string) *plan.OutputChange {
 	for _, p := range w.upstream {
-		if o := p.Moved(stack, region, name); o != nil && (o.Unresolved || o.Secret) {
-			return nil, template.ErrUnknown
-		} else if o != nil {
-			return o.New, nil
+		if o := p.Moved(stack, region, name); o != nil {
+			return o
 		}
 	}
-	return recorded, nil
+	return nil
+}
+
+// foreseen is the value that it will have.
+func foreseen(o *plan.OutputChange) (any, error) {
+	switch {
+	case o.Action == plan.Delete:
+		return nil, errors.New("the same deploy takes it away")
+	case o.Unresolved || o.Secret:
+		return nil, template.ErrUnknown
+	}
+	return o.New, nil
 }
 
 // readsUpstream tells whether an expression may be one that foreseen answers.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/attribute"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/reference"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
@@ -280,7 +281,10 @@ func (w *world) Import(ctx context.Context, name string) (any, error) {
 			w.values = map[state.Import]any{}
 		}
 		w.values[i] = e.Value
-		return w.foreseen(e.ProducerStack, e.ProducerRegion, name, e.Value)
+		if o := w.moved(e.ProducerStack, e.ProducerRegion, name); o != nil && o.Action == plan.Update {
+			return foreseen(o)
+		}
+		return e.Value, nil
 	}
 	if w.noCFN {
 		err = &ImportError{Name: name, Region: w.t.Region}
@@ -308,6 +312,9 @@ func (w *world) StackOutput(ctx context.Context, ref template.StackOutput) (any,
 	if region == "" {
 		region = w.t.Region
 	}
+	if o := w.moved(ref.StackName, region, ref.OutputName); o != nil && (ref.RoleARN == "" || strings.Contains(ref.RoleARN, "::"+w.environment.AccountID+":")) {
+		return foreseen(o)
+	}
 	if ref.RoleARN != "" {
 		return w.foreignOutput(ctx, ref, region)
 	}
@@ -319,10 +326,7 @@ func (w *world) StackOutput(ctx context.Context, ref template.StackOutput) (any,
 		return nil, err
 	}
 	if record == nil {
-		if !w.strict {
-			return nil, template.ErrUnknown
-		}
-		return w.Resolver.StackOutput(ctx, ref.StackName, ref.OutputName, region)
+		return w.formedOutput(ctx, ref, region)
 	}
 	v, err := outputOf(record, ref.OutputName)
 	if err != nil {
@@ -334,5 +338,20 @@ func (w *world) StackOutput(ctx context.Context, ref template.StackOutput) (any,
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.reads = add(w.reads, state.OutputRead{SourceStack: ref.StackName, SourceRegion: region, OutputName: ref.OutputName})
-	return w.foreseen(ref.StackName, region, ref.OutputName, v)
+	return v, nil
+}
+
+// formedOutput is one of a stack that has no record: CloudFormation's, unless this run makes it.
+func (w *world) formedOutput(ctx context.Context, ref template.StackOutput, region string) (any, error) {
+	if !w.strict && w.run != nil && slices.ContainsFunc(w.run.targets, func(t target) bool { return t.Name == ref.StackName && t.Region == region }) {
+		return nil, template.ErrUnknown
+	}
+	if w.noCFN {
+		return nil, fmt.Errorf("no such stack is recorded in %s", region)
+	}
+	text, err := w.Resolver.StackOutput(ctx, ref.StackName, ref.OutputName, region)
+	if err != nil && w.rehearsing && provider.AccessDenied(err) { // who may only look may not be allowed to look there
+		err = errors.Join(template.ErrUnknown, err)
+	}
+	return text, err
 }

@@ -65,7 +65,7 @@ func propertyMarks(p plan.PropertyChange) string {
 		{p.Replaces, " [requires replacement]"},
 		{p.MayReplace, " [may require replacement]"},
 		{p.Propagated, replacementPropagated},
-		{p.Stale, " [what it refers to is replaced, and shown as it is now]"},
+		{p.Stale, " [what it refers to changes, and is shown as it is now]"},
 		{p.Uncertain, " [outcome unknown, applied again]"},
 	} {
 		if m.set {

@@ -17,10 +17,11 @@ func (a *Assembly) AssetsOf(s *Stack) *AssetManifest {
 		}
 		return all
 	})
+	differ := func(a, b string) bool { return a != "" && b != "" && a != b }
 	m := s.Assets
 	for _, other := range a.Stacks {
 		from := other.Assets
-		if from == nil || from == s.Assets || m != nil && m.Dir != from.Dir || other.Region != s.Region || other.AccountID != s.AccountID {
+		if from == nil || from == s.Assets || m != nil && m.Dir != from.Dir || differ(other.Region, s.Region) || differ(other.AccountID, s.AccountID) {
 			continue
 		}
 		next := AssetManifest{File: from.File, Dir: from.Dir, Root: from.Root}

@@ -87,6 +87,7 @@ func (x *Expander) expand(ctx context.Context, t *template.Template, body []byte
 	if len(body) > atMost {
 		return nil, fmt.Errorf("it has %d bytes; CloudFormation takes %d", len(body), atMost)
 	}
+	body = unconstrained(t, body)
 	var text string
 	for attempt := 1; ; attempt++ {
 		var err error
@@ -104,6 +105,9 @@ func (x *Expander) expand(ctx context.Context, t *template.Template, body []byte
 	expanded, err := template.Parse(t.Name, []byte(text))
 	if err != nil {
 		return nil, fmt.Errorf("what came back: %w", err)
+	}
+	if expanded, err = x.restore(t, expanded, given); err != nil {
+		return nil, err
 	}
 	if len(expanded.Resources) == 0 && len(t.Resources) > 0 {
 		return nil, errors.New("what came back has no resources")

@@ -150,7 +150,7 @@ func TestExpand(t *testing.T) {
 	if diff := cmp.Diff([]time.Duration{2 * time.Second, 3 * time.Second}, tr.waited); diff != "" {
 		t.Errorf("waited (-want +got):\n%s", diff)
 	}
-	if len(tr.warned) != 1 || !strings.Contains(tr.warned[0], "parameter Odd") {
+	if len(tr.warned) != 2 || !strings.Contains(tr.warned[0], "parameter Odd") || !strings.Contains(tr.warned[1], "NoEcho parameters (Secret)") {
 		t.Errorf("warned: %v", tr.warned)
 	}
 }
@@ -221,5 +221,21 @@ func TestLongTemplate(t *testing.T) {
 	}
 	if said := strings.Join(tr.warned, "\n"); !strings.Contains(said, "aws cloudformation delete-stack --stack-name "+stack) {
 		t.Errorf("warned: %s", said)
+	}
+}
+
+// What a macro is still to make may be named, and what stands in for a secret reaches no resource.
+func TestWhatIsWithheld(t *testing.T) {
+	const body = `{"Transform": "M", "Parameters": {"Secret": {"Type": "String", "NoEcho": true, "MinLength": 16}},
+		"Resources": {"Fn::Transform": {"Name": "AWS::Include"}, "F": {"Type": "A::B::C", "DependsOn": "FRole"}}}`
+	f := &formation{statuses: []string{"CREATE_COMPLETE"},
+		processed: `{"Parameters": {"Secret": {"Type": "String", "NoEcho": true}}, "Resources": {"F": {"Type": "A::B::C"}}}`}
+	got, err := try(t, f).expand(t, body)
+	if err != nil || !got.Parameters[0].Declaration.Has("MinLength") || strings.Contains(f.created[0].Get("TemplateBody"), "MinLength") {
+		t.Errorf("%v: sent %v, got %v", err, f.created, got)
+	}
+	f.processed = strings.Replace(f.processed, `"F"`, `"FAliasplaceholder"`, 1)
+	if _, err := try(t, f).expand(t, body); err == nil || !strings.Contains(err.Error(), "wrote the placeholder") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -36,8 +36,10 @@ func values(t *template.Template, given map[string]string, warn func(string)) []
 	var all []types.Parameter
 	for _, p := range t.Parameters {
 		v, ok := given[p.Name]
-		if !ok || p.NoEcho {
+		if !ok {
 			v, ok = byDefault(p)
+		} else if p.NoEcho {
+			ok = false
 		}
 		if !ok {
 			if v, ok = placeholder(p.Type); !ok {
@@ -78,4 +80,38 @@ func placeholder(typ string) (v string, known bool) {
 		return placeholder(strings.TrimSuffix(strings.TrimPrefix(typ, "List<"), ">"))
 	}
 	return "placeholder", false
+}
+
+// unconstrained is the body with NoEcho parameters that take any placeholder.
+func unconstrained(t *template.Template, body []byte) []byte {
+	loose := t.Body.Clone()
+	for _, p := range t.Parameters {
+		if p.NoEcho && p.Declaration.Len() > 2 {
+			loose.Object("Parameters").Set(p.Name, value.NewObject("Type", p.Type, "NoEcho", true))
+			body = []byte(value.JSON(loose))
+		}
+	}
+	return body
+}
+
+// restore declares them as they were, and refuses what a macro made of a placeholder.
+func (x *Expander) restore(t, expanded *template.Template, given map[string]string) (*template.Template, error) {
+	var withheld []string
+	for _, p := range t.Parameters {
+		if declared := expanded.Body.Object("Parameters"); p.NoEcho && declared.Has(p.Name) {
+			declared.Set(p.Name, p.Declaration)
+		}
+		if _, ok := given[p.Name]; ok && p.NoEcho {
+			withheld = append(withheld, p.Name)
+		}
+	}
+	before, after := value.JSON(t.Body), value.JSON(expanded.Body)
+	if withheld != nil {
+		const text = "macros are not told the values of NoEcho parameters (%s)"
+		if strings.Count(after, placeholders["String"]) > strings.Count(before, placeholders["String"]) {
+			return nil, fmt.Errorf(text+", and one wrote the placeholder into the template", strings.Join(withheld, ", "))
+		}
+		x.Warn(fmt.Sprintf(text+": nothing that they make follows another value, such as a function's version", strings.Join(withheld, ", ")))
+	}
+	return template.Parse(t.Name, []byte(after))
 }

@@ -220,8 +220,17 @@ func TestPropagation(t *testing.T) {
 			Current: recordOf(t, append(replaced, "P", "AWS::SQS::QueuePolicy", `{"Queues":["q"]}`)...),
 			Desired: []Resource{queue, ref(t, "P", "AWS::SQS::QueuePolicy", "Queues", `["q","r"]`, `[{"Ref":"Q"},"r"]`, toQueue)},
 		})
-		want := []PropertyChange{{Path: "Queues", Old: parse(t, `["q"]`), New: parse(t, `["q","r"]`), HasOld: true, HasNew: true, Stale: true}}
+		want := []PropertyChange{{Path: "Queues", Old: parse(t, `["q"]`), New: parse(t, `[{"Ref":"Q"},"r"]`), HasOld: true, HasNew: true, Unresolved: true}}
 		if d := cmp.Diff(want, p.Change("P").Properties, same); d != "" {
+			t.Errorf("(-want +got)\n%s", d)
+		}
+	})
+	t.Run("what is new does not show the id of what is replaced", func(t *testing.T) {
+		p := compute(t, Input{
+			Current: recordOf(t, replaced...),
+			Desired: []Resource{queue, ref(t, "P", "AWS::SQS::QueuePolicy", "Queues", `["q","r"]`, `[{"Ref":"Q"},{"Ref":"R"}]`, toQueue)},
+		})
+		if d := cmp.Diff(object(t, `{"Queues":[{"Ref":"Q"},"r"]}`), p.Change("P").Desired, same); d != "" {
 			t.Errorf("(-want +got)\n%s", d)
 		}
 	})

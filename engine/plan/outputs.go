@@ -73,7 +73,7 @@ func (c *computation) outputs() []OutputChange {
 // the plan's or nested in it; nil when it does not.
 func (p *Plan) Moved(stack, region, name string) *OutputChange {
 	for i, o := range p.Outputs {
-		if p.Stack == stack && p.Region == region && o.Name == name && o.Action == Update {
+		if p.Stack == stack && p.Region == region && o.Name == name {
 			return &p.Outputs[i]
 		}
 	}

@@ -109,7 +109,7 @@ type PropertyChange struct {
 	MayReplace   bool
 	Propagated   bool // only because something it refers to is replaced
 	Carried      bool // only because an attribute that it reads changes in place
-	Stale        bool // it changes by itself, and New has the present value of something that is replaced
+	Stale        bool // it changes by itself, and New has the present value of something that changes too
 	Unresolved   bool // New still holds intrinsics
 	Secret       bool // a value that must not be shown
 	NoEcho       bool // fed by a NoEcho parameter that was given anew, so that nothing can be compared

@@ -1,8 +1,11 @@
 package plan
 
 import (
+	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // propagate adds the changes that follow from other rows' changes, until there
@@ -22,10 +25,7 @@ func (c *computation) propagate() {
 			continue
 		}
 		for _, reader := range c.readers[r.LogicalID] {
-			if reader.Action == Create || reader == r {
-				continue
-			}
-			if reader.follow(r) {
+			if reader != r && reader.follow(r) {
 				work = append(work, reader)
 			}
 		}
@@ -44,8 +44,13 @@ func (r *row) follow(producer *row) bool {
 		fed := slices.ContainsFunc(r.want.References[property], func(ref Reference) bool {
 			return ref.LogicalID == producer.LogicalID && producer.Moves(ref.Attribute)
 		})
-		if !fed || r.record.ResourceType != r.Type || !r.Desired.Has(property) {
+		if !fed || !r.Desired.Has(property) {
 			continue // also where a condition took the property away
+		}
+		ahead, whole := unresolve(r.Desired.Value(property), written.Value(property), producer.LogicalID)
+		if r.record == nil || r.record.ResourceType != r.Type {
+			r.foresee(property, ahead)
+			continue
 		}
 		v := judgeFed(r.Type, r.shape, property, written.Value(property), producer.LogicalID)
 		if producer.Action != Replace {
@@ -61,7 +66,8 @@ func (r *row) follow(producer *row) bool {
 			r.Properties = append(r.Properties, p)
 			i = len(r.Properties) - 1
 		} else if p := &r.Properties[i]; !p.Propagated && !p.Carried {
-			p.Stale = p.Stale || producer.Action == Replace
+			r.foresee(property, ahead)
+			p.New, p.Unresolved, p.Stale = ahead, p.Unresolved || Unresolved(ahead), p.Stale || !whole
 			if v >= mayReplace && !p.Replaces && !p.MayReplace {
 				p.MayReplace, changed = true, true
 			}
@@ -83,6 +89,49 @@ func (r *row) follow(producer *row) bool {
 	return changed
 }
 
+// foresee has a property be what it will be. The parameters of a nested stack are followed one by one.
+func (r *row) foresee(property string, v any) {
+	if r.Type != "AWS::CloudFormation::Stack" {
+		r.Desired.Set(property, v)
+	}
+}
+
+// unresolve puts back the functions that read a resource, in place of what they give now.
+// whole is false where conditions hide which value came from which.
+func unresolve(now, written any, logicalID string) (v any, whole bool) {
+	if !mentions(written, logicalID) {
+		return now, true
+	}
+	whole = true
+	member := func(now, written any) any {
+		v, ok := unresolve(now, written, logicalID)
+		whole = whole && ok
+		return v
+	}
+	switch w := written.(type) {
+	case []any:
+		if list, ok := now.([]any); ok && len(list) == len(w) {
+			list = slices.Clone(list)
+			for i := range list {
+				list[i] = member(list[i], w[i])
+			}
+			return list, whole
+		}
+	case *value.Object:
+		if Intrinsic(w) && !w.Has("Fn::If") {
+			return w, true
+		}
+		if o, ok := now.(*value.Object); ok && !Intrinsic(w) {
+			out := &value.Object{}
+			for name, v := range o.All() {
+				out.Set(name, member(v, w.Value(name)))
+			}
+			return out, whole
+		}
+	}
+	return now, false
+}
+
 // Moves tells whether what a reference reads may be another value once r is
 // done. Only a replacement gives another id and all attributes anew. An update
 // in place moves the attributes that show what it changes, and of what answers
@@ -98,19 +147,24 @@ func (r *Change) Moves(attribute string) bool {
 		return true
 	case r.Type == "AWS::CloudFormation::Stack":
 		return strings.HasPrefix(attribute, "Outputs.") && !slices.Contains(r.Steady, attribute)
-	case r.Type == "AWS::EC2::LaunchTemplate":
-		return attribute == "LatestVersionNumber" || attribute == "DefaultVersionNumber"
-	case r.Type == "AWS::StepFunctions::StateMachine" && attribute == "StateMachineRevisionId":
+	case counter.MatchString(attribute):
 		return true
 	}
 	names := append(strings.Split(attribute, "."), shows[r.Type+" "+attribute]...) // Endpoint.Port shows the property Port
 	return slices.ContainsFunc(r.Properties, func(p PropertyChange) bool { return slices.Contains(names, p.Path) })
 }
 
+// counter matches the attributes that count updates.
+var counter = regexp.MustCompile(`(Version|Revision)(Id|Number|Arn)?$`)
+
 // shows are the properties with which an attribute of another name changes.
 var shows = map[string][]string{
-	"AWS::DynamoDB::GlobalTable StreamArn": {"StreamSpecification"},
-	"AWS::DynamoDB::Table StreamArn":       {"StreamSpecification"},
-	"AWS::IAM::Group Arn":                  {"Path"},
-	"AWS::IAM::User Arn":                   {"Path"},
+	"AWS::CodeCommit::Repository Arn":          {"RepositoryName"},
+	"AWS::CodeCommit::Repository CloneUrlHttp": {"RepositoryName"},
+	"AWS::CodeCommit::Repository CloneUrlSsh":  {"RepositoryName"},
+	"AWS::CodeCommit::Repository Name":         {"RepositoryName"},
+	"AWS::DynamoDB::GlobalTable StreamArn":     {"StreamSpecification"},
+	"AWS::DynamoDB::Table StreamArn":           {"StreamSpecification"},
+	"AWS::IAM::Group Arn":                      {"Path"},
+	"AWS::IAM::User Arn":                       {"Path"},
 }

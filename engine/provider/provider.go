@@ -77,6 +77,8 @@ type Request struct {
 	Held bool
 	// Token makes a create that takes a client token safe to repeat.
 	Token string
+	// Resent tells that an earlier run sent that token: the answer may be days old.
+	Resent bool
 	// OwnerTag, when set, is the value of the tag OwnerTagKey that a create adds,
 	// where the create call takes tags, so that its result can be told to be ours.
 	OwnerTag string

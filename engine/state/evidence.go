@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -206,7 +207,7 @@ func (l *Ledger) tagged(h Holder) bool {
 func (l *Ledger) licenses(h Holder) (licensed, own bool) {
 	before := l.before.Load()
 	for id, e := range before.sent {
-		if e.ByName() && e.Type() == h.Type && e.Token == h.Name {
+		if e.Type() == h.Type && (e.ByName() && e.Token == h.Name || Subject(id) == h.LogicalID && e.Called != "" && e.Called == h.Name) {
 			anothers := h.OwnerTag != "" && h.OwnerTag != e.OwnerTag(before.nonce, id)
 			if !anothers && e.licenses(h.Created, before.abandonedAt) {
 				return true, true
@@ -222,13 +223,15 @@ func (l *Ledger) licenses(h Holder) (licensed, own bool) {
 type NameHeldError struct {
 	Stack, Region string
 	Holder        Holder
+	Recorded      string // the id of what it was to replace, "" for nothing
 	Own           bool
 	Unread        []error
 }
 
 // Refusal is the error of a create whose verdict has no proof.
 func (e *Evidence) Refusal(h Holder, v Verdict) *NameHeldError {
-	return &NameHeldError{Stack: e.stack.Name, Region: e.stack.Region, Holder: h, Own: v.Own, Unread: v.Unread}
+	recorded := cmp.Or(e.record.Row(h.LogicalID), &Resource{}).PhysicalID
+	return &NameHeldError{Recorded: recorded, Stack: e.stack.Name, Region: e.stack.Region, Holder: h, Own: v.Own, Unread: v.Unread}
 }
 
 func (e *NameHeldError) Error() string {
@@ -248,5 +251,5 @@ func (e *NameHeldError) Error() string {
 
 // Remedy says what to do about it.
 func (e *NameHeldError) Remedy() string {
-	return "if it is this stack's, " + ImportAdvice(e.Stack, e.Holder.LogicalID, e.Holder.PhysicalID, "")
+	return "if it is this stack's, " + ImportAdvice(e.Stack, e.Holder.LogicalID, e.Holder.PhysicalID, e.Recorded)
 }

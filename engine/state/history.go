@@ -166,6 +166,11 @@ func (k *Stack) EarlierVersions(ctx context.Context, wanted func(body []byte) bo
 	return n, errors.Join(errs...)
 }
 
+// EarlierIndexes is EarlierVersions for the index of the exports of the stack's region.
+func (k *Stack) EarlierIndexes(ctx context.Context, wanted func(body []byte) bool) (int, error) {
+	return k.earlierVersions(ctx, k.store.Exports(k.Region).key(), wanted)
+}
+
 func (k *Stack) earlierVersions(ctx context.Context, key string, wanted func(body []byte) bool) (int, error) {
 	versions, err := k.store.earlier(ctx, key, 0)
 	if err != nil {

@@ -87,11 +87,10 @@ type Operation struct {
 	read *value.Object
 }
 
-// OldKept is OldRetained, also of a journal from before that was written down: there only
-// a policy kept an old copy.
-func (op *Operation) OldKept() bool {
-	return op.OldRetained || op.read != nil && !op.read.Has("oldResourceRetained") && !op.OldDeletedFirst &&
-		op.Previous != nil && op.Previous.UpdateReplacePolicy == "Retain"
+// keptByPolicy is what OldRetained is taken for in a journal from before that was written down.
+func (op *Operation) keptByPolicy() bool {
+	return op.ChangeType == OpUpdate && !op.OldDeletedFirst && op.Previous != nil &&
+		op.Previous.PhysicalID != op.PhysicalID && op.Previous.UpdateReplacePolicy == "Retain"
 }
 
 // Put adds a segment as the newest, or in place of the one of the same run.

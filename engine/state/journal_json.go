@@ -80,6 +80,9 @@ func parseOperation(in reader, properties string) *Operation {
 	if v := in.from.Value("previousState"); v != nil {
 		op.Previous = parseRow("previousState of "+in.where, v, in.problems, false)
 	}
+	if !in.from.Has("oldResourceRetained") {
+		op.OldRetained = op.keptByPolicy()
+	}
 	if op.LogicalID == "" {
 		in.bad("logicalId", "a string that is not empty")
 	}
@@ -143,6 +146,9 @@ func (op *Operation) object(properties string) *value.Object {
 	w.text("physicalId", op.PhysicalID)
 	w.object(properties, op.Properties)
 	w.flag("oldResourceRetained", op.OldRetained)
+	if !op.OldRetained && op.keptByPolicy() {
+		w.o.Set("oldResourceRetained", false)
+	}
 	w.flag("oldDeletedBeforeCreate", op.OldDeletedFirst)
 	if op.WasReplaced != nil {
 		w.o.Set("wasReplaced", *op.WasReplaced)

@@ -260,3 +260,16 @@ func FuzzJournal(f *testing.F) {
 		}
 	})
 }
+
+func TestOldCopyOfAnOlderJournal(t *testing.T) { // (S-132)
+	body := []byte(`{"journalVersion":1,"stackName":"S","region":"r","segments":[{"operations":[{"logicalId":"A","changeType":"UPDATE","resourceType":"T","physicalId":"new",
+		"previousState":{"physicalId":"old","resourceType":"T","properties":{},"updateReplacePolicy":"Retain"}}]}]}`)
+	for _, want := range []bool{true, false} { // by its policy, until it is said otherwise
+		j, err := ParseJournal("key", body)
+		if err != nil || j.Segments[0].Operations[0].OldRetained != want {
+			t.Fatalf("%v: want it kept: %v, in %s", err, want, body)
+		}
+		j.Segments[0].Operations[0].OldRetained = false
+		body, _ = j.Marshal()
+	}
+}

@@ -36,7 +36,7 @@ func Parse(name string, body []byte) (*Template, error) {
 		return nil, faults
 	}
 	t := build(name, o, faults)
-	if err := faults.err(); err != nil {
+	if err := faults.err(); err != nil && len(t.Macros()) == 0 { // what a macro makes of it is read anew
 		return nil, err
 	}
 	return t, nil

@@ -97,10 +97,10 @@ func (s *specType) convert() *schemafile.Type {
 		if p.Required {
 			t.Required = append(t.Required, name)
 		}
-		switch p.Replacement {
-		case "yes":
+		switch {
+		case p.Replacement == "yes", slices.Contains(s.PrimaryIdentifier, name):
 			t.CreateOnly = append(t.CreateOnly, name)
-		case "maybe":
+		case p.Replacement == "maybe":
 			t.ConditionalCreateOnly = append(t.ConditionalCreateOnly, name)
 		}
 	}

@@ -99,8 +99,13 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 	if f.Left() == "" || p.Recorded != nil && p.Recorded(r.Stack, r.Type, f.Identifier) {
 		return
 	}
-	if owner, _ := p.Owner(ctx, r, f.Identifier); owner != "" && owner != r.OwnerTag {
-		return // the failure is an old one, told again for its token
+	if r.Resent {
+		if owner, err := p.Owner(ctx, r, f.Identifier); errors.Is(err, provider.ErrNotFound) {
+			return
+		} else if owner == "" || owner != r.OwnerTag {
+			notice(r, fmt.Sprintf("%s (%s): %s is left alone: nothing proves that the failed create made what has that id now", r.LogicalID, r.Type, f.Identifier))
+			return
+		}
 	}
 	remnant := *r
 	remnant.PhysicalID, remnant.Token = f.Identifier, ""

@@ -145,3 +145,14 @@ func unseen(now, agreed *plan.Plan) (all []string) {
 func destroys(a plan.Action) bool {
 	return a == plan.Delete || a == plan.Replace || a == plan.MayReplace
 }
+
+// noteInputs has the digest of a plan follow what goes into the functions that it cannot evaluate yet.
+func (p *planned) noteInputs(ctx context.Context) {
+	for _, c := range p.Changes {
+		if c.Action != plan.NoChange && c.Desired != nil {
+			for name, v := range p.scope.Inputs(ctx, c.Desired) {
+				c.Note(name, v)
+			}
+		}
+	}
+}

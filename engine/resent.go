@@ -30,20 +30,25 @@ func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provi
 	again.Resent = true
 	again.Made = func(m provider.Created) { answered = m } // recorded once it is known to be there
 	created, err := p.Create(ctx, &again)
-	if provider.HasCode(err, tokenConflict) {
+	unresolved := func(because string) (provider.Created, error) {
 		e := &UnresolvedError{
 			Stack: d.t.Name, LogicalID: c.LogicalID, Type: c.Type, Change: "create", At: time.UnixMilli(d.creates.open[c.LogicalID].FirstSentAt),
-			Because: "Cloud Control has that request with other properties, and what it made is not found by its tag",
+			Because: because, Found: created.PhysicalID,
 		}
 		if row := d.asRead.Row(c.LogicalID); row != nil {
 			e.Recorded = row.PhysicalID
 		}
-		return created, e
+		return provider.Created{}, e
+	}
+	if provider.HasCode(err, tokenConflict) {
+		return unresolved("Cloud Control has that request with other properties, and what it made is not found by its tag")
 	}
 	if err != nil {
 		return created, err
 	}
-	if d.goneSince(ctx, req, created.PhysicalID) {
+	if there, err := d.cloudControl.Remains(ctx, req, created.PhysicalID, req.Token); err != nil {
+		return unresolved(err.Error())
+	} else if !there {
 		i := d.intent(c)
 		i.Keep = false
 		if err := d.enter(ctx, []state.Intent{i}); err != nil {
@@ -58,12 +63,6 @@ func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provi
 		req.Made(answered)
 	}
 	return created, nil
-}
-
-// goneSince tells whether what a create made is not there any more, or another create's is in its place.
-func (d *deployment) goneSince(ctx context.Context, req *provider.Request, id string) bool {
-	owner, err := d.cloudControl.Owner(ctx, req, id)
-	return errors.Is(err, provider.ErrNotFound) || owner != "" && owner != req.OwnerTag
 }
 
 // tokenConflict is the code of the answer to a known token with other

@@ -252,9 +252,12 @@ func (s *settler) fromCloud(ctx context.Context, op state.OpenOperation, req *pr
 	failed, isFailed := errors.AsType[*cloudcontrol.FailedError](err)
 	cancelled, isCancelled := errors.AsType[*cloudcontrol.CancelledError](err)
 	switch {
-	case err == nil && made.PhysicalID != "" && s.goneSince(ctx, req, made.PhysicalID):
-		return finding{text: fmt.Sprintf("its create made %s, which was deleted since", made.PhysicalID)}, nil
 	case err == nil && made.PhysicalID != "":
+		if there, err := s.cloudControl.Remains(ctx, req, made.PhysicalID, op.ClientToken); err != nil {
+			return finding{unknown: err.Error(), made: made}, ctx.Err()
+		} else if !there {
+			return finding{text: fmt.Sprintf("its create made %s, which was deleted since", made.PhysicalID)}, nil
+		}
 		return finding{made: made, by: by}, nil
 	case err == nil:
 		return finding{unknown: "Cloud Control reports success and no identifier"}, nil

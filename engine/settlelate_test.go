@@ -32,6 +32,7 @@ func TestSettlingSparesOthers(t *testing.T) {
 		"forgotten, its own":    {true, false, "", result.Success},
 		"forgotten, a person's": {true, false, "team", result.Partial},
 		"made, a stack's":       {false, false, provider.OwnerTagKey, result.Success},
+		"made, a person's":      {false, false, "team", result.Partial},
 		"a remnant, its own":    {false, true, "", result.Success},
 		"a remnant, a person's": {false, true, "team", result.Partial},
 		"a remnant, a stack's":  {false, true, provider.OwnerTagKey, result.Success},
@@ -53,6 +54,20 @@ func TestSettlingSparesOthers(t *testing.T) {
 				t.Errorf("there is %v\n%s", s.groups(), s.log.String())
 			}
 		})
+	}
+}
+
+func TestWhatIsSettledIsReadFirst(t *testing.T) { // (P-17, P-20)
+	s := startSlow(t, only("Group"))
+	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
+	s.finish()
+	denied := s.AddFault(sandbox.Fault{Action: "GetResource", Status: 403, Code: "AccessDeniedException"})
+	s.want(s.run().destroy(), result.Partial)
+	s.RemoveFault(denied)
+	s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException", Count: 2}) // it lags
+	s.want(s.run().destroy(), result.Success)
+	if s.groups() != nil {
+		t.Errorf("there is %v", s.groups())
 	}
 }
 

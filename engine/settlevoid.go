@@ -62,8 +62,13 @@ func (s *settler) lookUpCreate(ctx context.Context, op state.OpenOperation, req 
 		if failed, ok := errors.AsType[*cloudcontrol.FailedError](err); ok {
 			return failed.Left(), nil
 		}
-		if is[*cloudcontrol.CancelledError](err) || made.PhysicalID != "" && s.goneSince(ctx, req, made.PhysicalID) {
+		if is[*cloudcontrol.CancelledError](err) {
 			return "", nil
+		}
+		if made.PhysicalID != "" {
+			if there, err := s.cloudControl.Remains(ctx, req, made.PhysicalID, op.ClientToken); err == nil && !there {
+				return "", nil
+			}
 		}
 		return made.PhysicalID, err
 	case op.ProvisionedBy == state.ByCloudControl:

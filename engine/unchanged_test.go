@@ -20,3 +20,20 @@ func TestAttributeThatChangesUnforeseen(t *testing.T) {
 		t.Error(record)
 	}
 }
+
+func TestDigestCoversWhatIsNotEvaluated(t *testing.T) {
+	s := startSlow(t, `{"Parameters": {"X": {"Type": "String", "Default": "x"}}, "Resources": {"A": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}},
+		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Sub": "${A.Value}-${X}"}}}}}`)
+	digest := func(x string) string {
+		opt := deployAll(s.dir)
+		opt.DryRun, opt.Parameters = true, map[string]string{"X": x}
+		return answered(s.run().e.Deploy(t.Context(), opt)).Stacks[0].Plan.Digest()
+	}
+	for _, of := range []string{"create", "update"} {
+		if good := digest("good"); good != digest("good") || good == digest("evil") {
+			t.Errorf("the digest of the %s does not go by the parameter", of)
+		}
+		s.want(s.run().deploy(), result.Success)
+		s.edit("one", "one more")
+	}
+}

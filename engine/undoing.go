@@ -246,7 +246,7 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return nil
 	case row == nil && op.OldDeletedFirst && op.Previous != nil && op.ResourceType != nestedType:
 		return u.revive(ctx, op, nil)
-	case row == nil && replaced && op.OldRetained && u.leftBefore(op.Previous, time.Time{}) != nil: // the new copy failed later, and went
+	case row == nil && replaced && op.OldRetained && (op.Previous.UpdateReplacePolicy == "Retain" || u.leftBefore(op.Previous, time.Time{}) != nil): // the new copy failed later, and went
 		u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous.Clone()) })
 		return nil
 	case row == nil:

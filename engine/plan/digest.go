@@ -29,6 +29,14 @@ func (p *Plan) Digest() string {
 	return hex.EncodeToString(d.Sum(nil))
 }
 
+// Note adds to Behind.
+func (c *Change) Note(name string, v any) {
+	if c.Behind == nil {
+		c.Behind = map[string]any{}
+	}
+	c.Behind[name] = v
+}
+
 type digest struct{ hash.Hash }
 
 // text writes fields so that no two lists of fields read alike.
@@ -68,7 +76,10 @@ func (d digest) change(c *Change) {
 	if c.Recreate != "" {
 		d.text("recreate", string(c.Recreate))
 	}
-	if c.Action == Create {
+	for _, name := range slices.Sorted(maps.Keys(c.Behind)) {
+		d.text("behind", name, sum(c.Behind[name], true))
+	}
+	if c.Action == Create || len(c.Properties) == 1 && c.Properties[0].New == c.Type { // also one of another type
 		d.text("create", sum(c.Desired, true))
 	}
 	for _, p := range sortedBy(c.Properties, func(p PropertyChange) string { return p.Path }) {

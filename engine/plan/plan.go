@@ -70,6 +70,9 @@ type Change struct {
 	Attributes []AttributeChange
 	Route      Route
 	Steady     []string // as in Resource
+	// Behind is what functions that are shown unevaluated are made of, by any name. It is
+	// for the digest alone.
+	Behind map[string]any `json:"-"`
 
 	// Desired are the properties as far as they can be told now; intrinsics
 	// that cannot are left as written. nil for a resource that goes.

@@ -91,6 +91,9 @@ func (r *row) follow(producer *row) bool {
 
 // foresee has a property be what it will be. The parameters of a nested stack are followed one by one.
 func (r *row) foresee(property string, v any) {
+	if _, noted := r.Behind[property]; !noted {
+		r.Note(property, r.Desired.Value(property))
+	}
 	if r.Type != "AWS::CloudFormation::Stack" {
 		r.Desired.Set(property, v)
 	}

@@ -1,6 +1,7 @@
 package template
 
 import (
+	"context"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
@@ -86,6 +87,26 @@ func (s *Scope) Parameters(v any) []string {
 	d := &dependence{s: s, asked: map[string]bool{}}
 	d.value(v)
 	return d.parameters
+}
+
+// Inputs are what a value hangs on in the template, by the path to each: parameters as they
+// may be stored, the conditions asked, and the mappings if it reads any.
+func (s *Scope) Inputs(ctx context.Context, v any) map[string]any {
+	d := &dependence{s: s, asked: map[string]bool{}}
+	d.value(v)
+	e, all := &evaluation{context: ctx, s: s, preview: true}, map[string]any{}
+	for _, name := range d.parameters {
+		if given, err := e.value(value.NewObject("Ref", name), nil); err == nil {
+			all["Parameters."+name] = resolve(given).Stored
+		}
+	}
+	for name := range d.asked {
+		all["Conditions."+name] = s.conditions[name].value
+	}
+	if s.t.Mappings.Len() > 0 && strings.Contains(value.JSON(v), `"Fn::FindInMap"`) {
+		all["Mappings."] = s.t.Mappings
+	}
+	return all
 }
 
 // ConditionParameters names the parameters by which a condition was decided.

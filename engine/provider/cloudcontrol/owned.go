@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
@@ -61,6 +64,29 @@ func (p *Provider) Owner(ctx context.Context, r *provider.Request, identifier st
 		return "", err
 	}
 	return ownerOf(typ, props), nil
+}
+
+// Remains tells whether what a create is reported to have made is still that: not deleted since,
+// nor another create's in its place. token is the one it was sent with. An error says why nobody can tell.
+func (p *Provider) Remains(ctx context.Context, r *provider.Request, identifier, token string) (bool, error) {
+	owner, err := p.Owner(ctx, r, identifier)
+	for wait := time.Second; errors.Is(err, provider.ErrNotFound); wait *= 2 { // reads lag
+		if wait > 4*time.Second {
+			return false, nil
+		}
+		if err := provider.Sleep(ctx, nil, wait); err != nil {
+			return false, err
+		}
+		owner, err = p.Owner(ctx, r, identifier)
+	}
+	typ, _ := schema.Lookup(r.Type)
+	switch first := !strings.Contains(p.attempts.token(token), "-"); { // a later attempt may have gone without the tag
+	case provider.HasCode(err, "UnsupportedActionException"):
+		return true, nil
+	case err == nil && owner == "" && first && r.OwnerTag != "" && ownable(typ) && !slices.Contains(typ.WriteOnly, typ.TagProperty):
+		return false, fmt.Errorf("it made %s, and what has that id now lacks the tag that it gave", identifier)
+	}
+	return err == nil && (owner == "" || owner == r.OwnerTag), err
 }
 
 func ownerOf(typ *schema.Type, props *value.Object) string {

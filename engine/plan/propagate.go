@@ -135,26 +135,26 @@ func unresolve(now, written any, logicalID string) (v any, whole bool) {
 	return now, false
 }
 
-// Moves tells whether what a reference reads may be another value once r is
+// Moves tells whether what a reference reads may be another value once c is
 // done. Only a replacement gives another id and all attributes anew. An update
 // in place moves the attributes that show what it changes, and of what answers
 // with values of its own, any: a custom resource's handler, which may even give
 // another id, and the outputs of a nested stack.
-func (r *Change) Moves(attribute string) bool {
+func (c *Change) Moves(attribute string) bool {
 	switch {
-	case r.Action == Replace || r.Action == MayReplace:
+	case c.Action == Replace || c.Action == MayReplace:
 		return true
-	case r.Action != Update || len(r.Properties) == 0 && !r.ChildChanged:
+	case c.Action != Update || len(c.Properties) == 0 && !c.ChildChanged:
 		return false
-	case custom(r.Type):
+	case custom(c.Type):
 		return true
-	case r.Type == "AWS::CloudFormation::Stack":
-		return strings.HasPrefix(attribute, "Outputs.") && !slices.Contains(r.Steady, attribute)
+	case c.Type == "AWS::CloudFormation::Stack":
+		return strings.HasPrefix(attribute, "Outputs.") && !slices.Contains(c.Steady, attribute)
 	case counter.MatchString(attribute):
 		return true
 	}
-	names := append(strings.Split(attribute, "."), shows[r.Type+" "+attribute]...) // Endpoint.Port shows the property Port
-	return slices.ContainsFunc(r.Properties, func(p PropertyChange) bool { return slices.Contains(names, p.Path) })
+	names := append(strings.Split(attribute, "."), shows[c.Type+" "+attribute]...) // Endpoint.Port shows the property Port
+	return slices.ContainsFunc(c.Properties, func(p PropertyChange) bool { return slices.Contains(names, p.Path) })
 }
 
 // counter matches the attributes that count updates.

@@ -355,7 +355,7 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	req := d.request(c.LogicalID, c.Type)
 	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
 	req.Properties, req.Masked = resolved.Clear.(*value.Object), resolved.Masked
-	req.Previous = row.Properties
+	req.Previous = d.previously(row, resolved, c.Properties)
 	d.name(req)
 
 	d.unsure(req, c.LogicalID)

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -31,4 +34,23 @@ func (d *deployment) resolveRecorded(ctx context.Context, properties *value.Obje
 		}
 	}
 	return d.scope.ResolveRecorded(ctx, properties)
+}
+
+// previously is what an update is compared with. A secret that is recorded as it is wanted
+// looks changed beside its value, and is sent again: it may have been rotated. Where a change
+// could replace the resource, such as of a database's user, it is no change. anew are the
+// properties of which the record does not tell.
+func (d *deployment) previously(row *state.Resource, wanted template.Resolved, anew []plan.PropertyChange) *value.Object {
+	typ, known := d.router.Schema(row.ResourceType)
+	if !known || isCustom(row.ResourceType) {
+		return row.Properties
+	}
+	previous := row.Properties.Clone()
+	for name, stored := range wanted.Stored.(*value.Object).All() {
+		if fixed := typ.Replaces(name); (fixed == schema.Replaces || fixed == schema.MayReplace) && previous.Has(name) && value.Equal(stored, previous.Value(name)) &&
+			!slices.ContainsFunc(anew, func(p plan.PropertyChange) bool { return p.Path == name }) {
+			previous.Set(name, wanted.Clear.(*value.Object).Value(name))
+		}
+	}
+	return previous
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 // What a handler answers with NoEcho reaches what reads it in the run, and is shown
@@ -114,6 +115,30 @@ func TestMasksUnderAPin(t *testing.T) {
 		o, _ := cloud.S3.Object(bucket, "cdkd/"+stack+"/us-east-1/state.json")
 		if text := string(o.Body); !strings.Contains(text, `"version": 8`) || strings.Contains(text, secret.Masked) || strings.Contains(text, `"thing"`) != (stack == "Answer") {
 			t.Errorf("%s: %s", stack, text)
+		}
+	}
+}
+
+// The CDK takes a database's user from the secret that it generates.
+func TestUpdateBesideASecretThatCannotChange(t *testing.T) {
+	if !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
+	e, cloud := newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	answered(ssm.NewFromConfig(cloud.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/s"), Value: new("keptsecret"), Type: "SecureString"}))
+	cloud.AddFault(sandbox.Fault{Action: "CreateTopic", Status: 400, Code: "InvalidParameter"})
+	for _, days := range []string{"1", "2", "3"} {
+		both := `"MasterUsername": "{{resolve:ssm-secure:/s}}", "MasterUserPassword": "{{resolve:ssm-secure:/s}}", "BackupRetentionPeriod": ` + days
+		resources := `"Cluster": {"Type": "AWS::RDS::DBCluster", "Properties": {"Engine": "aurora-postgresql", ` + both + `}},
+			"Instance": {"Type": "AWS::RDS::DBInstance", "Properties": {"Engine": "postgres", "DBInstanceClass": "db.t3.micro", "AllocatedStorage": "20", ` + both + `}}`
+		if days == "3" {
+			resources += `, "Bad": {"Type": "AWS::SNS::Topic", "DependsOn": ["Cluster", "Instance"]}`
+		}
+		dir := t.TempDir()
+		writeApp(t, dir, map[string]string{"Shop": resources})
+		s := answered(e.Deploy(t.Context(), deployAll(dir))).Stacks[0]
+		if s.Outcome != result.Success && !(s.RolledBack && s.Failures[0].LogicalID == "Bad") {
+			t.Fatalf("%s days: %+v %+v", days, s.Failures, s.Unaddressed)
 		}
 	}
 }

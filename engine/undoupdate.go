@@ -39,7 +39,7 @@ func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Reso
 	}
 	req := u.request(op.LogicalID, op.Previous.ResourceType)
 	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
-	req.Properties, req.Previous = before.Clear.(*value.Object), row.Properties
+	req.Properties, req.Previous = before.Clear.(*value.Object), u.previously(row, before, nil)
 	u.name(req)
 	return req, decision, nil
 }

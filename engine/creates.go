@@ -26,6 +26,7 @@ type creates struct {
 	ledger   *state.Ledger
 	evidence *state.Evidence
 	open     map[string]state.Entry // of earlier runs
+	old      []state.Leftover       // as they were when the look-ups began, which may outlast the clean-up
 
 	names   map[string]*nameCheck     // by logical id, of those that are looked up
 	looking map[string]*routine.Group // by type

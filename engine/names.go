@@ -29,6 +29,7 @@ type nameCheck struct {
 // named are the creates whose names are to be looked up.
 func (d *deployment) named() *creates {
 	all := newCreates()
+	all.old = d.pending.earlier
 	for _, c := range d.Changes {
 		if !d.isNew(c) {
 			continue
@@ -132,7 +133,7 @@ func (d *deployment) judge(ctx context.Context, n *nameCheck, held *provider.Hol
 	}
 	<-d.creates.opened
 	verdict := d.creates.evidence.License(ctx, holder)
-	if verdict.Proof != "" || slices.ContainsFunc(d.pending.earlier, func(l state.Leftover) bool { return l.Row().Is(rowOf(holder.Type, holder.PhysicalID, nil)) }) {
+	if verdict.Proof != "" || slices.ContainsFunc(d.creates.old, func(l state.Leftover) bool { return l.Row().Is(rowOf(holder.Type, holder.PhysicalID, nil)) }) {
 		n.taken = true
 		return
 	}

@@ -253,8 +253,10 @@ func (s *settler) fromCloud(ctx context.Context, op state.OpenOperation, req *pr
 	cancelled, isCancelled := errors.AsType[*cloudcontrol.CancelledError](err)
 	switch {
 	case err == nil && made.PhysicalID != "":
-		if there, err := s.cloudControl.Remains(ctx, req, made.PhysicalID, op.ClientToken); err != nil {
-			return finding{unknown: err.Error(), made: made}, ctx.Err()
+		if there, err := s.cloudControl.Remains(ctx, req, made.PhysicalID, op.ClientToken); letGo(err) {
+			return finding{}, err
+		} else if err != nil {
+			return finding{unknown: err.Error(), made: made}, nil
 		} else if !there {
 			return finding{text: fmt.Sprintf("its create made %s, which was deleted since", made.PhysicalID)}, nil
 		}
@@ -285,6 +287,8 @@ func (s *settler) leftBy(ctx context.Context, op state.OpenOperation, req *provi
 		return finding{text: fmt.Sprintf("its create %s, and left %s, which goes", ended, id), failed: true, remnant: id}
 	case owner != "", errors.Is(err, provider.ErrNotFound):
 		return nothing
+	case err != nil:
+		return finding{unknown: fmt.Sprintf("it %s, and whether it left %s cannot be told: %v", ended, id, err)}
 	}
 	return finding{unknown: fmt.Sprintf("it %s, and there is %s, which it may have made", ended, id), made: provider.Created{PhysicalID: id}}
 }

@@ -71,6 +71,17 @@ func TestWhatIsSettledIsReadFirst(t *testing.T) { // (P-17, P-20)
 	}
 }
 
+func TestSignalWhileAReadLags(t *testing.T) { // (P-25)
+	s := startSlow(t, only("Group"))
+	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
+	s.finish()
+	lag := s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException"})
+	s.want(s.cancelled("GetResource"), result.Cancelled)
+	s.RemoveFault(lag)
+	s.want(s.run().deploy(), result.NoChange)
+	s.wantOnce("CreateResource")
+}
+
 func TestUpdateWhoseRequestIsForgotten(t *testing.T) { // (P-14, P-21)
 	s := startSlow(t, only("Group"))
 	s.finish()

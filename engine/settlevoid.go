@@ -66,6 +66,7 @@ func (s *settler) lookUpCreate(ctx context.Context, op state.OpenOperation, req 
 			return "", nil
 		}
 		if made.PhysicalID != "" {
+			req.Draining = s.e.config.Window.Draining() // one look does not tell that it is gone
 			if there, err := s.cloudControl.Remains(ctx, req, made.PhysicalID, op.ClientToken); err == nil && !there {
 				return "", nil
 			}

@@ -58,7 +58,7 @@ sandbox can carry are deployed, deployed again, which must change nothing, and d
 | %d | are planned without an error |
 | %d | are planned and not deployed to the sandbox: see below |
 | %d | were synthesized without the answers to lookups, so that their templates hold dummies. They must be refused |
-| %d | use a macro, which only CloudFormation expands: not in a sandbox. Four make a nested stack of an AWS::Serverless::Application (rotation of RDS and DocumentDB secrets), which is refused on AWS too |
+| %d | use a macro, which only CloudFormation expands: not in a sandbox. Four make a nested stack of an AWS::Serverless::Application (such as the rotation of RDS and DocumentDB secrets), which is refused on AWS too |
 | %d | are made to be invalid, and are refused |
 | %d | have a property that the schema of its type does not have, or refer to a resource that is not there |
 | %d | have types that neither a provider of our own nor Cloud Control can make |

@@ -14,8 +14,8 @@ func migrated(name string, l *schemafile.Registry, t, younger *schemafile.Type) 
 	return !provisionable(name, l, t) && provisionable(name, l, younger)
 }
 
-// partOfIdentifier is what Ref gives of migrated types, by their pages in the CloudFormation
-// reference, where the service specification does not say.
+// partOfIdentifier is what Ref gives of migrated types where the service specification does
+// not say: the part that is the resource's own. No source of the generator confirms it.
 var partOfIdentifier = map[string]string{
 	"AWS::EC2::ClientVpnTargetNetworkAssociation": "AssociationId",
 	"AWS::EMR::InstanceFleetConfig":               "InstanceFleetId",

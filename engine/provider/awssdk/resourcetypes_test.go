@@ -83,7 +83,7 @@ func TestEveryPropertyIsSent(t *testing.T) {
 				if reason, ok := leftOut[r.Type+" "+path]; ok {
 					fmt.Fprintf(&left, "- `%s` %s: %s\n", r.Type, path, reason)
 				} else if _, listed := within(path, keysOf(leftOut, r.Type)); !listed {
-					fmt.Fprintf(&left, "- `%s` %s: AWS added it lately\n", r.Type, path)
+					fmt.Fprintf(&left, "- `%s` %s: not in the schema that its provider was written for\n", r.Type, path)
 					if slices.Contains(mostUsed, r.Type) && slices.Contains(typ.Recent, path) {
 						lately++
 					}

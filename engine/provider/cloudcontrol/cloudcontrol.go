@@ -14,6 +14,7 @@
 package cloudcontrol
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -103,7 +104,8 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 		if owner, err := p.Owner(ctx, r, f.Identifier); errors.Is(err, provider.ErrNotFound) {
 			return
 		} else if owner == "" || owner != r.OwnerTag {
-			notice(r, fmt.Sprintf("%s (%s): %s is left alone: nothing proves that the failed create made what has that id now", r.LogicalID, r.Type, f.Identifier))
+			notice(r, fmt.Sprintf("%s (%s): %s is left alone, as nothing proves that the failed create made it: %v",
+				r.LogicalID, r.Type, f.Identifier, cmp.Or(err, errors.New("it lacks its tag"))))
 			return
 		}
 	}

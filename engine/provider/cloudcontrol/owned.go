@@ -74,7 +74,7 @@ func (p *Provider) Remains(ctx context.Context, r *provider.Request, identifier,
 		if wait > 4*time.Second {
 			return false, nil
 		}
-		if err := provider.Sleep(ctx, nil, wait); err != nil {
+		if err := provider.Sleep(ctx, r.Draining, wait); err != nil {
 			return false, err
 		}
 		owner, err = p.Owner(ctx, r, identifier)

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -13,11 +11,9 @@ import (
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
-	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
-	"github.com/org/cdkd-action/engine/value"
 )
 
 // DestroyOptions govern a destroy.
@@ -382,136 +378,4 @@ func (d *deployment) knowRecord(ctx context.Context, record *state.Record) error
 	d.scope, err = t.Bind(ctx, d.environment(), nil, d.world, template.Secrets(d.e.config.Secrets))
 	d.shareCustody()
 	return err
-}
-
-// removeAll deletes what is recorded, and the record when everything is gone.
-func (d *deployment) removeAll(ctx context.Context) error {
-	remains := d.lookForRemains(ctx)
-	defer remains()
-	rows, order := map[string]*state.Resource{}, []string{}
-	for _, c := range d.Plan.Changes {
-		rows[c.LogicalID] = d.world.row(c.LogicalID)
-		order = append(order, c.LogicalID)
-	}
-	// Outputs go with the first resource: what they name may be gone.
-	d.world.mu.Lock()
-	exported := len(d.world.record.Exports()) > 0
-	d.spared = map[string]bool{}
-	d.world.record.Outputs, d.world.record.ExportNames = &value.Object{}, []string{}
-	d.world.record.Imports, d.world.record.OutputReads = nil, nil
-	d.world.mu.Unlock()
-
-	err := d.removeInTurn(ctx, order, rows)
-	d.world.mu.Lock()
-	left := slices.DeleteFunc(slices.Clone(d.world.record.LogicalIDs()), func(id string) bool { return d.spared[id] })
-	d.world.mu.Unlock()
-	if err != nil || len(left) > 0 || len(d.res.Unaddressed) > d.others {
-		d.change(func(*state.Record) {})
-		var wg routine.Group
-		if d.e.config.Window.Interrupted() {
-			wg.Go(d.seal) // neither waits for the other in the little time left
-		}
-		if d.saved() == nil && exported {
-			d.publish()
-		}
-		wg.Wait()
-		d.seal()
-		d.settleLedgerAtEnd()
-		d.tellUnrecorded()
-		if failed := (*ResourcesError)(nil); errors.As(err, &failed) {
-			// Part of the stack is gone and part is left: that is what 2 says.
-			for _, f := range d.res.Failures {
-				d.leftOver(f)
-			}
-			return nil
-		}
-		return err
-	}
-	for _, o := range d.world.record.Orphans {
-		d.retained(o.LogicalID, o.State)
-	}
-	d.seal() // before the record: what is left to remove then is all of this stack's
-	if err := d.discard(); err != nil && !errors.As(err, new(*state.RequestError)) && !errors.As(err, new(*state.AccessError)) {
-		return err
-	}
-	cleanup, cancel := d.e.config.Window.Cleanup(journalLimit)
-	defer cancel()
-	var wg routine.Group
-	wg.Go(func() {
-		if err := d.store.Exports(d.t.Region).Update(cleanup, d.t.Name, nil); err != nil {
-			d.warn("%v", err)
-		}
-	})
-	if err = d.removeRecord(cleanup, remains()); err == nil {
-		d.discardResponses(cleanup, d.pending.closing)
-	}
-	wg.Wait()
-	if err != nil && !errors.As(err, new(*state.ConflictError)) {
-		// It may still be there, and must not name what is gone.
-		d.change(func(*state.Record) {})
-		if d.saved() != nil {
-			d.tellUnrecorded()
-			err = &RecordError{err}
-		}
-	}
-	return err
-}
-
-// lookForRemains begins to look what goes with the record, beside the deletes,
-// and returns what was found when it is asked, nil when that is not known. What
-// this run adds meanwhile goes, too.
-func (d *deployment) lookForRemains(ctx context.Context) func() *state.Remains {
-	var looking routine.Group
-	var found state.Remains
-	var err error
-	looking.Go(func() { found, err = d.place.Remains(ctx) })
-	return func() *state.Remains {
-		looking.Wait()
-		if err != nil {
-			return nil
-		}
-		d.pending.mu.Lock()
-		defer d.pending.mu.Unlock()
-		found.Pending = found.Pending || d.pending.file != nil
-		found.Ledger = found.Ledger || d.pending.proof != nil || d.creates != nil
-		found.Journal = found.Journal || d.journaled
-		return &found
-	}
-}
-
-// removeInTurn deletes the rows, which may still use old copies; then those; and last the
-// rows that old copies were made in.
-func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[string]*state.Resource) (err error) {
-	if d.leftovers, err = d.earlierLeftovers(ctx); err != nil { // while the rows tell their policies
-		return err
-	}
-	var last []string
-	for _, l := range d.leftovers {
-		last = add(last, l.row.Dependencies...)
-	}
-	for i := 0; i < len(last); i++ {
-		if row := rows[last[i]]; row != nil {
-			last = add(last, row.Dependencies...)
-		}
-	}
-	remove := func(late bool) error {
-		other := func(id string) bool { return slices.Contains(last, id) != late }
-		some := maps.Clone(rows)
-		maps.DeleteFunc(some, func(id string, _ *state.Resource) bool { return other(id) })
-		stop, done := d.stopping(false)
-		opt := d.pace(stop)
-		opt.KeepGoing, d.retiring = true, false
-		outcomes := d.remove(ctx, slices.DeleteFunc(slices.Clone(order), other), some, opt, retry.ForDestroy(retry.Classifier{Deleting: true}))
-		done()
-		d.handOverElsewhere()
-		return d.settle(outcomes)
-	}
-	if err := remove(false); err != nil {
-		return err
-	}
-	named := len(d.res.Unaddressed)
-	if err := d.cleanUp(ctx, d.pace(d.e.config.Window.Draining())); err != nil || len(last) == 0 || len(d.res.Unaddressed) > named {
-		return err // an old copy that stays keeps what it needs
-	}
-	return remove(true)
 }

@@ -26,7 +26,7 @@ func (s *scrubbing) record(r *state.Record) {
 		o := &r.Orphans[i]
 		s.row("orphan "+o.LogicalID, o.State, s.texts[o.LogicalID], nil)
 	}
-	r.Outputs = s.cleanOutputs("outputs", r.Outputs)
+	r.Outputs = s.cleanOutputs(r.Outputs)
 	for _, i := range r.Imports {
 		if s.d.e.config.Secrets.Contains(i.ExportName) {
 			s.Keys = add(s.Keys, "an export imported from "+i.SourceStack)
@@ -63,7 +63,7 @@ func (s *scrubbing) operation(in, id string, sent *value.Object, before *state.R
 	return sent
 }
 
-func (s *scrubbing) cleanOutputs(where string, outputs *value.Object) *value.Object {
+func (s *scrubbing) cleanOutputs(outputs *value.Object) *value.Object {
 	source := s.echoes(outputs)
 	for name, v := range outputs.All() {
 		if known, ok := s.outputs[name]; ok && !value.Equal(known.Clear, known.Stored) {
@@ -72,7 +72,7 @@ func (s *scrubbing) cleanOutputs(where string, outputs *value.Object) *value.Obj
 			}
 		}
 	}
-	return s.clean(where, outputs, source, nil)
+	return s.clean("outputs", outputs, source, nil)
 }
 
 func (s *scrubbing) row(where string, row *state.Resource, known template.Resolved, written *value.Object) {

@@ -383,9 +383,9 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 		// Its create takes the name, or is refused because somebody holds it.
 		return finding{text: "its create goes on under the same name", again: true}, nil
 	}
-	req.Token, req.OwnerTag = op.ClientToken, entry.OwnerTag(ledger.Nonce(), op.LogicalID)
-	if entry.Base == "" {
-		req.OwnerTag = state.OwnerTagOf(op.ClientToken)
+	req.Token = op.ClientToken
+	if entry.Base != "" {
+		req.OwnerTag = entry.OwnerTag(ledger.Nonce(), op.LogicalID)
 	}
 	for waited := false; ; waited = true {
 		var id string

@@ -106,7 +106,7 @@ func (r Resource) Coverage(t *schema.Type) Coverage {
 			continue
 		}
 		for _, path := range recent(name, shape, nil) {
-			if !r.carries(strings.Split(path, ".")) && !slices.Contains(readOnly, path) {
+			if !r.carries(strings.Split(path, ".")) && !slices.Contains(r.Handled, path) && !slices.Contains(readOnly, path) {
 				c.Unhandled = append(c.Unhandled, path)
 			}
 		}

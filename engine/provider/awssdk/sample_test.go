@@ -45,17 +45,18 @@ func either(is, or string) fixed { return fixed{is: is, or: or} }
 
 // A sampler makes samples of one type.
 type sampler struct {
-	typ   *schema.Type
-	fixed map[string]fixed // values by path, where not any will do
-	leave map[string]bool  // paths left out
-	n     int
-	out   []leaf
+	typ     *schema.Type
+	fixed   map[string]fixed // values by path, where not any will do
+	leave   map[string]bool  // paths left out
+	handled []string         // of the recent paths, those that are not left out
+	n       int
+	out     []leaf
 }
 
 func (s *sampler) sample() sample {
 	props := value.NewObject()
 	for _, name := range sortedNames(s.typ.Properties) {
-		if s.typ.Settable(name) && !slices.Contains(s.typ.Recent, name) {
+		if s.typ.Settable(name) && (!slices.Contains(s.typ.Recent, name) || slices.Contains(s.handled, name)) {
 			s.member(props, name, name, s.typ.Properties[name], nil)
 		}
 	}
@@ -101,7 +102,7 @@ func (s *sampler) value(path string, shape *schema.Property, above []*schema.Pro
 	case len(shape.Properties) > 0:
 		o := value.NewObject()
 		for _, name := range sortedNames(shape.Properties) {
-			if !slices.Contains(shape.Recent, name) { // those are Cloud Control's
+			if !slices.Contains(shape.Recent, name) || slices.Contains(s.handled, path+"."+name) {
 				s.member(o, name, path+"."+name, shape.Properties[name], above)
 			}
 		}
@@ -161,7 +162,7 @@ func samples(r provider.Resource, t *schema.Type, special peculiar) []*sampler {
 	}
 	var out []*sampler
 	for _, leave := range lists {
-		s := &sampler{typ: t, fixed: special.fixed, leave: map[string]bool{}}
+		s := &sampler{typ: t, fixed: special.fixed, handled: r.Handled, leave: map[string]bool{}}
 		for _, p := range leave {
 			s.leave[p] = true
 		}

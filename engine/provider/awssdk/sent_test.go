@@ -76,7 +76,7 @@ func unsent(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) 
 		}
 		for _, l := range sample.leaves {
 			if l.mark == "" && !found[l.path] {
-				again := (&sampler{typ: s.typ, fixed: s.fixed, leave: s.leave}).sample()
+				again := (&sampler{typ: s.typ, fixed: s.fixed, leave: s.leave, handled: s.handled}).sample()
 				i := slices.IndexFunc(again.leaves, func(a leaf) bool { return a.path == l.path })
 				again.leaves[i].flip()
 				requests, err := live(t, rec, r, again.props)

@@ -112,6 +112,11 @@ func webACL() provider.Resource {
 		Name:    "Name",
 		Inputs:  []provider.Input{createWebACLInput},
 		Updates: []provider.Input{updateWebACLInput},
+		Handled: []string{
+			"MonetizationConfig", "Rules.Action.Monetize",
+			"Rules.Statement.ManagedRuleGroupStatement.RuleActionOverrides.ActionToUse.Monetize",
+			"Rules.Statement.RuleGroupReferenceStatement.RuleActionOverrides.ActionToUse.Monetize",
+		},
 		Tags: provider.Tags{
 			Property: "Tags", AtCreate: true,
 			Add: func(ctx context.Context, r *provider.Request, tags map[string]string) error {

@@ -215,6 +215,20 @@ func TestPropagation(t *testing.T) {
 		})
 	}
 
+	t.Run("what does not move keeps its value beside what does (T-415)", func(t *testing.T) {
+		const steady, moving = `{"Ref":"V"},{"Fn::GetAtt":"V.Type"},{"Fn::Sub":"${V}"}`, `{"Fn::GetAtt":["V","Value"]},{"Fn::Sub":"${V}${V.Value}"}`
+		p := compute(t, Input{
+			Current: recordOf(t, "V", "AWS::SSM::Parameter", `{"Value":"a"}`, "C", "Custom::Thing", `{"All":[]}`),
+			Desired: []Resource{
+				{LogicalID: "V", Type: "AWS::SSM::Parameter", Properties: object(t, `{"Value":"b"}`)},
+				ref(t, "C", "Custom::Thing", "All", `["v","String","v","a","va"]`, `[`+steady+`,`+moving+`]`, Reference{"V", "Value"}),
+			},
+		})
+		if d := cmp.Diff(parse(t, `["v","String","v",`+moving+`]`), p.Change("C").Properties[0].New, same); d != "" {
+			t.Errorf("(-want +got)\n%s", d)
+		}
+	})
+
 	t.Run("an own change is not overwritten (T-415)", func(t *testing.T) {
 		p := compute(t, Input{
 			Current: recordOf(t, append(replaced, "P", "AWS::SQS::QueuePolicy", `{"Queues":["q"]}`)...),

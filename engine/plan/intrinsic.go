@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
@@ -27,32 +28,33 @@ func noValue(v any) bool {
 	return ok && o.Len() == 1 && o.String("Ref") == "AWS::NoValue"
 }
 
-// mentions tells whether v refers to a resource.
-func mentions(v any, logicalID string) bool {
+// reads tells whether v refers to something that moves with a change.
+func reads(v any, producer *Change) bool {
+	moves := func(reference string) bool {
+		id, attribute, _ := strings.Cut(reference, ".")
+		return id == producer.LogicalID && producer.Moves(attribute)
+	}
 	return anywhere(v, func(v any) bool {
-		o, ok := v.(*value.Object)
-		if !ok {
+		if !Intrinsic(v) {
 			return false
 		}
-		name, arg, ok := o.Sole()
-		if !ok {
-			return false
+		name, arg, _ := v.(*value.Object).Sole()
+		list, _ := arg.([]any)
+		if len(list) > 0 {
+			arg = list[0]
 		}
-		switch name {
-		case "Ref":
-			return arg == logicalID
-		case "Fn::GetAtt":
-			if text, ok := arg.(string); ok {
-				return strings.HasPrefix(text, logicalID+".")
-			}
-			list, _ := arg.([]any)
-			return len(list) > 0 && list[0] == logicalID
-		case "Fn::Sub":
-			text, ok := arg.(string)
-			if list, isList := arg.([]any); isList && len(list) > 0 {
-				text, ok = list[0].(string)
-			}
-			return ok && (strings.Contains(text, "${"+logicalID+"}") || strings.Contains(text, "${"+logicalID+"."))
+		text, _ := arg.(string)
+		switch {
+		case name == "Fn::GetAtt" && len(list) > 1:
+			attribute, told := list[1].(string)
+			return text == producer.LogicalID && (!told || producer.Moves(attribute))
+		case name == "Ref", name == "Fn::GetAtt":
+			return moves(text)
+		case name == "Fn::Sub":
+			return slices.ContainsFunc(strings.Split(text, "${")[1:], func(rest string) bool {
+				variable, _, _ := strings.Cut(rest, "}")
+				return moves(strings.TrimSpace(variable))
+			})
 		}
 		return false
 	})

@@ -47,12 +47,12 @@ func (r *row) follow(producer *row) bool {
 		if !fed || !r.Desired.Has(property) {
 			continue // also where a condition took the property away
 		}
-		ahead, whole := unresolve(r.Desired.Value(property), written.Value(property), producer.LogicalID)
+		ahead, whole := unresolve(r.Desired.Value(property), written.Value(property), producer.Change)
 		if r.record == nil || r.record.ResourceType != r.Type {
 			r.foresee(property, ahead)
 			continue
 		}
-		v := judgeFed(r.Type, r.shape, property, written.Value(property), producer.LogicalID)
+		v := judgeFed(r.Type, r.shape, property, written.Value(property), producer.Change)
 		if producer.Action != Replace {
 			v = min(v, mayReplace)
 		}
@@ -99,15 +99,15 @@ func (r *row) foresee(property string, v any) {
 	}
 }
 
-// unresolve puts back the functions that read a resource, in place of what they give now.
+// unresolve puts back the functions that read what moves with a change, in place of what they give now.
 // whole is false where conditions hide which value came from which.
-func unresolve(now, written any, logicalID string) (v any, whole bool) {
-	if !mentions(written, logicalID) {
+func unresolve(now, written any, producer *Change) (v any, whole bool) {
+	if !reads(written, producer) {
 		return now, true
 	}
 	whole = true
 	member := func(now, written any) any {
-		v, ok := unresolve(now, written, logicalID)
+		v, ok := unresolve(now, written, producer)
 		whole = whole && ok
 		return v
 	}

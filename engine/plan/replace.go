@@ -113,7 +113,7 @@ func member(o *value.Object, name string) side {
 // another resource, written being how the template refers to it. By a rule of
 // this package the replacement is taken for real; by the schema it may turn out
 // not to be, when the value stays what it was.
-func judgeFed(typ string, shape *schema.Type, property string, written any, producer string) verdict {
+func judgeFed(typ string, shape *schema.Type, property string, written any, producer *Change) verdict {
 	if custom(typ) {
 		return inPlace
 	}
@@ -133,7 +133,7 @@ func judgeFed(typ string, shape *schema.Type, property string, written any, prod
 		return inPlace
 	case schema.ReplaceBelow:
 		for _, p := range shape.CreateOnlyBelow(property) {
-			if mentions(along(written, strings.Split(p, "/")), producer) {
+			if reads(along(written, strings.Split(p, "/")), producer) {
 				return mayReplace
 			}
 		}

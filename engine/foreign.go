@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -97,7 +98,7 @@ func outputOf(record *state.Record, name string) (any, error) {
 	v, ok := record.Outputs.Get(name)
 	if !ok {
 		names := record.Outputs.Keys()
-		return nil, fmt.Errorf("stack %s in %s has no output %s; it has %s", record.StackName, record.Region, name, strings.Join(names[:min(10, len(names))], ", "))
+		return nil, fmt.Errorf("stack %s in %s has no output %s; it has %s", record.StackName, record.Region, name, cmp.Or(strings.Join(names[:min(10, len(names))], ", "), "none"))
 	}
 	return v, nil
 }

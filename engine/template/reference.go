@@ -98,6 +98,9 @@ func (e *evaluation) attribute(id, name string) (any, error) {
 		return nil, err
 	}
 	v, err := e.s.world.Attribute(e.context, id, name)
+	if err == nil {
+		err = e.handOn(v, id)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%s.%s: %w", id, name, err)
 	}
@@ -204,20 +207,12 @@ func (e *evaluation) stackOutput(arg any, at *place) (any, error) {
 		return nil, fmt.Errorf("output %s of stack %s: %w", ref.OutputName, ref.StackName, err)
 	}
 	what := "output " + ref.OutputName + " of stack " + ref.StackName
-	for _, m := range token.FindAllString(value.JSON(v), -1) {
-		if ref.Region != e.s.env.Region && !strings.Contains(m, ":arn:") && e.handsOn(at) {
-			return nil, fmt.Errorf("%s is %s of %s, and whom it is handed on to would read that of %s: name the secret by its ARN", what, m, ref.Region, e.s.env.Region)
+	if ref.Region != e.s.env.Region {
+		if err := e.receive(v, ref.Region, at); err != nil {
+			return nil, fmt.Errorf("%s: %w", what, err)
 		}
 	}
 	return e.in(ref.Region).answer(v, what)
-}
-
-// handsOn tells whether what stands at a place goes to another stack.
-func (e *evaluation) handsOn(at *place) bool {
-	section, rest, _ := strings.Cut(at.String(), ".")
-	id, _, _ := strings.Cut(rest, ".")
-	r := e.s.resources[id]
-	return section == "Outputs" || r != nil && r.Type == "AWS::CloudFormation::Stack"
 }
 
 var region = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,30}$`)

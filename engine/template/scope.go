@@ -28,7 +28,8 @@ type Scope struct {
 	kept       []*Resource
 	outputs    []*Output
 
-	tokens sync.Map // dynamic references by region and text
+	tokens   sync.Map // dynamic references by region and text
+	received sync.Map // the region of each [received]
 }
 
 // An Option changes how a template is bound.

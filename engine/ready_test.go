@@ -8,7 +8,9 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 // A resource that was let go while it settled, and has failed since, is a create
@@ -66,4 +68,28 @@ func TestFailedWhileNobodyWaited(t *testing.T) {
 			s.want(s.run().deploy(), result.NoChange)
 		})
 	}
+}
+
+// The old copy of a replacement is recorded again when the new one failed while nobody
+// waited, and could not be made anew (P-19, P-26).
+func TestRollbackOfAReplacementThatFailedLater(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Stream": {"Type": "AWS::KinesisFirehose::DeliveryStream", "UpdateReplacePolicy": "Retain", "Properties": {
+		"DeliveryStreamName": "old", "S3DestinationConfiguration": {"BucketARN": "arn:aws:s3:::somewhere", "RoleARN": "arn:aws:iam::123456789012:role/delivery"}}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`"old"`, `"new"`)
+	s.ClearLog()
+	fault := s.AddFault(sandbox.Fault{Action: "DescribeDeliveryStream", Replace: [2]string{`"ACTIVE"`, `"CREATING"`}})
+	s.want(s.cancelled("CreateDeliveryStream", "DescribeDeliveryStream"), result.Cancelled)
+	s.RemoveFault(fault)
+	fault = s.AddFault(sandbox.Fault{Action: "DescribeDeliveryStream", Replace: [2]string{`"ACTIVE"`, `"CREATING_FAILED"`}})
+	s.AddFault(sandbox.Fault{Action: "CreateDeliveryStream", Status: 400, Code: "ValidationException"})
+	s.want(s.run().deploy(), result.Failed)
+	s.RemoveFault(fault)
+	st := s.run().rollback()
+	if c := st.Plan.Change("Stream"); c == nil || c.Action != plan.Replace {
+		t.Errorf("the plan has %+v, want the old copy back", c)
+	}
+	s.want(st, result.Partial) // the delete of the new copy is named
+	s.edit(`"new"`, `"old"`)
+	s.want(s.run().deploy(), result.NoChange)
 }

@@ -234,6 +234,15 @@ func undoneBefore(op *state.Operation, row *state.Resource) bool {
 		value.Equal(row.Properties, op.Previous.Properties) && !value.Equal(row.Properties, op.Properties)
 }
 
+// comesBack tells whether the old copy of a replacement is recorded again although the new
+// copy is not any more: it failed later, and went.
+func (d *deployment) comesBack(op *state.Operation) bool {
+	if op.OldDeletedFirst {
+		return op.Previous != nil && op.ResourceType != nestedType
+	}
+	return replaced(op) && op.OldRetained && (op.Previous.UpdateReplacePolicy == "Retain" || d.leftBefore(op.Previous, time.Time{}) != nil)
+}
+
 // operation undoes an update, a replacement or a delete.
 func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 	row := u.world.row(op.LogicalID)
@@ -244,9 +253,9 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return &skip{reason: "a delete cannot be undone"}
 	case slices.Contains(u.orphan, op.LogicalID):
 		return nil
-	case row == nil && op.OldDeletedFirst && op.Previous != nil && op.ResourceType != nestedType:
+	case row == nil && u.comesBack(op) && op.OldDeletedFirst:
 		return u.revive(ctx, op, nil)
-	case row == nil && replaced && op.OldRetained && (op.Previous.UpdateReplacePolicy == "Retain" || u.leftBefore(op.Previous, time.Time{}) != nil): // the new copy failed later, and went
+	case row == nil && u.comesBack(op):
 		u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous.Clone()) })
 		return nil
 	case row == nil:

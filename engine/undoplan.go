@@ -51,6 +51,8 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 			row := record.Row(op.LogicalID)
 			if row != nil && op.ChangeType != state.OpDelete && !undoneBefore(op, row) {
 				show(g, op, row)
+			} else if row == nil && d.comesBack(op) {
+				show(g, op, rowOf(op.ResourceType, op.PhysicalID, op.Properties))
 			}
 		}
 	}

@@ -67,8 +67,8 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 
 // leftBefore is the row of a resource that an earlier run left to be deleted, at a time
 // or later; nil for any other.
-func (u *undoing) leftBefore(what *state.Resource, since time.Time) *state.Resource {
-	for _, l := range u.pending.earlier {
+func (d *deployment) leftBefore(what *state.Resource, since time.Time) *state.Resource {
+	for _, l := range d.pending.earlier {
 		if row := l.Row(); row.Is(what) && !isCustom(row.ResourceType) && l.Since >= since.UnixMilli() {
 			return row
 		}

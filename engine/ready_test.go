@@ -76,6 +76,7 @@ func TestRollbackOfAReplacementThatFailedLater(t *testing.T) {
 	s := startSlow(t, `{"Resources": {"Stream": {"Type": "AWS::KinesisFirehose::DeliveryStream", "UpdateReplacePolicy": "Retain", "Properties": {
 		"DeliveryStreamName": "old", "S3DestinationConfiguration": {"BucketARN": "arn:aws:s3:::somewhere", "RoleARN": "arn:aws:iam::123456789012:role/delivery"}}}}}`)
 	s.want(s.run().deploy(), result.Success)
+	s.CloudControl.Put("us-east-1", "AWS::KinesisFirehose::DeliveryStream", map[string]any{"DeliveryStreamName": "old"}) // by which it is read
 	s.edit(`"old"`, `"new"`)
 	s.ClearLog()
 	fault := s.AddFault(sandbox.Fault{Action: "DescribeDeliveryStream", Replace: [2]string{`"ACTIVE"`, `"CREATING"`}})

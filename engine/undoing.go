@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
@@ -240,7 +239,7 @@ func (d *deployment) comesBack(op *state.Operation) bool {
 	if op.OldDeletedFirst {
 		return op.Previous != nil && op.ResourceType != nestedType
 	}
-	return replaced(op) && op.OldRetained && (op.Previous.UpdateReplacePolicy == "Retain" || d.leftBefore(op.Previous, time.Time{}) != nil)
+	return replaced(op) && op.OldRetained && d.undeleted(op, op.Previous)
 }
 
 // operation undoes an update, a replacement or a delete.
@@ -253,11 +252,8 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return &skip{reason: "a delete cannot be undone"}
 	case slices.Contains(u.orphan, op.LogicalID):
 		return nil
-	case row == nil && u.comesBack(op) && op.OldDeletedFirst:
-		return u.revive(ctx, op, nil)
 	case row == nil && u.comesBack(op):
-		u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous.Clone()) })
-		return nil
+		return u.unreplace(ctx, op, nil)
 	case row == nil:
 		return &skip{reason: "it is not recorded any more"}
 	case op.Previous == nil:
@@ -278,10 +274,8 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return &skip{reason: fmt.Sprintf("the record names another resource by now, %s", row.PhysicalID)}
 	case replaced && u.forbidden != nil:
 		return &skip{reason: fmt.Sprintf("its new copy was kept: %v", u.forbidden)}
-	case replaced && op.OldRetained:
-		return u.takeBack(ctx, op, row)
 	case replaced:
-		return u.revive(ctx, op, row)
+		return u.unreplace(ctx, op, row)
 	}
 	return u.revert(ctx, op, row, false)
 }

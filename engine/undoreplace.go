@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,10 +10,64 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
+
+// unreplace undoes a replacement. row is its new copy, nil when there is none.
+func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state.Resource) error {
+	remains, err := u.oldRemains(ctx, op, cmp.Or(row, op.Previous))
+	switch {
+	case err != nil:
+		return err
+	case remains && row == nil:
+		u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous.Clone()) })
+		return nil
+	case remains:
+		return u.takeBack(ctx, op, row)
+	case op.OldRetained && row != nil && plan.Stateful(row.ResourceType):
+		return &skip{reason: fmt.Sprintf("its old copy %s was deleted since, with what it held: the new copy stays, and is recorded", op.Previous.PhysicalID)}
+	}
+	return u.revive(ctx, op, row)
+}
+
+// oldRemains tells whether the old copy of a replacement is there to be taken back. The
+// journal tells only how its run ended: a later one, or a person, may have deleted it.
+func (u *undoing) oldRemains(ctx context.Context, op *state.Operation, row *state.Resource) (bool, error) {
+	if !op.OldRetained || u.own {
+		return op.OldRetained, nil
+	}
+	var there bool
+	var err error
+	if driver := u.router.Driver(op.Previous.ResourceType); driver != nil && driver.Resource().Lookup != nil {
+		there, err = u.exists(ctx, op.LogicalID, op.Previous) // with no more permissions than a deploy has
+	}
+	if !there && err == nil {
+		_, err = u.readNow(ctx, op.LogicalID, op.Previous)
+	}
+	switch undeleted := u.undeleted(op, row); {
+	case is[*NotReadableError](err):
+		return undeleted, nil
+	case errors.Is(err, provider.ErrNotFound):
+		return false, nil
+	case err != nil:
+		return false, fmt.Errorf("look whether its old copy %s is still there: %w", op.Previous.PhysicalID, err)
+	case !undeleted && !sameCopy(op.Previous, row):
+		return false, &skip{reason: fmt.Sprintf("its old copy %s was deleted or given up since, and what has that id now may be another's: the new copy stays, and is recorded", op.Previous.PhysicalID)}
+	}
+	return true, nil
+}
+
+// undeleted tells whether no run has deleted the old copy of a replacement: the policy of
+// row keeps it, or it is still to be deleted.
+func (d *deployment) undeleted(op *state.Operation, row *state.Resource) bool {
+	return row.UpdateReplacePolicy == "Retain" || slices.ContainsFunc(d.pending.earlier, func(l state.Leftover) bool {
+		return l.LogicalID == op.LogicalID && l.Row().Is(op.Previous)
+	})
+}
 
 // takeBack undoes a replacement whose old copy still exists: the old one's row
 // comes back, the new one goes.
@@ -67,8 +122,8 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 
 // leftBefore is the row of a resource that an earlier run left to be deleted, at a time
 // or later; nil for any other.
-func (d *deployment) leftBefore(what *state.Resource, since time.Time) *state.Resource {
-	for _, l := range d.pending.earlier {
+func (u *undoing) leftBefore(what *state.Resource, since time.Time) *state.Resource {
+	for _, l := range u.pending.earlier {
 		if row := l.Row(); row.Is(what) && !isCustom(row.ResourceType) && l.Since >= since.UnixMilli() {
 			return row
 		}
@@ -157,7 +212,7 @@ func (u *undoing) revive(ctx context.Context, op *state.Operation, row *state.Re
 		if err = remake(retry.ForCreate(retry.Classifier{})); err == nil {
 			return u.letGo(ctx, op, row, sent)
 		}
-		if !retry.NameTaken(err) {
+		if !retry.NameTaken(err) || op.OldRetained { // they stood side by side: the new copy is not what has the name
 			return err
 		}
 	}

@@ -1,0 +1,76 @@
+package engine_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/sns"
+
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// A journal says that an old copy is there for as long as no deploy succeeds. A rollback
+// never leaves neither copy (S-116).
+func TestRollbackLooksForTheOldCopy(t *testing.T) {
+	const (
+		topic = `{"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "NAME"}}`
+		table = `{"Type": "AWS::DynamoDB::Table", "Properties": {"TableName": "NAME", "BillingMode": "PAY_PER_REQUEST",
+			"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
+	)
+	resumed := func(s *slow) { // and cancelled when the old copy is gone
+		s.CloudControl.SetDelay(10 * time.Minute)
+		s.want(s.cancelled("DeleteTopic", "DeleteResource"), result.Cancelled)
+		s.finish()
+	}
+	for name, tt := range map[string]struct {
+		resource string
+		since    func(*slow)
+		want     result.Outcome
+		recorded string
+	}{
+		"it is there":            {topic, func(*slow) {}, result.Success, "old"},
+		"a later run deleted it": {topic, resumed, result.Partial, "old"},
+		"another has its name": {topic, func(s *slow) {
+			resumed(s)
+			answered(sns.NewFromConfig(s.Config()).CreateTopic(s.t.Context(), &sns.CreateTopicInput{Name: new("old")}))
+		}, result.Partial, "new"},
+		"it cannot be read": {topic, func(s *slow) {
+			s.AddFault(sandbox.Fault{Action: "GetTopicAttributes", Status: 403, Code: "AuthorizationError", Mentions: "%3Aold"})
+		}, result.Partial, "new"},
+		"only the new one has data": {table, func(s *slow) {
+			answered(dynamodb.NewFromConfig(s.Config()).DeleteTable(s.t.Context(), &dynamodb.DeleteTableInput{TableName: new("old")}))
+		}, result.Partial, "new"},
+	} {
+		for _, stack := range []string{"Slow", "Slow~Inner"} {
+			t.Run(name+"/"+stack, func(t *testing.T) {
+				s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "Slow~Inner.template.json"},
+					"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
+				write := func(name, other string) {
+					s.write(stack+".template.json", `{"Resources": {"It": `+strings.Replace(tt.resource, "NAME", name, 1)+`, `+other+`}}`)
+				}
+				s.finish()
+				write("old", `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`)
+				s.want(s.run().deploy(), result.Success)
+				write("new", `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`)
+				fault := s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
+				opt := deployAll(s.dir)
+				opt.NoRollback, opt.LoseData = true, []string{"true"}
+				s.want(answered(s.run().e.Deploy(t.Context(), opt)).Stacks[0], result.Failed)
+				s.RemoveFault(fault)
+				tt.since(s)
+				s.want(s.run().rollback(), tt.want)
+				id := answered(s.run().e.StateShow(t.Context(), stack, "us-east-1")).Record.Row("It").PhysicalID
+				_, err := sns.NewFromConfig(s.Config()).GetTopicAttributes(t.Context(), &sns.GetTopicAttributesInput{TopicArn: &id})
+				if tt.resource == table {
+					_, err = dynamodb.NewFromConfig(s.Config()).DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: &id})
+				}
+				if err != nil || !strings.HasSuffix(id, tt.recorded) {
+					t.Errorf("%s is recorded (%v), want the %s copy\n%s", id, err, tt.recorded, s.log.String())
+				}
+			})
+		}
+	}
+}

@@ -63,7 +63,7 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 	d.made(c, resolved, found)
 	row := d.world.row(c.LogicalID)
 	update := *req
-	update.PhysicalID, update.Previous, update.Attributes = id, row.Properties, row.Attributes
+	update.PhysicalID, update.Previous, update.Attributes = id, d.previously(row, resolved, nil), row.Attributes
 	if decision.Route.ProvisionedBy == state.ByCloudControl {
 		update.Unsure, update.Token = true, newToken() // it is as the app was then
 	}

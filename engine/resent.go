@@ -46,7 +46,9 @@ func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provi
 	if err != nil {
 		return created, err
 	}
-	if there, err := d.cloudControl.Remains(ctx, req, created.PhysicalID, req.Token); err != nil {
+	if there, err := d.cloudControl.Remains(ctx, req, created.PhysicalID, req.Token); letGo(err) {
+		return provider.Created{}, err
+	} else if err != nil {
 		return unresolved(err.Error())
 	} else if !there {
 		i := d.intent(c)

@@ -6,6 +6,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
@@ -223,4 +225,39 @@ func TestSettlingThatIsCutOff(t *testing.T) {
 			s.Close()
 		}
 	}
+}
+
+// killed leaves what a run does that dies before a create is answered.
+func (s *slow) killed(create string) {
+	s.t.Helper()
+	s.AddFault(sandbox.Fault{Action: create, After: true, Hold: true, Count: 1})
+	s.want(s.cancelled(create), result.Cancelled)
+	s.forget("pending.json", "rollback-journal.json")
+}
+
+func TestFoundAgainWhileAReadLags(t *testing.T) { // (P-10)
+	s := startSlow(t, only("Group"))
+	s.finish()
+	s.killed("CreateResource")
+	s.groups() // by which it is made
+	s.hear = func(ev engine.Event) {
+		if strings.HasPrefix(ev.Text, "found again") {
+			s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException", Count: 1})
+		}
+	}
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("CreateResource")
+}
+
+func TestFoundAgainWithASecretThatCannotChange(t *testing.T) { // (P-10)
+	if !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
+	s := startSlow(t, `{"Resources": {"Cluster": {"Type": "AWS::RDS::DBCluster", "Properties": {"Engine": "aurora-postgresql",
+		"MasterUsername": "{{resolve:ssm-secure:/s}}", "MasterUserPassword": "{{resolve:ssm-secure:/s}}"}}}}`)
+	_, s.Sandbox = newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	answered(ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/s"), Value: new("keptsecret"), Type: "SecureString"}))
+	s.killed("CreateDBCluster")
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("CreateDBCluster")
 }

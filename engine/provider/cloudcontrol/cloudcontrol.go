@@ -123,7 +123,7 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Up
 	want := desired(r, typ)
 	previous := r.Previous
 	if r.Unsure {
-		live, err := p.Read(ctx, r)
+		live, err := lagging(ctx, r, func() (*value.Object, error) { return p.Read(ctx, r) })
 		if err != nil {
 			return provider.Updated{}, err
 		}

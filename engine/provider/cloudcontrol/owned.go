@@ -69,15 +69,9 @@ func (p *Provider) Owner(ctx context.Context, r *provider.Request, identifier st
 // Remains tells whether what a create is reported to have made is still that: not deleted since,
 // nor another create's in its place. token is the one it was sent with. An error says why nobody can tell.
 func (p *Provider) Remains(ctx context.Context, r *provider.Request, identifier, token string) (bool, error) {
-	owner, err := p.Owner(ctx, r, identifier)
-	for wait := time.Second; errors.Is(err, provider.ErrNotFound); wait *= 2 { // reads lag
-		if wait > 4*time.Second {
-			return false, nil
-		}
-		if err := provider.Sleep(ctx, r.Draining, wait); err != nil {
-			return false, err
-		}
-		owner, err = p.Owner(ctx, r, identifier)
+	owner, err := lagging(ctx, r, func() (string, error) { return p.Owner(ctx, r, identifier) })
+	if errors.Is(err, provider.ErrNotFound) {
+		return false, nil
 	}
 	typ, _ := schema.Lookup(r.Type)
 	switch first := !strings.Contains(p.attempts.token(token), "-"); { // a later attempt may have gone without the tag
@@ -87,6 +81,19 @@ func (p *Provider) Remains(ctx context.Context, r *provider.Request, identifier,
 		return false, fmt.Errorf("it made %s, and what has that id now lacks the tag that it gave", identifier)
 	}
 	return err == nil && (owner == "" || owner == r.OwnerTag), err
+}
+
+// lagging reads what may have been made just now, for some seconds while it is not found.
+func lagging[T any](ctx context.Context, r *provider.Request, read func() (T, error)) (T, error) {
+	for wait := time.Second; ; wait *= 2 {
+		v, err := read()
+		if wait > 4*time.Second || !errors.Is(err, provider.ErrNotFound) {
+			return v, err
+		}
+		if err := provider.Sleep(ctx, r.Draining, wait); err != nil {
+			return v, err
+		}
+	}
 }
 
 func ownerOf(typ *schema.Type, props *value.Object) string {

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -153,6 +154,19 @@ func (p *planned) noteInputs(ctx context.Context) {
 			for name, v := range p.scope.Inputs(ctx, c.Desired) {
 				c.Note(name, v)
 			}
+		}
+	}
+	p.Behind = map[string]any{}
+	note := func(name string, written any) {
+		p.Behind[name] = written
+		maps.Copy(p.Behind, p.scope.Inputs(ctx, written))
+	}
+	for _, o := range p.scope.Outputs() {
+		if c := p.Moved(p.Stack, p.Region, o.Name); c != nil && c.Unresolved {
+			note("Outputs."+o.Name, o.Value)
+		}
+		if o.ExportName != nil {
+			note("Exports."+o.Name, o.ExportName)
 		}
 	}
 }

@@ -218,9 +218,10 @@ func (p *planned) desired(ctx context.Context, t target, recreate map[string]pla
 			faults = append(faults, err)
 			continue
 		}
+		written, _ := p.scope.Decided(ctx, r.Properties).(*value.Object)
 		d := plan.Resource{
 			LogicalID: r.LogicalID, Type: r.Type, Path: r.Metadata.String("aws:cdk:path"),
-			Properties: properties, Written: r.Properties, Unresolved: unresolved,
+			Properties: properties, Written: written, Unresolved: unresolved,
 			References: map[string][]plan.Reference{}, Recreate: recreate[r.LogicalID],
 			DeletionPolicy: r.DeletionPolicy, UpdateReplacePolicy: r.UpdateReplacePolicy,
 			Supplied: p.supplied(ctx, r, t), Uncertain: p.doubtful[r.LogicalID],

@@ -1,9 +1,12 @@
 package engine_test
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/result"
 )
 
@@ -35,5 +38,59 @@ func TestDigestCoversWhatIsNotEvaluated(t *testing.T) {
 		}
 		s.want(s.run().deploy(), result.Success)
 		s.edit("one", "one more")
+	}
+}
+
+func TestDigestCoversOutputsAndImports(t *testing.T) {
+	const app = `{"Parameters": {"X": {"Type": "String", "Default": "x"}}, "Resources": {"Good": {"Type": "AWS::SQS::Queue"}, "Evil": {"Type": "AWS::SQS::Queue"},
+		"Reader": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::Join": ["", [{"Ref": "Good"}, {"Fn::ImportValue": "word"}]]}}}},
+		"Outputs": {"O": {"Value": {"Fn::Sub": "${Good.Arn}${X}"}, "Export": {"Name": {"Fn::Sub": "${Good.QueueName}-one"}}}}}`
+	s := startSlow(t, app)
+	export := func(word string) {
+		s.write("Slow.template.json", `{"Resources": {"Q": {"Type": "AWS::SQS::Queue"}}, "Outputs": {"O": {"Value": "`+word+`", "Export": {"Name": "word"}}}}`)
+		manifest := string(answered(os.ReadFile(filepath.Join(s.dir, "manifest.json"))))
+		s.write("manifest.json", strings.Replace(manifest, "Slow", "Other", 1))
+		s.run().deploy()
+		s.write("manifest.json", manifest)
+	}
+	digest := func(old, new string) string {
+		s.write("Slow.template.json", strings.Replace(app, old, new, 1))
+		opt := deployAll(s.dir)
+		opt.DryRun = true
+		return answered(s.run().e.Deploy(t.Context(), opt)).Stacks[0].Plan.Digest()
+	}
+	export("good")
+	approved := digest("", "")
+	for old, new := range map[string]string{"": "", "Good.Arn": "Evil.Arn", `"x"`: `"y"`, "-one": "-two"} {
+		if same := digest(old, new) == approved; same != (old == new) {
+			t.Errorf("with %q for %q, the digest is the same: %v", new, old, same)
+		}
+	}
+	if export("evil"); digest("", "") == approved {
+		t.Error("the digest does not go by what is imported")
+	}
+}
+
+func TestPermissionThatReadsWhatChanges(t *testing.T) {
+	for name, resource := range map[string]string{
+		"split":    `{"Fn::Split": [",", {"Fn::GetAtt": ["V", "Value"]}]}`,
+		"variable": `{"Fn::Sub": ["${x}", {"x": {"Fn::GetAtt": "V.Value"}}]}`,
+		"no value": `[{"Fn::GetAtt": ["V", "Value"]}, {"Ref": "AWS::NoValue"}]`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			const other = `{"Effect": "Allow", "Action": "sqs:*", "Resource": "*"},`
+			s := startSlow(t, `{"Conditions": {"Yes": {"Fn::Equals": ["a", "a"]}}, "Resources": {
+				"V": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "arn:aws:s3:::one"}},
+				"P": {"Type": "AWS::IAM::ManagedPolicy", "Properties": {"PolicyDocument": {"Version": "2012-10-17", "Statement": [`+other+`
+					{"Fn::If": ["Yes", {"Effect": "Allow", "Action": "s3:*", "Resource": `+resource+`}, {"Ref": "AWS::NoValue"}]}]}}}}}`)
+			s.want(s.run().deploy(), result.Success)
+			opt := deployAll(s.dir)
+			opt.DryRun = true
+			for _, edit := range [][2]string{{"arn:aws:s3:::one", "*"}, {other, ""}} {
+				if s.edit(edit[0], edit[1]); !exposure.Broadens(answered(s.run().e.Deploy(t.Context(), opt)).Stacks[0].Plan) {
+					t.Errorf("without %s, nothing is said to broaden", edit[0])
+				}
+			}
+		})
 	}
 }

@@ -130,7 +130,9 @@ func followed(p *plan.Plan, c *plan.Change) (out []Rule) {
 	var changing []string
 	for _, other := range p.Changes {
 		for _, property := range other.Properties {
-			changing = append(changing, "${"+other.LogicalID+"."+property.Path+"}")
+			// Alone, or within a function, which reads as JSON.
+			dotted := other.LogicalID + "." + property.Path
+			changing = append(changing, "${"+dotted+"}", value.JSON(dotted), value.JSON([]any{other.LogicalID, property.Path}))
 		}
 	}
 	for _, r := range rules(c, written) {

@@ -59,6 +59,7 @@ func (d digest) plan(p *Plan) {
 		d.text("output", o.Name, string(o.Action), fmt.Sprint(o.Export, o.Unresolved, o.OldRedacted),
 			sum(o.Old, o.HasOld), sum(o.New, o.HasNew && !o.Unresolved))
 	}
+	d.behind(p.Behind)
 	for _, child := range sortedBy(p.Children, func(p *Plan) string { return p.Stack }) {
 		if child.Changed() {
 			d.plan(child)
@@ -76,9 +77,7 @@ func (d digest) change(c *Change) {
 	if c.Recreate != "" {
 		d.text("recreate", string(c.Recreate))
 	}
-	for _, name := range slices.Sorted(maps.Keys(c.Behind)) {
-		d.text("behind", name, sum(c.Behind[name], true))
-	}
+	d.behind(c.Behind)
 	if c.Action == Create || len(c.Properties) == 1 && c.Properties[0].New == c.Type { // also one of another type
 		d.text("create", sum(c.Desired, true))
 	}
@@ -88,6 +87,12 @@ func (d digest) change(c *Change) {
 	}
 	for _, a := range sortedBy(c.Attributes, func(a AttributeChange) string { return a.Name }) {
 		d.text("attribute", a.Name, a.Old, a.New)
+	}
+}
+
+func (d digest) behind(all map[string]any) {
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		d.text("behind", name, sum(all[name], true))
 	}
 }
 

@@ -57,6 +57,8 @@ type Plan struct {
 	// FromTemplates marks a comparison of two templates as they are written, for
 	// which neither the record nor AWS was asked. Nobody can approve it.
 	FromTemplates bool
+	// Behind is, for the digest, what goes into outputs and names of exports that are not shown.
+	Behind map[string]any
 }
 
 // A Change is one resource's row.

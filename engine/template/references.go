@@ -2,6 +2,7 @@ package template
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/value"
@@ -90,7 +91,7 @@ func (s *Scope) Parameters(v any) []string {
 }
 
 // Inputs are what a value hangs on in the template, by the path to each: parameters as they
-// may be stored, the conditions asked, and the mappings if it reads any.
+// may be stored, the conditions asked, the mappings if it reads any, and what other stacks give it.
 func (s *Scope) Inputs(ctx context.Context, v any) map[string]any {
 	d := &dependence{s: s, asked: map[string]bool{}}
 	d.value(v)
@@ -106,7 +107,64 @@ func (s *Scope) Inputs(ctx context.Context, v any) map[string]any {
 	if s.t.Mappings.Len() > 0 && strings.Contains(value.JSON(v), `"Fn::FindInMap"`) {
 		all["Mappings."] = s.t.Mappings
 	}
+	e.imported(e.decided(v), all)
 	return all
+}
+
+// imported notes the values of other stacks that v reads, as far as they can be told.
+func (e *evaluation) imported(v any, all map[string]any) {
+	switch v := v.(type) {
+	case []any:
+		for _, member := range v {
+			e.imported(member, all)
+		}
+	case *value.Object:
+		if name, _, _ := function(v); name == "Fn::ImportValue" || name == "Fn::GetStackOutput" {
+			if given, err := e.value(v, nil); err == nil {
+				all[value.JSON(v)] = resolve(given).Stored
+			}
+		}
+		for _, member := range v.All() {
+			e.imported(member, all)
+		}
+	}
+}
+
+// Decided is v as it is written, but with the branch that is taken for each Fn::If, and
+// without the members that are AWS::NoValue: it has the shape of its value.
+func (s *Scope) Decided(ctx context.Context, v any) any {
+	return (&evaluation{context: ctx, s: s, preview: true}).decided(v)
+}
+
+func (e *evaluation) decided(v any) any {
+	absent := func(v any) bool {
+		name, arg, _ := function(v)
+		return name == "Ref" && arg == "AWS::NoValue"
+	}
+	switch v := v.(type) {
+	case []any:
+		out := make([]any, len(v))
+		for i, member := range v {
+			out[i] = e.decided(member)
+		}
+		return slices.DeleteFunc(out, absent)
+	case *value.Object:
+		if name, arg, _ := function(v); name == "Fn::If" {
+			branch, _, err := e.branch(arg, nil)
+			if err != nil {
+				return v
+			}
+			return e.decided(branch)
+		}
+		out := &value.Object{}
+		for name, member := range v.All() {
+			if member = e.decided(member); !absent(member) {
+				out.Set(name, member)
+			}
+		}
+		return out
+	}
+	return v
 }
 
 // ConditionParameters names the parameters by which a condition was decided.

@@ -55,13 +55,9 @@ type Stack struct {
 	Messages []Message
 	Nested   map[string]*Nested // by logical id
 
-	parameterAssets []parameterAsset
-	sources         map[string]Source // by the paths of constructs
+	legacyAssets []*value.Object
+	sources      map[string]Source // by the paths of constructs
 }
-
-// A parameterAsset is a file that CDK 1 has published before a deployment and
-// handed in by parameters.
-type parameterAsset struct{ path, parameter string }
 
 // Nested is the template of a nested stack, which is read from the assembly.
 type Nested struct {

@@ -93,21 +93,6 @@ func (m metadata) messages() []Message {
 	return all
 }
 
-func (m metadata) assets() []parameterAsset {
-	var all []parameterAsset
-	for path := range m.object.All() {
-		for _, entry := range m.object.List(path) {
-			o := entry.(*value.Object)
-			data := o.Object("data")
-			a := parameterAsset{data.String("path"), data.String("s3BucketParameter")}
-			if o.String("type") == "aws:cdk:asset" && a.path != "" && a.parameter != "" {
-				all = append(all, a)
-			}
-		}
-	}
-	return all
-}
-
 // Worst returns the messages of a level or above, the most serious first.
 func (s *Stack) Worst(least Level) []Message {
 	var found []Message

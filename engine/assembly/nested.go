@@ -57,11 +57,11 @@ func (r *reader) child(res *template.Resource, top *Stack, parent string) (strin
 		return file, nil
 	}
 	url := literal(res.Properties.Value("TemplateURL"))
-	for _, a := range top.parameterAssets {
-		if strings.Contains(url, a.parameter) {
-			file, err := inside(r.a.Dir, top.Dir, a.path)
+	for _, a := range top.legacyAssets {
+		if parameter := a.String("s3BucketParameter"); parameter != "" && strings.Contains(url, parameter) {
+			file, err := inside(r.a.Dir, top.Dir, a.String("path"))
 			if err != nil {
-				return "", fmt.Errorf("asset of parameter %s: %w", a.parameter, err)
+				return "", fmt.Errorf("asset of parameter %s: %w", parameter, err)
 			}
 			return file, nil
 		}

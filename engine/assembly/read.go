@@ -31,6 +31,7 @@ func Read(dir string) (*Assembly, error) {
 		r.dependencies()
 		for _, s := range r.a.Stacks {
 			s.Nested = r.nested(s.Template, s, s.String(), []string{s.TemplateFile})
+			r.modernize(s)
 		}
 	}
 	if len(r.faults.List) > 0 {
@@ -137,7 +138,7 @@ func (r *reader) stack(f *folder, id string, a artifact) *Stack {
 		TerminationProtection: a.Properties.TerminationProtection,
 		Tags:                  a.Properties.Tags,
 		Messages:              a.Metadata.messages(),
-		parameterAssets:       a.Metadata.assets(),
+		legacyAssets:          a.Metadata.assets(),
 		sources:               a.Metadata.sources(),
 	}
 	if s.Name == "" {
@@ -194,6 +195,7 @@ func (r *reader) metadata(f *folder, s *Stack, path string) {
 		return
 	}
 	s.Messages = append(s.Messages, more.messages()...)
+	s.legacyAssets = append(s.legacyAssets, more.assets()...)
 	maps.Copy(s.sources, more.sources())
 }
 

@@ -62,8 +62,8 @@ func index(t *testing.T, dir string) []entry {
 	return index.Assemblies
 }
 
-// assetBucket is where the assets are that CDK 1 hands to templates as
-// parameters.
+// assetBucket is where the assets are that a template takes as parameters and
+// its assembly does not list.
 const assetBucket = "corpus-assets"
 
 // given returns a value for every parameter that has no default, or whose default
@@ -97,7 +97,7 @@ func valueFor(p *template.Parameter) string {
 		return text
 	}
 	switch {
-	case strings.Contains(p.Name, "S3Bucket"): // of an asset, by CDK 1
+	case strings.Contains(p.Name, "S3Bucket"):
 		return assetBucket
 	case strings.Contains(p.Name, "S3VersionKey"):
 		return "corpus/||asset.zip"

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -38,6 +39,18 @@ func prepare(t *testing.T, s *sandbox.Sandbox, dir string) string {
 	for _, file := range files {
 		if strings.HasSuffix(file, ".assets.json") {
 			fill(t, s, file)
+		}
+	}
+	a, err := assembly.Read(to)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, stack := range a.Stacks {
+		if m := stack.Assets; m != nil && filepath.Base(m.File) == assembly.ManifestFile { // of CDK 1
+			s.S3.AddBucket("cdk-hnb659fds-assets-"+account+"-us-east-1", "us-east-1", "")
+			for _, f := range m.Files {
+				invent(t, filepath.Join(m.Dir, f.Path), f.Packaging == "zip")
+			}
 		}
 	}
 	return to

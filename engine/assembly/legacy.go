@@ -1,0 +1,85 @@
+package assembly
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// The synthesizer of CDK 1, LegacyStackSynthesizer, writes no asset manifest: it lists
+// assets in a stack's metadata, and leaves parameters for where each is published.
+
+// assets lists them.
+func (m metadata) assets() (all []*value.Object) {
+	for path := range m.object.All() {
+		for _, entry := range m.object.List(path) {
+			if o := entry.(*value.Object); o.String("type") == "aws:cdk:asset" && o.Object("data").Has("path") {
+				all = append(all, o.Object("data"))
+			}
+		}
+	}
+	return all
+}
+
+// modernize makes of such a stack what the default synthesizer would have: its files are
+// in a manifest, and its template names them in the bucket of the default bootstrap.
+func (r *reader) modernize(s *Stack) {
+	const bucket = "cdk-hnb659fds-assets-${AWS::AccountId}-${AWS::Region}"
+	if s.legacyAssets == nil || s.Assets != nil || s.Template == nil {
+		return
+	}
+	s.Assets = &AssetManifest{File: filepath.Join(s.Dir, ManifestFile), Dir: s.Dir, Root: r.a.Dir}
+	given := map[string]any{}
+	for _, a := range s.legacyAssets {
+		f := FileAsset{ID: a.String("sourceHash"), Path: a.String("path"), Packaging: a.String("packaging")}
+		key := f.ID + filepath.Ext(f.Path)
+		switch f.Packaging {
+		case "container-image":
+			s.Messages = append(s.Messages, Message{Warning, "/" + s.DisplayName, "image " + f.Path + " of CDK 1's synthesizer is not published: push it yourself, or use DefaultStackSynthesizer"})
+			continue
+		case "zip":
+			key = f.ID + ".zip"
+		}
+		f.Destinations = []FileDestination{{Bucket: bucket, Key: key}}
+		s.Assets.Files = append(s.Assets.Files, f)
+		given[a.String("s3BucketParameter")] = value.NewObject("Fn::Sub", bucket)
+		given[a.String("s3KeyParameter")] = "||" + key // the template splits it into prefix and name
+		given[a.String("artifactHashParameter")] = f.ID
+	}
+	body := substituted(s.Template.Body, given).(*value.Object)
+	for name := range given {
+		if parameters := body.Object("Parameters"); parameters.Has(name) {
+			parameters.Delete(name)
+		}
+	}
+	t, err := template.Parse(s.Template.Name, []byte(value.JSON(body)))
+	if err != nil {
+		r.fault(s.TemplateFile, fmt.Errorf("stack %s: %w", s, err))
+		return
+	}
+	s.Template = t
+}
+
+// substituted is a copy of v with what is given in the place of each Ref to it.
+func substituted(v any, given map[string]any) any {
+	switch v := v.(type) {
+	case []any:
+		out := make([]any, len(v))
+		for i, member := range v {
+			out[i] = substituted(member, given)
+		}
+		return out
+	case *value.Object:
+		if instead, ok := given[v.String("Ref")]; ok && v.Has("Ref") && v.Len() == 1 {
+			return instead
+		}
+		out := &value.Object{}
+		for name, member := range v.All() {
+			out.Set(name, substituted(member, given))
+		}
+		return out
+	}
+	return v
+}

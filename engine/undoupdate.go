@@ -14,8 +14,8 @@ import (
 )
 
 var errNoEcho = &skip{
-	reason: "it had a NoEcho value, which is not stored and so cannot be put back",
-	remedy: "deploy the version of the app that you want, with the value that the parameter is to have",
+	reason: "it had a NoEcho value or a function of a secret, which is not stored and so cannot be put back",
+	remedy: "deploy the version of the app that you want, with the values that its NoEcho parameters are to have",
 }
 
 // hasMasks tells whether properties of a row were NoEcho values. They are equal

@@ -104,7 +104,11 @@ func (w *world) usable(logicalID string, row *state.Resource, what string, ask f
 		return nil, nil
 	}
 	if w.strict && !w.masks {
-		return nil, &MaskedError{fmt.Sprintf("%s of %s (%s) is secret and only its mask is recorded: it can be used again after the resource was updated", what, logicalID, row.ResourceType)}
+		how := "it can be used again after the resource was updated"
+		if row.ResourceType == "AWS::IAM::AccessKey" {
+			how = "AWS tells it only of a new key, for which raise Serial"
+		}
+		return nil, &MaskedError{fmt.Sprintf("%s of %s (%s) is secret and only its mask is recorded: %s", what, logicalID, row.ResourceType, how)}
 	}
 	return template.NoEcho{Value: secret.Masked}, nil
 }

@@ -52,6 +52,10 @@ func page(t *testing.T) string {
 
 %d cloud assemblies of other projects, with 12,372 resources of 503 types, are read and planned by a test. Those that a
 sandbox can carry are deployed, deployed again, which must change nothing, and destroyed, which must leave nothing.
+Before the destroy, every resource whose tags change in place is given one more, which must replace nothing.
+That leaves out seven types whose tags the sandbox cannot change, and fails for one app: what holds the secret of an
+access key [cannot be updated without a new key](errors/masked-value.md).
+Parameters without a default are given made-up values, and so is the content of assets.
 
 | assemblies | |
 | ---:| --- |

@@ -22,8 +22,8 @@ import (
 )
 
 // Assemblies are deployed, looked at with the aws command line, deployed again,
-// which changes nothing, looked at for drift, of which there is none (S-317), and destroyed, which leaves nothing but what the
-// template retains.
+// which changes nothing, looked at for drift, of which there is none (S-317), updated,
+// and destroyed, which leaves nothing but what the template retains.
 func TestLifecycle(t *testing.T) {
 	for _, program := range []string{"moto_server", "aws"} {
 		if _, err := exec.LookPath(program); err != nil {
@@ -243,6 +243,9 @@ func (l *lab) lifecycle(t *testing.T, e entry, b *budget) []resource {
 	}
 
 	lap("drift")
+	l.update(t, ctx, e.Name, dir, deploy)
+	made = recorded(t, ctx, newEngine(t, l.s, nil))
+	lap("update")
 	run, err = newEngine(t, l.s, nil).Destroy(ctx, engine.DestroyOptions{
 		Selection: selection, RemoveProtection: true,
 		ResourceTimeout: time.Minute, Concurrency: 8, StackConcurrency: 4,

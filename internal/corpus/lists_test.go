@@ -116,7 +116,7 @@ var undeployed = map[string]string{
 	"cdk-aws-logs-log-group":                                                        motoProtection,
 	"cdk-aws-route53-patterns-hosted-redirect":                                      outside,
 	"cdk-aws-route53-patterns-hosted-redirect-same-region":                          outside,
-	"cdk-aws-stepfunctions-tasks-databrew-start-job-run":                            schema,
+	"cdk-aws-stepfunctions-tasks-databrew-start-job-run":                            misshapen,
 	"cdk-pipelines-newpipeline":                                                     motoBuild,
 	"cdk-pipelines-newpipeline-with-codebuild-logging":                              motoBuild,
 	"cdk-pipelines-newpipeline-with-file-system-locations":                          motoBuild,
@@ -132,14 +132,14 @@ var undeployed = map[string]string{
 	"cdkd-ec2-route-targets":                                                        motoForgets,
 	"cdkd-efs-standalone":                                                           motoFiles,
 	"cdkd-lambda-config-field-removal":                                              motoRuntime,
-	"cdkd-lambda-microvm-image":                                                     schema,
+	"cdkd-lambda-microvm-image":                                                     misshapen,
 	"cdkd-local-invoke-agentcore":                                                   images,
 	"chub-domain-redirect":                                                          outside,
 	"cp-the-simple-graphql-service-typescript":                                      motoAppSync,
 	"crd-tests-integration-elasticache-rg-readgap":                                  motoCaches,
 	"crd-tests-integration-harvest11":                                               motoServers,
 	"crd-tests-integration-harvest6":                                                motoBuild,
-	"crd-tests-integration-miscbarest2-hunt":                                        schema,
+	"crd-tests-integration-miscbarest2-hunt":                                        misshapen,
 	"crd-tests-integration-variants2-hunt":                                          unnamed,
 	"crd-tests-integration-variants3-hunt":                                          motoBuild,
 	"ex-appsync-graphql-dynamodb":                                                   motoAppSync,
@@ -191,7 +191,7 @@ var undeployed = map[string]string{
 	"sp-lambda-web-adapter-cdk-cdk":                                                 extension,
 	"sp-s3-eventbridge-fargate-cdk":                                                 images,
 	"sp-sns-firehose-opensearch-cdk-typescript":                                     motoSearch,
-	"sp-waf-agentcore-gateway-bedrock-cdk-cdk":                                      schema,
+	"sp-waf-agentcore-gateway-bedrock-cdk-cdk":                                      misshapen,
 }
 
 // The reasons.
@@ -202,7 +202,7 @@ const (
 	outside         = "templates or parameters name resources outside of the assembly"
 	sameName        = "two of its stacks make a policy of the same name"
 	acl             = "AWS refuses its ACL, made before buckets had owners"
-	schema          = "properties that are not as the embedded schemas want them, so that Cloud Control's emulator refuses them"
+	misshapen       = "properties that are not as the embedded schemas want them, so that Cloud Control's emulator refuses them"
 	unnamed         = "Cloud Control's emulator makes up no name for a SageMaker model"
 	ipam            = "Cloud Control's emulator gives a VPC no block from a pool"
 	amis            = "moto has no such public AMI parameter"

@@ -280,18 +280,20 @@ func (d *deployment) leftText(logicalID string, row *state.Resource, doubt strin
 			"if it is left of this deploy, delete it by hand; if it is to be this stack's, " + state.ImportAdvice(d.t.Name, logicalID, row.PhysicalID, "")
 }
 
-// forgetCreates takes creates off the ledger that were undone, and those of old
-// copies that were made again.
+// forgetCreates takes creates off the ledger that were undone, those of new copies
+// included, and those of old copies that were made again.
 func (u *undoing) forgetCreates(ctx context.Context, operations []*state.Operation) {
 	d := u.deployment
 	var ids []string
+	ledger := d.ledger(ctx)
 	for _, op := range operations {
-		if op.ChangeType == state.OpCreate && d.world.row(op.LogicalID) == nil || d.wasRemade(op.LogicalID) {
+		row := d.world.row(op.LogicalID)
+		entry, _ := ledger.Sent(op.LogicalID)
+		takenBack := row != nil && replaced(op) && row.Is(op.Previous) && entry.Replaces(row.PhysicalID)
+		if entry.Base != "" && (op.ChangeType == state.OpCreate && row == nil || takenBack || d.wasRemade(op.LogicalID)) {
 			ids = append(ids, op.LogicalID)
 		}
 	}
-	ledger := d.ledger(ctx)
-	ids = slices.DeleteFunc(ids, func(id string) bool { e, _ := ledger.Sent(id); return e.Base == "" })
 	if ids == nil {
 		return
 	}

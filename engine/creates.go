@@ -126,7 +126,8 @@ func (d *deployment) intent(c *plan.Change) state.Intent {
 
 // making is the create that a change comes to.
 func (d *deployment) making(c *plan.Change) state.Intent {
-	i := state.Intent{LogicalID: c.LogicalID, Type: c.Type, Retain: c.DeletionPolicy == "Retain" && c.Action == plan.Create}
+	i := state.Intent{LogicalID: c.LogicalID, Type: c.Type, Retain: c.DeletionPolicy == "Retain" && c.Action == plan.Create ||
+		c.UpdateReplacePolicy == "Retain" && c.Action != plan.Create}
 	if n := d.creates.names[c.LogicalID]; n != nil && c.Action == plan.Create {
 		i.Name = n.request.Name
 		return i

@@ -93,13 +93,13 @@ func (d *deployment) settleAlone(ctx context.Context) error {
 
 // within is the deployment of the nested stack that a row of u's stack stands
 // for.
-func (u *undoing) within(logicalID string) *deployment {
-	d := (&nested{parent: u.deployment}).child(target{
-		Name: u.t.Name + "~" + logicalID, Region: u.t.Region, DisplayName: u.t.DisplayName + "~" + logicalID,
-		parent: u.deployment, parentLogicalID: logicalID,
+func (d *deployment) within(logicalID string) *deployment {
+	child := (&nested{parent: d}).child(target{
+		Name: d.t.Name + "~" + logicalID, Region: d.t.Region, DisplayName: d.t.DisplayName + "~" + logicalID,
+		parent: d, parentLogicalID: logicalID,
 	})
-	d.unmaking = true
-	return d
+	child.unmaking = true
+	return child
 }
 
 // revertNested undoes what the run did in a nested stack, and brings its row

@@ -227,7 +227,7 @@ func (p *planned) desired(ctx context.Context, t target, recreate map[string]pla
 			Supplied: p.supplied(ctx, r, t), Uncertain: p.doubtful[r.LogicalID],
 		}
 		p.keepMasks(ctx, &d)
-		for name, v := range r.Properties.All() {
+		for name, v := range written.All() {
 			if read := p.producers(v); read != nil {
 				d.References[name] = read
 			}

@@ -385,6 +385,7 @@ func (u *undoing) undoSegment(ctx context.Context, journal *state.Journal, g *st
 		u.tellUnrecorded()
 		return cmp.Or(u.stopCause(), error(&RecordError{err}))
 	}
+	u.forgetCreates(ctx, g.Operations)
 	if u.failed > 0 {
 		g.Operations = left
 		if err := u.writeJournal(journal); err != nil {
@@ -395,7 +396,6 @@ func (u *undoing) undoSegment(ctx context.Context, journal *state.Journal, g *st
 	if g.PreviousOutputs != nil {
 		u.publish()
 	}
-	u.forgetCreates(ctx, g.Operations)
 	u.seal() // before the journal: a run that is killed in between does this part again
 	if len(journal.Segments) == 1 {
 		if gone, err := u.dropEmpty(g, initial, journal); gone || err != nil {

@@ -26,8 +26,9 @@ func (p *planned) behindMasks(ctx context.Context, logicalID string) (same, chan
 	for name, now := range p.scope.Sources(ctx, logicalID, row.Properties).All() {
 		written := p.scope.Resource(logicalID).Properties.Value(name)
 		ofReference := strings.Contains(value.JSON(written), "{{resolve:") && p.scope.Parameters(written) == nil
+		unsaid, _, _ := strings.Cut(now.(string), " ") // older rows do not say whose attributes they read
 		switch was, kept := row.Sources.Get(name); {
-		case kept && value.Equal(was, now):
+		case kept && (was == now || was == unsaid):
 			same = append(same, name)
 		case kept, ofReference && known && typ.Replaces(name) != schema.Replaces:
 			changed = append(changed, name)

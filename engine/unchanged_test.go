@@ -71,6 +71,15 @@ func TestDigestCoversOutputsAndImports(t *testing.T) {
 	}
 }
 
+func TestPropertiesBehindAConditionFollow(t *testing.T) { // (T-415)
+	s := startSlow(t, `{"Conditions": {"Yes": {"Fn::Equals": ["a", "a"]}}, "Resources": {"V": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}},
+		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Fn::If": ["Yes", {"Type": "String", "Value": {"Fn::GetAtt": ["V", "Value"]}}, {}]}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.edit("one", "two")
+	s.want(s.run().deploy(), result.Success)
+	s.want(s.run().deploy(), result.NoChange)
+}
+
 func TestPermissionThatReadsWhatChanges(t *testing.T) {
 	for name, resource := range map[string]string{
 		"split":    `{"Fn::Split": [",", {"Fn::GetAtt": ["V", "Value"]}]}`,

@@ -28,6 +28,8 @@ type undoing struct {
 	last map[string]*unwanted
 	// going are the rows that undoing their creates takes off the record.
 	going map[string]*state.Resource
+	// unreverted are the logical ids of updates that stay because a mask cannot be put back.
+	unreverted []string
 	// forbidden is why nothing may be deleted, nil when it may: the stack may be
 	// another prefix's.
 	forbidden error
@@ -97,6 +99,9 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 		before := undoneBefore(op, u.world.row(op.LogicalID))
 		err := u.operation(ctx, op)
 		u.report(op, err)
+		if errors.Is(err, errNoEcho) {
+			u.unreverted = append(u.unreverted, op.LogicalID)
+		}
 		if err != nil {
 			continue
 		}

@@ -11,7 +11,7 @@ import (
 
 // undoPlan shows a rollback: what was created goes, what was changed goes back,
 // in the stack and in those nested in it that were changed; of what failed, only
-// where that is to be reverted.
+// where that is to be reverted. It refuses one that is not reversible.
 func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal *state.Journal, opt RollbackOptions) (*plan.Plan, error) {
 	p := &plan.Plan{Stack: d.t.Name, Region: d.t.Region}
 	show := func(g *state.Segment, op *state.Operation, row *state.Resource) {
@@ -35,6 +35,7 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 	}
 	inside := map[string][]string{} // the runs that worked on a nested stack, newest first
 	var nested []string
+	var replacements []*state.Operation
 	for _, g := range slices.Backward(journal.Segments) {
 		for _, op := range slices.Backward(slices.Concat(g.Failed, g.Operations)) {
 			if op.ResourceType == nestedType && op.ChangeType == state.OpUpdate && record.Row(op.LogicalID) != nil {
@@ -51,6 +52,9 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 			row := record.Row(op.LogicalID)
 			if row != nil && op.ChangeType != state.OpDelete && !undoneBefore(op, row) {
 				show(g, op, row)
+				if replaced(op) && !op.OldDeletedFirst && !row.Is(op.Previous) && !g.Imported(op.LogicalID) && !slices.Contains(opt.Orphan, op.LogicalID) {
+					replacements = append(replacements, op)
+				}
 			} else if row == nil && d.comesBack(op) {
 				show(g, op, rowOf(op.ResourceType, op.PhysicalID, op.Properties))
 			}
@@ -65,14 +69,14 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 			p.AddChild(id, child)
 		}
 	}
-	return p, nil
+	return p, d.reversible(ctx, record, replacements)
 }
 
 // undoPlanWithin is undoPlan for what some runs did in a nested stack, nil when
 // its journal has nothing of them.
 func (d *deployment) undoPlanWithin(ctx context.Context, logicalID string, runs []string, opt RollbackOptions) (*plan.Plan, error) {
-	child := &deployment{store: d.store, t: target{Name: d.t.Name + "~" + logicalID, Region: d.t.Region}}
-	place := d.store.Stack(child.t.Name, child.t.Region)
+	child := d.within(logicalID)
+	place := child.place
 	journal, err := place.ReadJournal(ctx)
 	if err != nil {
 		return nil, err
@@ -89,6 +93,15 @@ func (d *deployment) undoPlanWithin(ctx context.Context, logicalID string, runs 
 	record, _, err := place.Read(ctx)
 	if record == nil || err != nil {
 		return nil, err
+	}
+	if err := child.identify(ctx, record); err != nil {
+		return nil, err
+	}
+	open, err := place.ReadPending(ctx)
+	if err != nil {
+		return nil, err
+	} else if open != nil {
+		child.pending.earlier = open.Leftovers
 	}
 	opt.Orphan = orphanedIn(opt.Orphan, logicalID)
 	return child.undoPlan(ctx, record, part, opt)

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,8 +9,6 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
-	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -19,7 +16,17 @@ import (
 
 // unreplace undoes a replacement. row is its new copy, nil when there is none.
 func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state.Resource) error {
-	remains, err := u.oldRemains(ctx, op, cmp.Or(row, op.Previous))
+	if row != nil && len(row.NoEchoAttributes) > 0 {
+		for _, id := range u.unreverted {
+			if reader := u.world.row(id); reader != nil && slices.Contains(reader.Dependencies, op.LogicalID) {
+				return &skip{reason: fmt.Sprintf("its new copy stays, and is recorded: %s, which was not put back, may hold its secret", id)}
+			}
+		}
+	}
+	remains, err := op.OldRetained, error(nil)
+	if !u.own {
+		remains, err = u.oldRemains(ctx, op, row)
+	}
 	switch {
 	case err != nil:
 		return err
@@ -28,45 +35,8 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 		return nil
 	case remains:
 		return u.takeBack(ctx, op, row)
-	case op.OldRetained && row != nil && plan.Stateful(row.ResourceType):
-		return &skip{reason: fmt.Sprintf("its old copy %s was deleted since, with what it held: the new copy stays, and is recorded", op.Previous.PhysicalID)}
 	}
 	return u.revive(ctx, op, row)
-}
-
-// oldRemains tells whether the old copy of a replacement is there to be taken back. The
-// journal tells only how its run ended: a later one, or a person, may have deleted it.
-func (u *undoing) oldRemains(ctx context.Context, op *state.Operation, row *state.Resource) (bool, error) {
-	if !op.OldRetained || u.own {
-		return op.OldRetained, nil
-	}
-	var there bool
-	var err error
-	if driver := u.router.Driver(op.Previous.ResourceType); driver != nil && driver.Resource().Lookup != nil {
-		there, err = u.exists(ctx, op.LogicalID, op.Previous) // with no more permissions than a deploy has
-	}
-	if !there && err == nil {
-		_, err = u.readNow(ctx, op.LogicalID, op.Previous)
-	}
-	switch undeleted := u.undeleted(op, row); {
-	case is[*NotReadableError](err):
-		return undeleted, nil
-	case errors.Is(err, provider.ErrNotFound):
-		return false, nil
-	case err != nil:
-		return false, fmt.Errorf("look whether its old copy %s is still there: %w", op.Previous.PhysicalID, err)
-	case !undeleted && !sameCopy(op.Previous, row):
-		return false, &skip{reason: fmt.Sprintf("its old copy %s was deleted or given up since, and what has that id now may be another's: the new copy stays, and is recorded", op.Previous.PhysicalID)}
-	}
-	return true, nil
-}
-
-// undeleted tells whether no run has deleted the old copy of a replacement: the policy of
-// row keeps it, or it is still to be deleted.
-func (d *deployment) undeleted(op *state.Operation, row *state.Resource) bool {
-	return row.UpdateReplacePolicy == "Retain" || slices.ContainsFunc(d.pending.earlier, func(l state.Leftover) bool {
-		return l.LogicalID == op.LogicalID && l.Row().Is(op.Previous)
-	})
 }
 
 // takeBack undoes a replacement whose old copy still exists: the old one's row

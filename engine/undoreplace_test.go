@@ -36,13 +36,17 @@ func TestRollbackLooksForTheOldCopy(t *testing.T) {
 		"another has its name": {topic, func(s *slow) {
 			resumed(s)
 			answered(sns.NewFromConfig(s.Config()).CreateTopic(s.t.Context(), &sns.CreateTopicInput{Name: new("old")}))
-		}, result.Partial, "new"},
+		}, result.Failed, "new"},
+		"it may be being deleted": {topic, func(s *slow) {
+			s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 403, Code: "AuthorizationError", Count: 1})
+			resumed(s)
+		}, result.Failed, "new"},
 		"it cannot be read": {topic, func(s *slow) {
 			s.AddFault(sandbox.Fault{Action: "GetTopicAttributes", Status: 403, Code: "AuthorizationError", Mentions: "%3Aold"})
-		}, result.Partial, "new"},
+		}, result.Failed, "new"},
 		"only the new one has data": {table, func(s *slow) {
 			answered(dynamodb.NewFromConfig(s.Config()).DeleteTable(s.t.Context(), &dynamodb.DeleteTableInput{TableName: new("old")}))
-		}, result.Partial, "new"},
+		}, result.Failed, "new"},
 	} {
 		for _, stack := range []string{"Slow", "Slow~Inner"} {
 			t.Run(name+"/"+stack, func(t *testing.T) {
@@ -62,6 +66,9 @@ func TestRollbackLooksForTheOldCopy(t *testing.T) {
 				s.RemoveFault(fault)
 				tt.since(s)
 				s.want(s.run().rollback(), tt.want)
+				if tt.want == result.Failed && strings.Contains(s.log.String(), "rollback-started") {
+					t.Errorf("it was refused too late\n%s", s.log.String())
+				}
 				id := answered(s.run().e.StateShow(t.Context(), stack, "us-east-1")).Record.Row("It").PhysicalID
 				_, err := sns.NewFromConfig(s.Config()).GetTopicAttributes(t.Context(), &sns.GetTopicAttributesInput{TopicArn: &id})
 				if tt.resource == table {
@@ -73,4 +80,67 @@ func TestRollbackLooksForTheOldCopy(t *testing.T) {
 			})
 		}
 	}
+}
+
+// failing deploys without a rollback, while no queue can be made.
+func (s *slow) failing() {
+	s.t.Helper()
+	defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"}))
+	s.want(s.run().deploy(), result.Failed)
+}
+
+func TestNewCopyThatARollbackKeptIsNoStray(t *testing.T) { // (S-230)
+	const app = `{"Resources": {"It": {"Type": "AWS::SNS::Topic", "UpdateReplacePolicy": "Retain", "Properties": {"TopicName": "old"}}}}`
+	s := startSlow(t, app)
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`"old"}}`, `"new"}}, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`)
+	s.failing()
+	s.want(s.run().rollback(), result.Partial)
+	if ledger := s.object(slowKey + "create-tokens.json"); strings.Contains(ledger, `"It"`) {
+		t.Errorf("its create is still open:\n%s", ledger)
+	}
+	s.write("Slow.template.json", app)
+	if s.want(s.run().deploy(), result.NoChange); s.count("DeleteTopic") > 0 {
+		t.Errorf("it was deleted\n%s", s.log.String())
+	}
+}
+
+func TestRollbackOfAnOldCopyThatNeedsAnother(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "old"}},
+		"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": {"Ref": "Group"}}}}}`)
+	s.finish()
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`"old"`, `"new"`)
+	s.AddFault(sandbox.Fault{Action: "DeleteResource", After: true, Hold: true, Count: 1})
+	s.want(s.cancelled("DeleteResource"), result.Cancelled)
+	if st := s.run().rollback(); !strings.Contains(st.Message, "and so is that of Group") {
+		t.Errorf("%s: %s\n%s", st.Outcome, st.Message, s.log.String())
+	}
+}
+
+// The key whose secret is held is not deleted, wherever its replacement ends.
+func TestReplacedKeyWhoseSecretIsHeld(t *testing.T) {
+	if !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
+	s := startSlow(t, `{"Resources": {"User": {"Type": "AWS::IAM::User"},
+		"Key": {"Type": "AWS::IAM::AccessKey", "Properties": {"UserName": {"Ref": "User"}, "Serial": 1}},
+		"Holder": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Key", "SecretAccessKey"]}}}}}`)
+	_, s.Sandbox = newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	step := func(st *result.Stack, outcome result.Outcome, deleted int) {
+		t.Helper()
+		if s.want(st, outcome); s.count("DeleteAccessKey") != deleted {
+			t.Fatalf("%d keys were deleted, want %d\n%s", s.count("DeleteAccessKey"), deleted, s.log.String())
+		}
+	}
+	step(s.run().deploy(), result.Success, 0)
+	s.edit(`1}},`, `2}}, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Holder"},`)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
+	step(s.run().deploy(), result.Failed, 0)
+	step(s.run().deploy(), result.Failed, 0) // the new key's secret is lost
+	step(s.run().rollback(), result.Success, 1)
+	s.failing()
+	step(s.run().rollback(), result.Partial, 1)
+	step(s.run().deploy(), result.Success, 2)
+	step(s.run().deploy(), result.NoChange, 2)
 }

@@ -1,6 +1,7 @@
 package assembly
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 
@@ -33,7 +34,7 @@ func (r *reader) modernize(s *Stack) {
 	s.Assets = &AssetManifest{File: filepath.Join(s.Dir, ManifestFile), Dir: s.Dir, Root: r.a.Dir}
 	given := map[string]any{}
 	for _, a := range s.legacyAssets {
-		f := FileAsset{ID: a.String("sourceHash"), Path: a.String("path"), Packaging: a.String("packaging")}
+		f := FileAsset{ID: cmp.Or(a.String("sourceHash"), a.String("id")), Path: a.String("path"), Packaging: a.String("packaging")}
 		key := f.ID + filepath.Ext(f.Path)
 		switch f.Packaging {
 		case "container-image":

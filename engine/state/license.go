@@ -150,3 +150,8 @@ func (e Entry) OwnerTag(nonce, logicalID string) string {
 	h.Write([]byte(Subject(logicalID) + "\x00" + e.Token + "\x00" + strconv.FormatInt(e.FirstSentAt, 10)))
 	return hex.EncodeToString(h.Sum(nil)[:16])
 }
+
+// Replaces tells whether the create was to replace the resource of an id.
+func (e Entry) Replaces(physicalID string) bool {
+	return e.Base == Intent{Type: e.Type(), Replaces: physicalID}.base()
+}

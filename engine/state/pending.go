@@ -95,6 +95,7 @@ type Leftover struct {
 	Previous                                           *Resource
 	Reason                                             string
 	Since                                              int64
+	Deleting                                           bool // a later run has begun to delete it
 
 	Void      bool   // as for an OpenOperation
 	Malformed string // as for an OpenOperation

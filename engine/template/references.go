@@ -107,12 +107,15 @@ func (s *Scope) Inputs(ctx context.Context, v any) map[string]any {
 	if s.t.Mappings.Len() > 0 && strings.Contains(value.JSON(v), `"Fn::FindInMap"`) {
 		all["Mappings."] = s.t.Mappings
 	}
-	e.imported(e.decided(v), all)
+	e.imported(v, all)
 	return all
 }
 
 // imported notes the values of other stacks that v reads, as far as they can be told.
 func (e *evaluation) imported(v any, all map[string]any) {
+	if name, _, _ := function(v); name == "Fn::If" {
+		v = e.decided(v)
+	}
 	switch v := v.(type) {
 	case []any:
 		for _, member := range v {
@@ -131,7 +134,7 @@ func (e *evaluation) imported(v any, all map[string]any) {
 }
 
 // Decided is v as it is written, but with the branch that is taken for each Fn::If, and
-// without the members that are AWS::NoValue: it has the shape of its value.
+// without the members that are AWS::NoValue: it has the shape of its value. Other functions stay whole.
 func (s *Scope) Decided(ctx context.Context, v any) any {
 	return (&evaluation{context: ctx, s: s, preview: true}).decided(v)
 }
@@ -149,12 +152,15 @@ func (e *evaluation) decided(v any) any {
 		}
 		return slices.DeleteFunc(out, absent)
 	case *value.Object:
-		if name, arg, _ := function(v); name == "Fn::If" {
+		name, arg, isFunction := function(v)
+		if name == "Fn::If" {
 			branch, _, err := e.branch(arg, nil)
 			if err != nil {
 				return v
 			}
 			return e.decided(branch)
+		} else if isFunction {
+			return v
 		}
 		out := &value.Object{}
 		for name, member := range v.All() {

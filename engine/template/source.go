@@ -13,7 +13,8 @@ import (
 
 // Sources tell what those of a resource's stored properties that hold a mask are made of,
 // by their names; nil for none. Two masks cannot be compared, and their sources can. Each
-// is a digest, into which no secret goes, followed by the hashes of the assets it names.
+// is a digest, into which no secret goes, followed by the hashes of the assets it names
+// and, after a space, by a digest of which resources its secret attributes are of.
 func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Object) *value.Object {
 	r, err := s.declared(logicalID)
 	if err != nil {
@@ -23,13 +24,31 @@ func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Obj
 	for name, v := range stored.All() {
 		if written, ok := r.properties().Get(name); ok && strings.Contains(value.JSON(v), `"`+secret.Masked+`"`) {
 			text := value.JSON(e.source(written, resourcePlace(logicalID)))
-			all.Set(name, fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text)))+strings.Join(assetHash.FindAllString(text, -1), ""))
+			all.Set(name, fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text)))+strings.Join(assetHash.FindAllString(text, -1), "")+e.producers(written))
 		}
 	}
 	if all.Len() == 0 {
 		return nil
 	}
 	return all
+}
+
+// producers tells apart the resources whose secret attributes v reads, "" for none: the
+// secret of an access key is another when the key is.
+func (e *evaluation) producers(v any) string {
+	var ids []any
+	for _, read := range e.s.Reads(v) {
+		if attribute, err := e.attribute(read.LogicalID, read.Attribute); err != nil || resolve(attribute).Masked == nil {
+			continue
+		}
+		if id, err := e.ref(read.LogicalID); err == nil {
+			ids = append(ids, resolve(id).Stored)
+		}
+	}
+	if ids == nil {
+		return ""
+	}
+	return fmt.Sprintf(" %.8x", sha256.Sum256([]byte(value.JSON(ids))))
 }
 
 var assetHash = regexp.MustCompile(`[/:][0-9a-f]{64}`)

@@ -79,9 +79,10 @@ type deployment struct {
 	surveying sync.Mutex
 	surveyed  []state.Surveyed // what is recorded of all stacks; nil: not looked at
 
-	presence state.Presence // as listed under the lock
-	asRead   *state.Record  // as read under it
-	pending  pending
+	presence   state.Presence // as listed under the lock
+	asRead     *state.Record  // as read under it
+	pending    pending
+	unreverted []string // see keepsSecret
 
 	mu        sync.Mutex
 	remade    []string        // logical ids of old copies that a rollback made again

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/routine"
@@ -112,7 +113,11 @@ func (u *undoing) revertNested(ctx context.Context, op *state.Operation) error {
 	if !found {
 		return &skip{reason: fmt.Sprintf("nested stack %s~%s has nothing of the run in its journal, so that what was done in it is not known", u.t.Name, op.LogicalID)}
 	}
-	u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous) })
+	back := op.Previous.Clone()
+	if row := u.world.row(op.LogicalID); slices.Contains(u.unreverted, op.LogicalID) && origins(row) != origins(back) {
+		back.Sources = row.Sources
+	}
+	u.change(func(r *state.Record) { r.Set(op.LogicalID, back) })
 	return nil
 }
 

@@ -96,6 +96,9 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	if u.forbidden != nil {
 		return &skip{reason: fmt.Sprintf("it was kept: %v", u.forbidden)}
 	}
+	if err := u.held(op.LogicalID); err != nil {
+		return err
+	}
 	if _, shared := u.unshared(op.LogicalID, row, u.going); shared != "" || u.heir(op.LogicalID, row, nil) != "" { // it was there before
 		err := u.giveBack(ctx, row, cmp.Or(u.heir(op.LogicalID, row, u.going), shared))
 		if err == nil || is[*skip](err) {

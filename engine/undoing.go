@@ -28,8 +28,6 @@ type undoing struct {
 	last map[string]*unwanted
 	// going are the rows that undoing their creates takes off the record.
 	going map[string]*state.Resource
-	// unreverted are the logical ids of updates that stay because a mask cannot be put back.
-	unreverted []string
 	// forbidden is why nothing may be deleted, nil when it may: the stack may be
 	// another prefix's.
 	forbidden error
@@ -99,9 +97,6 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 		before := undoneBefore(op, u.world.row(op.LogicalID))
 		err := u.operation(ctx, op)
 		u.report(op, err)
-		if errors.Is(err, errNoEcho) {
-			u.unreverted = append(u.unreverted, op.LogicalID)
-		}
 		if err != nil {
 			continue
 		}
@@ -133,12 +128,18 @@ func isClosed(c <-chan struct{}) bool {
 
 // report says that an operation was not undone, and what to do about it.
 func (u *undoing) report(op *state.Operation, err error) {
+	if row := u.world.row(op.LogicalID); errors.Is(err, errNoEcho) && row != nil {
+		u.keepsSecret(op.LogicalID, origins(row) != origins(op.Previous))
+	}
 	u.notUndone(op, err, "not rolled back", "roll the stack back: command `rollback` of the Action, or `cdkd-action rollback "+u.root()+"`")
 }
 
 // reportFailed does so for an operation that failed and may have changed
 // something.
 func (u *undoing) reportFailed(op *state.Operation, err error) {
+	if errors.Is(err, errNoEcho) {
+		u.keepsSecret(op.LogicalID, true)
+	}
 	u.notUndone(op, err, "what its failed "+lower(op.ChangeType)+" may have changed was not put back", fmt.Sprintf(
 		"roll the stack back with what failed: command `rollback` of the Action with `revert-failed: true`, or `cdkd-action rollback %s --revert-failed`", u.root()))
 }
@@ -263,6 +264,8 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return &skip{reason: "it is not recorded any more"}
 	case op.Previous == nil:
 		return &skip{reason: "what it was before is not in the journal"}
+	case (replaced || op.ResourceType == nestedType) && row.PhysicalID == op.PhysicalID && u.held(op.LogicalID) != nil:
+		return u.held(op.LogicalID)
 	case op.ResourceType == nestedType:
 		return u.revertNested(ctx, op)
 	case replaced && row.PhysicalID == op.Previous.PhysicalID && (!sameID || value.Equal(row.Properties, op.Previous.Properties)):

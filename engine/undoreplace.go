@@ -16,13 +16,6 @@ import (
 
 // unreplace undoes a replacement. row is its new copy, nil when there is none.
 func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state.Resource) error {
-	if row != nil && len(row.NoEchoAttributes) > 0 {
-		for _, id := range u.unreverted {
-			if reader := u.world.row(id); reader != nil && slices.Contains(reader.Dependencies, op.LogicalID) {
-				return &skip{reason: fmt.Sprintf("its new copy stays, and is recorded: %s, which was not put back, may hold its secret", id)}
-			}
-		}
-	}
 	remains, err := op.OldRetained, error(nil)
 	if !u.own {
 		remains, err = u.oldRemains(ctx, op, row)

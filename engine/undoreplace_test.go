@@ -117,30 +117,3 @@ func TestRollbackOfAnOldCopyThatNeedsAnother(t *testing.T) {
 		t.Errorf("%s: %s\n%s", st.Outcome, st.Message, s.log.String())
 	}
 }
-
-// The key whose secret is held is not deleted, wherever its replacement ends.
-func TestReplacedKeyWhoseSecretIsHeld(t *testing.T) {
-	if !sandbox.MotoAvailable() {
-		t.Skip("moto_server is not installed")
-	}
-	s := startSlow(t, `{"Resources": {"User": {"Type": "AWS::IAM::User"},
-		"Key": {"Type": "AWS::IAM::AccessKey", "Properties": {"UserName": {"Ref": "User"}, "Serial": 1}},
-		"Holder": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Key", "SecretAccessKey"]}}}}}`)
-	_, s.Sandbox = newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
-	step := func(st *result.Stack, outcome result.Outcome, deleted int) {
-		t.Helper()
-		if s.want(st, outcome); s.count("DeleteAccessKey") != deleted {
-			t.Fatalf("%d keys were deleted, want %d\n%s", s.count("DeleteAccessKey"), deleted, s.log.String())
-		}
-	}
-	step(s.run().deploy(), result.Success, 0)
-	s.edit(`1}},`, `2}}, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Holder"},`)
-	s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
-	step(s.run().deploy(), result.Failed, 0)
-	step(s.run().deploy(), result.Failed, 0) // the new key's secret is lost
-	step(s.run().rollback(), result.Success, 1)
-	s.failing()
-	step(s.run().rollback(), result.Partial, 1)
-	step(s.run().deploy(), result.Success, 2)
-	step(s.run().deploy(), result.NoChange, 2)
-}

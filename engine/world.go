@@ -106,7 +106,7 @@ func (w *world) usable(logicalID string, row *state.Resource, what string, ask f
 	if w.strict && !w.masks {
 		how := "it can be used again after the resource was updated"
 		if row.ResourceType == "AWS::IAM::AccessKey" {
-			how = "AWS tells it only of a new key, for which raise Serial"
+			how = "AWS tells it only of a new key, for which raise Serial; a user has two keys at most, so first delete one that an unfinished deploy made"
 		}
 		return nil, &MaskedError{fmt.Sprintf("%s of %s (%s) is secret and only its mask is recorded: %s", what, logicalID, row.ResourceType, how)}
 	}

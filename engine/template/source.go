@@ -14,7 +14,7 @@ import (
 // Sources tell what those of a resource's stored properties that hold a mask are made of,
 // by their names; nil for none. Two masks cannot be compared, and their sources can. Each
 // is a digest, into which no secret goes, followed by the hashes of the assets it names
-// and, after a space, by a digest of which resources its secret attributes are of.
+// and, after a space, by a digest of where its secret attributes came from.
 func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Object) *value.Object {
 	r, err := s.declared(logicalID)
 	if err != nil {
@@ -24,7 +24,7 @@ func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Obj
 	for name, v := range stored.All() {
 		if written, ok := r.properties().Get(name); ok && strings.Contains(value.JSON(v), `"`+secret.Masked+`"`) {
 			text := value.JSON(e.source(written, resourcePlace(logicalID)))
-			all.Set(name, fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text)))+strings.Join(assetHash.FindAllString(text, -1), "")+e.producers(written))
+			all.Set(name, fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text)))+strings.Join(assetHash.FindAllString(text, -1), "")+e.origins(written))
 		}
 	}
 	if all.Len() == 0 {
@@ -33,22 +33,33 @@ func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Obj
 	return all
 }
 
-// producers tells apart the resources whose secret attributes v reads, "" for none: the
-// secret of an access key is another when the key is.
-func (e *evaluation) producers(v any) string {
-	var ids []any
+// An OriginWorld tells where a secret attribute came from, by a value that is no secret and
+// is another when the attribute is: the id of an access key, say.
+type OriginWorld interface {
+	Origin(ctx context.Context, logicalID, attribute string) (any, error)
+}
+
+// origins is the digest of where the secret attributes that v reads came from, "" for none.
+func (e *evaluation) origins(v any) string {
+	w, ok := e.s.world.(OriginWorld)
+	if !ok {
+		return ""
+	}
+	var all []any
 	for _, read := range e.s.Reads(v) {
 		if attribute, err := e.attribute(read.LogicalID, read.Attribute); err != nil || resolve(attribute).Masked == nil {
 			continue
 		}
-		if id, err := e.ref(read.LogicalID); err == nil {
-			ids = append(ids, resolve(id).Stored)
+		origin, err := w.Origin(e.context, read.LogicalID, read.Attribute)
+		if err != nil {
+			return "" // which no plan takes for the one that is recorded
 		}
+		all = append(all, origin)
 	}
-	if ids == nil {
+	if all == nil {
 		return ""
 	}
-	return fmt.Sprintf(" %.8x", sha256.Sum256([]byte(value.JSON(ids))))
+	return fmt.Sprintf(" %.8x", sha256.Sum256([]byte(value.JSON(all))))
 }
 
 var assetHash = regexp.MustCompile(`[/:][0-9a-f]{64}`)

@@ -1,0 +1,96 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// A secret attribute, such as that of an access key, is known only to the run that made
+// it. Who holds one cannot be compared by it, nor be given the old one back. So its row
+// says where the secret came from, and a rollback leaves in place where the new one did.
+
+// Origin implements template.OriginWorld.
+func (w *world) Origin(ctx context.Context, logicalID, attribute string) (any, error) {
+	return w.origin(ctx, w.t.Name+"~"+logicalID, w.t.Nested[logicalID], w.row(logicalID), attribute)
+}
+
+// origin is that of an attribute of a row. name and n are of the nested stack that it may be.
+func (w *world) origin(ctx context.Context, name string, n *assembly.Nested, row *state.Resource, attribute string) (any, error) {
+	switch {
+	case isCustom(row.ResourceType): // each update may be answered with another
+		return []any{row.PhysicalID, row.Properties}, nil
+	case n == nil:
+		return row.PhysicalID, nil
+	}
+	record, _, err := w.store.Stack(name, w.t.Region).Read(ctx)
+	if record == nil || err != nil {
+		return nil, err
+	}
+	output := n.Template.Body.Object("Outputs").Object(strings.TrimPrefix(attribute, "Outputs.")).Value("Value")
+	var all []any
+	for _, id := range slices.Sorted(slices.Values(graph.Mentioned(output))) {
+		row := cmp.Or(record.Row(id), &state.Resource{})
+		for _, attribute := range slices.Sorted(slices.Values(row.Attributes.Keys())) {
+			if !masked(row.Attributes.Value(attribute)) || !strings.Contains(value.JSON(output), attribute) {
+				continue
+			}
+			o, err := w.origin(ctx, name+"~"+id, n.Nested[id], row, attribute)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, o)
+		}
+	}
+	return all, nil
+}
+
+// origins is what a row's sources say of where its secrets came from.
+func origins(row *state.Resource) (all string) {
+	for _, source := range row.Sources.All() {
+		_, origin, _ := strings.Cut(fmt.Sprint(source), " ")
+		all += origin
+	}
+	return all
+}
+
+// keepsSecret notes that a resource with a mask was not put back. fresh says that it may
+// have a new secret of this stack's; it may always have one of a stack above.
+func (d *deployment) keepsSecret(logicalID string, fresh bool) {
+	if d.t.parent != nil {
+		d.t.parent.keepsSecret(d.t.parentLogicalID, true)
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if fresh {
+		d.unreverted = add(d.unreverted, logicalID)
+	}
+}
+
+// held is why a resource stays: such a secret is of it, or of what needs it. nil when none is.
+func (d *deployment) held(logicalID string) error {
+	row := func(id string) *state.Resource { return cmp.Or(d.world.row(id), &state.Resource{}) }
+	d.mu.Lock()
+	holders := slices.Clone(d.unreverted)
+	d.mu.Unlock()
+	for _, holder := range holders {
+		needed := slices.DeleteFunc(slices.Clone(row(holder).Dependencies), func(id string) bool { return !masked(row(id).Attributes) })
+		for i := 0; i < len(needed); i++ {
+			needed = add(needed, row(needed[i]).Dependencies...)
+		}
+		if slices.Contains(needed, logicalID) {
+			return &skip{
+				reason: fmt.Sprintf("it stays as the deploy made it: %s was not put back, and may hold a secret that would not work without it", holder),
+				remedy: "mend what failed, and deploy the new version again",
+			}
+		}
+	}
+	return nil
+}

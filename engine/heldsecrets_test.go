@@ -1,0 +1,77 @@
+package engine_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// The key whose secret is held is not deleted, wherever its replacement ends (S-160).
+func TestReplacedKeyWhoseSecretIsHeld(t *testing.T) {
+	if !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
+	const (
+		key    = `"UserSERIAL": {"Type": "AWS::IAM::User"}, "Key": {"Type": "AWS::IAM::AccessKey", "Properties": {"UserName": {"Ref": "UserSERIAL"}}}`
+		secret = `{"Fn::GetAtt": ["Key", "SecretAccessKey"]}`
+		holder = `"Holder": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": `
+		nested = `{"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.json"}, "Properties": {"TemplateURL": "https://example.com/inner.json"`
+	)
+	_, cloud := newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	for name, tt := range map[string]struct{ outer, inner string }{
+		"side by side": {key + "," + holder + secret + "}}", ""},
+		"the key is nested": {`"Inner": ` + nested + "}}," + holder + `{"Fn::GetAtt": ["Inner", "Outputs.O"]}}}`,
+			`{"Resources": {` + key + `}, "Outputs": {"O": {"Value": ` + secret + `}}}`},
+		"the holder is nested": {key + `, "Holder": ` + nested + `, "Parameters": {"P": ` + secret + `}}}`,
+			`{"Parameters": {"P": {"Type": "String"}}, "Resources": {` + holder + `{"Ref": "P"}}}}}`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startSlow(t, "")
+			s.Sandbox = cloud
+			s.ClearLog()
+			defer func() { s.run().destroy() }()
+			write := func(serial, more string) {
+				s.write("Slow.template.json", strings.ReplaceAll(`{"Resources": {`+tt.outer+more+`}}`, "SERIAL", serial))
+				s.write("inner.json", strings.ReplaceAll(tt.inner, "SERIAL", serial))
+			}
+			step := func(st *result.Stack, outcome result.Outcome, deleted int) {
+				t.Helper()
+				if s.want(st, outcome); s.count("DeleteAccessKey") != deleted {
+					t.Fatalf("%d keys were deleted, want %d\n%s", s.count("DeleteAccessKey"), deleted, s.log.String())
+				}
+			}
+			write("1", "")
+			step(s.run().deploy(), result.Success, 0)
+			step(s.run().deploy(), result.NoChange, 0)
+			write("2", `, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Holder"}`)
+			s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
+			step(s.run().deploy(), result.Failed, 0)
+			step(s.run().deploy(), result.Failed, 0) // the new key's secret is lost
+			step(s.run().rollback(), result.Success, 1)
+			s.failing()
+			step(s.run().rollback(), result.Partial, 1)
+			step(s.run().deploy(), result.Success, 2)
+			step(s.run().deploy(), result.NoChange, 2)
+		})
+	}
+}
+
+func TestNewSecretOfAHandlerThatNobodyGot(t *testing.T) {
+	s := startSlow(t, strings.Replace(only("Thing"), `"Thing":`,
+		`"Holder": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Thing", "Word"]}}}, "Thing":`, 1))
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing", "NoEcho": true, "Data": map[string]any{"Word": fmt.Sprint("word-", event["RequestId"])}}, nil
+	})
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`"Size":3`, `"Size":4`)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
+	s.want(s.run().deploy(), result.Failed)
+	s.want(s.run().deploy(), result.Failed)
+	s.edit(`"Size":4`, `"Size":5`)
+	s.want(s.run().deploy(), result.Success)
+	s.want(s.run().deploy(), result.NoChange)
+}

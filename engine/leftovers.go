@@ -194,9 +194,6 @@ func (d *deployment) earlierLeftovers(ctx context.Context) ([]leftover, error) {
 			left = append(left, leftover{logicalID: l.LogicalID, row: row, earlier: true})
 		}
 	}
-	if err := d.noteDeleting(ctx, left); err != nil {
-		return nil, err
-	}
 	d.pending.earlier = nil
 	return left, nil
 }

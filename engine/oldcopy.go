@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A deploy deletes old copies only when all else has succeeded, and does not roll back
@@ -18,34 +20,73 @@ import (
 // how its own run ended. So old copies are looked for, and before anything is undone:
 // a new copy that has to stay needs what was made for it, and what reads it.
 
-// reversible refuses a rollback of replacements that cannot all be taken back.
-func (d *deployment) reversible(ctx context.Context, record *state.Record, replacements []*state.Operation) error {
+// reversible refuses the plan of a rollback that would lose data, or take away what stays in use.
+func (d *deployment) reversible(ctx context.Context, p *plan.Plan, record *state.Record, journal *state.Journal, orphan []string) error {
 	var faults []error
-	refuse := func(op *state.Operation, why error) {
+	refuse := func(op *state.Operation, format string, args ...any) {
 		faults = append(faults, &InputError{
-			What: fmt.Sprintf("stack %s: the replacement of %s (%s) cannot be taken back: %v; nothing was rolled back", d.t.Name, op.LogicalID, op.ResourceType, why),
-			Next: "deploy again, which finishes what was begun; then deploy the version of the app that you want",
+			What: fmt.Sprintf("stack %s: %s (%s) cannot be taken back: %s; nothing was rolled back", d.t.Name, op.LogicalID, op.ResourceType, fmt.Sprintf(format, args...)),
+			Next: "deploy again, which finishes what was begun and deletes the old copies of what was replaced, then deploy the version that you want; " +
+				"or roll back the rest, with orphan for this resource and for what it needs",
 			Page: guide.RollbackIncomplete,
 		})
 	}
-	var gone []*state.Operation
-	for _, op := range replacements {
-		switch remains, err := d.oldRemains(ctx, op, record.Row(op.LogicalID)); {
-		case is[*skip](err):
-			refuse(op, err)
-		case err != nil:
-			return err
-		case !remains:
-			gone = append(gone, op)
+	var replacements, gone []*state.Operation
+	for _, g := range journal.Segments {
+		for _, op := range g.Operations {
+			row := record.Row(op.LogicalID)
+			if row == nil || g.Imported(op.LogicalID) || slices.Contains(orphan, op.LogicalID) {
+				continue
+			}
+			beside := replaced(op) && !op.OldDeletedFirst
+			if c := p.Change(op.LogicalID); c != nil && row.PhysicalID == op.PhysicalID && (beside || op.ChangeType == state.OpCreate && c.Action == plan.Delete) {
+				if user := unjournaledUser(op.LogicalID, record, journal); user != "" {
+					refuse(op, "%s uses it, and is not in the journal: the run that made it so was killed", user)
+				}
+			}
+			if !beside {
+				continue
+			}
+			again := !isCustom(op.ResourceType) && slices.ContainsFunc(replacements, func(older *state.Operation) bool {
+				return older.OldRetained && older.Previous.Is(rowOf(op.ResourceType, op.PhysicalID, op.Properties))
+			})
+			if again && p.Change(op.LogicalID) != nil {
+				refuse(op, "its new copy %s is the old one of an earlier run", op.PhysicalID)
+			}
+			if replacements = append(replacements, op); again || row.Is(op.Previous) || undoneBefore(op, row) {
+				continue
+			}
+			switch remains, err := d.oldRemains(ctx, op, row); {
+			case is[*skip](err):
+				refuse(op, "%v", err)
+			case err != nil:
+				return err
+			case !remains && plan.Stateful(row.ResourceType):
+				refuse(op, "its old copy %s is deleted, and only the new one has data", op.Previous.PhysicalID)
+			case !remains:
+				gone = append(gone, op)
+			}
 		}
 	}
 	for _, op := range gone {
 		i := slices.IndexFunc(gone, func(other *state.Operation) bool { return slices.Contains(op.Previous.Dependencies, other.LogicalID) })
 		if i >= 0 {
-			refuse(op, fmt.Errorf("its old copy is deleted, and so is that of %s, which it needs", gone[i].LogicalID))
+			refuse(op, "its old copy is deleted, and so is that of %s, which it needs", gone[i].LogicalID)
 		}
 	}
 	return joined(faults)
+}
+
+// unjournaledUser is a row that names a resource and of which the journal has nothing, "" for none.
+func unjournaledUser(logicalID string, record *state.Record, journal *state.Journal) string {
+	used := record.Row(logicalID)
+	name := cmp.Or(state.NameIn(used.ResourceType, used.PhysicalID), used.PhysicalID)
+	for _, id := range record.LogicalIDs() {
+		if row := record.Row(id); slices.Contains(row.Dependencies, logicalID) && known(journal, []string{id}) != nil && strings.Contains(value.JSON(row.Properties), name) {
+			return id
+		}
+	}
+	return ""
 }
 
 // oldRemains tells whether the old copy of a replacement is there to be taken back; if
@@ -64,14 +105,12 @@ func (d *deployment) oldRemains(ctx context.Context, op *state.Operation, row *s
 	switch gone, undeleted := errors.Is(err, provider.ErrNotFound), d.undeleted(op, cmp.Or(row, old)); {
 	case is[*NotReadableError](err):
 		return undeleted, nil
-	case gone && row != nil && plan.Stateful(row.ResourceType):
-		return false, &skip{reason: fmt.Sprintf("its old copy %s was deleted since, and only the new one has data", old.PhysicalID)}
 	case gone:
 		return false, nil
 	case err != nil:
 		return false, fmt.Errorf("look whether the old copy of %s is still there: %w", op.LogicalID, err)
 	case !undeleted && !sameCopy(row, old):
-		return false, &skip{reason: fmt.Sprintf("a run has begun to delete its old copy %s, so that what has that id is about to go, or is another's", old.PhysicalID)}
+		return false, &skip{reason: fmt.Sprintf("a run may have begun to delete its old copy %s, so that what has that id may be about to go, or another's", old.PhysicalID)}
 	}
 	return true, nil
 }
@@ -84,17 +123,23 @@ func (d *deployment) undeleted(op *state.Operation, row *state.Resource) bool {
 	})
 }
 
-// noteDeleting writes down that what earlier runs left, and have in their journal as
-// being there, is about to be deleted. A handler's delete is written down by itself.
-func (d *deployment) noteDeleting(ctx context.Context, left []leftover) error {
-	if len(left) == 0 || d.stopCause() != nil {
-		return nil
+// notingDelete has the delete of an old copy written down first, where an earlier run left
+// it and has it in its journal as being there. A handler's delete is written down by itself.
+func (d *deployment) notingDelete(old leftover, remove func(context.Context) error) func(context.Context) error {
+	if !old.earlier || isCustom(old.row.ResourceType) {
+		return remove
 	}
-	return d.changePending(ctx, func(p *state.Pending) {
-		for i, l := range p.Leftovers {
-			if l.Malformed == "" && !isCustom(l.ResourceType) && slices.ContainsFunc(left, func(o leftover) bool { return o.row.Is(l.Row()) }) {
-				p.Leftovers[i].Deleting = true
+	return func(ctx context.Context) error {
+		err := d.changePending(ctx, func(p *state.Pending) {
+			for i, l := range p.Leftovers {
+				if l.Malformed == "" && old.row.Is(l.Row()) {
+					p.Leftovers[i].Deleting = true
+				}
 			}
+		})
+		if err != nil {
+			return err
 		}
-	})
+		return remove(ctx)
+	}
 }

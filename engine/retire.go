@@ -148,6 +148,9 @@ func (d *deployment) takeOut(ctx context.Context, g outgoing, opt graph.Options)
 		d.noteDeletes(ctx, own, g.rows)
 	}
 	tasks := d.removals(own, g.rows, retry.ForDelete(retry.Classifier{}), g.old)
+	for i, task := range tasks {
+		tasks[i].Run = d.notingDelete(g.old[task.ID], task.Run)
+	}
 	for _, id := range g.order {
 		b := g.within[id]
 		if b == nil {

@@ -35,7 +35,6 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 	}
 	inside := map[string][]string{} // the runs that worked on a nested stack, newest first
 	var nested []string
-	var replacements []*state.Operation
 	for _, g := range slices.Backward(journal.Segments) {
 		for _, op := range slices.Backward(slices.Concat(g.Failed, g.Operations)) {
 			if op.ResourceType == nestedType && op.ChangeType == state.OpUpdate && record.Row(op.LogicalID) != nil {
@@ -52,9 +51,6 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 			row := record.Row(op.LogicalID)
 			if row != nil && op.ChangeType != state.OpDelete && !undoneBefore(op, row) {
 				show(g, op, row)
-				if replaced(op) && !op.OldDeletedFirst && !row.Is(op.Previous) && !g.Imported(op.LogicalID) && !slices.Contains(opt.Orphan, op.LogicalID) {
-					replacements = append(replacements, op)
-				}
 			} else if row == nil && d.comesBack(op) {
 				show(g, op, rowOf(op.ResourceType, op.PhysicalID, op.Properties))
 			}
@@ -69,7 +65,7 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 			p.AddChild(id, child)
 		}
 	}
-	return p, d.reversible(ctx, record, replacements)
+	return p, d.reversible(ctx, p, record, journal, opt.Orphan)
 }
 
 // undoPlanWithin is undoPlan for what some runs did in a nested stack, nil when

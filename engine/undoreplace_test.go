@@ -117,3 +117,39 @@ func TestRollbackOfAnOldCopyThatNeedsAnother(t *testing.T) {
 		t.Errorf("%s: %s\n%s", st.Outcome, st.Message, s.log.String())
 	}
 }
+
+func TestRollbackThatWouldLoseSomething(t *testing.T) {
+	const jobs = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`
+	write := func(s *slow, resources ...string) {
+		s.write("Slow.template.json", `{"Resources": {`+strings.Join(resources, ",")+`}}`)
+	}
+	topic := func(name string) string {
+		return `"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "` + name + `"}}`
+	}
+	for want, story := range map[string]func(*slow){
+		"is the old one of an earlier run": func(s *slow) {
+			write(s, topic("one"))
+			s.want(s.run().deploy(), result.Success)
+			for _, name := range []string{"two", "one"} {
+				write(s, topic(name), jobs)
+				s.failing()
+			}
+		},
+		"User uses it": func(s *slow) {
+			write(s, topic("one"), jobs)
+			s.failing()
+			journal := s.object(slowKey + "rollback-journal.json")
+			write(s, topic("one"), `"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "It"}}}`, strings.Replace(jobs, "It", "User", 1))
+			s.failing()
+			s.S3.PutObject(bucket, slowKey+"rollback-journal.json", []byte(journal)) // as if it was killed at its end
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			s := startSlow(t, "")
+			story(s)
+			if st := s.run().rollback(); !strings.Contains(st.Message, want) || s.count("DeleteTopic") > 0 {
+				t.Errorf("%s: %s\n%s", st.Outcome, st.Message, s.log.String())
+			}
+		})
+	}
+}

@@ -111,6 +111,10 @@ var errLetGo = errors.New("not waited for: the run is ending")
 // known now that everything before it is done.
 func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 	resolved, err := d.scope.ResolvedProperties(ctx, c.LogicalID)
+	if is[*MaskedError](err) && d.holdsAlready(ctx, c) {
+		d.count(func(n *result.Counts) { n.Unchanged++ })
+		return nil
+	}
 	if err != nil {
 		return d.fail(c, "", err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -59,6 +60,22 @@ func origins(row *state.Resource) (all string) {
 		all += origin
 	}
 	return all
+}
+
+// onlyMasks is the key of a context in which a secret attribute is its mask, and one that
+// this run has learned is not known.
+type onlyMasks struct{}
+
+// holdsAlready tells that a resource which was only to follow others has nothing to follow:
+// its values are as recorded, and its secrets are from where they were.
+func (d *deployment) holdsAlready(ctx context.Context, c *plan.Change) bool {
+	row := d.world.row(c.LogicalID)
+	own := func(p plan.PropertyChange) bool { return !p.Carried && !p.Propagated }
+	if row == nil || c.ChildChanged || c.Recreate != "" || len(c.Attributes) > 0 || len(c.Properties) == 0 || slices.ContainsFunc(c.Properties, own) {
+		return false
+	}
+	now, err := d.scope.ResolvedProperties(context.WithValue(ctx, onlyMasks{}, true), c.LogicalID)
+	return err == nil && value.Equal(now.Stored, row.Properties) && value.Equal(orEmpty(now.Sources), orEmpty(row.Sources))
 }
 
 // keepsSecret notes that a resource with a mask was not put back. fresh says that it may

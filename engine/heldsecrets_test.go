@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -56,6 +58,10 @@ func TestReplacedKeyWhoseSecretIsHeld(t *testing.T) {
 			step(s.run().rollback(), result.Partial, 1)
 			step(s.run().deploy(), result.Success, 2)
 			step(s.run().deploy(), result.NoChange, 2)
+			if name == "the key is nested" {
+				s.write("inner.json", strings.NewReplacer("SERIAL", "2", `"Key":`, `"Other": {"Type": "AWS::SNS::Topic"}, "Key":`).Replace(tt.inner))
+				step(s.run().deploy(), result.Success, 2)
+			}
 		})
 	}
 }
@@ -66,6 +72,17 @@ func TestNewSecretOfAHandlerThatNobodyGot(t *testing.T) {
 	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
 		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing", "NoEcho": true, "Data": map[string]any{"Word": fmt.Sprint("word-", event["RequestId"])}}, nil
 	})
+	s.hear = func(ev engine.Event) { // the row is saved as soon as there is an id
+		for range 200 {
+			if ev.Kind != engine.ResourceSucceeded || ev.LogicalID != "Thing" || strings.Contains(s.object(slowKey+"state.json"), "Custom::Thing") {
+				break
+			}
+			time.Sleep(10 * time.Millisecond)
+		}
+		if strings.Contains(s.object(slowKey+"state.json"), "word-") {
+			t.Errorf("it is recorded in clear at %s", ev.Kind)
+		}
+	}
 	s.want(s.run().deploy(), result.Success)
 	s.edit(`"Size":3`, `"Size":4`)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
@@ -74,4 +91,13 @@ func TestNewSecretOfAHandlerThatNobodyGot(t *testing.T) {
 	s.edit(`"Size":4`, `"Size":5`)
 	s.want(s.run().deploy(), result.Success)
 	s.want(s.run().deploy(), result.NoChange)
+
+	// What it answers to a rollback is as secret (S-160).
+	s.edit(`"Size":5`, `"Size":6`)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
+	s.want(s.run().deploy(), result.Failed)
+	s.want(s.run().rollback(), result.Success)
+	if record := s.object(slowKey + "state.json"); strings.Contains(record, "word-") {
+		t.Errorf("it is recorded in clear:\n%s", record)
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -40,8 +41,8 @@ func (d *deployment) reversible(ctx context.Context, p *plan.Plan, record *state
 			}
 			beside := replaced(op) && !op.OldDeletedFirst
 			if c := p.Change(op.LogicalID); c != nil && row.PhysicalID == op.PhysicalID && (beside || op.ChangeType == state.OpCreate && c.Action == plan.Delete) {
-				if user := unjournaledUser(op.LogicalID, record, journal); user != "" {
-					refuse(op, "%s uses it, and is not in the journal: the run that made it so was killed", user)
+				if user := stayingUser(op, record, p, orphan); user != "" {
+					refuse(op, "%s uses it and would stay so: that is not in the journal, as after a run that was killed", user)
 				}
 			}
 			if !beside {
@@ -77,12 +78,18 @@ func (d *deployment) reversible(ctx context.Context, p *plan.Plan, record *state
 	return joined(faults)
 }
 
-// unjournaledUser is a row that names a resource and of which the journal has nothing, "" for none.
-func unjournaledUser(logicalID string, record *state.Record, journal *state.Journal) string {
-	used := record.Row(logicalID)
-	name := cmp.Or(state.NameIn(used.ResourceType, used.PhysicalID), used.PhysicalID)
+// stayingUser is a row that names what an operation made and that the rollback does not
+// come to, "" for none.
+func stayingUser(op *state.Operation, record *state.Record, p *plan.Plan, orphan []string) string {
+	names := func(row, used *state.Resource) bool {
+		name := cmp.Or(state.NameIn(used.ResourceType, used.PhysicalID), used.PhysicalID)
+		found, _ := regexp.MatchString(`[^\w-]`+regexp.QuoteMeta(strings.TrimPrefix(name, "/"))+`[^\w-]`, value.JSON(row.Properties))
+		return found
+	}
 	for _, id := range record.LogicalIDs() {
-		if row := record.Row(id); slices.Contains(row.Dependencies, logicalID) && known(journal, []string{id}) != nil && strings.Contains(value.JSON(row.Properties), name) {
+		row := record.Row(id)
+		if slices.Contains(row.Dependencies, op.LogicalID) && p.Change(id) == nil && !slices.Contains(orphan, id) &&
+			names(row, record.Row(op.LogicalID)) && (op.Previous == nil || !names(row, op.Previous)) {
 			return id
 		}
 	}

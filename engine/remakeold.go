@@ -71,6 +71,7 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 	u.change(func(r *state.Record) {
 		old := previous(op, made.PhysicalID)
 		old.Attributes = u.redact(made.Attributes)
+		hide(old, made.NoEcho)
 		r.Set(op.LogicalID, old)
 	})
 	u.reattach(ctx, op.LogicalID, func(id string, row *state.Resource, err error) {

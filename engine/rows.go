@@ -16,7 +16,9 @@ import (
 func (d *deployment) made(c *plan.Change, resolved template.Resolved, made provider.Created) {
 	fixed := fixedProperties(d.router, c.Type, resolved.Stored.(*value.Object))
 	d.change(func(r *state.Record) {
-		r.Set(c.LogicalID, d.row(c, nil, made.PhysicalID, fixed, nil, d.redact(made.Attributes)))
+		row := d.row(c, nil, made.PhysicalID, fixed, nil, d.redact(made.Attributes))
+		hide(row, made.NoEcho)
+		r.Set(c.LogicalID, row)
 	})
 }
 
@@ -72,17 +74,7 @@ func (d *deployment) record(c *plan.Change, resolved template.Resolved, old *sta
 	attributes := withoutEchoes(d.redact(made.Attributes), resolved)
 	row := d.row(c, old, made.PhysicalID, properties, leaves, attributes)
 	row.Sources = resolved.Sources
-	if made.NoEcho {
-		row.Attributes = &value.Object{}
-		for name := range made.Attributes.All() {
-			row.Attributes.Set(name, state.Masked)
-		}
-	}
-	for name, v := range row.Attributes.All() {
-		if masked(v) {
-			row.NoEchoAttributes = append(row.NoEchoAttributes, name)
-		}
-	}
+	hide(row, made.NoEcho)
 	if len(row.NoEchoLeaves)+len(row.NoEchoAttributes) > 0 {
 		// What reads them in this run gets them as they are.
 		clear := &state.Resource{PhysicalID: made.PhysicalID, ResourceType: c.Type, Attributes: d.unmasked(c.LogicalID, made.Attributes), Properties: made.Effective}

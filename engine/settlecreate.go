@@ -139,6 +139,7 @@ func (s *settler) adoptFinding(v *verdict, op state.OpenOperation, f finding, ol
 
 // hide masks what the record must not say of attributes.
 func hide(row *state.Resource, all bool) {
+	row.Attributes, row.NoEchoAttributes = row.Attributes.Clone(), nil
 	for name, v := range row.Attributes.All() {
 		if all {
 			row.Attributes.Set(name, state.Masked)

@@ -264,7 +264,7 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return &skip{reason: "it is not recorded any more"}
 	case op.Previous == nil:
 		return &skip{reason: "what it was before is not in the journal"}
-	case (replaced || op.ResourceType == nestedType) && row.PhysicalID == op.PhysicalID && u.held(op.LogicalID) != nil:
+	case (replaced || op.ResourceType == nestedType || isCustom(op.ResourceType)) && row.PhysicalID == op.PhysicalID && u.held(op.LogicalID) != nil:
 		return u.held(op.LogicalID)
 	case op.ResourceType == nestedType:
 		return u.revertNested(ctx, op)

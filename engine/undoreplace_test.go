@@ -136,7 +136,7 @@ func TestRollbackThatWouldLoseSomething(t *testing.T) {
 			}
 		},
 		"User uses it": func(s *slow) {
-			write(s, topic("one"), jobs)
+			write(s, topic("one"), strings.Replace(jobs, "Jobs", "User", 1)) // which the journal has as failed
 			s.failing()
 			journal := s.object(slowKey + "rollback-journal.json")
 			write(s, topic("one"), `"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "It"}}}`, strings.Replace(jobs, "It", "User", 1))
@@ -152,4 +152,14 @@ func TestRollbackThatWouldLoseSomething(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRollbackOfANameThatIsPartOfTheOld(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "users-v1"}},
+		"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "It"}}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.edit("users-v1", "users")
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
+	s.want(s.run().deploy(), result.Failed)
+	s.want(s.run().rollback(), result.Success)
 }

@@ -85,6 +85,7 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 		row := previous(op, cmp.Or(updated.PhysicalID, row.PhysicalID))
 		if updated.Attributes != nil {
 			row.Attributes = u.redact(updated.Attributes)
+			hide(row, updated.NoEcho)
 		}
 		r.Set(op.LogicalID, row)
 	})

@@ -62,12 +62,12 @@ func (w *world) known(row *state.Resource) attribute.Row {
 }
 
 // Ref implements template.World.
-func (w *world) Ref(_ context.Context, logicalID string) (any, error) {
+func (w *world) Ref(ctx context.Context, logicalID string) (any, error) {
 	row := w.row(logicalID)
 	if row == nil || w.superseded(logicalID, row) {
 		return nil, template.ErrUnknown
 	}
-	return w.usable(logicalID, row, "the Ref", func(r attribute.Row) (any, bool) { return r.Ref(), true })
+	return w.usable(ctx, logicalID, row, "the Ref", func(r attribute.Row) (any, bool) { return r.Ref(), true })
 }
 
 // superseded tells whether a recorded resource tells nothing of the one that is to
@@ -82,7 +82,7 @@ func (w *world) superseded(logicalID string, row *state.Resource) bool {
 
 // usable is what ask finds in a row, in clear where the row has a mask and this
 // run knows better: a resource that was made or changed in it. nil is nothing.
-func (w *world) usable(logicalID string, row *state.Resource, what string, ask func(attribute.Row) (any, bool)) (any, error) {
+func (w *world) usable(ctx context.Context, logicalID string, row *state.Resource, what string, ask func(attribute.Row) (any, bool)) (any, error) {
 	w.mu.Lock()
 	clear := w.clear[logicalID]
 	w.mu.Unlock()
@@ -97,16 +97,19 @@ func (w *world) usable(logicalID string, row *state.Resource, what string, ask f
 	}
 	if clear != nil {
 		if v, ok := ask(w.known(clear)); ok && !hides(v) {
+			if ctx.Value(onlyMasks{}) != nil {
+				return nil, template.ErrUnknown
+			}
 			return template.NoEcho{Value: v}, nil
 		}
 	}
 	if !ok {
 		return nil, nil
 	}
-	if w.strict && !w.masks {
+	if w.strict && !w.masks && ctx.Value(onlyMasks{}) == nil {
 		how := "it can be used again after the resource was updated"
 		if row.ResourceType == "AWS::IAM::AccessKey" {
-			how = "AWS tells it only of a new key, for which raise Serial; a user has two keys at most, so first delete one that an unfinished deploy made"
+			how = "AWS tells it only of a new key, for which raise Serial; where the user has two keys already, look which is in use and delete the other first"
 		}
 		return nil, &MaskedError{fmt.Sprintf("%s of %s (%s) is secret and only its mask is recorded: %s", what, logicalID, row.ResourceType, how)}
 	}
@@ -136,7 +139,7 @@ func (w *world) Attribute(ctx context.Context, logicalID, name string) (any, err
 	if row == nil || w.superseded(logicalID, row) {
 		return nil, template.ErrUnknown
 	}
-	v, err := w.usable(logicalID, row, "attribute "+name, func(r attribute.Row) (any, bool) { return r.Get(name) })
+	v, err := w.usable(ctx, logicalID, row, "attribute "+name, func(r attribute.Row) (any, bool) { return r.Get(name) })
 	if err != nil {
 		return nil, err
 	}

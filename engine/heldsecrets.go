@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -36,22 +38,37 @@ func (w *world) origin(ctx context.Context, name string, n *assembly.Nested, row
 		return nil, err
 	}
 	output := n.Template.Body.Object("Outputs").Object(strings.TrimPrefix(attribute, "Outputs.")).Value("Value")
-	var all []any
+	text := value.JSON(output)
+	all, whole := []any{output}, !beyondRows.MatchString(text)
 	for _, id := range slices.Sorted(slices.Values(graph.Mentioned(output))) {
-		row := cmp.Or(record.Row(id), &state.Resource{})
-		for _, attribute := range slices.Sorted(slices.Values(row.Attributes.Keys())) {
-			if !masked(row.Attributes.Value(attribute)) || !strings.Contains(value.JSON(output), attribute) {
+		row := record.Row(id)
+		if row == nil {
+			whole = whole && strings.HasPrefix(id, "AWS::") // else a parameter
+			continue
+		}
+		all, whole = append(all, row.PhysicalID), whole && len(row.NoEchoLeaves) == 0
+		values := merged(row.Attributes, row.Properties)
+		for _, attribute := range slices.Sorted(slices.Values(values.Keys())) {
+			if !strings.Contains(text, attribute) {
 				continue
 			}
-			o, err := w.origin(ctx, name+"~"+id, n.Nested[id], row, attribute)
-			if err != nil {
-				return nil, err
+			v := values.Value(attribute)
+			if masked(v) {
+				if v, err = w.origin(ctx, name+"~"+id, n.Nested[id], row, attribute); err != nil {
+					return nil, err
+				}
 			}
-			all = append(all, o)
+			all = append(all, v)
 		}
+	}
+	if !whole && ctx.Value(onlyMasks{}) != nil { // the same origin does not prove the same value
+		return nil, template.ErrUnknown
 	}
 	return all, nil
 }
+
+// beyondRows matches what may change an output while all rows stay the same.
+var beyondRows = regexp.MustCompile(`"Fn::(If|FindInMap|ImportValue|GetStackOutput)"|\{\{resolve:`)
 
 // origins is what a row's sources say of where its secrets came from.
 func origins(row *state.Resource) (all string) {
@@ -71,7 +88,7 @@ type onlyMasks struct{}
 func (d *deployment) holdsAlready(ctx context.Context, c *plan.Change) bool {
 	row := d.world.row(c.LogicalID)
 	own := func(p plan.PropertyChange) bool { return !p.Carried && !p.Propagated }
-	if row == nil || c.ChildChanged || c.Recreate != "" || len(c.Attributes) > 0 || len(c.Properties) == 0 || slices.ContainsFunc(c.Properties, own) {
+	if row == nil || origins(row) == "" || c.ChildChanged || c.Recreate != "" || len(c.Attributes) > 0 || len(c.Properties) == 0 || slices.ContainsFunc(c.Properties, own) {
 		return false
 	}
 	now, err := d.scope.ResolvedProperties(context.WithValue(ctx, onlyMasks{}, true), c.LogicalID)

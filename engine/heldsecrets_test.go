@@ -61,6 +61,8 @@ func TestReplacedKeyWhoseSecretIsHeld(t *testing.T) {
 			if name == "the key is nested" {
 				s.write("inner.json", strings.NewReplacer("SERIAL", "2", `"Key":`, `"Other": {"Type": "AWS::SNS::Topic"}, "Key":`).Replace(tt.inner))
 				step(s.run().deploy(), result.Success, 2)
+				s.write("inner.json", strings.NewReplacer("SERIAL", "2", secret, `{"Fn::Sub": "host:${Key.SecretAccessKey}"}`).Replace(tt.inner))
+				step(s.run().deploy(), result.Failed, 2) // what is around the secret is another
 			}
 		})
 	}

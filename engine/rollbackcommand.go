@@ -150,7 +150,7 @@ func unfinished(p state.Presence) bool { return p.OpenCreates || p.Listed && p.P
 
 func killed(place *state.Stack) error {
 	return &InputError{
-		What: fmt.Sprintf("stack %s in %s has no journal, but a run of it is not over: it is still at work, was killed, or left something to delete, and none of these leaves something to roll back", place.Name, place.Region),
+		What: fmt.Sprintf("stack %s in %s has no journal, but a run of it is not over: it is still at work, was killed, or left something to delete, which leaves nothing to roll back", place.Name, place.Region),
 		Next: "if nobody is at work on it, deploy, which goes on where that run stopped",
 		Page: guide.NothingToRollBack,
 	}

@@ -40,10 +40,21 @@ func (w *world) origin(ctx context.Context, name string, n *assembly.Nested, row
 	output := n.Template.Body.Object("Outputs").Object(strings.TrimPrefix(attribute, "Outputs.")).Value("Value")
 	text := value.JSON(output)
 	all, whole := []any{output}, !beyondRows.MatchString(text)
+	if strings.Contains(text, `"Fn::FindInMap"`) {
+		all = append(all, n.Template.Body.Value("Mappings"))
+	}
+	given := row.Properties.Object("Parameters")
 	for _, id := range slices.Sorted(slices.Values(graph.Mentioned(output))) {
 		row := record.Row(id)
 		if row == nil {
-			whole = whole && strings.HasPrefix(id, "AWS::") // else a parameter
+			if p := n.Template.Body.Object("Parameters").Object(id); p != nil {
+				if p.Has("NoEcho") { // of which not even a digest is recorded
+					whole = false
+					continue
+				}
+				all = append(all, given.Value(id), p.Value("Default"))
+				whole = whole && p.String("Type") == "String" && !masked(given.Value(id))
+			}
 			continue
 		}
 		all, whole = append(all, row.PhysicalID), whole && len(row.NoEchoLeaves) == 0

@@ -103,3 +103,21 @@ func TestNewSecretOfAHandlerThatNobodyGot(t *testing.T) {
 		t.Errorf("it is recorded in clear:\n%s", record)
 	}
 }
+
+func TestParameterAroundANestedSecret(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.json"},
+		"Properties": {"TemplateURL": "https://example.com/inner.json", "Parameters": {"Host": "host-1", "Other": "other-1"}}},
+		"Holder": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Inner", "Outputs.O"]}}}}}`)
+	s.write("inner.json", `{"Parameters": {"Host": {"Type": "String"}, "Other": {"Type": "String"}},
+		"Outputs": {"O": {"Value": {"Fn::Sub": "${Host}:${Thing.Word}"}}},`+only("Thing")[1:])
+	s.Handle("handler", func(context.Context, map[string]any) (any, error) {
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing", "NoEcho": true, "Data": map[string]any{"Word": "keptsecret"}}, nil
+	})
+	s.want(s.run().deploy(), result.Success)
+	s.edit("other-1", "other-2")
+	s.want(s.run().deploy(), result.Success)
+	s.want(s.run().deploy(), result.NoChange)
+	s.edit("host-1", "host-2")
+	s.want(s.run().deploy(), result.Failed)
+	s.want(s.run().deploy(), result.Failed) // the holder still has the old host
+}

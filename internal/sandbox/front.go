@@ -45,6 +45,8 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = r.WithContext(context.WithoutCancel(r.Context()))
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	c := identify(r, body)
+	// Chosen first: who sees the call in the log may remove the fault at once.
+	fault := s.faultFor(c)
 	s.edit(func() {
 		c.ID, c.State, c.Start = len(s.log)+1, Open, time.Now()
 		if n := len(s.log); n > 0 {
@@ -53,10 +55,8 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.log = append(s.log, &c.Request)
 	})
 
-	out, dropped := s.answer(c)
-	if !dropped {
-		out.send(w)
-	}
+	out, dropped := s.answer(c, fault)
+	// Logged first: who has the answer finds the call done.
 	s.edit(func() {
 		c.State, c.End = Done, time.Now()
 		if !dropped {
@@ -66,11 +66,11 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if dropped {
 		panic(http.ErrAbortHandler)
 	}
+	out.send(w)
 }
 
 // answer lets a call have its effect, and what was set up go wrong with it.
-func (s *Sandbox) answer(c *call) (out *answer, dropped bool) {
-	fault := s.faultFor(c)
+func (s *Sandbox) answer(c *call, fault *fault) (out *answer, dropped bool) {
 	latency := s.latencyOf(c)
 	if s.kind == Moto { // whose own tens of milliseconds are part of it, and not taken for the caller's
 		due := time.Now().Add(latency)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -220,6 +222,28 @@ func TestHoldAndRelease(t *testing.T) {
 	}
 	if _, there := s.S3.Object("b-1", "k"); !there {
 		t.Error("a call that was released had no effect")
+	}
+}
+
+// A call that is in the log has met its fault, however soon that is removed.
+func TestFaultIsChosenBeforeTheLogShowsTheCall(t *testing.T) {
+	s := start(t, sandbox.Options{Upstream: sandbox.None})
+	s.S3.AddBucket("b-1", "us-east-1", "")
+	c := awss3.NewFromConfig(once(s))
+	for i := range 300 {
+		s.ClearLog()
+		key := fmt.Sprint(i)
+		id := s.AddFault(sandbox.Fault{Hold: true, Status: 403, Code: "AccessDenied"})
+		go func() {
+			// Await would take too long to wake.
+			for t.Context().Err() == nil && !slices.ContainsFunc(s.Log(), func(r sandbox.Request) bool { return r.Resource == "b-1/"+key }) {
+				runtime.Gosched()
+			}
+			s.RemoveFault(id)
+		}()
+		if _, err := c.PutObject(t.Context(), &awss3.PutObjectInput{Bucket: aws.String("b-1"), Key: &key}); err == nil {
+			t.Fatalf("call %d was spared", i)
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -19,8 +20,8 @@ import (
 // sent twice blindly, are accounted for: their names are looked up when the
 // plan is known, and those of a type are written down before the first of them
 // is sent. So nothing is taken that this stack cannot account for, and a later
-// run knows what a run that was killed may have made. Each type waits for its
-// own look-ups only.
+// run knows what a run that was killed may have made. A type whose look-ups
+// are slow holds the others back for a moment only.
 type creates struct {
 	opened   chan struct{} // closes when the next three are known
 	ledger   *state.Ledger
@@ -30,6 +31,7 @@ type creates struct {
 
 	names   map[string]*nameCheck     // by logical id, of those that are looked up
 	looking map[string]*routine.Group // by type
+	queued  []string                  // the types with more names than one round trip looks up
 	entries map[string]*entering      // by type
 	writing routine.Group
 
@@ -40,8 +42,10 @@ type creates struct {
 
 // An entering is the creates of one type being written down.
 type entering struct {
-	done chan struct{}
-	err  error
+	intents []state.Intent
+	prompt  bool // its look-ups take one round trip at most
+	done    chan struct{}
+	err     error
 }
 
 // wait returns when nothing is looked up or written down any more.
@@ -78,6 +82,11 @@ func (d *deployment) newLedger(ctx context.Context, there bool, record *state.Re
 	return ledger
 }
 
+// straggling is how long the first write of the ledger waits for look-ups that were
+// sent beside what is answered already. A type that misses that write waits for it
+// and for the next: a round trip lost for a few milliseconds.
+const straggling = 25 * time.Millisecond
+
 // intend begins to write the creates of the plan down: those of a type when all
 // of its names are looked up. Types that are ready together share a write.
 func (d *deployment) intend(ctx context.Context) {
@@ -87,24 +96,68 @@ func (d *deployment) intend(ctx context.Context) {
 			byType[c.Type] = append(byType[c.Type], c)
 		}
 	}
+	ready, prompt := make(chan *entering, len(byType)), 0
 	for typ, changes := range byType {
-		e := &entering{done: make(chan struct{})}
+		e := &entering{prompt: !slices.Contains(d.creates.queued, typ), done: make(chan struct{})}
 		d.creates.entries[typ] = e
+		if e.prompt {
+			prompt++
+		}
 		d.creates.writing.Go(func() {
-			defer close(e.done)
-			if looking := d.creates.looking[typ]; looking != nil {
-				looking.Wait()
-			}
-			var intents []state.Intent
-			for _, c := range changes {
-				if n := d.creates.names[c.LogicalID]; n != nil && n.refusal != nil && !n.late && !reappears(typ) {
-					continue // it will not be sent
-				}
-				intents = append(intents, d.intent(c))
-			}
-			e.err = d.enter(ctx, intents)
+			defer func() { ready <- e }()
+			e.intents = d.intents(typ, changes)
 		})
 	}
+	d.creates.writing.Go(func() {
+		for left := len(byType); left > 0; prompt = 0 {
+			batch := together(ready, prompt)
+			left -= len(batch)
+			var intents []state.Intent
+			for _, e := range batch {
+				intents = append(intents, e.intents...)
+			}
+			err := routine.Try(func() error { return d.enter(ctx, intents) })
+			for _, e := range batch {
+				if len(e.intents) > 0 {
+					e.err = err
+				}
+				close(e.done)
+			}
+		}
+	})
+}
+
+// intents are the creates of a type that may be sent, once its names are looked up.
+func (d *deployment) intents(typ string, changes []*plan.Change) (intents []state.Intent) {
+	if looking := d.creates.looking[typ]; looking != nil {
+		looking.Wait()
+	}
+	for _, c := range changes {
+		if n := d.creates.names[c.LogicalID]; n == nil || n.refusal == nil || n.late || reappears(typ) {
+			intents = append(intents, d.intent(c))
+		}
+	}
+	return intents
+}
+
+// together waits for a type to be ready, and for a moment more until so many prompt
+// ones are. It returns all that are ready then.
+func together(ready <-chan *entering, prompt int) (batch []*entering) {
+	var late <-chan time.Time
+	for len(batch) == 0 || prompt > 0 || len(ready) > 0 {
+		select {
+		case e := <-ready:
+			if batch = append(batch, e); late == nil {
+				late = time.After(straggling)
+			}
+			if e.prompt {
+				prompt--
+			}
+		case <-late:
+			prompt = 0
+		}
+	}
+	return batch
 }
 
 // isNew tells whether a change may make a resource that is to be accounted for.

@@ -54,6 +54,26 @@ func TestLookUpsShareTheirLimit(t *testing.T) {
 	}
 }
 
+// A create does not wait for the answer about another type's names (S-203).
+func TestLookUpHoldsBackItsOwnType(t *testing.T) {
+	e, aws := newEngine(t)
+	dir := t.TempDir()
+	writeApp(t, dir, map[string]string{"Shop": `"T": {"Type": "AWS::SNS::Topic"}, "Q": {"Type": "AWS::SQS::Queue"}`})
+	held := aws.AddFault(sandbox.Fault{Service: "sns", Action: "GetTopicAttributes", Hold: true})
+	done := make(chan *result.Stack, 1)
+	go func() { done <- deployOne(t, e, dir, "Shop") }()
+	if _, err := aws.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.Action == "CreateQueue" }); err != nil {
+		t.Fatal(err)
+	}
+	if slices.ContainsFunc(aws.Log(), func(r sandbox.Request) bool { return r.Action == "CreateTopic" }) {
+		t.Error("the topic was made before its name was known to be free")
+	}
+	aws.Release(held)
+	if st := <-done; st.Counts.Created != 2 {
+		t.Errorf("%+v", st)
+	}
+}
+
 // Names of a type whose service takes several are asked for at once; a refusal
 // of the look-up is one warning, also where the service answers it with 400
 // (S-201, S-203).

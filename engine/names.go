@@ -68,7 +68,11 @@ func (d *deployment) lookUpNames(ctx context.Context) {
 	}
 	for typ, all := range byType {
 		slot := d.e.lookUps(typ)
-		for batch := range slices.Chunk(all, max(all[0].driver.Resource().Batch, 1)) {
+		size := max(all[0].driver.Resource().Batch, 1)
+		if len(all) > size*cap(slot) {
+			d.creates.queued = append(d.creates.queued, typ)
+		}
+		for batch := range slices.Chunk(all, size) {
 			looking[typ].Go(func() {
 				slot <- struct{}{}
 				defer func() { <-slot }()

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -57,6 +58,11 @@ func (e *Engine) start(ctx context.Context, s Selection, parameters map[string]s
 		cancel() // nothing will be done with the bucket
 		wg.Wait()
 		return nil, err
+	}
+	for _, t := range sel.targets {
+		for _, r := range declared(t) {
+			schema.Lookup(r.Type) // decoded while the bucket is waited for
+		}
 	}
 	wg.Wait()
 	if own := sel.portionOf(e); own != nil && storeErr != nil {

@@ -125,14 +125,18 @@ type Ticket struct {
 	OwnerTag string // the value of the tag that proves whose the resource is, "" for none
 }
 
-// Intend writes creates down, and returns when they may be sent. Calls that
-// come within a few milliseconds, or while another is being written, share a
-// write. After an error none of them may be sent.
+// Intend writes creates down, and returns when they may be sent. A single one waits
+// a few milliseconds for others, and calls that come while one is being written
+// share the next write. After an error none of them may be sent.
 func (l *Ledger) Intend(ctx context.Context, intents ...Intent) ([]Ticket, error) {
 	err := l.unusable
 	tickets := make([]Ticket, len(intents))
 	if err == nil && len(intents) > 0 {
-		err = l.series.change(ctx, func(d *ledgerDoc) (changed bool) {
+		var gather time.Duration
+		if len(intents) == 1 {
+			gather = gatherWindow
+		}
+		err = l.series.changeAfter(ctx, gather, func(d *ledgerDoc) (changed bool) {
 			for i, intent := range intents {
 				changed = d.enter(intent, l.untagged) || changed
 				e := d.sent[intent.LogicalID]
@@ -198,7 +202,7 @@ func (l *Ledger) Recorded() {
 	if l.recorded.Swap(true) || l.unusable != nil {
 		return
 	}
-	l.series.ask(func(d *ledgerDoc) bool {
+	l.series.ask(gatherWindow, func(d *ledgerDoc) bool {
 		changed := d.there && !d.recorded
 		d.recorded = true
 		return changed

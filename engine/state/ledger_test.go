@@ -265,7 +265,7 @@ func TestLedgerSettles(t *testing.T) {
 		}
 		c.wantRequests(t, "PutObject "+ledgerKey)
 		d := c.ledger(t)
-		failed := time.Now().Add(-gatherWindow).UnixMilli()
+		failed := time.Now().UnixMilli() // the end of a run waits for no other change
 		if len(d.sent) != 2 || d.sent["Failed"].FailedAt != failed || d.sent["Unnamed"].FailedAt != failed || !d.recorded || d.abandonedAt != 0 {
 			t.Errorf("ledger %+v", d)
 		}

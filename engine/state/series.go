@@ -68,7 +68,12 @@ func (s *series[D]) current() D {
 
 // change has the document changed, and waits until that is written.
 func (s *series[D]) change(ctx context.Context, edit func(D) (changed bool)) error {
-	r, err := s.ask(edit)
+	return s.changeAfter(ctx, gatherWindow, edit)
+}
+
+// changeAfter is change by who knows how long it is worth waiting for others.
+func (s *series[D]) changeAfter(ctx context.Context, gather time.Duration, edit func(D) (changed bool)) error {
+	r, err := s.ask(gather, edit)
 	if err != nil {
 		return err
 	}
@@ -80,8 +85,8 @@ func (s *series[D]) change(ctx context.Context, edit func(D) (changed bool)) err
 	}
 }
 
-// ask is change without the wait.
-func (s *series[D]) ask(edit func(D) (changed bool)) (*round[D], error) {
+// ask is changeAfter without the wait.
+func (s *series[D]) ask(gather time.Duration, edit func(D) (changed bool)) (*round[D], error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.refused != nil {
@@ -94,7 +99,7 @@ func (s *series[D]) ask(edit func(D) (changed bool)) (*round[D], error) {
 	if s.busy == nil {
 		s.busy = make(chan struct{})
 		s.writing, s.callOff = context.WithCancel(s.ctx)
-		go s.run(s.busy, s.callOff)
+		go s.run(gather, s.busy, s.callOff)
 	}
 	return s.next, nil
 }
@@ -130,10 +135,10 @@ func (s *series[D]) end(ctx context.Context) {
 }
 
 // run writes until nothing is waiting.
-func (s *series[D]) run(busy chan struct{}, done func()) {
+func (s *series[D]) run(gather time.Duration, busy chan struct{}, done func()) {
 	defer close(busy)
 	defer done()
-	time.Sleep(gatherWindow)
+	time.Sleep(gather)
 	for {
 		s.mu.Lock()
 		r, doc, refused := s.next, s.doc, s.refused

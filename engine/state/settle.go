@@ -101,7 +101,7 @@ func (l *Ledger) Settle(ctx context.Context, s Settlement) error {
 	now := time.Now()
 	var err error
 	for range 2 {
-		err = l.series.change(ctx, func(d *ledgerDoc) bool { return d.settle(s, l.answered, now) })
+		err = l.series.changeAfter(ctx, 0, func(d *ledgerDoc) bool { return d.settle(s, l.answered, now) })
 		if err == nil || isConflict(err) || ctx.Err() != nil {
 			break
 		}

@@ -1,11 +1,13 @@
 package asset
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/ecr"
@@ -127,20 +129,13 @@ func (p *Publisher) build(ctx context.Context, i *Image) error {
 		}
 		return p.docker(ctx, "", p.env(), nil, "tag", made, i.local())
 	}
-	env := append(without(p.env(), "BUILDX_NO_DEFAULT_ATTESTATIONS"), "BUILDX_NO_DEFAULT_ATTESTATIONS=1")
-	return p.docker(ctx, dir, env, nil, buildArguments(i.source, i.local())...)
+	return p.pulling(ctx, i, func(env []string) error {
+		return p.docker(ctx, dir, setting(env, "BUILDX_NO_DEFAULT_ATTESTATIONS", "1"), nil, buildArguments(i.source, i.local())...)
+	})
 }
 
 // builder is the program that builds images.
-func builder(env []string) string {
-	program := "docker"
-	for _, v := range env {
-		if name, found := strings.CutPrefix(v, "CDK_DOCKER="); found && name != "" {
-			program = name
-		}
-	}
-	return program
-}
+func builder(env []string) string { return cmp.Or(variable(env, "CDK_DOCKER"), "docker") }
 
 // Builder names the container builder, and tells whether it and its daemon
 // answer.
@@ -209,12 +204,18 @@ func (e *end) add(text string) {
 
 func (e *end) String() string { return strings.TrimSpace(strings.ToValidUTF8(e.text, "")) }
 
-func without(env []string, name string) []string {
-	var kept []string
-	for _, v := range env {
-		if !strings.HasPrefix(v, name+"=") {
-			kept = append(kept, v)
+// variable is the value that a name has in an environment, "" for none.
+func variable(env []string, name string) (v string) {
+	for _, entry := range env {
+		if rest, ok := strings.CutPrefix(entry, name+"="); ok {
+			v = rest
 		}
 	}
-	return kept
+	return v
+}
+
+// setting is a copy of an environment in which a name has a value.
+func setting(env []string, name, v string) []string {
+	env = slices.DeleteFunc(slices.Clone(env), func(entry string) bool { return strings.HasPrefix(entry, name+"=") })
+	return append(env, name+"="+v)
 }

@@ -199,7 +199,7 @@ func TestAnImageIsBuiltAndPushed(t *testing.T) { // T-120, T-123, T-125
 		t.Errorf("the log has\n%s", log)
 	}
 	config, err := os.ReadFile(filepath.Join(b.state, "config.json"))
-	if err != nil || strings.TrimSpace(string(config)) != `{"currentContext":"remote","auths":{"`+registry+`":{}}}` {
+	if err != nil || strings.TrimSpace(string(config)) != `{"currentContext":"remote","credsStore":"desktop","auths":{"`+registry+`":{}},"credHelpers":{"`+registry+`":""}}` {
 		t.Errorf("docker's configuration was %s, %v", config, err)
 	}
 	if entries, err := os.ReadDir(filepath.Join(b.home, ".docker")); err != nil || len(entries) != 1 {
@@ -210,6 +210,55 @@ func TestAnImageIsBuiltAndPushed(t *testing.T) { // T-120, T-123, T-125
 	}
 	if left, _ := filepath.Glob(filepath.Join(os.TempDir(), "cdkd-docker-*")); len(left) > 0 {
 		t.Errorf("logins are left: %v", left)
+	}
+}
+
+func TestABuildThatNeedsALogin(t *testing.T) { // T-126
+	const (
+		plain  = `{"directory":"web"}`
+		cached = `{"directory":"web","cacheFrom":[{"type":"registry","params":{"ref":"` + registry + `/cache"}}]}`
+	)
+	for name, test := range map[string]struct {
+		source, base, auths string
+		calls               string
+		fails               bool
+	}{
+		"a base image in the registry":    {source: plain, base: registry, calls: "build login build tag push"},
+		"a cache in the registry":         {source: cached, calls: "login build tag push"},
+		"a cache, and a login of its own": {source: cached, auths: `,"` + registry + `":{}`, calls: "build tag push login push"},
+		"a base image elsewhere":          {source: plain, base: "ghcr.io", calls: "build", fails: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBuilder(t)
+			write(t, b.home, ".docker/config.json", `{"auths":{"quay.io":{"auth":"theirs"}`+test.auths+`}}`)
+			write(t, b.home, ".docker/buildx/current", "theirs")
+			if test.base != "" {
+				write(t, b.dir, "web/base", test.base)
+			}
+			if err := b.Publish(t.Context(), b.image(t, "h1", test.source, "one")[0]); (err != nil) != test.fails {
+				t.Fatalf("got %v", err)
+			}
+			read := func(name string) string {
+				body, _ := os.ReadFile(filepath.Join(b.state, name))
+				return string(body)
+			}
+			var calls []string
+			for line := range strings.Lines(read("calls")) {
+				calls = append(calls, strings.Fields(line)[0])
+			}
+			if got := strings.Join(calls, " "); got != test.calls {
+				t.Errorf("docker was asked to %s, want %s", got, test.calls)
+			}
+			if strings.Contains(test.calls, "login build") && (read("builder") != "theirs" || !strings.Contains(read("config.json"), `"quay.io":{"auth":"theirs"}`)) {
+				t.Errorf("the build had builder %q and the configuration %s", read("builder"), read("config.json"))
+			}
+			if err := b.Close(); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := os.Stat(filepath.Join(b.home, ".docker/buildx/current")); err != nil {
+				t.Error(err)
+			}
+		})
 	}
 }
 

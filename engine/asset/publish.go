@@ -44,10 +44,9 @@ type Publisher struct {
 	Secrets *secret.Set
 
 	mu     sync.Mutex
-	runs   map[string]*run // by URL, image and registry
-	slots  chan struct{}   // of builds
-	config string          // folder of our logins, "" for none yet
-	logins map[string]bool // by registry
+	runs   map[string]*run   // by URL, image and registry
+	slots  chan struct{}     // of builds
+	logins map[string]string // the folder of each, by registry
 
 	logging sync.Mutex
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/exposure"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -94,7 +95,7 @@ func (e *Engine) planAll(ctx context.Context, sel *selected, limit int, run *res
 // stillAgreed makes sure, under the lock, that the stack's plan is the one that
 // was agreed to. As long as the record is the same one, the plan differs only
 // by what other stacks of the run have done since, which was agreed to with
-// them; but what that would destroy nobody has seen.
+// them; but what that would destroy or allow nobody has seen.
 func (d *deployment) stillAgreed(etag state.ETag) error {
 	if d.opt.agreed == nil || d.t.parent != nil {
 		return nil
@@ -109,9 +110,9 @@ func (d *deployment) stillAgreed(etag state.ETag) error {
 			Next: "review what would be done now, and deploy again",
 		}
 	}
-	if unseen := unseen(d.Plan, a.plan); len(unseen) > 0 {
+	if unseen := append(unseen(d.Plan, a.plan), unseenRules(d.Plan, a.plan)...); len(unseen) > 0 {
 		return &PlanChangedError{
-			What: fmt.Sprintf("what other stacks of the run did, or an earlier run left open, would destroy or make anew resources of stack %s in %s that the approved plan keeps; nothing of it was touched: %s",
+			What: fmt.Sprintf("what other stacks of the run did, or an earlier run left open, would destroy, make anew or open up resources of stack %s in %s that the approved plan keeps as they are; nothing of it was touched: %s",
 				d.t.Name, d.t.Region, strings.Join(unseen, ", ")),
 			Next: "run diff, review what would be done now, and deploy again",
 		}
@@ -139,6 +140,27 @@ func unseen(now, agreed *plan.Plan) (all []string) {
 			}
 		}
 		all = append(all, unseen(child, was)...)
+	}
+	return all
+}
+
+// unseenRules names what a plan allows and the one that was agreed to did not show, of
+// resources of which that one could tell all.
+func unseenRules(now, agreed *plan.Plan) (all []string) {
+	for _, r := range exposure.Beyond(now, agreed) {
+		c := r.Change
+		if before := agreed.Change(c.LogicalID); before == nil || !plan.Unresolved(before.Desired) && !slices.ContainsFunc(before.Properties, provisional) {
+			all = add(all, fmt.Sprintf("%s (%s) of %s: it allows more", c.LogicalID, c.Type, now.Stack))
+		}
+	}
+	for _, child := range now.Children {
+		was := &plan.Plan{}
+		if i := slices.IndexFunc(agreed.Children, func(p *plan.Plan) bool { return p.Stack == child.Stack }); i >= 0 {
+			was = agreed.Children[i]
+		} else if row := agreed.Change(strings.TrimPrefix(child.Stack, now.Stack+"~")); row != nil && row.Untold {
+			continue
+		}
+		all = append(all, unseenRules(child, was)...)
 	}
 	return all
 }

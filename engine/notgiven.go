@@ -128,13 +128,41 @@ func (p *planned) withheld(t target, record *state.Record) map[string]*NotGivenE
 			}
 		}
 	}
+	for _, name := range p.contradicted(record) {
+		if from := open[name]; from != nil {
+			deployed[name] = from
+		}
+	}
 	refused := map[string]*NotGivenError{}
 	for _, c := range p.Changes {
-		if names := hangsOn(deployed, p.sends(c, template.Resource(c.LogicalID), record.Row(c.LogicalID))); names != nil {
+		if names := hangsOn(deployed, p.sends(c, template.Resource(c.LogicalID))); names != nil {
 			refused[c.LogicalID] = &NotGivenError{LogicalID: c.LogicalID, Type: c.Type, Action: c.Action, Parameters: names}
 		}
 	}
 	return refused
+}
+
+// contradicted names the parameters of conditions that may have been decided otherwise
+// for the record: a condition leaves no mask, only a row or a value that it would not give now.
+func (p *planned) contradicted(record *state.Record) (parameters []string) {
+	template := p.scope.Template()
+	var deciding []string
+	for name := range template.Conditions.All() {
+		deciding = add(deciding, p.scope.ConditionParameters(name)...)
+	}
+	for _, c := range p.Changes {
+		r := template.Resource(c.LogicalID)
+		if r == nil || record.Row(c.LogicalID) == nil {
+			continue
+		}
+		if c.Gone() {
+			parameters = add(parameters, p.scope.ConditionParameters(r.Condition)...)
+		}
+		for _, property := range c.Properties {
+			parameters = add(parameters, p.scope.Parameters(r.Properties.Value(property.Path))...)
+		}
+	}
+	return slices.DeleteFunc(parameters, func(name string) bool { return !slices.Contains(deciding, name) })
 }
 
 // reads names the parameters that a resource hangs on.
@@ -143,15 +171,14 @@ func (p *planned) reads(r *template.Resource) []string {
 }
 
 // sends names the parameters that decide what a change does.
-func (p *planned) sends(c *plan.Change, r *template.Resource, row *state.Resource) (parameters []string) {
+func (p *planned) sends(c *plan.Change, r *template.Resource) (parameters []string) {
 	switch {
 	case r == nil, c.Action == plan.NoChange, c.MetadataOnly():
 		return nil
 	case c.Gone(): // left out by its condition, or another of the name
-		if hasMasks(row) {
-			return p.scope.ConditionParameters(r.Condition)
-		}
-		return nil
+		return p.scope.ConditionParameters(r.Condition)
+	case c.Action == plan.Create:
+		return p.reads(r)
 	}
 	typ, known := schema.Lookup(c.Type)
 	for name, v := range r.Properties.All() {

@@ -28,6 +28,8 @@ func TestNoEchoParameterNotGiven(t *testing.T) {
 		unshared = `, "V": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/v", "Value": {"Ref": "New"}}}`
 		chosen   = `"S": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/s", "Value": {"Fn::If": ["Has", {"Ref": "Pw"}, "none"]}}}`
 		guarded  = `"S": {"Type": "AWS::SSM::Parameter", "Condition": "Also", "Properties": {"Type": "String", "Name": "/s", "Value": {"Ref": "Pw"}}}`
+		onlyIf   = `"S": {"Type": "AWS::SSM::Parameter", "Condition": "Has", "Properties": {"Type": "String", "Name": "/s", "Value": "on"}}`
+		switched = `"S": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/s", "Value": {"Fn::If": ["Has", "on", "off"]}}}`
 		policy   = `"S": {"Type": "AWS::SSM::Parameter", "DeletionPolicy": "Retain", "Properties": {"Type": "String", "Name": "/s", "Value": {"Ref": "Pw"}}}`
 		outer    = `"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"}, "Properties": {"TemplateURL": "https://example.com/1.json", "Parameters": {"Of": {"Ref": "Pw"}}}}`
 		outer2   = `"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"}, "Properties": {"TemplateURL": "https://example.com/2.json", "Parameters": {"Of": {"Ref": "Pw"}}}}`
@@ -51,6 +53,9 @@ func TestNoEchoParameterNotGiven(t *testing.T) {
 		"a new parameter takes its Default":                 {before: before, after: before + unshared, want: "deployed"},
 		"a condition chooses another value":                 {before: chosen, after: chosen, refused: "S", want: "deployed"},
 		"a condition leaves the resource out":               {before: guarded, after: guarded, refused: "S", want: "deployed"},
+		"only a condition reads it, of a resource":          {before: onlyIf, after: onlyIf, refused: "S", want: "on"},
+		"only a condition reads it, of a value":             {before: switched, after: switched, refused: "S", want: "on"},
+		"a condition is to follow the Default":              {before: switched, after: switched, given: "default", want: "off"},
 		"a first deploy":                                    {after: before, want: "default"},
 		"a nested stack changes":                            {before: outer, after: outer2, refused: "Inner", want: "deployed"},
 		"a nested stack that is given it":                   {before: outer, after: outer2, given: "rotated", want: "rotated"},

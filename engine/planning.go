@@ -244,11 +244,6 @@ func (p *planned) producers(v any) (all []plan.Reference) {
 	return all
 }
 
-// untold tells whether a value hangs on a parameter that is not known yet.
-func (p *planned) untold(v any) bool {
-	return slices.ContainsFunc(p.scope.Parameters(v), func(parameter string) bool { return slices.Contains(p.world.t.unknown, parameter) })
-}
-
 func refersToSecrets(t *template.Template) bool {
 	text := value.JSON(t.Body)
 	return strings.Contains(text, "{{resolve:secretsmanager:") || strings.Contains(text, "{{resolve:ssm-secure:")
@@ -361,7 +356,7 @@ func (p *planned) outputs(ctx context.Context) ([]plan.Output, error) {
 	for _, o := range p.scope.Outputs() {
 		v, export, unresolved, err := p.scope.PreviewOutput(ctx, o.Name)
 		out := plan.Output{Name: o.Name, Value: v, Unresolved: unresolved, Exported: o.ExportName != nil, ExportName: export}
-		out.Upstream = unresolved && (p.world.readsUpstream(o.Value) || p.untold(o.Value))
+		out.Upstream = unresolved && (p.world.readsUpstream(o.Value) || p.scope.Untold(o.Value))
 		switch {
 		case err != nil:
 			// Whether an output can be told is decided when it is needed: after
@@ -377,6 +372,11 @@ func (p *planned) outputs(ctx context.Context) ([]plan.Output, error) {
 		if export != "" {
 			if p.feeds == nil {
 				p.feeds = map[string][]string{}
+			}
+			if i := slices.IndexFunc(all, func(other plan.Output) bool { return other.ExportName == export }); i >= 0 {
+				return nil, &template.Faults{Template: p.scope.Template().Name, List: []template.Fault{{
+					Path: "Outputs." + o.Name + ".Export", Text: fmt.Sprintf("output %s exports the same name %q", all[i].Name, export),
+				}}}
 			}
 			p.feeds[export] = graph.Mentioned(o.Value)
 		}

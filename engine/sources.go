@@ -42,7 +42,7 @@ func (p *planned) behindMasks(ctx context.Context, logicalID string) (same, chan
 func (p *planned) keepMasks(ctx context.Context, r *plan.Resource) {
 	same, _ := p.behindMasks(ctx, r.LogicalID)
 	for _, name := range same {
-		if i := slices.Index(r.Unresolved, name); i >= 0 && !p.untold(r.Written.Value(name)) {
+		if i := slices.Index(r.Unresolved, name); i >= 0 && !p.scope.Untold(r.Written.Value(name)) {
 			r.Properties.Set(name, p.world.row(r.LogicalID).Properties.Value(name))
 			r.Unresolved = slices.Delete(r.Unresolved, i, i+1)
 		}

@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -9,10 +11,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A stack that is only planned reads outputs that the stacks before it have not
+// A stack that is only planned reads outputs and parameters that the stacks before it have not
 // changed yet. It goes by their plans, so that its own shows what follows.
 
-// upstream are the plans of the stacks of a rehearsal that this one depends on.
+// upstream are the plans of the stacks of a rehearsal that this one depends on, also through others.
 func (d *deployment) upstream() (plans []*plan.Plan) {
 	if d.t.parent != nil {
 		return d.t.parent.upstream()
@@ -20,8 +22,10 @@ func (d *deployment) upstream() (plans []*plan.Plan) {
 	if d.run == nil || d.custody == nil {
 		return nil
 	}
-	for _, key := range d.run.depends[d.t.key()] {
-		if p, ok := d.custody.rehearsed.Load(key); ok {
+	keys := slices.Clone(d.run.depends[d.t.key()])
+	for i := 0; i < len(keys); i++ {
+		keys = add(keys, d.run.depends[keys[i]]...)
+		if p, ok := d.custody.rehearsed.Load(keys[i]); ok {
 			plans = append(plans, p.(*plan.Plan))
 		}
 	}
@@ -53,4 +57,40 @@ func foreseen(o *plan.OutputChange) (any, error) {
 func (w *world) readsUpstream(expression any) bool {
 	text := value.JSON(expression)
 	return w.upstream != nil && (strings.Contains(text, `"Fn::ImportValue":`) || strings.Contains(text, `"Fn::GetStackOutput":`))
+}
+
+const parameterType = "AWS::SSM::Parameter"
+
+// Foreseen implements template.StoreWorld.
+func (w *world) Foreseen(name string) (text string, written bool, err error) {
+	c := writing(w.upstream, w.t.Region, name)
+	if c == nil {
+		return "", false, nil
+	}
+	text, told := value.Text(c.Desired.Value("Value"))
+	if !told || !shows(text) || slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == "Value" && provisional(p) }) {
+		return "", true, template.ErrUnknown
+	}
+	return text, true, nil
+}
+
+// writing is the change that writes to a parameter of the store, nil for none.
+func writing(plans []*plan.Plan, region, name string) *plan.Change {
+	for _, p := range plans {
+		for _, c := range p.Changes {
+			if c.Type == parameterType && p.Region == region && c.Action != plan.NoChange && !c.Gone() &&
+				strings.TrimPrefix(cmp.Or(c.Desired.String("Name"), c.PhysicalID), "/") == strings.TrimPrefix(name, "/") {
+				return c
+			}
+		}
+		if c := writing(p.Children, region, name); c != nil {
+			return c
+		}
+	}
+	return nil
+}
+
+// provisional tells whether a property may have another value than the plan shows.
+func provisional(p plan.PropertyChange) bool {
+	return p.Unresolved || p.Stale || p.Propagated || p.Carried
 }

@@ -64,6 +64,8 @@ func there(m *assembly.AssetManifest, path string, folder bool) error {
 		return fmt.Errorf("its source %s: %w", path, err)
 	case info.IsDir() && !folder:
 		return fmt.Errorf("its source %s is a folder, but the asset is to be a file", path)
+	case !info.IsDir() && !info.Mode().IsRegular():
+		return fmt.Errorf("its source %s is neither a file nor a folder", path)
 	}
 	return nil
 }

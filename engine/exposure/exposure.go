@@ -84,6 +84,16 @@ func Of(p *plan.Plan) []Rule {
 	return out
 }
 
+// Beyond lists the rules by which a plan broadens and an earlier one of the same stack does not.
+func Beyond(p, earlier *plan.Plan) []Rule {
+	shown := map[Rule]bool{}
+	for _, r := range Of(earlier) {
+		r.Change = p.Change(r.Change.LogicalID)
+		shown[r.key()] = true
+	}
+	return slices.DeleteFunc(Of(p), func(r Rule) bool { return !r.Broadens() || shown[r.key()] })
+}
+
 func rank(r Rule) int {
 	switch {
 	case r.Broadens() && r.Public():

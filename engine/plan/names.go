@@ -33,7 +33,7 @@ func PhysicalName(stack, logicalID, typ string, properties *value.Object) Name {
 		text, _ := declared.(string)
 		return Name{Property: r.Property, Value: text, Shared: r.shared}
 	}
-	if fifo, _ := value.Text(properties.Value(r.fifo)); fifo == "true" {
+	if fifo, _ := value.Text(properties.Value(r.fifo)); strings.EqualFold(fifo, "true") {
 		r.Suffix = ".fifo"
 	}
 	if typ == "AWS::S3Express::DirectoryBucket" { // https://docs.aws.amazon.com/AmazonS3/latest/userguide/directory-bucket-naming-rules.html

@@ -22,6 +22,7 @@ func TestGeneratedNames(t *testing.T) { // T-500, T-509, T-512
 		{"32 for load balancers (T-506)", "S", "LoadBalancerWithLongName1234567890", "AWS::ElasticLoadBalancingV2::LoadBalancer", `{}`, "S-LoadBalancerWithLongN-df7ff73e"},
 		{"_ and / stay in secret names (T-501)", "S_a/b", "X", "AWS::SecretsManager::Secret", `{}`, "S_a/b-X"},
 		{"FIFO queues keep their suffix (T-508)", "MyStack", "Queue", "AWS::SQS::Queue", `{"FifoQueue": true}`, "MyStack-Queue.fifo"},
+		{"FIFO as Python spells it (T-508)", "MyStack", "Queue", "AWS::SQS::Queue", `{"FifoQueue": "True"}`, "MyStack-Queue.fifo"},
 		{"FIFO given as text (T-508)", "MyStack", "Topic", "AWS::SNS::Topic", `{"FifoTopic": "true"}`, "MyStack-Topic.fifo"},
 		{"not FIFO (T-508)", "MyStack", "Queue", "AWS::SQS::Queue", `{"FifoQueue": false}`, "MyStack-Queue"},
 		{"a beginning that AWS keeps for itself", "SSM-Stack", "P", "AWS::SSM::Parameter", `{}`, "CFN-SSM-Stack-P"},

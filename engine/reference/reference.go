@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,6 +38,8 @@ type Resolver struct {
 	mu     sync.Mutex
 	asked  map[string]*answer
 	region map[string]*Resolver
+
+	revisions sync.Map // of the parameters that SSMParameters has read, by name and by ARN
 }
 
 type answer struct {
@@ -166,6 +169,9 @@ func (r *Resolver) SSMParameters(ctx context.Context, names []string) (map[strin
 				return nil, &Error{"read SSM parameter " + aws.ToString(p.Name), errors.New("it is a SecureString, which a template parameter cannot take; use a dynamic reference")}
 			}
 			values[aws.ToString(p.Name)] = aws.ToString(p.Value)
+			revision := fmt.Sprint(p.Version, aws.ToTime(p.LastModifiedDate).UnixMilli()) // one that is made again counts from 1
+			r.revisions.Store(aws.ToString(p.Name)+aws.ToString(p.Selector), revision)
+			r.revisions.Store(aws.ToString(p.ARN)+aws.ToString(p.Selector), revision)
 			// A parameter asked for by version, label or ARN comes back under its name.
 			if p.Selector != nil {
 				values[aws.ToString(p.Name)+*p.Selector] = aws.ToString(p.Value)
@@ -185,6 +191,22 @@ func (r *Resolver) SSMParameters(ctx context.Context, names []string) (map[strin
 		}
 	}
 	return values, nil
+}
+
+// Revision is another text whenever a parameter that SSMParameters has read was written anew.
+func (r *Resolver) Revision(name string) string {
+	v, _ := r.revisions.Load(name)
+	revision, _ := v.(string)
+	return revision
+}
+
+// ForgetParameters has the parameter store asked again, after the run has written to it.
+func (r *Resolver) ForgetParameters() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	maps.DeleteFunc(r.asked, func(question string, _ *answer) bool {
+		return strings.HasPrefix(question, "plain:") || strings.HasPrefix(question, "resolve:ssm:")
+	})
 }
 
 // Dynamic resolves {{resolve:service:reference}}. secret tells whether the text

@@ -66,6 +66,8 @@ func TestShapes(t *testing.T) {
 		{"AWS::IAM::Role", "AssumeRolePolicyDocument", "", false, true},
 		{"AWS::IAM::Role", "Policies/*/PolicyDocument", "", false, true},
 		{"AWS::IAM::Role", "ManagedPolicyArns", "array", true, false},
+		{"AWS::Cognito::IdentityPoolRoleAttachment", "RoleMappings/*/RulesConfiguration/Rules", "array", false, false}, // the first that matches counts
+		{"AWS::ECS::TaskDefinition", "ContainerDefinitions/*/DnsServers", "array", false, false},
 		{"AWS::Lambda::Function", "Code/S3Bucket", "string", false, false},
 		{"AWS::Lambda::Function", "Environment/Variables", "object", false, false},
 		{"AWS::Lambda::Function", "Environment/Variables/*", "string", false, false},
@@ -198,6 +200,17 @@ func TestLookupConcurrently(t *testing.T) {
 	for _, typ := range got {
 		if typ == nil || typ != got[0] {
 			t.Fatal("two values for one type")
+		}
+	}
+}
+
+func TestOrderedListsAreThere(t *testing.T) {
+	for name, paths := range ordered {
+		typ, ok := Lookup(name)
+		for _, path := range paths {
+			if !ok || typ.At(path) == nil || typ.At(path).Type != "array" {
+				t.Errorf("%s has no list %s", name, path)
+			}
 		}
 	}
 }

@@ -88,6 +88,9 @@ type Result struct {
 	Saved       []string
 }
 
+// rounds is far more than lookups ever build on each other.
+const rounds = 50
+
 // Synthesize runs the app, and again with the answers as long as it asks for
 // more. A context that ends interrupts the app.
 func Synthesize(ctx context.Context, opt Options) (*Result, error) {
@@ -102,7 +105,7 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 		}
 	}
 	var last []lookup.Answer
-	for {
+	for round := 1; ; round++ {
 		missing, err := s.run(ctx)
 		if err != nil {
 			return nil, err
@@ -112,6 +115,13 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 		}
 		if sameKeys(last, missing) {
 			return nil, &LookupError{Dir: opt.Dir, Answers: last}
+		}
+		if round > rounds {
+			var endless []lookup.Answer
+			for _, m := range missing {
+				endless = append(endless, lookup.Answer{Missing: m, Err: fmt.Errorf("after %d rounds of answers the app still asks for new keys: do they change from run to run?", rounds)})
+			}
+			return nil, &LookupError{Dir: opt.Dir, Answers: endless}
 		}
 		s.inform(fmt.Sprintf("the app asks for %s of the account: %s", amount.Of(len(missing), "value"), kinds(missing)))
 		last = (&lookup.Source{Config: opt.Config, Region: opt.Region}).Answers(ctx, missing)

@@ -239,6 +239,8 @@ func TestLookupsThatDoNotHelp(t *testing.T) {
 			[]string{"a: there is no SSM parameter /a", "b: there is no SSM parameter /b"}, 2},
 		"an answer that the app does not see (T-21)": {missing("a") + "; echo round", "round\nround\n", map[string]string{"a": "1"},
 			[]string{"a: was answered, and is asked for again"}, 0},
+		"a new key each time": {`echo '{"missing":[{"key":"k'$$'","provider":"ssm","props":{"parameterName":"/a"}}]}' > "$CDK_OUTDIR/manifest.json"; echo round`, strings.Repeat("round\n", 51), map[string]string{"a": "1"},
+			[]string{"after 50 rounds of answers the app still asks for new keys"}, 0},
 		"an unknown provider (T-24)": {`echo '{"missing":[{"key":"k","provider":"new","props":{}}]}' > "$CDK_OUTDIR/manifest.json"; echo round`, "round\n", nil,
 			[]string{`k: context provider "new" is not known`}, 1},
 	} {

@@ -109,6 +109,9 @@ type resolvedToken struct {
 
 func (e *evaluation) ask(service, reference string) (text string, isSecret bool, err error) {
 	if w, ok := e.s.world.(PlainWorld); ok && e.preview {
+		if text, written, err := e.s.foreseen(reference); written && e.region == "" {
+			return text, false, err
+		}
 		region := cmp.Or(e.region, e.s.env.Region)
 		text, plain, err := w.Plain(e.context, region, reference)
 		return text, !plain, err

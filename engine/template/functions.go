@@ -279,9 +279,6 @@ func (e *evaluation) toJSON(arg any, at *place) (any, error) {
 	default:
 		return nil, fmt.Errorf("want a list or an object, got %s", kind(v))
 	}
-	if hides(v) {
-		return nil, fmt.Errorf("a secret in it: %w", ErrUnknown)
-	}
 	r := resolve(v)
 	clear, err := value.Marshal(r.Clear)
 	if err != nil {
@@ -297,7 +294,7 @@ func (e *evaluation) toJSON(arg any, at *place) (any, error) {
 	if string(stored) == string(clear) {
 		return string(clear), nil
 	}
-	return marked{clear: string(clear), stored: string(stored), noEcho: len(r.Masked) > 0}, nil
+	return marked{clear: string(clear), stored: string(stored), noEcho: len(r.Masked) > 0, hidden: hides(v)}, nil
 }
 
 // hides tells whether v holds a secret that a preview did not ask for.

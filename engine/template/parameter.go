@@ -19,6 +19,17 @@ type parameter struct {
 	value   any // string, number, []any of them
 	noEcho  bool
 	unknown bool
+	// revision is that of a value from the parameter store: it tells what a mask of it cannot.
+	revision string
+}
+
+// A StoreWorld knows more of the parameter store than its values.
+type StoreWorld interface {
+	// Foreseen is what is written to a parameter before the template is deployed, and
+	// ErrUnknown when that cannot be told yet. written is false for one that stays as it is.
+	Foreseen(name string) (text string, written bool, err error)
+	// Revision is another text whenever one that SSMParameters has read was written anew.
+	Revision(name string) string
 }
 
 // bind gives every parameter its value. One that is read from the parameter
@@ -81,13 +92,30 @@ func (s *Scope) bind(ctx context.Context, params map[string]string, b binding, f
 
 // read takes values from the parameter store.
 func (s *Scope) read(ctx context.Context, paths map[string]string, faults *Faults) {
-	names := slices.Compact(slices.Sorted(maps.Values(paths)))
-	texts, err := s.world.SSMParameters(ctx, names)
-	if err != nil {
-		faults.addError("Parameters", err)
-		return
+	store, _ := s.world.(StoreWorld)
+	texts := map[string]string{}
+	var names []string
+	for name, path := range paths {
+		switch text, written, err := s.foreseen(path); {
+		case err != nil:
+			s.parameters[name].unknown = true
+			delete(paths, name)
+		case written:
+			texts[path], s.parameters[name].revision = text, "next"
+		default:
+			names = append(names, path)
+		}
+	}
+	if names != nil {
+		stored, err := s.world.SSMParameters(ctx, slices.Compact(slices.Sorted(slices.Values(names))))
+		if err != nil {
+			faults.addError("Parameters", err)
+			return
+		}
+		maps.Copy(texts, stored)
 	}
 	for _, name := range slices.Sorted(maps.Keys(paths)) {
+		bound := s.parameters[name]
 		text, ok := texts[paths[name]]
 		if !ok {
 			faults.add("Parameters."+name, "there is no SSM parameter %s in %s", paths[name], s.env.Region)
@@ -95,10 +123,26 @@ func (s *Scope) read(ctx context.Context, paths map[string]string, faults *Fault
 		}
 		p := s.t.parameter(name)
 		inner, _ := p.stored()
-		if s.parameters[name].value, err = typed(inner, split(inner, text), listType(inner)); err != nil {
+		var err error
+		if bound.value, err = typed(inner, split(inner, text), listType(inner)); err != nil {
 			faults.addError("Parameters."+name, err)
 		}
+		if store != nil && bound.revision == "" {
+			bound.revision = store.Revision(paths[name])
+		}
 	}
+}
+
+func (s *Scope) foreseen(name string) (text string, written bool, err error) {
+	if store, ok := s.world.(StoreWorld); ok {
+		return store.Foreseen(name)
+	}
+	return "", false, nil
+}
+
+// Untold tells whether a value hangs on a parameter that is not known yet.
+func (s *Scope) Untold(v any) bool {
+	return slices.ContainsFunc(s.Parameters(v), func(name string) bool { return s.parameters[name].unknown })
 }
 
 // given returns the parameter's value as text, one for each element of a list.

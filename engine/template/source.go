@@ -24,6 +24,11 @@ func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Obj
 	for name, v := range stored.All() {
 		if written, ok := r.properties().Get(name); ok && strings.Contains(value.JSON(v), `"`+secret.Masked+`"`) {
 			text := value.JSON(e.source(written, resourcePlace(logicalID)))
+			for _, p := range s.Parameters(written) {
+				if bound := s.parameters[p]; bound.noEcho {
+					text += bound.revision
+				}
+			}
 			all.Set(name, fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text)))+strings.Join(assetHash.FindAllString(text, -1), "")+e.origins(written))
 		}
 	}

@@ -1,0 +1,104 @@
+package engine_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func store(t *testing.T, cloud *sandbox.Sandbox, name, text string) {
+	t.Helper()
+	in := &ssm.PutParameterInput{Name: &name, Value: &text, Type: "String", Overwrite: aws.Bool(true)}
+	if _, err := ssm.NewFromConfig(cloud.Config()).PutParameter(t.Context(), in); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func stored(t *testing.T, cloud *sandbox.Sandbox, name string) string {
+	t.Helper()
+	out, err := ssm.NewFromConfig(cloud.Config()).GetParameter(t.Context(), &ssm.GetParameterInput{Name: &name})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return *out.Parameter.Value
+}
+
+// outcomes deploys with an engine of its own, as a run does.
+func outcomes(t *testing.T, cloud *sandbox.Sandbox, opt engine.DeployOptions, want ...result.Outcome) *result.Run {
+	t.Helper()
+	run, _ := engine.New(configOn(t, cloud)).Deploy(t.Context(), opt)
+	for i, outcome := range want {
+		if len(run.Stacks) != len(want) || run.Stacks[i].Outcome != outcome {
+			t.Fatalf("want %v, got %s: %s %s", want, run.Outcome, run.Message, failures(run))
+		}
+	}
+	return run
+}
+
+// A mask cannot be compared, and the version of what it stands for can (T-214, S-160).
+func TestNoEchoParameterOfTheStore(t *testing.T) {
+	_, cloud := newEngine(t)
+	opt := deployAll(t.TempDir())
+	writeApp(t, opt.Assembly, map[string]string{"Shop": `"S": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/s", "Value": {"Ref": "Pw"}}}},
+		"Parameters": {"Pw": {"Type": "AWS::SSM::Parameter::Value<String>", "NoEcho": true, "Default": "/source"}`})
+	store(t, cloud, "/source", "the first")
+	outcomes(t, cloud, opt, result.Success)
+	outcomes(t, cloud, opt, result.NoChange)
+
+	store(t, cloud, "/source", "the second")
+	if run := outcomes(t, cloud, opt, result.Failed); !strings.Contains(run.Stacks[0].Failures[0].Remedy, "give Pw") {
+		t.Error(failures(run))
+	}
+	opt.Parameters = map[string]string{"Pw": "/source"}
+	outcomes(t, cloud, opt, result.Success)
+	if got := stored(t, cloud, "/s"); got != "the second" {
+		t.Errorf("it has %q", got)
+	}
+	opt.Parameters = nil
+	outcomes(t, cloud, opt, result.NoChange)
+}
+
+// What nobody saw is not allowed by the approval of something else (G-8.10).
+func TestBroadeningAfterApproval(t *testing.T) {
+	_, cloud := newEngine(t)
+	opt := deployAll(t.TempDir())
+	writeApp(t, opt.Assembly, map[string]string{"Shop": `"R": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument":
+		{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": {"Ref": "Who"}}}]}}}},
+		"Parameters": {"Who": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/who"}`})
+	store(t, cloud, "/who", "lambda.amazonaws.com")
+	opt.Approve = func(*result.Run) error { return nil }
+	outcomes(t, cloud, opt, result.Success)
+
+	opt.Approve = func(*result.Run) error {
+		store(t, cloud, "/who", "ec2.amazonaws.com")
+		return nil
+	}
+	cloud.ClearLog()
+	run, _ := engine.New(configOn(t, cloud)).Deploy(t.Context(), opt)
+	if s := run.Stacks[0]; !strings.Contains(s.Message, "R (AWS::IAM::Role) of Shop: it allows more") || namesOf(cloud.Log(), "UpdateAssumeRolePolicy") != nil {
+		t.Errorf("%+v", s)
+	}
+}
+
+// What one stack read of the store does not hide what a later one wrote there (T-292).
+func TestParameterWrittenBetweenTwoReads(t *testing.T) {
+	_, cloud := newEngine(t)
+	opt := deployAll(t.TempDir())
+	opt.StackConcurrency = 1
+	parameter := func(name, text string) string {
+		return `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "` + name + `", "Value": "` + text + `"}}`
+	}
+	writeApp(t, opt.Assembly, map[string]string{"B": parameter("/b", "one")})
+	outcomes(t, cloud, opt, result.Success)
+	writeApp(t, opt.Assembly, map[string]string{"A": parameter("/a", "{{resolve:ssm:/b}}"), "B": parameter("/b", "two"), "C": parameter("/c", "{{resolve:ssm:/b}}")})
+	outcomes(t, cloud, opt, result.Success, result.Success, result.Success)
+	if got := stored(t, cloud, "/a") + " " + stored(t, cloud, "/c"); got != "one two" {
+		t.Errorf("they read %s", got)
+	}
+}

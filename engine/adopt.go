@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -11,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // findEarlier looks for what a create of an earlier run made that never got its
@@ -51,16 +53,58 @@ func (d *deployment) findUnanswered(ctx context.Context, c *plan.Change, req *pr
 	return id
 }
 
+// leftUnder is the copy of a resource that an earlier run left to be deleted and that has the
+// name which its create is about to ask for, nil for none. Only one that is still there,
+// that no other stack names and that an update can make the wanted one counts.
+func (d *deployment) leftUnder(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved) *state.Resource {
+	for _, l := range d.creates.old {
+		row := l.Row()
+		if l.LogicalID != c.LogicalID || l.ResourceType != c.Type || l.Reason != state.LeftReplaced || l.Deleting || hasMasks(row) ||
+			!d.collides(req, row) || d.onTrial(row) || // the create of those answers with what is there
+			cmp.Or(row.ProvisionedBy, state.BySDK) != d.decisions[c.LogicalID].Route.ProvisionedBy || c.Recreate != "" {
+			continue
+		}
+		if to, err := d.decide(ctx, c, row, resolved); err != nil || to.Action == plan.Replace || to.Action == plan.MayReplace {
+			continue
+		}
+		if _, err := d.readNow(ctx, c.LogicalID, row); err != nil {
+			continue
+		}
+		if all, err := d.store.Survey(ctx); err == nil && d.namedBy(all, row) == "" {
+			return row
+		}
+	}
+	return nil
+}
+
+// collides tells whether a create asks for the name, or the identifier, of a row of its type.
+func (d *deployment) collides(req *provider.Request, row *state.Resource) bool {
+	if name := plan.PhysicalName(d.t.Name, req.LogicalID, req.Type, row.Properties); name.Value != "" {
+		return name.Value == req.Name && !name.Shared
+	}
+	typ, known := d.router.Schema(req.Type)
+	return known && len(typ.PrimaryIdentifier) > 0 && !slices.ContainsFunc(typ.PrimaryIdentifier, func(property string) bool {
+		return !row.Properties.Has(property) || !value.Equal(row.Properties.Value(property), req.Properties.Value(property))
+	})
+}
+
 // adopt records a resource that an earlier create made, and brings it to what the
-// template says. old is the row that it takes the place of, nil for a new one.
-func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, old *state.Resource, id string) error {
-	d.observe(Event{Kind: Notice, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: id, Text: "found again: an earlier create made it, and its answer was lost"})
+// template says. old is the row that it takes the place of, nil for a new one. left is
+// the row that it once had, nil when its create was never answered.
+func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, old *state.Resource, id string, left *state.Resource) error {
 	found := provider.Created{PhysicalID: id}
 	decision := d.decisions[c.LogicalID]
 	if decision.Route.ProvisionedBy == state.BySDK {
 		found.Attributes = d.router.Driver(c.Type).Known(req)
 	}
-	d.made(c, resolved, found)
+	text := "found again: an earlier create made it, and its answer was lost"
+	if left != nil {
+		text, found.Attributes = "taken again: an earlier run left this copy to be deleted", left.Attributes
+		d.change(func(r *state.Record) { r.Set(c.LogicalID, left.Clone()) })
+	} else {
+		d.made(c, resolved, found)
+	}
+	d.observe(Event{Kind: Notice, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: id, Text: text})
 	row := d.world.row(c.LogicalID)
 	update := *req
 	update.PhysicalID, update.Previous, update.Attributes = id, d.previously(row, resolved, nil), row.Attributes

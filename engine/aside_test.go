@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 )
 
 // What a killed create may have made is not forgotten when its logical id is
@@ -55,8 +56,10 @@ func TestLogicalIDThatIsAboutSomethingElse(t *testing.T) {
 			if tt.first != "" {
 				deploy(tt.first)
 			}
-			if strings.HasPrefix(tt.base, "adopt") {
-				if _, err := queues.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("Shop-X")}); err != nil {
+			entry := state.Entry{Base: tt.base, Token: tt.token, FirstSentAt: time.Now().UnixMilli()}
+			if entry.ByName() {
+				tags := map[string]string{provider.OwnerTagKey: entry.OwnerTag("7f8d7c0e-8d2f-4a9c-b5a5-3f1f1f3d2c11", "X")}
+				if _, err := queues.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("Shop-X"), Tags: tags}); err != nil {
 					t.Fatal(err)
 				}
 			} else if _, err := topics.CreateTopic(t.Context(), &sns.CreateTopicInput{Name: aws.String("former"), Tags: []snstypes.Tag{{Key: aws.String(provider.OwnerTagKey), Value: aws.String(token)}}}); err != nil {
@@ -64,7 +67,7 @@ func TestLogicalIDThatIsAboutSomethingElse(t *testing.T) {
 			}
 			cloud.S3.PutObject(bucket, shopKey+"create-tokens.json", fmt.Appendf(nil,
 				`{"ledgerVersion": 1, "nonce": "7f8d7c0e-8d2f-4a9c-b5a5-3f1f1f3d2c11", "stateRecorded": %t,
-				"sent": {"X": {"base": %q, "token": %q, "firstSentAt": %d}}}`, tt.first != "", tt.base, tt.token, time.Now().UnixMilli()))
+				"sent": {"X": {"base": %q, "token": %q, "firstSentAt": %d}}}`, tt.first != "", tt.base, tt.token, entry.FirstSentAt))
 			if tt.now == "" {
 				if run, err := e.Destroy(t.Context(), engine.DestroyOptions{Selection: sel, ResourceTimeout: time.Minute}); err != nil || run.Outcome != result.Success {
 					t.Fatalf("%v %+v", err, run)

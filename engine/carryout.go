@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 
 	"github.com/org/cdkd-action/engine/asset"
 	"github.com/org/cdkd-action/engine/routine"
@@ -160,33 +161,36 @@ func (d *deployment) fallBack(ctx context.Context, cause error) error {
 	d.change(func(*state.Record) {})
 	interrupted := errors.Is(cause, errInterrupted) || d.e.config.Window.Interrupted()
 	lost := !interrupted && d.mayBegin(ctx) != nil
+	saved := sync.OnceValue(d.saved)
+	stays := d.opt.NoRollback || d.retiring || errors.As(cause, new(*OutputsError))
+	if !interrupted && !lost {
+		reason := state.RollbackStarted
+		if stays {
+			reason = state.NoRollback
+			d.enterDue()
+		}
+		saved()
+		d.journal(reason)
+		lost = d.takenOver() // which either write may be the first to tell
+	}
 	switch {
 	case interrupted || lost:
 		d.enterDue()
 		// Saved side by side: neither waits for the other in the little time left.
-		// Whoever has the stack now goes on from the record: an entry in the journal
-		// would have their work undone with ours.
 		var wg routine.Group
-		if !lost {
-			wg.Go(func() {
-				d.early.Wait()
-				d.journal(state.Interrupted)
-			})
-		}
+		wg.Go(func() {
+			d.early.Wait()
+			d.journal(state.Interrupted)
+		})
 		wg.Go(func() { d.settleLedgerAtEnd() })
 		wg.Go(d.seal)
-		d.saved()
+		saved()
 		wg.Wait()
 		d.tellUnrecorded()
-	case d.opt.NoRollback || d.retiring || errors.As(cause, new(*OutputsError)):
-		d.enterDue()
-		d.saved()
-		d.journal(state.NoRollback)
+	case stays:
 		d.settleLedgerAtEnd()
 		d.tellUnrecorded()
 	default:
-		d.saved()
-		d.journal(state.RollbackStarted)
 		if d.undo(ctx) {
 			cause = errors.Join(errInterrupted, cause)
 		}
@@ -241,8 +245,12 @@ func (d *deployment) removeRecord(ctx context.Context, remains *state.Remains) e
 	if err := d.mayBegin(ctx); err != nil {
 		return err
 	}
-	var err error
+	gone, err := d.ledger(ctx).Remove(ctx)
+	if err != nil {
+		return err
+	}
 	if remains != nil {
+		remains.Ledger = remains.Ledger && !gone
 		err = d.place.DeleteWith(ctx, d.saver.ETag(), *remains)
 	} else {
 		err = d.place.Delete(ctx, d.saver.ETag())

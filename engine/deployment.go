@@ -153,6 +153,9 @@ func (d *deployment) stopping(atFailure bool) (stop <-chan struct{}, done func()
 		}
 		close(closed)
 	})
+	if isClosed(d.e.config.Window.Draining()) {
+		<-closed // before anything can start
+	}
 	return closed, func() {
 		d.mu.Lock()
 		d.stop, d.stopWork = nil, nil

@@ -230,6 +230,12 @@ func (e *Engine) callerIdentity(ctx context.Context) (*sts.GetCallerIdentityOutp
 }
 
 func (e *Engine) openStore(ctx context.Context) (*state.Store, error) {
+	if !state.ValidPrefix(e.config.Prefix) {
+		return nil, &InputError{
+			What: fmt.Sprintf("state-prefix %q is not one that a stack can be kept under", e.config.Prefix),
+			Next: "give one of at most 1,024 characters, without control characters and angle brackets",
+		}
+	}
 	choice, err := state.Resolve(ctx, e.config.AWS, e.config.Bucket, e.account)
 	if err != nil {
 		return nil, err

@@ -243,7 +243,10 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		return id != "" && !sameCopy(old, rowOf(c.Type, id, resolved.Stored.(*value.Object)))
 	} // the old one may have the same key
 	if another(id) {
-		return d.adopt(ctx, c, req, resolved, old, id)
+		return d.adopt(ctx, c, req, resolved, old, id, nil)
+	}
+	if left := d.leftUnder(ctx, c, req, resolved); left != nil {
+		return d.adopt(ctx, c, req, resolved, old, left.PhysicalID, left)
 	}
 	if err := d.undoEarlierHalf(ctx, c); err != nil {
 		return d.fail(c, "", err)
@@ -287,7 +290,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	if err != nil && made.PhysicalID == "" {
 		if id := d.findUnanswered(ctx, c, req, err); another(id) {
 			d.arrive(f, nil)
-			return d.adopt(ctx, c, req, resolved, old, id)
+			return d.adopt(ctx, c, req, resolved, old, id, nil)
 		}
 	}
 	d.arrive(f, err)

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -50,6 +51,9 @@ func TestNewCopyOfAKilledRollbackIsNotForgotten(t *testing.T) {
 	revive := s.kill(1, true, func(r *http.Request) bool { return strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DeleteParameter") })
 	s.run().deployWith(engine.DeployOptions{})
 	revive()
+	ended := fmt.Sprintf(`{"abandonedAt": %d,`, time.Now().UnixMilli()) // as the post step notes it
+	s.S3.PutObject(bucket, slowKey+"create-tokens.json", []byte(strings.Replace(s.object(slowKey+"create-tokens.json"), "{", ended, 1)))
+	s.age(time.Hour)
 	s.want(s.run().destroy(), result.Success)
 	if n := s.count("DeleteTopic"); n != 2 {
 		t.Errorf("%d of two topics were deleted\n%s", n, s.log.String())
@@ -109,5 +113,36 @@ func TestRollbackKeepsTheFirstCopy(t *testing.T) {
 	topics := answered(sns.NewFromConfig(s.Config()).ListTopics(t.Context(), nil)).Topics
 	if !slices.ContainsFunc(topics, func(topic types.Topic) bool { return strings.HasSuffix(*topic.TopicArn, ":old") }) {
 		t.Error(s.log.String())
+	}
+}
+
+// Where a create is refused for a name that is taken, the copy that has it is taken again (P-13).
+func TestReplacementBackToACopyThatWasLeft(t *testing.T) {
+	for typ, properties := range map[string]string{
+		"AWS::Athena::WorkGroup": `"Name": "old"`,
+		"AWS::IAM::Role": `"RoleName": "old", "AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [
+			{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}`,
+	} {
+		t.Run(typ, func(t *testing.T) {
+			s := startSlow(t, `{"Resources": {"R": {"Type": "`+typ+`", "Properties": {"Description": "one", `+properties+`}},
+				"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/user", "Value": {"Ref": "R"}}}}}`)
+			s.finish()
+			s.want(s.run().deploy(), result.Success)
+			s.edit(`"old"`, `"new"`)
+			s.AddFault(sandbox.Fault{Action: "PutParameter", Count: 1, Code: "ValidationException"})
+			s.want(s.run().deploy(), result.Failed)
+
+			s.edit(`"new"`, `"old"`)
+			s.edit(`"one"`, `"two"`)
+			s.ClearLog()
+			s.want(s.run().deploy(), result.Success)
+			sent := func(actions ...string) int { return s.count(actions[0]) + s.count(actions[1]) }
+			if sent("CreateResource", "CreateRole") != 0 || sent("UpdateResource", "UpdateRole") != 1 || sent("DeleteResource", "DeleteRole") != 1 ||
+				recordOf(t, s.Sandbox, slowKey).Row("R").PhysicalID != "old" || stored(t, s.Sandbox, "/user") != "old" {
+				t.Error(s.log.String())
+			}
+			s.wantSettled()
+			s.want(s.run().deploy(), result.NoChange)
+		})
 	}
 }

@@ -25,7 +25,8 @@ func (n *needs) handlers(ctx context.Context, region string, types map[string]bo
 	if len(types) == 0 || n.opt.For == permission.Plan || n.opt.For == permission.Export {
 		return
 	}
-	api := []string{"cloudformation:DeleteResource", "cloudformation:GetResource", "cloudformation:GetResourceRequestStatus", "cloudformation:CancelResourceRequest"}
+	api := []string{"cloudformation:DeleteResource", "cloudformation:GetResource", "cloudformation:GetResourceRequestStatus", "cloudformation:CancelResourceRequest",
+		"cloudformation:ListResourceRequests"}
 	operations := []string{"read", "delete"}
 	if n.opt.For == permission.Import || n.opt.For == permission.Drift {
 		api, operations = []string{"cloudformation:GetResource"}, []string{"read"}

@@ -165,7 +165,7 @@ type difference struct {
 func (d *deployment) unwritten() map[string]difference {
 	written := d.saver.Written()
 	made, changed, deleted := "once the record can be saved, deploy again: what can be found is found again; delete the rest by hand",
-		"once the record can be saved, deploy again", "once the record can be saved, roll back or destroy: both take off the record what is gone"
+		"once the record can be saved, deploy again", "once the record can be saved, run the same command again: it takes off the record what is gone"
 	if d.takenOver() {
 		made = "the record is another run's now: deploy again, and import or delete by hand what that does not find"
 		changed = "the record is another run's now, and a deploy compares with that: deploy to settle what is open; then drift tells what AWS has, and drift with revert puts it right"

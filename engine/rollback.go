@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/result"
@@ -20,14 +21,18 @@ func (d *deployment) segment(reason state.Reason) *state.Segment {
 }
 
 // journal writes this run's segment. Without it nothing can be rolled back
-// later, which is said loudly, and changes nothing else.
+// later, which is said loudly, and changes nothing else. A run that was taken over
+// writes none: it would have the work of who has the stack now undone with its own.
 func (d *deployment) journal(reason state.Reason) {
 	d.journaling.Lock() // one after the other: the last one counts
 	defer d.journaling.Unlock()
+	if d.takenOver() {
+		return
+	}
 	ctx, cancel := d.e.config.Window.Cleanup(journalLimit)
 	defer cancel()
 	d.journaled = true
-	if err := d.place.AppendSegment(ctx, d.segment(reason)); err != nil {
+	if err := d.lock.AppendSegment(ctx, d.segment(reason)); err != nil && !errors.Is(err, state.ErrLost) {
 		d.warn("%v: what this run did cannot be rolled back later", err)
 	}
 }
@@ -49,7 +54,7 @@ func (d *deployment) undo(ctx context.Context) (stopped bool) {
 	d.change(func(*state.Record) {})
 	if d.saved() != nil || !u.clean() || d.res.RollbackIncomplete {
 		d.res.RollbackIncomplete = true
-		if (len(left) < len(d.completed) || len(d.failed) < failed) && !isClosed(d.lock.Lost()) {
+		if len(left) < len(d.completed) || len(d.failed) < failed {
 			d.completed = left
 			d.journal(state.RollbackStarted)
 		}
@@ -79,9 +84,20 @@ func (d *deployment) undo(ctx context.Context) (stopped bool) {
 		d.warn("%v", err)
 	}
 	if !vacant {
+		d.tellUncertain()
 		d.settleLedgerAtEnd()
 	}
 	return false
+}
+
+// tellUncertain names the creates of which a rollback cannot know whether they made something.
+func (d *deployment) tellUncertain() {
+	for _, op := range d.failed {
+		if op.ChangeType == state.OpCreate && op.PhysicalID == "" && slices.Contains(d.uncertain, op.LogicalID) {
+			d.unaddressed(op.LogicalID, op.ResourceType, "", "its create had no clear answer, so it may exist although the rest was rolled back",
+				"nothing: the next deploy or destroy looks for it, and goes on with it or deletes it")
+		}
+	}
 }
 
 // begin tells that a rollback is under way; the function that it returns tells

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,7 +29,7 @@ type Scrubbed struct {
 	state.Ref
 	Found    []string // where a secret stood in clear, and is an expression or a mask now
 	Keys     []string // where the name of a member holds one, which is not renamed
-	Versions int      // earlier versions of the record, the journal and what is open that hold one
+	Versions int      // earlier versions of the record, the journal and what is open that hold one, and answers of handlers
 	Recorded bool     // something is
 	Err      error    // why nothing of it was done, or not all
 }
@@ -79,6 +80,7 @@ type scrubbing struct {
 	texts   map[string]template.Resolved // by logical id
 	written map[string]*value.Object     // properties as the template has them, by logical id
 	outputs map[string]template.Resolved // by name, and by that of the export
+	answers state.Answers                // that a killed run left, with secrets
 	masked  []string                     // what stood where a mask is now
 }
 
@@ -207,7 +209,7 @@ func (s *scrubbing) run(ctx context.Context, opt ScrubOptions) error {
 	}
 	purge := func(ctx context.Context) {
 		versions = nil // those that could not be looked at go, too
-		if err := d.place.PurgeVersions(ctx); err != nil {
+		if err := errors.Join(d.place.PurgeVersions(ctx), d.place.RemoveAnswers(ctx, s.answers)); err != nil {
 			versions = fmt.Errorf("earlier versions that hold a secret stay in the bucket: %w", err)
 		}
 	}
@@ -275,9 +277,14 @@ func (s *scrubbing) index(ctx context.Context, clean *state.Record, write bool) 
 	return exports.Update(ctx, s.Stack, clean)
 }
 
-// earlierVersions counts those that hold a secret: of the index too, if an output is one.
+// earlierVersions counts those that hold a secret: of the index too, if an output is one,
+// and of the answers of handlers, if the stack has any.
 func (s *scrubbing) earlierVersions(ctx context.Context) (int, error) {
 	n, err := s.d.place.EarlierVersions(ctx, s.holds)
+	if err == nil && slices.ContainsFunc(s.d.scope.Resources(), func(r *template.Resource) bool { return isCustom(r.Type) }) {
+		s.answers, err = s.d.place.LeftAnswers(ctx, s.answersSecret)
+		n += len(s.answers)
+	}
 	for _, o := range s.outputs {
 		if err == nil && !value.Equal(o.Clear, o.Stored) {
 			more, err := s.d.place.EarlierIndexes(ctx, s.holds)
@@ -285,6 +292,13 @@ func (s *scrubbing) earlierVersions(ctx context.Context) (int, error) {
 		}
 	}
 	return n, err
+}
+
+// answersSecret tells whether a body is an answer to this stack that holds a secret.
+func (s *scrubbing) answersSecret(body []byte) bool {
+	answer, _ := value.ParseObject(body)
+	noEcho, _ := value.Text(answer.Value("NoEcho"))
+	return answer.String("StackId") == s.d.stackID && (noEcho == "true" || s.d.e.config.Secrets.Contains(string(body)))
 }
 
 // holds tells whether a secret stands in a body where it would be taken out. What

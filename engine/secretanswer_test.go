@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"strings"
 	"sync"
 	"testing"
@@ -140,5 +141,36 @@ func TestUpdateBesideASecretThatCannotChange(t *testing.T) {
 		if s.Outcome != result.Success && !(s.RolledBack && s.Failures[0].LogicalID == "Bad") {
 			t.Fatalf("%s days: %+v %+v", days, s.Failures, s.Unaddressed)
 		}
+	}
+}
+
+// A run that is killed before it deletes an answer leaves it to scrub (S-19, S-162).
+func TestScrubFindsAnAnswerThatWasLeft(t *testing.T) {
+	e, cloud := newEngine(t)
+	var stackID any
+	cloud.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		stackID = event["StackId"]
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing", "NoEcho": true}, nil
+	})
+	makeFunction(t, cloud, "handler")
+	opt := deployAll(t.TempDir())
+	writeApp(t, opt.Assembly, map[string]string{"Shop": `"T": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler"}}`})
+	outcomes(t, cloud, opt, result.Success)
+	cloud.S3.PutObject(bucket, "custom-resource-responses/left.json", fmt.Appendf(nil, `{"StackId": %q, "NoEcho": true, "Data": {"Key": "made-secret-value"}}`, stackID))
+	const others = "custom-resource-responses/others.json"
+	cloud.S3.PutObject(bucket, others, fmt.Appendf(nil, `{"StackId": "%s2", "NoEcho": true}`, stackID))
+	for i, want := range []int{1, 1, 0} {
+		done, err := e.Scrub(t.Context(), engine.ScrubOptions{Selection: opt.Selection, DryRun: i != 1})
+		if err != nil || done[0].Err != nil || done[0].Versions != want {
+			t.Fatalf("round %d: %v %+v", i, err, done)
+		}
+	}
+	for _, o := range cloud.S3.Objects(bucket) {
+		if bytes.Contains(o.Body, []byte("made-secret-value")) {
+			t.Errorf("%s holds it", o.Key)
+		}
+	}
+	if _, there := cloud.S3.Object(bucket, others); !there {
+		t.Error("the answer to another stack is gone")
 	}
 }

@@ -178,6 +178,10 @@ func (s *settler) lookDeleted(ctx context.Context, op state.OpenOperation, row *
 				return false, "", err
 			}
 		}
+	} else if err := s.cloudControl.AwaitDelete(ctx, req); is[*cloudcontrol.OpenError](err) {
+		return false, "", err
+	} else if err != nil {
+		return false, "", &unreadError{fmt.Errorf("whether it is being deleted could not be told: %w", err)}
 	}
 	err = s.read(ctx, row, req)
 	if err != nil && !errors.Is(err, provider.ErrNotFound) {

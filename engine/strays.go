@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -84,7 +86,33 @@ func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) []string {
 		err := d.creates.ledger.Err()
 		d.unaddressed("", "", "", "what earlier runs may have made that is not recorded cannot be told: "+err.Error(), Remedy(err))
 	}
-	for _, id := range d.strays() {
+	expected := d.lookForStrays(ctx, d.strays(), takenDown)
+	if takenDown && expected != nil { // with the ledger goes what they would be found by
+		if d.awaitArrival(ctx, expected) == nil {
+			d.lookForStrays(ctx, expected, takenDown)
+			return d.found
+		}
+		for _, id := range expected {
+			d.unaddressed(id, d.creates.open[id].Type(), "", "an earlier run began to create it, and it may still arrive", "run the same command again")
+		}
+	}
+	return d.found
+}
+
+// awaitArrival waits until what creates of an earlier run made would be seen.
+func (d *deployment) awaitArrival(ctx context.Context, ids []string) error {
+	var left time.Duration
+	for _, id := range ids {
+		left = max(left, d.untilSeen(d.creates.open[id]))
+	}
+	d.observe(Event{Kind: Notice, Text: fmt.Sprintf("an earlier run may have sent creates of which nothing is there (%s): as they may still arrive, they are looked for again at %s",
+		strings.Join(ids, ", "), now().Add(left).UTC().Format(time.TimeOnly+" UTC"))})
+	return provider.Sleep(ctx, d.e.config.Window.Draining(), left)
+}
+
+// lookForStrays returns those of which nothing is there, and something may still arrive.
+func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown bool) (expected []string) {
+	for _, id := range ids {
 		entry := d.creates.open[id]
 		stray, err := d.findStray(ctx, id, entry)
 		physicalID := stray.physicalID
@@ -115,11 +143,13 @@ func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) []string {
 			})
 			d.forgetStray(id)
 			d.found = append(d.found, id)
-		case d.longAgo(entry):
+		case d.untilSeen(entry) <= 0:
 			d.forgetStray(id) // it made nothing
+		case !stray.taken && !slices.Contains(parts, entry.Type()) && !d.stillOpen()[id]: // what is open keeps the ledger by itself
+			expected = append(expected, id)
 		}
 	}
-	return d.found
+	return expected
 }
 
 // forgetStray takes a create out of the ledger at the end of this run.
@@ -129,16 +159,20 @@ func (d *deployment) forgetStray(id string) {
 	d.creates.fates[id] = state.FateOver
 }
 
-// longAgo tells whether what a create made would be seen by now.
-func (d *deployment) longAgo(entry state.Entry) bool {
+// untilSeen is how long it may still take until what a create made is seen. Its run had
+// ended when this one got the lock, at the latest.
+func (d *deployment) untilSeen(entry state.Entry) time.Duration {
+	if d.lock.TookOver != nil {
+		return 0 // which takes longer
+	}
 	ended := d.creates.ledger.Abandoned()
 	if entry.FailedAt > 0 {
 		ended = time.UnixMilli(entry.FailedAt)
 	}
-	if ended.IsZero() {
-		return d.lock.TookOver != nil // which takes longer
+	if locked := d.lock.Record().Acquired; ended.UnixMilli() < entry.FirstSentAt || ended.After(locked) { // not known, or only a bound
+		ended = locked
 	}
-	return now().Sub(ended) >= lateArrival
+	return lateArrival - now().Sub(ended)
 }
 
 // A traced create is what could be told of one that nothing names.
@@ -146,6 +180,7 @@ type traced struct {
 	physicalID string        // "": there is nothing, if looked
 	properties *value.Object // as far as the template tells them
 	looked     bool          // false: nothing tells whether it exists
+	taken      bool          // its name is another's, so that it can make nothing
 }
 
 // named says what is known of a create that could not be found.
@@ -194,6 +229,12 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	req.Properties, req.OwnerTag = properties, entry.OwnerTag(d.creates.ledger.Nonce(), id)
 	if driver == nil {
 		found.physicalID, found.looked, err = d.findOwned(ctx, req)
+		if err == nil && found.looked && found.physicalID == "" { // one that is under way need not be listed yet
+			var waited bool
+			if waited, err = d.cloudControl.AwaitCreates(ctx, req); waited && err == nil {
+				found.physicalID, found.looked, err = d.findOwned(ctx, req)
+			}
+		}
 		return found, err
 	}
 	res := driver.Resource()
@@ -208,8 +249,10 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 			LogicalID: id, Type: typ, Name: entry.Token,
 			PhysicalID: held.PhysicalID, Created: held.Created, OwnerTag: held.Tags[provider.OwnerTagKey],
 		})
+		sent := authorship.Create{Sent: time.UnixMilli(entry.FirstSentAt), Tag: req.OwnerTag, Untagged: d.e.config.NoOwnerTag || req.OwnerTag == ""}
+		found.taken = true
 		switch {
-		case verdict.Proof == state.ProvedByTag, verdict.Proof == state.ProvedByIntent && !held.Created.IsZero():
+		case verdict.Proof == state.ProvedByTag, verdict.Proof == state.ProvedByIntent && authorship.Doubt(sent, held) == "":
 			found.physicalID = held.PhysicalID
 		case verdict.Proof == state.ProvedByIntent: // to take it back, not to delete it
 			return traced{properties: properties}, fmt.Errorf("%s has its name, and nothing proves that the create made it", held.PhysicalID)
@@ -231,7 +274,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 		err = provider.ErrUntagged
 	case res.Lookup != nil && req.Name != "":
 		held, lookupErr := driver.Lookup(ctx, req)
-		if err = lookupErr; held != nil && held.Tags[provider.OwnerTagKey] == req.OwnerTag {
+		if err, found.taken = lookupErr, held != nil; held != nil && held.Tags[provider.OwnerTagKey] == req.OwnerTag {
 			found.physicalID = held.PhysicalID
 		}
 	default:

@@ -19,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -29,16 +30,23 @@ func TestDestroyTakesWhatADeadDeployMade(t *testing.T) {
 	for name, tt := range map[string]struct {
 		record []byte
 		sent   time.Duration // when the dead deploy began to create, from now
-		gone   bool
+		gone   bool          // and it has the tag of that create
+		want   result.Outcome
 	}{
-		"beside what is recorded":             {shop("P"), 0, true},
-		"nothing is recorded":                 {nil, 0, true},
-		"there before that deploy: another's": {shop("P"), time.Hour, false},
+		"beside what is recorded":             {shop("P"), 0, true, result.Success},
+		"nothing is recorded":                 {nil, 0, true, result.Success},
+		"there before that deploy: another's": {shop("P"), time.Hour, false, result.Success},
+		"made in time, without the tag":       {shop("P"), 0, false, result.Partial},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, cloud := newEngine(t)
 			queues := sqs.NewFromConfig(cloud.Config())
-			if _, err := queues.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("Shop-Q")}); err != nil {
+			entry := state.Entry{Base: "adopt-by-name:AWS::SQS::Queue", Token: "Shop-Q", FirstSentAt: time.Now().Add(tt.sent).UnixMilli()}
+			tags := map[string]string{"team": "another"}
+			if tt.gone {
+				tags[provider.OwnerTagKey] = entry.OwnerTag("n", "Q")
+			}
+			if _, err := queues.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("Shop-Q"), Tags: tags}); err != nil {
 				t.Fatal(err)
 			}
 			if tt.record != nil {
@@ -46,14 +54,14 @@ func TestDestroyTakesWhatADeadDeployMade(t *testing.T) {
 			}
 			cloud.S3.PutObject(bucket, shopKey+"create-tokens.json", fmt.Appendf(nil,
 				`{"ledgerVersion": 1, "nonce": "n", "sent": {"Q": {"base": "adopt-by-name:AWS::SQS::Queue", "token": "Shop-Q", "firstSentAt": %d}}}`,
-				time.Now().Add(tt.sent).UnixMilli()))
+				entry.FirstSentAt))
 			dir := t.TempDir()
 			writeApp(t, dir, map[string]string{"Shop": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "x"}}`})
 			run, err := e.Destroy(t.Context(), engine.DestroyOptions{
 				Selection:       engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}},
 				ResourceTimeout: time.Minute, Concurrency: 10, StackConcurrency: 1,
 			})
-			if err != nil || run.Outcome != result.Success {
+			if err != nil || run.Outcome != tt.want {
 				t.Fatalf("%s %s %v", run.Outcome, run.Stacks[0].Message, err)
 			}
 			left, err := queues.ListQueues(t.Context(), &sqs.ListQueuesInput{})
@@ -64,7 +72,7 @@ func TestDestroyTakesWhatADeadDeployMade(t *testing.T) {
 				t.Errorf("the queue is gone: %t, want %t", gone, tt.gone)
 			}
 			for _, o := range cloud.S3.Objects(bucket) {
-				if strings.HasSuffix(o.Key, "/state.json") || strings.HasSuffix(o.Key, "/create-tokens.json") || strings.HasSuffix(o.Key, "/lock.json") {
+				if tt.want == result.Success && (strings.HasSuffix(o.Key, "/state.json") || strings.HasSuffix(o.Key, "/create-tokens.json")) || strings.HasSuffix(o.Key, "/lock.json") {
 					t.Errorf("%s is left: %s", o.Key, o.Body)
 				}
 			}
@@ -161,7 +169,7 @@ func TestDestroyTakesWhatAKilledCreateTagged(t *testing.T) {
 					t.Fatal(err)
 				}
 				cloud.S3.PutObject(bucket, shopKey+"create-tokens.json", fmt.Appendf(nil,
-					`{"ledgerVersion": 1, "nonce": "n", "sent": {"X": {"base": "create:%s", "token": "%s", "firstSentAt": %d}}}`, typ, token, time.Now().UnixMilli()))
+					`{"ledgerVersion": 1, "nonce": "n", "sent": {"X": {"base": "create:%s", "token": "%s", "firstSentAt": %d}}, "abandonedAt": %[3]d}`, typ, token, time.Now().Add(-time.Hour).UnixMilli()))
 				dir := t.TempDir()
 				writeApp(t, dir, map[string]string{"Shop": fmt.Sprintf(`"X": {"Type": %q, "Properties": %s}`, typ, declared)})
 				run, err := e.Destroy(t.Context(), engine.DestroyOptions{

@@ -110,6 +110,8 @@ func (w *world) usable(ctx context.Context, logicalID string, row *state.Resourc
 		how := "it can be used again after the resource was updated"
 		if row.ResourceType == "AWS::IAM::AccessKey" {
 			how = "AWS tells it only of a new key, for which raise Serial; where the user has two keys already, look which is in use and delete the other first"
+		} else if isCustom(row.ResourceType) {
+			how += ", or made again by a deploy with recreate: " + logicalID
 		} else if row.ResourceType == nestedType {
 			how = "it is known only to a deploy that makes the secret in that stack anew, or is given it"
 		}

@@ -176,25 +176,33 @@ func (k *Stack) earlierVersions(ctx context.Context, key string, wanted func(bod
 	if err != nil {
 		return 0, err
 	}
-	errs, counted := make([]error, len(versions)), make([]int, len(versions))
+	for i := range versions {
+		versions[i].Key = &key // the listing has it encoded
+	}
+	found, err := k.store.holding(ctx, versions, wanted)
+	return len(found), err
+}
+
+// holding reads versions, and returns those that wanted says yes to.
+func (s *Store) holding(ctx context.Context, versions []types.ObjectVersion, wanted func(body []byte) bool) (found []types.ObjectIdentifier, err error) {
+	errs, holds := make([]error, len(versions)), make([]bool, len(versions))
 	parallel(len(versions), func(i int) {
-		out, err := k.store.client.GetObject(ctx, &s3.GetObjectInput{Bucket: &k.store.bucket, Key: &key, VersionId: versions[i].VersionId})
+		v := versions[i]
+		out, err := s.client.GetObject(ctx, &s3.GetObjectInput{Bucket: &s.bucket, Key: v.Key, VersionId: v.VersionId})
 		var body []byte
 		if err == nil {
 			body, err = readAll(out.Body)
 		}
-		if err != nil {
-			// One that went since it was listed holds nothing any more.
-			if err = k.store.failed("read an earlier version of", key, "s3:GetObjectVersion", Absent, err); !errors.Is(err, errAbsent) {
-				errs[i] = err
-			}
-		} else if wanted(body) {
-			counted[i] = 1
+		if err == nil {
+			holds[i] = wanted(body)
+		} else if err = s.failed("read an earlier version of", *v.Key, "s3:GetObjectVersion", Absent, err); !errors.Is(err, errAbsent) {
+			errs[i] = err // one that went since it was listed holds nothing any more
 		}
 	})
-	n := 0
-	for _, c := range counted {
-		n += c
+	for i, v := range versions {
+		if holds[i] {
+			found = append(found, types.ObjectIdentifier{Key: v.Key, VersionId: v.VersionId})
+		}
 	}
-	return n, errors.Join(errs...)
+	return found, errors.Join(errs...)
 }

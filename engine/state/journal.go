@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -192,10 +194,36 @@ func (k *Stack) WriteJournal(ctx context.Context, j *Journal) error {
 // stack is nested and may have changed in its outputs only. A journal that
 // cannot be read is never overwritten.
 func (k *Stack) AppendSegment(ctx context.Context, g *Segment) error {
-	if len(g.Operations) == 0 && len(g.Failed) == 0 && g.Reason != PendingParent {
+	return k.appendSegment(ctx, g, func() bool { return true })
+}
+
+// AppendSegment is that of the stack, by a run that may have been taken over without
+// knowing it. Only the lock guards the journal, so it is looked at while the journal is
+// read. The error is ErrLost when it is another's.
+func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
+	if !g.tells() {
 		return nil
 	}
-	return k.changeJournal(ctx, func(j *Journal) bool { j.Put(g); return true })
+	var wg routine.Group
+	var lost error
+	wg.Go(func() { lost = l.verify(ctx) })
+	err := l.stack.appendSegment(ctx, g, func() bool {
+		wg.Wait()
+		return lost == nil
+	})
+	wg.Wait()
+	return cmp.Or(lost, err)
+}
+
+func (k *Stack) appendSegment(ctx context.Context, g *Segment, may func() bool) error {
+	if !g.tells() {
+		return nil
+	}
+	return k.changeJournal(ctx, func(j *Journal) bool { j.Put(g); return may() })
+}
+
+func (g *Segment) tells() bool {
+	return len(g.Operations) > 0 || len(g.Failed) > 0 || g.Reason == PendingParent
 }
 
 // PopSegment removes a run's segment from the journal.

@@ -62,6 +62,20 @@ func (l *Ledger) Untag() { l.untagged = true }
 // End returns when nothing is being written. What is when ctx ends is called off.
 func (l *Ledger) End(ctx context.Context) { l.series.end(ctx) }
 
+// Remove deletes the ledger if it is as this run knows it. Where another run has taken the
+// stack over and written to it, the error is a *ConflictError. gone is false for one that
+// this run has not seen, or could not read.
+func (l *Ledger) Remove(ctx context.Context) (gone bool, err error) {
+	if l.unusable != nil {
+		return false, nil
+	}
+	err = l.series.changeAfter(ctx, 0, func(d *ledgerDoc) bool {
+		d.removed = d.there
+		return d.there
+	})
+	return l.series.current().removed, l.stack.deleting(err)
+}
+
 // readLedger returns nil when there is no ledger.
 func (k *Stack) readLedger(ctx context.Context) (*ledgerDoc, ETag, error) {
 	key := k.key(ledgerName)

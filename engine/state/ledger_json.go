@@ -12,9 +12,12 @@ import (
 
 const ledgerVersion = 1
 
-// calledKey ends the key of what says the name of an entry beside it. That is an
-// entry by its members, for readers that know no other; its token is the name.
-const calledKey = "@name"
+// What an entry has no member for stands beside it, under its key with an ending. That is
+// an entry by its members, for readers that know no other.
+const (
+	calledKey = "@name" // its token is the name
+	retainKey = "@retain"
+)
 
 // An Entry is one create that a ledger vouches for: it was about to be sent.
 type Entry struct {
@@ -37,16 +40,16 @@ type ledgerDoc struct {
 
 	read *value.Object
 
-	// Not written: whether the object exists, and which entries this run made.
-	there bool
-	fresh map[string]bool
+	// Not written: whether the object exists, or is to go, and which entries this run made.
+	there, removed bool
+	fresh          map[string]bool
 }
 
 func newLedgerDoc() *ledgerDoc {
 	return &ledgerDoc{nonce: uuid.NewString(), sent: map[string]Entry{}, fresh: map[string]bool{}}
 }
 
-func (d *ledgerDoc) empty() bool { return false }
+func (d *ledgerDoc) empty() bool { return d.removed }
 
 func (d *ledgerDoc) clone() *ledgerDoc {
 	c := *d
@@ -75,21 +78,20 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 	if o.Value("sent") == nil {
 		in.bad("sent", "an object")
 	}
-	called := map[string]Entry{}
-	for key, v := range in.object("sent").All() {
+	sent := in.object("sent")
+	for key, v := range sent.All() {
 		e, ok := parseEntry(v)
-		if id, isName := strings.CutSuffix(key, calledKey); ok && isName {
-			called[id] = e
-		} else if ok {
-			d.sent[key] = e
+		if !ok || strings.HasSuffix(key, calledKey) || strings.HasSuffix(key, retainKey) {
+			continue
 		}
-	}
-	for id, name := range called {
-		// An entry that was written anew since says nothing about its name.
-		if e, ok := d.sent[id]; ok && e.Base == name.Base && e.FirstSentAt == name.FirstSentAt {
-			e.Called = name.Token
-			d.sent[id] = e
+		beside := func(ending string) string {
+			if b, ok := parseEntry(sent.Value(key + ending)); ok && b.Base == e.Base && b.FirstSentAt == e.FirstSentAt {
+				return b.Token
+			}
+			return "" // also of an entry that was written anew since
 		}
+		e.Called, e.Retain = beside(calledKey), beside(retainKey) != ""
+		d.sent[key] = e
 	}
 	if d.abandonedAt = in.time("abandonedAt"); o.Has("abandonedAt") && d.abandonedAt <= 0 {
 		in.bad("abandonedAt", "a time")
@@ -115,7 +117,7 @@ func parseEntry(v any) (Entry, bool) {
 	}
 	var problems []string
 	in := reader{o, "", &problems}
-	e := Entry{Base: in.text("base"), Token: in.text("token"), FirstSentAt: in.time("firstSentAt"), FailedAt: in.time("failedAt"), Retain: in.flag("retain"), read: o}
+	e := Entry{Base: in.text("base"), Token: in.text("token"), FirstSentAt: in.time("firstSentAt"), FailedAt: in.time("failedAt"), read: o}
 	if o.Has("failedAt") && e.FailedAt <= 0 {
 		return Entry{}, false // it would license more without
 	}
@@ -137,6 +139,9 @@ func (d *ledgerDoc) marshal() ([]byte, error) {
 		if e.Called != "" {
 			sent.Set(id+calledKey, Entry{Base: e.Base, Token: e.Called, FirstSentAt: e.FirstSentAt}.object())
 		}
+		if e.Retain {
+			sent.Set(id+retainKey, Entry{Base: e.Base, Token: e.Token, FirstSentAt: e.FirstSentAt}.object())
+		}
 	}
 	w.o.Set("sent", sent)
 	w.put("stateRecorded", true, d.recorded)
@@ -150,6 +155,5 @@ func (e Entry) object() *value.Object {
 	w.o.Set("token", e.Token)
 	w.o.Set("firstSentAt", value.Int(e.FirstSentAt))
 	w.put("failedAt", value.Int(e.FailedAt), e.FailedAt > 0)
-	w.flag("retain", e.Retain)
 	return w.o
 }

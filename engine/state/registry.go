@@ -34,6 +34,12 @@ func (k *Stack) Registry() *Registry {
 	return &Registry{stack: k, key: registryFolder + k.Region + "/" + k.Name + ".json"}
 }
 
+// ValidPrefix tells whether a marker can name a prefix: it has at most 1,024 characters,
+// and neither control characters nor angle brackets.
+func ValidPrefix(prefix string) bool {
+	return len([]rune(prefix)) <= 1024 && !strings.ContainsFunc(prefix, unprintable)
+}
+
 // parseMarker returns the prefix that a marker names.
 func parseMarker(key string, b []byte) (prefix string, err error) {
 	const hint = "restore an earlier version of the object, or remove it when the stack is kept under one prefix only"
@@ -45,7 +51,7 @@ func parseMarker(key string, b []byte) (prefix string, err error) {
 		return "", err
 	}
 	prefix, ok := o.Value("prefix").(string)
-	if !ok || len([]rune(prefix)) > 1024 || strings.ContainsFunc(prefix, unprintable) {
+	if !ok || !ValidPrefix(prefix) {
 		return "", &MalformedError{Key: key, Hint: hint, Problems: []string{"prefix is not one that a stack can be kept under"}}
 	}
 	return prefix, nil

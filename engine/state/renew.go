@@ -187,9 +187,23 @@ func (l *Lock) renewOnce(ctx context.Context) error {
 // loose notes that the lock is not ours to delete any more.
 func (l *Lock) loose() {
 	l.mu.Lock()
-	l.gone = true
-	l.mu.Unlock()
-	close(l.lost)
+	defer l.mu.Unlock()
+	if !l.gone {
+		l.gone = true
+		close(l.lost)
+	}
+}
+
+// verify reads the lock, and is ErrLost when it is not this one any more. One that cannot
+// be read is taken for held.
+func (l *Lock) verify(ctx context.Context) error {
+	found, _, err := l.stack.peek(ctx)
+	if own := l.Record(); err != nil || found != nil && found.Owner == own.Owner && found.Acquired.Equal(own.Acquired) {
+		return nil
+	}
+	l.taken(found)
+	l.loose()
+	return ErrLost
 }
 
 // taken says who has the lock now.

@@ -169,7 +169,7 @@ func (j *Journal) owns() bool {
 // Reserved tells whether a folder beside those of the stacks has the name.
 func Reserved(name string) bool {
 	switch name {
-	case "_cdkd-registry", "_index", "cdkd-bootstrap", "custom-resource-responses":
+	case "_cdkd-registry", "_index", "cdkd-bootstrap", answersFolder:
 		return true
 	}
 	return false

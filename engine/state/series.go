@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"sync"
 	"time"
@@ -238,7 +239,7 @@ func (s *series[D]) send(next D, body []byte, etag ETag) (ETag, error) {
 	if errors.Is(err, errAbsent) {
 		err = nil
 	}
-	if err == nil {
+	if err == nil && slices.Contains(withProperties[:], path.Base(s.key)) {
 		s.store.Purge(s.writing, s.key)
 	}
 	return Absent, err

@@ -38,7 +38,7 @@ var families = []*family{
 		"ledgerVersion": must(whole(1, 1)), "nonce": must(filled), "stateRecorded": opt(yes), "abandonedAt": opt(millis),
 		"sent": must(each(members(map[string]member{
 			"base": must(matching(`(?:adopt-by-name|create):.+|replace:.+:[0-9a-f]{8}`)), "token": must(filled),
-			"firstSentAt": must(millis), "failedAt": opt(millis), "retain": opt(boolean),
+			"firstSentAt": must(millis), "failedAt": opt(millis),
 		}))),
 	})},
 	{key: of(`retained\.json`), contentType: typeJSON, shape: members(map[string]member{

@@ -1,0 +1,58 @@
+package engine_test
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// A run that was taken over learns of it only by its next request on the bucket. It leaves
+// alone what only the lock guards (S-110, S-232, S-430).
+
+const displacedTemplate = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
+	"Name": {"Type": "AWS::SSM::Parameter", "DependsOn": "Topic", "Properties": {"Type": "String", "Value": "v"}}}}`
+
+func TestDisplacedDeployWritesNoJournal(t *testing.T) {
+	for _, end := range []string{"it fails", "it is cancelled"} {
+		t.Run(end, func(t *testing.T) {
+			s := startSlow(t, displacedTemplate)
+			held := s.AddFault(sandbox.Fault{Action: "PutParameter", Hold: true, Count: 1, Code: "ValidationException"})
+			first, done := s.run(), make(chan *result.Stack, 1)
+			go func() { done <- first.deployWith(engine.DeployOptions{}) }()
+			s.await("PutParameter")
+			answered(s.Await(t.Context(), 1, func(r sandbox.Request) bool {
+				return r.Action == "PutObject" && strings.HasSuffix(r.Resource, "/state.json") && r.State == sandbox.Done
+			}))
+			s.forget("lock.json")
+			if end == "it is cancelled" {
+				first.signals <- syscall.SIGINT
+				<-first.window.Draining()
+			}
+			s.Release(held)
+			st := <-done
+			if _, there := s.S3.Object(bucket, slowKey+"rollback-journal.json"); there || s.count("DeleteTopic") > 0 || strings.Contains(fmt.Sprint(st.Unaddressed), "roll the stack back") {
+				t.Errorf("%+v\n%s", st, s.log.String())
+			}
+		})
+	}
+}
+
+func TestDisplacedDestroyLeavesTheLedger(t *testing.T) {
+	s := startSlow(t, displacedTemplate)
+	s.want(s.run().deploy(), result.Success)
+	held := s.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true})
+	done := make(chan *result.Stack, 1)
+	go func() { done <- s.run().destroy() }()
+	s.await("DeleteTopic")
+	const theirs = `{"ledgerVersion": 1, "nonce": "theirs", "sent": {"N": {"base": "adopt-by-name:AWS::SNS::Topic", "token": "Slow-N", "firstSentAt": 1}}}`
+	s.S3.PutObject(bucket, slowKey+"create-tokens.json", []byte(theirs))
+	s.Release(held)
+	if st := <-done; st.Outcome == result.Success || s.object(slowKey+"create-tokens.json") != theirs {
+		t.Errorf("%+v\n%s", st, s.log.String())
+	}
+}

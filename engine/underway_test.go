@@ -1,0 +1,102 @@
+package engine_test
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// What a killed run sent may still be under way when the next one looks (P-16, P-22, P-35).
+
+// finishWhenListed has Cloud Control end its work only once it was asked what it works on.
+func (s *slow) finishWhenListed(run func() *result.Stack) *result.Stack {
+	s.t.Helper()
+	s.ClearLog()
+	done := make(chan *result.Stack, 1)
+	go func() { done <- run() }()
+	s.await("ListResourceRequests")
+	s.finish()
+	return <-done
+}
+
+func TestDestroyWaitsForAKilledCreateOfCloudControl(t *testing.T) {
+	s := startSlow(t, only("Group"))
+	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
+	s.age(time.Hour)
+	s.forget("pending.json", "rollback-journal.json")
+	s.want(s.finishWhenListed(s.run().destroy), result.Success)
+	if s.count("DeleteResource") != 1 || s.groups() != nil {
+		t.Errorf("left: %v\n%s", s.groups(), s.log.String())
+	}
+}
+
+func TestDeployWaitsForAKilledDeleteOfCloudControl(t *testing.T) {
+	s := startSlow(t, only("Group"))
+	s.finish()
+	s.want(s.run().deploy(), result.Success)
+	s.CloudControl.SetDelay(time.Hour)
+	s.ClearLog()
+	s.write("Slow.template.json", `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
+	s.want(s.cancelled("DeleteResource", "GetResourceRequestStatus"), result.Cancelled)
+	killed := strings.NewReplacer(`"requestToken"`, `"runId"`, `"accepted"`, `"sent"`) // as it was written down ahead
+	s.S3.PutObject(bucket, slowPending, []byte(killed.Replace(s.object(slowPending))))
+
+	s.write("Slow.template.json", only("Group"))
+	s.want(s.finishWhenListed(s.run().deploy), result.Success)
+	if s.count("CreateResource") != 1 || len(s.groups()) != 1 {
+		t.Errorf("there are %v\n%s", s.groups(), s.log.String())
+	}
+}
+
+func TestDestroyLooksAgainForALateCreate(t *testing.T) {
+	const token = "0123456789abcdef0123456789abcdef"
+	start := func(t *testing.T, ended time.Time, waits func(*slow, *slowRun)) (*slow, *result.Stack) {
+		s := startSlow(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
+		s.want(s.run().deploy(), result.Success)
+		s.S3.PutObject(bucket, slowKey+"create-tokens.json", fmt.Appendf(nil, `{"ledgerVersion": 1, "nonce": "n", "abandonedAt": %d, "sent": {
+			"Q": {"base": "create:AWS::SQS::Queue", "token": %q, "firstSentAt": %[1]d}, "Q@name": {"base": "create:AWS::SQS::Queue", "token": "late", "firstSentAt": %[1]d}}}`, ended.UnixMilli(), token))
+		r := s.run()
+		s.hear = func(ev engine.Event) {
+			if strings.Contains(ev.Text, "they may still arrive") {
+				waits(s, r)
+			}
+		}
+		return s, r.destroy()
+	}
+	t.Run("it arrives", func(t *testing.T) {
+		s, st := start(t, time.Now().Add(-2*time.Minute+6*time.Second), func(s *slow, _ *slowRun) {
+			name := "late"
+			answered(sqs.NewFromConfig(s.Config()).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: &name, Tags: map[string]string{provider.OwnerTagKey: token}}))
+		})
+		s.want(st, result.Success)
+		s.wantOnce("DeleteQueue")
+	})
+	t.Run("a signal ends the wait", func(t *testing.T) {
+		s, st := start(t, time.Now(), func(_ *slow, r *slowRun) { r.signals <- syscall.SIGINT })
+		s.want(st, result.Cancelled)
+		if !strings.Contains(s.object(slowKey+"create-tokens.json"), token) {
+			t.Error("the create is forgotten")
+		}
+	})
+}
+
+func TestRollbackNamesACreateWithoutAnAnswer(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`"Topic": {`, `"Queue": {"Type": "AWS::SQS::Queue"}, "Topic": {`)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", After: true, Hold: true})
+	opt := deployAll(s.dir)
+	opt.ResourceTimeout = 3 * time.Second
+	if st := outcomes(t, s.Sandbox, opt, result.Failed).Stacks[0]; len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "Queue" || !strings.Contains(st.Unaddressed[0].Reason, "it may exist") {
+		t.Errorf("%+v", st)
+	}
+}

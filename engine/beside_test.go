@@ -1,10 +1,12 @@
 package engine_test
 
 import (
+	"context"
 	"net/http"
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -101,5 +103,26 @@ func TestLedgerIsSettledBesideTheLastSave(t *testing.T) {
 	}
 	if writes > 3 { // what is intended, that a record is there, and what it answers
 		t.Errorf("the ledger was written %d times", writes)
+	}
+}
+
+// After the last save nothing waits for the ledger's end but the release of the lock (S-234).
+func TestExportsGoBesideTheLedger(t *testing.T) {
+	_, cloud := newEngine(t)
+	opt := deployAll(t.TempDir())
+	writeApp(t, opt.Assembly, map[string]string{"Shop": `"T": {"Type": "AWS::SNS::Topic"}}, "Outputs": {"O": {"Value": "1", "Export": {"Name": "o"}}`})
+	held := cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"sent": {}`, Hold: true})
+	done := make(chan *result.Stack, 1)
+	go func() { done <- deployOne(t, engine.New(configOn(t, cloud)), opt.Assembly, "Shop") }()
+	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second) // before the write is given up
+	defer cancel()
+	if _, err := cloud.Await(ctx, 1, func(r sandbox.Request) bool {
+		return r.Action == "PutObject" && strings.HasSuffix(r.Resource, "/exports.json")
+	}); err != nil {
+		t.Error(err)
+	}
+	cloud.RemoveFault(held)
+	if st := <-done; st.Outcome != result.Success {
+		t.Errorf("%+v", st)
 	}
 }

@@ -99,8 +99,13 @@ func (d *deployment) saveWhole(differs bool) error {
 	}
 	d.change(func(*state.Record) {})
 	settled := d.settleAhead()
-	defer settled()
-	return d.written()
+	err := d.written()
+	if err != nil {
+		settled() // before a rollback writes to the ledger
+	} else {
+		d.beside.Go(settled) // what follows the save goes beside it
+	}
+	return err
 }
 
 // settleAhead settles the ledger beside the last save of the record, once those

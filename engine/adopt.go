@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
@@ -53,58 +55,20 @@ func (d *deployment) findUnanswered(ctx context.Context, c *plan.Change, req *pr
 	return id
 }
 
-// leftUnder is the copy of a resource that an earlier run left to be deleted and that has the
-// name which its create is about to ask for, nil for none. Only one that is still there,
-// that no other stack names and that an update can make the wanted one counts.
-func (d *deployment) leftUnder(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved) *state.Resource {
-	for _, l := range d.creates.old {
-		row := l.Row()
-		if l.LogicalID != c.LogicalID || l.ResourceType != c.Type || l.Reason != state.LeftReplaced || l.Deleting || hasMasks(row) ||
-			!d.collides(req, row) || d.onTrial(row) || // the create of those answers with what is there
-			cmp.Or(row.ProvisionedBy, state.BySDK) != d.decisions[c.LogicalID].Route.ProvisionedBy || c.Recreate != "" {
-			continue
-		}
-		if to, err := d.decide(ctx, c, row, resolved); err != nil || to.Action == plan.Replace || to.Action == plan.MayReplace {
-			continue
-		}
-		if _, err := d.readNow(ctx, c.LogicalID, row); err != nil {
-			continue
-		}
-		if all, err := d.store.Survey(ctx); err == nil && d.namedBy(all, row) == "" {
-			return row
-		}
-	}
-	return nil
-}
-
-// collides tells whether a create asks for the name, or the identifier, of a row of its type.
-func (d *deployment) collides(req *provider.Request, row *state.Resource) bool {
-	if name := plan.PhysicalName(d.t.Name, req.LogicalID, req.Type, row.Properties); name.Value != "" {
-		return name.Value == req.Name && !name.Shared
-	}
-	typ, known := d.router.Schema(req.Type)
-	return known && len(typ.PrimaryIdentifier) > 0 && !slices.ContainsFunc(typ.PrimaryIdentifier, func(property string) bool {
-		return !row.Properties.Has(property) || !value.Equal(row.Properties.Value(property), req.Properties.Value(property))
-	})
-}
-
 // adopt records a resource that an earlier create made, and brings it to what the
-// template says. old is the row that it takes the place of, nil for a new one. left is
-// the row that it once had, nil when its create was never answered.
-func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, old *state.Resource, id string, left *state.Resource) error {
+// template says. old is the row that it takes the place of, nil for a new one.
+func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, old *state.Resource, id string) error {
 	found := provider.Created{PhysicalID: id}
 	decision := d.decisions[c.LogicalID]
 	if decision.Route.ProvisionedBy == state.BySDK {
 		found.Attributes = d.router.Driver(c.Type).Known(req)
 	}
-	text := "found again: an earlier create made it, and its answer was lost"
-	if left != nil {
-		text, found.Attributes = "taken again: an earlier run left this copy to be deleted", left.Attributes
-		d.change(func(r *state.Record) { r.Set(c.LogicalID, left.Clone()) })
-	} else {
-		d.made(c, resolved, found)
+	d.made(c, resolved, found)
+	if err := d.madeOtherwise(ctx, c, resolved); err != nil {
+		d.over(c.LogicalID, c.Type, id, err)
+		return d.failedCreate(ctx, c, resolved, found, old, err)
 	}
-	d.observe(Event{Kind: Notice, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: id, Text: text})
+	d.observe(Event{Kind: Notice, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: id, Text: "found again: an earlier create made it, and its answer was lost"})
 	row := d.world.row(c.LogicalID)
 	update := *req
 	update.PhysicalID, update.Previous, update.Attributes = id, d.previously(row, resolved, nil), row.Attributes
@@ -133,6 +97,46 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 	}
 	d.created(c, resolved, old, made)
 	return d.reattachNow(ctx, c.LogicalID)
+}
+
+// madeOtherwise fails a resource that was found again and was made with other properties
+// than the app has by now, where no update can change these. Its row says what it has.
+func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved template.Resolved) error {
+	row := d.world.row(c.LogicalID).Clone()
+	typ, known := d.router.Schema(c.Type)
+	if !known || d.creates.open[c.LogicalID].Type() != c.Type {
+		return nil
+	}
+	read, err := d.readNow(ctx, c.LogicalID, row)
+	if err != nil {
+		return nil // its update tells, if it can
+	}
+	var other []string
+	for _, name := range d.againstTemplate(row, read).Properties() {
+		want := row.Properties.Value(name)
+		if typ.Replaces(name) != schema.InPlace && read.Has(name) && value.Equal(want, resolved.Clear.(*value.Object).Value(name)) && !spells(read.Value(name), want) {
+			other = append(other, name)
+		}
+	}
+	row.Properties = row.Properties.Clone()
+	for _, name := range other {
+		row.Properties.Set(name, read.Value(name))
+	}
+	to, err := d.decide(ctx, c, row, resolved)
+	if other == nil || err != nil || to.Action != plan.Replace {
+		return nil
+	}
+	d.change(func(r *state.Record) { r.Set(c.LogicalID, row) })
+	return &keptError{"deploy again: it is made anew where the rollback has deleted it, and else planned to be replaced",
+		fmt.Errorf("an earlier run made it with another %s than the app has now, which cannot be changed", strings.Join(other, " and "))}
+}
+
+// spells tells whether what AWS says may be another spelling of a text: an ARN for a name or
+// an alias, or the same in another case.
+func spells(read, written any) bool {
+	a, isText := read.(string)
+	b, _ := written.(string)
+	return isText && (strings.EqualFold(a, b) || strings.HasPrefix(a, "arn:") != strings.HasPrefix(b, "arn:") || strings.Contains(b, "alias/"))
 }
 
 // settled waits until a resource that was found has settled, as its create would

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // An ApprovalError says that somebody has to agree before a deploy is carried
@@ -149,7 +150,7 @@ func unseen(now, agreed *plan.Plan) (all []string) {
 func unseenRules(now, agreed *plan.Plan) (all []string) {
 	for _, r := range exposure.Beyond(now, agreed) {
 		c := r.Change
-		if before := agreed.Change(c.LogicalID); before == nil || !plan.Unresolved(before.Desired) && !slices.ContainsFunc(before.Properties, provisional) {
+		if before := agreed.Change(c.LogicalID); before == nil || allTold(before) {
 			all = add(all, fmt.Sprintf("%s (%s) of %s: it allows more", c.LogicalID, c.Type, now.Stack))
 		}
 	}
@@ -163,6 +164,11 @@ func unseenRules(now, agreed *plan.Plan) (all []string) {
 		all = append(all, unseenRules(child, was)...)
 	}
 	return all
+}
+
+// allTold tells whether a plan knew all values of a resource.
+func allTold(c *plan.Change) bool {
+	return !plan.Unresolved(c.Desired) && !strings.Contains(value.JSON(c.Desired), "{{resolve:ssm:") && !slices.ContainsFunc(c.Properties, provisional)
 }
 
 func destroys(a plan.Action) bool {

@@ -206,6 +206,7 @@ func (d *deployment) deploy(ctx context.Context) (err error) {
 			d.giveBackName(err)
 		}
 	}()
+	d.e.session(d.t.Region).reference.ForgetParameters() // what was deployed before may have written them
 	before, err = d.planUnderLock(reads, before)
 	defer func() { d.creates.wait() }()
 	defer func() { d.readBacks.end(err == nil) }()

@@ -56,3 +56,20 @@ func TestDisplacedDestroyLeavesTheLedger(t *testing.T) {
 		t.Errorf("%+v\n%s", st, s.log.String())
 	}
 }
+
+func TestDisplacedRollbackLeavesTheJournal(t *testing.T) {
+	s := startSlow(t, displacedTemplate)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+	s.want(s.run().deploy(), result.Failed)
+	held := s.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true})
+	s.S3.PutObject(bucket, slowKey+"rollback-journal.json", []byte(strings.Replace(s.object(slowKey+"rollback-journal.json"), `"initialDeploy": true`, `"initialDeploy": false`, 1)))
+	done := make(chan *result.Stack, 1)
+	go func() { done <- s.run().rollback() }()
+	s.await("DeleteTopic")
+	s.forget("lock.json")
+	s.Release(held)
+	s.want(<-done, result.Partial)
+	if _, there := s.S3.Object(bucket, slowKey+"rollback-journal.json"); !there {
+		t.Error(s.log.String())
+	}
+}

@@ -243,10 +243,12 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		return id != "" && !sameCopy(old, rowOf(c.Type, id, resolved.Stored.(*value.Object)))
 	} // the old one may have the same key
 	if another(id) {
-		return d.adopt(ctx, c, req, resolved, old, id, nil)
+		return d.adopt(ctx, c, req, resolved, old, id)
 	}
-	if left := d.leftUnder(ctx, c, req, resolved); left != nil {
-		return d.adopt(ctx, c, req, resolved, old, left.PhysicalID, left)
+	freed, err := d.makeRoom(ctx, c, req)
+	if err != nil {
+		d.over(c.LogicalID, c.Type, "", errNotBegun)
+		return d.fail(c, "", err)
 	}
 	if err := d.undoEarlierHalf(ctx, c); err != nil {
 		return d.fail(c, "", err)
@@ -263,7 +265,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	err = d.operation(ctx, ev, d.limit(c.Type), func(ctx context.Context) (string, error) {
 		var err error
 		policy := retry.ForCreate(retry.Classifier{})
-		if d.isCleared(c.LogicalID) {
+		if freed || d.isCleared(c.LogicalID) {
 			policy = retry.ForRecreate(retry.Classifier{})
 		}
 		p := d.provider(decision, policy)
@@ -274,6 +276,9 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		}
 		if old != nil && retry.NameTaken(err) && made.PhysicalID == "" && d.mayClear(c) && !d.isCleared(c.LogicalID) {
 			made, err = d.createCleared(ctx, c, f, old, decision)
+		}
+		if err == nil {
+			err = d.cameBack(ctx, req, p, made)
 		}
 		return made.PhysicalID, err
 	})
@@ -290,7 +295,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	if err != nil && made.PhysicalID == "" {
 		if id := d.findUnanswered(ctx, c, req, err); another(id) {
 			d.arrive(f, nil)
-			return d.adopt(ctx, c, req, resolved, old, id, nil)
+			return d.adopt(ctx, c, req, resolved, old, id)
 		}
 	}
 	d.arrive(f, err)

@@ -37,7 +37,7 @@ func (d *deployment) settleJournal(ctx context.Context) {
 		}
 	}
 	journal.Segments = left
-	if err := d.place.WriteJournal(ctx, journal); err != nil {
+	if err := d.writeJournal(journal); err != nil {
 		d.warn("%v", err)
 	}
 }

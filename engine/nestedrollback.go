@@ -20,7 +20,7 @@ import (
 func (d *deployment) keepForParent(ctx context.Context) {
 	g := d.segment(state.PendingParent)
 	g.Remember(d.before)
-	if err := d.place.AppendSegment(ctx, g); err != nil {
+	if err := d.lock.AppendSegment(ctx, g); err != nil {
 		d.warn("%v: should the stack that it is nested in fail, what this run did here cannot be undone", err)
 	}
 }

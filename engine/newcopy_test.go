@@ -116,33 +116,62 @@ func TestRollbackKeepsTheFirstCopy(t *testing.T) {
 	}
 }
 
-// Where a create is refused for a name that is taken, the copy that has it is taken again (P-13).
+// A copy that has the wanted name goes first, unless something still uses it (P-5, P-24).
 func TestReplacementBackToACopyThatWasLeft(t *testing.T) {
-	for typ, properties := range map[string]string{
-		"AWS::Athena::WorkGroup": `"Name": "old"`,
-		"AWS::IAM::Role": `"RoleName": "old", "AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [
-			{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}`,
+	const (
+		group = `"AWS::Athena::WorkGroup", "Properties": {"Name": "old"}`
+		role  = `"AWS::IAM::Role", "Properties": {"RoleName": "old", "AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [
+			{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}`
+	)
+	for name, tt := range map[string]struct {
+		typ, fails string
+		want       result.Outcome
+		deletes    int
+	}{
+		"of Cloud Control":      {group, "CreateQueue", result.Success, 2},
+		"of direct calls":       {role, "CreateQueue", result.Success, 2},
+		"its user is on it yet": {role, "PutParameter", result.Failed, 0},
 	} {
-		t.Run(typ, func(t *testing.T) {
-			s := startSlow(t, `{"Resources": {"R": {"Type": "`+typ+`", "Properties": {"Description": "one", `+properties+`}},
-				"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/user", "Value": {"Ref": "R"}}}}}`)
+		t.Run(name, func(t *testing.T) {
+			first := `{"Resources": {"R": {"Type": ` + tt.typ + `},
+				"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/user", "Value": {"Ref": "R"}}}}}`
+			s := startSlow(t, first)
 			s.finish()
 			s.want(s.run().deploy(), result.Success)
 			s.edit(`"old"`, `"new"`)
-			s.AddFault(sandbox.Fault{Action: "PutParameter", Count: 1, Code: "ValidationException"})
+			s.edit(`"User": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "User"}, "User": {`)
+			s.AddFault(sandbox.Fault{Action: tt.fails, Count: 1, Code: "ValidationException"})
 			s.want(s.run().deploy(), result.Failed)
 
-			s.edit(`"new"`, `"old"`)
-			s.edit(`"one"`, `"two"`)
-			s.ClearLog()
-			s.want(s.run().deploy(), result.Success)
-			sent := func(actions ...string) int { return s.count(actions[0]) + s.count(actions[1]) }
-			if sent("CreateResource", "CreateRole") != 0 || sent("UpdateResource", "UpdateRole") != 1 || sent("DeleteResource", "DeleteRole") != 1 ||
-				recordOf(t, s.Sandbox, slowKey).Row("R").PhysicalID != "old" || stored(t, s.Sandbox, "/user") != "old" {
+			s.write("Slow.template.json", first)
+			s.want(s.run().deploy(), tt.want)
+			if s.count("DeleteResource")+s.count("DeleteRole") != tt.deletes || stored(t, s.Sandbox, "/user") != "old" {
 				t.Error(s.log.String())
+			}
+			if tt.want == result.Failed {
+				s.rollBack()
 			}
 			s.wantSettled()
 			s.want(s.run().deploy(), result.NoChange)
 		})
+	}
+}
+
+// What comes back by its create loses its old settings, and is the stack's own (P-13).
+func TestCopyThatComesBackByItsCreate(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"R": {"Type": "AWS::Logs::LogGroup", "UpdateReplacePolicy": "Delete", "Properties": {"LogGroupName": "old", "RetentionInDays": 1}},
+		"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "R"}}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
+	s.edit(`"old", "RetentionInDays": 1`, `"new"`)
+	s.want(s.run().deployWith(opt), result.Failed)
+	s.edit(`"new"`, `"old"`)
+	s.edit(`{"Ref": "R"}`, `{"Fn::Sub": "${R}!"}`)
+	s.want(s.run().deployWith(opt), result.Failed)
+	s.wantOnce("DeleteRetentionPolicy")
+	s.want(s.run().destroy(), result.Success)
+	if n := s.count("DeleteLogGroup"); n != 2 {
+		t.Errorf("%d of two were deleted\n%s", n, s.log.String())
 	}
 }

@@ -81,19 +81,21 @@ func (d *deployment) reversible(ctx context.Context, p *plan.Plan, record *state
 // stayingUser is a row that names what an operation made and that the rollback does not
 // come to, "" for none.
 func stayingUser(op *state.Operation, record *state.Record, p *plan.Plan, orphan []string) string {
-	names := func(row, used *state.Resource) bool {
-		name := cmp.Or(state.NameIn(used.ResourceType, used.PhysicalID), used.PhysicalID)
-		found, _ := regexp.MatchString(`[^\w-]`+regexp.QuoteMeta(strings.TrimPrefix(name, "/"))+`[^\w-]`, value.JSON(row.Properties))
-		return found
-	}
 	for _, id := range record.LogicalIDs() {
 		row := record.Row(id)
 		if slices.Contains(row.Dependencies, op.LogicalID) && p.Change(id) == nil && !slices.Contains(orphan, id) &&
-			names(row, record.Row(op.LogicalID)) && (op.Previous == nil || !names(row, op.Previous)) {
+			mentions(row.Properties, record.Row(op.LogicalID)) && (op.Previous == nil || !mentions(row.Properties, op.Previous)) {
 			return id
 		}
 	}
 	return ""
+}
+
+// mentions tells whether values hold the whole name of a resource.
+func mentions(values *value.Object, used *state.Resource) bool {
+	name := cmp.Or(state.NameIn(used.ResourceType, used.PhysicalID), used.PhysicalID)
+	found, _ := regexp.MatchString(`[^\w-]`+regexp.QuoteMeta(strings.TrimPrefix(name, "/"))+`[^\w-]`, value.JSON(values))
+	return found
 }
 
 // oldRemains tells whether the old copy of a replacement is there to be taken back; if

@@ -102,3 +102,32 @@ func TestParameterWrittenBetweenTwoReads(t *testing.T) {
 		t.Errorf("they read %s", got)
 	}
 }
+
+// What a plan could not tell of a permission does not hold up the deploy that it was approved for.
+func TestApprovedWithAParameterToCome(t *testing.T) {
+	_, cloud := newEngine(t)
+	opt := deployAll(t.TempDir())
+	opt.StackConcurrency, opt.Approve = 1, func(*result.Run) error { return nil }
+	writeApp(t, opt.Assembly, map[string]string{
+		"A": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/who", "Value": "lambda.amazonaws.com"}}`,
+		"B": `"R": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument":
+			{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "{{resolve:ssm:/who}}"}}]}}}`,
+	})
+	outcomes(t, cloud, opt, result.Success, result.Success)
+}
+
+// What the plan to be approved read of the store is not what the deploy goes by (T-292).
+func TestParameterWrittenAfterApproval(t *testing.T) {
+	_, cloud := newEngine(t)
+	opt := deployAll(t.TempDir())
+	writeApp(t, opt.Assembly, map[string]string{"Shop": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/copy", "Value": "{{resolve:ssm:/source}}"}}`})
+	store(t, cloud, "/source", "one")
+	opt.Approve = func(*result.Run) error {
+		store(t, cloud, "/source", "two")
+		return nil
+	}
+	outcomes(t, cloud, opt, result.Success)
+	if got := stored(t, cloud, "/copy"); got != "two" {
+		t.Errorf("it has %s", got)
+	}
+}

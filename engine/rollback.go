@@ -76,7 +76,7 @@ func (d *deployment) undo(ctx context.Context) (stopped bool) {
 	case vacant:
 		err = d.removeRecord(cleanup, nil)
 	case len(segment.Failed) > 0:
-		err = d.place.AppendSegment(cleanup, segment)
+		err = d.lock.AppendSegment(cleanup, segment)
 	default:
 		err = d.place.PopSegment(cleanup, d.runID)
 	}

@@ -418,7 +418,7 @@ func (d *deployment) publish() {
 func (d *deployment) writeJournal(journal *state.Journal) error {
 	ctx, cancel := d.e.config.Window.Cleanup(journalLimit)
 	defer cancel()
-	if errors.Is(d.lock.Assure(ctx), state.ErrLost) { // only the lock guards it
+	if errors.Is(d.lock.Assure(ctx), state.ErrLost) || d.lock.Verify(ctx) != nil { // only the lock guards it
 		return errLost
 	}
 	return d.place.WriteJournal(ctx, journal)

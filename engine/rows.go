@@ -71,9 +71,6 @@ func (d *deployment) record(c *plan.Change, resolved template.Resolved, old *sta
 			properties, leaves = v.(*value.Object), paths
 		}
 	}
-	if c.Type == parameterType {
-		d.world.ForgetParameters()
-	}
 	attributes := withoutEchoes(d.redact(made.Attributes), resolved)
 	row := d.row(c, old, made.PhysicalID, properties, leaves, attributes)
 	row.Sources = resolved.Sources

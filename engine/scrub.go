@@ -278,11 +278,14 @@ func (s *scrubbing) index(ctx context.Context, clean *state.Record, write bool) 
 }
 
 // earlierVersions counts those that hold a secret: of the index too, if an output is one,
-// and of the answers of handlers, if the stack has any.
+// and of the answers of handlers.
 func (s *scrubbing) earlierVersions(ctx context.Context) (int, error) {
 	n, err := s.d.place.EarlierVersions(ctx, s.holds)
-	if err == nil && slices.ContainsFunc(s.d.scope.Resources(), func(r *template.Resource) bool { return isCustom(r.Type) }) {
+	if err == nil {
 		s.answers, err = s.d.place.LeftAnswers(ctx, s.answersSecret)
+		if is[*state.AccessError](err) && !slices.ContainsFunc(s.d.scope.Resources(), func(r *template.Resource) bool { return isCustom(r.Type) }) {
+			err = nil // the role of an app without handlers need not reach there
+		}
 		n += len(s.answers)
 	}
 	for _, o := range s.outputs {

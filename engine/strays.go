@@ -252,7 +252,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 		sent := authorship.Create{Sent: time.UnixMilli(entry.FirstSentAt), Tag: req.OwnerTag, Untagged: d.e.config.NoOwnerTag || req.OwnerTag == ""}
 		found.taken = true
 		switch {
-		case verdict.Proof == state.ProvedByTag, verdict.Proof == state.ProvedByIntent && authorship.Doubt(sent, held) == "":
+		case verdict.Proof == state.ProvedByTag, verdict.Proof == state.ProvedByIntent && held.Unread == nil && authorship.Doubt(sent, held) == "":
 			found.physicalID = held.PhysicalID
 		case verdict.Proof == state.ProvedByIntent: // to take it back, not to delete it
 			return traced{properties: properties}, fmt.Errorf("%s has its name, and nothing proves that the create made it", held.PhysicalID)

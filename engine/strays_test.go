@@ -37,6 +37,7 @@ func TestDestroyTakesWhatADeadDeployMade(t *testing.T) {
 		"nothing is recorded":                 {nil, 0, true, result.Success},
 		"there before that deploy: another's": {shop("P"), time.Hour, false, result.Success},
 		"made in time, without the tag":       {shop("P"), 0, false, result.Partial},
+		"its tags may not be read":            {shop("P"), 0, false, result.Partial},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, cloud := newEngine(t)
@@ -48,6 +49,9 @@ func TestDestroyTakesWhatADeadDeployMade(t *testing.T) {
 			}
 			if _, err := queues.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("Shop-Q"), Tags: tags}); err != nil {
 				t.Fatal(err)
+			}
+			if name == "its tags may not be read" {
+				cloud.AddFault(sandbox.Fault{Action: "ListQueueTags", Status: 403, Code: "AccessDenied"})
 			}
 			if tt.record != nil {
 				cloud.S3.PutObject(bucket, shopKey+"state.json", tt.record)

@@ -7,11 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -98,5 +100,37 @@ func TestRollbackNamesACreateWithoutAnAnswer(t *testing.T) {
 	opt.ResourceTimeout = 3 * time.Second
 	if st := outcomes(t, s.Sandbox, opt, result.Failed).Stacks[0]; len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "Queue" || !strings.Contains(st.Unaddressed[0].Reason, "it may exist") {
 		t.Errorf("%+v", st)
+	}
+}
+
+func TestFoundAgainWithAnotherName(t *testing.T) { // (P-20, P-35)
+	s := startSlow(t, only("Group"))
+	s.finish()
+	s.killed("CreateResource")
+	s.groups() // by which it is made
+	s.edit(`"group"`, `"another"`)
+	st := s.run().deploy() // without a rollback
+	if s.want(st, result.Failed); !strings.Contains(st.Failures[0].Message, "made it with another Name") {
+		t.Errorf("%+v", st.Failures)
+	}
+	s.want(s.run().deploy(), result.Success)
+	if got := s.groups(); len(got) != 1 || got[0] != "another" {
+		t.Errorf("there are %v", got)
+	}
+}
+
+// Only its lock says that a nested stack was being taken down (P-23).
+func TestKilledTeardownOfANestedStack(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
+		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
+	s.write("inner.template.json", only("Group"))
+	s.finish()
+	s.want(s.run().deploy(), result.Success)
+	answered(cloudcontrol.NewFromConfig(s.Config()).DeleteResource(t.Context(), &cloudcontrol.DeleteResourceInput{TypeName: new(workGroup), Identifier: new("group")}))
+	s.S3.PutObject(bucket, "cdkd/Slow~Inner/us-east-1/lock.json", fmt.Appendf(nil,
+		`{"owner": "dead@host:1", "timestamp": %d, "expiresAt": %d, "operation": %q}`, time.Now().Add(-time.Hour).UnixMilli(), time.Now().Add(-time.Minute).UnixMilli(), state.Destroying))
+	s.want(s.run().deploy(), result.Success)
+	if len(s.groups()) != 1 {
+		t.Error(s.log.String())
 	}
 }

@@ -91,7 +91,7 @@ func equalLists(shape *schema.Property, a, b []any) bool {
 		return false
 	}
 	item := shape.Member("*")
-	if !(shape != nil && shape.Unordered) && !(tags(a) && tags(b)) {
+	if shape == nil || !shape.Unordered && !(tags(a) && tags(b)) { // what no schema describes may mean anything
 		for i := range a {
 			if !Equal(item, a[i], b[i]) {
 				return false

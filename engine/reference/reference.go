@@ -200,13 +200,16 @@ func (r *Resolver) Revision(name string) string {
 	return revision
 }
 
-// ForgetParameters has the parameter store asked again, after the run has written to it.
+// ForgetParameters has the parameter store asked again.
 func (r *Resolver) ForgetParameters() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.asked, func(question string, _ *answer) bool {
 		return strings.HasPrefix(question, "plain:") || strings.HasPrefix(question, "resolve:ssm:")
 	})
+	for _, other := range r.region {
+		other.ForgetParameters()
+	}
 }
 
 // Dynamic resolves {{resolve:service:reference}}. secret tells whether the text

@@ -206,7 +206,7 @@ func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	}
 	var wg routine.Group
 	var lost error
-	wg.Go(func() { lost = l.verify(ctx) })
+	wg.Go(func() { lost = l.Verify(ctx) })
 	err := l.stack.appendSegment(ctx, g, func() bool {
 		wg.Wait()
 		return lost == nil

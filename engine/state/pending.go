@@ -190,12 +190,14 @@ func (k *Stack) ReadPending(ctx context.Context) (*Pending, error) {
 }
 
 // OpenBelow names the stacks nested in this one, however deep, of which something
-// is open, in one request. Where the bucket may not be listed there are none.
+// is open or whose lock was left, in one request. Where the bucket may not be listed there are none.
 func (k *Stack) OpenBelow(ctx context.Context) (names []string, err error) {
 	below := k.prefix + "/" + k.Name + "~"
 	err = k.store.list(ctx, below, "", func(key string) bool {
-		if name, ok := strings.CutSuffix(key, "/"+k.Region+"/"+pendingName); ok {
-			names = append(names, strings.TrimPrefix(name, k.prefix+"/"))
+		for _, object := range []string{pendingName, lockName} { // a lock is left by who was killed, in a teardown say
+			if name, ok := strings.CutSuffix(key, "/"+k.Region+"/"+object); ok {
+				names = append(names, strings.TrimPrefix(name, k.prefix+"/"))
+			}
 		}
 		return true
 	})

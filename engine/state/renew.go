@@ -194,9 +194,9 @@ func (l *Lock) loose() {
 	}
 }
 
-// verify reads the lock, and is ErrLost when it is not this one any more. One that cannot
+// Verify reads the lock, and is ErrLost when it is not this one any more. One that cannot
 // be read is taken for held.
-func (l *Lock) verify(ctx context.Context) error {
+func (l *Lock) Verify(ctx context.Context) error {
 	found, _, err := l.stack.peek(ctx)
 	if own := l.Record(); err != nil || found != nil && found.Owner == own.Owner && found.Acquired.Equal(own.Acquired) {
 		return nil

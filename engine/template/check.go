@@ -19,7 +19,7 @@ func (b *builder) check() {
 	exports := map[string]string{}
 	for _, o := range b.t.Outputs {
 		name, ok := o.ExportName.(string)
-		if !ok {
+		if !ok || o.Condition != "" { // a plan tells of those
 			continue
 		}
 		if other, taken := exports[name]; taken {

@@ -1,0 +1,95 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// A replacement may ask for the name of a copy that an earlier run left to be deleted: the
+// same deploy after a rollback that was cut short, or a commit that is taken back. Such a
+// copy may be half deleted, so it is not adopted. It goes before its turn where nothing is
+// lost by that; a create that answers with what is there has it back anyway.
+
+// makeRoom deletes such a copy, unless it may hold data, is to be kept or is still in use.
+func (d *deployment) makeRoom(ctx context.Context, c *plan.Change, req *provider.Request) (made bool, err error) {
+	i := slices.IndexFunc(d.creates.old, func(l state.Leftover) bool {
+		return l.LogicalID == c.LogicalID && l.ResourceType == c.Type && l.Reason == state.LeftReplaced && d.collides(req, l.Row())
+	})
+	if i < 0 {
+		return false, nil
+	}
+	row := d.creates.old[i].Row()
+	if d.onTrial(row) || plan.Stateful(c.Type) || plan.Keeps(row.UpdateReplacePolicy) || plan.Keeps(c.UpdateReplacePolicy) ||
+		d.taken(d.creates.old[i]) || d.stillNamed(c.LogicalID, row) {
+		return false, nil
+	}
+	if err := d.registry.Check(ctx); err != nil {
+		return false, err
+	}
+	if all, err := d.store.Survey(ctx); err != nil || d.namedBy(all, row) != "" {
+		return false, err
+	}
+	err = d.notingDelete(leftover{row: row, earlier: true}, func(ctx context.Context) error {
+		skipped, err := d.delete(ctx, c.LogicalID, governed(row, row.UpdateReplacePolicy), retry.ForDelete(retry.Classifier{}), false)
+		if skipped != "" {
+			err = errors.Join(err, errors.New(skipped))
+		}
+		return err
+	})(ctx)
+	if err != nil {
+		return false, fmt.Errorf("its copy %s, which an earlier run left, has to go first, and was not deleted: %w", row.PhysicalID, err)
+	}
+	return true, nil
+}
+
+// stillNamed tells whether an output, or another row than that of the logical id, names a copy.
+func (d *deployment) stillNamed(logicalID string, copy *state.Resource) bool {
+	d.world.mu.Lock()
+	defer d.world.mu.Unlock()
+	record := d.world.record
+	return mentions(record.Outputs, copy) || slices.ContainsFunc(record.LogicalIDs(), func(id string) bool {
+		return id != logicalID && mentions(record.Row(id).Properties, copy)
+	})
+}
+
+// collides tells whether a create asks for what only one resource can have, and a row of its
+// type has: the name, the identifier, the addresses of a subnet.
+func (d *deployment) collides(req *provider.Request, row *state.Resource) bool {
+	if name := plan.PhysicalName(d.t.Name, req.LogicalID, req.Type, row.Properties); name.Value != "" {
+		return name.Value == req.Name && !name.Shared
+	}
+	var key []string
+	if req.Type == "AWS::EC2::Subnet" {
+		key = []string{"VpcId", "CidrBlock"}
+	} else if typ, known := d.router.Schema(req.Type); known {
+		key = typ.PrimaryIdentifier
+	}
+	return len(key) > 0 && !slices.ContainsFunc(key, func(property string) bool {
+		return !row.Properties.Has(property) || !value.Equal(row.Properties.Value(property), req.Properties.Value(property))
+	})
+}
+
+// cameBack finishes a create that was answered with such a copy: what that had and the app
+// does not is taken away, and nobody has to ask any more whose it is.
+func (d *deployment) cameBack(ctx context.Context, req *provider.Request, p provider.Provider, made provider.Created) error {
+	back := rowOf(req.Type, made.PhysicalID, req.Properties)
+	back.ProvisionedBy = d.decisions[req.LogicalID].Route.ProvisionedBy
+	i := slices.IndexFunc(d.creates.old, func(l state.Leftover) bool { return l.LogicalID == req.LogicalID && l.Row().Is(back) })
+	if i < 0 || !d.onTrial(back) {
+		return nil
+	}
+	update := *req
+	update.PhysicalID, update.Attributes, update.Previous = made.PhysicalID, made.Attributes, d.creates.old[i].Row().Properties
+	if _, err := p.Update(ctx, &update); err != nil {
+		return err
+	}
+	return d.creates.ledger.Drop(ctx, req.LogicalID)
+}

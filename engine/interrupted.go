@@ -11,15 +11,20 @@ import (
 func (d *deployment) interrupted() error {
 	e := &InterruptedError{}
 	if d.planned != nil && d.saver != nil {
-		for _, c := range d.Changes {
-			if c.Action != plan.NoChange {
-				e.Planned++
-			}
-		}
 		n := d.res.Counts
 		e.Done, e.Unrecorded = n.Created+n.Updated+n.Deleted, d.unrecorded()
+		e.Planned = max(changesOf(d.Plan), e.Done) // of some nested stacks only the deploy tells
 	}
 	return e
+}
+
+// changesOf counts the rows that change, those of nested stacks included.
+func changesOf(p *plan.Plan) int {
+	n := len(p.Changes) - p.Counts()[plan.NoChange]
+	for _, child := range p.Children {
+		n += changesOf(child)
+	}
+	return n
 }
 
 // An InterruptedError says that a signal stopped work on a stack.

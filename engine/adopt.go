@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
-	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
@@ -103,8 +103,7 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 // than the app has by now, where no update can change these. Its row says what it has.
 func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved template.Resolved) error {
 	row := d.world.row(c.LogicalID).Clone()
-	typ, known := d.router.Schema(c.Type)
-	if !known || d.creates.open[c.LogicalID].Type() != c.Type {
+	if d.creates.open[c.LogicalID].Type() != c.Type {
 		return nil
 	}
 	read, err := d.readNow(ctx, c.LogicalID, row)
@@ -114,7 +113,7 @@ func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved
 	var other []string
 	for _, name := range d.againstTemplate(row, read).Properties() {
 		want := row.Properties.Value(name)
-		if typ.Replaces(name) != schema.InPlace && read.Has(name) && value.Equal(want, resolved.Clear.(*value.Object).Value(name)) && !spells(read.Value(name), want) {
+		if want != nil && read.Has(name) && value.Equal(want, resolved.Clear.(*value.Object).Value(name)) && !spells(read.Value(name), want) {
 			other = append(other, name)
 		}
 	}
@@ -123,7 +122,8 @@ func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved
 		row.Properties.Set(name, read.Value(name))
 	}
 	to, err := d.decide(ctx, c, row, resolved)
-	if other == nil || err != nil || to.Action != plan.Replace {
+	fixed := unchangeable(d.router, c.Type, row.Properties)
+	if other == nil || err != nil || to.Action != plan.Replace && !slices.ContainsFunc(other, func(name string) bool { return slices.Contains(fixed, name) }) {
 		return nil
 	}
 	d.change(func(r *state.Record) { r.Set(c.LogicalID, row) })
@@ -132,11 +132,11 @@ func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved
 }
 
 // spells tells whether what AWS says may be another spelling of a text: an ARN for a name or
-// an alias, or the same in another case.
+// an alias, a name for a number, or the same in another case.
 func spells(read, written any) bool {
 	a, isText := read.(string)
-	b, _ := written.(string)
-	return isText && (strings.EqualFold(a, b) || strings.HasPrefix(a, "arn:") != strings.HasPrefix(b, "arn:") || strings.Contains(b, "alias/"))
+	b, _ := value.Text(written)
+	return isText && (value.IsNumber(a) != value.IsNumber(b) || strings.EqualFold(a, b) || strings.HasPrefix(a, "arn:") != strings.HasPrefix(b, "arn:") || strings.Contains(b, "alias/"))
 }
 
 // settled waits until a resource that was found has settled, as its create would

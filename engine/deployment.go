@@ -85,10 +85,11 @@ type deployment struct {
 	unreverted []string // see keepsSecret
 
 	mu        sync.Mutex
-	remade    []string        // logical ids of old copies that a rollback made again
-	stop      <-chan struct{} // closes when nothing is to be tried again; nil between phases
-	stopWork  func()          // closes it; nil where a failure does not
-	failure   error           // the first of a resource
+	freed     []*state.Resource // leftovers that went before their turn: what has their id now is another
+	remade    []string          // logical ids of old copies that a rollback made again
+	stop      <-chan struct{}   // closes when nothing is to be tried again; nil between phases
+	stopWork  func()            // closes it; nil where a failure does not
+	failure   error             // the first of a resource
 	completed []*state.Operation
 	counted   map[string]bool // what of them the counts have, nested stacks' too: stack/logical id; the top stack's
 	failed    []*state.Operation

@@ -49,6 +49,13 @@ func oldCopy(logicalID string, old *state.Resource, policy string) *state.Leftov
 	}
 }
 
+// undoneCopy is the leftover that the new copy of a replacement becomes in a rollback.
+func undoneCopy(logicalID string, row *state.Resource) *state.Leftover {
+	l := oldCopy(logicalID, row, row.UpdateReplacePolicy)
+	l.Undone = true
+	return l
+}
+
 // taken tells whether a row or an orphan of the stack is the leftover: a rollback
 // took it back, or another engine did.
 func (d *deployment) taken(l state.Leftover) bool {

@@ -116,42 +116,44 @@ func TestRollbackKeepsTheFirstCopy(t *testing.T) {
 	}
 }
 
-// A copy that has the wanted name goes first, unless something still uses it (P-5, P-24).
-func TestReplacementBackToACopyThatWasLeft(t *testing.T) {
-	const (
-		group = `"AWS::Athena::WorkGroup", "Properties": {"Name": "old"}`
-		role  = `"AWS::IAM::Role", "Properties": {"RoleName": "old", "AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [
-			{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}`
-	)
-	for name, tt := range map[string]struct {
-		typ, fails string
-		want       result.Outcome
-		deletes    int
-	}{
-		"of Cloud Control":      {group, "CreateQueue", result.Success, 2},
-		"of direct calls":       {role, "CreateQueue", result.Success, 2},
-		"its user is on it yet": {role, "PutParameter", result.Failed, 0},
+// A new copy that a rollback left goes before it is made again. An old one may be in service (P-5, P-24).
+func TestReplacementWantsTheNameOfACopyThatWasLeft(t *testing.T) {
+	for name, tt := range map[string]struct{ typ, delete string }{
+		"Cloud Control": {`"AWS::Athena::WorkGroup", "Properties": {"Name": "old"}`, "DeleteResource"},
+		"direct calls": {`"AWS::IAM::Role", "Properties": {"RoleName": "old", "AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [
+			{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}`, "DeleteRole"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			first := `{"Resources": {"R": {"Type": ` + tt.typ + `},
-				"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/user", "Value": {"Ref": "R"}}}}}`
-			s := startSlow(t, first)
+		first := `{"Resources": {"R": {"Type": ` + tt.typ + `},
+			"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/user", "Value": {"Ref": "R"}}}}}`
+		start := func(t *testing.T) (s *slow, failing string) {
+			s = startSlow(t, first)
 			s.finish()
 			s.want(s.run().deploy(), result.Success)
 			s.edit(`"old"`, `"new"`)
 			s.edit(`"User": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "User"}, "User": {`)
-			s.AddFault(sandbox.Fault{Action: tt.fails, Count: 1, Code: "ValidationException"})
-			s.want(s.run().deploy(), result.Failed)
-
-			s.write("Slow.template.json", first)
-			s.want(s.run().deploy(), tt.want)
-			if s.count("DeleteResource")+s.count("DeleteRole") != tt.deletes || stored(t, s.Sandbox, "/user") != "old" {
-				t.Error(s.log.String())
+			return s, s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+		}
+		t.Run(name+", the same again", func(t *testing.T) {
+			s, failing := start(t)
+			s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, Code: "ValidationException"})
+			if st := s.run().deployWith(engine.DeployOptions{}); !st.RollbackIncomplete {
+				t.Fatal(s.log.String())
 			}
-			if tt.want == result.Failed {
-				s.rollBack()
+			if st := s.run().deployWith(engine.DeployOptions{}); !st.RolledBack || st.Failures[0].LogicalID != "Last" || s.count(tt.delete) != 3 {
+				t.Fatalf("%+v\n%s", st, s.log.String())
 			}
+			s.RemoveFault(failing)
+			s.want(s.run().deploy(), result.Success)
 			s.wantSettled()
+		})
+		t.Run(name+", reverted", func(t *testing.T) {
+			s, _ := start(t)
+			s.want(s.run().deploy(), result.Failed)
+			s.write("Slow.template.json", first)
+			if st := s.run().deploy(); s.count(tt.delete) > 0 || !strings.Contains(st.Failures[0].Remedy, "cdkd-action rollback") {
+				t.Fatalf("%+v\n%s", st, s.log.String())
+			}
+			s.rollBack()
 			s.want(s.run().deploy(), result.NoChange)
 		})
 	}

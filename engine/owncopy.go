@@ -15,13 +15,14 @@ import (
 
 // A replacement may ask for the name of a copy that an earlier run left to be deleted: the
 // same deploy after a rollback that was cut short, or a commit that is taken back. Such a
-// copy may be half deleted, so it is not adopted. It goes before its turn where nothing is
-// lost by that; a create that answers with what is there has it back anyway.
+// copy may be half deleted, so it is not adopted. An old copy may still be in service, and only
+// a rollback knows how to go back to it. A create that answers with what is there has it back anyway.
 
-// makeRoom deletes such a copy, unless it may hold data, is to be kept or is still in use.
+// makeRoom deletes such a copy if a rollback was about to, unless it may hold data or is
+// still named. One of which a delete was sent may be somebody else's by now.
 func (d *deployment) makeRoom(ctx context.Context, c *plan.Change, req *provider.Request) (made bool, err error) {
 	i := slices.IndexFunc(d.creates.old, func(l state.Leftover) bool {
-		return l.LogicalID == c.LogicalID && l.ResourceType == c.Type && l.Reason == state.LeftReplaced && d.collides(req, l.Row())
+		return l.LogicalID == c.LogicalID && l.ResourceType == c.Type && l.Undone && !l.Deleting && d.collides(req, l.Row())
 	})
 	if i < 0 {
 		return false, nil
@@ -47,6 +48,9 @@ func (d *deployment) makeRoom(ctx context.Context, c *plan.Change, req *provider
 	if err != nil {
 		return false, fmt.Errorf("its copy %s, which an earlier run left, has to go first, and was not deleted: %w", row.PhysicalID, err)
 	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.freed = append(d.freed, row)
 	return true, nil
 }
 

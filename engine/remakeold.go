@@ -63,7 +63,7 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 		return err
 	}
 	if row != nil && row.UpdateReplacePolicy != "Retain" {
-		u.leaveBehind(ctx, oldCopy(op.LogicalID, row, row.UpdateReplacePolicy))
+		u.leaveBehind(ctx, undoneCopy(op.LogicalID, row))
 	}
 	u.deployment.mu.Lock()
 	u.remade = append(u.remade, op.LogicalID)

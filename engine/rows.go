@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"slices"
 )
 
 // made records a resource the moment that it exists, with those of its
@@ -26,13 +27,22 @@ func (d *deployment) made(c *plan.Change, resolved template.Resolved, made provi
 func fixedProperties(router *provider.Router, typeName string, properties *value.Object) *value.Object {
 	fixed := &value.Object{}
 	if typ, ok := router.Schema(typeName); ok {
+		unchangeable := unchangeable(router, typeName, properties)
 		for name, v := range properties.All() {
-			if typ.Replaces(name) != schema.InPlace {
+			if typ.Replaces(name) != schema.InPlace || slices.Contains(unchangeable, name) {
 				fixed.Set(name, v)
 			}
 		}
 	}
 	return fixed
+}
+
+// unchangeable are those of which no direct call makes an update.
+func unchangeable(router *provider.Router, typeName string, properties *value.Object) []string {
+	if driver := router.Driver(typeName); driver != nil {
+		return driver.Fixed(properties)
+	}
+	return nil
 }
 
 // row is what to record of a resource. old is the row of a resource that was

@@ -119,6 +119,13 @@ func TestFoundAgainWithAnotherName(t *testing.T) { // (P-20, P-35)
 	}
 }
 
+func TestFoundAgainWithWhatNoUpdateGives(t *testing.T) { // (P-10, P-20)
+	s := startSlow(t, `{"Resources": {"Key": {"Type": "AWS::KMS::Key", "Properties": {"KeySpec": "RSA_2048", "KeyUsage": "SIGN_VERIFY"}}}}`)
+	s.killed("CreateKey")
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("CreateKey")
+}
+
 // Only its lock says that a nested stack was being taken down (P-23).
 func TestKilledTeardownOfANestedStack(t *testing.T) {
 	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
@@ -131,6 +138,20 @@ func TestKilledTeardownOfANestedStack(t *testing.T) {
 		`{"owner": "dead@host:1", "timestamp": %d, "expiresAt": %d, "operation": %q}`, time.Now().Add(-time.Hour).UnixMilli(), time.Now().Add(-time.Minute).UnixMilli(), state.Destroying))
 	s.want(s.run().deploy(), result.Success)
 	if len(s.groups()) != 1 {
+		t.Error(s.log.String())
+	}
+}
+
+func TestFoundAgainWithItsAttributes(t *testing.T) { // (P-10, P-20)
+	if !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
+	s := startSlow(t, `{"Resources": {"Pool": {"Type": "AWS::Cognito::UserPool", "Properties": {"UsernameAttributes": ["email"],
+		"Schema": [{"Name": "email", "Required": true, "Mutable": true}, {"Name": "team", "AttributeDataType": "String"}]}}}}`)
+	_, s.Sandbox = newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	s.killed("CreateUserPool")
+	s.want(s.run().deploy(), result.Success)
+	if s.wantOnce("CreateUserPool"); s.count("AddCustomAttributes") > 0 {
 		t.Error(s.log.String())
 	}
 }

@@ -37,7 +37,7 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 func (u *undoing) takeBack(ctx context.Context, op *state.Operation, row *state.Resource) error {
 	goes, err := u.mayGo(ctx, op, op.Previous, row, u.createOf(ctx, op.LogicalID, row, state.RunBegan(u.run)))
 	if goes {
-		u.leaveBehind(ctx, oldCopy(op.LogicalID, row, row.UpdateReplacePolicy))
+		u.leaveBehind(ctx, undoneCopy(op.LogicalID, row))
 	}
 	u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous) })
 	if !goes {
@@ -86,8 +86,10 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 // leftBefore is the row of a resource that an earlier run left to be deleted, at a time
 // or later; nil for any other.
 func (u *undoing) leftBefore(what *state.Resource, since time.Time) *state.Resource {
+	u.deployment.mu.Lock()
+	defer u.deployment.mu.Unlock()
 	for _, l := range u.pending.earlier {
-		if row := l.Row(); row.Is(what) && !isCustom(row.ResourceType) && l.Since >= since.UnixMilli() {
+		if row := l.Row(); row.Is(what) && !slices.ContainsFunc(u.freed, row.Is) && !isCustom(row.ResourceType) && l.Since >= since.UnixMilli() {
 			return row
 		}
 	}

@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 	"fmt"
+	"github.com/org/cdkd-action/engine/value"
 	"slices"
 )
 
@@ -16,18 +17,7 @@ func (d *Driver) Update(ctx context.Context, r *Request) (Updated, error) {
 		return Updated{}, err
 	}
 	diff := Compare(r.Previous, r.Properties)
-	var changed []Satellite
-	rest := diff
-	for _, s := range d.res.Satellites {
-		if diff.Changed(s.Properties...) {
-			changed = append(changed, s)
-		}
-		rest = rest.without(s.Properties...)
-	}
-	tags := d.res.Tags.separate()
-	if tags {
-		rest = rest.without(d.res.Tags.Property)
-	}
+	changed, rest := d.split(diff)
 	if refused := d.refused(rest); len(refused) > 0 {
 		return Updated{}, &UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: refused}
 	}
@@ -47,12 +37,33 @@ func (d *Driver) Update(ctx context.Context, r *Request) (Updated, error) {
 	if err := puts(ctx, r, changed); err != nil {
 		return Updated{}, err
 	}
-	if tags && diff.Changed(d.res.Tags.Property) {
+	if d.res.Tags.separate() && diff.Changed(d.res.Tags.Property) {
 		if err := d.retag(ctx, r); err != nil {
 			return Updated{}, err
 		}
 	}
 	return out, d.refresh(ctx, r, &out)
+}
+
+// split tells the satellites that change, and the changes that have no calls of their own.
+func (d *Driver) split(diff Diff) (changed []Satellite, rest Diff) {
+	rest = diff
+	for _, s := range d.res.Satellites {
+		if diff.Changed(s.Properties...) {
+			changed = append(changed, s)
+		}
+		rest = rest.without(s.Properties...)
+	}
+	if d.res.Tags.separate() {
+		rest = rest.without(d.res.Tags.Property)
+	}
+	return changed, rest
+}
+
+// Fixed names those of some properties that only a create can give, whatever the schema says.
+func (d *Driver) Fixed(properties *value.Object) []string {
+	_, rest := d.split(Compare(nil, properties))
+	return d.refused(rest)
 }
 
 // refresh completes an update's attributes, over those recorded.

@@ -95,6 +95,7 @@ type Leftover struct {
 	Previous                                           *Resource
 	Reason                                             string
 	Since                                              int64
+	Undone                                             bool // it is the new copy of a replacement that a rollback took back
 	Deleting                                           bool // a later run has begun to delete it
 
 	Void      bool   // as for an OpenOperation

@@ -91,7 +91,7 @@ func parseLeftover(where string, v any) Leftover {
 	l := Leftover{
 		LogicalID: in.text("logicalId"), ResourceType: in.text("resourceType"), PhysicalID: in.text("physicalId"),
 		ProvisionedBy: in.text("provisionedBy"), Reason: in.text("reason"), Since: in.time("since"),
-		Deleting: in.flag("deleting"), Void: in.flag("void"), read: o,
+		Undone: in.flag("undone"), Deleting: in.flag("deleting"), Void: in.flag("void"), read: o,
 	}
 	if v := o.Value("previous"); v != nil {
 		l.Previous = parseRow("previous of "+where, v, &problems, false)
@@ -263,6 +263,7 @@ func (l *Leftover) value() any {
 	previous(w, l.Previous)
 	w.o.Set("reason", l.Reason)
 	w.o.Set("since", value.Int(l.Since))
+	w.flag("undone", l.Undone)
 	w.flag("deleting", l.Deleting)
 	w.flag("void", l.Void)
 	return w.o

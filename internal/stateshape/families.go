@@ -193,6 +193,6 @@ var pending = members(map[string]member{
 	}))),
 	"leftovers": must(list(members(map[string]member{
 		"logicalId": must(filled), "resourceType": must(filled), "physicalId": must(filled), "provisionedBy": must(layer),
-		"previous": opt(resource), "reason": must(one("replaced", "remnant", "superseded")), "since": must(millis), "deleting": opt(boolean), "void": opt(boolean),
+		"previous": opt(resource), "reason": must(one("replaced", "remnant", "superseded")), "since": must(millis), "undone": opt(boolean), "deleting": opt(boolean), "void": opt(boolean),
 	}))),
 })

@@ -172,13 +172,33 @@ func addAttributes(ctx context.Context, r *provider.Request) error {
 	if len(before) > 0 {
 		return &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"Schema"}}
 	}
-	if added == nil {
+	if added != nil && !r.Previous.Has("Schema") { // a pool that was found again has those of its create
+		pool, err := describePool(ctx, r, r.PhysicalID)
+		if err != nil {
+			return err
+		}
+		added = slices.DeleteFunc(added, func(a any) bool { return hasAttribute(pool, a) })
+	}
+	if len(added) == 0 {
 		return nil
 	}
 	add := *r
 	add.Properties = value.NewObject("Schema", added)
 	_, err := provider.Invoke(ctx, &add, cognitoClient, (*cognito.Client).AddCustomAttributes, addAttributesInput)
 	return err
+}
+
+// hasAttribute tells whether a pool has an attribute of its schema as it is declared.
+func hasAttribute(pool *types.UserPoolType, declared any) bool {
+	a, _ := declared.(*value.Object)
+	agrees := func(member string, has *bool) bool {
+		want, given := value.Text(a.Value(member))
+		return !given || (want == "true") == aws.ToBool(has)
+	}
+	return slices.ContainsFunc(pool.SchemaAttributes, func(has types.SchemaAttributeType) bool {
+		name := strings.TrimPrefix(strings.TrimPrefix(aws.ToString(has.Name), "dev:"), "custom:")
+		return name == a.String("Name") && agrees("Required", has.Required) && agrees("Mutable", has.Mutable)
+	})
 }
 
 // findUserPool finds a pool by its tag: many may have the name.

@@ -15,8 +15,9 @@ import (
 
 // A replacement may ask for the name of a copy that an earlier run left to be deleted: the
 // same deploy after a rollback that was cut short, or a commit that is taken back. Such a
-// copy may be half deleted, so it is not adopted. An old copy may still be in service, and only
-// a rollback knows how to go back to it. A create that answers with what is there has it back anyway.
+// copy may be half deleted, so it is not adopted. An old copy may still be in service, and
+// only a rollback knows how to go back to it. A create that answers with what is there has it
+// back anyway.
 
 // makeRoom deletes such a copy if a rollback was about to, unless it may hold data or is
 // still named. One of which a delete was sent may be somebody else's by now.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
@@ -70,6 +71,23 @@ func TestDisplacedRollbackLeavesTheJournal(t *testing.T) {
 	s.Release(held)
 	s.want(<-done, result.Partial)
 	if _, there := s.S3.Object(bucket, slowKey+"rollback-journal.json"); !there {
+		t.Error(s.log.String())
+	}
+}
+
+func TestDisplacedWhileTheJournalIsRead(t *testing.T) {
+	s := startSlow(t, displacedTemplate)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+	held := s.AddFault(sandbox.Fault{Action: "GetObject", Mentions: "rollback-journal.json", Hold: true, Delay: 1100 * time.Millisecond})
+	done := make(chan *result.Stack, 1)
+	go func() { done <- s.run().deploy() }()
+	answered(s.Await(t.Context(), 2, func(r sandbox.Request) bool {
+		return r.State == sandbox.Held || r.Action == "GetObject" && strings.HasSuffix(r.Resource, "/lock.json") && r.State == sandbox.Done
+	}))
+	s.forget("lock.json")
+	s.RemoveFault(held)
+	<-done
+	if _, there := s.S3.Object(bucket, slowKey+"rollback-journal.json"); there {
 		t.Error(s.log.String())
 	}
 }

@@ -197,6 +197,9 @@ func (k *Stack) AppendSegment(ctx context.Context, g *Segment) error {
 	return k.appendSegment(ctx, g, func() bool { return true })
 }
 
+// staleLook is after how long a look at the lock is repeated before the journal is written.
+const staleLook = time.Second
+
 // AppendSegment is that of the stack, by a run that may have been taken over without
 // knowing it. Only the lock guards the journal, so it is looked at while the journal is
 // read. The error is ErrLost when it is another's.
@@ -206,9 +209,12 @@ func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	}
 	var wg routine.Group
 	var lost error
+	began := time.Now()
 	wg.Go(func() { lost = l.Verify(ctx) })
 	err := l.stack.appendSegment(ctx, g, func() bool {
-		wg.Wait()
+		if wg.Wait(); lost == nil && time.Since(began) > staleLook {
+			lost = l.Verify(ctx)
+		}
 		return lost == nil
 	})
 	wg.Wait()

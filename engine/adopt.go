@@ -61,8 +61,12 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 	found := provider.Created{PhysicalID: id}
 	decision := d.decisions[c.LogicalID]
 	if decision.Route.ProvisionedBy == state.BySDK {
-		found.Attributes = d.router.Driver(c.Type).Known(req)
+		driver := d.router.Driver(c.Type)
+		found.Attributes, found.OwnerTag = driver.Known(req), driver.Marked(req)
+	} else {
+		found.OwnerTag = req.OwnerTag // it was found by that
 	}
+	tag := found.OwnerTag
 	d.made(c, resolved, found)
 	if err := d.madeOtherwise(ctx, c, resolved); err != nil {
 		d.over(c.LogicalID, c.Type, id, err)
@@ -88,7 +92,7 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 	})
 	d.arrive(f, err)
 	d.over(c.LogicalID, c.Type, id, err)
-	made := provider.Created{PhysicalID: id, Attributes: updated.Attributes, Effective: updated.Effective, Unsettled: cmp.Or(updated.Unsettled, found.Unsettled)}
+	made := provider.Created{PhysicalID: id, OwnerTag: tag, Attributes: updated.Attributes, Effective: updated.Effective, Unsettled: cmp.Or(updated.Unsettled, found.Unsettled)}
 	if updated.Attributes == nil {
 		made.Attributes = merged(found.Attributes, row.Attributes)
 	}

@@ -278,7 +278,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 			made, err = d.createCleared(ctx, c, f, old, decision)
 		}
 		if err == nil {
-			err = d.cameBack(ctx, req, p, made)
+			err = d.cameBack(ctx, req, p, &made)
 		}
 		return made.PhysicalID, err
 	})

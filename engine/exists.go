@@ -65,8 +65,7 @@ func (d *deployment) existing(ctx context.Context, logicalID, typ string, resolv
 	}
 	for _, l := range d.pending.earlier {
 		if l.LogicalID == logicalID && l.Reason == state.LeftReplaced {
-			return &keptError{fmt.Sprintf("if that is its own copy %s, which an earlier run did not get to delete: `cdkd-action rollback %s` takes back "+
-				"what is left of that run; or deploy the app as it is recorded, which deletes the copy", l.PhysicalID, d.top().t.Name), err}
+			return &keptError{d.wayBack(ctx, l), err}
 		}
 	}
 	e := &ExistsError{Stack: d.t.Name, LogicalID: logicalID, Err: err}

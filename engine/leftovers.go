@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
@@ -22,6 +23,7 @@ type leftover struct {
 	row       *state.Resource
 	retain    bool
 	earlier   bool        // an earlier run left it: whose it is now has to be asked
+	since     time.Time   // when that run did
 	within    *deployment // it is those of a nested stack
 }
 
@@ -198,7 +200,7 @@ func (d *deployment) earlierLeftovers(ctx context.Context) ([]leftover, error) {
 			d.unaddressed(l.LogicalID, l.ResourceType, l.PhysicalID, "a second one was made since, and this one was kept: its data would be lost",
 				"delete it by hand, then have it forgotten: "+forgetCommand(d.t.Name, l.LogicalID))
 		default:
-			left = append(left, leftover{logicalID: l.LogicalID, row: row, earlier: true})
+			left = append(left, leftover{logicalID: l.LogicalID, row: row, earlier: true, since: time.UnixMilli(l.Since)})
 		}
 	}
 	d.pending.earlier = nil

@@ -156,6 +156,22 @@ func TestReplacementWantsTheNameOfACopyThatWasLeft(t *testing.T) {
 			s.rollBack()
 			s.want(s.run().deploy(), result.NoChange)
 		})
+		t.Run(name+", reverted when only its delete had failed", func(t *testing.T) {
+			s, failing := start(t)
+			s.RemoveFault(failing)
+			s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, Code: "ValidationException"})
+			s.want(s.run().deploy(), result.Partial)
+			s.write("Slow.template.json", first)
+			for range 2 { // the second finds the journal of the first
+				if st := s.run().deploy(); !strings.Contains(st.Failures[0].Remedy, "cdkd-action import Slow --resource R=old --force") {
+					t.Fatalf("%+v\n%s", st, s.log.String())
+				}
+			}
+			answered(s.run().e.Import(t.Context(), engine.ImportOptions{Selection: deployAll(s.dir).Selection, Resources: map[string]string{"R": "old"}, Force: true}))
+			s.want(s.run().deploy(), result.Success)
+			s.wantOnce(tt.delete)
+			s.wantSettled()
+		})
 	}
 }
 

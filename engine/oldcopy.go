@@ -8,7 +8,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -121,6 +123,18 @@ func (d *deployment) oldRemains(ctx context.Context, op *state.Operation, row *s
 	case !undeleted && !sameCopy(row, old):
 		return false, &skip{reason: fmt.Sprintf("a run may have begun to delete its old copy %s, so that what has that id may be about to go, or another's", old.PhysicalID)}
 	}
+	var left time.Time // not known of one that a policy keeps
+	if i := slices.IndexFunc(d.pending.earlier, func(l state.Leftover) bool { return l.Row().Is(old) }); i >= 0 {
+		left = time.UnixMilli(d.pending.earlier[i].Since)
+	}
+	switch _, is, err := d.successor(ctx, d.request(op.LogicalID, old.ResourceType), old, left); {
+	case err != nil || sameCopy(row, old):
+		return err == nil, err
+	case is == authorship.Another:
+		return false, &skip{reason: fmt.Sprintf("its old copy %s: %s", old.PhysicalID, madeSince)}
+	case is == authorship.Unsure:
+		return false, &skip{reason: fmt.Sprintf("its old copy %s: %s", old.PhysicalID, lacksTag)}
+	}
 	return true, nil
 }
 
@@ -133,12 +147,15 @@ func (d *deployment) undeleted(op *state.Operation, row *state.Resource) bool {
 }
 
 // notingDelete has the delete of an old copy written down first, where an earlier run left
-// it and has it in its journal as being there. A handler's delete is written down by itself.
+// it and has it in its journal as being there, and if it is still that copy. A handler's delete is written down by itself.
 func (d *deployment) notingDelete(old leftover, remove func(context.Context) error) func(context.Context) error {
 	if !old.earlier || isCustom(old.row.ResourceType) {
 		return remove
 	}
 	return func(ctx context.Context) error {
+		if gone, err := d.succeeded(ctx, old.logicalID, old.row, old.since); gone || err != nil {
+			return err
+		}
 		err := d.changePending(ctx, func(p *state.Pending) {
 			for i, l := range p.Leftovers {
 				if l.Malformed == "" && old.row.Is(l.Row()) {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -39,8 +40,9 @@ func (d *deployment) makeRoom(ctx context.Context, c *plan.Change, req *provider
 	if all, err := d.store.Survey(ctx); err != nil || d.namedBy(all, row) != "" {
 		return false, err
 	}
-	err = d.notingDelete(leftover{row: row, earlier: true}, func(ctx context.Context) error {
+	err = d.notingDelete(leftover{logicalID: c.LogicalID, row: row, earlier: true, since: time.UnixMilli(d.creates.old[i].Since)}, func(ctx context.Context) error {
 		skipped, err := d.delete(ctx, c.LogicalID, governed(row, row.UpdateReplacePolicy), retry.ForDelete(retry.Classifier{}), false)
+		made = true
 		if skipped != "" {
 			err = errors.Join(err, errors.New(skipped))
 		}
@@ -52,7 +54,7 @@ func (d *deployment) makeRoom(ctx context.Context, c *plan.Change, req *provider
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.freed = append(d.freed, row)
-	return true, nil
+	return made, nil
 }
 
 // stillNamed tells whether an output, or another row than that of the logical id, names a copy.
@@ -84,17 +86,35 @@ func (d *deployment) collides(req *provider.Request, row *state.Resource) bool {
 
 // cameBack finishes a create that was answered with such a copy: what that had and the app
 // does not is taken away, and nobody has to ask any more whose it is.
-func (d *deployment) cameBack(ctx context.Context, req *provider.Request, p provider.Provider, made provider.Created) error {
+func (d *deployment) cameBack(ctx context.Context, req *provider.Request, p provider.Provider, made *provider.Created) error {
 	back := rowOf(req.Type, made.PhysicalID, req.Properties)
 	back.ProvisionedBy = d.decisions[req.LogicalID].Route.ProvisionedBy
 	i := slices.IndexFunc(d.creates.old, func(l state.Leftover) bool { return l.LogicalID == req.LogicalID && l.Row().Is(back) })
 	if i < 0 || !d.onTrial(back) {
 		return nil
 	}
+	made.OwnerTag = d.creates.old[i].Row().OwnerTag
 	update := *req
 	update.PhysicalID, update.Attributes, update.Previous = made.PhysicalID, made.Attributes, d.creates.old[i].Row().Properties
 	if _, err := p.Update(ctx, &update); err != nil {
 		return err
 	}
 	return d.creates.ledger.Drop(ctx, req.LogicalID)
+}
+
+// wayBack says what to do about a copy that is in the way of a create, and was not deleted for
+// it. Only a run that failed or was cancelled before its clean-up has left what a rollback goes by.
+func (d *deployment) wayBack(ctx context.Context, l state.Leftover) string {
+	advice := fmt.Sprintf("that may be its own copy %s, which an earlier run did not get to delete. If it may go with all that it holds, "+
+		"deploy the app as it is recorded first, which deletes it. To have it back, ", l.PhysicalID)
+	if journal, _ := d.place.ReadJournal(ctx); journal != nil && !l.Deleting && slices.ContainsFunc(journal.Segments, func(g *state.Segment) bool {
+		return slices.ContainsFunc(g.Operations, func(op *state.Operation) bool { return op.OldRetained && l.Row().Is(op.Previous) })
+	}) {
+		return advice + fmt.Sprintf("roll that run back: `cdkd-action rollback %s`", d.top().t.Name)
+	}
+	recorded := ""
+	if row := d.asRead.Row(l.LogicalID); row != nil {
+		recorded = row.PhysicalID
+	}
+	return advice + "look whether a delete has taken something from it, and " + state.ImportAdvice(d.t.Name, l.LogicalID, l.PhysicalID, recorded)
 }

@@ -54,10 +54,10 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 	switch {
 	case made.PhysicalID == "":
 		return err
-	case row.Is(previous(op, made.PhysicalID)):
+	case row.Is(previous(op, made.PhysicalID, made.OwnerTag)):
 		return &skip{reason: "making it again was answered with the copy that is there, which was kept as it is"}
 	case err != nil && !is[*provider.SettlingError](err):
-		l := oldCopy(op.LogicalID, previous(op, made.PhysicalID), "")
+		l := oldCopy(op.LogicalID, previous(op, made.PhysicalID, made.OwnerTag), "")
 		l.Reason = state.LeftRemnant
 		u.leaveBehind(ctx, l)
 		return err
@@ -69,7 +69,7 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 	u.remade = append(u.remade, op.LogicalID)
 	u.deployment.mu.Unlock()
 	u.change(func(r *state.Record) {
-		old := previous(op, made.PhysicalID)
+		old := previous(op, made.PhysicalID, made.OwnerTag)
 		old.Attributes = u.redact(made.Attributes)
 		hide(old, made.NoEcho)
 		r.Set(op.LogicalID, old)

@@ -320,6 +320,9 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 		row := rows[id]
 		tasks = append(tasks, graph.Task{ID: id, API: service(row.ResourceType), Cost: slowTypes[row.ResourceType], Run: func(ctx context.Context) error {
 			defer d.observe(Event{Kind: ResourceOver, LogicalID: id, Type: row.ResourceType})
+			if old == nil && d.disputed(id, row) != nil {
+				return nil // it was named when that was found
+			}
 			policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
 			if old == nil && plan.Keeps(policy) && !(d.unmaking && policy == "RetainExceptOnCreate") {
 				d.retained(id, row)
@@ -413,6 +416,9 @@ func (d *deployment) retained(logicalID string, row *state.Resource) {
 
 // delete deletes one recorded resource by the layer that made it.
 func (d *deployment) delete(ctx context.Context, id string, row *state.Resource, policy retry.Policy, undoing bool) (skipped string, err error) {
+	if err := d.disputed(id, row); err != nil {
+		return "", err
+	}
 	snapshot := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy) == "Snapshot" && !d.opt.SkipFinalSnapshot
 	if snapshot && !d.takesSnapshot(row) {
 		return "", &SnapshotError{LogicalID: id, Type: row.ResourceType}

@@ -18,6 +18,7 @@ func (d *deployment) made(c *plan.Change, resolved template.Resolved, made provi
 	fixed := fixedProperties(d.router, c.Type, resolved.Stored.(*value.Object))
 	d.change(func(r *state.Record) {
 		row := d.row(c, nil, made.PhysicalID, fixed, nil, d.redact(made.Attributes))
+		row.OwnerTag = made.OwnerTag
 		hide(row, made.NoEcho)
 		r.Set(c.LogicalID, row)
 	})
@@ -84,6 +85,9 @@ func (d *deployment) record(c *plan.Change, resolved template.Resolved, old *sta
 	attributes := withoutEchoes(d.redact(made.Attributes), resolved)
 	row := d.row(c, old, made.PhysicalID, properties, leaves, attributes)
 	row.Sources = resolved.Sources
+	if old == nil {
+		row.OwnerTag = made.OwnerTag
+	}
 	hide(row, made.NoEcho)
 	if len(row.NoEchoLeaves)+len(row.NoEchoAttributes) > 0 {
 		// What reads them in this run gets them as they are.

@@ -49,6 +49,7 @@ type UnresolvedError struct {
 	Void                   bool   // the record was removed or handed over since
 	Found                  string // the id of what it made, "" when that is not known
 	Recorded               string // the id of what it was to replace, "" for nothing
+	Disputed               string // the id of what it was to delete, where that may be somebody else's now
 }
 
 func (e *UnresolvedError) Error() string {
@@ -68,6 +69,10 @@ func (e *UnresolvedError) Error() string {
 // Remedy says what to do about it.
 func (e *UnresolvedError) Remedy() string {
 	forget := forgetCommand(e.Stack, cmp.Or(e.LogicalID, AllPending))
+	if e.Disputed != "" {
+		return fmt.Sprintf("look whose %s is. If it is somebody else's, have the resource forgotten: cdkd-action state orphan %s --resource %s --yes\nIf it is this stack's, have only the operation forgotten: %s",
+			e.Disputed, e.Stack, e.LogicalID, forget)
+	}
 	if e.Change != "create" {
 		return "look whether it exists, and delete it by hand if it does; then have the operation forgotten: " + forget
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
+	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/provider/customresource"
@@ -95,13 +96,18 @@ func (s *settler) settleDelete(ctx context.Context, op state.OpenOperation, row 
 	if is[*unreadError](err) {
 		return verdict{text: err.Error(), later: op.Stage, warn: true}, nil // until it is deleted, or read
 	}
+	if errors.Is(err, errDisputed) {
+		v := s.unresolvedBy(op, err.Error())
+		v.open.Disputed = row.PhysicalID
+		return v, nil
+	}
 	if err != nil {
 		return verdict{}, err
 	}
 	if gone && op.RequestToken != "" && s.recordedSince(op, row) && !errors.Is(s.read(ctx, row, s.request(op.LogicalID, op.ResourceType)), provider.ErrNotFound) {
 		gone, text = false, "it was deleted, and another run has made it again"
 	}
-	v := verdict{text: text, sent: sentOf(op), warn: !gone && op.ResponseKey != ""}
+	v := verdict{text: text, sent: sentOf(op), warn: !gone && op.ResponseKey != "" || text == madeSince}
 	if gone {
 		v.edit = func(r *state.Record) { r.Remove(op.LogicalID) }
 		v.made = &state.Operation{LogicalID: op.LogicalID, ResourceType: op.ResourceType, ChangeType: state.OpDelete,
@@ -117,7 +123,7 @@ func (s *settler) settleOldDelete(ctx context.Context, op state.OpenOperation) (
 			continue
 		}
 		gone, text, err := s.deleted(ctx, op, l.Row())
-		if is[*unreadError](err) {
+		if is[*unreadError](err) || errors.Is(err, errDisputed) {
 			text, err = err.Error(), nil // it stays a leftover
 		}
 		v := verdict{text: "old copy: " + text, sent: sentOf(op)}
@@ -151,6 +157,9 @@ func (s *settler) deleted(ctx context.Context, op state.OpenOperation, row *stat
 		_, err = s.cloudControl.Settle(ctx, req, op.RequestToken, types.OperationDelete, time.UnixMilli(op.StartedAt))
 		if is[*cloudcontrol.OpenError](err) {
 			return false, "", err
+		}
+		if provider.HasCode(err, "RequestTokenNotFoundException") {
+			return s.lookDeleted(ctx, op, row, req)
 		}
 	default:
 		return s.lookDeleted(ctx, op, row, req)
@@ -187,19 +196,27 @@ func (s *settler) lookDeleted(ctx context.Context, op state.OpenOperation, row *
 	if err != nil && !errors.Is(err, provider.ErrNotFound) {
 		return false, "", &unreadError{fmt.Errorf("whether it is deleted could not be read: %w", err)}
 	}
-	var held *provider.Holder // what reads types that have no reader of their own may not see
-	if driver != nil && driver.Resource().Lookup != nil {
-		s.name(req)
+	there := time.UnixMilli(op.StartedAt)
+	if row.OwnerTag == "" && row.Is(s.world.row(op.LogicalID)) { // the row may be of one that was made again, by whoever saved last
+		there = time.UnixMilli(max(op.StartedAt, s.asRead.LastModified))
+	}
+	var held *provider.Holder
+	is := authorship.Same
+	if err == nil || driver != nil && driver.Resource().Lookup != nil { // what reads types that have no reader of their own may not see
 		var unseen error
-		if held, unseen = driver.Lookup(ctx, req); unseen != nil && !provider.AccessDenied(unseen) {
-			return false, "", &unreadError{fmt.Errorf("whether it is deleted could not be looked up: %w", unseen)}
+		if held, is, unseen = s.successor(ctx, req, row, there); unseen != nil {
+			return false, "", &unreadError{unseen}
 		}
 	}
 	switch {
-	case held != nil && held.Created.After(time.UnixMilli(op.StartedAt).Add(time.Minute)):
-		return true, "it is deleted, and somebody else made one of the same name since", nil
-	case err != nil && (held == nil || !state.SameResource(row.ResourceType, held.PhysicalID, row.PhysicalID)):
+	case is == authorship.Another:
+		return true, madeSince, nil
+	case is == authorship.Unsure:
+		return false, "", errDisputed
+	case err != nil && held == nil:
 		return true, "it is deleted", nil
 	}
 	return false, "it is still there, and the plan decides again", nil
 }
+
+var errDisputed = errors.New(lacksTag)

@@ -74,6 +74,7 @@ func (s *settler) settleCreate(ctx context.Context, op state.OpenOperation, row 
 		return v, nil
 	case row != nil && !old:
 		s.supersede(&v, op, f.made.PhysicalID)
+		v.leftover.Previous.OwnerTag = f.made.OwnerTag
 		return v, nil
 	}
 	s.adoptFinding(&v, op, f, row)
@@ -105,7 +106,7 @@ func (s *settler) settleRecorded(ctx context.Context, op state.OpenOperation, ro
 func (s *settler) adoptFinding(v *verdict, op state.OpenOperation, f finding, old *state.Resource) {
 	next := &state.Resource{
 		PhysicalID: f.made.PhysicalID, ResourceType: op.ResourceType, ProvisionedBy: op.ProvisionedBy, Properties: op.Properties,
-		Attributes: s.redact(f.made.Attributes), Dependencies: op.Dependencies,
+		Attributes: s.redact(f.made.Attributes), Dependencies: op.Dependencies, OwnerTag: f.made.OwnerTag,
 		DeletionPolicy: op.DeletionPolicy, UpdateReplacePolicy: op.UpdateReplacePolicy,
 	}
 	if next.Properties == nil {
@@ -203,7 +204,7 @@ func (s *settler) find(ctx context.Context, op state.OpenOperation) (finding, er
 	}
 	switch id, err := s.cloudControl.FindOwned(ctx, req); {
 	case id != "":
-		return finding{made: provider.Created{PhysicalID: id}, by: byTag}, nil
+		return finding{made: provider.Created{PhysicalID: id, OwnerTag: req.OwnerTag}, by: byTag}, nil
 	case err == nil && f.unsent && op.RequestToken == "" && // one that is under way need not be listed yet
 		now().Sub(time.UnixMilli(op.StartedAt)) > cloudcontrol.Limit(op.ResourceType, types.OperationCreate)+lateArrival:
 		return finding{text: "its create made nothing"}, nil
@@ -403,7 +404,7 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 		}
 		if id != "" {
 			req.PhysicalID = id
-			return finding{made: provider.Created{PhysicalID: id, Attributes: driver.Known(req)}, by: by}, nil
+			return finding{made: provider.Created{PhysicalID: id, Attributes: driver.Known(req), OwnerTag: driver.Marked(req)}, by: by}, nil
 		}
 		if s.once {
 			return finding{}, errOpen // its create may go on with the same token

@@ -48,11 +48,11 @@ func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Reso
 // failed, AWS may have either.
 func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Resource, unsure bool) error {
 	if !hasMasks(op.Previous) && value.Equal(row.Properties, op.Previous.Properties) {
-		u.change(func(r *state.Record) { r.Set(op.LogicalID, previous(op, row.PhysicalID)) }) // only policies differ
+		u.change(func(r *state.Record) { r.Set(op.LogicalID, previous(op, row.PhysicalID, row.OwnerTag)) }) // only policies differ
 		return nil
 	}
 	req, decision, err := u.back(ctx, op, row)
-	if err != nil {
+	if err := cmp.Or(u.disputed(op.LogicalID, row), err); err != nil {
 		return err
 	}
 	req.Unsure, req.Rollback = unsure, true
@@ -82,7 +82,7 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 		u.warn("%v", err)
 	}
 	u.change(func(r *state.Record) {
-		row := previous(op, cmp.Or(updated.PhysicalID, row.PhysicalID))
+		row := previous(op, cmp.Or(updated.PhysicalID, row.PhysicalID), row.OwnerTag)
 		if updated.Attributes != nil {
 			row.Attributes = u.redact(updated.Attributes)
 			hide(row, updated.NoEcho)
@@ -92,10 +92,10 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 	return u.superseded(ctx, op, row)
 }
 
-// previous is the row before an operation, with the id that the resource has
-// now.
-func previous(op *state.Operation, physicalID string) *state.Resource {
+// previous is the row before an operation, with the id and the ownership tag that the
+// resource has now.
+func previous(op *state.Operation, physicalID, ownerTag string) *state.Resource {
 	row := op.Previous.Clone()
-	row.PhysicalID = physicalID
+	row.PhysicalID, row.OwnerTag = physicalID, ownerTag
 	return row
 }

@@ -47,3 +47,27 @@ func Doubt(c Create, held *provider.Holder) string {
 }
 
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339) }
+
+// A Sameness says whether what has the id of a resource is still that resource.
+type Sameness int
+
+const (
+	Same    Sameness = iota // or nothing says otherwise
+	Another                 // it was made since
+	Unsure                  // it lacks the resource's tag, which may have been taken off
+)
+
+// Since compares a holder with a resource of the same id that was there at a time, and
+// whose create gave it a tag, "" for none that is known.
+func Since(there time.Time, tag string, held *provider.Holder) Sameness {
+	timed := !held.Created.IsZero() && there.UnixMilli() > 0
+	switch {
+	case tag != "" && held.Tags[provider.OwnerTagKey] == tag:
+		return Same
+	case timed && held.Created.After(there):
+		return Another
+	case tag == "", held.Tags == nil, timed && held.Created.Before(there.Add(-skew)):
+		return Same
+	}
+	return Unsure
+}

@@ -43,3 +43,30 @@ func TestDoubt(t *testing.T) {
 		})
 	}
 }
+
+// P-22.
+func TestSince(t *testing.T) {
+	there := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
+	ours, none := map[string]string{provider.OwnerTagKey: "ours"}, map[string]string{}
+	for name, tt := range map[string]struct {
+		there time.Time
+		tag   string
+		held  provider.Holder
+		want  Sameness
+	}{
+		"its tag, whatever the clocks say": {there, "ours", provider.Holder{Tags: ours, Created: there.Add(time.Hour)}, Same},
+		"made since":                       {there, "ours", provider.Holder{Tags: none, Created: there.Add(time.Second)}, Another},
+		"made since, no tag known":         {there, "", provider.Holder{Tags: ours, Created: there.Add(time.Second)}, Another},
+		"made since, tags not readable":    {there, "ours", provider.Holder{Created: there.Add(time.Second)}, Another},
+		"old, and its tag was taken off":   {there, "ours", provider.Holder{Tags: none, Created: there.Add(-time.Hour)}, Same},
+		"made about then, without its tag": {there, "ours", provider.Holder{Tags: none, Created: there.Add(-time.Second)}, Unsure},
+		"no time, another create's tag":    {there, "mine", provider.Holder{Tags: ours}, Unsure},
+		"no time, tags not readable":       {there, "ours", provider.Holder{}, Same},
+		"no time, no tag known":            {there, "", provider.Holder{Tags: none}, Same},
+		"not known when it was there":      {time.Time{}, "", provider.Holder{Created: there}, Same},
+	} {
+		if got := Since(tt.there, tt.tag, &tt.held); got != tt.want {
+			t.Errorf("%s: %d, want %d", name, got, tt.want)
+		}
+	}
+}

@@ -23,7 +23,24 @@ type Driver struct {
 
 // Drive returns the provider of a type. Types without a Read of their own are
 // read through cloud, which is Cloud Control.
-func Drive(r Resource, cloud Provider) *Driver { return &Driver{res: r, cloud: cloud} }
+func Drive(r Resource, cloud Provider) *Driver {
+	if r.Holder != nil {
+		r.Find = r.findOwned
+	}
+	return &Driver{res: r, cloud: cloud}
+}
+
+// findOwned is the Find of a type with a Holder, which is ours when it carries the create's own tag.
+func (res Resource) findOwned(ctx context.Context, r *Request) (string, error) {
+	if r.OwnerTag == "" {
+		return "", ErrUntagged
+	}
+	h, err := res.Holder(ctx, r)
+	if h == nil || err != nil || h.Tags[OwnerTagKey] != r.OwnerTag {
+		return "", err
+	}
+	return h.PhysicalID, nil
+}
 
 // Resource returns the description.
 func (d *Driver) Resource() Resource { return d.res }
@@ -84,7 +101,7 @@ func (d *Driver) Resume(ctx context.Context, r *Request, made Created) (Created,
 
 // identify makes what was made known, to the request and to whoever waits for it.
 func (d *Driver) identify(r *Request, made *Created) {
-	r.PhysicalID = made.PhysicalID
+	r.PhysicalID, made.OwnerTag = made.PhysicalID, d.Marked(r)
 	if d.res.Known != nil {
 		made.Attributes = merge(d.res.Known(r), made.Attributes)
 	}
@@ -271,6 +288,25 @@ func (d *Driver) Lookup(ctx context.Context, r *Request) (*Holder, error) {
 	return retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (*Holder, error) {
 		return d.res.Lookup(ctx, d.prepare(r))
 	})
+}
+
+// Holder reads what has the name of a recorded resource now; nil, also for types that do
+// not tell, is nothing.
+func (d *Driver) Holder(ctx context.Context, r *Request) (*Holder, error) {
+	if d.res.Lookup != nil || d.res.Holder == nil {
+		return d.Lookup(ctx, r)
+	}
+	return retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (*Holder, error) {
+		return d.res.Holder(ctx, d.prepare(r))
+	})
+}
+
+// Marked is the ownership tag that Holder will find on what a create makes, "" for none.
+func (d *Driver) Marked(r *Request) string {
+	if r.Held || d.res.Lookup == nil && d.res.Holder == nil {
+		return ""
+	}
+	return r.OwnerTag
 }
 
 // Lookups reads who holds the names of several requests, at most as many as the

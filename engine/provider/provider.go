@@ -126,6 +126,9 @@ const (
 type Created struct {
 	PhysicalID string
 	Attributes *value.Object // by name as in Fn::GetAtt, dotted names flat; nil: none
+	// OwnerTag is the ownership tag by which it can be told from a later resource of
+	// the same id, "" for none.
+	OwnerTag string
 	// Effective, when not nil, is recorded in place of the properties sent.
 	Effective *value.Object
 	// NoEcho marks every attribute as a secret.

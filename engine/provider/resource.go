@@ -75,6 +75,9 @@ type Resource struct {
 	// service takes several. Lookup is then [One] of it.
 	Lookups func(ctx context.Context, rs []*Request) ([]*Holder, error)
 	Batch   int
+	// Holder reads what has the name that the request's properties give, nil for nothing,
+	// of a type whose create gives the ownership tag. Its Find is made of it.
+	Holder func(ctx context.Context, r *Request) (*Holder, error)
 	// Find looks for what an unanswered create of this request may have made, by
 	// an exact key: natural key, token or ownership tag. "" for nothing; who is
 	// found by the tag alone is ErrUntagged for a request without one.
@@ -131,9 +134,9 @@ type Recast struct {
 // A Holder is who has a name.
 type Holder struct {
 	PhysicalID string
-	Created    time.Time // zero: the service does not tell
-	Tags       map[string]string
-	Unread     error // why the tags could not be read; nil: they were, or tell nothing
+	Created    time.Time         // zero: the service does not tell
+	Tags       map[string]string // nil: they tell nothing
+	Unread     error             // why the tags could not be read; nil: they were, or tell nothing
 }
 
 // A Satellite is a property, or a few that belong together, that a call of its

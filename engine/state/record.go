@@ -63,6 +63,9 @@ type Resource struct {
 	// Sources are digests of what the properties that hold a mask were made of, by their names; nil
 	// when that is not known. They are kept in the row's metadata.
 	Sources *value.Object
+	// OwnerTag is the value of the ownership tag that its create gave, "" when that is not known. It
+	// proves nothing to be the stack's; it tells the resource from a later one of the same id. It is kept there too.
+	OwnerTag string
 
 	// BaselineRefused forbids making Observed out of Properties; the reason is
 	// one of the format's own words, or "".

@@ -78,6 +78,7 @@ func parseRow(where string, v any, problems *[]string, whole bool) *Resource {
 		NoEchoLeaves:          in.list("noEchoLeaves"),
 		NoEchoAttributes:      in.texts("noEchoAttributeNames"),
 		Sources:               o.Object("metadata").Object(sourcesKey),
+		OwnerTag:              o.Object("metadata").String(ownerTagKey),
 		BaselineRefused:       in.flag("observedBaselineRefused"),
 		BaselineRefusalReason: in.text("observedBaselineRefusalReason"),
 		read:                  o,
@@ -246,12 +247,17 @@ func (r *Resource) object() *value.Object {
 	w.text("observedBaselineRefusalReason", r.BaselineRefusalReason)
 	w.list("noEchoLeaves", r.NoEchoLeaves)
 	w.texts("noEchoAttributeNames", r.NoEchoAttributes)
-	if had := w.o.Object("metadata"); r.Sources != nil || had.Object(sourcesKey) != nil {
+	if had := w.o.Object("metadata"); r.Sources != nil || r.OwnerTag != "" || had.Has(sourcesKey) || had.Has(ownerTagKey) {
 		metadata := over(had)
 		metadata.object(sourcesKey, r.Sources)
+		metadata.text(ownerTagKey, r.OwnerTag)
 		w.o.Set("metadata", metadata.o)
 	}
 	return w.o
 }
 
-const sourcesKey = "cdkd-action:sources"
+// Our own members of a row's metadata.
+const (
+	sourcesKey  = "cdkd-action:sources"
+	ownerTagKey = "cdkd-action:create"
+)

@@ -38,8 +38,8 @@ func asked(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) A
 	}
 	request.PhysicalID, request.Attributes = made.PhysicalID, made.Attributes
 	// What these answer does not matter here: an invented answer can be none.
-	if r.Find != nil {
-		_, _ = r.Find(t.Context(), request)
+	if find := d.Resource().Find; find != nil {
+		_, _ = find(t.Context(), request)
 	}
 	if r.Read != nil {
 		_, _ = r.Read(t.Context(), request)
@@ -56,6 +56,7 @@ func asked(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) A
 	}
 	a.Plan = rec.demanded()
 	rec.take()
+	_, _ = d.Holder(t.Context(), request) // before a delete is sent again
 	if r.Unprotect != nil {
 		_ = r.Unprotect(t.Context(), request)
 	}

@@ -157,15 +157,15 @@ func restStage() provider.Resource {
 		},
 		Gone:       restGone,
 		Identifier: belowRestAPI,
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			out, err := restClient(r.Session).GetStage(ctx, &apigateway.GetStageInput{
 				RestApiId: restAPIOf(r), StageName: aws.String(text(r.Properties, "StageName")),
 			})
 			if err != nil {
 				return nil, unlessGone(err, restGone)
 			}
-			return &provider.Holder{PhysicalID: *out.StageName, Tags: out.Tags}, nil
-		}),
+			return &provider.Holder{PhysicalID: *out.StageName, Created: aws.ToTime(out.CreatedDate), Tags: read(out.Tags)}, nil
+		},
 	}
 }
 

@@ -203,15 +203,15 @@ func httpStage() provider.Resource {
 		},
 		Gone:  httpGone,
 		Known: knownID("Id"),
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			out, err := httpClient(r.Session).GetStage(ctx, &apigatewayv2.GetStageInput{
 				ApiId: httpAPIOf(r), StageName: aws.String(text(r.Properties, "StageName")),
 			})
 			if err != nil {
 				return nil, unlessGone(err, httpGone)
 			}
-			return &provider.Holder{PhysicalID: *out.StageName, Tags: out.Tags}, nil
-		}),
+			return &provider.Holder{PhysicalID: *out.StageName, Created: aws.ToTime(out.CreatedDate), Tags: read(out.Tags)}, nil
+		},
 		Read: readHTTPStage,
 	}
 }

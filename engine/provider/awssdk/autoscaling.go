@@ -120,15 +120,16 @@ func scalingGroup() provider.Resource {
 				return aws.ToString(g.Status), "", nil
 			},
 		},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			g, err := describeScalingGroup(ctx, r, text(r.Properties, "AutoScalingGroupName"))
 			if err == provider.ErrNotFound {
 				return nil, nil
 			} else if err != nil {
 				return nil, err
 			}
-			return &provider.Holder{PhysicalID: *g.AutoScalingGroupName, Tags: tagMap(g.Tags, func(t types.TagDescription) (k, v *string) { return t.Key, t.Value })}, nil
-		}),
+			return &provider.Holder{PhysicalID: *g.AutoScalingGroupName, Created: aws.ToTime(g.CreatedTime),
+				Tags: tagMap(g.Tags, func(t types.TagDescription) (k, v *string) { return t.Key, t.Value })}, nil
+		},
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("AutoScalingGroupARN") {
 				return nil, nil

@@ -152,7 +152,7 @@ func trail() provider.Resource {
 			}
 			return aws.ToString(found.TrailARN), nil
 		},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			in, err := createTrailInput.Input(r)
 			if err != nil {
 				return nil, err
@@ -163,7 +163,7 @@ func trail() provider.Resource {
 			}
 			tags, err := tagsOf(ctx, r, aws.ToString(found.TrailARN))
 			return &provider.Holder{PhysicalID: aws.ToString(found.TrailARN), Tags: tags}, err
-		}),
+		},
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			found, err := describe(ctx, r, trailName(r))
 			if err != nil {

@@ -73,15 +73,15 @@ func buildProject() provider.Resource {
 		Update: updateBy(codeBuildClient, (*codebuild.Client).UpdateProject, updateProjectInput),
 		Delete: provider.Call(codeBuildClient, (*codebuild.Client).DeleteProject, byID[codebuild.DeleteProjectInput]("Name")),
 		Gone:   []string{"ResourceNotFoundException"},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			p, err := describe(ctx, r, text(r.Properties, "Name"))
 			if err == provider.ErrNotFound {
 				return nil, nil
 			} else if err != nil {
 				return nil, err
 			}
-			return &provider.Holder{PhysicalID: *p.Name, Tags: tagMap(p.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}, nil
-		}),
+			return &provider.Holder{PhysicalID: *p.Name, Created: aws.ToTime(p.Created), Tags: tagMap(p.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}, nil
+		},
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			p, err := describe(ctx, r, r.PhysicalID)
 			if err != nil {

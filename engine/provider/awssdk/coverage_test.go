@@ -97,8 +97,9 @@ func TestUnansweredCreates(t *testing.T) {
 	for _, r := range Resources() {
 		_, again := repeatable[r.Type]
 		_, known := lost[r.Type]
-		if n := count(r.Find != nil, again, known); n != 1 {
-			t.Errorf("%s: Find %t, repeatable %t, known to be lost %t: want one of them", r.Type, r.Find != nil, again, known)
+		found := r.Find != nil || r.Holder != nil
+		if n := count(found, again, known); n != 1 {
+			t.Errorf("%s: Find %t, repeatable %t, known to be lost %t: want one of them", r.Type, found, again, known)
 		}
 	}
 }

@@ -175,7 +175,7 @@ func table(typ string) provider.Resource {
 			}
 			return value.NewObject("Arn", arn(r, "dynamodb", "table/"+name), "TableName", name)
 		},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			t, err := describeTable(ctx, r, text(r.Properties, "TableName"))
 			if provider.HasCode(err, tableGone...) {
 				return nil, nil
@@ -186,12 +186,12 @@ func table(typ string) provider.Resource {
 			if err != nil {
 				return nil, err
 			}
-			h := &provider.Holder{PhysicalID: *t.TableName, Tags: map[string]string{}}
+			h := &provider.Holder{PhysicalID: *t.TableName, Created: aws.ToTime(t.CreationDateTime), Tags: map[string]string{}}
 			for _, tag := range out.Tags {
 				h.Tags[aws.ToString(tag.Key)] = aws.ToString(tag.Value)
 			}
 			return h, nil
-		}),
+		},
 		Unprotect: func(ctx context.Context, r *provider.Request) error {
 			_, err := dynamoClient(r.Session).UpdateTable(ctx, &dynamodb.UpdateTableInput{TableName: &r.PhysicalID, DeletionProtectionEnabled: aws.Bool(false)})
 			return err

@@ -125,7 +125,7 @@ func repository() provider.Resource {
 			return err
 		},
 		Gone: repositoryGone,
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			found, err := describe(ctx, r, text(r.Properties, "RepositoryName"))
 			if err == provider.ErrNotFound {
 				return nil, nil
@@ -133,8 +133,8 @@ func repository() provider.Resource {
 				return nil, err
 			}
 			tags, err := tagsOf(ctx, r, found.RepositoryArn)
-			return &provider.Holder{PhysicalID: *found.RepositoryName, Tags: tags}, err
-		}),
+			return &provider.Holder{PhysicalID: *found.RepositoryName, Created: aws.ToTime(found.CreatedAt), Tags: tags}, err
+		},
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			found, err := describe(ctx, r, r.PhysicalID)
 			if err != nil {

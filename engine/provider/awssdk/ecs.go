@@ -85,11 +85,11 @@ func cluster() provider.Resource {
 			return value.NewObject("Arn", arn(r, "ecs", "cluster/"+name))
 		},
 		Lookup: provider.One(lookupClusters), Lookups: lookupClusters, Batch: 100,
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			byName := *r
 			byName.Name = text(r.Properties, "ClusterName")
 			return provider.One(lookupClusters)(ctx, &byName)
-		}),
+		},
 	}
 }
 

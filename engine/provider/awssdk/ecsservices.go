@@ -105,13 +105,13 @@ func ecsService() provider.Resource {
 			id := *serviceARN(r)
 			return value.NewObject("ServiceArn", id, "Name", lastSegment(id, "/"))
 		},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			s, err := describeService(ctx, r, text(r.Properties, "ServiceName"))
 			if s == nil || err != nil || aws.ToString(s.Status) != "ACTIVE" {
 				return nil, unlessGone(err, serviceGone)
 			}
-			return &provider.Holder{PhysicalID: *s.ServiceArn, Tags: ecsTagMap(s.Tags)}, nil
-		}),
+			return &provider.Holder{PhysicalID: *s.ServiceArn, Created: aws.ToTime(s.CreatedAt), Tags: ecsTagMap(s.Tags)}, nil
+		},
 		Identifier: func(r *provider.Request) string {
 			if strings.Contains(r.PhysicalID, "|") {
 				return r.PhysicalID

@@ -61,16 +61,16 @@ func cacheTagsOf(ctx context.Context, r *provider.Request, kind, name string) (m
 	return tagMap(out.TagList, func(t types.Tag) (k, v *string) { return t.Key, t.Value }), nil
 }
 
-// findCache finds what has the name and this create's own tag.
-func findCache(property, kind string) func(context.Context, *provider.Request) (string, error) {
-	return findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+// cacheHolder reads what has the name.
+func cacheHolder(property, kind string) func(context.Context, *provider.Request) (*provider.Holder, error) {
+	return func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 		name := strings.ToLower(text(r.Properties, property))
 		tags, err := cacheTagsOf(ctx, r, kind, name)
 		if err != nil {
 			return nil, unlessGone(err, cacheGone)
 		}
 		return &provider.Holder{PhysicalID: name, Tags: tags}, nil
-	})
+	}
 }
 
 // cacheProps returns what a describe gave as properties.
@@ -103,7 +103,7 @@ func cacheSubnetGroup() provider.Resource {
 		Update: updateBy(cacheClient, (*elasticache.Client).ModifyCacheSubnetGroup, modifyCacheSubnetsInput),
 		Delete: provider.Call(cacheClient, (*elasticache.Client).DeleteCacheSubnetGroup, byID[elasticache.DeleteCacheSubnetGroupInput]("CacheSubnetGroupName")),
 		Gone:   cacheGone,
-		Find:   findCache("CacheSubnetGroupName", "subnetgroup"),
+		Holder: cacheHolder("CacheSubnetGroupName", "subnetgroup"),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := cacheClient(r.Session).DescribeCacheSubnetGroups(ctx, &elasticache.DescribeCacheSubnetGroupsInput{CacheSubnetGroupName: &r.PhysicalID})
 			if err != nil {
@@ -233,7 +233,7 @@ func cacheCluster() provider.Resource {
 		Gone:       cacheGone,
 		Wait:       cacheAvailable,
 		DeleteWait: untilGone(cacheAvailable, "the cache cluster"),
-		Find:       findCache("ClusterName", "cluster"),
+		Holder:     cacheHolder("ClusterName", "cluster"),
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			c, err := describeCache(ctx, r)
 			if err != nil {

@@ -105,9 +105,9 @@ func loadBalancer() provider.Resource {
 		Lookup: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			return balancerNamed(ctx, r, r.Name)
 		},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			return balancerNamed(ctx, r, text(r.Properties, "Name"))
-		}),
+		},
 		Unprotect: func(ctx context.Context, r *provider.Request) error {
 			_, err := elbClient(r.Session).ModifyLoadBalancerAttributes(ctx, &elbv2.ModifyLoadBalancerAttributesInput{
 				LoadBalancerArn: &r.PhysicalID,

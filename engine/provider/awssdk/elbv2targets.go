@@ -67,9 +67,9 @@ func targetGroup() provider.Resource {
 		Lookup: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			return targetGroupNamed(ctx, r, r.Name)
 		},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			return targetGroupNamed(ctx, r, text(r.Properties, "Name"))
-		}),
+		},
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
@@ -130,7 +131,7 @@ func (l life) run(t *testing.T, s *provider.Session) {
 		return &provider.Request{Session: s, Stack: stack, LogicalID: "Res", Type: l.typ, Name: l.physical, Wait: l.wait}
 	}
 
-	var id string
+	var id, owner string
 	var attributes, recorded, before *value.Object // before is what was read last
 	for i, st := range l.steps {
 		r := request()
@@ -150,8 +151,8 @@ func (l life) run(t *testing.T, s *provider.Session) {
 			if told != 1 {
 				t.Errorf("%s: Made was told %d times, want once", st.name, told)
 			}
-			id, attributes = made.PhysicalID, made.Attributes
-			if found, err := d.Find(ctx, r); describe(t, l.typ).Find != nil && !l.noFind && (found != id || err != nil) {
+			id, attributes, owner = made.PhysicalID, made.Attributes, made.OwnerTag
+			if found, err := d.Find(ctx, r); d.Resource().Find != nil && !l.noFind && (found != id || err != nil) {
 				t.Errorf("%s: found %q, %v after a create whose answer was lost, want %q", st.name, found, err, id)
 			}
 			if l.id != "" && id != l.id {
@@ -171,6 +172,12 @@ func (l life) run(t *testing.T, s *provider.Session) {
 			}
 			if updated.Attributes != nil {
 				attributes = updated.Attributes
+			}
+		}
+		if owner != "" && !l.noFind { // P-22: no update makes it look like somebody else's
+			held, err := d.Holder(ctx, r)
+			if err != nil || held == nil || !strings.EqualFold(held.PhysicalID, id) || authorship.Since(time.Now().Add(time.Hour), owner, held) != authorship.Same {
+				t.Errorf("%s: its name is held by %+v, %v; want %s with the tag %s", st.name, held, err, id, owner)
 			}
 		}
 		was := recorded

@@ -51,7 +51,7 @@ func eventBus() provider.Resource {
 			return err
 		},
 		Gone: eventsGone,
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			id := arn(r, "events", "event-bus/"+text(r.Properties, "Name"))
 			out, err := eventsClient(r.Session).ListTagsForResource(ctx, &eventbridge.ListTagsForResourceInput{ResourceARN: &id})
 			if provider.HasCode(err, eventsGone...) {
@@ -60,7 +60,7 @@ func eventBus() provider.Resource {
 				return nil, err
 			}
 			return &provider.Holder{PhysicalID: text(r.Properties, "Name"), Tags: tagMap(out.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}, nil
-		}),
+		},
 		Known: func(r *provider.Request) *value.Object {
 			name := r.PhysicalID
 			if name == "" {

@@ -168,14 +168,14 @@ func deliveryStream() provider.Resource {
 			From: provider.WaitNone, What: "the delivery stream to be gone", First: 500 * time.Millisecond, Read: deliveryActive.Read,
 			Failed: []string{string(types.DeliveryStreamStatusDeletingFailed)},
 		},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			name := text(r.Properties, "DeliveryStreamName")
 			out, err := firehoseClient(r.Session).ListTagsForDeliveryStream(ctx, &firehose.ListTagsForDeliveryStreamInput{DeliveryStreamName: &name})
 			if err != nil {
 				return nil, unlessGone(err, []string{"ResourceNotFoundException"})
 			}
 			return &provider.Holder{PhysicalID: name, Tags: tagMap(out.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}, nil
-		}),
+		},
 		Known: func(r *provider.Request) *value.Object {
 			name := r.PhysicalID
 			if name == "" {

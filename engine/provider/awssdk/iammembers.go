@@ -158,14 +158,14 @@ func oidcProvider() provider.Resource {
 			}
 			return value.NewObject("Arn", r.PhysicalID)
 		},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			id := globalARN(r, "iam", "oidc-provider/"+withoutScheme(text(r.Properties, "Url")))
 			out, err := get(ctx, r, id)
 			if err != nil {
 				return nil, ifThere(err)
 			}
-			return &provider.Holder{PhysicalID: id, Tags: ownerOf(out.Tags)}, nil
-		}),
+			return &provider.Holder{PhysicalID: id, Created: aws.ToTime(out.CreateDate), Tags: ownerOf(out.Tags)}, nil
+		},
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := get(ctx, r, r.PhysicalID)
 			if err != nil {

@@ -68,14 +68,14 @@ func managedPolicy() provider.Resource {
 			return value.NewObject("PolicyArn", id)
 		},
 		Read: readManagedPolicy,
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			id := globalARN(r, "iam", "policy"+iamPath(r)+text(r.Properties, "ManagedPolicyName"))
 			out, err := iamClient(r.Session).GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: &id})
 			if err != nil {
 				return nil, ifThere(err)
 			}
-			return &provider.Holder{PhysicalID: id, Tags: ownerOf(out.Policy.Tags)}, nil
-		}),
+			return &provider.Holder{PhysicalID: id, Created: aws.ToTime(out.Policy.CreateDate), Tags: ownerOf(out.Policy.Tags)}, nil
+		},
 	}
 }
 

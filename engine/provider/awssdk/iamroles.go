@@ -43,13 +43,13 @@ func role() provider.Resource {
 		},
 		Update: updateRole,
 		Delete: deleteRole,
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			out, err := iamClient(r.Session).GetRole(ctx, &iam.GetRoleInput{RoleName: aws.String(text(r.Properties, "RoleName"))})
 			if err != nil {
 				return nil, ifThere(err)
 			}
-			return &provider.Holder{PhysicalID: *out.Role.RoleName, Tags: ownerOf(out.Role.Tags)}, nil
-		}),
+			return &provider.Holder{PhysicalID: *out.Role.RoleName, Created: aws.ToTime(out.Role.CreateDate), Tags: ownerOf(out.Role.Tags)}, nil
+		},
 		Gone:  iamGone,
 		Read:  readRole,
 		Known: knownARN("role"),
@@ -190,15 +190,15 @@ func instanceProfile() provider.Resource {
 			return err
 		},
 		Gone: iamGone,
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			out, err := iamClient(r.Session).GetInstanceProfile(ctx, &iam.GetInstanceProfileInput{
 				InstanceProfileName: aws.String(text(r.Properties, "InstanceProfileName")),
 			})
 			if err != nil {
 				return nil, ifThere(err)
 			}
-			return &provider.Holder{PhysicalID: *out.InstanceProfile.InstanceProfileName, Tags: ownerOf(out.InstanceProfile.Tags)}, nil
-		}),
+			return &provider.Holder{PhysicalID: *out.InstanceProfile.InstanceProfileName, Created: aws.ToTime(out.InstanceProfile.CreateDate), Tags: ownerOf(out.InstanceProfile.Tags)}, nil
+		},
 		Known: knownARN("instance-profile"),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := iamClient(r.Session).GetInstanceProfile(ctx, &iam.GetInstanceProfileInput{InstanceProfileName: &r.PhysicalID})

@@ -60,13 +60,13 @@ func user() provider.Resource {
 		},
 		Delete: deleteUser,
 		Gone:   iamGone,
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			out, err := iamClient(r.Session).GetUser(ctx, &iam.GetUserInput{UserName: aws.String(text(r.Properties, "UserName"))})
 			if err != nil {
 				return nil, ifThere(err)
 			}
-			return &provider.Holder{PhysicalID: *out.User.UserName, Tags: ownerOf(out.User.Tags)}, nil
-		}),
+			return &provider.Holder{PhysicalID: *out.User.UserName, Created: aws.ToTime(out.User.CreateDate), Tags: ownerOf(out.User.Tags)}, nil
+		},
 		Known: knownARN("user"),
 		Read:  readUser,
 	}

@@ -114,7 +114,7 @@ func stream() provider.Resource {
 		Gone:       streamGone,
 		Wait:       streamActive,
 		DeleteWait: &provider.Waiter{From: provider.WaitNone, What: "the stream to be gone", First: 500 * time.Millisecond, Cap: 5 * time.Second, Read: streamActive.Read},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			name := text(r.Properties, "Name")
 			out, err := kinesisClient(r.Session).ListTagsForStream(ctx, &kinesis.ListTagsForStreamInput{StreamName: &name})
 			if err != nil {
@@ -124,8 +124,13 @@ func stream() provider.Resource {
 			for _, tag := range out.Tags {
 				h.Tags[aws.ToString(tag.Key)] = aws.ToString(tag.Value)
 			}
+			byName := *r
+			byName.PhysicalID = name
+			if s, err := describeStream(ctx, &byName); err == nil { // else the tags tell
+				h.Created = aws.ToTime(s.StreamCreationTimestamp)
+			}
 			return h, nil
-		}),
+		},
 		Read: readStream,
 		Known: func(r *provider.Request) *value.Object {
 			name := r.PhysicalID

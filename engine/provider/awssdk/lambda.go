@@ -174,15 +174,19 @@ func function() provider.Resource {
 			return err
 		},
 		Gone: lambdaGone,
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			out, err := lambdaClient(r.Session).GetFunction(ctx, &lambda.GetFunctionInput{FunctionName: aws.String(text(r.Properties, "FunctionName"))})
 			if provider.HasCode(err, lambdaGone...) {
 				return nil, nil
 			} else if err != nil {
 				return nil, err
 			}
-			return &provider.Holder{PhysicalID: *out.Configuration.FunctionName, Tags: out.Tags}, nil
-		}),
+			h := &provider.Holder{PhysicalID: *out.Configuration.FunctionName}
+			if out.TagsError == nil {
+				h.Tags = read(out.Tags)
+			}
+			return h, nil
+		},
 		Known: func(r *provider.Request) *value.Object {
 			name := r.PhysicalID
 			if name == "" {

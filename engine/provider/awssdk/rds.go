@@ -45,16 +45,22 @@ func rdsTags(kind string) provider.Tags {
 	}
 }
 
-// findDatabase finds what has the name and this create's own tag.
-func findDatabase(property, kind string) func(context.Context, *provider.Request) (string, error) {
-	return findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+// databaseHolder reads what has the name. created may be nil, and so may what it returns.
+func databaseHolder(property, kind string, created func(context.Context, *provider.Request) *time.Time) func(context.Context, *provider.Request) (*provider.Holder, error) {
+	return func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 		name := text(r.Properties, property)
 		out, err := rdsClient(r.Session).ListTagsForResource(ctx, &rds.ListTagsForResourceInput{ResourceName: aws.String(arn(r, "rds", kind+":"+name))})
 		if err != nil {
 			return nil, unlessGone(err, databaseGone)
 		}
-		return &provider.Holder{PhysicalID: name, Tags: databaseTags(out.TagList)}, nil
-	})
+		h := &provider.Holder{PhysicalID: name, Tags: databaseTags(out.TagList)}
+		if created != nil {
+			byName := *r
+			byName.PhysicalID = name
+			h.Created = aws.ToTime(created(ctx, &byName))
+		}
+		return h, nil
+	}
 }
 
 func databaseTags(tags []types.Tag) map[string]string {
@@ -96,7 +102,7 @@ func dbSubnetGroup(typ string) provider.Resource {
 		Update:  updateBy(rdsClient, (*rds.Client).ModifyDBSubnetGroup, modifySubnetGroupInput),
 		Delete:  provider.Call(rdsClient, (*rds.Client).DeleteDBSubnetGroup, byID[rds.DeleteDBSubnetGroupInput]("DBSubnetGroupName")),
 		Gone:    databaseGone,
-		Find:    findDatabase("DBSubnetGroupName", "subgrp"),
+		Holder:  databaseHolder("DBSubnetGroupName", "subgrp", nil),
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil

@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/rds"
@@ -58,6 +59,14 @@ func describeCluster(ctx context.Context, r *provider.Request) (*types.DBCluster
 		return nil, err
 	}
 	return described(out.DBClusters, nil, nil)
+}
+
+func clusterCreated(ctx context.Context, r *provider.Request) *time.Time {
+	c, err := describeCluster(ctx, r)
+	if err != nil {
+		return nil
+	}
+	return c.ClusterCreateTime
 }
 
 var clusterAvailable = available("the cluster", "aws rds wait db-cluster-available --db-cluster-identifier ", func(ctx context.Context, r *provider.Request) (string, error) {
@@ -202,7 +211,7 @@ func dbCluster() provider.Resource {
 		Gone:       databaseGone,
 		Wait:       clusterAvailable,
 		DeleteWait: clusterDeleted,
-		Find:       findDatabase("DBClusterIdentifier", "cluster"),
+		Holder:     databaseHolder("DBClusterIdentifier", "cluster", clusterCreated),
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			c, err := describeCluster(ctx, r)
 			if err != nil {

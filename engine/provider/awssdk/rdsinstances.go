@@ -3,6 +3,7 @@ package awssdk
 import (
 	"context"
 	"strconv"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/rds"
@@ -74,6 +75,14 @@ func describeDatabase(ctx context.Context, r *provider.Request) (*types.DBInstan
 		return nil, err
 	}
 	return described(out.DBInstances, nil, nil)
+}
+
+func databaseCreated(ctx context.Context, r *provider.Request) *time.Time {
+	d, err := describeDatabase(ctx, r)
+	if err != nil {
+		return nil
+	}
+	return d.InstanceCreateTime
 }
 
 var databaseAvailable = available("the database", "aws rds wait db-instance-available --db-instance-identifier ", func(ctx context.Context, r *provider.Request) (string, error) {
@@ -178,7 +187,7 @@ func dbInstance() provider.Resource {
 		Gone:       databaseGone,
 		Wait:       databaseAvailable,
 		DeleteWait: databaseDeleted,
-		Find:       findDatabase("DBInstanceIdentifier", "db"),
+		Holder:     databaseHolder("DBInstanceIdentifier", "db", databaseCreated),
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			d, err := describeDatabase(ctx, r)
 			if err != nil {

@@ -69,7 +69,7 @@ func relatedCluster(typ string, in relatedClusterInputs) provider.Resource {
 		Gone:       databaseGone,
 		Wait:       clusterAvailable,
 		DeleteWait: clusterDeleted,
-		Find:       findDatabase("DBClusterIdentifier", "cluster"),
+		Holder:     databaseHolder("DBClusterIdentifier", "cluster", clusterCreated),
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			c, err := describeCluster(ctx, r)
 			if err != nil {
@@ -122,7 +122,7 @@ func relatedInstance(typ string, in relatedInstanceInputs) provider.Resource {
 		Gone:       databaseGone,
 		Wait:       databaseAvailable,
 		DeleteWait: databaseDeleted,
-		Find:       findDatabase("DBInstanceIdentifier", "db"),
+		Holder:     databaseHolder("DBInstanceIdentifier", "db", databaseCreated),
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			d, err := describeDatabase(ctx, r)
 			if err != nil {

@@ -271,10 +271,10 @@ func (r *reach) types() map[string]Actions {
 					}
 					actions := slices.Collect(maps.Keys(reached))
 					a.Deploy = append(a.Deploy, actions...)
-					switch member {
-					case "Lookup", "Lookups":
+					if member == "Lookup" || member == "Lookups" {
 						a.Plan = append(a.Plan, actions...)
-					case "Delete", "DeleteWait", "Unprotect":
+					}
+					if slices.Contains([]string{"Delete", "DeleteWait", "Unprotect", "Lookup", "Holder"}, member) {
 						a.Destroy = append(a.Destroy, actions...)
 					}
 				}

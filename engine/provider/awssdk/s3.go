@@ -65,23 +65,16 @@ func bucketTagSet(tags map[string]string) (set []types.Tag) {
 	return set
 }
 
-// putBucketTags replaces all tags that there are. After a create a look tells
-// whether that has set them: in us-east-1 a create of a bucket that is there
-// already is answered like any other. Such a bucket was there before, and keeps the
-// tag of the create that made it.
+// putBucketTags replaces all tags that there are, but for that of the create that made
+// the bucket. After a create the look for it tells whether that has set them: in
+// us-east-1 a create of a bucket that is there already is answered like any other.
 func putBucketTags(ctx context.Context, r *provider.Request, tags map[string]string) error {
-	c := S3Client(r.Session)
-	if len(tags) == 0 {
-		_, err := c.DeleteBucketTagging(ctx, &s3.DeleteBucketTaggingInput{Bucket: &r.PhysicalID})
+	there, err := bucketTags(ctx, r, r.PhysicalID)
+	if err != nil && !provider.AccessDenied(err) {
 		return err
 	}
-	set := bucketTagSet(tags)
+	maker, tagged := there[provider.OwnerTagKey]
 	if r.OwnerTag != "" {
-		there, err := bucketTags(ctx, r, r.PhysicalID)
-		if err != nil && !provider.AccessDenied(err) {
-			return err
-		}
-		maker, tagged := there[provider.OwnerTagKey]
 		if tagged && !mayTake(r, &provider.Holder{Tags: there}) {
 			return taken(errors.New("it has the tag of another create"))
 		}
@@ -89,11 +82,16 @@ func putBucketTags(ctx context.Context, r *provider.Request, tags map[string]str
 		if maker == r.OwnerTag && maps.Equal(there, tags) {
 			return nil
 		}
-		if tagged {
-			set = append(set, ownerTag(maker))
-		}
 	}
-	_, err := c.PutBucketTagging(ctx, &s3.PutBucketTaggingInput{Bucket: &r.PhysicalID, Tagging: &types.Tagging{TagSet: set}})
+	set := bucketTagSet(tags)
+	if tagged {
+		set = append(set, ownerTag(maker))
+	}
+	if set == nil {
+		_, err = S3Client(r.Session).DeleteBucketTagging(ctx, &s3.DeleteBucketTaggingInput{Bucket: &r.PhysicalID})
+	} else {
+		_, err = S3Client(r.Session).PutBucketTagging(ctx, &s3.PutBucketTaggingInput{Bucket: &r.PhysicalID, Tagging: &types.Tagging{TagSet: set}})
+	}
 	return err
 }
 

@@ -48,16 +48,16 @@ func ssmTags(kind types.ResourceTypeForTagging) provider.Tags {
 	}
 }
 
-// findSSM finds what has the name and this create's own tag.
-func findSSM(kind types.ResourceTypeForTagging) func(context.Context, *provider.Request) (string, error) {
-	return findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+// ssmHolder reads what has the name.
+func ssmHolder(kind types.ResourceTypeForTagging) func(context.Context, *provider.Request) (*provider.Holder, error) {
+	return func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 		name := text(r.Properties, "Name")
 		out, err := ssmClient(r.Session).ListTagsForResource(ctx, &ssm.ListTagsForResourceInput{ResourceId: &name, ResourceType: kind})
 		if err != nil {
 			return nil, unlessGone(err, []string{"InvalidResourceId"})
 		}
 		return &provider.Holder{PhysicalID: name, Tags: ssmTagMap(out.TagList)}, nil
-	})
+	}
 }
 
 func ssmTagMap(tags []types.Tag) map[string]string {
@@ -93,7 +93,7 @@ func parameter() provider.Resource {
 				"Value", text(r.Properties, "Value"),
 				"Arn", arn(r, "ssm", "parameter/"+strings.TrimPrefix(r.PhysicalID, "/")))
 		},
-		Find: findSSM(types.ResourceTypeForTaggingParameter),
+		Holder: ssmHolder(types.ResourceTypeForTaggingParameter),
 	}
 }
 

@@ -60,7 +60,7 @@ func ssmDocument() provider.Resource {
 		Delete:  provider.Call(ssmClient, (*ssm.Client).DeleteDocument, byID[ssm.DeleteDocumentInput]("Name")),
 		Gone:    []string{"InvalidDocument"},
 		Wait:    documentActive,
-		Find:    findSSM(types.ResourceTypeForTaggingDocument),
+		Holder:  ssmHolder(types.ResourceTypeForTaggingDocument),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			about, err := describeDocument(ctx, r)
 			if err != nil {

@@ -152,7 +152,7 @@ func webACL() provider.Resource {
 			})
 		},
 		Gone: []string{"WAFNonexistentItemException"},
-		Find: findOwned(func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			in := &wafv2.ListWebACLsInput{Scope: types.Scope(text(r.Properties, "Scope"))}
 			for {
 				out, err := wafClient(r.Session).ListWebACLs(ctx, in)
@@ -169,7 +169,7 @@ func webACL() provider.Resource {
 					return nil, nil
 				}
 			}
-		}),
+		},
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := getWebACL(ctx, r)
 			if err != nil {

@@ -18,6 +18,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -71,7 +72,7 @@ func (p *Provider) Create(ctx context.Context, r *provider.Request) (provider.Cr
 	if r.Made != nil {
 		r.Made(made)
 	}
-	made.Attributes = p.readAttributes(ctx, r, typ, id, made.Attributes)
+	made.Attributes, made.OwnerTag = p.readAttributes(ctx, r, typ, id, made.Attributes)
 	return made, nil
 }
 
@@ -134,7 +135,15 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Up
 	if len(diff.ops) == 0 {
 		return out, nil
 	}
-	event, err := p.patch(ctx, r, diff.ops)
+	keepingOwner := func(diff *difference) []any { // a patch replaces all tags
+		if ownable(typ) && slices.Contains(diff.properties(), typ.TagProperty) {
+			if owner, _ := p.Owner(ctx, r, Identifier(r)); owner != "" {
+				return diff.setting(typ.TagProperty, withOwner(want, typ, owner).Value(typ.TagProperty))
+			}
+		}
+		return diff.ops
+	}
+	event, err := p.patch(ctx, r, keepingOwner(diff))
 	if parted(err) {
 		live, readErr := p.Read(ctx, r)
 		if readErr != nil {
@@ -142,7 +151,7 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Up
 		}
 		diff = compare(typ, conform(limit(live, r.Previous, want), typ), want)
 		if len(diff.ops) > 0 {
-			event, err = p.patch(ctx, r, diff.ops)
+			event, err = p.patch(ctx, r, keepingOwner(diff))
 		} else {
 			event, err = &types.ProgressEvent{}, nil
 		}
@@ -153,7 +162,7 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Up
 	if err != nil {
 		return out, err
 	}
-	out.Attributes = p.readAttributes(ctx, r, typ, r.PhysicalID, attributes(typ, model(event), r.PhysicalID, r))
+	out.Attributes, _ = p.readAttributes(ctx, r, typ, r.PhysicalID, attributes(typ, model(event), r.PhysicalID, r))
 	return out, nil
 }
 

@@ -22,19 +22,28 @@ func desired(r *provider.Request, typ *schema.Type) *value.Object {
 	if r.Name != "" && r.NameProperty != "" && !props.Has(r.NameProperty) {
 		props.Set(r.NameProperty, r.Name)
 	}
-	if r.OwnerTag == "" || r.PhysicalID != "" || !ownable(typ) {
+	if r.PhysicalID != "" {
 		return props
 	}
+	return withOwner(props, typ, r.OwnerTag)
+}
+
+// withOwner returns properties with the ownership tag, where there is one and the type takes it.
+func withOwner(props *value.Object, typ *schema.Type, owner string) *value.Object {
+	if owner == "" || !ownable(typ) {
+		return props
+	}
+	props = props.Clone()
 	if shape := typ.Properties[typ.TagProperty]; shape != nil && shape.Items == nil {
 		tags := props.Object(typ.TagProperty).Clone()
 		if tags == nil {
 			tags = value.NewObject()
 		}
-		tags.Set(provider.OwnerTagKey, r.OwnerTag)
+		tags.Set(provider.OwnerTagKey, owner)
 		props.Set(typ.TagProperty, tags)
 		return props
 	}
-	tag := value.NewObject("Key", provider.OwnerTagKey, "Value", r.OwnerTag)
+	tag := value.NewObject("Key", provider.OwnerTagKey, "Value", owner)
 	props.Set(typ.TagProperty, append(slices.Clone(props.List(typ.TagProperty)), tag))
 	return props
 }
@@ -198,23 +207,24 @@ func model(event *types.ProgressEvent) *value.Object {
 
 // readAttributes reads the resource for its attributes. Where that fails,
 // those known from the answer are kept, with a notice that names the others: a
-// reference to one of them will be refused.
-func (p *Provider) readAttributes(ctx context.Context, r *provider.Request, typ *schema.Type, id string, known *value.Object) *value.Object {
-	read := *r
-	read.PhysicalID = id
-	live, err := p.Read(ctx, &read)
+// reference to one of them will be refused. It returns its ownership tag too.
+func (p *Provider) readAttributes(ctx context.Context, r *provider.Request, typ *schema.Type, id string, known *value.Object) (_ *value.Object, owner string) {
+	of := *r
+	of.PhysicalID = id
+	live, err := read(ctx, r, Identifier(&of))
 	if err != nil {
 		what := "its attributes"
 		if missing := lacking(typ, known); len(missing) > 0 {
 			what += " " + strings.Join(missing, ", ")
 		}
 		notice(r, fmt.Sprintf("%s (%s): %s could not be read, those in the operation's answer are used: %v", r.LogicalID, r.Type, what, err))
-		return known
+		return known, ""
 	}
-	for name, v := range attributes(typ, live, id, r).All() {
+	owner = ownerOf(typ, live)
+	for name, v := range attributes(typ, withoutOwner(live, r), id, r).All() {
 		known.Set(name, v)
 	}
-	return known
+	return known, owner
 }
 
 // lacking are the attributes of a type that are not known.

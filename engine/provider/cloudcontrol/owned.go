@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -59,12 +60,30 @@ func (p *Provider) FindOwned(ctx context.Context, r *provider.Request) (identifi
 // The error is provider.ErrNotFound when it is not there.
 func (p *Provider) Owner(ctx context.Context, r *provider.Request, identifier string) (string, error) {
 	props, err := read(ctx, r, identifier)
-	typ, known := schema.Lookup(r.Type)
-	if err != nil || !known {
-		return "", err
-	}
-	return ownerOf(typ, props), nil
+	typ, _ := schema.Lookup(r.Type)
+	return ownerOf(typ, props), err
 }
+
+// Holder reads what has the id of a recorded resource now, nil for nothing.
+func (p *Provider) Holder(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
+	props, err := read(ctx, r, Identifier(r))
+	typ, known := schema.Lookup(r.Type)
+	if errors.Is(err, provider.ErrNotFound) || !known || provider.HasCode(err, "UnsupportedActionException") {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	h := &provider.Holder{PhysicalID: r.PhysicalID, Tags: provider.TagMap(props.Value(typ.TagProperty))}
+	for _, name := range typ.ReadOnly {
+		if creation.MatchString(name) {
+			h.Created, _ = time.Parse(time.RFC3339, props.String(name)) // in another form it tells nothing
+		}
+	}
+	return h, nil
+}
+
+// creation matches what schemas call the time at which a resource was made.
+var creation = regexp.MustCompile(`^Creat(e|ed|ion)(At|Date|Time|DateTime|Timestamp)$`)
 
 // Remains tells whether what a create is reported to have made is still that: not deleted since,
 // nor another create's in its place. token is the one it was sent with. An error says why nobody can tell.
@@ -97,9 +116,8 @@ func lagging[T any](ctx context.Context, r *provider.Request, read func() (T, er
 }
 
 func ownerOf(typ *schema.Type, props *value.Object) string {
-	if tags, ok := props.Value(typ.TagProperty).(*value.Object); ok {
-		owner, _ := value.Text(tags.Value(provider.OwnerTagKey))
-		return owner
+	if typ == nil {
+		return ""
 	}
-	return provider.TagMap(props.List(typ.TagProperty))[provider.OwnerTagKey]
+	return provider.TagMap(props.Value(typ.TagProperty))[provider.OwnerTagKey]
 }

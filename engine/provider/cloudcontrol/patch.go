@@ -107,6 +107,18 @@ func (d *difference) fixedBelow(path []string) bool {
 	return slices.ContainsFunc(d.typ.CreateOnly, below) || slices.ContainsFunc(d.typ.ReadOnly, below)
 }
 
+// setting is the patch with a value for a top-level property that is there, in the place
+// of what it does to that as a whole.
+func (d *difference) setting(name string, v any) []any {
+	ops := slices.Clone(d.ops)
+	for i, op := range ops {
+		if path := pointer([]string{name}); op.(*value.Object).String("path") == path {
+			ops[i] = operation("replace", path, v)
+		}
+	}
+	return ops
+}
+
 // properties are the top-level names that the patch touches.
 func (d *difference) properties() []string {
 	var names []string

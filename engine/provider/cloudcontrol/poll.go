@@ -103,7 +103,7 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestToken
 	}
 	if op != types.OperationDelete && made.PhysicalID != "" {
 		typ, _ := schema.Lookup(r.Type)
-		made.Attributes = p.readAttributes(ctx, r, typ, made.PhysicalID, attributes(typ, model(event), made.PhysicalID, r))
+		made.Attributes, made.OwnerTag = p.readAttributes(ctx, r, typ, made.PhysicalID, attributes(typ, model(event), made.PhysicalID, r))
 	}
 	return made, nil
 }

@@ -1,0 +1,70 @@
+package engine
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/org/cdkd-action/engine/authorship"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// Many ids are names. Between a run that may have deleted a resource and the one that goes
+// on from it, anybody may make another of that name. So before an earlier run's delete is
+// sent again, or its old copy deleted or taken back, what has the id is compared with the
+// row: by the tag that its create gave, and by when it was made.
+
+const (
+	madeSince = "it is deleted, and somebody else made one of the same name since"
+	lacksTag  = "what has its id lacks the tag " + provider.OwnerTagKey + " that it was made with, and may be somebody else's"
+)
+
+// successor looks at what has the id of a row's resource, which was there at a time. held
+// is nil where there is nothing, and where the type or the permissions do not tell.
+func (d *deployment) successor(ctx context.Context, req *provider.Request, row *state.Resource, there time.Time) (held *provider.Holder, _ authorship.Sameness, err error) {
+	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
+	d.name(req)
+	switch driver := d.router.Driver(row.ResourceType); {
+	case isCustom(row.ResourceType), row.ResourceType == nestedType:
+	case driver == nil || row.ProvisionedBy == state.ByCloudControl:
+		held, err = d.cloudControl.Holder(ctx, req)
+	case !masked(req.Name) && !strings.Contains(req.Name, "{{resolve:"):
+		held, err = driver.Holder(ctx, req)
+	}
+	switch {
+	case err != nil && !provider.AccessDenied(err):
+		return nil, authorship.Unsure, fmt.Errorf("whether %s is still the same could not be looked up: %w", row.PhysicalID, err)
+	case err != nil, held == nil,
+		!strings.EqualFold(held.PhysicalID, row.PhysicalID) && !state.SameResource(row.ResourceType, held.PhysicalID, row.PhysicalID):
+		return nil, authorship.Same, nil
+	}
+	return held, authorship.Since(there, row.OwnerTag, held), nil
+}
+
+// succeeded tells whether a copy that an earlier run left is gone, and another has its id:
+// it is forgotten then. An error says why it is to be left alone.
+func (d *deployment) succeeded(ctx context.Context, logicalID string, row *state.Resource, left time.Time) (bool, error) {
+	_, is, err := d.successor(ctx, d.request(logicalID, row.ResourceType), row, left)
+	switch {
+	case err != nil:
+		return false, err
+	case is == authorship.Unsure:
+		return false, &keptError{"look whose it is, and delete it by hand if it is this stack's; then have it forgotten: " + forgetCommand(d.t.Name, logicalID),
+			fmt.Errorf("%s: %s", row.PhysicalID, lacksTag)}
+	case is == authorship.Another:
+		d.warn("%s (%s): its copy %s, which an earlier run left: %s; that one is left alone", logicalID, row.ResourceType, row.PhysicalID, madeSince)
+		d.goneLeftover(row)
+	}
+	return is == authorship.Another, nil
+}
+
+// disputed says why a row is left alone, nil when it is not: after a delete without an
+// answer, what has its id may be somebody else's.
+func (d *deployment) disputed(logicalID string, row *state.Resource) error {
+	if u := d.pending.unresolved[logicalID]; u != nil && u.Disputed != "" && u.Disputed == row.PhysicalID {
+		return u
+	}
+	return nil
+}

@@ -319,6 +319,11 @@ func (d *deployment) destroy(ctx context.Context) error {
 	if err := d.setAside(reads); err != nil {
 		return err
 	}
+	for _, c := range d.Changes {
+		if d.unmaking && c.DeletionPolicy == "RetainExceptOnCreate" {
+			c.Action = plan.Delete
+		}
+	}
 	d.observe(Event{Kind: StackPlanned, Plan: d.Plan})
 	d.res.Plan, d.res.Changed = d.Plan, true
 	if d.t.parent == nil {

@@ -137,6 +137,9 @@ func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[
 		return d.settle(outcomes)
 	}
 	if err := remove(false); err != nil {
+		for _, l := range d.leftovers {
+			d.unaddressed(l.logicalID, l.row.ResourceType, l.row.PhysicalID, "the old copy of a replaced resource was not deleted: what may use it is still there", againLater)
+		}
 		return err
 	}
 	named := len(d.res.Unaddressed)

@@ -40,7 +40,7 @@ func (e *InterruptedError) Error() string {
 	if e.Unrecorded {
 		return fmt.Sprintf("interrupted by a signal: %d of %s %s made, and the record could not be saved to say so", e.Done, amount.Of(e.Planned, "change"), amount.Form(e.Planned, "was", "were"))
 	}
-	return fmt.Sprintf("interrupted by a signal: %d of %s %s made and are recorded", e.Done, amount.Of(e.Planned, "change"), amount.Form(e.Planned, "was", "were"))
+	return fmt.Sprintf("interrupted by a signal: %d of %s %s made and recorded", e.Done, amount.Of(e.Planned, "change"), amount.Form(e.Planned, "was", "were"))
 }
 
 func (e *InterruptedError) Is(target error) bool { return target == errInterrupted }

@@ -13,7 +13,8 @@ import (
 // settleJournal ends the journal after a deploy that succeeded, and before a
 // destroy. A create that failed after its resource existed may have left one
 // that no record names: that is deleted first, by its policy. What cannot be
-// deleted stays in the journal, and the outcome is partial.
+// deleted stays in the journal, and the outcome is partial. A nested stack that a
+// rollback takes down keeps the rest to its end: it says that the run made all of it.
 func (d *deployment) settleJournal(ctx context.Context) {
 	journal, err := d.place.ReadJournal(ctx)
 	if err != nil {
@@ -31,8 +32,10 @@ func (d *deployment) settleJournal(ctx context.Context) {
 				failed = append(failed, op)
 			}
 		}
-		if failed != nil {
-			g.Operations, g.Failed = nil, failed
+		if g.Failed = failed; !d.unmaking {
+			g.Operations = nil
+		}
+		if failed != nil || d.unmaking {
 			left = append(left, g)
 		}
 	}

@@ -94,7 +94,11 @@ func switched(v any) bool {
 // leftOver reports what a destroy could not delete.
 func (d *deployment) leftOver(f result.Failure) {
 	remedy := cmp.Or(f.Remedy, "take away what keeps it")
-	remedy += ", and destroy again"
+	if d.unmaking {
+		remedy += ", and roll back again"
+	} else {
+		remedy += ", and destroy again"
+	}
 	if f.Action == plan.Delete && !strings.Contains(f.LogicalID, "/") {
 		remedy += fmt.Sprintf("; or leave it in AWS: cdkd-action state orphan %s --stack-region %s --resource %s --yes", d.t.Name, d.t.Region, f.LogicalID)
 	}

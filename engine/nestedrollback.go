@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // What a run did in a nested stack stays in that stack's own journal until the
@@ -110,8 +111,9 @@ func (u *undoing) revertNested(ctx context.Context, op *state.Operation) error {
 	if err != nil {
 		return err
 	}
-	if !found {
-		return &skip{reason: fmt.Sprintf("nested stack %s~%s has nothing of the run in its journal, so that what was done in it is not known", u.t.Name, op.LogicalID)}
+	if row := u.world.row(op.LogicalID); !found && (value.Equal(row.Properties, op.Properties) || !value.Equal(row.Properties, op.Previous.Properties)) {
+		return &skip{reason: fmt.Sprintf("nested stack %s~%s has nothing of the run in its journal: unless a rollback that was cut short has undone that, what was done in it is not known",
+			u.t.Name, op.LogicalID)}
 	}
 	back := op.Previous.Clone()
 	if row := u.world.row(op.LogicalID); slices.Contains(u.unreverted, op.LogicalID) && origins(row) != origins(back) {
@@ -122,31 +124,64 @@ func (u *undoing) revertNested(ctx context.Context, op *state.Operation) error {
 }
 
 // madeByRun tells whether all of a nested stack was made by the run that is
-// undone, so that it can go as a whole. If not, what the run did in it is
-// undone, and its row stays for as long as there is something in it.
+// undone, and none of it is to be kept, so that it can go as a whole. If not, what the
+// run did in it is undone, and its row stays for as long as there is something in it:
+// what is kept is on its record, for the next deploy to take back.
 func (u *undoing) madeByRun(ctx context.Context, op *state.Operation) (bool, error) {
-	place := u.within(op.LogicalID).place
-	journal, err := place.ReadJournal(ctx)
+	child := u.within(op.LogicalID)
+	journal, err := child.place.ReadJournal(ctx)
 	if err != nil {
 		return false, err
 	}
-	if g := journal.Segment(u.run); g != nil && g.InitialDeploy {
+	keeps, _, err := child.contents(ctx)
+	if err != nil {
+		return false, err
+	}
+	if g := journal.Segment(u.run); g != nil && g.InitialDeploy && !keeps && orphanedIn(u.orphan, op.LogicalID) == nil {
 		return true, nil
 	}
 	if _, err := u.undoNested(ctx, op.LogicalID); err != nil {
 		return false, err
 	}
-	record, _, err := place.Read(ctx)
-	if err != nil {
+	keeps, rows, err := child.contents(ctx)
+	switch {
+	case err != nil:
 		return false, err
+	case rows:
+		return false, &skip{
+			reason: fmt.Sprintf("nested stack %s has resources that its journal does not say this run made; they and its row were kept", child.t.Name),
+			remedy: "deploy the version of the app that you want; what is gone from it then goes from the stack",
+		}
+	case keeps:
+		row := u.world.row(op.LogicalID).Clone()
+		row.Attributes = nil // it has no outputs any more
+		u.change(func(r *state.Record) { r.Set(op.LogicalID, row) })
+		u.undone(op)
 	}
-	if record == nil || len(record.Resources) == 0 {
-		return true, nil
+	return !keeps, nil
+}
+
+// contents tells whether a stack, or one that is nested in it, has what a rollback keeps
+// or has kept, and whether they have rows but for those of each other.
+func (d *deployment) contents(ctx context.Context) (keeps, rows bool, err error) {
+	record, _, err := d.place.Read(ctx)
+	if record == nil || err != nil {
+		return false, false, err
 	}
-	return false, &skip{
-		reason: fmt.Sprintf("nested stack %s has resources that its journal does not say this run made; they and its row were kept", place.Name),
-		remedy: "deploy the version of the app that you want; what is gone from it then goes from the stack",
+	keeps = len(record.Orphans) > 0
+	for id, row := range record.Resources {
+		retained := row.DeletionPolicy == "Retain"
+		if row.ResourceType != nestedType || retained {
+			keeps, rows = keeps || retained, true
+			continue
+		}
+		keepsBelow, rowsBelow, err := d.within(id).contents(ctx)
+		if err != nil {
+			return false, false, err
+		}
+		keeps, rows = keeps || keepsBelow, rows || rowsBelow || !keepsBelow
 	}
+	return keeps, rows, nil
 }
 
 // undoNested undoes what the run did in a nested stack, from its journal, and

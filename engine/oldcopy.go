@@ -123,13 +123,13 @@ func (d *deployment) oldRemains(ctx context.Context, op *state.Operation, row *s
 	case !undeleted && !sameCopy(row, old):
 		return false, &skip{reason: fmt.Sprintf("a run may have begun to delete its old copy %s, so that what has that id may be about to go, or another's", old.PhysicalID)}
 	}
-	var left time.Time // not known of one that a policy keeps
-	if i := slices.IndexFunc(d.pending.earlier, func(l state.Leftover) bool { return l.Row().Is(old) }); i >= 0 {
-		left = time.UnixMilli(d.pending.earlier[i].Since)
+	i := slices.IndexFunc(d.pending.earlier, func(l state.Leftover) bool { return l.Row().Is(old) })
+	if i < 0 || sameCopy(row, old) {
+		return true, nil // it was not to be deleted
 	}
-	switch _, is, err := d.successor(ctx, d.request(op.LogicalID, old.ResourceType), old, left); {
-	case err != nil || sameCopy(row, old):
-		return err == nil, err
+	switch _, is, err := d.successor(ctx, d.request(op.LogicalID, old.ResourceType), old, time.UnixMilli(d.pending.earlier[i].Since)); {
+	case err != nil:
+		return false, err
 	case is == authorship.Another:
 		return false, &skip{reason: fmt.Sprintf("its old copy %s: %s", old.PhysicalID, madeSince)}
 	case is == authorship.Unsure:

@@ -174,12 +174,17 @@ func meant(ids []string, logicalID string) bool {
 
 // forgetOpen drops the entries of resources that are forgotten. The others stay
 // proved by the ledger, which has another nonce now.
-func forgetOpen(ctx context.Context, place *state.Stack, ids []string, before, after string) error {
+func (e *Engine) forgetOpen(ctx context.Context, place *state.Stack, ids []string, before, after string) error {
 	file, err := place.OpenPending(ctx, true)
 	if err != nil {
 		return err
 	}
 	defer file.End(ctx)
+	for _, l := range file.Current().Leftovers {
+		if meant(ids, l.LogicalID) {
+			e.warnOf(place, fmt.Sprintf("%s (%s): its copy %s, which an earlier run left to be deleted, is forgotten with it, and stays in AWS", l.LogicalID, l.ResourceType, l.PhysicalID))
+		}
+	}
 	return file.Change(ctx, func(p *state.Pending) {
 		dropEntries(p, ids)
 		if before != "" && p.LedgerNonce == before {

@@ -399,7 +399,7 @@ func (e *Engine) renewTokens(ctx context.Context, place *state.Stack, record *st
 		after = ledger.Nonce()
 	}
 	if err == nil && present.Pending {
-		err = forgetOpen(ctx, place, ids, before, after)
+		err = e.forgetOpen(ctx, place, ids, before, after)
 	}
 	if err != nil {
 		e.warnOf(place, err.Error())

@@ -53,6 +53,9 @@ type ReplacementError struct {
 }
 
 func (e *ReplacementError) Error() string {
+	if e.Properties == nil {
+		return fmt.Sprintf("%s (%s) is to be replaced; it was not, because %s", e.LogicalID, e.Type, e.Because)
+	}
 	return fmt.Sprintf("%s (%s) has to be replaced, because %s cannot be changed in place; it was not, because %s",
 		e.LogicalID, e.Type, strings.Join(e.Properties, ", "), e.Because)
 }

@@ -271,8 +271,10 @@ func undone(journal *state.Journal) bool {
 func known(journal *state.Journal, ids []string) error {
 	var faults []error
 	for _, id := range ids {
-		first, _, _ := strings.Cut(id, "/")
-		named := func(op *state.Operation) bool { return op.LogicalID == first }
+		first, _, below := strings.Cut(id, "/")
+		named := func(op *state.Operation) bool {
+			return op.LogicalID == first && (!below || op.ResourceType == nestedType)
+		}
 		if !slices.ContainsFunc(journal.Segments, func(g *state.Segment) bool {
 			return slices.ContainsFunc(g.Operations, named) || slices.ContainsFunc(g.Failed, named)
 		}) {
@@ -373,6 +375,7 @@ func (u *undoing) undoSegment(ctx context.Context, journal *state.Journal, g *st
 	u.world.mu.Lock()
 	u.world.record.OutputReads = add(u.world.record.OutputReads, before.OutputReads...)
 	u.world.mu.Unlock()
+	u.keepPolicies(journal, g)
 	g.Failed = u.revertFailed(ctx, g)
 	left := u.operations(ctx, g.Operations)
 	u.change(func(r *state.Record) {
@@ -404,6 +407,28 @@ func (u *undoing) undoSegment(ctx context.Context, journal *state.Journal, g *st
 	}
 	journal.Remove(g)
 	return u.writeJournal(journal)
+}
+
+// keepPolicies has a policy that saves a resource outlast the undoing of the run that set it,
+// where an older run made the resource, and is undone next: the plan went by that policy.
+func (u *undoing) keepPolicies(journal *state.Journal, g *state.Segment) {
+	saves := func(policy string) bool { return policy == "Retain" || policy == "Snapshot" }
+	for _, op := range slices.Concat(g.Operations, g.Failed) {
+		row := u.world.row(op.LogicalID)
+		if u.own || row == nil || op.Previous == nil || !slices.ContainsFunc(journal.Segments, func(older *state.Segment) bool {
+			return older != g && slices.ContainsFunc(older.Operations, func(o *state.Operation) bool {
+				return o.LogicalID == op.LogicalID && o.PhysicalID == row.PhysicalID && (o.ChangeType == state.OpCreate || replaced(o))
+			})
+		}) {
+			continue
+		}
+		if saves(row.DeletionPolicy) {
+			op.Previous.DeletionPolicy = row.DeletionPolicy
+		}
+		if saves(row.UpdateReplacePolicy) {
+			op.Previous.UpdateReplacePolicy = row.UpdateReplacePolicy
+		}
+	}
 }
 
 // publish makes the exports index say what the record says.

@@ -276,7 +276,7 @@ func (e *Engine) notStarted(t target, o graph.Outcome) *result.Stack {
 		e.explain(o.Err)
 		s.Reason, s.Message, s.Remedy, s.Page = result.ReasonInternal, o.Err.Error(), Remedy(o.Err), e.page(o.Err)
 	case o.Status == graph.Skipped:
-		s.Message = "not started: a stack that it depends on did not get done"
+		s.Message = "not started: a stack that it has to wait for did not get done"
 	default:
 		s.Outcome, s.Reason = result.Cancelled, ""
 		s.Message = "not started: the run was interrupted before"

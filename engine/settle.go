@@ -237,7 +237,9 @@ func (s *settler) settleAll(ctx context.Context) error {
 		case s.once && !s.e.config.Window.Interrupted() && (letGo(errs[i]) || errors.Is(errs[i], errOpen)):
 			errs[i] = nil
 			s.warn("%s (%s): an earlier run's %s is still open, and is left alone; the next deploy settles it", ops[i].LogicalID, ops[i].ResourceType, lower(ops[i].ChangeType))
-		case Remedy(errs[i]) == "" && !s.e.config.Window.Interrupted():
+		case s.e.config.Window.Interrupted():
+			s.tell(ops[i:i+1], nil)
+		case Remedy(errs[i]) == "":
 			errs[i] = &keptError{"it stays written down: take away what keeps it from being followed, and run the command again", errs[i]}
 		}
 	}

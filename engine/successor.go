@@ -40,7 +40,11 @@ func (d *deployment) successor(ctx context.Context, req *provider.Request, row *
 		!strings.EqualFold(held.PhysicalID, row.PhysicalID) && !state.SameResource(row.ResourceType, held.PhysicalID, row.PhysicalID):
 		return nil, authorship.Same, nil
 	}
-	return held, authorship.Since(there, row.OwnerTag, held), nil
+	is := authorship.Since(there, row.OwnerTag, held)
+	if is == authorship.Unsure && req.Declared && d.onTrial(row) && held.Tags[provider.OwnerTagKey] != "" {
+		is = authorship.Same // its create may have been answered with what an earlier one made, and a policy kept
+	}
+	return held, is, nil
 }
 
 // succeeded tells whether a copy that an earlier run left is gone, and another has its id:

@@ -148,7 +148,9 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	if err != nil {
 		return u.letElsewhere(op, row, err)
 	}
-	if skipped != "" {
+	if skipped != "" && row.ResourceType == nestedType {
+		return errors.New(skipped) // they are named, and another rollback tries again
+	} else if skipped != "" {
 		return &skip{reason: skipped}
 	}
 	u.change(func(r *state.Record) { r.Remove(op.LogicalID) })

@@ -37,7 +37,7 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 	var nested []string
 	for _, g := range slices.Backward(journal.Segments) {
 		for _, op := range slices.Backward(slices.Concat(g.Failed, g.Operations)) {
-			if op.ResourceType == nestedType && op.ChangeType == state.OpUpdate && record.Row(op.LogicalID) != nil {
+			if op.ResourceType == nestedType && op.ChangeType != state.OpDelete && record.Row(op.LogicalID) != nil {
 				nested = add(nested, op.LogicalID)
 				inside[op.LogicalID] = add(inside[op.LogicalID], g.RunID)
 			}
@@ -57,6 +57,9 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 		}
 	}
 	for _, id := range nested {
+		if c := p.Change(id); c != nil && c.Action == plan.Retain {
+			continue // with all that is in it
+		}
 		child, err := d.undoPlanWithin(ctx, id, inside[id], opt)
 		if err != nil {
 			return nil, err
@@ -100,6 +103,9 @@ func (d *deployment) undoPlanWithin(ctx context.Context, logicalID string, runs 
 		child.pending.earlier = open.Leftovers
 	}
 	opt.Orphan = orphanedIn(opt.Orphan, logicalID)
+	if err := known(part, opt.Orphan); err != nil {
+		return nil, &NestedError{Stack: child.t.Name, Err: err}
+	}
 	return child.undoPlan(ctx, record, part, opt)
 }
 

@@ -79,7 +79,7 @@ var fuzzed = []fuzzedObject{
 		return saver.Flush(ctx)
 	}},
 	{journalKey, func(ctx context.Context, k *Stack) error {
-		return k.AppendSegment(ctx, &Segment{RunID: run1, Reason: Interrupted, Timestamp: 1, Operations: []*Operation{{LogicalID: "A", ResourceType: "T", ChangeType: OpCreate}}})
+		return k.appendSegment(ctx, &Segment{RunID: run1, Reason: Interrupted, Timestamp: 1, Operations: []*Operation{{LogicalID: "A", ResourceType: "T", ChangeType: OpCreate}}})
 	}},
 	{lockKey, func(ctx context.Context, k *Stack) error {
 		l, err := k.Lock(ctx, LockOptions{Owner: "me", Operation: "destroy", FailFast: true})

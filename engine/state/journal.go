@@ -189,19 +189,14 @@ func (k *Stack) WriteJournal(ctx context.Context, j *Journal) error {
 	}
 }
 
-// AppendSegment adds a run's segment to the journal, or replaces it when it
-// was written before. A segment without operations is not written, unless the
-// stack is nested and may have changed in its outputs only. A journal that
-// cannot be read is never overwritten.
-func (k *Stack) AppendSegment(ctx context.Context, g *Segment) error {
-	return k.appendSegment(ctx, g, func() bool { return true })
-}
-
 // staleLook is after how long a look at the lock is repeated before the journal is written.
 const staleLook = time.Second
 
-// AppendSegment is that of the stack, by a run that may have been taken over without
-// knowing it. Only the lock guards the journal, so it is looked at while the journal is
+// AppendSegment adds a run's segment to the journal, or replaces it when it was written
+// before. A segment without operations is not written, unless the stack is nested and may
+// have changed in its outputs only. A journal that cannot be read is never overwritten.
+//
+// The run may have been taken over without knowing it. Only the lock guards the journal, so it is looked at while the journal is
 // read. The error is ErrLost when it is another's.
 func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	if !g.tells() {
@@ -211,7 +206,8 @@ func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	var lost error
 	began := time.Now()
 	wg.Go(func() { lost = l.Verify(ctx) })
-	err := l.stack.appendSegment(ctx, g, func() bool {
+	err := l.stack.changeJournal(ctx, func(j *Journal) bool {
+		j.Put(g)
 		if wg.Wait(); lost == nil && time.Since(began) > staleLook {
 			lost = l.Verify(ctx)
 		}
@@ -219,13 +215,6 @@ func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	})
 	wg.Wait()
 	return cmp.Or(lost, err)
-}
-
-func (k *Stack) appendSegment(ctx context.Context, g *Segment, may func() bool) error {
-	if !g.tells() {
-		return nil
-	}
-	return k.changeJournal(ctx, func(j *Journal) bool { j.Put(g); return may() })
 }
 
 func (g *Segment) tells() bool {

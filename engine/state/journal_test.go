@@ -1,6 +1,7 @@
 package state
 
 import (
+	"context"
 	"bytes"
 	"errors"
 	"net/http"
@@ -161,12 +162,12 @@ func TestJournalLifeCycle(t *testing.T) {
 		}
 	}
 	want("no journal")
-	do(k.AppendSegment(ctx, segment(run1)))
+	do(k.appendSegment(ctx, segment(run1)))
 	want("nothing done, nothing written (S-110)")
-	do(k.AppendSegment(ctx, segment(run1, "A")))
-	do(k.AppendSegment(ctx, segment(run2, "B")))
+	do(k.appendSegment(ctx, segment(run1, "A")))
+	do(k.appendSegment(ctx, segment(run2, "B")))
 	want("appended (S-110, S-112)", run1+" A", run2+" B")
-	do(k.AppendSegment(ctx, segment(run2, "B", "C")))
+	do(k.appendSegment(ctx, segment(run2, "B", "C")))
 	want("a run's own is replaced (S-116)", run1+" A", run2+" B C")
 	do(k.PopSegment(ctx, "r9"))
 	do(k.PopSegment(ctx, run2))
@@ -181,7 +182,7 @@ func TestJournalLifeCycle(t *testing.T) {
 func TestJournalIsNeverOverwrittenUnread(t *testing.T) { // (S-106)
 	c, k := shop(t)
 	c.PutObject(bucket, journalKey, []byte("torn"))
-	as[*MalformedError](t, k.AppendSegment(t.Context(), segment(run1, "A")))
+	as[*MalformedError](t, k.appendSegment(t.Context(), segment(run1, "A")))
 	as[*MalformedError](t, k.PopSegment(t.Context(), run1))
 	if c.body(t, journalKey) != "torn" {
 		t.Error("it was overwritten")
@@ -196,7 +197,7 @@ func TestJournalIsTriedHarder(t *testing.T) { // (S-110)
 		synctest.Test(t, func(t *testing.T) {
 			c, k := bubbleShop(t)
 			c.on("PutObject", journalName, 0, tt.failures, answer(http.StatusInternalServerError, "InternalError"))
-			if err := k.AppendSegment(t.Context(), segment(run1, "A")); (err == nil) != tt.ok {
+			if err := k.appendSegment(t.Context(), segment(run1, "A")); (err == nil) != tt.ok {
 				t.Errorf("after %d failures: %v", tt.failures, err)
 			}
 		})
@@ -272,4 +273,12 @@ func TestOldCopyOfAnOlderJournal(t *testing.T) { // (S-132)
 		j.Segments[0].Operations[0].OldRetained = false
 		body, _ = j.Marshal()
 	}
+}
+
+// appendSegment is Lock.AppendSegment for tests that are not about the lock.
+func (k *Stack) appendSegment(ctx context.Context, g *Segment) error {
+	if !g.tells() {
+		return nil
+	}
+	return k.changeJournal(ctx, func(j *Journal) bool { j.Put(g); return true })
 }

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -104,13 +105,24 @@ type Leftover struct {
 	read any
 }
 
-// By names the run that left it. Of one that wrote nothing down itself only the
+// By names the runs that left the operations. Of one that wrote nothing down itself only the
 // lock's owner is known.
 func (p *Pending) By() string {
-	if p.RunID == "" {
-		return "a run of " + orUnnamed(p.Owner)
+	runs := []string{p.RunID}
+	if len(p.Operations) > 0 {
+		runs = nil
 	}
-	return "run " + p.RunID
+	for _, op := range p.Operations {
+		runs = append(runs, cmp.Or(op.RunID, p.RunID))
+	}
+	slices.Sort(runs)
+	runs = slices.Compact(runs)
+	for i, run := range runs {
+		if runs[i] = "run " + run; run == "" {
+			runs[i] = "a run of " + orUnnamed(p.Owner)
+		}
+	}
+	return strings.Join(runs, " and ")
 }
 
 // Empty tells whether nothing is open.

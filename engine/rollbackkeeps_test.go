@@ -1,0 +1,141 @@
+package engine_test
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+const (
+	keptGroup = `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`
+	lastQueue = `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Inner"}`
+)
+
+func nestedRow(id, file string) string {
+	return `"` + id + `": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "` + file + `"}, "Properties": {"TemplateURL": "https://example.com/1"}}`
+}
+
+// startNesting has resources two stacks deep, and a queue that is made after them.
+func startNesting(t *testing.T, resources string) *slow {
+	s := startSlow(t, `{"Resources": {`+nestedRow("Inner", "inner.json")+`, `+lastQueue+`}}`)
+	s.write("inner.json", `{"Resources": {`+nestedRow("Deep", "deep.json")+`}}`)
+	s.write("deep.json", `{"Resources": {`+resources+`}}`)
+	s.finish()
+	return s
+}
+
+func (s *slow) rollbackOrphaning(ids ...string) *result.Stack {
+	return answered(s.run().e.Rollback(s.t.Context(), engine.RollbackOptions{Stack: "Slow", Orphan: ids, ResourceTimeout: time.Hour})).Stacks[0]
+}
+
+// S-132.
+func TestOrphanInANestedStackThatTheRunMade(t *testing.T) {
+	s := startNesting(t, keptGroup+`, "Value": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}}`)
+	s.failing()
+	for _, wrong := range []string{"Inner/Nope", "Inner/Deep/Nope", "Inner/Deep/Group/More"} {
+		s.want(s.rollbackOrphaning(wrong), result.Failed)
+	}
+	s.want(s.rollbackOrphaning("Inner/Deep/Group"), result.Success)
+	s.wantOnce("DeleteParameter")
+	s.want(s.run().destroy(), result.Success)
+	if len(s.groups()) != 1 || s.object("cdkd/Slow~Inner~Deep/us-east-1/state.json") != "" {
+		t.Errorf("there are %q\n%s", s.groups(), s.log.String())
+	}
+}
+
+// S-82.
+func TestWhatANewNestedStackRetainsIsTakenBack(t *testing.T) {
+	s := startNesting(t, `"Kept": {"Type": "AWS::Logs::QueryDefinition", "DeletionPolicy": "Retain", "Properties": {"Name": "q", "QueryString": "fields a"}}`)
+	fault := s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
+	if st := s.run().deployWith(engine.DeployOptions{}); !st.RolledBack {
+		t.Fatal(s.log.String())
+	}
+	s.RemoveFault(fault)
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("CreateResource")
+	s.want(s.run().deploy(), result.NoChange)
+}
+
+// S-129.
+func TestRollbackOfANewNestedStackGoesOn(t *testing.T) {
+	s := startNesting(t, keptGroup)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
+	s.AddFault(sandbox.Fault{Action: "DeleteResource", Status: 400, Code: "AccessDeniedException", Count: 1})
+	if st := s.run().deployWith(engine.DeployOptions{}); !st.RollbackIncomplete {
+		t.Fatal(s.log.String())
+	}
+	s.want(s.run().rollback(), result.Success)
+	for _, o := range s.S3.Objects(bucket) {
+		if strings.HasSuffix(o.Key, "/state.json") || strings.HasSuffix(o.Key, "/rollback-journal.json") || len(s.groups()) > 0 {
+			t.Errorf("left are %s and %q\n%s", o.Key, s.groups(), s.log.String())
+		}
+	}
+}
+
+// A rollback that was killed when only its journal was left to write has nothing to report.
+func TestRollbackOfANestedStackThatIsUndone(t *testing.T) {
+	s := startNesting(t, keptGroup)
+	s.edit(", "+lastQueue, "")
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`example.com/1"}}`, `example.com/2"}}, `+lastQueue)
+	s.write("inner.json", `{"Resources": {`+nestedRow("Deep", "deep.json")+`, "Topic": {"Type": "AWS::SNS::Topic"}}}`)
+	s.failing()
+	journal := s.object(slowKey + "rollback-journal.json")
+	s.want(s.run().rollback(), result.Success)
+	s.S3.PutObject(bucket, slowKey+"rollback-journal.json", []byte(journal))
+	s.want(s.run().rollback(), result.Success)
+}
+
+// What the plan of a rollback keeps by a policy is kept, also when a later run set that (S-132).
+func TestRollbackKeepsByThePolicyThatItShowed(t *testing.T) {
+	s := startSlow(t, `{"Resources": {`+keptGroup+`, "Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Group"}}}`)
+	s.finish()
+	s.failing()
+	s.edit(`"Properties"`, `"DeletionPolicy": "Retain", "Properties"`)
+	s.failing()
+	s.want(s.run().rollback(), result.Success)
+	if len(s.groups()) != 1 {
+		t.Error(s.log.String())
+	}
+}
+
+// P-24, P-35.
+func TestOldCopyIsNamedWhereItIsLeft(t *testing.T) {
+	s := startCopied(t)
+	s.want(s.run().deploy(), result.Failed)
+	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 400, Code: "InvalidParameter"})
+	if st := s.run().destroy(); len(st.Unaddressed) != 2 {
+		t.Errorf("%+v", st.Unaddressed)
+	}
+	answered(s.run().e.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}, Resources: []string{"Place"}}))
+	if !strings.Contains(s.log.String(), ":old, which an earlier run left to be deleted, is forgotten") {
+		t.Error(s.log.String())
+	}
+}
+
+// P-30.
+func TestCancelledWhileSettling(t *testing.T) {
+	s := startSlow(t, only("Group"))
+	s.cancelled("GetResourceRequestStatus")
+	var said []string
+	for range 2 {
+		r := s.run()
+		s.hear = func(ev engine.Event) {
+			if strings.HasPrefix(ev.Text, "settling 1 operation") {
+				said = append(said, ev.Text)
+				r.signals <- syscall.SIGINT
+			}
+		}
+		if st := r.deploy(); st.Outcome != result.Cancelled || len(st.Pending) != 1 {
+			t.Fatalf("%+v", st)
+		}
+	}
+	if said[0] != said[1] {
+		t.Errorf("%q", said)
+	}
+}

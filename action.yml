@@ -129,7 +129,7 @@ inputs:
     required: false
     default: 'false'
   drop-failed:
-    description: 'Logical ids of operations that failed, to take off the latest part of the journal. Nothing is rolled back and AWS is not touched: say so when you have looked after them yourself. Takes a list, one entry a line.'
+    description: 'Logical ids of operations that failed, to take off the latest part of the journal; those in a nested stack as `Nested/Resource`. Nothing is rolled back and AWS is not touched: say so when you have looked after them yourself. Takes a list, one entry a line.'
     required: false
   orphan:
     description: 'Logical ids of resources that the rollback leaves in AWS as they are; those in a nested stack as `Nested/Resource`. Takes a list, one entry a line.'

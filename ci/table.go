@@ -117,7 +117,7 @@ var table = []Input{
 	{Name: "revert-failed", Field: func(in *Inputs) any { return &in.RevertFailed }, Default: "false", Commands: []Name{Rollback},
 		Description: "Also bring back what an operation that failed may have changed, and delete what a failed create left."},
 	{Name: "drop-failed", Field: func(in *Inputs) any { return &in.DropFailed }, Commands: []Name{Rollback}, Restricts: true,
-		Description: "Logical ids of operations that failed, to take off the latest part of the journal. Nothing is rolled back and AWS is not touched: say so when you have looked after them yourself."},
+		Description: "Logical ids of operations that failed, to take off the latest part of the journal; those in a nested stack as `Nested/Resource`. Nothing is rolled back and AWS is not touched: say so when you have looked after them yourself."},
 	{Name: "orphan", Field: func(in *Inputs) any { return &in.Orphan }, Commands: []Name{Rollback}, Restricts: true,
 		Description: "Logical ids of resources that the rollback leaves in AWS as they are; those in a nested stack as `Nested/Resource`."},
 	{Name: "resource", Field: func(in *Inputs) any { return &in.Resources }, Commands: []Name{StateOrphan, Import}, Restricts: true,

@@ -63,6 +63,7 @@ type deployment struct {
 	whole            bool            // the deploy is done: nothing of it will be undone
 	retiring         bool            // the deploy is done but for what goes: nothing is undone any more
 	before           *state.Record   // as it was when a nested stack's deploy began
+	unmadeResources  sync.Map        // of a top-level stack: the namedResources that rollbacks deleted in all of it
 	unmaking         bool            // what was created is undone: what is to be retained except on create goes
 	spared           map[string]bool // of a destroy: rows that a policy keeps, which go only with the record
 	unprotect        bool            // switch deletion protection off first
@@ -324,6 +325,11 @@ func (d *deployment) operation(ctx context.Context, ev Event, limit time.Duratio
 		return err
 	})
 	beat()
+	if errors.Is(err, errStays) {
+		d.took(ev, start, nil)
+		d.observe(Event{Kind: ResourceOver, LogicalID: ev.LogicalID, Type: ev.Type})
+		return err // why is told by who asked
+	}
 	if err != nil && ctx.Err() != nil && errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
@@ -32,6 +33,9 @@ func (d *deployment) removeAll(ctx context.Context) error {
 	d.world.mu.Unlock()
 
 	err := d.removeInTurn(ctx, order, rows)
+	if err == nil {
+		err = d.removeLeftNested(ctx)
+	}
 	d.world.mu.Lock()
 	left := slices.DeleteFunc(slices.Clone(d.world.record.LogicalIDs()), func(id string) bool { return d.spared[id] })
 	d.world.mu.Unlock()
@@ -58,7 +62,9 @@ func (d *deployment) removeAll(ctx context.Context) error {
 		return err
 	}
 	for _, o := range d.world.record.Orphans {
-		d.retained(o.LogicalID, o.State)
+		if o.State.ResourceType != nestedType {
+			d.retained(o.LogicalID, o.State)
+		}
 	}
 	d.seal() // before the record: what is left to remove then is all of this stack's
 	if err := d.discard(); err != nil && !errors.As(err, new(*state.RequestError)) && !errors.As(err, new(*state.AccessError)) {
@@ -124,6 +130,7 @@ func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[
 			last = add(last, row.Dependencies...)
 		}
 	}
+	stays := false
 	remove := func(late bool) error {
 		other := func(id string) bool { return slices.Contains(last, id) != late }
 		some := maps.Clone(rows)
@@ -134,9 +141,10 @@ func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[
 		outcomes := d.remove(ctx, slices.DeleteFunc(slices.Clone(order), other), some, opt, retry.ForDestroy(retry.Classifier{Deleting: true}))
 		done()
 		d.handOverElsewhere()
+		stays = d.heldUp(outcomes, some)
 		return d.settle(outcomes)
 	}
-	if err := remove(false); err != nil {
+	if err := remove(false); err != nil || stays {
 		for _, l := range d.leftovers {
 			d.unaddressed(l.logicalID, l.row.ResourceType, l.row.PhysicalID, "the old copy of a replaced resource was not deleted: what may use it is still there", againLater)
 		}
@@ -147,4 +155,39 @@ func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[
 		return err // an old copy that stays keeps what it needs
 	}
 	return remove(true)
+}
+
+// heldUp tells whether deletes were skipped. These, and those that had to wait for them, are
+// taken out of the outcomes, unless something else went wrong.
+func (d *deployment) heldUp(outcomes map[string]graph.Outcome, rows map[string]*state.Resource) bool {
+	n := len(outcomes)
+	maps.DeleteFunc(outcomes, func(_ string, o graph.Outcome) bool { return errors.Is(o.Err, errStays) })
+	if len(outcomes) == n || slices.ContainsFunc(slices.Collect(maps.Values(outcomes)), func(o graph.Outcome) bool { return o.Status == graph.Failed }) {
+		return len(outcomes) < n
+	}
+	for _, id := range sortedKeys(outcomes) {
+		if outcomes[id].Status == graph.Skipped {
+			d.unaddressed(id, rows[id].ResourceType, rows[id].PhysicalID, "not deleted: something that depends on it is still there", "nothing: it goes when that does")
+			delete(outcomes, id)
+		}
+	}
+	return true
+}
+
+// removeLeftNested removes the records of nested stacks that are there only for what a
+// rollback kept.
+func (d *deployment) removeLeftNested(ctx context.Context) error {
+	for _, o := range d.world.record.Orphans {
+		if o.State.ResourceType != nestedType {
+			continue
+		}
+		_, rows, err := d.within(o.LogicalID).contents(ctx)
+		if err == nil && !rows { // else it was kept as a whole
+			_, err = (&nested{parent: d}).Delete(ctx, d.request(o.LogicalID, nestedType))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -100,7 +100,12 @@ func (d *deployment) leftOver(f result.Failure) {
 		remedy += ", and destroy again"
 	}
 	if f.Action == plan.Delete && !strings.Contains(f.LogicalID, "/") {
-		remedy += fmt.Sprintf("; or leave it in AWS: cdkd-action state orphan %s --stack-region %s --resource %s --yes", d.t.Name, d.t.Region, f.LogicalID)
+		remedy += "; or " + d.leaving(f.LogicalID)
 	}
 	d.left(f.LogicalID, f.Type, f.PhysicalID, f.Message, remedy)
+}
+
+// leaving says how to go on without deleting a resource.
+func (d *deployment) leaving(logicalID string) string {
+	return fmt.Sprintf("leave it in AWS: cdkd-action state orphan %s --stack-region %s --resource %s --yes", d.t.Name, d.t.Region, logicalID)
 }

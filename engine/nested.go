@@ -3,9 +3,11 @@ package engine
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -175,9 +177,7 @@ func (n *nested) adopt(d *deployment) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, f := range d.res.Failures {
-		if !strings.Contains(f.LogicalID, "/") {
-			f.LogicalID = d.t.parentLogicalID + "/" + f.LogicalID
-		}
+		f.LogicalID = d.t.parentLogicalID + "/" + f.LogicalID
 		p.res.Failures = append(p.res.Failures, f)
 	}
 	for _, s := range d.res.Timeline {
@@ -233,6 +233,9 @@ func (n *nested) Delete(ctx context.Context, r *provider.Request) (provider.Dele
 	err := d.destroy(ctx)
 	left := len(d.res.Unaddressed) > d.others
 	gone := err == nil && !left && len(d.res.Pending) == 0
+	if p.unmaking {
+		n.retract(d, gone)
+	}
 	n.adopt(d)
 	if gone { // and what was open in it
 		p.pending.mu.Lock()
@@ -250,4 +253,33 @@ func (n *nested) Delete(ctx context.Context, r *provider.Request) (provider.Dele
 		return provider.Deleted{Skipped: fmt.Sprintf("nested stack %s still has resources", d.t.Name)}, nil
 	}
 	return provider.Deleted{}, nil
+}
+
+// A namedResource is a resource as a run's result names it.
+type namedResource struct{ stack, logicalID, physicalID string }
+
+// noteDeleted remembers what a rollback deleted.
+func (d *deployment) noteDeleted(logicalID string, row *state.Resource) {
+	if top := d.top(); d.unmaking {
+		top.unmadeResources.Store(namedResource{d.t.Name, logicalID, row.PhysicalID}, true)
+	}
+}
+
+// retract takes back what a nested stack's own rollback said it had left, where taking
+// the stack down has deleted it since, or says so anew.
+func (n *nested) retract(d *deployment, gone bool) {
+	p := n.parent
+	key := func(u result.Unaddressed) namedResource { return namedResource{u.Stack, u.LogicalID, u.PhysicalID} }
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	before := len(p.res.Unaddressed)
+	p.res.Unaddressed = slices.DeleteFunc(p.res.Unaddressed, func(u result.Unaddressed) bool {
+		_, deleted := p.top().unmadeResources.Load(key(u))
+		return strings.HasPrefix(u.Stack+"~", d.t.Name+"~") &&
+			(deleted || slices.ContainsFunc(d.res.Unaddressed, func(again result.Unaddressed) bool { return key(again) == key(u) }))
+	})
+	p.res.Counts.Skipped -= before - len(p.res.Unaddressed)
+	if gone && before > 0 && len(p.res.Unaddressed) == 0 {
+		p.res.RollbackIncomplete = false
+	}
 }

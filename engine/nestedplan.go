@@ -90,7 +90,7 @@ func (d *deployment) learnFrom(below map[string]*deployment, open []string) (aga
 		b, row := below[r.LogicalID], d.compared.Row(r.LogicalID)
 		planned := b != nil && b.planned != nil
 		unsettled := slices.ContainsFunc(open, func(s string) bool { return strings.HasPrefix(s+"~", d.t.Name+"~"+r.LogicalID+"~") })
-		if d.Plan.Change(r.LogicalID).Action == plan.NoChange && (unsettled || planned && (b.Plan.Changed() || b.readopted)) {
+		if d.Plan.Change(r.LogicalID).Action == plan.NoChange && (unsettled || planned && b.Plan.Changed()) {
 			r.ChildChanged, again = true, true // to go on there
 		}
 		var steady []string
@@ -139,7 +139,7 @@ func (d *deployment) planBelow(ctx context.Context, c *plan.Change, row *state.R
 	n := &nested{parent: d}
 	name := d.t.Name + "~" + c.LogicalID
 	var record *state.Record
-	if row != nil {
+	if row != nil || d.compared != nil && slices.ContainsFunc(d.compared.Orphans, func(o state.Orphan) bool { return o.LogicalID == c.LogicalID }) {
 		var err error
 		if record, _, err = d.store.Stack(name, d.t.Region).Read(ctx); err != nil {
 			return nil, err

@@ -125,8 +125,9 @@ func (u *undoing) revertNested(ctx context.Context, op *state.Operation) error {
 
 // madeByRun tells whether all of a nested stack was made by the run that is
 // undone, and none of it is to be kept, so that it can go as a whole. If not, what the
-// run did in it is undone, and its row stays for as long as there is something in it:
-// what is kept is on its record, for the next deploy to take back.
+// run did in it is undone. Its row stays while it has resources of other runs. Where it has
+// only what is kept, its record stays for a later deploy to take that back, and it is left
+// like a resource that is kept.
 func (u *undoing) madeByRun(ctx context.Context, op *state.Operation) (bool, error) {
 	child := u.within(op.LogicalID)
 	journal, err := child.place.ReadJournal(ctx)
@@ -153,16 +154,14 @@ func (u *undoing) madeByRun(ctx context.Context, op *state.Operation) (bool, err
 			remedy: "deploy the version of the app that you want; what is gone from it then goes from the stack",
 		}
 	case keeps:
-		row := u.world.row(op.LogicalID).Clone()
-		row.Attributes = nil // it has no outputs any more
-		u.change(func(r *state.Record) { r.Set(op.LogicalID, row) })
+		u.change(func(r *state.Record) { r.Orphan(op.LogicalID, r.Row(op.LogicalID), now()) })
 		u.undone(op)
 	}
 	return !keeps, nil
 }
 
 // contents tells whether a stack, or one that is nested in it, has what a rollback keeps
-// or has kept, and whether they have rows but for those of each other.
+// or has kept, and whether they have rows that it does not keep.
 func (d *deployment) contents(ctx context.Context) (keeps, rows bool, err error) {
 	record, _, err := d.place.Read(ctx)
 	if record == nil || err != nil {
@@ -172,7 +171,7 @@ func (d *deployment) contents(ctx context.Context) (keeps, rows bool, err error)
 	for id, row := range record.Resources {
 		retained := row.DeletionPolicy == "Retain"
 		if row.ResourceType != nestedType || retained {
-			keeps, rows = keeps || retained, true
+			keeps, rows = keeps || retained, rows || !retained
 			continue
 		}
 		keepsBelow, rowsBelow, err := d.within(id).contents(ctx)

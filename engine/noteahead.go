@@ -24,7 +24,7 @@ import (
 func (d *deployment) noteAhead(ctx context.Context, ops []state.OpenOperation) {
 	var noted []*flight
 	for _, op := range ops {
-		if op.ResourceType == nestedType || isCustom(op.ResourceType) {
+		if op.ResourceType == nestedType || isCustom(op.ResourceType) || d.disputed(op.LogicalID, subjectOf(op)) != nil {
 			continue
 		}
 		op.Stage, op.StartedAt, op.RoleARN = state.StageSent, now().UnixMilli(), d.e.config.RoleARN

@@ -147,7 +147,8 @@ func (d *deployment) undeleted(op *state.Operation, row *state.Resource) bool {
 }
 
 // notingDelete has the delete of an old copy written down first, where an earlier run left
-// it and has it in its journal as being there, and if it is still that copy. A handler's delete is written down by itself.
+// it and has it in its journal as being there; none is sent to a successor. A handler's
+// delete is written down by itself.
 func (d *deployment) notingDelete(old leftover, remove func(context.Context) error) func(context.Context) error {
 	if !old.earlier || isCustom(old.row.ResourceType) {
 		return remove

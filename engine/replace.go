@@ -315,6 +315,10 @@ func deletion(order []string, rows map[string]*state.Resource) graph.Edges {
 	return graph.Deletion(order, known)
 }
 
+// errStays is the outcome of a delete that was skipped, and is reported. It is no
+// failure, but what the resource needs stays too: a handler, say, to be asked again.
+var errStays = errors.New("it stays")
+
 // removals makes the tasks that delete rows, or, where old has them, old copies
 // of replaced resources, which have no row of their own any more.
 func (d *deployment) removals(order []string, rows map[string]*state.Resource, retries retry.Policy, old map[string]leftover) []graph.Task {
@@ -378,8 +382,12 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 				}
 				return d.ending(err) // the deploy is done by now
 			case skipped != "":
-				d.unaddressed(id, row.ResourceType, row.PhysicalID, skipped, "the next deploy or destroy tries again")
-				return nil
+				remedy := "the next deploy or destroy tries again"
+				if old == nil && isCustom(row.ResourceType) {
+					remedy += "; or " + d.leaving(id)
+				}
+				d.unaddressed(id, row.ResourceType, row.PhysicalID, skipped, remedy)
+				return errStays
 			case old != nil:
 				d.goneLeftover(row)
 				d.oldGone(id, row)
@@ -462,9 +470,16 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	err = d.operation(ctx, ev, d.limit(row.ResourceType), func(ctx context.Context) (string, error) {
 		unprotected = d.unprotect && d.removeProtection(ctx, decision, req)
 		deleted, err := d.provider(decision, policy).Delete(provider.Observing(ctx, &effect), req)
-		skipped = deleted.Skipped
+		if skipped = deleted.Skipped; err == nil && skipped != "" {
+			err = errStays
+		}
 		return "", err
 	})
+	if errors.Is(err, errStays) {
+		err = nil
+	} else if err == nil {
+		d.noteDeleted(id, row)
+	}
 	d.arrive(f, err)
 	d.halfDeleted(err, effect.Had(), f)
 	if err != nil && unprotected && protected(row.Properties) {

@@ -188,7 +188,7 @@ func (d *deployment) tellUndeleted(g outgoing, outcomes map[string]graph.Outcome
 			reason = "it is gone from the template and was not deleted"
 		}
 		switch {
-		case o.Status == graph.Succeeded:
+		case o.Status == graph.Succeeded, errors.Is(o.Err, errStays):
 			continue
 		case o.Status == graph.Skipped:
 			reason += ": something that depends on it is still there"

@@ -27,7 +27,7 @@ type RollbackOptions struct {
 	// nested stack by path, Nested/Resource.
 	Orphan []string
 	// DropFailed names failed operations to take off the newest segment, which
-	// is then all that is done.
+	// is then all that is done; by path, too.
 	DropFailed []string
 	// SkipFinalSnapshot deletes without the snapshot that a policy asks for.
 	SkipFinalSnapshot bool
@@ -214,7 +214,7 @@ func (d *deployment) rollBack(ctx context.Context, opt RollbackOptions) (err err
 		return err
 	}
 	if len(opt.DropFailed) > 0 {
-		return d.dropFailed(journal, opt.DropFailed)
+		return d.dropFailed(reads, journal, opt.DropFailed)
 	}
 	if d.Plan, err = d.undoPlan(reads, r.record, journal, opt); err != nil {
 		return err
@@ -289,7 +289,15 @@ func known(journal *state.Journal, ids []string) error {
 }
 
 // dropFailed takes failed operations off the newest segment.
-func (d *deployment) dropFailed(journal *state.Journal, ids []string) error {
+func (d *deployment) dropFailed(ctx context.Context, journal *state.Journal, all []string) error {
+	var ids, stacks []string
+	for _, id := range all {
+		if i := strings.LastIndex(id, "/"); i >= 0 {
+			stacks = add(stacks, id[:i])
+		} else {
+			ids = append(ids, id)
+		}
+	}
 	g := &state.Segment{}
 	if n := len(journal.Segments); n > 0 {
 		g = journal.Segments[n-1]
@@ -299,7 +307,7 @@ func (d *deployment) dropFailed(journal *state.Journal, ids []string) error {
 		if !slices.ContainsFunc(g.Failed, func(op *state.Operation) bool { return op.LogicalID == id }) {
 			faults = append(faults, &InputError{
 				What: fmt.Sprintf("drop-failed: no operation on %s is among those that failed in run %s, the latest in the journal of stack %s", id, g.RunID, d.t.Name),
-				Next: "look at rollback-journal.json beside the stack's record",
+				Next: "look at rollback-journal.json beside the stack's record; what is in a nested stack is named Nested/Resource",
 				Page: guide.NothingToRollBack,
 			})
 		}
@@ -307,8 +315,17 @@ func (d *deployment) dropFailed(journal *state.Journal, ids []string) error {
 	if faults != nil {
 		return joined(faults)
 	}
+	for _, path := range stacks {
+		below := slices.DeleteFunc(orphanedIn(all, path), func(id string) bool { return strings.Contains(id, "/") })
+		if err := d.within(strings.ReplaceAll(path, "/", "~")).dropFailedBelow(ctx, below); err != nil {
+			return err
+		}
+	}
+	if ids == nil {
+		return nil
+	}
 	g.Failed = slices.DeleteFunc(g.Failed, func(op *state.Operation) bool { return slices.Contains(ids, op.LogicalID) })
-	if len(g.Operations) == 0 && len(g.Failed) == 0 {
+	if len(g.Operations) == 0 && len(g.Failed) == 0 && d.t.parent == nil { // a nested stack's says that the run made it
 		journal.Remove(g)
 	}
 	if err := d.writeJournal(journal); err != nil {
@@ -316,6 +333,19 @@ func (d *deployment) dropFailed(journal *state.Journal, ids []string) error {
 	}
 	d.observe(Event{Kind: Notice, Text: fmt.Sprintf("taken off the journal, with nothing done in AWS: %s", strings.Join(ids, ", "))})
 	return nil
+}
+
+// dropFailedBelow is dropFailed for a nested stack, under its own lock.
+func (d *deployment) dropFailedBelow(ctx context.Context, ids []string) error {
+	defer d.release()
+	if _, err := d.acquire(ctx, state.LockOptions{Operation: "rollback", Subject: d.subject(), FailFast: true}); err != nil {
+		return err
+	}
+	journal, err := d.place.ReadJournal(ctx)
+	if err != nil {
+		return err
+	}
+	return d.dropFailed(ctx, cmp.Or(journal, &state.Journal{}), ids)
 }
 
 // undoneWithParent refuses a nested stack while the one that it is nested in has

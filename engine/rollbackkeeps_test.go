@@ -1,6 +1,9 @@
 package engine_test
 
 import (
+	"context"
+	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -52,10 +55,16 @@ func TestOrphanInANestedStackThatTheRunMade(t *testing.T) {
 func TestWhatANewNestedStackRetainsIsTakenBack(t *testing.T) {
 	s := startNesting(t, `"Kept": {"Type": "AWS::Logs::QueryDefinition", "DeletionPolicy": "Retain", "Properties": {"Name": "q", "QueryString": "fields a"}}`)
 	fault := s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
-	if st := s.run().deployWith(engine.DeployOptions{}); !st.RolledBack {
-		t.Fatal(s.log.String())
+	for range 2 { // the second takes it back, and keeps it again
+		if st := s.run().deployWith(engine.DeployOptions{}); !st.RolledBack {
+			t.Fatal(s.log.String())
+		}
 	}
 	s.RemoveFault(fault)
+	app := string(answered(os.ReadFile(filepath.Join(s.dir, "Slow.template.json"))))
+	s.write("Slow.template.json", copied) // another version in between
+	s.want(s.run().deploy(), result.Success)
+	s.write("Slow.template.json", app)
 	s.want(s.run().deploy(), result.Success)
 	s.wantOnce("CreateResource")
 	s.want(s.run().deploy(), result.NoChange)
@@ -138,4 +147,60 @@ func TestCancelledWhileSettling(t *testing.T) {
 	if said[0] != said[1] {
 		t.Errorf("%q", said)
 	}
+}
+
+// What a handler would not delete keeps the handler, which is asked again (S-304, T-633).
+func TestRefusedDeleteKeepsItsHandler(t *testing.T) {
+	s := startSlow(t, only("Thing"))
+	refuses := true
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		s.mu.Lock()
+		s.events = append(s.events, event)
+		answer := succeeded
+		if refuses && event["RequestType"] == "Delete" {
+			refuses, answer = false, strings.Replace(succeeded, "SUCCESS", "FAILED", 1)
+		}
+		s.mu.Unlock()
+		s.answer(answer)
+		return nil, nil
+	})
+	s.want(s.run().deploy(), result.Success)
+	st := s.run().destroy()
+	if s.want(st, result.Partial); len(st.Unaddressed) != 3 || s.count("DeleteFunction") > 0 {
+		t.Fatalf("%+v", st.Unaddressed)
+	}
+	s.want(s.run().destroy(), result.Success)
+	if n := s.count("Invoke"); n != 3 {
+		t.Errorf("%d invocations\n%s", n, s.log.String())
+	}
+}
+
+// What a nested stack's own rollback left is not named when the stack above has deleted it.
+func TestLeftAndDeletedAfterAll(t *testing.T) {
+	s := startNesting(t, keptGroup+`, "Bad": {"Type": "AWS::SQS::Queue", "DependsOn": "Group"}`)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
+	s.AddFault(sandbox.Fault{Action: "DeleteResource", Status: 400, Code: "AccessDeniedException", Count: 1})
+	if st := s.run().deployWith(engine.DeployOptions{}); !st.RolledBack || len(st.Unaddressed)+len(s.groups()) > 0 || st.Failures[0].LogicalID != "Inner/Deep/Bad" {
+		t.Errorf("%+v\n%s", st, s.log.String())
+	}
+}
+
+// S-138.
+func TestDropFailedInANestedStack(t *testing.T) {
+	s := startNesting(t, `"Bad": {"Type": "AWS::SQS::Queue"}`)
+	s.failing()
+	for _, want := range []result.Outcome{result.NoChange, result.Failed} {
+		s.want(answered(s.run().e.Rollback(t.Context(), engine.RollbackOptions{Stack: "Slow", DropFailed: []string{"Inner/Deep/Bad"}})).Stacks[0], want)
+	}
+	s.want(s.run().rollback(), result.Success)
+}
+
+// An update that failed half way is named by a rollback that is not to revert it (S-135).
+func TestFailedUpdateIsNamedWhereItIsNotPutBack(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`1}`, `2, "Tags": [{"Key": "a", "Value": "b"}]}`)
+	s.AddFault(sandbox.Fault{Action: "TagQueue", Status: 400, Code: "InvalidParameterValue"})
+	s.want(s.run().deploy(), result.Failed)
+	s.want(s.run().rollback(), result.Partial)
 }

@@ -88,6 +88,7 @@ type settler struct {
 	cancel   bool                             // creates that go on are ended
 	once     bool                             // nothing is waited for, sent or invoked
 	slots    chan struct{}
+	followed []*state.Resource // what may have a successor; guarded by mu
 }
 
 // errOpen says that an operation stays open where nothing is waited for.
@@ -243,7 +244,7 @@ func (s *settler) settleAll(ctx context.Context) error {
 			errs[i] = &keptError{"it stays written down: take away what keeps it from being followed, and run the command again", errs[i]}
 		}
 	}
-	if err := s.conclude(ctx, decided, s.goneLeftovers(ctx)); err != nil {
+	if err := s.conclude(ctx, decided, append(s.spareParts(decided), s.goneLeftovers(ctx)...)); err != nil {
 		return err
 	}
 	return joined(nonNil(errs...))
@@ -331,7 +332,7 @@ func (d *deployment) leaveUnresolved() {
 func (d *deployment) refuseUnresolved() error {
 	var first error
 	for _, c := range d.Changes {
-		u := d.pending.unresolved[c.LogicalID]
+		u := cmp.Or(d.pending.unresolved[c.LogicalID], d.touchesDisputed(c))
 		if u == nil || c.Action == plan.NoChange || u.Void && (c.Action != plan.Create || u.Type != c.Type) {
 			continue
 		}

@@ -208,6 +208,11 @@ func (s *settler) lookDeleted(ctx context.Context, op state.OpenOperation, row *
 			return false, "", &unreadError{unseen}
 		}
 	}
+	if is != authorship.Same {
+		s.mu.Lock()
+		s.followed = append(s.followed, row)
+		s.mu.Unlock()
+	}
 	switch {
 	case is == authorship.Another:
 		return true, madeSince, nil

@@ -3,10 +3,12 @@ package engine
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -17,8 +19,9 @@ import (
 // row: by the tag that its create gave, and by when it was made.
 
 const (
-	madeSince = "it is deleted, and somebody else made one of the same name since"
-	lacksTag  = "what has its id lacks the tag " + provider.OwnerTagKey + " that it was made with, and may be somebody else's"
+	madeSince  = "it is deleted, and somebody else made one of the same name since"
+	onAnothers = "it is left alone, and forgotten: what it is put on may be somebody else's by now"
+	lacksTag   = "what has its id lacks the tag " + provider.OwnerTagKey + " that it was made with, and may be somebody else's"
 )
 
 // successor looks at what has the id of a row's resource, which was there at a time. held
@@ -50,6 +53,18 @@ func (d *deployment) successor(ctx context.Context, req *provider.Request, row *
 // succeeded tells whether a copy that an earlier run left is gone, and another has its id:
 // it is forgotten then. An error says why it is to be left alone.
 func (d *deployment) succeeded(ctx context.Context, logicalID string, row *state.Resource, left time.Time) (bool, error) {
+	for _, l := range d.pending.file.Current().Leftovers {
+		if l.Malformed != "" || !d.goneWith(row, l.Row()) {
+			continue
+		}
+		if _, is, err := d.successor(ctx, d.request(l.LogicalID, l.ResourceType), l.Row(), time.UnixMilli(l.Since)); err != nil {
+			return false, err
+		} else if is != authorship.Same {
+			d.warn("%s (%s): its copy %s, which an earlier run left: %s", logicalID, row.ResourceType, row.PhysicalID, onAnothers)
+			d.goneLeftover(row)
+			return true, nil
+		}
+	}
 	_, is, err := d.successor(ctx, d.request(logicalID, row.ResourceType), row, left)
 	switch {
 	case err != nil:
@@ -69,6 +84,42 @@ func (d *deployment) succeeded(ctx context.Context, logicalID string, row *state
 func (d *deployment) disputed(logicalID string, row *state.Resource) error {
 	if u := d.pending.unresolved[logicalID]; u != nil && u.Disputed != "" && u.Disputed == row.PhysicalID {
 		return u
+	}
+	return nil
+}
+
+// goneWith tells whether AWS deletes a resource with another.
+func (d *deployment) goneWith(part, whole *state.Resource) bool {
+	return d.isPlace(whole) && d.isOn(part, whole) && !d.router.Driver(part.ResourceType).Resource().Outlives
+}
+
+// spareParts has what was to be deleted from a resource count as gone where that may have a
+// successor: a policy that is read there may be the successor's, and one that is still
+// the stack's goes with the resource. It returns the leftovers that this is true of.
+func (s *settler) spareParts(verdicts []verdict) (gone []state.Leftover) {
+	spared := func(part *state.Resource) bool {
+		return slices.ContainsFunc(s.followed, func(whole *state.Resource) bool { return s.goneWith(part, whole) })
+	}
+	for i, v := range verdicts {
+		if row := s.world.row(v.op.LogicalID); v.op.ChangeType == state.OpDelete && v.edit == nil && !v.op.Void && row.Is(subjectOf(v.op)) && spared(row) {
+			verdicts[i] = verdict{op: v.op, text: onAnothers, warn: true, edit: func(r *state.Record) { r.Remove(v.op.LogicalID) }}
+		}
+	}
+	for _, l := range s.found.Leftovers {
+		if l.Malformed == "" && !l.Void && spared(l.Row()) {
+			gone = append(gone, l)
+		}
+	}
+	return gone
+}
+
+// touchesDisputed is the resource, nil for none, that may be somebody else's and that a change puts something on.
+func (d *deployment) touchesDisputed(c *plan.Change) *UnresolvedError {
+	for _, id := range sortedKeys(d.pending.unresolved) {
+		row := d.world.row(id)
+		if row != nil && d.disputed(id, row) != nil && d.isOn(rowOf(c.Type, c.PhysicalID, c.Desired), row) {
+			return d.pending.unresolved[id]
+		}
 	}
 	return nil
 }

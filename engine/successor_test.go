@@ -10,6 +10,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
@@ -59,13 +60,17 @@ func plantIn(typ string, model map[string]any) func(*slow) {
 	}
 }
 
+// onMoto tells whether a type needs the emulator that keeps tags. That takes seconds to
+// start, so what is the same for all types is tried with the others.
+func onMoto(declared string) bool { return !strings.Contains(declared, "Athena") }
+
 // startSucceeding deploys a resource, and then other tags for it, which must leave it its own.
 func startSucceeding(t *testing.T, declared string) *slow {
 	app := func(tags string) string {
 		return `{"Resources": {"R": {"Type": ` + strings.Replace(declared, "TAGS", tags, 1) + `}}}`
 	}
 	s := startSlow(t, app(`[{"Key": "a", "Value": "1"}]`))
-	if !strings.Contains(declared, "Athena") { // the other emulator loses tags
+	if onMoto(declared) {
 		if !sandbox.MotoAvailable() {
 			t.Skip("moto_server is not installed")
 		}
@@ -83,6 +88,9 @@ func TestSuccessorOfAnOldCopy(t *testing.T) {
 	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
 	for name, tt := range succeeding {
 		for _, next := range []string{"deploy", "destroy", "rollback", "deploy, and it is the same"} {
+			if next != "deploy" && onMoto(tt.declared) {
+				continue
+			}
 			t.Run(name+"/"+next, func(t *testing.T) {
 				s := startSucceeding(t, tt.declared)
 				s.edit(`"old"`, `"new"`)
@@ -122,17 +130,12 @@ func TestSuccessorOfAnOldCopy(t *testing.T) {
 func TestSuccessorOfWhatWasDeleted(t *testing.T) {
 	for name, tt := range succeeding {
 		for whose, forget := range map[string]engine.OrphanOptions{"theirs": {Resources: []string{"R"}}, "ours": {Pending: []string{"R"}}} {
+			if whose == "ours" && (tt.timed || onMoto(tt.declared)) {
+				continue
+			}
 			t.Run(name+"/"+whose, func(t *testing.T) {
 				s := startSucceeding(t, tt.declared)
-				held := s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, After: true, Hold: true, Drop: true})
-				var killed routine.Group
-				killed.Go(func() { s.run().destroy() })
-				s.await(tt.delete)
-				dead := s.AddFault(sandbox.Fault{Status: 400, Code: "Gone"})
-				s.Release(held)
-				killed.Wait()
-				s.RemoveFault(dead)
-				answered(s.run().e.ForceUnlock(t.Context(), []string{"Slow"}, "us-east-1"))
+				s.dies(tt.delete, s.run().destroy)
 				tt.plant(s)
 				s.ClearLog()
 				want := 0
@@ -154,4 +157,76 @@ func TestSuccessorOfWhatWasDeleted(t *testing.T) {
 			})
 		}
 	}
+}
+
+// What is put on a successor is the successor's (P-17, P-35).
+func TestSuccessorKeepsItsPolicy(t *testing.T) {
+	for _, command := range []string{"destroy", "replace"} {
+		t.Run(command, func(t *testing.T) {
+			s := startSucceeding(t, succeeding["parameter"].declared)
+			s.edit(`"R": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Policy"}, "Bucket": {"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "first"}},
+				"Policy": {"Type": "AWS::S3::BucketPolicy", "Properties": {"Bucket": {"Ref": "Bucket"}, "PolicyDocument": {"Statement": []}}}, "R": {`)
+			s.failing()
+			run := map[string]func() *result.Stack{
+				"destroy": func() *result.Stack { return s.run().destroy() },
+				"replace": func() *result.Stack {
+					return s.run().deployWith(engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"Bucket"}}})
+				},
+			}[command]
+			c := s3.NewFromConfig(s.Config())
+			if command == "replace" {
+				s.edit(`"first"`, `"second"`)
+				failing := s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+				s.want(run(), result.Failed)
+				s.RemoveFault(failing)
+				answered(c.DeleteBucket(t.Context(), &s3.DeleteBucketInput{Bucket: new("first")}))
+			} else {
+				s.AddFault(sandbox.Fault{ID: "unsaved", Action: "PutObject", Mentions: "state.json", Status: 403, Code: "AccessDenied"})
+				s.dies("DeleteBucket", run)
+				s.RemoveFault("unsaved")
+			}
+			answered(c.CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: new("first")}))
+			answered(c.PutBucketPolicy(t.Context(), &s3.PutBucketPolicyInput{Bucket: new("first"), Policy: new(`{"Statement": []}`)}))
+			s.ClearLog()
+			for range 2 {
+				s.want(run(), result.Partial)
+			}
+			if command == "destroy" {
+				s.want(s.run().deploy(), result.Failed)
+			}
+			if s.count("DeleteBucket")+s.count("DeleteBucketPolicy")+s.count("PutBucketPolicy") > 0 {
+				t.Error(s.log.String())
+			}
+		})
+	}
+}
+
+// However often a rollback is run, it does not forget that a resource may be another's (P-17).
+func TestRollbackKeepsADisputeOpen(t *testing.T) {
+	tt := succeeding["Cloud Control"]
+	s := startSlow(t, `{"Resources": {"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "R"}, "R": {"Type": `+strings.Replace(tt.declared, "TAGS", "[]", 1)+`}}}`)
+	s.finish()
+	s.failing()
+	s.dies(tt.delete, s.run().rollback)
+	tt.plant(s)
+	s.ClearLog()
+	for range 2 {
+		s.want(s.run().rollback(), result.Partial)
+	}
+	if s.count(tt.delete) > 0 {
+		t.Error(s.log.String())
+	}
+}
+
+// dies has a run be killed when a call has had its effect, and frees its lock.
+func (s *slow) dies(action string, run func() *result.Stack) {
+	held := s.AddFault(sandbox.Fault{Action: action, Count: 1, After: true, Hold: true, Drop: true})
+	var killed routine.Group
+	killed.Go(func() { run() })
+	s.await(action)
+	dead := s.AddFault(sandbox.Fault{Status: 400, Code: "Gone"})
+	s.Release(held)
+	killed.Wait()
+	s.RemoveFault(dead)
+	answered(s.run().e.ForceUnlock(s.t.Context(), []string{"Slow"}, "us-east-1"))
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -57,7 +58,7 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 		}
 	}
 	for _, id := range nested {
-		if c := p.Change(id); c != nil && c.Action == plan.Retain {
+		if c := p.Change(id); c != nil && c.Action == plan.Retain || slices.Contains(opt.Orphan, id) {
 			continue // with all that is in it
 		}
 		child, err := d.undoPlanWithin(ctx, id, inside[id], opt)
@@ -117,11 +118,13 @@ func undoChange(op *state.Operation, row *state.Resource) *plan.Change {
 		if c.Action = plan.Update; replaced(op) || op.OldDeletedFirst {
 			c.Action, c.UpdateReplacePolicy = plan.Replace, row.UpdateReplacePolicy
 		}
+		typ, known := schema.Lookup(op.ResourceType)
 		for name := range merged(row.Properties, op.Previous.Properties).All() {
 			old, hasOld := row.Properties.Get(name)
 			new, hasNew := op.Previous.Properties.Get(name)
 			if hasOld != hasNew || !value.Equal(old, new) {
-				c.Properties = append(c.Properties, plan.PropertyChange{Path: name, Old: old, New: new, HasOld: hasOld, HasNew: hasNew})
+				c.Properties = append(c.Properties, plan.PropertyChange{Path: name, Old: old, New: new, HasOld: hasOld, HasNew: hasNew,
+					Replaces: c.Action == plan.Replace && (!known || typ.Replaces(name) != schema.InPlace)})
 			}
 		}
 	case c.DeletionPolicy == "Retain":

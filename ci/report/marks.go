@@ -29,6 +29,8 @@ func annotation(c *plan.Change) string {
 	switch r := c.Route; {
 	case c.Refused != "":
 		return " [refused: " + oneLine(c.Refused) + "]"
+	case c.Action == plan.Retain && !plan.Keeps(c.DeletionPolicy):
+		return " [kept in AWS: orphan]"
 	case c.Action == plan.Retain:
 		return " [kept in AWS: DeletionPolicy " + oneLine(c.DeletionPolicy) + "]"
 	case c.Action == plan.Delete, c.Action == plan.NoChange:

@@ -6,6 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -59,7 +60,11 @@ func eventBus() provider.Resource {
 			} else if err != nil {
 				return nil, err
 			}
-			return &provider.Holder{PhysicalID: text(r.Properties, "Name"), Tags: tagMap(out.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}, nil
+			h := &provider.Holder{PhysicalID: text(r.Properties, "Name"), Tags: tagMap(out.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}
+			if bus, err := eventsClient(r.Session).DescribeEventBus(ctx, &eventbridge.DescribeEventBusInput{Name: &h.PhysicalID}); err == nil { // else the tags tell
+				h.Created = aws.ToTime(bus.CreationTime)
+			}
+			return h, nil
 		},
 		Known: func(r *provider.Request) *value.Object {
 			name := r.PhysicalID

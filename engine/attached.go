@@ -68,7 +68,7 @@ func (d *deployment) reattachNow(ctx context.Context, logicalID string) (failed 
 
 // isOn tells whether a row's resource is put on another's.
 func (d *deployment) isOn(row, owner *state.Resource) bool {
-	return slices.ContainsFunc(d.goesWith(row.ResourceType), func(property string) bool {
+	return service(row.ResourceType) == service(owner.ResourceType) && slices.ContainsFunc(d.goesWith(row.ResourceType), func(property string) bool {
 		_, found := apartFrom(row.Properties.Value(property), owner)
 		return found
 	})

@@ -60,16 +60,17 @@ type deployment struct {
 	early            routine.Group // the journal is written before all that it is to say is known
 	hands            bool          // the stack from CloudFormation, or to it
 	handover         *state.HandoverFile
-	whole            bool            // the deploy is done: nothing of it will be undone
-	retiring         bool            // the deploy is done but for what goes: nothing is undone any more
-	before           *state.Record   // as it was when a nested stack's deploy began
-	unmadeResources  sync.Map        // of a top-level stack: the namedResources that rollbacks deleted in all of it
-	unmaking         bool            // what was created is undone: what is to be retained except on create goes
-	spared           map[string]bool // of a destroy: rows that a policy keeps, which go only with the record
-	unprotect        bool            // switch deletion protection off first
-	purge            bool            // delete the histories when the stack is gone
-	gone             func()          // the record is; nil where nobody waits for that
-	agreed           *state.Record   // what somebody saw who agreed to its deletion; nil when nobody was asked
+	whole            bool                // the deploy is done: nothing of it will be undone
+	retiring         bool                // the deploy is done but for what goes: nothing is undone any more
+	before           *state.Record       // as it was when a nested stack's deploy began
+	tied             map[string]leftover // old copies that go with what is gone from the template, by logical id
+	unmadeResources  sync.Map            // of a top-level stack: the namedResources that rollbacks deleted in all of it
+	unmaking         bool                // what was created is undone: what is to be retained except on create goes
+	spared           map[string]bool     // of a destroy: rows that a policy keeps, which go only with the record
+	unprotect        bool                // switch deletion protection off first
+	purge            bool                // delete the histories when the stack is gone
+	gone             func()              // the record is; nil where nobody waits for that
+	agreed           *state.Record       // what somebody saw who agreed to its deletion; nil when nobody was asked
 
 	tolerant  func(error) // a diff's, of conditions that fail
 	agreement *agreement  // a rehearsal's, to be filled in

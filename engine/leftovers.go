@@ -123,10 +123,38 @@ func (d *deployment) cleanUp(ctx context.Context, opt graph.Options) error {
 				order = append(order, l.logicalID)
 			}
 		}
-		d.deleteOld(ctx, order, batch, opt)
+		d.deleteOld(ctx, d.putOffTied(order, batch), batch, opt)
 		left = rest
 	}
 	return d.stopCause()
+}
+
+// putOffTied takes those old copies out of a batch that what is gone from the template uses,
+// or that use it, and what they use in turn: they go with that, in one order.
+func (d *deployment) putOffTied(order []string, batch map[string]leftover) []string {
+	if d.spared != nil || d.tied != nil { // a destroy has its own order
+		return order
+	}
+	d.tied = map[string]leftover{}
+	var tied []string
+	for _, c := range d.Changes {
+		if row := d.world.row(c.LogicalID); row != nil && c.Action == plan.Delete {
+			tied = add(tied, row.Dependencies...)
+			for _, id := range order {
+				if slices.Contains(batch[id].row.Dependencies, c.LogicalID) {
+					tied = add(tied, id)
+				}
+			}
+		}
+	}
+	for i := 0; i < len(tied); i++ {
+		id := tied[i]
+		if l, ok := batch[id]; ok && l.within == nil && d.Plan.Change(id) != nil && !d.Plan.Change(id).Gone() {
+			d.tied[id], tied = l, add(tied, l.row.Dependencies...)
+			delete(batch, id)
+		}
+	}
+	return slices.DeleteFunc(order, func(id string) bool { _, left := batch[id]; return !left })
 }
 
 func (d *deployment) newIsOld(l leftover) bool {
@@ -142,7 +170,7 @@ func sameCopy(a, b *state.Resource) bool {
 
 // deleteOld deletes old copies.
 func (d *deployment) deleteOld(ctx context.Context, order []string, batch map[string]leftover, opt graph.Options) {
-	g := outgoing{order: order, rows: map[string]*state.Resource{}, within: map[string]*deployment{}, old: batch}
+	g := outgoing{order: order, rows: map[string]*state.Resource{}, within: map[string]*deployment{}, old: batch, onlyOld: true}
 	for id, l := range batch {
 		g.rows[id] = l.row
 		if l.within != nil {

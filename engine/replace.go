@@ -385,6 +385,8 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 				remedy := "the next deploy or destroy tries again"
 				if old == nil && isCustom(row.ResourceType) {
 					remedy += "; or " + d.leaving(id)
+				} else if old != nil {
+					remedy += "; or leave it in AWS: " + forgetCommand(d.t.Name, id)
 				}
 				d.unaddressed(id, row.ResourceType, row.PhysicalID, skipped, remedy)
 				return errStays

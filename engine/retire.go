@@ -16,7 +16,7 @@ import (
 
 // What a deploy puts out of use goes when all of its creates and updates have
 // succeeded, as in CloudFormation: old copies of what was replaced first, then
-// what is gone from the template. For a nested stack these are the creates and
+// what is gone from the template, with the old copies that it uses or that use it. For a nested stack these are the creates and
 // updates of the top-level one. Until then its record goes on to name what is
 // gone, and what it replaced is written down as open, so that a rollback of the
 // stacks above finds both, and so does the deploy after a run that was killed.
@@ -103,7 +103,10 @@ func (d *deployment) retire(ctx context.Context, opt graph.Options) error {
 // removeGone deletes what is gone from the template.
 func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 	order, rows, heirs := d.goneRows(d.adoptStrays(ctx, false))
-	g := outgoing{order: order, rows: maps.Clone(rows), within: map[string]*deployment{}}
+	g := outgoing{order: order, rows: maps.Clone(rows), within: map[string]*deployment{}, old: d.tied}
+	for _, id := range sortedKeys(d.tied) {
+		g.order, g.rows[id] = append(g.order, id), d.tied[id].row
+	}
 	for _, b := range d.due {
 		if b.hasGone() {
 			id := b.t.parentLogicalID
@@ -130,11 +133,14 @@ func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 // An outgoing is what one phase deletes: rows by logical id, and nested stacks in
 // which it is done as well.
 type outgoing struct {
-	order  []string
-	rows   map[string]*state.Resource
-	within map[string]*deployment
-	old    map[string]leftover // what the rows are old copies of; nil: they are no old copies
+	order   []string
+	rows    map[string]*state.Resource
+	within  map[string]*deployment
+	old     map[string]leftover // those of the rows that are old copies
+	onlyOld bool                // it is the phase of these, in nested stacks too
 }
+
+func (g outgoing) isOld(id string) bool { return g.old[id].row != nil }
 
 // takeOut deletes, each after what depends on it. One that will not go does not
 // keep the others.
@@ -144,10 +150,11 @@ func (d *deployment) takeOut(ctx context.Context, g outgoing, opt graph.Options)
 	}
 	d.retiring = true
 	own := slices.DeleteFunc(slices.Clone(g.order), func(id string) bool { return g.within[id] != nil })
-	if g.old == nil { // old copies are written down already
-		d.noteDeletes(ctx, own, g.rows)
-	}
-	tasks := d.removals(own, g.rows, retry.ForDelete(retry.Classifier{}), g.old)
+	gone := slices.DeleteFunc(slices.Clone(own), g.isOld)
+	old := slices.DeleteFunc(own, func(id string) bool { return !g.isOld(id) })
+	d.noteDeletes(ctx, gone, g.rows) // old copies are written down already
+	retries := retry.ForDelete(retry.Classifier{})
+	tasks := append(d.removals(gone, g.rows, retries, nil), d.removals(old, g.rows, retries, g.old)...)
 	for i, task := range tasks {
 		tasks[i].Run = d.notingDelete(g.old[task.ID], task.Run)
 	}
@@ -158,7 +165,7 @@ func (d *deployment) takeOut(ctx context.Context, g outgoing, opt graph.Options)
 		}
 		tasks = append(tasks, graph.Task{ID: id, API: service(nestedType), Cost: slowTypes[nestedType], Run: func(ctx context.Context) error {
 			phase := b.removeGone
-			if g.old != nil {
+			if g.onlyOld {
 				phase = b.cleanUp
 			}
 			err := b.resume(ctx, phase)
@@ -182,7 +189,7 @@ func (d *deployment) tellUndeleted(g outgoing, outcomes map[string]graph.Outcome
 		switch {
 		case g.within[id] != nil:
 			reason = "what is to go from it was not deleted"
-		case g.old != nil:
+		case g.isOld(id):
 			reason = "the old copy of a replaced resource was not deleted"
 		default:
 			reason = "it is gone from the template and was not deleted"
@@ -193,7 +200,7 @@ func (d *deployment) tellUndeleted(g outgoing, outcomes map[string]graph.Outcome
 		case o.Status == graph.Skipped:
 			reason += ": something that depends on it is still there"
 		case o.Status == graph.NotStarted || errors.Is(o.Err, errLetGo):
-			if g.old == nil {
+			if !g.isOld(id) {
 				continue // it is recorded, and the run says that it ended early
 			}
 			reason += ": the run ended before"

@@ -204,3 +204,34 @@ func TestFailedUpdateIsNamedWhereItIsNotPutBack(t *testing.T) {
 	s.want(s.run().deploy(), result.Failed)
 	s.want(s.run().rollback(), result.Partial)
 }
+
+// An old copy goes after what leaves the template and has used it, and before what it uses.
+func TestOldCopyGoesInOrderWithWhatLeaves(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Below": {"Type": "AWS::SQS::Queue"},
+		"Place": {"Type": "AWS::SNS::Topic", "DependsOn": "Below", "Properties": {"TopicName": "first"}},
+		"Above": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "Place"}}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.write("Slow.template.json", copied)
+	for _, step := range []struct{ fails, waits string }{{"DeleteParameter", "DeleteTopic"}, {"DeleteTopic", "DeleteQueue"}} {
+		s.AddFault(sandbox.Fault{Action: step.fails, Status: 400, Code: "ValidationException", Count: 1})
+		s.want(s.run().deploy(), result.Partial)
+		if s.count(step.waits) > 0 {
+			t.Fatal(s.log.String())
+		}
+	}
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("DeleteQueue")
+	s.wantSettled()
+}
+
+// A topic always has a policy: that of a new one is none of the stack's (P-22).
+func TestTopicPolicyThatAKilledDestroyDeleted(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "Policy": {"Type": "AWS::SNS::TopicPolicy",
+		"Properties": {"Topics": [{"Ref": "Topic"}], "PolicyDocument": {"Statement": []}}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.ClearLog()
+	s.dies("SetTopicAttributes", s.run().destroy)
+	if st := s.run().deploy(); st.Counts.Created != 1 {
+		t.Errorf("%+v\n%s", st.Counts, s.log.String())
+	}
+}

@@ -70,7 +70,7 @@ func (e *UnresolvedError) Error() string {
 func (e *UnresolvedError) Remedy() string {
 	forget := forgetCommand(e.Stack, cmp.Or(e.LogicalID, AllPending))
 	if e.Disputed != "" {
-		return fmt.Sprintf("look whose %s is. If it is somebody else's, have the resource forgotten: cdkd-action state orphan %s --resource %s --yes\nIf it is this stack's, have only the operation forgotten: %s",
+		return fmt.Sprintf("look whose %s is. If it is somebody else's, give the resource another name in the app, and have it forgotten: cdkd-action state orphan %s --resource %s --yes\nIf it is this stack's, have only the operation forgotten: %s",
 			e.Disputed, e.Stack, e.LogicalID, forget)
 	}
 	if e.Change != "create" {

@@ -103,6 +103,10 @@ func (s *settler) spareParts(verdicts []verdict) (gone []state.Leftover) {
 	for i, v := range verdicts {
 		if row := s.world.row(v.op.LogicalID); v.op.ChangeType == state.OpDelete && v.edit == nil && !v.op.Void && row.Is(subjectOf(v.op)) && spared(row) {
 			verdicts[i] = verdict{op: v.op, text: onAnothers, warn: true, edit: func(r *state.Record) { r.Remove(v.op.LogicalID) }}
+			if rest := s.onTheRest(row); rest != nil {
+				verdicts[i].text = "it is left alone on what may be somebody else's by now, and stays on record for the rest"
+				verdicts[i].edit = func(r *state.Record) { r.Set(v.op.LogicalID, rest) }
+			}
 		}
 	}
 	for _, l := range s.found.Leftovers {
@@ -111,6 +115,31 @@ func (s *settler) spareParts(verdicts []verdict) (gone []state.Leftover) {
 		}
 	}
 	return gone
+}
+
+// onTheRest is a row that is put on several resources, without those that may have a
+// successor; nil when none is left.
+func (s *settler) onTheRest(row *state.Resource) *state.Resource {
+	rest, left := row.Clone(), 0
+	rest.Properties = row.Properties.Clone()
+	for _, property := range s.goesWith(row.ResourceType) {
+		on, several := row.Properties.Value(property).([]any)
+		if !several {
+			continue
+		}
+		for _, whole := range s.followed {
+			if s.goneWith(row, whole) {
+				others, _ := apartFrom(on, whole)
+				on = others.([]any)
+			}
+		}
+		rest.Properties.Set(property, on)
+		left += len(on)
+	}
+	if left == 0 {
+		return nil
+	}
+	return rest
 }
 
 // touchesDisputed is the resource, nil for none, that may be somebody else's and that a change puts something on.

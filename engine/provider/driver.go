@@ -31,12 +31,12 @@ func Drive(r Resource, cloud Provider) *Driver {
 }
 
 // findOwned is the Find of a type with a Holder, which is ours when it carries the create's own tag.
-func (res Resource) findOwned(ctx context.Context, r *Request) (string, error) {
-	if r.OwnerTag == "" {
+func (r Resource) findOwned(ctx context.Context, req *Request) (string, error) {
+	if req.OwnerTag == "" {
 		return "", ErrUntagged
 	}
-	h, err := res.Holder(ctx, r)
-	if h == nil || err != nil || h.Tags[OwnerTagKey] != r.OwnerTag {
+	h, err := r.Holder(ctx, req)
+	if h == nil || err != nil || h.Tags[OwnerTagKey] != req.OwnerTag {
 		return "", err
 	}
 	return h.PhysicalID, nil

@@ -201,11 +201,16 @@ func topicPolicy() provider.Resource {
 			} else if err != nil {
 				return nil, err
 			}
+			if strings.Contains(out.Attributes["Policy"], defaultPolicyID) && !strings.Contains(document(r.Properties, "PolicyDocument"), defaultPolicyID) {
+				return nil, provider.ErrNotFound // as a delete leaves it
+			}
 			return value.NewObject("Topics", list(t), "PolicyDocument", parsed(out.Attributes["Policy"])), nil
 		},
 		SDKOnly: "Cloud Control cannot read topic policies",
 	}
 }
+
+const defaultPolicyID = "__default_policy_ID"
 
 // defaultTopicPolicy is what SNS gives a new topic: its account may use it.
 func defaultTopicPolicy(topic string) string {
@@ -219,7 +224,7 @@ func defaultTopicPolicy(topic string) string {
 	})
 	return value.JSON(value.NewObject(
 		"Version", "2008-10-17",
-		"Id", "__default_policy_ID",
+		"Id", defaultPolicyID,
 		"Statement", []any{value.NewObject(
 			"Sid", "__default_statement_ID",
 			"Effect", "Allow",

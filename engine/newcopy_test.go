@@ -193,3 +193,31 @@ func TestCopyThatComesBackByItsCreate(t *testing.T) {
 		t.Errorf("%d of two were deleted\n%s", n, s.log.String())
 	}
 }
+
+// A deploy that recreates is finished by the same command, wherever it was killed (T-837, T-838).
+func TestRecreateIsFinishedByTheSameCommand(t *testing.T) {
+	for name, tt := range map[string]struct {
+		how    engine.Replacements
+		killed string
+		layer  string
+	}{
+		"deleted":             {engine.Replacements{Recreate: []string{"P"}}, "DeleteParameter", "sdk"},
+		"deleted to be moved": {engine.Replacements{ViaCloudControl: []string{"P"}}, "DeleteParameter", "cc-api"},
+		"moved":               {engine.Replacements{ViaCloudControl: []string{"P"}}, "CreateResource", "cc-api"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startSlow(t, `{"Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "p", "Type": "String", "Value": "v"}}}}`)
+			s.finish()
+			s.want(s.run().deploy(), result.Success)
+			s.edit(`"v"`, `"w"`)
+			tt.how.LoseData = []string{"P"}
+			deploy := func() *result.Stack { return s.run().deployWith(engine.DeployOptions{Replacements: tt.how}) }
+			s.dies(tt.killed, deploy)
+			s.want(deploy(), result.Success)
+			s.want(s.run().deploy(), result.NoChange)
+			if layer := `"provisionedBy": "` + tt.layer + `"`; !strings.Contains(s.object(slowKey+"state.json"), layer) {
+				t.Errorf("want %s in %s", layer, s.object(slowKey+"state.json"))
+			}
+		})
+	}
+}

@@ -154,7 +154,7 @@ func (d *deployment) notingDelete(old leftover, remove func(context.Context) err
 		return remove
 	}
 	return func(ctx context.Context) error {
-		if gone, err := d.succeeded(ctx, old.logicalID, old.row, old.since); gone || err != nil {
+		if gone, err := d.hasSuccessor(ctx, old.logicalID, old.row, old.since); gone || err != nil {
 			return err
 		}
 		err := d.changePending(ctx, func(p *state.Pending) {

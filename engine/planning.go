@@ -61,7 +61,7 @@ func (d *deployment) plan(ctx context.Context, record *state.Record) (*planned, 
 		return nil, err
 	}
 	p.readopted = record != nil && len(record.Orphans) < orphans
-	recreate, err := d.recreations(p.scope, record)
+	recreate, err := d.recreations(ctx, p.scope, record)
 	if err != nil {
 		return nil, err
 	}

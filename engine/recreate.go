@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -115,7 +116,7 @@ func (r Replacements) check(sel *selected) error {
 
 // recreations are how the stack's resources are to be made anew. What speaks
 // against it is said of all at once, before anything is touched.
-func (d *deployment) recreations(scope *template.Scope, record *state.Record) (map[string]plan.Recreation, error) {
+func (d *deployment) recreations(ctx context.Context, scope *template.Scope, record *state.Record) (map[string]plan.Recreation, error) {
 	all := map[string]plan.Recreation{}
 	var problems []string
 	for _, r := range scope.Resources() {
@@ -123,6 +124,8 @@ func (d *deployment) recreations(scope *template.Scope, record *state.Record) (m
 		row := record.Row(r.LogicalID)
 		switch {
 		case how == "":
+		case (row == nil || row.ProvisionedBy == d.opt.layer(d.t, r.LogicalID) && row.ProvisionedBy != "") && d.followsUnfinished(ctx):
+			// The same command, run again, finds it deleted or moved already.
 		case row == nil:
 			problems = append(problems, r.LogicalID+" is not deployed, so that there is nothing to make anew")
 		case row.ResourceType == r.Type: // another type replaces it anyway
@@ -140,6 +143,16 @@ func (d *deployment) recreations(scope *template.Scope, record *state.Record) (m
 		}
 	}
 	return all, nil
+}
+
+// followsUnfinished tells whether the run before this one did not come to its end.
+func (d *deployment) followsUnfinished(ctx context.Context) bool {
+	top := d.top()
+	p := top.presence
+	if top.lock == nil {
+		p, _ = top.place.Presence(ctx) // unlisted, nothing says so
+	}
+	return p.Listed && (p.Journal || unfinished(p))
 }
 
 // againstRecreating is why a resource cannot be made anew as asked, "" for

@@ -288,66 +288,6 @@ func known(journal *state.Journal, ids []string) error {
 	return joined(faults)
 }
 
-// dropFailed takes failed operations off the newest segment.
-func (d *deployment) dropFailed(ctx context.Context, journal *state.Journal, all []string) error {
-	var ids, stacks []string
-	for _, id := range all {
-		if i := strings.LastIndex(id, "/"); i >= 0 {
-			stacks = add(stacks, id[:i])
-		} else {
-			ids = append(ids, id)
-		}
-	}
-	g := &state.Segment{}
-	if n := len(journal.Segments); n > 0 {
-		g = journal.Segments[n-1]
-	}
-	var faults []error
-	for _, id := range ids {
-		if !slices.ContainsFunc(g.Failed, func(op *state.Operation) bool { return op.LogicalID == id }) {
-			faults = append(faults, &InputError{
-				What: fmt.Sprintf("drop-failed: no operation on %s is among those that failed in run %s, the latest in the journal of stack %s", id, g.RunID, d.t.Name),
-				Next: "look at rollback-journal.json beside the stack's record; what is in a nested stack is named Nested/Resource",
-				Page: guide.NothingToRollBack,
-			})
-		}
-	}
-	if faults != nil {
-		return joined(faults)
-	}
-	for _, path := range stacks {
-		below := slices.DeleteFunc(orphanedIn(all, path), func(id string) bool { return strings.Contains(id, "/") })
-		if err := d.within(strings.ReplaceAll(path, "/", "~")).dropFailedBelow(ctx, below); err != nil {
-			return err
-		}
-	}
-	if ids == nil {
-		return nil
-	}
-	g.Failed = slices.DeleteFunc(g.Failed, func(op *state.Operation) bool { return slices.Contains(ids, op.LogicalID) })
-	if len(g.Operations) == 0 && len(g.Failed) == 0 && d.t.parent == nil { // a nested stack's says that the run made it
-		journal.Remove(g)
-	}
-	if err := d.writeJournal(journal); err != nil {
-		return err
-	}
-	d.observe(Event{Kind: Notice, Text: fmt.Sprintf("taken off the journal, with nothing done in AWS: %s", strings.Join(ids, ", "))})
-	return nil
-}
-
-// dropFailedBelow is dropFailed for a nested stack, under its own lock.
-func (d *deployment) dropFailedBelow(ctx context.Context, ids []string) error {
-	defer d.release()
-	if _, err := d.acquire(ctx, state.LockOptions{Operation: "rollback", Subject: d.subject(), FailFast: true}); err != nil {
-		return err
-	}
-	journal, err := d.place.ReadJournal(ctx)
-	if err != nil {
-		return err
-	}
-	return d.dropFailed(ctx, cmp.Or(journal, &state.Journal{}), ids)
-}
-
 // undoneWithParent refuses a nested stack while the one that it is nested in has
 // a part of the same run in its journal: that rollback covers both.
 func (d *deployment) undoneWithParent(ctx context.Context, journal *state.Journal) error {

@@ -189,6 +189,7 @@ func TestLeftAndDeletedAfterAll(t *testing.T) {
 func TestDropFailedInANestedStack(t *testing.T) {
 	s := startNesting(t, `"Bad": {"Type": "AWS::SQS::Queue"}`)
 	s.failing()
+	s.want(answered(s.run().e.Rollback(t.Context(), engine.RollbackOptions{Stack: "Slow", DropFailed: []string{"Inner/Deep/Bad", "Other/Nope"}})).Stacks[0], result.Failed)
 	for _, want := range []result.Outcome{result.NoChange, result.Failed} {
 		s.want(answered(s.run().e.Rollback(t.Context(), engine.RollbackOptions{Stack: "Slow", DropFailed: []string{"Inner/Deep/Bad"}})).Stacks[0], want)
 	}

@@ -50,6 +50,7 @@ type UnresolvedError struct {
 	Found                  string // the id of what it made, "" when that is not known
 	Recorded               string // the id of what it was to replace, "" for nothing
 	Disputed               string // the id of what it was to delete, where that may be somebody else's now
+	Unseen                 bool   // that could not be looked up
 }
 
 func (e *UnresolvedError) Error() string {
@@ -70,8 +71,12 @@ func (e *UnresolvedError) Error() string {
 func (e *UnresolvedError) Remedy() string {
 	forget := forgetCommand(e.Stack, cmp.Or(e.LogicalID, AllPending))
 	if e.Disputed != "" {
-		return fmt.Sprintf("look whose %s is. If it is somebody else's, give the resource another name in the app, and have it forgotten: cdkd-action state orphan %s --resource %s --yes\nIf it is this stack's, have only the operation forgotten: %s",
+		look := fmt.Sprintf("look whose %s is. If it is somebody else's, give the resource another name in the app, and have it forgotten: cdkd-action state orphan %s --resource %s --yes\nIf it is this stack's, have only the operation forgotten: %s",
 			e.Disputed, e.Stack, e.LogicalID, forget)
+		if e.Unseen {
+			return lookAgain + ".\nOr " + look
+		}
+		return look
 	}
 	if e.Change != "create" {
 		return "look whether it exists, and delete it by hand if it does; then have the operation forgotten: " + forget

@@ -92,23 +92,23 @@ func (s *settler) recordedSince(op state.OpenOperation, row *state.Resource) boo
 
 // settleDelete finds out whether what the record names is gone.
 func (s *settler) settleDelete(ctx context.Context, op state.OpenOperation, row *state.Resource) (verdict, error) {
-	gone, text, err := s.deleted(ctx, op, row)
+	end, err := s.deleted(ctx, op, row)
 	if is[*unreadError](err) {
 		return verdict{text: err.Error(), later: op.Stage, warn: true}, nil // until it is deleted, or read
 	}
-	if errors.Is(err, errDisputed) {
-		v := s.unresolvedBy(op, err.Error())
-		v.open.Disputed = row.PhysicalID
+	if e, ok := errors.AsType[*disputeError](err); ok {
+		v := s.unresolvedBy(op, e.Error())
+		v.open.Disputed, v.open.Unseen = row.PhysicalID, e.unseen != nil
 		return v, nil
 	}
 	if err != nil {
 		return verdict{}, err
 	}
-	if gone && op.RequestToken != "" && s.recordedSince(op, row) && !errors.Is(s.read(ctx, row, s.request(op.LogicalID, op.ResourceType)), provider.ErrNotFound) {
-		gone, text = false, "it was deleted, and another run has made it again"
+	if end.gone && op.RequestToken != "" && s.recordedSince(op, row) && !errors.Is(s.read(ctx, row, s.request(op.LogicalID, op.ResourceType)), provider.ErrNotFound) {
+		end = deleteEnd{text: "it was deleted, and another run has made it again"}
 	}
-	v := verdict{text: text, sent: sentOf(op), warn: !gone && op.ResponseKey != "" || text == madeSince}
-	if gone {
+	v := verdict{text: end.text, sent: sentOf(op), warn: !end.gone && op.ResponseKey != "" || end.followed}
+	if end.gone {
 		v.edit = func(r *state.Record) { r.Remove(op.LogicalID) }
 		v.made = &state.Operation{LogicalID: op.LogicalID, ResourceType: op.ResourceType, ChangeType: state.OpDelete,
 			PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy}
@@ -122,12 +122,12 @@ func (s *settler) settleOldDelete(ctx context.Context, op state.OpenOperation) (
 		if l.Malformed != "" || !l.Row().Is(subjectOf(op)) {
 			continue
 		}
-		gone, text, err := s.deleted(ctx, op, l.Row())
-		if is[*unreadError](err) || errors.Is(err, errDisputed) {
-			text, err = err.Error(), nil // it stays a leftover
+		end, err := s.deleted(ctx, op, l.Row())
+		if is[*unreadError](err) || is[*disputeError](err) {
+			end.text, err = err.Error(), nil // it stays a leftover
 		}
-		v := verdict{text: "old copy: " + text, sent: sentOf(op)}
-		if gone {
+		v := verdict{text: "old copy: " + end.text, sent: sentOf(op), warn: end.followed}
+		if end.gone {
 			v.gone = &l
 		}
 		return v, err
@@ -140,23 +140,37 @@ type unreadError struct{ error }
 
 func (e *unreadError) Unwrap() error { return e.error }
 
+// A disputeError says that what has the id after a delete may be somebody else's.
+type disputeError struct {
+	unseen error // why it could not be looked up; nil: it was, and lacks the tag
+}
+
+func (e *disputeError) Error() string { return cmp.Or(e.unseen, errors.New(lacksTag)).Error() }
+
+// A deleteEnd is what came of a delete that was let go.
+type deleteEnd struct {
+	gone     bool
+	followed bool // by somebody else's resource of the same id
+	text     string
+}
+
 // deleted tells whether a delete that was let go has had its effect. An error
 // leaves that open.
-func (s *settler) deleted(ctx context.Context, op state.OpenOperation, row *state.Resource) (gone bool, text string, err error) {
+func (s *settler) deleted(ctx context.Context, op state.OpenOperation, row *state.Resource) (_ deleteEnd, err error) {
 	req := s.request(op.LogicalID, op.ResourceType)
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
 	switch {
 	case op.ResponseKey != "":
 		_, err = s.custom.Settle(ctx, req, "Delete", *sentOf(op))
 		if is[*customresource.OpenError](err) {
-			return false, "", err
+			return deleteEnd{}, err
 		}
 	case isCustom(op.ResourceType):
-		return false, "its delete is sent again", nil
+		return deleteEnd{text: "its delete is sent again"}, nil
 	case op.RequestToken != "":
 		_, err = s.cloudControl.Settle(ctx, req, op.RequestToken, types.OperationDelete, time.UnixMilli(op.StartedAt))
 		if is[*cloudcontrol.OpenError](err) {
-			return false, "", err
+			return deleteEnd{}, err
 		}
 		if provider.HasCode(err, "RequestTokenNotFoundException") {
 			return s.lookDeleted(ctx, op, row, req)
@@ -166,62 +180,72 @@ func (s *settler) deleted(ctx context.Context, op state.OpenOperation, row *stat
 	}
 	switch {
 	case err == nil, errors.Is(err, provider.ErrNotFound):
-		return true, "it is deleted", nil
+		return deleteEnd{gone: true, text: "it is deleted"}, nil
 	}
-	return false, fmt.Sprintf("its delete did not succeed: %v", err), nil
+	return deleteEnd{text: fmt.Sprintf("its delete did not succeed: %v", err)}, nil
 }
 
-// lookDeleted reads what a delete without an answer was about.
-func (s *settler) lookDeleted(ctx context.Context, op state.OpenOperation, row *state.Resource, req *provider.Request) (gone bool, text string, err error) {
-	driver := s.router.Driver(op.ResourceType)
-	if op.ProvisionedBy != state.ByCloudControl && driver != nil {
-		leaving := op.Stage == state.StageAccepted
-		if !leaving { // it may have arrived all the same
-			leaving, err = driver.Deleting(ctx, req)
-			if err != nil {
-				return false, "", &unreadError{fmt.Errorf("whether it is being deleted could not be read: %w", err)}
-			}
-		}
-		if leaving {
-			if err := driver.AwaitDeleted(ctx, req); errors.Is(err, provider.ErrDraining) {
-				return false, "", err
-			}
-		}
-	} else if err := s.cloudControl.AwaitDelete(ctx, req); is[*cloudcontrol.OpenError](err) {
-		return false, "", err
-	} else if err != nil {
-		return false, "", &unreadError{fmt.Errorf("whether it is being deleted could not be told: %w", err)}
-	}
-	err = s.read(ctx, row, req)
-	if err != nil && !errors.Is(err, provider.ErrNotFound) {
-		return false, "", &unreadError{fmt.Errorf("whether it is deleted could not be read: %w", err)}
+// lookDeleted reads what a delete without an answer was about, and whose that is.
+func (s *settler) lookDeleted(ctx context.Context, op state.OpenOperation, row *state.Resource, req *provider.Request) (deleteEnd, error) {
+	gone, unread := s.readDeleted(ctx, op, row, req)
+	if unread != nil && !is[*unreadError](unread) {
+		return deleteEnd{}, unread
 	}
 	there := time.UnixMilli(op.StartedAt)
 	if row.OwnerTag == "" && row.Is(s.world.row(op.LogicalID)) { // the row may be of one that was made again, by whoever saved last
 		there = time.UnixMilli(max(op.StartedAt, s.asRead.LastModified))
 	}
 	var held *provider.Holder
-	is := authorship.Same
-	if err == nil || driver != nil && driver.Resource().Lookup != nil { // what reads types that have no reader of their own may not see
-		var unseen error
-		if held, is, unseen = s.successor(ctx, req, row, there); unseen != nil {
-			return false, "", &unreadError{unseen}
-		}
+	var unseen error
+	whose := authorship.Same
+	if driver := s.router.Driver(op.ResourceType); !gone || driver != nil && driver.Resource().Lookup != nil { // what reads types that have no reader of their own may not see
+		held, whose, unseen = s.successor(ctx, req, row, there)
 	}
-	if is != authorship.Same {
+	switch {
+	case gone && provider.AccessDenied(unseen):
+		whose = authorship.Same
+	case unseen != nil && (gone || row.OwnerTag == "" || letGo(unseen)):
+		return deleteEnd{}, cmp.Or(unread, error(&unreadError{unseen}))
+	}
+	if whose != authorship.Same {
 		s.mu.Lock()
 		s.followed = append(s.followed, row)
 		s.mu.Unlock()
 	}
 	switch {
-	case is == authorship.Another:
-		return true, madeSince, nil
-	case is == authorship.Unsure:
-		return false, "", errDisputed
-	case err != nil && held == nil:
-		return true, "it is deleted", nil
+	case whose == authorship.Another:
+		return deleteEnd{gone: true, followed: true, text: madeSince}, nil
+	case whose == authorship.Unsure:
+		return deleteEnd{}, &disputeError{unseen}
+	case gone && held == nil:
+		return deleteEnd{gone: true, text: "it is deleted"}, nil
 	}
-	return false, "it is still there, and the plan decides again", nil
+	return deleteEnd{text: "it is still there, and the plan decides again"}, unread
 }
 
-var errDisputed = errors.New(lacksTag)
+// readDeleted waits for a delete that goes on, and tells whether its id is free.
+func (s *settler) readDeleted(ctx context.Context, op state.OpenOperation, row *state.Resource, req *provider.Request) (gone bool, err error) {
+	if driver := s.router.Driver(op.ResourceType); op.ProvisionedBy != state.ByCloudControl && driver != nil {
+		leaving := op.Stage == state.StageAccepted
+		if !leaving { // it may have arrived all the same
+			leaving, err = driver.Deleting(ctx, req)
+			if err != nil {
+				return false, &unreadError{fmt.Errorf("whether it is being deleted could not be read: %w", err)}
+			}
+		}
+		if leaving {
+			if err := driver.AwaitDeleted(ctx, req); errors.Is(err, provider.ErrDraining) {
+				return false, err
+			}
+		}
+	} else if err := s.cloudControl.AwaitDelete(ctx, req); is[*cloudcontrol.OpenError](err) {
+		return false, err
+	} else if err != nil {
+		return false, &unreadError{fmt.Errorf("whether it is being deleted could not be told: %w", err)}
+	}
+	err = s.read(ctx, row, req)
+	if err != nil && !errors.Is(err, provider.ErrNotFound) {
+		return false, &unreadError{fmt.Errorf("whether it is deleted could not be read: %w", err)}
+	}
+	return err != nil, nil
+}

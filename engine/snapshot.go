@@ -55,7 +55,7 @@ func (d *deployment) takeSnapshot(ctx context.Context, req *provider.Request) er
 	}
 	d.observe(Event{Kind: Notice, LogicalID: req.LogicalID, Type: req.Type, PhysicalID: req.PhysicalID, Text: "a final snapshot is taken before it is deleted"})
 	start := time.Now()
-	id, err := awssdk.TakeSnapshot(ctx, req)
+	id, err := awssdk.TakeSnapshot(ctx, req, d.lastRun())
 	switch {
 	case err == nil && id == "":
 		d.warn("%s (%s) %s is gone already, so no final snapshot was taken", req.LogicalID, req.Type, req.PhysicalID)
@@ -68,4 +68,12 @@ func (d *deployment) takeSnapshot(ctx context.Context, req *provider.Request) er
 		return errors.Join(errNotBegun, err)
 	}
 	return &SnapshotError{LogicalID: req.LogicalID, Type: req.Type, Err: err}
+}
+
+// lastRun is when the latest run before this one began that has left a history.
+func (d *deployment) lastRun() time.Time {
+	if runs := d.top().presence.Histories; len(runs) > 0 {
+		return state.RunBegan(runs[len(runs)-1])
+	}
+	return time.Time{}
 }

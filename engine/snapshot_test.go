@@ -23,6 +23,7 @@ type volumeSnapshots struct {
 	state    string // "": there is none
 	refuse   bool
 	at       string // the state of one that was just asked for
+	begun    time.Time
 	asked    []string
 	awaiting chan struct{} // closes when one is read that is not complete
 	once     sync.Once
@@ -45,12 +46,12 @@ func (v *volumeSnapshots) answer(r *http.Request) *http.Response {
 			out.WriteString("<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>not you</Message></Error></Errors></Response>")
 			break
 		}
-		v.state = v.at
+		v.state, v.begun = v.at, time.Now()
 		out.WriteString("<R><snapshotId>snap-1</snapshotId></R>")
 	case "DescribeSnapshots":
 		item := ""
 		if v.state != "" {
-			item = fmt.Sprintf("<item><snapshotId>snap-1</snapshotId><status>%s</status><startTime>%s</startTime></item>", v.state, time.Now().UTC().Format(time.RFC3339))
+			item = fmt.Sprintf("<item><snapshotId>snap-1</snapshotId><status>%s</status><startTime>%s</startTime></item>", v.state, v.begun.UTC().Format(time.RFC3339))
 		}
 		if v.state == "pending" {
 			v.once.Do(func() { close(v.awaiting) })
@@ -104,6 +105,20 @@ func TestVolumeIsSnappedBeforeItGoes(t *testing.T) {
 	}
 	if s.count("DeleteResource") != 1 || len(s.groups()) != 0 || s.object(slowKey+"state.json") != "" {
 		t.Errorf("it is still there\n%s", s.log.String())
+	}
+}
+
+// A snapshot from before a deploy lacks what was written since, and is not the final one (T-836).
+func TestSnapshotFromBeforeADeployDoesNotServe(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "DeletionPolicy": "Snapshot",
+		"Properties": {"AvailabilityZone": "us-east-1a", "Size": 1}}}}`)
+	s.finish()
+	v := &volumeSnapshots{state: "completed", at: "completed", begun: time.Now().Add(-time.Minute)}
+	s.instead = v.answer
+	s.want(s.run().deploy(), result.Success)
+	s.want(s.run().destroy(), result.Success)
+	if got := strings.Join(v.asked, " "); !strings.Contains(got, "CreateSnapshot") {
+		t.Errorf("asked for %s", got)
 	}
 }
 

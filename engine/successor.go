@@ -22,10 +22,11 @@ const (
 	madeSince  = "it is deleted, and somebody else made one of the same name since"
 	onAnothers = "it is left alone, and forgotten: what it is put on may be somebody else's by now"
 	lacksTag   = "what has its id lacks the tag " + provider.OwnerTagKey + " that it was made with, and may be somebody else's"
+	lookAgain  = "run the same again once it can be looked up; `permissions` prints the reads that the role needs"
 )
 
 // successor looks at what has the id of a row's resource, which was there at a time. held
-// is nil where there is nothing, and where the type or the permissions do not tell.
+// is nil where there is nothing, and where the type does not tell.
 func (d *deployment) successor(ctx context.Context, req *provider.Request, row *state.Resource, there time.Time) (held *provider.Holder, _ authorship.Sameness, err error) {
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
 	d.name(req)
@@ -36,12 +37,22 @@ func (d *deployment) successor(ctx context.Context, req *provider.Request, row *
 	case !masked(req.Name) && !strings.Contains(req.Name, "{{resolve:"):
 		held, err = driver.Holder(ctx, req)
 	}
-	switch {
-	case err != nil && !provider.AccessDenied(err):
-		return nil, authorship.Unsure, fmt.Errorf("whether %s is still the same could not be looked up: %w", row.PhysicalID, err)
-	case err != nil, held == nil,
-		!strings.EqualFold(held.PhysicalID, row.PhysicalID) && !state.SameResource(row.ResourceType, held.PhysicalID, row.PhysicalID):
+	unseen := func(err error) (*provider.Holder, authorship.Sameness, error) {
+		err = fmt.Errorf("whether %s is still the same could not be looked up: %w", row.PhysicalID, err)
+		if provider.AccessDenied(err) && row.OwnerTag == "" { // the look might have told nothing either
+			d.warn("%s (%s) is taken for this stack's: %v", req.LogicalID, row.ResourceType, err)
+			return nil, authorship.Same, nil
+		}
+		return nil, authorship.Unsure, &keptError{lookAgain, err}
+	}
+	if err != nil {
+		return unseen(err)
+	}
+	if held == nil || !strings.EqualFold(held.PhysicalID, row.PhysicalID) && !state.SameResource(row.ResourceType, held.PhysicalID, row.PhysicalID) {
 		return nil, authorship.Same, nil
+	}
+	if provider.AccessDenied(held.Unread) && authorship.Since(there, row.OwnerTag, &provider.Holder{Created: held.Created, Tags: map[string]string{}}) == authorship.Unsure {
+		return unseen(held.Unread) // only the tags could tell
 	}
 	is := authorship.Since(there, row.OwnerTag, held)
 	if is == authorship.Unsure && req.Declared && d.onTrial(row) && held.Tags[provider.OwnerTagKey] != "" {
@@ -50,9 +61,9 @@ func (d *deployment) successor(ctx context.Context, req *provider.Request, row *
 	return held, is, nil
 }
 
-// succeeded tells whether a copy that an earlier run left is gone, and another has its id:
+// hasSuccessor tells whether a copy that an earlier run left is gone, and another has its id:
 // it is forgotten then. An error says why it is to be left alone.
-func (d *deployment) succeeded(ctx context.Context, logicalID string, row *state.Resource, left time.Time) (bool, error) {
+func (d *deployment) hasSuccessor(ctx context.Context, logicalID string, row *state.Resource, left time.Time) (bool, error) {
 	for _, l := range d.pending.file.Current().Leftovers {
 		if l.Malformed != "" || !d.goneWith(row, l.Row()) {
 			continue

@@ -7,10 +7,10 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
@@ -229,4 +229,38 @@ func (s *slow) dies(action string, run func() *result.Stack) {
 	killed.Wait()
 	s.RemoveFault(dead)
 	answered(s.run().e.ForceUnlock(s.t.Context(), []string{"Slow"}, "us-east-1"))
+}
+
+// What cannot be looked up is not deleted, until it can (P-17, P-35).
+func TestSuccessorThatCannotBeSeen(t *testing.T) {
+	tt := succeeding["Cloud Control"]
+	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
+	for name, interrupt := range map[string]func(*slow) (again func() *result.Stack){
+		"a row": func(s *slow) func() *result.Stack {
+			s.dies(tt.delete, s.run().destroy)
+			return func() *result.Stack { return s.run().destroy() }
+		},
+		"an old copy": func(s *slow) func() *result.Stack {
+			s.edit(`"old"`, `"new"`)
+			s.edit(`"R": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "R"}, "R": {`)
+			s.AddFault(sandbox.Fault{Action: "CreateQueue", Count: 1, Code: "ValidationException"})
+			s.want(s.run().deployWith(opt), result.Failed)
+			return func() *result.Stack { return s.run().deployWith(opt) }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startSucceeding(t, tt.declared)
+			again := interrupt(s)
+			tt.plant(s)
+			s.ClearLog()
+			denied := s.AddFault(sandbox.Fault{Action: "GetResource", Mentions: "old", Status: 403, Code: "AccessDeniedException"})
+			for _, advice := range []string{"once it can be looked up", "look whose"} {
+				st := again()
+				if s.want(st, result.Partial); len(st.Unaddressed) != 1 || !strings.Contains(st.Unaddressed[0].Remedy, advice) || s.count(tt.delete) > 0 {
+					t.Fatalf("%+v\n%s", st.Unaddressed, s.log.String())
+				}
+				s.RemoveFault(denied)
+			}
+		})
+	}
 }

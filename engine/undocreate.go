@@ -111,7 +111,11 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	}
 	policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
 	if policy == "Retain" || slices.Contains(u.orphan, op.LogicalID) {
-		u.retained(op.LogicalID, row)
+		if policy == "Retain" {
+			u.retained(op.LogicalID, row)
+		} else {
+			u.retainedFor("because orphan names it", op.LogicalID, row)
+		}
 		var displaced *state.Orphan
 		u.change(func(r *state.Record) {
 			if row.ResourceType == nestedType { // that has a record of its own

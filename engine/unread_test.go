@@ -35,11 +35,12 @@ func TestDeleteThatCannotBeRead(t *testing.T) {
 			_, cloud := newEngine(t)
 			f := &forsaken{t: t, aws: cloud, dir: t.TempDir()}
 			f.deploy(result.Success, queueA, queueB0)
+			c := sqs.NewFromConfig(cloud.Config())
+			url := answered(c.GetQueueUrl(t.Context(), &sqs.GetQueueUrlInput{QueueName: aws.String("b")})).QueueUrl
+			tags := answered(c.ListQueueTags(t.Context(), &sqs.ListQueueTagsInput{QueueUrl: url})).Tags
 			f.dies("DeleteQueue", 1, sandbox.Fault{Status: 400, Code: "Gone", Message: "killed"}, func() { _, _ = f.try(false, false, queueA) })
-			if !tt.gone {
-				if _, err := sqs.NewFromConfig(cloud.Config()).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("b")}); err != nil {
-					t.Fatal(err)
-				}
+			if !tt.gone { // as if the delete had not arrived
+				answered(c.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("b"), Tags: tags}))
 			}
 			denied := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "GetQueueAttributes", Status: 403, Code: "AccessDenied", Message: "no"})
 			st := f.deploy(tt.denied, tt.next...)

@@ -89,7 +89,7 @@ func (s *step) observe(ev engine.Event) {
 	case engine.ResourceLetGo:
 		line = fmt.Sprintf("%s let go after %s: %s", verb(ev), round(ev.Elapsed), ev.Text)
 	case engine.ResourceRetained:
-		line = "kept in AWS by its policy: " + ev.PhysicalID
+		line = "kept in AWS " + ev.Text + ": " + ev.PhysicalID
 	case engine.ResourceSkipped:
 		log = s.log.Warn()
 		line = "left: " + ev.Text

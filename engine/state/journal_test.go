@@ -275,10 +275,11 @@ func TestOldCopyOfAnOlderJournal(t *testing.T) { // (S-132)
 	}
 }
 
-// appendSegment is Lock.AppendSegment for tests that are not about the lock.
+// appendSegment appends under a lock that it takes for that.
 func (k *Stack) appendSegment(ctx context.Context, g *Segment) error {
-	if !g.tells() {
-		return nil
+	l, err := k.Lock(ctx, LockOptions{Owner: "me", Operation: "deploy", FailFast: true})
+	if err != nil {
+		return err
 	}
-	return k.changeJournal(ctx, func(j *Journal) bool { j.Put(g); return true })
+	return errors.Join(l.AppendSegment(ctx, g), l.Release(ctx))
 }

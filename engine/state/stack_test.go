@@ -326,7 +326,9 @@ func TestDenials(t *testing.T) { // (S-23, S-401)
 		{"GetObject", "s3:GetObject", func(k *Stack) error { _, err := k.ReadJournal(t.Context()); return err }},
 		{"GetObject", "s3:GetObject", func(k *Stack) error { return k.Confirm(t.Context(), Absent) }},
 		{"GetObject", "s3:GetObject", func(k *Stack) error { _, err := k.Peek(t.Context()); return err }},
-		{"PutObject", "s3:PutObject", func(k *Stack) error { return k.appendSegment(t.Context(), segment("r", "A")) }},
+		{"PutObject", "s3:PutObject", func(k *Stack) error {
+			return k.WriteJournal(t.Context(), &Journal{Segments: []*Segment{segment("r", "A")}})
+		}},
 		{"PutObject", "s3:PutObject", func(k *Stack) error {
 			return k.store.Exports("eu-west-1").Update(t.Context(), "Shop", outputs("A", "1"))
 		}},

@@ -301,6 +301,15 @@ func withTags(h *provider.Holder, tags map[string]string, err error) (*provider.
 	return h, nil
 }
 
+// untimed is a holder whose time of creation could not be read, as withTags has it for tags.
+func untimed(h *provider.Holder, err error) (*provider.Holder, error) {
+	switch (retry.Classifier{}).Of(err) {
+	case retry.Throttle, retry.Server:
+		return nil, fmt.Errorf("read when %s was made: %w", h.PhysicalID, err)
+	}
+	return h, nil
+}
+
 // takenBack tells whether a resource that has the wanted name already, with
 // other settings, may be brought to the wanted ones: when an earlier create of
 // this engine made it, and this one may have it. What others made is left to the

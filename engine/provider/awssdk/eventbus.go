@@ -3,10 +3,10 @@ package awssdk
 import (
 	"context"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge/types"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -61,9 +61,11 @@ func eventBus() provider.Resource {
 				return nil, err
 			}
 			h := &provider.Holder{PhysicalID: text(r.Properties, "Name"), Tags: tagMap(out.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })}
-			if bus, err := eventsClient(r.Session).DescribeEventBus(ctx, &eventbridge.DescribeEventBusInput{Name: &h.PhysicalID}); err == nil { // else the tags tell
-				h.Created = aws.ToTime(bus.CreationTime)
+			bus, err := eventsClient(r.Session).DescribeEventBus(ctx, &eventbridge.DescribeEventBusInput{Name: &h.PhysicalID})
+			if err != nil {
+				return untimed(h, err)
 			}
+			h.Created = aws.ToTime(bus.CreationTime)
 			return h, nil
 		},
 		Known: func(r *provider.Request) *value.Object {

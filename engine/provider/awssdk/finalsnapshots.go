@@ -69,10 +69,11 @@ var snapshotFailed = []string{"failed", "error", "deleting"}
 // returns when it is complete. One that an earlier attempt began is waited for
 // instead, so it can be let go and called again: it returns
 // [provider.ErrDraining] when r.Draining closes. It takes none of a resource
-// that is gone: the id is "" then.
-func TakeSnapshot(ctx context.Context, r *provider.Request) (string, error) {
+// that is gone: the id is "" then. A complete one that was begun before used,
+// when the resource may have been put to use again, does not serve.
+func TakeSnapshot(ctx context.Context, r *provider.Request, used time.Time) (string, error) {
 	how := finalSnapshots[r.Type]
-	id, err := how.begin(ctx, r)
+	id, err := how.begin(ctx, r, used)
 	if err != nil || id == "" {
 		return "", err
 	}
@@ -99,13 +100,14 @@ func TakeSnapshot(ctx context.Context, r *provider.Request) (string, error) {
 
 // begin returns the id of a snapshot that is under way, or just done; "" for a
 // resource that is gone.
-func (how finalSnapshot) begin(ctx context.Context, r *provider.Request) (string, error) {
+func (how finalSnapshot) begin(ctx context.Context, r *provider.Request, used time.Time) (string, error) {
 	there, err := how.find(ctx, r)
 	if err != nil && !provider.HasCode(err, how.gone) {
 		return "", fmt.Errorf("look for its snapshots: %w", err)
 	}
 	for _, s := range there {
-		if !slices.Contains(snapshotFailed, s.state) && (s.state != how.done || time.Since(s.begun) < snapshotServes) {
+		fresh := time.Since(s.begun) < snapshotServes && !s.begun.Before(used.Truncate(time.Second))
+		if !slices.Contains(snapshotFailed, s.state) && (s.state != how.done || fresh) {
 			return s.id, nil
 		}
 	}

@@ -121,7 +121,7 @@ func TestSnapshotBeforeADelete(t *testing.T) {
 						Retryer: func() aws.Retryer { return aws.NopRetryer{} },
 					}},
 					LogicalID: "Res", Type: typ, PhysicalID: "res", FinalSnapshot: "res-final-20260801-120509", Draining: ended,
-				})
+				}, time.Time{})
 				if (id == "") != (test.refuse != "") {
 					t.Errorf("its id is %q", id)
 				}

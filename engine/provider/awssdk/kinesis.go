@@ -126,9 +126,11 @@ func stream() provider.Resource {
 			}
 			byName := *r
 			byName.PhysicalID = name
-			if s, err := describeStream(ctx, &byName); err == nil { // else the tags tell
-				h.Created = aws.ToTime(s.StreamCreationTimestamp)
+			s, err := describeStream(ctx, &byName)
+			if err != nil {
+				return untimed(h, err)
 			}
+			h.Created = aws.ToTime(s.StreamCreationTimestamp)
 			return h, nil
 		},
 		Read: readStream,

@@ -46,7 +46,7 @@ func rdsTags(kind string) provider.Tags {
 }
 
 // databaseHolder reads what has the name. created may be nil, and so may what it returns.
-func databaseHolder(property, kind string, created func(context.Context, *provider.Request) *time.Time) func(context.Context, *provider.Request) (*provider.Holder, error) {
+func databaseHolder(property, kind string, created func(context.Context, *provider.Request) (*time.Time, error)) func(context.Context, *provider.Request) (*provider.Holder, error) {
 	return func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 		name := text(r.Properties, property)
 		out, err := rdsClient(r.Session).ListTagsForResource(ctx, &rds.ListTagsForResourceInput{ResourceName: aws.String(arn(r, "rds", kind+":"+name))})
@@ -57,7 +57,11 @@ func databaseHolder(property, kind string, created func(context.Context, *provid
 		if created != nil {
 			byName := *r
 			byName.PhysicalID = name
-			h.Created = aws.ToTime(created(ctx, &byName))
+			at, err := created(ctx, &byName)
+			if err != nil {
+				return untimed(h, err)
+			}
+			h.Created = aws.ToTime(at)
 		}
 		return h, nil
 	}

@@ -61,12 +61,12 @@ func describeCluster(ctx context.Context, r *provider.Request) (*types.DBCluster
 	return described(out.DBClusters, nil, nil)
 }
 
-func clusterCreated(ctx context.Context, r *provider.Request) *time.Time {
+func clusterCreated(ctx context.Context, r *provider.Request) (*time.Time, error) {
 	c, err := describeCluster(ctx, r)
 	if err != nil {
-		return nil
+		return nil, err
 	}
-	return c.ClusterCreateTime
+	return c.ClusterCreateTime, nil
 }
 
 var clusterAvailable = available("the cluster", "aws rds wait db-cluster-available --db-cluster-identifier ", func(ctx context.Context, r *provider.Request) (string, error) {

@@ -77,12 +77,12 @@ func describeDatabase(ctx context.Context, r *provider.Request) (*types.DBInstan
 	return described(out.DBInstances, nil, nil)
 }
 
-func databaseCreated(ctx context.Context, r *provider.Request) *time.Time {
+func databaseCreated(ctx context.Context, r *provider.Request) (*time.Time, error) {
 	d, err := describeDatabase(ctx, r)
 	if err != nil {
-		return nil
+		return nil, err
 	}
-	return d.InstanceCreateTime
+	return d.InstanceCreateTime, nil
 }
 
 var databaseAvailable = available("the database", "aws rds wait db-instance-available --db-instance-identifier ", func(ctx context.Context, r *provider.Request) (string, error) {

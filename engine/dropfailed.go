@@ -1,0 +1,77 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// dropFailed takes failed operations off the newest segments of a stack's journal and of
+// those nested in it, each under its own lock. All are checked before any is written.
+func (d *deployment) dropFailed(ctx context.Context, journal *state.Journal, paths []string) error {
+	ids := map[string][]string{} // by the path to their stack
+	for _, path := range paths {
+		i := strings.LastIndex(path, "/")
+		stack := path[:max(i, 0)]
+		ids[stack] = add(ids[stack], path[i+1:])
+	}
+	var writes []func() error
+	for _, stack := range sortedKeys(ids) {
+		in, j := d, journal
+		if stack != "" {
+			in = d.within(strings.ReplaceAll(stack, "/", "~"))
+			defer in.release()
+			_, err := in.acquire(ctx, state.LockOptions{Operation: "rollback", Subject: in.subject(), FailFast: true})
+			if err != nil {
+				return err
+			}
+			if j, err = in.place.ReadJournal(ctx); err != nil {
+				return err
+			}
+		}
+		if err := in.withoutFailed(cmp.Or(j, &state.Journal{}), ids[stack]); err != nil {
+			return err
+		}
+		writes = append(writes, func() error {
+			err := in.writeJournal(j)
+			if err == nil {
+				in.observe(Event{Kind: Notice, Text: "taken off the journal, with nothing done in AWS: " + strings.Join(ids[stack], ", ")})
+			}
+			return err
+		})
+	}
+	for _, write := range writes {
+		if err := write(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// withoutFailed takes failed operations off the newest segment, and refuses ids that it lacks.
+func (d *deployment) withoutFailed(journal *state.Journal, ids []string) error {
+	g := &state.Segment{}
+	if n := len(journal.Segments); n > 0 {
+		g = journal.Segments[n-1]
+	}
+	var faults []error
+	for _, id := range ids {
+		if !slices.ContainsFunc(g.Failed, func(op *state.Operation) bool { return op.LogicalID == id }) {
+			faults = append(faults, &InputError{
+				What: fmt.Sprintf("drop-failed: no operation on %s is among those that failed in run %s, the latest in the journal of stack %s", id, g.RunID, d.t.Name),
+				Next: "look at rollback-journal.json beside the stack's record; what is in a nested stack is named Nested/Resource",
+				Page: guide.NothingToRollBack,
+			})
+		}
+	}
+	g.Failed = slices.DeleteFunc(g.Failed, func(op *state.Operation) bool { return slices.Contains(ids, op.LogicalID) })
+	if len(g.Operations) == 0 && len(g.Failed) == 0 && d.t.parent == nil { // a nested stack's says that the run made it
+		journal.Remove(g)
+	}
+	return joined(faults)
+}

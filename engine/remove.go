@@ -1,0 +1,224 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// remove deletes recorded resources, each after what depends on it, and drops
+// their rows.
+func (d *deployment) remove(ctx context.Context, order []string, rows map[string]*state.Resource, opt graph.Options, policy retry.Policy) map[string]graph.Outcome {
+	return graph.Run(ctx, d.removals(order, rows, policy, nil), deletion(order, rows), opt)
+}
+
+func deletion(order []string, rows map[string]*state.Resource) graph.Edges {
+	known := map[string]graph.Row{}
+	for id, row := range rows {
+		known[id] = graph.Row{Type: row.ResourceType, PhysicalID: row.PhysicalID, Dependencies: row.Dependencies, Properties: row.Properties}
+	}
+	return graph.Deletion(order, known)
+}
+
+// errStays is the outcome of a delete that was skipped, and is reported. It is no
+// failure, but what the resource needs stays too: a handler, say, to be asked again.
+var errStays = errors.New("it stays")
+
+// removals makes the tasks that delete rows, or, where old has them, old copies
+// of replaced resources, which have no row of their own any more.
+func (d *deployment) removals(order []string, rows map[string]*state.Resource, retries retry.Policy, old map[string]leftover) []graph.Task {
+	var tasks []graph.Task
+	for _, id := range order {
+		row := rows[id]
+		tasks = append(tasks, graph.Task{ID: id, API: service(row.ResourceType), Cost: slowTypes[row.ResourceType], Run: func(ctx context.Context) error {
+			defer d.observe(Event{Kind: ResourceOver, LogicalID: id, Type: row.ResourceType})
+			if old == nil && d.disputed(id, row) != nil {
+				return nil // it was named when that was found
+			}
+			policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
+			if old == nil && plan.Keeps(policy) && !(d.unmaking && policy == "RetainExceptOnCreate") {
+				d.retained(id, row)
+				d.change(func(r *state.Record) {
+					if d.spared != nil {
+						d.spared[id] = true
+					} else {
+						r.Remove(id)
+					}
+				})
+				return nil
+			}
+			c := &plan.Change{LogicalID: id, Type: row.ResourceType, Action: plan.Delete}
+			if create, tried := d.sentCreate(ctx, id, row); tried && old == nil && !slices.Contains(d.found, id) { // no deploy with it has succeeded
+				doubt, err := d.tried(ctx, id, row, create)
+				if err != nil {
+					return d.fail(c, row.PhysicalID, err)
+				}
+				if doubt != "" {
+					d.leave(id, row, doubt, state.ResourceSkipped, state.OpDelete)
+					return nil
+				}
+			}
+			if op := d.pending.settling[id]; op != nil && old == nil {
+				if err := d.awaitReady(ctx, op, row); err != nil && d.e.config.Window.Interrupted() && letGo(err) {
+					return d.fail(c, row.PhysicalID, err)
+				} // one that has failed can go
+			}
+			doomed := row
+			if old != nil {
+				doomed = governed(row, row.UpdateReplacePolicy)
+			}
+			skipped, err := d.delete(ctx, id, doomed, retries, false)
+			elsewhere, moved := errors.AsType[*ElsewhereError](err)
+			switch {
+			case moved && old != nil:
+				d.goneLeftover(row)
+				d.givenAway(id, row, elsewhere)
+			case moved:
+				d.giveAway(id, elsewhere)
+			case err != nil:
+				if old == nil {
+					if !is[*SnapshotError](err) { // AWS was asked
+						d.half(err, &state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpDelete,
+							PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
+					}
+					if !d.retiring {
+						return d.fail(c, row.PhysicalID, err)
+					}
+				}
+				return d.ending(err) // the deploy is done by now
+			case skipped != "":
+				remedy := "the next deploy or destroy tries again"
+				if old == nil && isCustom(row.ResourceType) {
+					remedy += "; or " + d.leaving(id)
+				} else if old != nil {
+					remedy += "; or leave it in AWS: " + forgetCommand(d.t.Name, id)
+				}
+				d.unaddressed(id, row.ResourceType, row.PhysicalID, skipped, remedy)
+				return errStays
+			case old != nil:
+				d.goneLeftover(row)
+				d.oldGone(id, row)
+				if old[id].earlier { // of this run's own it is part of the replacement
+					d.count(func(n *result.Counts) { n.Deleted++ })
+				}
+			default:
+				d.complete(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpDelete,
+					PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
+				d.change(func(r *state.Record) { r.Remove(id) })
+				d.count(func(n *result.Counts) { n.Deleted++ })
+			}
+			return nil
+		}})
+	}
+	return tasks
+}
+
+// oldGone notes that a rollback of this run would have to make an old copy
+// again.
+func (d *deployment) oldGone(logicalID string, row *state.Resource) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, op := range d.completed {
+		if op.LogicalID == logicalID && row.Is(op.Previous) {
+			op.OldRetained = false
+		}
+	}
+}
+
+func (d *deployment) retained(logicalID string, row *state.Resource) {
+	d.retainedFor("by its policy", logicalID, row)
+}
+
+func (d *deployment) retainedFor(reason, logicalID string, row *state.Resource) {
+	d.keeps(logicalID, row)
+	d.observe(Event{Kind: ResourceRetained, LogicalID: logicalID, Type: row.ResourceType, PhysicalID: row.PhysicalID, Action: plan.Retain, Text: reason})
+	d.emit(state.Event{EventType: state.ResourceRetained, Operation: state.OpDelete, LogicalID: logicalID,
+		ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, ProvisionedBy: row.ProvisionedBy})
+}
+
+// delete deletes one recorded resource by the layer that made it.
+func (d *deployment) delete(ctx context.Context, id string, row *state.Resource, policy retry.Policy, undoing bool) (skipped string, err error) {
+	if err := d.disputed(id, row); err != nil {
+		return "", err
+	}
+	snapshot := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy) == "Snapshot" && !d.opt.SkipFinalSnapshot
+	if snapshot && !d.takesSnapshot(row) {
+		return "", &SnapshotError{LogicalID: id, Type: row.ResourceType}
+	}
+	decision, err := d.router.Recorded(id, row.ResourceType, row.ProvisionedBy)
+	if err != nil {
+		return "", err
+	}
+	var name string
+	if n := plan.PhysicalName(d.t.Name, id, row.ResourceType, row.Properties); !n.Generated {
+		name = n.Value
+	}
+	release, err := d.hold(ctx, Event{LogicalID: id, Type: row.ResourceType, Action: plan.Delete, Rollback: undoing}, name)
+	if err != nil {
+		return "", err
+	}
+	defer release()
+	if err := d.elsewhere(ctx, id, row); err != nil {
+		return "", err
+	}
+	req := d.request(id, row.ResourceType)
+	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
+	if req.Properties, err = d.reveal(ctx, row); err != nil {
+		return "", err
+	}
+	if snapshot {
+		req.FinalSnapshot = plan.FinalSnapshotName(row.ResourceType, row.PhysicalID, time.Now())
+	}
+	if snapshot && awssdk.TakesSnapshotFirst(row.ResourceType) {
+		if err := d.takeSnapshot(ctx, req); err != nil {
+			return "", err
+		}
+	}
+	f := d.depart(req, state.OpenOperation{ChangeType: state.OpDelete, PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
+	ev := Event{Action: plan.Delete, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID, Rollback: undoing}
+	var effect provider.Effect
+	var unprotected bool
+	err = d.operation(ctx, ev, d.limit(row.ResourceType), func(ctx context.Context) (string, error) {
+		unprotected = d.unprotect && d.removeProtection(ctx, decision, req)
+		deleted, err := d.provider(decision, policy).Delete(provider.Observing(ctx, &effect), req)
+		if skipped = deleted.Skipped; err == nil && skipped != "" {
+			err = errStays
+		}
+		return "", err
+	})
+	if errors.Is(err, errStays) {
+		err = nil
+	} else if err == nil {
+		d.noteDeleted(id, row)
+	}
+	d.arrive(f, err)
+	d.halfDeleted(err, effect.Had(), f)
+	if err != nil && unprotected && protected(row.Properties) {
+		d.warn("%s (%s): its deletion protection was switched off and stays off; if it is to stay, drift --revert switches it on again", id, row.ResourceType)
+	}
+	return skipped, d.whyKept(row, err)
+}
+
+// reveal gives a row's properties with the secrets in them resolved again,
+// where the delete may need them: a custom resource's handler is sent them.
+func (d *deployment) reveal(ctx context.Context, row *state.Resource) (*value.Object, error) {
+	if !isCustom(row.ResourceType) {
+		return row.Properties, nil
+	}
+	r, err := d.scope.ResolveRecorded(ctx, row.Properties)
+	if err != nil {
+		return nil, fmt.Errorf("resolve the references in the recorded properties: %w", err)
+	}
+	return r.Clear.(*value.Object), nil
+}

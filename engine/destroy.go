@@ -68,6 +68,7 @@ func (e *Engine) Destroy(ctx context.Context, opt DestroyOptions) (*result.Run, 
 // takeDownAll destroys stacks, each after those that use it.
 func (e *Engine) takeDownAll(ctx context.Context, sel *selected, run *result.Run, opt DestroyOptions) {
 	together := share(opt.Concurrency)
+	sel.takingDown = true
 	var endings sync.Mutex
 	e.eachStack(sel, opt.StackConcurrency, run, func(t target, gone func()) *result.Stack {
 		var ended func()

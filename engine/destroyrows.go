@@ -24,12 +24,13 @@ func (d *deployment) removeAll(ctx context.Context) error {
 		rows[c.LogicalID] = d.world.row(c.LogicalID)
 		order = append(order, c.LogicalID)
 	}
-	// Outputs go with the first resource: what they name may be gone.
+	// Outputs go with the first resource: what they name may be gone. Imports stay as long
+	// as the record: what is left may use them.
 	d.world.mu.Lock()
 	exported := len(d.world.record.Exports()) > 0
 	d.spared = map[string]bool{}
 	d.world.record.Outputs, d.world.record.ExportNames = &value.Object{}, []string{}
-	d.world.record.Imports, d.world.record.OutputReads = nil, nil
+	d.world.record.OutputReads = nil
 	d.world.mu.Unlock()
 
 	err := d.removeInTurn(ctx, order, rows)

@@ -38,6 +38,7 @@ func (d *deployment) execute(ctx context.Context) error {
 			d.res.Counts.Unchanged++
 		}
 	}
+	d.mendNow(ctx)
 	tasks, after := d.work()
 	d.readBackBeside(ctx, tasks, after)
 	if err := d.settle(graph.Run(ctx, tasks, after, opt)); err != nil {
@@ -367,7 +368,11 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	req := d.request(c.LogicalID, c.Type)
 	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
 	req.Properties, req.Masked = resolved.Clear.(*value.Object), resolved.Masked
-	req.Previous = d.previously(row, resolved, c.Properties)
+	on, _, err := d.stillOn(ctx, c.LogicalID, row)
+	if err != nil {
+		return d.fail(c, row.PhysicalID, err)
+	}
+	req.Previous = d.previously(on, resolved, c.Properties)
 	d.name(req)
 
 	d.unsure(req, c.LogicalID)
@@ -379,7 +384,7 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	var updated provider.Updated
 	var effect provider.Effect
 	ev := Event{Action: plan.Update, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: row.PhysicalID}
-	err := d.operation(ctx, ev, d.limit(c.Type), func(ctx context.Context) (string, error) {
+	err = d.operation(ctx, ev, d.limit(c.Type), func(ctx context.Context) (string, error) {
 		defer d.noteWhenSlow(ctx, f)()
 		var err error
 		updated, err = d.provider(d.lasting(decision, c.LogicalID, row), retry.ForCreate(retry.Classifier{})).Update(provider.Observing(ctx, &effect), req)
@@ -436,6 +441,7 @@ func (d *deployment) provider(decision provider.Decision, policy retry.Policy) p
 	d.mu.Unlock()
 	return provider.Retrying(decision.Provider, provider.Policies{
 		Create: policy, Update: policy, Delete: policy, Stop: stop,
+		Throttled: func(typ string) { d.opt.share.Throttled(service(typ)) }, Crowded: d.opt.share.Crowded,
 		Retrying: func(line string) { d.observe(Event{Kind: Detail, Text: line}) },
 		GaveUp:   func(line string) { d.warn("%s", line) },
 	})

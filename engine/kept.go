@@ -99,7 +99,7 @@ func (d *deployment) leftOver(f result.Failure) {
 	} else {
 		remedy += ", and destroy again"
 	}
-	if f.Action == plan.Delete && !strings.Contains(f.LogicalID, "/") {
+	if f.Action == plan.Delete && !strings.Contains(f.LogicalID, "/") && !strings.Contains(remedy, d.leaving(f.LogicalID)) {
 		remedy += "; or " + d.leaving(f.LogicalID)
 	}
 	d.left(f.LogicalID, f.Type, f.PhysicalID, f.Message, remedy)

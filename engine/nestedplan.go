@@ -90,7 +90,7 @@ func (d *deployment) learnFrom(below map[string]*deployment, open []string) (aga
 		b, row := below[r.LogicalID], d.compared.Row(r.LogicalID)
 		planned := b != nil && b.planned != nil
 		unsettled := slices.ContainsFunc(open, func(s string) bool { return strings.HasPrefix(s+"~", d.t.Name+"~"+r.LogicalID+"~") })
-		if d.Plan.Change(r.LogicalID).Action == plan.NoChange && (unsettled || planned && b.Plan.Changed()) {
+		if d.Plan.Change(r.LogicalID).Action == plan.NoChange && (unsettled || planned && (b.Plan.Changed() || b.unmended() != nil)) {
 			r.ChildChanged, again = true, true // to go on there
 		}
 		var steady []string

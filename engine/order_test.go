@@ -321,3 +321,23 @@ func TestRecordedDependencies(t *testing.T) {
 		t.Errorf("after an import (-want +got):\n%s", diff)
 	}
 }
+
+// What is left of a stack keeps the stacks that it uses, in that destroy and in later ones (S-142).
+func TestUndestroyedStackKeepsWhatItImports(t *testing.T) {
+	e, cloud := newEngine(t)
+	dir := t.TempDir()
+	writeApp(t, dir, map[string]string{
+		"Maker": made + `}, "Outputs": {"A": {"Value": "a", "Export": {"Name": "a"}}`,
+		"Shop":  `"User": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "user", "DisplayName": {"Fn::ImportValue": "a"}}}`,
+	})
+	answered(e.Deploy(t.Context(), deployAll(dir)))
+	cloud.AddFault(sandbox.Fault{Action: "DeleteTopic", Mentions: "user", Status: 403, Code: "AccessDenied"})
+	for _, stacks := range [][]string{{"Maker", "Shop"}, {"Maker"}} {
+		run := answered(e.StateDestroy(t.Context(), engine.RecordSelection{Stacks: stacks}, engine.DestroyOptions{ResourceTimeout: time.Hour}))
+		for _, st := range run.Stacks {
+			if st.Outcome != result.Partial || st.Counts.Deleted > 0 || st.Name == "Maker" && !strings.Contains(st.Unaddressed[0].Reason, "Shop") {
+				t.Errorf("%v: %+v", stacks, st)
+			}
+		}
+	}
+}

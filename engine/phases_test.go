@@ -143,7 +143,7 @@ func TestStackThatOthersWaitFor(t *testing.T) {
 	for _, s := range run.Stacks {
 		got[s.Name] = strings.TrimSpace(string(s.Outcome) + " " + s.Message)
 	}
-	const waits = "failed not started: a stack that it has to wait for did not get done"
+	const waits = "failed not started: a stack that it has to wait for did not get done: A"
 	a := got["A"]
 	delete(got, "A")
 	if diff := cmp.Diff(map[string]string{"B": waits, "C": waits, "D": "success"}, got); diff != "" || !strings.HasPrefix(a, "failed") {

@@ -72,7 +72,7 @@ func (d *deployment) awaitSaver(wait func(context.Context) error) error {
 	ctx, cancel := d.e.config.Window.Cleanup(30 * time.Second)
 	defer cancel()
 	err := wait(ctx)
-	d.unanswered = err != nil && ctx.Err() != nil
+	d.unanswered = err != nil && (ctx.Err() != nil || state.TimedOut(err))
 	return err
 }
 

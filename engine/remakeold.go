@@ -74,7 +74,7 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 		hide(old, made.NoEcho)
 		r.Set(op.LogicalID, old)
 	})
-	u.reattach(ctx, op.LogicalID, func(id string, row *state.Resource, err error) {
+	u.reattach(ctx, op.LogicalID, nil, func(id string, row *state.Resource, err error) {
 		u.unaddressed(id, row.ResourceType, row.PhysicalID, err.Error(), fmt.Sprintf("put it there by hand, or deploy with recreate: %s", id))
 	})
 	return err

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -172,9 +173,20 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	if err := d.elsewhere(ctx, id, row); err != nil {
 		return "", err
 	}
+	on, left, err := d.stillOn(ctx, id, row)
+	if !left {
+		return "", err // it went with what it was put on
+	}
+	if whose, err := d.sinceDelete(ctx, id, row); err != nil {
+		return "", err
+	} else if whose == authorship.Another {
+		d.warn("%s (%s) %s: %s; that one is left alone", id, row.ResourceType, row.PhysicalID, madeSince)
+		d.markDeleted(row)
+		return "", nil
+	}
 	req := d.request(id, row.ResourceType)
 	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
-	if req.Properties, err = d.reveal(ctx, row); err != nil {
+	if req.Properties, err = d.reveal(ctx, on); err != nil {
 		return "", err
 	}
 	if snapshot {
@@ -201,11 +213,16 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 		err = nil
 	} else if err == nil {
 		d.noteDeleted(id, row)
+		d.markDeleted(row)
+	} else if !errors.Is(err, errNotBegun) {
+		d.change(func(r *state.Record) { d.markUndeleted(r, id, row, effect.Had()) })
 	}
 	d.arrive(f, err)
 	d.halfDeleted(err, effect.Had(), f)
 	if err != nil && unprotected && protected(row.Properties) {
 		d.warn("%s (%s): its deletion protection was switched off and stays off; if it is to stay, drift --revert switches it on again", id, row.ResourceType)
+	} else if err != nil && effect.Had() && !provider.Ambiguous(err) && !letGo(err) && !decision.Direct && d.strips(row) == nil {
+		d.warn("%s (%s): its delete may have done part of its work, which no rollback or deploy puts right; if it is to stay, drift tells what it lacks", id, row.ResourceType)
 	}
 	return skipped, d.whyKept(row, err)
 }

@@ -67,7 +67,7 @@ func (e *Engine) Rollback(ctx context.Context, opt RollbackOptions) (*result.Run
 	t := target{Name: ref.Stack, Region: ref.Region, DisplayName: ref.Stack}
 	d := &deployment{
 		e: e, t: t, store: store, runID: run.RunID, place: store.Stack(t.Name, t.Region),
-		opt: DeployOptions{SkipFinalSnapshot: opt.SkipFinalSnapshot, LockWait: opt.LockWait, ResourceTimeout: opt.ResourceTimeout, TypeTimeouts: opt.TypeTimeouts, Concurrency: opt.Concurrency},
+		opt: DeployOptions{SkipFinalSnapshot: opt.SkipFinalSnapshot, LockWait: opt.LockWait, ResourceTimeout: opt.ResourceTimeout, TypeTimeouts: opt.TypeTimeouts, Concurrency: opt.Concurrency, share: share(opt.Concurrency)},
 		res: e.resultOf(t),
 	}
 	d.router = e.router(d)

@@ -36,6 +36,7 @@ type selected struct {
 	depends graph.Edges // the same, whatever the order of the run
 
 	regardless bool // a stack that fails keeps none from starting
+	takingDown bool // a stack of which something is left keeps those that it uses
 
 	apart []idle // the app's stacks that are not selected
 
@@ -235,7 +236,7 @@ func (e *Engine) eachStack(sel *selected, limit int, run *result.Run, work func(
 			if results[i] == nil {
 				return errPutOff
 			}
-			if o := results[i].Outcome; !sel.regardless && (o.ExitCode() == 1 || o == result.Cancelled) {
+			if o := results[i].Outcome; !sel.regardless && (o.ExitCode() == 1 || o == result.Cancelled || sel.takingDown && o == result.Partial) {
 				return errors.New("a stack that others wait for did not get done")
 			}
 			return nil
@@ -249,7 +250,7 @@ func (e *Engine) eachStack(sel *selected, limit int, run *result.Run, work func(
 	ending.Wait()
 	for i, t := range sel.targets {
 		if results[i] == nil {
-			results[i] = sel.of(t).e.notStarted(t, outcomes[t.key()])
+			results[i] = sel.of(t).e.notStarted(t, outcomes[t.key()], sel.heldBy(t, outcomes, results))
 		}
 		if t.source != nil {
 			for j := range results[i].Failures {
@@ -267,16 +268,40 @@ func (e *Engine) resultOf(t target) *result.Stack {
 	return &result.Stack{Name: t.Name, Region: t.Region, Account: e.named, DisplayName: t.DisplayName}
 }
 
+// heldBy is a stack that another had to wait for, and that did not get done; nil for none.
+func (s *selected) heldBy(t target, outcomes map[string]graph.Outcome, results []*result.Stack) *result.Stack {
+	for i, other := range s.targets {
+		switch {
+		case !slices.Contains(s.after[t.key()], other.key()):
+		case outcomes[other.key()].Status == graph.Failed && results[i] != nil:
+			return results[i]
+		case outcomes[other.key()].Status == graph.Skipped:
+			if by := s.heldBy(other, outcomes, results); by != nil {
+				return by
+			}
+		}
+	}
+	return nil
+}
+
 // notStarted is the result of a stack that was not worked on.
-func (e *Engine) notStarted(t target, o graph.Outcome) *result.Stack {
+func (e *Engine) notStarted(t target, o graph.Outcome, heldBy *result.Stack) *result.Stack {
 	s := e.resultOf(t)
 	s.Outcome, s.Reason = result.Failed, result.ReasonResource
 	switch {
 	case o.Err != nil:
 		e.explain(o.Err)
 		s.Reason, s.Message, s.Remedy, s.Page = result.ReasonInternal, o.Err.Error(), Remedy(o.Err), e.page(o.Err)
+	case o.Status == graph.Skipped && heldBy != nil && heldBy.Outcome == result.Partial:
+		s.Outcome, s.Reason, s.Page = result.Partial, heldBy.Reason, heldBy.Page
+		s.Unaddressed = []result.Unaddressed{{
+			Stack: t.Name, Reason: "not destroyed: stack " + heldBy.Name + " depends on it, and is still there", Remedy: "destroy it again, with that stack or after it",
+		}}
 	case o.Status == graph.Skipped:
 		s.Message = "not started: a stack that it has to wait for did not get done"
+		if heldBy != nil {
+			s.Message += ": " + heldBy.Name
+		}
 	default:
 		s.Outcome, s.Reason = result.Cancelled, ""
 		s.Message = "not started: the run was interrupted before"

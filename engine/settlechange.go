@@ -93,12 +93,17 @@ func (s *settler) recordedSince(op state.OpenOperation, row *state.Resource) boo
 // settleDelete finds out whether what the record names is gone.
 func (s *settler) settleDelete(ctx context.Context, op state.OpenOperation, row *state.Resource) (verdict, error) {
 	end, err := s.deleted(ctx, op, row)
+	var stripped func(*state.Record)
+	if s.strips(row) != nil {
+		stripped = func(r *state.Record) { s.markUndeleted(r, op.LogicalID, row, true) }
+	}
 	if is[*unreadError](err) {
-		return verdict{text: err.Error(), later: op.Stage, warn: true}, nil // until it is deleted, or read
+		return verdict{text: err.Error(), later: op.Stage, warn: true, edit: stripped}, nil // until it is deleted, or read
 	}
 	if e, ok := errors.AsType[*disputeError](err); ok {
 		v := s.unresolvedBy(op, e.Error())
 		v.open.Disputed, v.open.Unseen = row.PhysicalID, e.unseen != nil
+		v.edit = func(r *state.Record) { s.markParts(r, row) }
 		return v, nil
 	}
 	if err != nil {
@@ -107,9 +112,12 @@ func (s *settler) settleDelete(ctx context.Context, op state.OpenOperation, row 
 	if end.gone && op.RequestToken != "" && s.recordedSince(op, row) && !errors.Is(s.read(ctx, row, s.request(op.LogicalID, op.ResourceType)), provider.ErrNotFound) {
 		end = deleteEnd{text: "it was deleted, and another run has made it again"}
 	}
-	v := verdict{text: end.text, sent: sentOf(op), warn: !end.gone && op.ResponseKey != "" || end.followed}
+	v := verdict{text: end.text, sent: sentOf(op), edit: stripped, warn: !end.gone && op.ResponseKey != "" || end.followed}
 	if end.gone {
-		v.edit = func(r *state.Record) { r.Remove(op.LogicalID) }
+		v.edit = func(r *state.Record) {
+			r.Remove(op.LogicalID)
+			s.markParts(r, row)
+		}
 		v.made = &state.Operation{LogicalID: op.LogicalID, ResourceType: op.ResourceType, ChangeType: state.OpDelete,
 			PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy}
 	}

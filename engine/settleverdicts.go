@@ -207,7 +207,11 @@ func (s *settler) amendJournal(ctx context.Context, verdicts []verdict) error {
 			g.Failed = slices.DeleteFunc(g.Failed, func(op *state.Operation) bool {
 				return op.LogicalID == v.op.LogicalID && op.ChangeType == v.op.ChangeType
 			})
-			if v.made != nil && !undoes(g, v.made) && !slices.ContainsFunc(g.Operations, func(o *state.Operation) bool {
+			first := slices.IndexFunc(g.Operations, func(o *state.Operation) bool { return o.LogicalID == v.op.LogicalID && o.OldDeletedFirst })
+			if v.made != nil && v.made.ChangeType == state.OpCreate && first >= 0 { // it is the other half of that replacement
+				o := g.Operations[first]
+				o.PhysicalID, o.Properties, o.ProvisionedBy = v.made.PhysicalID, v.made.Properties, v.made.ProvisionedBy
+			} else if v.made != nil && !undoes(g, v.made) && !slices.ContainsFunc(g.Operations, func(o *state.Operation) bool {
 				return o.LogicalID == v.made.LogicalID && o.ChangeType == v.made.ChangeType && o.PhysicalID == v.made.PhysicalID
 			}) {
 				g.Operations = append(g.Operations, v.made)

@@ -64,18 +64,6 @@ func (d *deployment) successor(ctx context.Context, req *provider.Request, row *
 // hasSuccessor tells whether a copy that an earlier run left is gone, and another has its id:
 // it is forgotten then. An error says why it is to be left alone.
 func (d *deployment) hasSuccessor(ctx context.Context, logicalID string, row *state.Resource, left time.Time) (bool, error) {
-	for _, l := range d.pending.file.Current().Leftovers {
-		if l.Malformed != "" || !d.goneWith(row, l.Row()) {
-			continue
-		}
-		if _, is, err := d.successor(ctx, d.request(l.LogicalID, l.ResourceType), l.Row(), time.UnixMilli(l.Since)); err != nil {
-			return false, err
-		} else if is != authorship.Same {
-			d.warn("%s (%s): its copy %s, which an earlier run left: %s", logicalID, row.ResourceType, row.PhysicalID, onAnothers)
-			d.goneLeftover(row)
-			return true, nil
-		}
-	}
 	_, is, err := d.successor(ctx, d.request(logicalID, row.ResourceType), row, left)
 	switch {
 	case err != nil:

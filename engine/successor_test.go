@@ -163,7 +163,7 @@ func TestSuccessorOfWhatWasDeleted(t *testing.T) {
 func TestSuccessorKeepsItsPolicy(t *testing.T) {
 	for _, command := range []string{"destroy", "replace"} {
 		t.Run(command, func(t *testing.T) {
-			s := startSucceeding(t, succeeding["parameter"].declared)
+			s := startSucceeding(t, succeeding["Cloud Control"].declared)
 			s.edit(`"R": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Policy"}, "Bucket": {"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "first"}},
 				"Policy": {"Type": "AWS::S3::BucketPolicy", "Properties": {"Bucket": {"Ref": "Bucket"}, "PolicyDocument": {"Statement": []}}}, "R": {`)
 			s.failing()

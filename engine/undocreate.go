@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
+	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/retry"
@@ -142,6 +144,16 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 			u.undone(op) // it is no longer a resource that was made
 		}
 		return nil
+	}
+	if !u.own && row.OwnerTag != "" && plan.Stateful(row.ResourceType) { // it may be days since
+		switch _, whose, err := u.successor(ctx, u.request(op.LogicalID, row.ResourceType), row, time.UnixMilli(u.asRead.LastModified)); {
+		case err != nil:
+			return err
+		case whose == authorship.Another:
+			u.warn("%s (%s) %s: %s; that one is left alone", op.LogicalID, row.ResourceType, row.PhysicalID, madeSince)
+			u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
+			return nil
+		}
 	}
 	if row.ResourceType == nestedType {
 		if whole, err := u.madeByRun(ctx, op); !whole || err != nil {

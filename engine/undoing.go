@@ -114,7 +114,18 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 	u.deleteAll(ctx, stop, completed, u.last)
 	u.last = nil
 	u.tellDangling(completed)
+	u.mendAll(ctx, completed)
 	return slices.DeleteFunc(left, func(op *state.Operation) bool { return slices.Contains(u.foreign, op.LogicalID) })
+}
+
+// mendAll puts right what deletes have taken off. What stays off counts as not undone.
+func (u *undoing) mendAll(ctx context.Context, completed []*state.Operation) {
+	stays := slices.DeleteFunc(u.unmended(), func(id string) bool { // not what another rollback has yet to delete
+		return slices.ContainsFunc(completed, func(op *state.Operation) bool { return op.LogicalID == id && op.ChangeType == state.OpCreate })
+	})
+	u.mend(ctx, stays, func(id string, row *state.Resource, err error) {
+		u.report(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, ChangeType: state.OpDelete}, err)
+	})
 }
 
 func isClosed(c <-chan struct{}) bool {

@@ -82,6 +82,9 @@ func (s *step) diff(ctx context.Context) error {
 	if _, err := s.name(run, s.scope()); err != nil {
 		return s.refuse(err)
 	}
+	if run.PlanDigest != "" && len(s.shown) > 0 {
+		s.log.Info().Msg("plan-digest: " + run.PlanDigest)
+	}
 	return s.finish(run)
 }
 

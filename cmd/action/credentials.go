@@ -143,7 +143,7 @@ func (t *idToken) GetIdentityToken() ([]byte, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.ctx), 30*time.Second) // a save after a signal needs credentials too
 	defer cancel()
-	github := githubactions.New(githubactions.WithGetenv(t.s.surface.Getenv), githubactions.WithHTTPClient(proxied()))
+	github := githubactions.New(githubactions.WithGetenv(t.s.surface.Getenv), githubactions.WithHTTPClient(&http.Client{Transport: patient{proxied().Transport}}))
 	token, err := github.GetIDToken(ctx, audience)
 	if err != nil {
 		err = fmt.Errorf("ask GitHub for the job's OIDC token: %w", err)
@@ -160,4 +160,22 @@ func (t *idToken) GetIdentityToken() ([]byte, error) {
 // proxied is a client for what is not AWS.
 func proxied() *http.Client {
 	return &http.Client{Transport: httpClient().GetTransport()}
+}
+
+// patient sends a request without a body up to three times, while the fault may pass.
+type patient struct{ http.RoundTripper }
+
+func (p patient) RoundTrip(r *http.Request) (*http.Response, error) {
+	for wait := time.Second / 2; ; wait *= 2 {
+		res, err := p.RoundTripper.RoundTrip(r)
+		if wait > time.Second || err == nil && res.StatusCode < http.StatusInternalServerError && res.StatusCode != http.StatusTooManyRequests {
+			return res, err
+		}
+		if err == nil {
+			res.Body.Close()
+		}
+		if err := provider.Sleep(r.Context(), nil, wait); err != nil {
+			return nil, err
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -55,7 +56,7 @@ func (s *step) observe(ev engine.Event) {
 	case engine.StackFinished:
 		line = fmt.Sprintf("%s in %s", ev.Result.Outcome, round(ev.Elapsed))
 		if ev.Elapsed == 0 {
-			line = ev.Result.Message // it was not started
+			line = cmp.Or(ev.Result.Message, "not started") // it was not started
 		}
 		s.outputs(ev)
 	case engine.RunStarted:

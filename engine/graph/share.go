@@ -1,6 +1,9 @@
 package graph
 
-import "sync"
+import (
+	"sync"
+	"time"
+)
 
 // A Share limits what several runs do at once, all together. A task that calls no API
 // takes no part in it: it may be one that runs others.
@@ -10,13 +13,44 @@ type Share struct {
 	mu      sync.Mutex
 	running int
 	calling map[string]int // tasks under way, by API
-	freed   chan struct{}  // closed when a task ends
+	freed   chan struct{}  // closed when a task ends, or more may start
+	narrow  map[string]*narrowing
+}
+
+// A narrowing is a lower limit of an API that has throttled.
+type narrowing struct{ limit int }
+
+// calm is how long an API must not have throttled to get its whole limit back: longer
+// than a task waits between two attempts.
+const calm = 10 * time.Second
+
+// Throttled halves how many tasks may call an API at once, down to one, so that those
+// which wait for another attempt are not crowded out by new ones.
+func (s *Share) Throttled(api string) {
+	if s == nil {
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	n := &narrowing{max(1, s.calling[api]/2)}
+	if before := s.narrow[api]; before != nil {
+		n.limit = min(n.limit, before.limit)
+	}
+	s.narrow[api] = n
+	time.AfterFunc(calm, func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.narrow[api] == n {
+			delete(s.narrow, api)
+			s.wake()
+		}
+	})
 }
 
 // NewShare shares tasks out: limit at once, and each of them that call the same API; 0
 // is no limit.
 func NewShare(limit, each int) *Share {
-	return &Share{limit: limit, each: each, calling: map[string]int{}, freed: make(chan struct{})}
+	return &Share{limit: limit, each: each, calling: map[string]int{}, narrow: map[string]*narrowing{}, freed: make(chan struct{})}
 }
 
 // take tells whether a task may start, and counts it if so.
@@ -27,6 +61,9 @@ func (s *Share) take(t Task) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.limit > 0 && s.running >= s.limit || s.each > 0 && s.calling[t.API] >= s.each {
+		return false
+	}
+	if n := s.narrow[t.API]; n != nil && s.calling[t.API] >= n.limit {
 		return false
 	}
 	s.running++
@@ -43,6 +80,10 @@ func (s *Share) give(t Task) {
 	defer s.mu.Unlock()
 	s.running--
 	s.calling[t.API]--
+	s.wake()
+}
+
+func (s *Share) wake() {
 	close(s.freed)
 	s.freed = make(chan struct{})
 }
@@ -55,4 +96,14 @@ func (s *Share) changed() <-chan struct{} {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.freed
+}
+
+// Crowded tells whether several tasks are under way, whose attempts should not keep in step.
+func (s *Share) Crowded() bool {
+	if s == nil {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.running > 1
 }

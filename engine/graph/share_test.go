@@ -93,3 +93,39 @@ func TestShareStops(t *testing.T) {
 		wg.Wait()
 	})
 }
+
+// An API that throttles is called by fewer tasks at once, until it has been calm.
+func TestShareNarrows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, task := NewShare(0, 10), Task{API: "a"}
+		takes := func() (n int) {
+			for s.take(task) {
+				n++
+			}
+			for range n {
+				s.give(task)
+			}
+			return n
+		}
+		for range 8 {
+			s.take(task)
+		}
+		s.Throttled("a")
+		for range 8 {
+			s.give(task)
+		}
+		if n := takes(); n != 4 || !s.take(Task{API: "b"}) {
+			t.Errorf("%d at once, want 4, and others as before", n)
+		}
+		time.Sleep(calm - time.Second)
+		s.Throttled("a")
+		time.Sleep(calm - time.Second)
+		if n := takes(); n != 1 {
+			t.Errorf("%d at once, want 1", n)
+		}
+		<-s.changed()
+		if n := takes(); n != 10 {
+			t.Errorf("%d at once, want 10", n)
+		}
+	})
+}

@@ -126,6 +126,9 @@ func shorter(typ string, p plan.PropertyChange) string {
 	if on(p.Old) && !on(p.New) && slices.Contains(guards, p.Path) {
 		return fmt.Sprintf("may hold data, and loses its %s", p.Path)
 	}
+	if p.Path == "PointInTimeRecoverySpecification" && recovers(p.Old) && !recovers(p.New) {
+		return "loses its point-in-time recovery, and the backups of that"
+	}
 	if name == "AWS::S3::Bucket VersioningConfiguration" && versioned(p.Old) && !versioned(p.New) {
 		return "keeps no versions any more of what is overwritten"
 	}
@@ -149,4 +152,9 @@ func on(v any) bool {
 func versioned(v any) bool {
 	o, _ := v.(*value.Object)
 	return o.String("Status") == "Enabled"
+}
+
+func recovers(v any) bool {
+	o, _ := v.(*value.Object)
+	return on(o.Value("PointInTimeRecoveryEnabled"))
 }

@@ -34,6 +34,7 @@ func TestOf(t *testing.T) {
 		"a bucket without versions":           {plan.Change{Type: "AWS::S3::Bucket", Action: plan.Update, Properties: changed("VersioningConfiguration", value.NewObject("Status", "Enabled"), value.NewObject("Status", "Suspended"))}, []string{"keeps no versions any more of what is overwritten"}},
 		"a table without its policy":          {plan.Change{Type: "AWS::DynamoDB::Table", Action: plan.Update, Attributes: []plan.AttributeChange{{Name: "DeletionPolicy", Old: "Retain", New: "Delete"}}}, []string{"may hold data, and loses its DeletionPolicy Retain"}},
 		"a table without its protection":      {plan.Change{Type: "AWS::DynamoDB::Table", Action: plan.Update, Properties: changed("DeletionProtectionEnabled", true, nil)}, []string{"may hold data, and loses its DeletionProtectionEnabled"}},
+		"a table without its backups":         {plan.Change{Type: "AWS::DynamoDB::Table", Action: plan.Update, Properties: changed("PointInTimeRecoverySpecification", value.NewObject("PointInTimeRecoveryEnabled", true), nil)}, []string{"loses its point-in-time recovery, and the backups of that"}},
 		"what a deploy will know":             {plan.Change{Type: "AWS::Kinesis::Stream", Action: plan.Update, Properties: []plan.PropertyChange{{Path: "RetentionPeriodHours", HasNew: true, New: value.NewObject("Ref", "P"), Unresolved: true}}}, []string{"RetentionPeriodHours may keep data for a shorter time"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -90,9 +90,13 @@ type Resource struct {
 	PutOn []string
 	// GoesWith names the properties that say with what AWS deletes the resource, and
 	// with which it has to be put again; nil: those of PutOn. Outlives tells that
-	// only the attachment goes.
+	// only the attachment goes. The name of each holds that of the type it refers to, as
+	// FunctionName does.
 	GoesWith []string
 	Outlives bool
+	// Strips names the properties that Delete takes off, with what is put on the resource,
+	// before the call that deletes it, and that an Update from none puts again.
+	Strips []string
 	// Leads names the properties of a type with PutOn that say what it leads to: leading
 	// to what the stack made itself, it cannot have been there before either.
 	Leads []string

@@ -26,6 +26,8 @@ type Policies struct {
 	// Stop, when set, calls off waits for another attempt when it closes, in
 	// place of the request's Draining. It ends no other wait.
 	Stop <-chan struct{}
+	// Throttled, when set, is told of each attempt that was, with the type of its resource.
+	Throttled func(typ string)
 	// Crowded and the reports are those of retry.Task.
 	Crowded          func() bool
 	Retrying, GaveUp func(line string)
@@ -58,7 +60,11 @@ func (w *retrying) task(r *Request) retry.Task {
 		}
 		r.waiting(strings.TrimPrefix(line, r.LogicalID+": "), "")
 	}
-	return retry.Task{Name: r.LogicalID, Draining: stop, Crowded: w.Crowded, Retrying: retrying, GaveUp: w.GaveUp}
+	t := retry.Task{Name: r.LogicalID, Draining: stop, Crowded: w.Crowded, Retrying: retrying, GaveUp: w.GaveUp}
+	if w.Throttled != nil {
+		t.Throttled = func() { w.Throttled(r.Type) }
+	}
+	return t
 }
 
 func (w *retrying) Create(ctx context.Context, r *Request) (made Created, err error) {

@@ -4,6 +4,7 @@ import (
 	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 )
 
@@ -34,6 +35,7 @@ func OnceClient[C, O any](s *Session, make func(aws.Config, ...func(*O)) *C, opt
 		cfg.Retryer = func() aws.Retryer {
 			return retry.NewStandard(func(o *retry.StandardOptions) {
 				o.Retryables = []retry.IsErrorRetryable{retry.RetryableErrorCode{Codes: retry.DefaultThrottleErrorCodes}}
+				o.RateLimiter = ratelimit.None // its quota runs out under steady throttling, when waiting helps most
 			})
 		}
 		return make(cfg, opts...)

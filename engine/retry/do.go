@@ -19,6 +19,8 @@ type Task struct {
 	// Crowded, when set, tells whether many operations are in flight: then
 	// ordinary waits are spread by a tenth.
 	Crowded func() bool
+	// Throttled, when set, is told of each attempt that was throttled.
+	Throttled func()
 	// Retrying, when set, gets a line before each wait, for the debug log.
 	Retrying func(line string)
 	// GaveUp, when set, gets the line that says what was spent in vain.
@@ -45,6 +47,9 @@ func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) e
 			return err
 		}
 		class := p.classOf(err)
+		if class == Throttle && t.Throttled != nil {
+			t.Throttled()
+		}
 		delay, ok := p.next(&s, class)
 		if !ok {
 			if line := s.line(t.Name, p, err); line != "" && t.GaveUp != nil {

@@ -50,6 +50,12 @@ func (e *unansweredError) Error() string {
 // Timeout tells that the request may have had its effect.
 func (e *unansweredError) Timeout() bool { return true }
 
+// TimedOut tells of a request that failed that it was given up without an answer, so that it
+// may yet take effect.
+func TimedOut(err error) bool {
+	return is[*unansweredError](err) || errors.Is(err, context.DeadlineExceeded)
+}
+
 func (p patient) Do(r *http.Request) (*http.Response, error) {
 	start := time.Now()
 	ctx, cancel := context.WithCancelCause(r.Context())

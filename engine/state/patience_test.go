@@ -114,3 +114,24 @@ func TestDeleteWhoseAnswerWasLost(t *testing.T) {
 		t.Errorf("another process's record: got %v", err)
 	}
 }
+
+// A save that never had an answer is told from one that failed: its lock has to stay (S-189).
+func TestSaveThatTimedOut(t *testing.T) {
+	for _, hung := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			c, k := bubbleShop(t)
+			end := make(chan struct{})
+			defer close(end)
+			do := answer(http.StatusForbidden, "AccessDenied")
+			if hung {
+				do = hangs(end, false)
+			}
+			c.on("PutObject", recordName, 0, 0, do)
+			s := NewSaver(t.Context(), k, Absent, SaverOptions{})
+			s.Save(rows(1))
+			if err := s.Flush(t.Context()); err == nil || TimedOut(err) != hung {
+				t.Errorf("hung %t: %v", hung, err)
+			}
+		})
+	}
+}

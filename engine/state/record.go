@@ -67,6 +67,15 @@ type Resource struct {
 	// proves nothing to be the stack's; it tells the resource from a later one of the same id. It is kept there too.
 	OwnerTag string
 
+	// What deletes have done to a resource that is still recorded; in the metadata, too.
+	//
+	// DeleteSent is when one was sent that did not succeed (ms), 0 for never. Stripped says that it may
+	// have taken off what it takes off first. Off are those of the resources which this one is
+	// put on, as its properties name them, that were deleted or stripped since it was put there.
+	DeleteSent int64
+	Stripped   bool
+	Off        []string
+
 	// BaselineRefused forbids making Observed out of Properties; the reason is
 	// one of the format's own words, or "".
 	BaselineRefused       bool
@@ -225,7 +234,7 @@ func (r *Resource) Clone() *Resource {
 // keeps nothing.
 func (r *Resource) Next() *Resource {
 	c := r.Clone()
-	c.Observed, c.NoEchoLeaves, c.NoEchoAttributes, c.Sources = nil, nil, nil, nil
+	c.Observed, c.NoEchoLeaves, c.NoEchoAttributes, c.Sources, c.Off = nil, nil, nil, nil, nil
 	w := over(c.read)
 	for _, name := range []string{
 		"noEchoLeaves", "noEchoAttributeNames", "noEchoExactEchoLeaves",

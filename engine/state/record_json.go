@@ -83,6 +83,8 @@ func parseRow(where string, v any, problems *[]string, whole bool) *Resource {
 		BaselineRefusalReason: in.text("observedBaselineRefusalReason"),
 		read:                  o,
 	}
+	marks := reader{o.Object("metadata"), where, new([]string)} // what is amiss there counts as not said
+	row.DeleteSent, row.Stripped, row.Off = marks.time(deleteSentKey), marks.flag(strippedKey), marks.texts(offKey)
 	if whole && o.Value("resourceType") == nil {
 		in.bad("resourceType", "a string")
 	}
@@ -247,10 +249,14 @@ func (r *Resource) object() *value.Object {
 	w.text("observedBaselineRefusalReason", r.BaselineRefusalReason)
 	w.list("noEchoLeaves", r.NoEchoLeaves)
 	w.texts("noEchoAttributeNames", r.NoEchoAttributes)
-	if had := w.o.Object("metadata"); r.Sources != nil || r.OwnerTag != "" || had.Has(sourcesKey) || had.Has(ownerTagKey) {
-		metadata := over(had)
-		metadata.object(sourcesKey, r.Sources)
-		metadata.text(ownerTagKey, r.OwnerTag)
+	had := w.o.Object("metadata")
+	metadata := over(had)
+	metadata.object(sourcesKey, r.Sources)
+	metadata.text(ownerTagKey, r.OwnerTag)
+	metadata.put(deleteSentKey, value.Int(r.DeleteSent), r.DeleteSent != 0)
+	metadata.flag(strippedKey, r.Stripped)
+	metadata.texts(offKey, r.Off)
+	if had != nil || metadata.o.Len() > 0 {
 		w.o.Set("metadata", metadata.o)
 	}
 	return w.o
@@ -258,6 +264,9 @@ func (r *Resource) object() *value.Object {
 
 // Our own members of a row's metadata.
 const (
-	sourcesKey  = "cdkd-action:sources"
-	ownerTagKey = "cdkd-action:create"
+	sourcesKey    = "cdkd-action:sources"
+	ownerTagKey   = "cdkd-action:create"
+	deleteSentKey = "cdkd-action:deleteSent"
+	strippedKey   = "cdkd-action:stripped"
+	offKey        = "cdkd-action:off"
 )

@@ -91,6 +91,9 @@ func serveKumo(proxy http.Handler, account string, w http.ResponseWriter, r *htt
 		return
 	}
 	tag := alarmTags(proxy, r, c, body, theirs)
+	if tag == nil {
+		tag = parameterTags(proxy, r, c, body)
+	}
 	out := newAnswer()
 	proxy.ServeHTTP(out, kumoRequest(r, address, body))
 	if tag != nil && out.status < 300 {

@@ -118,6 +118,7 @@ func distribution() provider.Resource {
 			})
 		},
 		Delete: deleteDistribution,
+		Strips: []string{"DistributionConfig"},
 		Gone:   []string{distributionGone},
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {

@@ -30,9 +30,11 @@ func userToGroup() provider.Resource {
 		})
 	}
 	return provider.Resource{
-		Type:    "AWS::IAM::UserToGroupAddition",
-		PutOn:   []string{"GroupName"},
-		Handled: []string{"GroupName", "Users"},
+		Type:     "AWS::IAM::UserToGroupAddition",
+		PutOn:    []string{"GroupName"},
+		GoesWith: []string{"GroupName", "Users"},
+		Strips:   []string{"Users"},
+		Handled:  []string{"GroupName", "Users"},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			return provider.Created{PhysicalID: r.Stack.Name + "-" + r.LogicalID}, join(ctx, r, texts(r.Properties, "Users"))
 		},

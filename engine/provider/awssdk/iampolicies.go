@@ -55,6 +55,7 @@ func managedPolicy() provider.Resource {
 		},
 		Update:     updateManagedPolicy,
 		Delete:     deleteManagedPolicy,
+		Strips:     []string{"Roles", "Users", "Groups"},
 		Gone:       iamGone,
 		Attributes: readPolicyAttributes,
 		Known: func(r *provider.Request) *value.Object {

@@ -41,8 +41,10 @@ func role() provider.Resource {
 				Attributes: value.NewObject("Arn", aws.ToString(out.Role.Arn), "RoleId", aws.ToString(out.Role.RoleId)),
 			}, nil
 		},
-		Update: updateRole,
-		Delete: deleteRole,
+		Update:   updateRole,
+		Delete:   deleteRole,
+		GoesWith: []string{"ManagedPolicyArns"}, Outlives: true,
+		Strips: []string{"Policies", "ManagedPolicyArns"},
 		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			out, err := iamClient(r.Session).GetRole(ctx, &iam.GetRoleInput{RoleName: aws.String(text(r.Properties, "RoleName"))})
 			if err != nil {
@@ -138,12 +140,23 @@ func instanceProfile() provider.Resource {
 		Type:     "AWS::IAM::InstanceProfile",
 		Name:     "InstanceProfileName",
 		GoesWith: []string{"Roles"}, Outlives: true,
+		Strips: []string{"Roles"},
 		Inputs: []provider.Input{createInstanceProfileInput},
 		Satellites: []provider.Satellite{{
 			Properties: []string{"Roles"},
 			Put: func(ctx context.Context, r *provider.Request) error {
 				c := iamClient(r.Session)
 				want, had := texts(r.Properties, "Roles"), texts(r.Previous, "Roles")
+				if r.Unsure { // to add the one that is there would fail
+					out, err := c.GetInstanceProfile(ctx, &iam.GetInstanceProfileInput{InstanceProfileName: &r.PhysicalID})
+					if err != nil {
+						return err
+					}
+					had = nil
+					for _, role := range out.InstanceProfile.Roles {
+						had = append(had, aws.ToString(role.RoleName))
+					}
+				}
 				// There is room for one: the old one goes first.
 				for _, name := range less(had, want) {
 					_, err := c.RemoveRoleFromInstanceProfile(ctx, &iam.RemoveRoleFromInstanceProfileInput{

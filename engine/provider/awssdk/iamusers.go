@@ -58,7 +58,9 @@ func user() provider.Resource {
 			}
 			return provider.Updated{}, users.boundary(ctx, r, d)
 		},
-		Delete: deleteUser,
+		Delete:   deleteUser,
+		GoesWith: []string{"ManagedPolicyArns", "Groups"}, Outlives: true,
+		Strips: []string{"Policies", "ManagedPolicyArns", "Groups"},
 		Gone:   iamGone,
 		Holder: func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 			out, err := iamClient(r.Session).GetUser(ctx, &iam.GetUserInput{UserName: aws.String(text(r.Properties, "UserName"))})
@@ -170,6 +172,8 @@ func group() provider.Resource {
 		Name:       "GroupName",
 		Inputs:     []provider.Input{createGroupInput},
 		Satellites: []provider.Satellite{groups.inlinePolicies(), groups.managedPolicies()},
+		GoesWith:   []string{"ManagedPolicyArns"}, Outlives: true,
+		Strips: []string{"Policies", "ManagedPolicyArns"},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, iamOnce, (*iam.Client).CreateGroup, createGroupInput)
 			if err != nil {

@@ -111,7 +111,7 @@ func apartFrom(v any, owner *state.Resource) (rest any, found bool) {
 }
 
 func (d *deployment) putAgain(ctx context.Context, logicalID string, row, owner *state.Resource) error {
-	req, decision, err := d.recordedRequest(ctx, logicalID, row)
+	req, decision, err := d.recordedRequest(ctx, logicalID, row, d.naming(row, owner.ResourceType))
 	if err != nil {
 		return err
 	}
@@ -120,9 +120,9 @@ func (d *deployment) putAgain(ctx context.Context, logicalID string, row, owner 
 	err = d.operation(ctx, ev, d.limit(row.ResourceType), func(ctx context.Context) (string, error) {
 		p := d.provider(decision, retry.ForCreate(retry.Classifier{}))
 		if d.router.Driver(row.ResourceType).Resource().Outlives {
-			req.PhysicalID, req.Previous, req.Unsure = row.PhysicalID, row.Properties.Clone(), true
+			req.PhysicalID, req.Previous, req.Unsure = row.PhysicalID, req.Properties.Clone(), true
 			for _, property := range d.naming(row, owner.ResourceType) {
-				if rest, found := apartFrom(row.Properties.Value(property), owner); found {
+				if rest, found := apartFrom(req.Properties.Value(property), owner); found {
 					req.Previous.Set(property, rest)
 				}
 			}

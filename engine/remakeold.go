@@ -70,6 +70,7 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 	u.deployment.mu.Unlock()
 	u.change(func(r *state.Record) {
 		old := previous(op, made.PhysicalID, made.OwnerTag)
+		old.DeleteSent, old.Stripped, old.Off = 0, false, nil
 		old.Attributes = u.redact(made.Attributes)
 		hide(old, made.NoEcho)
 		r.Set(op.LogicalID, old)

@@ -215,7 +215,7 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 		d.noteDeleted(id, row)
 		d.markDeleted(row)
 	} else if !errors.Is(err, errNotBegun) {
-		d.change(func(r *state.Record) { d.markUndeleted(r, id, row, effect.Had()) })
+		d.change(func(r *state.Record) { d.markUndeleted(r, id, row, now(), effect.Had()) })
 	}
 	d.arrive(f, err)
 	d.halfDeleted(err, effect.Had(), f)

@@ -95,7 +95,11 @@ func (s *settler) settleDelete(ctx context.Context, op state.OpenOperation, row 
 	end, err := s.deleted(ctx, op, row)
 	var stripped func(*state.Record)
 	if s.strips(row) != nil {
-		stripped = func(r *state.Record) { s.markUndeleted(r, op.LogicalID, row, true) }
+		there := now()
+		if err != nil { // nobody has seen it since
+			there = time.UnixMilli(op.StartedAt)
+		}
+		stripped = func(r *state.Record) { s.markUndeleted(r, op.LogicalID, row, there, true) }
 	}
 	if is[*unreadError](err) {
 		return verdict{text: err.Error(), later: op.Stage, warn: true, edit: stripped}, nil // until it is deleted, or read

@@ -3,6 +3,7 @@ package engine
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -56,12 +57,13 @@ func (d *deployment) markDeleted(whole *state.Resource) {
 }
 
 // markUndeleted marks a recorded resource whose delete did not succeed, and had an effect or not.
-func (d *deployment) markUndeleted(r *state.Record, logicalID string, row *state.Resource, had bool) {
+// there is when it was last known to be the stack's.
+func (d *deployment) markUndeleted(r *state.Record, logicalID string, row *state.Resource, there time.Time, had bool) {
 	next := r.Row(logicalID).Clone()
 	if !next.Is(row) || isCustom(row.ResourceType) || row.ResourceType == nestedType {
 		return
 	}
-	next.DeleteSent = now().UnixMilli()
+	next.DeleteSent = there.UnixMilli()
 	if had && d.strips(row) != nil {
 		next.Stripped = true
 		d.markParts(r, row)
@@ -126,6 +128,8 @@ func (d *deployment) stillOn(ctx context.Context, logicalID string, part *state.
 			left = left || len(on) > 0
 		} else if isOff(part.Properties.Value(property)) {
 			return part, false, nil
+		} else if part.Properties.Has(property) {
+			left = true
 		}
 	}
 	return rest, left || d.router.Driver(part.ResourceType).Resource().Outlives, nil
@@ -221,8 +225,11 @@ func (d *deployment) unstrip(ctx context.Context, logicalID string, row *state.R
 		return err
 	}
 	if left && slices.ContainsFunc(d.strips(row), row.Properties.Has) {
-		req, decision, err := d.recordedRequest(ctx, logicalID, on)
-		if err != nil {
+		req, decision, err := d.recordedRequest(ctx, logicalID, on, d.strips(row))
+		if errors.Is(err, errNoEcho) && !d.unmaking { // no later run could either: it is said once
+			d.unmark(logicalID)
+			return &keptError{"drift tells what it lacks; put that right by hand, or deploy with recreate: " + logicalID, err}
+		} else if err != nil {
 			return err
 		}
 		req.PhysicalID, req.Previous, req.Unsure = row.PhysicalID, req.Properties.Clone(), true
@@ -240,15 +247,23 @@ func (d *deployment) unstrip(ctx context.Context, logicalID string, row *state.R
 			return err
 		}
 	}
-	next := d.world.row(logicalID).Clone()
-	next.DeleteSent, next.Stripped = 0, false
-	d.change(func(r *state.Record) { r.Set(logicalID, next) })
+	d.unmark(logicalID)
 	return nil
 }
 
-// recordedRequest is one that sends what a row says.
-func (d *deployment) recordedRequest(ctx context.Context, logicalID string, row *state.Resource) (*provider.Request, provider.Decision, error) {
-	if hasMasks(row) {
+func (d *deployment) unmark(logicalID string) {
+	d.change(func(r *state.Record) {
+		next := r.Row(logicalID).Clone()
+		next.DeleteSent, next.Stripped = 0, false
+		r.Set(logicalID, next)
+	})
+}
+
+// recordedRequest is one that sends what a row says, for the sake of some properties. Of a
+// resource that outlives its attachments an update sends no others.
+func (d *deployment) recordedRequest(ctx context.Context, logicalID string, row *state.Resource, some []string) (*provider.Request, provider.Decision, error) {
+	hidden := func(property string) bool { return maskedLeaves(row.Properties.Value(property), nil) != nil }
+	if hasMasks(row) && (!d.router.Driver(row.ResourceType).Resource().Outlives || slices.ContainsFunc(some, hidden)) {
 		return nil, provider.Decision{}, errNoEcho
 	}
 	decision, err := d.router.Recorded(logicalID, row.ResourceType, row.ProvisionedBy)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
@@ -77,6 +78,16 @@ func TestStrippedRoleIsPutRight(t *testing.T) {
 		s.RemoveFault(put)
 		s.want(s.run().rollback(), result.Success)
 		s.wantPolicies(2)
+	})
+	t.Run("but not by the rollback of another deploy, when it has left the app", func(t *testing.T) {
+		s := startWithPolicies(t)
+		s.AddFault(denied)
+		s.write("Slow.template.json", withoutRole)
+		s.want(s.run().deploy(), result.Partial)
+		s.edit(`"Other"`, `"Bad": {"Type": "AWS::SQS::Queue"}, "Other"`)
+		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+		s.want(s.run().deployWith(engine.DeployOptions{}), result.Failed)
+		s.wantPolicies(0)
 	})
 	for name, begin := range map[string]func(*slow){
 		"after a refused delete": func(s *slow) {
@@ -151,13 +162,14 @@ func TestAttachmentsComeBack(t *testing.T) {
 	s := startSlow(t, `{"Resources": {
 		"M": {"Type": "AWS::IAM::ManagedPolicy", "Properties": {"PolicyDocument": `+allowing+`}},
 		"G": {"Type": "AWS::IAM::Group", "Properties": {"GroupName": "g", "ManagedPolicyArns": [{"Ref": "M"}]}},
-		"U": {"Type": "AWS::IAM::User", "Properties": {"UserName": "u", "Groups": [{"Ref": "G"}]}},
+		"U": {"Type": "AWS::IAM::User", "Properties": {"UserName": "u", "Groups": [{"Ref": "G"}], "LoginProfile": {"Password": "{{resolve:secretsmanager:first}}"}}},
 		"V": {"Type": "AWS::IAM::User", "Properties": {"UserName": "v"}},
 		"Joins": {"Type": "AWS::IAM::UserToGroupAddition", "Properties": {"GroupName": {"Ref": "G"}, "Users": [{"Ref": "V"}]}},
 		"P": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "p", "Groups": [{"Ref": "G"}], "Users": [{"Ref": "U"}], "PolicyDocument": `+allowing+`}},
 		"Rule": {"Type": "AWS::Events::Rule", "Properties": {"Name": "rule", "ScheduleExpression": "rate(1 hour)",
 			"Targets": [{"Id": "t", "Arn": "arn:aws:sns:us-east-1:123456789012:t"}]}}}}`)
 	_, s.Sandbox = newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	answered(secretsmanager.NewFromConfig(s.Config()).CreateSecret(t.Context(), &secretsmanager.CreateSecretInput{Name: new("first"), SecretString: new("Hunter2-hunter2")}))
 	s.want(s.run().deploy(), result.Success)
 	c, g := iam.NewFromConfig(s.Config()), new("g")
 	for _, step := range [][2]string{{"M"}, {"G"}, {"V"}, {"M", "DeletePolicy"}, {"G", "DeleteGroup"}, {"V", "DeleteUser"}, {"P", "DeleteUserPolicy"}, {"Rule", "DeleteRule"}} {
@@ -176,5 +188,8 @@ func TestAttachmentsComeBack(t *testing.T) {
 		if got != [...]int{1, 2, 1, 1} {
 			t.Fatalf("after %q there are %v attachments, members, policies and targets\n%s", step, got, s.log.String())
 		}
+	}
+	if s.count("UpdateLoginProfile") > 0 {
+		t.Error("a password was set again")
 	}
 }

@@ -145,7 +145,7 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 		}
 		return nil
 	}
-	if !u.own && row.OwnerTag != "" && plan.Stateful(row.ResourceType) { // it may be days since
+	if !u.own && u.asRead != nil && row.OwnerTag != "" && plan.Stateful(row.ResourceType) { // it may be days since
 		switch _, whose, err := u.successor(ctx, u.request(op.LogicalID, row.ResourceType), row, time.UnixMilli(u.asRead.LastModified)); {
 		case err != nil:
 			return err

@@ -120,8 +120,11 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 
 // mendAll puts right what deletes have taken off. What stays off counts as not undone.
 func (u *undoing) mendAll(ctx context.Context, completed []*state.Operation) {
-	stays := slices.DeleteFunc(u.unmended(), func(id string) bool { // not what another rollback has yet to delete
-		return slices.ContainsFunc(completed, func(op *state.Operation) bool { return op.LogicalID == id && op.ChangeType == state.OpCreate })
+	stays := slices.DeleteFunc(u.unmended(), func(id string) bool {
+		// Not what another rollback has yet to delete, nor what had left the app before.
+		c := u.Plan.Change(id)
+		return u.own && c != nil && c.Gone() ||
+			slices.ContainsFunc(completed, func(op *state.Operation) bool { return op.LogicalID == id && op.ChangeType == state.OpCreate })
 	})
 	u.mend(ctx, stays, func(id string, row *state.Resource, err error) {
 		u.report(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, ChangeType: state.OpDelete}, err)

@@ -156,7 +156,7 @@ func TestAttachedAgainFails(t *testing.T) {
 	run := v.deployTo(func(o *engine.DeployOptions) {
 		o.Replacements, o.NoRollback = engine.Replacements{Recreate: []string{"B"}, LoseData: []string{"true"}}, true
 	})
-	if said := failures(run); run.Outcome != result.Failed || !strings.Contains(said, "put it on B again") {
+	if said := failures(run); run.Outcome != result.Failed || !strings.Contains(said, "put it on B again, with whose delete it went") {
 		t.Errorf("%s: %s", run.Outcome, said)
 	}
 }

@@ -150,7 +150,11 @@ func (d *deployment) followsUnfinished(ctx context.Context) bool {
 	top := d.top()
 	p := top.presence
 	if top.lock == nil {
-		p, _ = top.place.Presence(ctx) // unlisted, nothing says so
+		var err error
+		if p, err = top.place.Presence(ctx); err != nil {
+			d.warn("whether an earlier run began to recreate it cannot be told: %v", err)
+			return false
+		}
 	}
 	return p.Listed && (p.Journal || unfinished(p))
 }

@@ -56,7 +56,7 @@ func (s *step) observe(ev engine.Event) {
 	case engine.StackFinished:
 		line = fmt.Sprintf("%s in %s", ev.Result.Outcome, round(ev.Elapsed))
 		if ev.Elapsed == 0 {
-			line = cmp.Or(ev.Result.Message, "not started") // it was not started
+			line = cmp.Or(ev.Result.Message, "not started")
 		}
 		s.outputs(ev)
 	case engine.RunStarted:

@@ -50,10 +50,8 @@ func (d *deployment) reattach(ctx context.Context, logicalID string, only func(*
 			continue
 		}
 		row := d.world.row(id)
-		d.observe(Event{Kind: Notice, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID,
-			Text: fmt.Sprintf("put again: it went with a delete of %s", logicalID)})
-		if err := d.putAgain(ctx, id, row, owner); err != nil {
-			tell(id, row, fmt.Errorf("put it on %s again, with whose delete it went: %w", logicalID, err))
+		if err := d.putAgain(ctx, id, row, logicalID, owner); err != nil {
+			tell(id, row, err)
 		}
 	}
 }
@@ -110,7 +108,14 @@ func apartFrom(v any, owner *state.Resource) (rest any, found bool) {
 	return v, false
 }
 
-func (d *deployment) putAgain(ctx context.Context, logicalID string, row, owner *state.Resource) error {
+// putAgain puts a row's resource on its owner, which messages name as called.
+func (d *deployment) putAgain(ctx context.Context, logicalID string, row *state.Resource, called string, owner *state.Resource) (err error) {
+	d.observe(Event{Kind: Notice, LogicalID: logicalID, Type: row.ResourceType, PhysicalID: row.PhysicalID, Text: "put again: it went with a delete of " + called})
+	defer func() {
+		if err != nil {
+			err = fmt.Errorf("put it on %s again, with whose delete it went: %w", called, err)
+		}
+	}()
 	req, decision, err := d.recordedRequest(ctx, logicalID, row, d.naming(row, owner.ResourceType))
 	if err != nil {
 		return err

@@ -25,6 +25,9 @@ func (d *deployment) clearWay(ctx context.Context, c *plan.Change, old *state.Re
 		d.half(err, &state.Operation{LogicalID: c.LogicalID, ResourceType: old.ResourceType, ChangeType: state.OpDelete,
 			PhysicalID: old.PhysicalID, Previous: old, ProvisionedBy: old.ProvisionedBy})
 	}
+	if row := d.world.row(c.LogicalID); err == nil || row != nil && row.Stripped {
+		d.tellStrangers(ctx, c.LogicalID, old)
+	}
 	if err != nil {
 		return fmt.Errorf("the old %s has to go before the new one is made, and was not deleted: %w", old.PhysicalID, err)
 	}

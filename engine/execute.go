@@ -48,6 +48,7 @@ func (d *deployment) execute(ctx context.Context) error {
 		return err
 	}
 	if d.t.parent == nil {
+		d.mendFamily(ctx, d.tellUnmended)
 		return d.retire(ctx, opt)
 	}
 	if stopped := d.stopCause(); !errors.Is(stopped, errInterrupted) { // else the signal found all of the work begun
@@ -125,6 +126,11 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 	resolved = sent(resolved, d.decisions[c.LogicalID])
 	if err := d.place.MayMask(c.LogicalID); err != nil && resolved.Masked != nil {
 		return d.fail(c, "", err)
+	}
+	if !certain(c) {
+		if err := d.putOnFamily(ctx, c.LogicalID); err != nil { // what is not there cannot be changed, nor used
+			return d.fail(c, c.PhysicalID, err)
+		}
 	}
 	row := d.sentRow(d.world.row(c.LogicalID))
 	if row != nil {
@@ -254,10 +260,13 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	if err := d.undoEarlierHalf(ctx, c); err != nil {
 		return d.fail(c, "", err)
 	}
+	recorded := d.saver.Expect()
+	defer recorded()
 	var known provider.Created
 	req.Made = func(made provider.Created) {
 		known = made
 		d.made(c, resolved, made)
+		recorded()
 	}
 
 	f := d.depart(req, d.creating(c, req, resolved, old))

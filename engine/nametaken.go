@@ -149,9 +149,13 @@ func alike(a, b string) bool {
 // recorded of each.
 func (d *deployment) eachIdle(ctx context.Context, live map[state.Ref]member, waiting []idle, visit func(idle, *state.Record)) error {
 	for len(waiting) > 0 {
-		records, err := d.custody.records(ctx, d.store, live, waiting)
+		var refs []state.Ref
+		for _, s := range waiting {
+			refs = append(refs, s.ref)
+		}
+		records, err := d.custody.records(ctx, d.store, live, refs)
 		if err != nil {
-			return err
+			return fmt.Errorf("look whether another stack has the name: %w", err)
 		}
 		var nested []idle
 		for i, s := range waiting {
@@ -267,29 +271,29 @@ func keptBy(t *template.Template, logicalID, typ string, name plan.Name) bool {
 
 // records are what is recorded of stacks; of those that are not live it is read,
 // once.
-func (c *custody) records(ctx context.Context, store *state.Store, live map[state.Ref]member, all []idle) ([]*state.Record, error) {
+func (c *custody) records(ctx context.Context, store *state.Store, live map[state.Ref]member, all []state.Ref) ([]*state.Record, error) {
 	c.reading.Lock()
 	defer c.reading.Unlock()
 	records, errs := make([]*state.Record, len(all)), make([]error, len(all))
 	var wg routine.Group
-	for i, s := range all {
-		if m, ok := live[s.ref]; ok {
+	for i, ref := range all {
+		if m, ok := live[ref]; ok {
 			m.is.world.mu.Lock()
 			records[i] = m.is.world.record.Clone()
 			m.is.world.mu.Unlock()
-		} else if record, ok := c.others[s.ref]; ok {
+		} else if record, ok := c.others[ref]; ok {
 			records[i] = record
 		} else {
-			wg.Go(func() { records[i], _, errs[i] = store.Stack(s.ref.Stack, s.ref.Region).Read(ctx) })
+			wg.Go(func() { records[i], _, errs[i] = store.Stack(ref.Stack, ref.Region).Read(ctx) })
 		}
 	}
 	wg.Wait()
-	for i, s := range all {
+	for i, ref := range all {
 		if errs[i] != nil {
-			return nil, fmt.Errorf("look whether another stack has the name: %w", errs[i])
+			return nil, errs[i]
 		}
-		if _, ok := live[s.ref]; !ok {
-			c.others[s.ref] = records[i]
+		if _, ok := live[ref]; !ok {
+			c.others[ref] = records[i]
 		}
 	}
 	return records, nil

@@ -144,6 +144,9 @@ func (d *deployment) planBelow(ctx context.Context, c *plan.Change, row *state.R
 		if record, _, err = d.store.Stack(name, d.t.Region).Read(ctx); err != nil {
 			return nil, err
 		}
+		if d.custody != nil {
+			d.custody.note(state.Ref{Stack: name, Region: d.t.Region}, record)
+		}
 	}
 	if c.Gone() {
 		if record == nil {

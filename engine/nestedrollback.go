@@ -119,7 +119,7 @@ func (u *undoing) revertNested(ctx context.Context, op *state.Operation) error {
 	if row := u.world.row(op.LogicalID); slices.Contains(u.unreverted, op.LogicalID) && origins(row) != origins(back) {
 		back.Sources = row.Sources
 	}
-	u.change(func(r *state.Record) { r.Set(op.LogicalID, back) })
+	u.change(func(r *state.Record) { keepingMarks(r, op.LogicalID, back) })
 	return nil
 }
 

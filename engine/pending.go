@@ -40,7 +40,7 @@ type pending struct {
 
 // unfinished tells whether a deploy has something to do that no plan shows.
 func (d *deployment) unfinished() bool {
-	return len(d.pending.earlier)+len(d.pending.settling)+len(d.unmended()) > 0
+	return len(d.pending.earlier)+len(d.pending.settling)+len(d.unmended()) > 0 || d.t.parent == nil && d.bared() != nil
 }
 
 // stillOpen tells of which resources something is open, by logical id.

@@ -24,6 +24,10 @@ func (e *RecordError) Unwrap() error { return e.Err }
 // Alone, what ended first would go, and the rest wait until that is answered.
 const gathering = 10 * time.Millisecond
 
+// patience is how long it waits, right after another, for creates to be answered. One that
+// misses it keeps the ledger from being settled beside the last save, which costs a round trip.
+const patience = 50 * time.Millisecond
+
 // openSaver has the record saved from now on, which is as it was read.
 func (d *deployment) openSaver(ctx context.Context, etag state.ETag, read *state.Record) {
 	saves := make(chan struct{}, 1)
@@ -43,7 +47,7 @@ func (d *deployment) openSaver(ctx context.Context, etag state.ETag, read *state
 // every save.
 func (d *deployment) saveFrom(ctx context.Context, etag state.ETag, read *state.Record, saved func(state.ETag)) {
 	d.saver = state.NewSaver(ctx, d.place, etag, state.SaverOptions{
-		Read: read, Gather: gathering, Saved: saved,
+		Read: read, Gather: gathering, Patience: patience, Saved: saved,
 		Warn: func(text string) { d.warn("%s", text) },
 	})
 }

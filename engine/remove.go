@@ -197,6 +197,10 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 			return "", err
 		}
 	}
+	unmark, err := d.markInFamily(ctx, row)
+	if err != nil {
+		return "", err
+	}
 	f := d.depart(req, state.OpenOperation{ChangeType: state.OpDelete, PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
 	ev := Event{Action: plan.Delete, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID, Rollback: undoing}
 	var effect provider.Effect
@@ -216,6 +220,9 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 		d.markDeleted(row)
 	} else if !errors.Is(err, errNotBegun) {
 		d.change(func(r *state.Record) { d.markUndeleted(r, id, row, now(), effect.Had()) })
+	}
+	if err != nil && !provider.Ambiguous(err) && !letGo(err) && (!effect.Had() || d.strips(row) == nil) {
+		unmark()
 	}
 	d.arrive(f, err)
 	d.halfDeleted(err, effect.Had(), f)

@@ -99,7 +99,7 @@ func (d *deployment) record(c *plan.Change, resolved template.Resolved, old *sta
 		d.world.clear[c.LogicalID] = clear
 		d.world.mu.Unlock()
 	}
-	d.change(func(r *state.Record) { r.Set(c.LogicalID, row) })
+	d.change(func(r *state.Record) { keepingMarks(r, c.LogicalID, row) })
 }
 
 // withinPin fails a resource that has answered with a secret, if the version in which

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
@@ -99,9 +100,13 @@ func (d *deployment) placeOf(part *state.Resource, name string) (string, *state.
 // stillOn is a row as far as it is put on what is still there and not somebody else's,
 // and whether anything of it is left.
 func (d *deployment) stillOn(ctx context.Context, logicalID string, part *state.Resource) (rest *state.Resource, left bool, err error) {
-	off := slices.DeleteFunc(slices.Clone(part.Off), func(name string) bool {
+	places, err := d.placesInFamily(ctx, part)
+	if err != nil {
+		return nil, false, err
+	}
+	off := slices.DeleteFunc(add(d.offInFamily(part), part.Off...), func(name string) bool {
 		_, place := d.placeOf(part, name)
-		return place != nil
+		return place != nil || slices.ContainsFunc(places, func(place *state.Resource) bool { return isNameOf(name, place) })
 	})
 	for _, earlier := range d.leftEarlier(part) {
 		_, whose, err := d.successor(ctx, d.request(earlier.LogicalID, earlier.ResourceType), earlier.Row(), time.UnixMilli(earlier.Since))
@@ -204,10 +209,14 @@ func (d *deployment) mend(ctx context.Context, ids []string, tell func(logicalID
 }
 
 // mendNow is mend in a deploy, which goes on: what it changes may be the way out.
-func (d *deployment) mendNow(ctx context.Context) {
-	d.mend(ctx, d.unmended(), func(id string, row *state.Resource, err error) {
-		d.unaddressed(id, row.ResourceType, row.PhysicalID, err.Error(), cmp.Or(Remedy(err), "the next deploy tries again; or deploy with recreate: "+id))
-	})
+func (d *deployment) mendNow(ctx context.Context) { d.mend(ctx, d.unmended(), d.tellUnmended) }
+
+func (d *deployment) tellUnmended(path string, row *state.Resource, err error) {
+	entry := path
+	if i := strings.LastIndex(path, "/"); i >= 0 || d.t.parent != nil {
+		entry = strings.ReplaceAll(strings.TrimSuffix(d.t.Name+"/"+path[:i+1], "/"), "/", "~") + ":" + path[i+1:]
+	}
+	d.unaddressed(path, row.ResourceType, row.PhysicalID, err.Error(), cmp.Or(Remedy(err), "the next deploy tries again; or deploy with recreate: "+entry))
 }
 
 // unstrip puts again what a delete takes off a resource first.

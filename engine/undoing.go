@@ -126,9 +126,11 @@ func (u *undoing) mendAll(ctx context.Context, completed []*state.Operation) {
 		return u.own && c != nil && c.Gone() ||
 			slices.ContainsFunc(completed, func(op *state.Operation) bool { return op.LogicalID == id && op.ChangeType == state.OpCreate })
 	})
-	u.mend(ctx, stays, func(id string, row *state.Resource, err error) {
+	tell := func(id string, row *state.Resource, err error) {
 		u.report(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, ChangeType: state.OpDelete}, err)
-	})
+	}
+	u.mend(ctx, stays, tell)
+	u.mendFamily(ctx, tell)
 }
 
 func isClosed(c <-chan struct{}) bool {

@@ -71,7 +71,6 @@ func (s *step) observe(ev engine.Event) {
 	case engine.AssetPublished:
 		line = "published: " + ev.Text
 	case engine.ResourceStarted:
-		log = s.log.Debug()
 		line = verb(ev) + " started"
 	case engine.ResourceWaiting:
 		if s.table.Shows(key(ev)) {

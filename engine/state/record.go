@@ -71,7 +71,9 @@ type Resource struct {
 	//
 	// DeleteSent is when one was sent that did not succeed (ms), 0 for never. Stripped says that it may
 	// have taken off what it takes off first. Off are those of the resources which this one is
-	// put on, as its properties name them, that were deleted or stripped since it was put there.
+	// put on, as its properties name them, that were deleted or stripped since it was put there. On the row of
+	// a nested stack they are "type name", of resources that one stack of the family has and another
+	// puts something on.
 	DeleteSent int64
 	Stripped   bool
 	Off        []string

@@ -40,6 +40,8 @@ type Saver struct {
 	sent    *Record       // as last sent
 	busy    chan struct{} // closes when nothing is; nil when nothing is now
 	awaited int           // who waits for what was given to Save
+	due     int           // what Expect was told of and has not come
+	patient bool          // the wait for more is for that
 	hurry   func()        // ends the wait for more; nil when there is none
 	callOff func()        // what is being written
 	err     error         // of the latest write; sticky when a conflict
@@ -57,6 +59,9 @@ type SaverOptions struct {
 	// Gather is how long a write waits for what else is to be saved, while nobody
 	// waits for it.
 	Gather time.Duration
+	// Patience takes the place of Gather for a write that follows another at once,
+	// while something is expected.
+	Patience time.Duration
 	// Saved, when set, is called after every write, one call at a time.
 	Saved func(ETag)
 }
@@ -84,6 +89,21 @@ func (s *Saver) Save(r *Record) error {
 		go s.run(s.busy, s.callOff)
 	}
 	return nil
+}
+
+// Expect says that something is about to be given to Save, which would else just miss a
+// write and wait for the whole of it. came is called when it was, or will not be.
+func (s *Saver) Expect() (came func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.due++
+	return sync.OnceFunc(func() {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		if s.due--; s.due == 0 && s.patient {
+			s.hasten()
+		}
+	})
 }
 
 // Says tells whether what was sent last, written or about to be, is what r says,
@@ -160,13 +180,17 @@ func (s *Saver) hasten() {
 }
 
 // gather gives what is to be saved at nearly the same time a moment to go along.
-func (s *Saver) gather() {
+func (s *Saver) gather(follows bool) {
 	s.mu.Lock()
 	if s.opt.Gather <= 0 || s.next == nil || s.awaited > 0 {
 		s.mu.Unlock()
 		return
 	}
-	wait, hurry := context.WithTimeout(s.writing, s.opt.Gather)
+	limit := s.opt.Gather
+	if s.patient = follows && s.due > 0; s.patient {
+		limit = max(limit, s.opt.Patience)
+	}
+	wait, hurry := context.WithTimeout(s.writing, limit)
 	s.hurry = hurry
 	s.mu.Unlock()
 	<-wait.Done()
@@ -221,8 +245,8 @@ func (s *Saver) Written() *Record {
 func (s *Saver) run(busy chan struct{}, done func()) {
 	defer close(busy)
 	defer done()
-	for {
-		s.gather()
+	for follows := false; ; follows = true {
+		s.gather(follows)
 		s.mu.Lock()
 		next, etag := s.next, s.etag
 		s.next = nil

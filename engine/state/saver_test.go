@@ -461,3 +461,35 @@ func TestSavesAreGathered(t *testing.T) {
 		}
 	})
 }
+
+// A write that follows another waits for what is expected, and no longer than for that.
+func TestSaveWaitsForWhatIsExpected(t *testing.T) {
+	for name, tt := range map[string]struct {
+		comes time.Duration // after the first write
+		rows  int           // of the second
+	}{"in time": {30 * time.Millisecond, 3}, "too late": {60 * time.Millisecond, 2}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c, k := bubbleShop(t)
+				release := make(chan struct{})
+				c.on("PutObject", recordName, 0, 1, first(func() { <-release }))
+				s := NewSaver(t.Context(), k, Absent, SaverOptions{Gather: 10 * time.Millisecond, Patience: 50 * time.Millisecond})
+				came := s.Expect()
+				s.Save(rows(1))
+				time.Sleep(11 * time.Millisecond) // the first write does not wait for it
+				s.Save(rows(2))
+				close(release)
+				time.Sleep(tt.comes)
+				s.Save(rows(3))
+				came()
+				synctest.Wait()
+				if n := c.savedRows(t); n != tt.rows {
+					t.Errorf("%d rows are saved, want %d", n, tt.rows)
+				}
+				if err := s.Flush(t.Context()); err != nil {
+					t.Error(err)
+				}
+			})
+		})
+	}
+}

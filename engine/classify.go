@@ -21,10 +21,7 @@ func Remedy(err error) string {
 	if role, ok := errors.AsType[*RoleError](err); ok {
 		return role.Remedy()
 	}
-	r, ok := errors.AsType[interface {
-		error
-		Remedy() string
-	}](err)
+	r, ok := errors.AsType[remedied](err)
 	switch {
 	case ok:
 		return r.Remedy()
@@ -133,4 +130,10 @@ func (e *Engine) runURL(owner string) string {
 		return ""
 	}
 	return u
+}
+
+// A remedied error says what to do about it.
+type remedied interface {
+	error
+	Remedy() string
 }

@@ -192,6 +192,9 @@ func (e *CredentialsError) Unwrap() error { return e.Err }
 
 // Remedy says what to do about it.
 func (e *CredentialsError) Remedy() string {
+	if source, ok := errors.AsType[remedied](e.Err); ok { // where the credentials come from knows best
+		return source.Remedy()
+	}
 	if host, ok := errors.AsType[*net.DNSError](e.Err); ok {
 		return fmt.Sprintf("there is no host %s: check the name of the region, and that the network reaches AWS", host.Name)
 	}

@@ -49,7 +49,11 @@ func (d *deployment) execute(ctx context.Context) error {
 	}
 	if d.t.parent == nil {
 		d.mendFamily(ctx, d.tellUnmended)
-		return d.retire(ctx, opt)
+		err := d.retire(ctx, opt)
+		if err == nil {
+			d.unmarkFamily(ctx)
+		}
+		return err
 	}
 	if stopped := d.stopCause(); !errors.Is(stopped, errInterrupted) { // else the signal found all of the work begun
 		return stopped
@@ -128,9 +132,7 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 		return d.fail(c, "", err)
 	}
 	if !certain(c) {
-		if err := d.putOnFamily(ctx, c.LogicalID); err != nil { // what is not there cannot be changed, nor used
-			return d.fail(c, c.PhysicalID, err)
-		}
+		d.putFirst(ctx, c.LogicalID)
 	}
 	row := d.sentRow(d.world.row(c.LogicalID))
 	if row != nil {
@@ -161,7 +163,7 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 		d.change(func(r *state.Record) {
 			next := row.Clone()
 			next.DeletionPolicy, next.UpdateReplacePolicy = d.policies(c.LogicalID)
-			r.Set(c.LogicalID, next)
+			keepingMarks(r, c.LogicalID, next)
 		})
 		d.done(&state.Operation{LogicalID: c.LogicalID, ResourceType: c.Type, ChangeType: state.OpUpdate,
 			PhysicalID: row.PhysicalID, Previous: row, Properties: row.Properties, ProvisionedBy: row.ProvisionedBy},
@@ -324,6 +326,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 // created records what a create made, in the place of old if there was one.
 func (d *deployment) created(c *plan.Change, resolved template.Resolved, old *state.Resource, made provider.Created) {
 	d.record(c, resolved, nil, made)
+	d.madeOnFamily(c.LogicalID)
 	op := &state.Operation{LogicalID: c.LogicalID, ResourceType: c.Type, ChangeType: state.OpCreate, PhysicalID: made.PhysicalID,
 		Properties: resolved.Stored.(*value.Object), ProvisionedBy: d.decisions[c.LogicalID].Route.ProvisionedBy}
 	if old != nil {

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -20,43 +19,34 @@ import (
 
 // A relative is a stack of the family, as far as the run has come.
 type relative struct {
+	name   string
 	path   []string // the logical ids of the rows that lead to it; nil for the top-level stack
 	record *state.Record
 	live   *deployment // nil while the run has not come to it
-}
-
-// under is the row of the top-level stack that it is part of.
-func (r relative) under() string {
-	if r.path == nil {
-		return ""
-	}
-	return r.path[0]
-}
-
-func (r relative) name(top *deployment) string {
-	return strings.Join(append([]string{top.t.Name}, r.path...), "~")
+	gone   bool        // from the app that is deployed
+	unseen bool        // an earlier run left something open in it, and nobody has looked
 }
 
 // goes tells whether the deploy deletes a resource of the stack.
 func (r relative) goes(logicalID string) bool {
-	if r.live == nil || r.live.top().unmaking {
-		return false
+	if r.gone || r.live == nil || r.live.top().unmaking {
+		return r.gone
 	}
 	c := r.live.Plan.Change(logicalID)
 	return c != nil && c.Gone()
 }
 
-// family are the stacks of the family, but for those that are gone from the app.
+// family are the stacks of the family.
 func (d *deployment) family(ctx context.Context) ([]relative, error) {
-	top, live := d.top(), map[state.Ref]member{}
+	live := map[state.Ref]member{}
 	for _, m := range d.custody.stacks() {
 		live[m.ref()] = m
 	}
 	var all []relative
-	for level := []relative{{}}; level != nil; {
+	for level := []relative{{name: d.top().t.Name}}; level != nil; {
 		var refs []state.Ref
 		for _, r := range level {
-			refs = append(refs, state.Ref{Stack: r.name(top), Region: top.t.Region})
+			refs = append(refs, state.Ref{Stack: r.name, Region: d.t.Region})
 		}
 		records, err := d.custody.records(ctx, d.store, live, refs)
 		if err != nil {
@@ -68,13 +58,26 @@ func (d *deployment) family(ctx context.Context) ([]relative, error) {
 				continue
 			}
 			all = append(all, r)
-			for _, id := range slices.DeleteFunc(nestedIn(r.record), r.goes) {
-				below = append(below, relative{path: append(slices.Clone(r.path), id)})
+			for _, id := range nestedIn(r.record) {
+				below = append(below, relative{name: r.name + "~" + id, path: append(slices.Clone(r.path), id), gone: r.goes(id)})
 			}
 		}
 		level = below
 	}
 	return all, nil
+}
+
+// familyNow is family for who goes by what the records say of AWS.
+func (d *deployment) familyNow(ctx context.Context) ([]relative, error) {
+	family, err := d.family(ctx)
+	if err != nil {
+		return nil, err
+	}
+	open, err := d.top().place.OpenBelow(ctx)
+	for i, r := range family {
+		family[i].unseen = r.live == nil && slices.Contains(open, r.name)
+	}
+	return family, err
 }
 
 // nestedRows are the top-level record's rows of nested stacks, by logical id.
@@ -101,28 +104,28 @@ func (d *deployment) bared() (marks []string) {
 	return marks
 }
 
-// markOf is the mark of a resource, by a name that it is known by.
+// A mark is the type of a resource and, after a space, a name that it is known by.
 func markOf(whole *state.Resource, name string) string { return whole.ResourceType + " " + name }
 
-// offInFamily are the names in a row that are of bared resources.
-func (d *deployment) offInFamily(part *state.Resource) (names []string) {
-	if d.goesWith(part.ResourceType) == nil {
-		return nil
-	}
-	for _, mark := range d.bared() {
-		typ, name, _ := strings.Cut(mark, " ")
-		names = add(names, d.namesIn(part, rowOf(typ, name, nil))...)
-	}
-	return names
+// marked stands for the resource of a mark.
+func marked(mark string) *state.Resource {
+	typ, name, _ := strings.Cut(mark, " ")
+	return rowOf(typ, name, nil)
 }
 
-// setMarks changes the marks on the row of a nested stack.
-func (d *deployment) setMarks(logicalID string, edit func(marks []string) []string) {
+// marksOn are the marks of the resources that a row is put on.
+func (d *deployment) marksOn(part *state.Resource) []string {
+	if part == nil || d.goesWith(part.ResourceType) == nil {
+		return nil
+	}
+	return slices.DeleteFunc(d.bared(), func(mark string) bool { return !d.isOn(part, marked(mark)) })
+}
+
+// setMarks adds marks to the row of a nested stack, and takes others off.
+func (d *deployment) setMarks(logicalID string, added, dropped []string) {
 	d.top().change(func(r *state.Record) {
 		if next := r.Row(logicalID).Clone(); next != nil {
-			if next.Off = edit(slices.Clone(next.Off)); len(next.Off) == 0 {
-				next.Off = nil
-			}
+			next.Off = add(nil, slices.DeleteFunc(slices.Concat(next.Off, added), func(mark string) bool { return slices.Contains(dropped, mark) })...)
 			r.Set(logicalID, next)
 		}
 	})
@@ -136,106 +139,148 @@ func keepingMarks(r *state.Record, logicalID string, row *state.Resource) {
 	r.Set(logicalID, row)
 }
 
-// markInFamily writes down that a resource is about to be deleted, if another stack of
-// the family has something on it. takeBack is for a delete that took nothing off.
-func (d *deployment) markInFamily(ctx context.Context, whole *state.Resource) (takeBack func(), err error) {
-	marks := map[string][]string{} // those that are new, by the row that gets them
-	top, rows := d.top(), d.nestedRows()
-	takeBack = func() {
-		for id, added := range marks {
-			d.setMarks(id, func(all []string) []string {
-				return slices.DeleteFunc(all, func(mark string) bool { return slices.Contains(added, mark) })
-			})
-		}
+// An attachment is a resource of the family on one that has a mark.
+type attachment struct{ stack, logicalID, mark string }
+
+// isBack tells whether this run has put a resource on a marked one since that was last at risk.
+func (d *deployment) isBack(a attachment) bool {
+	_, back := d.top().putBackOn.Load(a)
+	return back
+}
+
+// madeOnFamily notes that a resource which was just made is on all that it names.
+func (d *deployment) madeOnFamily(logicalID string) {
+	for _, mark := range d.marksOn(d.world.row(logicalID)) {
+		d.top().putBackOn.Store(attachment{d.t.Name, logicalID, mark}, true)
 	}
+}
+
+// markInFamily writes down that a resource is about to be deleted, if another stack of
+// the family has something on it. over is told whether the delete may have taken that off.
+func (d *deployment) markInFamily(ctx context.Context, whole *state.Resource) (over func(took bool), err error) {
+	top, rows := d.top(), d.nestedRows()
 	if len(rows) == 0 || !d.isPlace(whole) || top.spared != nil || top.whole || top.saver == nil { // a destroy leaves nothing to put again
-		return takeBack, nil
+		return func(bool) {}, nil
 	}
 	family, err := d.family(ctx)
 	if err != nil {
 		return nil, err
 	}
-	own, _, _ := strings.Cut(strings.TrimPrefix(d.t.Name, top.t.Name+"~"), "~")
+	var risked []attachment
+	marks := map[string][]string{} // those that are new, by the row that gets them
 	for _, r := range family {
-		id := cmp.Or(r.under(), own)
-		if r.name(top) == d.t.Name || rows[id] == nil {
+		nested := r.name
+		if r.path == nil {
+			nested = d.t.Name
+		}
+		row, _, _ := strings.Cut(strings.TrimPrefix(nested, top.t.Name+"~"), "~")
+		if r.name == d.t.Name || rows[row] == nil {
 			continue
 		}
-		for _, part := range r.record.Resources {
+		for id, part := range r.record.Resources {
 			for _, name := range d.namesIn(part, whole) {
-				if mark := markOf(whole, name); !slices.Contains(rows[id].Off, mark) {
-					marks[id] = add(marks[id], mark)
+				mark := markOf(whole, name)
+				if risked = append(risked, attachment{r.name, id, mark}); !slices.Contains(rows[row].Off, mark) {
+					marks[row] = add(marks[row], mark)
 				}
 			}
 		}
 	}
-	if len(marks) == 0 {
-		return takeBack, nil
+	over = func(took bool) {
+		if took {
+			for _, a := range risked {
+				top.putBackOn.Delete(a)
+			}
+			return
+		}
+		for row, added := range marks {
+			d.setMarks(row, nil, added)
+		}
 	}
-	for id, added := range marks {
-		d.setMarks(id, func(all []string) []string { return add(all, added...) })
+	if len(marks) == 0 {
+		return over, nil
+	}
+	for row, added := range marks {
+		d.setMarks(row, added, nil)
 	}
 	if err := top.saver.Flush(ctx); err != nil {
-		takeBack()
+		over(false)
 		return nil, fmt.Errorf("not deleted, because what goes with it could not be written down: %w", err)
 	}
-	return takeBack, nil
+	return over, nil
 }
 
-// placeIn finds a resource of the family that is not somebody else's, and the stack that
-// has it; nil for none.
-func (d *deployment) placeIn(family []relative, is func(*state.Resource) bool) (relative, *state.Resource) {
+// placeBy is the recorded resource that a mark is of, nil for none. ours is false where
+// what has its name may be somebody else's.
+func (d *deployment) placeBy(family []relative, mark string) (place *state.Resource, in string, ours bool) {
+	is := marked(mark)
 	for _, r := range family {
 		for id, row := range r.record.Resources {
-			if d.isPlace(row) && is(row) && (r.live == nil || r.live.disputed(id, row) == nil) {
-				return r, row
+			if row.ResourceType == is.ResourceType && isNameOf(is.PhysicalID, row) {
+				return row, r.name, !r.unseen && (r.live == nil || r.live.disputed(id, row) == nil)
 			}
 		}
 	}
-	return relative{}, nil
+	return nil, "", false
 }
 
-// placesOf are the bared resources in other stacks of the family that a row of a stack is put on.
-func (d *deployment) placesOf(family []relative, stack string, part *state.Resource) (places []*state.Resource) {
-	for _, name := range d.offInFamily(part) {
-		r, place := d.placeIn(family, func(row *state.Resource) bool { return slices.Contains(d.namesIn(part, row), name) })
-		if place != nil && r.name(d.top()) != stack {
-			places = append(places, place)
+// offInFamily are the names in a row of marked resources that are gone, or may be somebody else's.
+func (d *deployment) offInFamily(ctx context.Context, part *state.Resource) (names []string, err error) {
+	marks := d.marksOn(part)
+	if len(marks) == 0 {
+		return nil, nil
+	}
+	family, err := d.familyNow(ctx)
+	for _, mark := range marks {
+		if _, _, ours := d.placeBy(family, mark); !ours {
+			names = append(names, marked(mark).PhysicalID)
+		}
+	}
+	return names, err
+}
+
+// awaited are the resources of other stacks, by their marks, that a row of a stack is off and can be put on.
+func (d *deployment) awaited(family []relative, stack, logicalID string, part *state.Resource) map[string]*state.Resource {
+	places := map[string]*state.Resource{}
+	for _, mark := range d.marksOn(part) {
+		// What is still stripped its own stack has not put right: it is going, or that was said.
+		if place, in, ours := d.placeBy(family, mark); ours && in != stack && !place.Stripped && !d.isBack(attachment{stack, logicalID, mark}) {
+			places[mark] = place
 		}
 	}
 	return places
 }
 
-// placesInFamily is placesOf for a row of the stack itself.
-func (d *deployment) placesInFamily(ctx context.Context, part *state.Resource) ([]*state.Resource, error) {
-	if part == nil || d.offInFamily(part) == nil {
-		return nil, nil
-	}
-	family, err := d.family(ctx)
-	return d.placesOf(family, d.t.Name, part), err
-}
-
 // putOnFamily puts a resource of the stack on those of other stacks again that it is off.
-func (d *deployment) putOnFamily(ctx context.Context, logicalID string) error {
-	places, err := d.placesInFamily(ctx, d.world.row(logicalID))
-	for _, place := range places {
-		if place.Stripped { // its own stack has not put it right: it may be going, or somebody else's
-			continue
-		}
-		if err := d.putAgain(ctx, logicalID, d.world.row(logicalID), place.PhysicalID, place); err != nil {
+func (d *deployment) putOnFamily(ctx context.Context, family []relative, logicalID string) error {
+	places := d.awaited(family, d.t.Name, logicalID, d.world.row(logicalID))
+	for _, mark := range sortedKeys(places) {
+		if err := d.putAgain(ctx, logicalID, d.world.row(logicalID), marked(mark).PhysicalID, places[mark]); err != nil {
 			return err
 		}
+		d.top().putBackOn.Store(attachment{d.t.Name, logicalID, mark}, true)
 	}
-	return err
+	return nil
 }
 
-// mendFamily puts again what the marks in the record of a top-level stack stand for, and
-// takes them off. tell takes what cannot be, by the path to it.
+// putFirst is putOnFamily before a resource's turn: what is not there can be neither changed nor used.
+// What fails is tried again, and said, by mendFamily: the change may be the way out.
+func (d *deployment) putFirst(ctx context.Context, logicalID string) {
+	if len(d.marksOn(d.world.row(logicalID))) == 0 {
+		return
+	}
+	if family, err := d.familyNow(ctx); err == nil {
+		_ = d.putOnFamily(ctx, family, logicalID)
+	}
+}
+
+// mendFamily puts again what the marks in the record of a top-level stack stand for. tell
+// takes what cannot be, by the path to it.
 func (d *deployment) mendFamily(ctx context.Context, tell func(path string, row *state.Resource, err error)) {
 	if d.t.parent != nil || d.bared() == nil {
 		return
 	}
-	family, err := d.family(ctx)
+	family, err := d.familyNow(ctx)
 	if err != nil {
 		for id, row := range d.nestedRows() {
 			if row.Off != nil {
@@ -244,83 +289,99 @@ func (d *deployment) mendFamily(ctx context.Context, tell func(path string, row 
 		}
 		return
 	}
-	var failed []*state.Resource
 	for _, r := range family {
 		ids := slices.DeleteFunc(slices.Clone(r.record.LogicalIDs()), func(id string) bool {
-			return r.goes(id) || d.placesOf(family, r.name(d), r.record.Row(id)) == nil
+			return r.goes(id) || len(d.awaited(family, r.name, id, r.record.Row(id))) == 0
 		})
 		if len(ids) == 0 {
 			continue
 		}
-		errs := map[string]error{}
-		err := d.visit(ctx, r, func(ctx context.Context, b *deployment) {
-			for _, id := range ids {
-				errs[id] = b.putOnFamily(ctx, id)
-			}
-		})
 		d.res.Changed = true
+		errs := map[string]error{}
+		err := d.visit(ctx, r, func(b *deployment) {
+			for _, id := range ids {
+				errs[id] = b.putOnFamily(ctx, family, id)
+			}
+		})
+		if err != nil {
+			err = fmt.Errorf("it went with the delete of what it is put on, and may not be there again: %w", err)
+		}
 		for _, id := range ids {
-			if errs[id] != nil || err != nil {
-				failed = append(failed, r.record.Row(id))
-				tell(strings.Join(append(slices.Clone(r.path), id), "/"), r.record.Row(id),
-					cmp.Or(errs[id], fmt.Errorf("it went with the delete of what it is put on, and is not put again: %w", err)))
+			if err := cmp.Or(errs[id], err); err != nil {
+				tell(strings.Join(append(slices.Clone(r.path), id), "/"), r.record.Row(id), err)
 			}
 		}
 	}
-	over := func(mark string) bool {
-		typ, name, _ := strings.Cut(mark, " ")
-		_, place := d.placeIn(family, func(row *state.Resource) bool { return row.ResourceType == typ && isNameOf(name, row) })
-		if place == nil {
-			return !d.unmaking // it has left the app; after a rollback it may be made yet
-		}
-		return !place.Stripped && !slices.ContainsFunc(failed, func(part *state.Resource) bool { return d.isOn(part, place) })
+}
+
+// unmarkFamily takes off the marks that have done their work. That is at the end: they also
+// keep what is deleted from being taken off somebody else's resource.
+func (d *deployment) unmarkFamily(ctx context.Context) {
+	if d.t.parent != nil || d.bared() == nil {
+		return
 	}
-	done := slices.DeleteFunc(d.bared(), func(mark string) bool { return !over(mark) })
+	family, err := d.familyNow(ctx)
+	if err != nil {
+		return // they stay for the next run
+	}
+	off := map[string]bool{}
+	for _, r := range family {
+		for id, part := range r.record.Resources {
+			for mark := range d.awaited(family, r.name, id, part) {
+				off[mark] = true
+			}
+		}
+	}
+	done := slices.DeleteFunc(d.bared(), func(mark string) bool {
+		place, _, ours := d.placeBy(family, mark)
+		if place == nil { // it has left the app; after a rollback it may be made yet
+			return d.unmaking || len(d.res.Unaddressed) > 0
+		} else if !ours && d.unmaking {
+			d.warn("what other stacks had put on %s may be off it since an earlier run; the next deploy looks, and puts it again", mark)
+		}
+		return !ours || place.Stripped || off[mark] || d.unmaking && place.DeleteSent != 0 // that delete may yet have its effect
+	})
 	for id := range d.nestedRows() {
-		d.setMarks(id, func(all []string) []string {
-			return slices.DeleteFunc(all, func(mark string) bool { return slices.Contains(done, mark) })
-		})
+		d.setMarks(id, nil, done)
 	}
 }
 
 // visit has something done in a stack of the family, under its lock, and saves its record.
-func (d *deployment) visit(ctx context.Context, r relative, do func(context.Context, *deployment)) error {
+func (d *deployment) visit(ctx context.Context, r relative, do func(*deployment)) error {
 	if r.path == nil {
-		do(ctx, d)
+		do(d)
 		return nil
 	}
-	b := r.live
-	defer func() {
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		d.res.Warnings = add(d.res.Warnings, b.res.Warnings...)
-	}()
-	if b != nil && !d.unmaking { // it goes on from the version that it wrote
-		return b.resume(ctx, func(ctx context.Context, _ graph.Options) error {
-			do(ctx, b)
-			return b.flush()
-		})
+	b := r.live // what is to go from it goes later, and from the version that it wrote last
+	if b == nil || d.unmaking {
+		b = d
+		for _, id := range r.path {
+			b = b.within(id)
+		}
+		b.unmaking = d.unmaking
 	}
-	b = d
-	for _, id := range r.path {
-		b = b.within(id)
-	}
-	b.unmaking = d.unmaking
 	reads, cancel := d.e.config.Window.Interruptible(ctx)
 	defer cancel()
-	defer b.release()
+	defer func() {
+		b.release()
+		d.res.Warnings, b.res.Warnings = add(d.res.Warnings, b.res.Warnings...), nil
+	}()
 	if _, err := b.acquire(reads, state.LockOptions{Operation: "deploy", Subject: b.subject(), FailFast: true}); err != nil {
 		return err
 	}
 	record, etag, err := b.place.Read(reads)
+	switch {
+	case err != nil || record == nil:
+	case b == r.live:
+		err = b.place.Confirm(reads, b.saver.ETag())
+	default:
+		err = b.knowRecord(reads, record)
+	}
 	if err != nil || record == nil {
 		return err
 	}
-	if err := b.knowRecord(reads, record); err != nil {
-		return err
-	}
 	b.saveFrom(ctx, etag, record, nil)
-	do(ctx, b)
+	do(b)
 	return b.flush()
 }
 
@@ -339,11 +400,16 @@ func (d *deployment) tellStrangers(ctx context.Context, logicalID string, whole 
 			continue
 		}
 		for _, id := range s.Record.LogicalIDs() {
-			if part := s.Record.Row(id); d.isOn(part, whole) {
-				d.unaddressed(logicalID, whole.ResourceType, whole.PhysicalID,
-					fmt.Sprintf("its delete took off what another stack had put on it: %s (%s) of stack %s in %s", id, part.ResourceType, s.Stack, s.Region),
-					fmt.Sprintf("deploy that stack with recreate: %s:%s", s.Stack, id))
+			part := s.Record.Row(id)
+			if !d.isOn(part, whole) || d.opt.recreation(target{Name: s.Stack}, id) != "" {
+				continue
 			}
+			remedy := fmt.Sprintf("deploy that stack with recreate: %s:%s", s.Stack, id)
+			if !d.goneWith(part, whole) {
+				remedy = "drift of that stack tells what it lacks, and with revert puts it there again"
+			}
+			d.unaddressed(logicalID, whole.ResourceType, whole.PhysicalID,
+				fmt.Sprintf("its delete took off what another stack had put on it: %s (%s) of stack %s in %s", id, part.ResourceType, s.Stack, s.Region), remedy)
 		}
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -22,6 +24,19 @@ func policyOn(role string) string {
 
 func givenRole(id, file, role string) string {
 	return strings.Replace(nestedRow(id, file), `"TemplateURL"`, `"Parameters": {"Role": `+role+`}, "TemplateURL"`, 1)
+}
+
+func startFamily(t *testing.T, top string) *slow {
+	s := startSlow(t, `{"Resources": {`+top+`}}`)
+	s.write("owner.json", `{"Resources": {`+sharedRole+`}, `+roleOutput+`}`)
+	s.write("between.json", `{`+roleInput+`, "Resources": {`+givenRole("User", "user.json", `{"Ref": "Role"}`)+`}}`)
+	s.write("user.json", `{`+roleInput+`, "Resources": {`+policyOn(`{"Ref": "Role"}`)+`}}`)
+	s.want(s.run().deploy(), result.Success)
+	return s
+}
+
+func (r *slowRun) recreating(ids ...string) *result.Stack {
+	return r.deployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: ids}})
 }
 
 // What one stack of a family put on a resource of another comes back, or is named (P-22, P-23, P-35).
@@ -49,6 +64,11 @@ func TestAttachmentsAcrossNestedStacks(t *testing.T) {
 				s.want(recreating(s.run(), true), result.Failed)
 				s.want(s.run().rollback(), result.Success)
 			},
+			"its delete refused, and rolled back later": func(s *slow) {
+				s.AddFault(denied)
+				s.want(recreating(s.run(), true), result.Failed)
+				s.want(s.run().rollback(), result.Success)
+			},
 			"killed": func(s *slow) {
 				s.dies("DeleteRole", func() *result.Stack { return recreating(s.run(), false) })
 				s.want(s.run().deploy(), result.Success)
@@ -64,11 +84,7 @@ func TestAttachmentsAcrossNestedStacks(t *testing.T) {
 			},
 		} {
 			t.Run(name+"/"+how, func(t *testing.T) {
-				s := startSlow(t, `{"Resources": {`+tt.top+`}}`)
-				s.write("owner.json", `{"Resources": {`+sharedRole+`}, `+roleOutput+`}`)
-				s.write("between.json", `{`+roleInput+`, "Resources": {`+givenRole("User", "user.json", `{"Ref": "Role"}`)+`}}`)
-				s.write("user.json", `{`+roleInput+`, "Resources": {`+policyOn(`{"Ref": "Role"}`)+`}}`)
-				s.want(s.run().deploy(), result.Success)
+				s := startFamily(t, tt.top)
 				disturb(s)
 				s.wantPolicies(1)
 				s.run().deploy() // a refused delete is settled
@@ -95,4 +111,54 @@ func TestAttachmentOfAnotherStackIsNamed(t *testing.T) {
 	}
 	s.run().deployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: []string{"Other:P"}}})
 	s.wantPolicies(1)
+}
+
+// The same, while the app changes or somebody else takes the name (P-22, P-35).
+func TestAttachmentsInAChangingFamily(t *testing.T) {
+	user := sharedRole + `, ` + givenRole("User", "user.json", `{"Ref": "R"}`)
+	plant := func(s *slow) {
+		c := iam.NewFromConfig(s.Config())
+		answered(c.CreateRole(s.t.Context(), &iam.CreateRoleInput{RoleName: new("r"), AssumeRolePolicyDocument: new(trusted)}))
+	}
+	t.Run("a nested stack that was to go keeps its policy in a rollback", func(t *testing.T) {
+		s := startFamily(t, user)
+		s.write("Slow.template.json", `{"Resources": {`+sharedRole+`}}`)
+		s.AddFault(sandbox.Fault{Action: "CreateRole", Count: 1, Code: "ValidationError"})
+		s.want(s.run().recreating("R"), result.Failed)
+		s.wantPolicies(1)
+	})
+	t.Run("nothing is taken off another's role", func(t *testing.T) {
+		s := startFamily(t, user)
+		s.AddFault(sandbox.Fault{Action: "CreateRole", Count: 1, Code: "ValidationError"})
+		s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{Recreate: []string{"R"}}}), result.Failed)
+		plant(s)
+		s.write("Slow.template.json", withoutRole)
+		s.ClearLog()
+		if s.want(s.run().deploy(), result.Success); s.count("DeleteRolePolicy") > 0 {
+			t.Error(s.log.String())
+		}
+	})
+	t.Run("nor put on it by a rollback that has not looked", func(t *testing.T) {
+		owner := strings.Replace(nestedRow("Owner", "owner.json"), `{"Type"`, `{"DependsOn": "First", "Type"`, 1)
+		s := startFamily(t, `"First": {"Type": "AWS::SQS::Queue"}, `+owner+`, `+policyOn(fromOwner))
+		s.dies("DeleteRole", func() *result.Stack { return s.run().recreating("Slow~Owner:R") })
+		plant(s)
+		s.edit(`"AWS::SQS::Queue"`, `"AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}`)
+		s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Code: "ValidationException"})
+		s.want(s.run().recreating(), result.Failed)
+		s.wantPolicies(0)
+	})
+	t.Run("what cannot be put again can be made anew", func(t *testing.T) {
+		s := startFamily(t, user)
+		put := s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Code: "ValidationError"})
+		st := s.run().recreating("R")
+		if s.want(st, result.Partial); !strings.HasSuffix(st.Unaddressed[0].Remedy, "recreate: Slow~User:P") {
+			t.Errorf("%+v", st.Unaddressed)
+		}
+		s.RemoveFault(put)
+		s.ClearLog()
+		s.want(s.run().recreating("Slow~User:P"), result.Success)
+		s.wantOnce("PutRolePolicy")
+		s.want(s.run().deploy(), result.NoChange)
+	})
 }

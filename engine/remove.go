@@ -197,7 +197,7 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 			return "", err
 		}
 	}
-	unmark, err := d.markInFamily(ctx, row)
+	over, err := d.markInFamily(ctx, row)
 	if err != nil {
 		return "", err
 	}
@@ -221,9 +221,7 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	} else if !errors.Is(err, errNotBegun) {
 		d.change(func(r *state.Record) { d.markUndeleted(r, id, row, now(), effect.Had()) })
 	}
-	if err != nil && !provider.Ambiguous(err) && !letGo(err) && (!effect.Had() || d.strips(row) == nil) {
-		unmark()
-	}
+	over(err == nil || provider.Ambiguous(err) || letGo(err) || effect.Had() && d.strips(row) != nil)
 	d.arrive(f, err)
 	d.halfDeleted(err, effect.Had(), f)
 	if err != nil && unprotected && protected(row.Properties) {

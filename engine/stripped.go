@@ -100,13 +100,13 @@ func (d *deployment) placeOf(part *state.Resource, name string) (string, *state.
 // stillOn is a row as far as it is put on what is still there and not somebody else's,
 // and whether anything of it is left.
 func (d *deployment) stillOn(ctx context.Context, logicalID string, part *state.Resource) (rest *state.Resource, left bool, err error) {
-	places, err := d.placesInFamily(ctx, part)
+	off, err := d.offInFamily(ctx, part)
 	if err != nil {
 		return nil, false, err
 	}
-	off := slices.DeleteFunc(add(d.offInFamily(part), part.Off...), func(name string) bool {
+	off = slices.DeleteFunc(add(off, part.Off...), func(name string) bool {
 		_, place := d.placeOf(part, name)
-		return place != nil || slices.ContainsFunc(places, func(place *state.Resource) bool { return isNameOf(name, place) })
+		return place != nil
 	})
 	for _, earlier := range d.leftEarlier(part) {
 		_, whose, err := d.successor(ctx, d.request(earlier.LogicalID, earlier.ResourceType), earlier.Row(), time.UnixMilli(earlier.Since))

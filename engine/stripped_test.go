@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -12,6 +13,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -191,5 +194,35 @@ func TestAttachmentsComeBack(t *testing.T) {
 	}
 	if s.count("UpdateLoginProfile") > 0 {
 		t.Error("a password was set again")
+	}
+}
+
+// What is put on a resource is told by the name of a property, which has to hold that of a type.
+func TestPlacesAreNamedByTheirTypes(t *testing.T) {
+	all := awssdk.Resources()
+	for _, part := range all {
+		service := part.Type[:strings.LastIndex(part.Type, ":")+1]
+		for _, property := range slices.Concat(part.GoesWith, part.PutOn) {
+			if !slices.ContainsFunc(all, func(whole provider.Resource) bool {
+				kind, ok := strings.CutPrefix(whole.Type, service)
+				return ok && strings.Contains(property, kind)
+			}) {
+				t.Errorf("%s: %s names no type of its service, so that nothing would be put again by it", part.Type, property)
+			}
+		}
+	}
+}
+
+// What was sent with a NoEcho value cannot be sent again from the record (P-22).
+func TestAttachmentWithNoEchoIsNamed(t *testing.T) {
+	const hidden = "arn:aws:s3:::hunter2-hunter2"
+	s := startSlow(t, `{"Parameters": {"Hidden": {"Type": "String", "NoEcho": true, "Default": "`+hidden+`"}}, "Resources": {`+
+		sharedRole+`, `+strings.Replace(policyOn(`{"Ref": "R"}`), `"*"`, `{"Ref": "Hidden"}`, 1)+`}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "DeleteRole", Status: 403, Code: "AccessDenied"})
+	s.ClearLog()
+	st := s.run().deployWith(engine.DeployOptions{Parameters: map[string]string{"Hidden": hidden}, Replacements: engine.Replacements{Recreate: []string{"R"}}})
+	if st.RolledBack || len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "P" || s.count("PutRolePolicy") > 0 {
+		t.Errorf("%+v\n%s", st, s.log.String())
 	}
 }

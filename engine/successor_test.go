@@ -264,3 +264,19 @@ func TestSuccessorThatCannotBeSeen(t *testing.T) {
 		})
 	}
 }
+
+// Nor does a rollback delete the table that somebody made in the place of one that its run made (P-35).
+func TestSuccessorOfWhatARunMade(t *testing.T) {
+	tt := succeeding["table"]
+	s := startSucceeding(t, tt.declared)
+	s.edit(`"R": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Made"}, "Made": {`)
+	s.want(s.run().destroy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+	s.want(s.run().deploy(), result.Failed)
+	time.Sleep(time.Second) // after the record was saved, as far as a time in seconds tells
+	tt.plant(s)
+	s.ClearLog()
+	if s.run().rollback(); s.count(tt.delete) > 0 {
+		t.Error(s.log.String())
+	}
+}

@@ -127,10 +127,11 @@ func (u *undoing) mendAll(ctx context.Context, completed []*state.Operation) {
 			slices.ContainsFunc(completed, func(op *state.Operation) bool { return op.LogicalID == id && op.ChangeType == state.OpCreate })
 	})
 	tell := func(id string, row *state.Resource, err error) {
-		u.report(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, ChangeType: state.OpDelete}, err)
+		u.report(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, ChangeType: state.OpDelete, Previous: row}, err)
 	}
 	u.mend(ctx, stays, tell)
 	u.mendFamily(ctx, tell)
+	u.unmarkFamily(ctx)
 }
 
 func isClosed(c <-chan struct{}) bool {
@@ -147,7 +148,7 @@ func (u *undoing) report(op *state.Operation, err error) {
 	if row := u.world.row(op.LogicalID); errors.Is(err, errNoEcho) && row != nil {
 		u.keepsSecret(op.LogicalID, origins(row) != origins(op.Previous))
 	}
-	u.notUndone(op, err, "not rolled back", "roll the stack back: command `rollback` of the Action, or `cdkd-action rollback "+u.root()+"`")
+	u.notUndone(op, err, "not rolled back", "roll the stack back: command `rollback` of the Action, or `"+u.rollingBack()+"`")
 }
 
 // reportFailed does so for an operation that failed and may have changed
@@ -157,7 +158,7 @@ func (u *undoing) reportFailed(op *state.Operation, err error) {
 		u.keepsSecret(op.LogicalID, true)
 	}
 	u.notUndone(op, err, "what its failed "+lower(op.ChangeType)+" may have changed was not put back", fmt.Sprintf(
-		"roll the stack back with what failed: command `rollback` of the Action with `revert-failed: true`, or `cdkd-action rollback %s --revert-failed`", u.root()))
+		"roll the stack back with what failed: command `rollback` of the Action with `revert-failed: true`, or `%s --revert-failed`", u.rollingBack()))
 }
 
 func (u *undoing) notUndone(op *state.Operation, err error, what, again string) {
@@ -191,8 +192,10 @@ func (u *undoing) notUndone(op *state.Operation, err error, what, again string) 
 	u.left(op.LogicalID, op.ResourceType, op.PhysicalID, reason, remedy)
 }
 
-// root is the stack that a rollback is begun on.
-func (u *undoing) root() string { return u.top().t.Name }
+// rollingBack is the command that rolls the stack back.
+func (d *deployment) rollingBack() string {
+	return fmt.Sprintf("cdkd-action rollback %s --stack-region %s", d.top().t.Name, d.t.Region)
+}
 
 // undone counts an operation that was undone. What a deploy undoes of its own
 // does not count as done, nor did what failed; a rollback counts what it

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -168,14 +169,27 @@ type patient struct{ http.RoundTripper }
 func (p patient) RoundTrip(r *http.Request) (*http.Response, error) {
 	for wait := time.Second / 2; ; wait *= 2 {
 		res, err := p.RoundTripper.RoundTrip(r)
-		if wait > time.Second || err == nil && res.StatusCode < http.StatusInternalServerError && res.StatusCode != http.StatusTooManyRequests {
-			return res, err
-		}
-		if err == nil {
+		if err == nil && res.StatusCode < http.StatusInternalServerError && res.StatusCode != http.StatusTooManyRequests {
+			return res, nil
+		} else if err == nil {
 			res.Body.Close()
+			err = errors.New(res.Status)
+		}
+		if wait > time.Second {
+			return nil, &unavailableError{err}
 		}
 		if err := provider.Sleep(r.Context(), nil, wait); err != nil {
 			return nil, err
 		}
 	}
+}
+
+// An unavailableError says that GitHub did not answer, or had a fault of its own.
+type unavailableError struct{ error }
+
+func (e *unavailableError) Unwrap() error { return e.error }
+
+// Remedy says what to do about it.
+func (e *unavailableError) Remedy() string {
+	return "GitHub has a fault of its own, or cannot be reached from the runner: run the job again in a while"
 }

@@ -121,6 +121,20 @@ func (d *deployment) stillAgreed(etag state.ETag) error {
 	return nil
 }
 
+// agreedOf are the strays that may go. No plan has shown them, so where plans are approved
+// one that holds data stays on record for the next to show.
+func (d *deployment) agreedOf(strays []string) []string {
+	return slices.DeleteFunc(slices.Clone(strays), func(id string) bool {
+		row := d.world.row(id)
+		if d.opt.agreed == nil || !plan.Stateful(row.ResourceType) || plan.Keeps(row.DeletionPolicy) {
+			return false
+		}
+		d.unaddressed(id, row.ResourceType, row.PhysicalID, "an earlier run made it, the app does not have it, and it may hold data; no approved plan had its delete",
+			"it is on record now: run diff, review its delete, and deploy again")
+		return true
+	})
+}
+
 // unseen names what a plan destroys, or makes again, and the one that was agreed to keeps.
 func unseen(now, agreed *plan.Plan) (all []string) {
 	for _, c := range now.Changes {

@@ -209,39 +209,54 @@ func (d *deployment) doubtOfPart(ctx context.Context, row *state.Resource, prope
 	return "nothing proves that this stack made it: such a create overwrites what is there", nil
 }
 
-// ownsPlace tells whether the stack, or one that it is nested in, has a resource
-// of its own of that id, ARN or name.
+// ownsPlace tells whether a stack of the family has a resource of its own of that id, ARN or name.
 func (d *deployment) ownsPlace(ctx context.Context, place string) (bool, error) {
 	if place == "" {
 		return false, nil
+	}
+	placeIn := func(r *state.Record) (string, *state.Resource) {
+		for id, row := range r.Resources {
+			if d.isPlace(row) && isNameOf(place, row) {
+				return id, row
+			}
+		}
+		return "", nil
 	}
 	for at := d; at != nil; at = at.t.parent {
 		if at.planned == nil {
 			continue
 		}
 		at.world.mu.Lock()
-		var id string
-		var found *state.Resource
-		for other, row := range at.world.record.Resources {
-			if !d.isPlace(row) {
-				continue
-			}
-			if row.PhysicalID == place || state.NameIn(row.ResourceType, row.PhysicalID) == place || row.Attributes.Value("Arn") == place {
-				id, found = other, row
-			}
-		}
+		id, row := placeIn(at.world.record)
 		at.world.mu.Unlock()
-		if found == nil {
-			continue
+		if row != nil {
+			return at.owns(ctx, id, row)
 		}
-		create, tried := at.sentCreate(ctx, id, found)
-		if !tried {
-			return true, nil
-		}
-		doubt, err := at.doubtOf(ctx, id, found, create)
-		return doubt == "" && err == nil, err
 	}
-	return false, nil
+	if len(d.nestedRows()) == 0 {
+		return false, nil
+	}
+	family, err := d.family(ctx)
+	for _, r := range family {
+		if id, row := placeIn(r.record); row != nil {
+			at, err := d.onlooker(ctx, r)
+			if err != nil {
+				return false, err
+			}
+			return at.owns(ctx, id, row)
+		}
+	}
+	return false, err
+}
+
+// owns tells whether a recorded resource is the stack's own for sure.
+func (d *deployment) owns(ctx context.Context, logicalID string, row *state.Resource) (bool, error) {
+	create, tried := d.sentCreate(ctx, logicalID, row)
+	if !tried {
+		return true, nil
+	}
+	doubt, err := d.doubtOf(ctx, logicalID, row, create)
+	return doubt == "" && err == nil, err
 }
 
 // isPlace tells whether something can be put on a row's resource. What is put on

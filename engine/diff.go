@@ -67,11 +67,13 @@ func (d *deployment) rehearse(ctx context.Context) error {
 	var held *state.LockRecord
 	var open *state.Pending
 	var openErr, handover error
+	var strayed bool
 	wg.Go(func() {
 		there, err := d.place.Presence(ctx)
 		if err == nil && there.Lock {
 			held, _ = d.place.Peek(ctx) // only for the notice below
 		}
+		strayed = err == nil && there.OpenCreates && !there.Journal && !there.Lock
 		if err == nil && there.Pending {
 			open, openErr = d.place.ReadPending(ctx)
 		}
@@ -94,6 +96,9 @@ func (d *deployment) rehearse(ctx context.Context) error {
 	d.foreseeDoubts(open)
 	if openErr != nil {
 		d.warn("%v", openErr)
+	}
+	if strayed {
+		d.warn("an earlier run ended before it knew what its creates made: a deploy looks for that, and deletes what the app does not have, which this plan cannot show")
 	}
 	if handover != nil {
 		d.warn("%s", told(handover))

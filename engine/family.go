@@ -346,6 +346,30 @@ func (d *deployment) unmarkFamily(ctx context.Context) {
 	}
 }
 
+// anew is a deployment of a nested stack of the family that knows nothing of it yet.
+func (d *deployment) anew(r relative) *deployment {
+	b := d.top()
+	for _, id := range r.path {
+		b = b.within(id)
+	}
+	b.unmaking = d.unmaking
+	return b
+}
+
+// onlooker is a deployment of a stack of the family that changes nothing, and needs no lock.
+func (d *deployment) onlooker(ctx context.Context, r relative) (*deployment, error) {
+	if r.live != nil {
+		return r.live, nil
+	}
+	b := d.anew(r)
+	presence, err := b.place.Presence(ctx)
+	if err != nil {
+		return nil, err
+	}
+	b.know(reading{record: r.record, presence: presence})
+	return b, b.knowRecord(ctx, r.record)
+}
+
 // visit has something done in a stack of the family, under its lock, and saves its record.
 func (d *deployment) visit(ctx context.Context, r relative, do func(*deployment)) error {
 	if r.path == nil {
@@ -354,11 +378,7 @@ func (d *deployment) visit(ctx context.Context, r relative, do func(*deployment)
 	}
 	b := r.live // what is to go from it goes later, and from the version that it wrote last
 	if b == nil || d.unmaking {
-		b = d
-		for _, id := range r.path {
-			b = b.within(id)
-		}
-		b.unmaking = d.unmaking
+		b = d.anew(r)
 	}
 	reads, cancel := d.e.config.Window.Interruptible(ctx)
 	defer cancel()

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -161,4 +162,61 @@ func TestAttachmentsInAChangingFamily(t *testing.T) {
 		s.wantOnce("PutRolePolicy")
 		s.want(s.run().deploy(), result.NoChange)
 	})
+}
+
+// policies says what the policy "put" allows on the roles r and q, "" where it is not there.
+func (s *slow) policies() (allowed [2]string) {
+	for i, role := range []string{"r", "q"} {
+		out, err := iam.NewFromConfig(s.Config()).GetRolePolicy(s.t.Context(), &iam.GetRolePolicyInput{RoleName: &role, PolicyName: new("put")})
+		if err == nil {
+			allowed[i] = regexp.MustCompile(`(Get|Put)Object`).FindString(*out.PolicyDocument)
+		}
+	}
+	return allowed
+}
+
+// A policy that moves to another stack is on what its new owner says, and as it was when that is taken back (P-35).
+func TestPolicyMovesInAFamily(t *testing.T) {
+	roles := sharedRole + `, ` + strings.NewReplacer(`"R"`, `"Q"`, `"r"`, `"q"`).Replace(sharedRole)
+	old := roles + `, ` + policyOn(`{"Ref": "R"}, {"Ref": "Q"}`)
+	failing := func(s *slow, keep bool) {
+		s.edit(`"User": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "User"}, "User": {`)
+		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+		s.want(s.run().deployWith(engine.DeployOptions{NoRollback: keep}), result.Failed)
+	}
+	for name, tt := range map[string]struct {
+		then func(*slow)
+		want [2]string
+	}{
+		"deployed":    {func(s *slow) { s.want(s.run().deploy(), result.Success) }, [2]string{"PutObject", ""}},
+		"rolled back": {func(s *slow) { failing(s, false) }, [2]string{"GetObject", "GetObject"}},
+		"reverted": {func(s *slow) {
+			failing(s, true)
+			s.write("Slow.template.json", `{"Resources": {`+old+`}}`)
+			s.want(s.run().deploy(), result.Success)
+		}, [2]string{"GetObject", "GetObject"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startFamily(t, old)
+			s.write("user.json", `{`+roleInput+`, "Resources": {`+strings.Replace(policyOn(`{"Ref": "Role"}`), "GetObject", "PutObject", 1)+`}}`)
+			s.write("Slow.template.json", `{"Resources": {`+roles+`, `+givenRole("User", "user.json", `{"Ref": "R"}`)+`}}`)
+			if tt.then(s); s.policies() != tt.want {
+				t.Errorf("the roles have %q, want %q\n%s", s.policies(), tt.want, s.log.String())
+			}
+		})
+	}
+}
+
+// A resource of a nested stack is the family's own: what a deploy put on it goes with its rollback (P-35).
+func TestRollbackTakesOffWhatIsOnANestedStack(t *testing.T) {
+	for _, later := range []bool{false, true} {
+		s := startFamily(t, nestedRow("Owner", "owner.json"))
+		s.edit(`"Owner": {`, policyOn(fromOwner)+`, "Last": {"Type": "AWS::SQS::Queue", "DependsOn": "P"}, "Owner": {`)
+		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+		s.want(s.run().deployWith(engine.DeployOptions{NoRollback: later}), result.Failed)
+		if later {
+			s.want(s.run().rollback(), result.Success)
+		}
+		s.wantPolicies(0)
+	}
 }

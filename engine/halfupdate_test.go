@@ -167,7 +167,7 @@ func TestFailedUpdateThatIsNotPutBack(t *testing.T) {
 			s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Nth: 2, Status: 403, Code: "AccessDenied", ID: "set"})
 			st := s.run().deployWith(engine.DeployOptions{NoRollback: tt.noRollback})
 			s.want(st, result.Failed)
-			if !tt.noRollback && (!st.RollbackIncomplete || len(st.Unaddressed) != 1 || !strings.Contains(st.Unaddressed[0].Remedy, "rollback Slow --revert-failed")) {
+			if !tt.noRollback && (!st.RollbackIncomplete || len(st.Unaddressed) != 1 || !strings.Contains(st.Unaddressed[0].Remedy, "rollback Slow --stack-region us-east-1 --revert-failed")) {
 				t.Errorf("incomplete %t: %+v", st.RollbackIncomplete, st.Unaddressed)
 			}
 			if !strings.HasPrefix(s.queue(), "5 ") {
@@ -245,4 +245,16 @@ func TestSettledUpdateBringsItsPolicy(t *testing.T) {
 	if len(s.groups()) != 1 {
 		t.Error(s.log.String())
 	}
+}
+
+// A tag that a cancelled update took off comes back with the app that has it (P-21).
+func TestCancelledUpdateOfTagsIsTakenBack(t *testing.T) {
+	const kept, both = `{"Key": "a", "Value": "1"}`, `{"Key": "a", "Value": "1"}, {"Key": "b", "Value": "1"}`
+	s := startSlow(t, `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [`+both+`]}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.edit(both, kept)
+	s.cancelledAt("UntagQueue", (*slowRun).deploy)
+	s.edit(kept, both)
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("TagQueue")
 }

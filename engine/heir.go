@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
@@ -49,22 +50,27 @@ var spread = map[string]struct {
 	"AWS::SQS::QueuePolicy":         {"", []string{"Queues"}},
 }
 
-// unshared is a row of such a type without the resources on which rows that stay have put
-// the same, nil when none is left. by is one of those rows.
-func (d *deployment) unshared(logicalID string, row *state.Resource, going map[string]*state.Resource) (rest *state.Resource, by string) {
-	d.world.mu.Lock()
-	defer d.world.mu.Unlock()
-	kind, properties := spread[row.ResourceType], row.Properties.Clone()
-	for _, on := range kind.on {
+// shares tells whether two rows of such a type have put the same on one resource.
+func shares(row, other *state.Resource) bool {
+	kind := spread[row.ResourceType]
+	return slices.ContainsFunc(kind.on, func(on string) bool {
+		return slices.ContainsFunc(row.Properties.List(on), func(target any) bool { return sharesOn(row, other, on, target) })
+	})
+}
+
+func sharesOn(row, other *state.Resource, on string, target any) bool {
+	which := spread[row.ResourceType].which
+	return other.ResourceType == row.ResourceType && other.Properties.String(which) == row.Properties.String(which) &&
+		slices.ContainsFunc(other.Properties.List(on), func(v any) bool { return value.Equal(v, target) })
+}
+
+// lessShared is a row of such a type without the resources on which others have put the same,
+// nil when none is left, and for any other type.
+func lessShared(row *state.Resource, others []*state.Resource) (rest *state.Resource) {
+	properties := row.Properties.Clone()
+	for _, on := range spread[row.ResourceType].on {
 		left := slices.DeleteFunc(slices.Clone(properties.List(on)), func(target any) bool {
-			for id, other := range d.world.record.Resources {
-				if id != logicalID && going[id] == nil && other.ResourceType == row.ResourceType && other.Properties.String(kind.which) == properties.String(kind.which) &&
-					slices.ContainsFunc(other.Properties.List(on), func(v any) bool { return value.Equal(v, target) }) {
-					by = id
-					return true
-				}
-			}
-			return false
+			return slices.ContainsFunc(others, func(other *state.Resource) bool { return sharesOn(row, other, on, target) })
 		})
 		if properties.Has(on) {
 			properties.Set(on, left)
@@ -74,7 +80,20 @@ func (d *deployment) unshared(logicalID string, row *state.Resource, going map[s
 			rest.Properties = properties
 		}
 	}
-	return rest, by
+	return rest
+}
+
+// unshared is lessShared for the stack's rows that stay. by is one of those that share.
+func (d *deployment) unshared(logicalID string, row *state.Resource, going map[string]*state.Resource) (rest *state.Resource, by string) {
+	d.world.mu.Lock()
+	defer d.world.mu.Unlock()
+	var others []*state.Resource
+	for id, other := range d.world.record.Resources {
+		if id != logicalID && going[id] == nil && shares(row, other) {
+			others, by = append(others, other), id
+		}
+	}
+	return lessShared(row, others), by
 }
 
 // goneRows are the rows that the template does not have any more and the
@@ -108,8 +127,17 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 
 // handOver drops the rows of a removal whose resources have an heir. It comes
 // last, so that a rollback before finds the rows and leaves the resources.
-func (d *deployment) handOver(rows map[string]*state.Resource, heirs map[string]string) {
+func (d *deployment) handOver(ctx context.Context, rows map[string]*state.Resource, heirs map[string]string) {
 	for id, heir := range heirs {
+		d.mu.Lock()
+		written := d.wrote(heir)
+		d.mu.Unlock()
+		if !written && d.spared == nil { // the row that goes may be of a run that was killed, and is taken back
+			if err := d.sendAgain(ctx, id, rows[id], claim{stack: d.t.Name, logicalID: heir, row: d.world.row(heir)}); err != nil {
+				d.unaddressed(id, rows[id].ResourceType, rows[id].PhysicalID, err.Error(), againLater)
+				continue
+			}
+		}
 		d.observe(Event{Kind: Notice, LogicalID: id, Type: rows[id].ResourceType, PhysicalID: rows[id].PhysicalID,
 			Text: "not deleted: the same resource is " + heir + " now"})
 		d.change(func(r *state.Record) { r.Remove(id) })

@@ -49,6 +49,11 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 			}
 			policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
 			if old == nil && plan.Keeps(policy) && !(d.unmaking && policy == "RetainExceptOnCreate") {
+				if len(d.nestedRows()) > 0 && d.top().spared == nil {
+					if _, err := d.cede(ctx, id, row); err != nil && !is[*ElsewhereError](err) {
+						return d.ending(err)
+					}
+				}
 				d.retained(id, row)
 				d.change(func(r *state.Record) {
 					if d.spared != nil {
@@ -65,7 +70,7 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 				if err != nil {
 					return d.fail(c, row.PhysicalID, err)
 				}
-				if doubt != "" {
+				if doubt != "" && !d.isElsewhere(ctx, id, row) {
 					d.leave(id, row, doubt, state.ResourceSkipped, state.OpDelete)
 					return nil
 				}
@@ -170,10 +175,11 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 		return "", err
 	}
 	defer release()
-	if err := d.elsewhere(ctx, id, row); err != nil {
+	on, err := d.cede(ctx, id, row)
+	if err != nil {
 		return "", err
 	}
-	on, left, err := d.stillOn(ctx, id, row)
+	on, left, err := d.stillOn(ctx, id, on)
 	if !left {
 		return "", err // it went with what it was put on
 	}

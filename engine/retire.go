@@ -102,7 +102,7 @@ func (d *deployment) retire(ctx context.Context, opt graph.Options) error {
 
 // removeGone deletes what is gone from the template.
 func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
-	order, rows, heirs := d.goneRows(d.adoptStrays(ctx, false))
+	order, rows, heirs := d.goneRows(d.agreedOf(d.adoptStrays(ctx, false)))
 	g := outgoing{order: order, rows: maps.Clone(rows), within: map[string]*deployment{}, old: d.tied}
 	for _, id := range sortedKeys(d.tied) {
 		g.order, g.rows[id] = append(g.order, id), d.tied[id].row
@@ -125,7 +125,7 @@ func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 			fault = cmp.Or(fault, o.Err)
 		}
 	}
-	d.handOver(rows, heirs)
+	d.handOver(ctx, rows, heirs)
 	d.handOverElsewhere()
 	return fault
 }

@@ -280,3 +280,20 @@ func TestSuccessorOfWhatARunMade(t *testing.T) {
 		t.Error(s.log.String())
 	}
 }
+
+// What a killed run made holds data by now: it is not deleted before an approved plan has shown that (T-1211).
+func TestStrayWaitsForApproval(t *testing.T) {
+	s := startSucceeding(t, succeeding["topic"].declared)
+	s.edit(`"R": {`, `"T": {"Type": `+strings.Replace(succeeding["table"].declared, "TAGS", "[]", 1)+`}, "R": {`)
+	s.dies("CreateTable", s.run().deploy)
+	s.write("Slow.template.json", withoutRole)
+	var shown *result.Run
+	opt := engine.DeployOptions{Approve: func(r *result.Run) error { shown = r; return nil }}
+	if s.want(s.run().deployWith(opt), result.Partial); s.count("DeleteTable") > 0 {
+		t.Fatal(s.log.String())
+	}
+	s.want(s.run().deployWith(opt), result.Success)
+	if s.wantOnce("DeleteTable"); shown.Stacks[0].Plan.Change("T") == nil {
+		t.Error("its delete was not shown")
+	}
+}

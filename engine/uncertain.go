@@ -86,15 +86,15 @@ func (d *deployment) unsure(req *provider.Request, logicalID string) {
 	req.Unsure = true
 	req.Previous = req.Previous.Clone()
 	for _, name := range d.planned.doubtful[logicalID] {
-		sent, has := op.Properties.Get(name)
-		switch recorded, had := req.Previous.Get(name); {
-		case has && had:
-			req.Previous.Set(name, either(recorded, sent, req.Properties.Value(name)))
-		case has:
-			req.Previous.Set(name, sent)
-		case value.Equal(recorded, req.Properties.Value(name)):
-			req.Previous.Delete(name)
-		}
+		setOrDelete(req.Previous, name, either(req.Previous.Value(name), op.Properties.Value(name), req.Properties.Value(name)))
+	}
+}
+
+func setOrDelete(o *value.Object, name string, v any) {
+	if v != nil {
+		o.Set(name, v)
+	} else {
+		o.Delete(name)
 	}
 }
 
@@ -107,40 +107,50 @@ func (d *deployment) withDoubts(logicalID string, row *state.Resource, sending *
 	}
 	both := sending.Clone()
 	for _, name := range d.planned.doubtful[logicalID] {
-		if v := either(sending.Value(name), op.Properties.Value(name), row.Properties.Value(name)); v != nil {
-			both.Set(name, v)
-		} else {
-			both.Delete(name)
-		}
+		setOrDelete(both, name, either(sending.Value(name), op.Properties.Value(name), row.Properties.Value(name)))
 	}
 	return both
 }
 
-// either is a value that differs from the one wanted wherever one of two does,
-// and has the members of both.
+// either is a value from which an update reaches the one wanted, whether AWS has a, b, or
+// some of each; nil is none. It has the members that either has and are not wanted, so that they
+// are removed, and of the wanted ones only those that both have, so that the others are added.
 func either(a, b, want any) any {
-	switch a := a.(type) {
-	case *value.Object:
-		if b, ok := b.(*value.Object); ok {
-			wanted, _ := want.(*value.Object)
-			out := a.Clone()
-			for name, v := range b.All() {
-				if old, has := a.Get(name); has {
-					v = either(old, v, wanted.Value(name))
-				}
-				out.Set(name, v)
-			}
-			return out
-		}
-	case []any:
-		if b, ok := b.([]any); ok && tagged(a) && tagged(b) {
-			return fromTags(either(toTags(a), toTags(b), toTags(listOf(want))).(*value.Object))
-		}
-	}
-	if value.Equal(a, want) {
+	switch {
+	case value.Equal(a, want):
 		return b
+	case value.Equal(b, want), value.Equal(a, b):
+		return a
 	}
-	return a
+	listA, isListA := a.([]any)
+	listB, isListB := b.([]any)
+	objectA, _ := a.(*value.Object)
+	objectB, _ := b.(*value.Object)
+	switch {
+	case objectA != nil || objectB != nil:
+		wanted, _ := want.(*value.Object)
+		out := &value.Object{}
+		for _, name := range add(slices.Clone(objectA.Keys()), objectB.Keys()...) {
+			setOrDelete(out, name, either(objectA.Value(name), objectB.Value(name), wanted.Value(name)))
+		}
+		return out
+	case len(listA)+len(listB) > 0 && tagged(listA) && tagged(listB):
+		return fromTags(either(toTags(listA), toTags(listB), toTags(listOf(want))).(*value.Object))
+	case isListA || isListB:
+		has := func(list []any, v any) bool {
+			return slices.ContainsFunc(list, func(w any) bool { return value.Equal(v, w) })
+		}
+		out := []any{}
+		for _, v := range slices.Concat(listA, listB) {
+			if !has(out, v) && (!has(listOf(want), v) || has(listA, v) && has(listB, v)) {
+				out = append(out, v)
+			}
+		}
+		return out
+	case a != nil:
+		return a
+	}
+	return b
 }
 
 func listOf(v any) []any {

@@ -108,9 +108,11 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 		}
 		return err
 	}
-	if err := u.elsewhere(ctx, op.LogicalID, row); err != nil {
+	rest, err := u.cede(ctx, op.LogicalID, row)
+	if err != nil {
 		return u.letElsewhere(op, row, err)
 	}
+	row = rest
 	policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
 	if policy == "Retain" || slices.Contains(u.orphan, op.LogicalID) {
 		if policy == "Retain" {

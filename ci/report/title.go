@@ -62,22 +62,10 @@ func title(run *result.Run, name func(string) string) string {
 		if refused(run) {
 			return command + " of " + subject + " was refused, and nothing was done"
 		}
-		n := 0
-		for _, s := range run.Stacks {
-			for _, u := range s.Unaddressed {
-				if u.LogicalID != "" {
-					n++
-				}
-			}
-		}
-		left := "something" // not a resource
-		if n > 0 {
-			left = amount.Of(n, "resource")
-		}
 		if run.Command == "destroy" {
-			subject = whereChanged(run, subject, name) // others were refused, or had no record
+			subject = whereDestroyed(run, subject, name)
 		}
-		return fmt.Sprintf("%s %s, with %s left to take care of", did, subject, left)
+		return did + " " + subject + withLeft(run)
 	}
 	if planned(run) {
 		return wouldChange(run, whereChanged(run, subject, name))
@@ -91,6 +79,40 @@ func title(run *result.Run, name func(string) string) string {
 		return capital(subject) + ": no changes"
 	}
 	return did + " " + subject
+}
+
+// withLeft says how much a run has left for somebody to do.
+func withLeft(run *result.Run) string {
+	n := 0
+	for _, s := range run.Stacks {
+		for _, u := range s.Unaddressed {
+			if u.LogicalID != "" {
+				n++
+			}
+		}
+	}
+	left := "something" // not a resource
+	if n > 0 {
+		left = amount.Of(n, "resource")
+	}
+	return ", with " + left + " left to take care of"
+}
+
+// whereDestroyed is the subject of a destroy that left something. Other stacks than those
+// that changed were refused, or had no record.
+func whereDestroyed(run *result.Run, all string, name func(string) string) string {
+	whole, part := 0, 0
+	for _, s := range run.Stacks {
+		if s.Changed && s.Outcome == result.Partial {
+			part++
+		} else if s.Changed {
+			whole++
+		}
+	}
+	if whole == 0 || part == 0 {
+		return whereChanged(run, all, name)
+	}
+	return fmt.Sprintf("%d of %s, and %d more in part", whole, all, part)
 }
 
 // whereChanged is the subject of a plan: of several stacks, those that change.
@@ -212,6 +234,8 @@ func rolledBack(run *result.Run) string {
 		return fmt.Sprintf("; the rollback of %s is incomplete", amount.Of(incomplete, "stack"))
 	case n == 0:
 		return ""
+	case n == len(run.Stacks) && slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return len(s.Unaddressed) > 0 }):
+		return " and was rolled back" + withLeft(run)
 	case n == len(run.Stacks):
 		return " and was rolled back"
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
@@ -87,7 +88,7 @@ func (d *deployment) doubtOf(ctx context.Context, logicalID string, row *state.R
 	driver := d.router.Driver(row.ResourceType)
 	if driver.Resource().Lookup == nil {
 		for _, property := range driver.Resource().Leads {
-			if owns, err := d.ownsPlace(ctx, row.Properties.String(property)); owns || err != nil {
+			if owns, err := d.ownsPlace(ctx, row, row.Properties.String(property)); owns || err != nil {
 				return "", err
 			}
 		}
@@ -193,7 +194,7 @@ func (d *deployment) doubtOfPart(ctx context.Context, row *state.Resource, prope
 		}
 		for _, v := range on {
 			text, _ := v.(string)
-			owns, err := d.ownsPlace(ctx, text)
+			owns, err := d.ownsPlace(ctx, row, text)
 			if err != nil {
 				return "", err
 			}
@@ -209,14 +210,16 @@ func (d *deployment) doubtOfPart(ctx context.Context, row *state.Resource, prope
 	return "nothing proves that this stack made it: such a create overwrites what is there", nil
 }
 
-// ownsPlace tells whether a stack of the family has a resource of its own of that id, ARN or name.
-func (d *deployment) ownsPlace(ctx context.Context, place string) (bool, error) {
+// ownsPlace tells whether a stack of the family has a resource of its own of that id, ARN or name,
+// by which a row names it.
+func (d *deployment) ownsPlace(ctx context.Context, part *state.Resource, place string) (bool, error) {
 	if place == "" {
 		return false, nil
 	}
 	placeIn := func(r *state.Record) (string, *state.Resource) {
 		for id, row := range r.Resources {
-			if d.isPlace(row) && isNameOf(place, row) {
+			// A bare name may as well be that of a resource of another type.
+			if d.isPlace(row) && isNameOf(place, row) && (d.goesWith(part.ResourceType) == nil || strings.Contains(place, ":") || d.isOn(part, row)) {
 				return id, row
 			}
 		}
@@ -238,7 +241,7 @@ func (d *deployment) ownsPlace(ctx context.Context, place string) (bool, error) 
 	}
 	family, err := d.family(ctx)
 	for _, r := range family {
-		if id, row := placeIn(r.record); row != nil {
+		if id, row := placeIn(r.record); row != nil && (r.live == nil || r.live.disputed(id, row) == nil) {
 			at, err := d.onlooker(ctx, r)
 			if err != nil {
 				return false, err

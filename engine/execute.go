@@ -380,14 +380,17 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	req := d.request(c.LogicalID, c.Type)
 	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
 	req.Properties, req.Masked = resolved.Clear.(*value.Object), resolved.Masked
-	on, _, err := d.stillOn(ctx, c.LogicalID, row)
+	req.Previous = d.previously(row, resolved, c.Properties)
+	d.name(req)
+	d.unsure(req, c.LogicalID)
+	before := row.Clone()
+	before.Properties = req.Previous
+	on, _, err := d.stillOn(ctx, c.LogicalID, before)
 	if err != nil {
 		return d.fail(c, row.PhysicalID, err)
 	}
-	req.Previous = d.previously(on, resolved, c.Properties)
-	d.name(req)
+	req.Previous = on.Properties
 
-	d.unsure(req, c.LogicalID)
 	open := state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Dependencies: d.recorded[c.LogicalID],
 		Properties: d.withDoubts(c.LogicalID, row, resolved.Stored.(*value.Object)), ProvisionedBy: decision.Route.ProvisionedBy}
 	open.DeletionPolicy, open.UpdateReplacePolicy = d.policies(c.LogicalID)

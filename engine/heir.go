@@ -130,9 +130,9 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 func (d *deployment) handOver(ctx context.Context, rows map[string]*state.Resource, heirs map[string]string) {
 	for id, heir := range heirs {
 		d.mu.Lock()
-		written := d.wrote(heir)
+		made := d.hasMade(heir)
 		d.mu.Unlock()
-		if !written && d.spared == nil { // the row that goes may be of a run that was killed, and is taken back
+		if !made && d.mayHaveOverwritten(ctx, id, rows[id]) { // by a run that was killed, and noted nothing
 			if err := d.sendAgain(ctx, id, rows[id], claim{stack: d.t.Name, logicalID: heir, row: d.world.row(heir)}); err != nil {
 				d.unaddressed(id, rows[id].ResourceType, rows[id].PhysicalID, err.Error(), againLater)
 				continue

@@ -2,14 +2,11 @@ package engine
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/engine/provider"
-	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -17,7 +14,7 @@ import (
 
 // A resource that has moved has rows in two stacks, and is not deleted for the one that
 // goes. That may be the newer one, when the move is taken back: what its create wrote
-// over is then sent again.
+// over is then sent again (overwritten.go).
 
 // An ElsewhereError says that a resource is not deleted because another stack
 // has it by now.
@@ -46,9 +43,9 @@ func (d *deployment) movable(logicalID string, row *state.Resource) bool {
 
 // A claim is a row of a stack.
 type claim struct {
-	stack, logicalID string
-	row              *state.Resource
-	written          bool // by this run
+	stack, region, logicalID string
+	row                      *state.Resource
+	made                     bool // by this run
 }
 
 // claims are the rows of other stacks that have a row's resource, or a share of it, by what
@@ -77,17 +74,17 @@ func (d *deployment) claims(ctx context.Context, logicalID string, row *state.Re
 	}
 	for _, s := range all {
 		if s.Record != nil && fresh(s.Ref) {
-			found = append(found, claimsIn(s.Stack, s.Record, row)...)
+			found = append(found, claimsIn(s.Ref, s.Record, row)...)
 		}
 	}
 	return found, nil
 }
 
-func claimsIn(stack string, r *state.Record, row *state.Resource) (found []claim) {
+func claimsIn(of state.Ref, r *state.Record, row *state.Resource) (found []claim) {
 	_, spreads := spread[row.ResourceType]
 	for _, id := range r.LogicalIDs() {
 		if other := r.Row(id); spreads && shares(row, other) || !spreads && sameThing(row, other) {
-			found = append(found, claim{stack: stack, logicalID: id, row: other})
+			found = append(found, claim{stack: of.Stack, region: of.Region, logicalID: id, row: other})
 		}
 	}
 	return found
@@ -100,16 +97,19 @@ func (m member) claimsOn(row *state.Resource) []claim {
 	defer w.mu.Unlock()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	found := slices.DeleteFunc(claimsIn(m.t.Name, w.record, row), func(c claim) bool { return m.moved[c.logicalID] != nil })
+	found := slices.DeleteFunc(claimsIn(m.ref(), w.record, row), func(c claim) bool {
+		_, going := m.ceding.Load(c.row)
+		return going || m.moved[c.logicalID] != nil
+	})
 	for i, c := range found {
-		found[i].written = m.wrote(c.logicalID)
+		found[i].made = m.hasMade(c.logicalID)
 	}
 	return found
 }
 
-// wrote tells whether this run has sent a resource its properties. d.mu is held.
-func (d *deployment) wrote(logicalID string) bool {
-	return slices.ContainsFunc(d.completed, func(op *state.Operation) bool { return op.LogicalID == logicalID })
+// hasMade tells whether this run has sent a resource all of its properties. d.mu is held.
+func (d *deployment) hasMade(logicalID string) bool {
+	return slices.ContainsFunc(d.completed, func(op *state.Operation) bool { return op.LogicalID == logicalID && op.ChangeType == state.OpCreate })
 }
 
 // unclaimed is a row without what others have of it, nil when nothing is left.
@@ -133,57 +133,19 @@ func (d *deployment) isElsewhere(ctx context.Context, logicalID string, row *sta
 // cede leaves to other stacks what they have of a row that goes, and returns the rest. The
 // error is an *ElsewhereError when there is none.
 func (d *deployment) cede(ctx context.Context, logicalID string, row *state.Resource) (*state.Resource, error) {
+	recorded := d.world.row(logicalID)
+	if _, spreads := spread[row.ResourceType]; spreads && recorded.Is(row) {
+		d.ceding.Store(recorded, true) // first, or two that go at once leave their share to each other
+	}
 	claims, err := d.claims(ctx, logicalID, row)
-	if err != nil {
-		return nil, err
-	}
-	top := d.top()
-	for _, c := range claims {
-		// Outside the family only a rollback knows which of the two was written last.
-		related := strings.HasPrefix(c.stack+"~", top.t.Name+"~")
-		if d.unmaking || related && !c.written && top.spared == nil {
-			if err := d.sendAgain(ctx, logicalID, row, c); err != nil {
-				return nil, err
-			}
-		}
-	}
-	if rest := unclaimed(row, claims); rest != nil {
-		return rest, nil
-	}
-	return nil, &ElsewhereError{row.PhysicalID, claims[0].stack, claims[0].logicalID}
-}
-
-// sendAgain sends a resource the properties of the row that keeps it, where those of one that
-// goes are others: AWS may have these. What no later run could send either is named.
-func (d *deployment) sendAgain(ctx context.Context, logicalID string, going *state.Resource, c claim) error {
-	written := going.Properties.Clone()
-	for _, on := range spread[going.ResourceType].on {
-		if written.Delete(on); c.row.Properties.Has(on) {
-			written.Set(on, c.row.Properties.Value(on))
-		}
-	}
-	if value.Equal(written, c.row.Properties) || d.router.Driver(going.ResourceType) == nil {
-		return nil
-	}
-	req, decision, err := d.recordedRequest(ctx, logicalID, c.row, c.row.Properties.Keys())
 	if err == nil {
-		req.PhysicalID, req.Previous, req.Unsure = c.row.PhysicalID, written, true
-		d.name(req)
-		ev := Event{Action: plan.Update, LogicalID: logicalID, Type: going.ResourceType, PhysicalID: c.row.PhysicalID, Rollback: d.unmaking}
-		err = d.operation(ctx, ev, d.limit(going.ResourceType), func(ctx context.Context) (string, error) {
-			_, err := d.provider(decision, retry.ForCreate(retry.Classifier{})).Update(ctx, req)
-			return c.row.PhysicalID, err
-		})
+		if rest := unclaimed(row, claims); rest != nil {
+			return rest, nil
+		}
+		err = &ElsewhereError{row.PhysicalID, claims[0].stack, claims[0].logicalID}
 	}
-	if err == nil || errors.Is(err, provider.ErrNotFound) {
-		return nil
-	}
-	err = fmt.Errorf("it may have written over %s of stack %s, which was not put back: %w", c.logicalID, c.stack, err)
-	if !errors.Is(err, errNoEcho) && !is[*provider.UnsupportedUpdateError](err) {
-		return err
-	}
-	d.unaddressed(logicalID, going.ResourceType, c.row.PhysicalID, err.Error(), "drift of that stack tells what differs; change it in the app and deploy, or put it right by hand")
-	return nil
+	d.ceding.Delete(recorded)
+	return nil, err
 }
 
 // recordedElsewhere are the records of all stacks, read once a deployment.

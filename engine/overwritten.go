@@ -3,8 +3,14 @@ package engine
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -60,4 +66,109 @@ func (u *undoing) giveBack(ctx context.Context, by *state.Resource, logicalID st
 	u.forgetHalf(logicalID)
 	u.finish(logicalID, state.OpUpdate)
 	return nil
+}
+
+// mayHaveOverwritten tells whether a row that goes is of a create that is answered with what
+// is there, and with which no deploy has succeeded: it is then newer than another row of its resource.
+func (d *deployment) mayHaveOverwritten(ctx context.Context, logicalID string, row *state.Resource) bool {
+	if !d.onTrial(row) || row.DeleteSent != 0 || d.top().spared != nil {
+		return false
+	}
+	_, tried := d.sentCreate(ctx, logicalID, row)
+	return tried || d.unmaking
+}
+
+// giveBackElsewhere is giveBack for the rows of other stacks.
+func (d *deployment) giveBackElsewhere(ctx context.Context, logicalID string, row *state.Resource) error {
+	if !d.unmaking && len(d.nestedRows()) == 0 || !d.mayHaveOverwritten(ctx, logicalID, row) {
+		return nil
+	}
+	claims, err := d.claims(ctx, logicalID, row)
+	if err != nil {
+		return err
+	}
+	if made := slices.DeleteFunc(slices.Clone(claims), func(c claim) bool { return !c.made }); len(made) > 0 && !d.unmaking {
+		if row = unclaimed(row, made); row == nil {
+			return nil // they came later yet
+		}
+	}
+	for _, c := range claims {
+		if !strings.HasPrefix(c.stack+"~", d.top().t.Name+"~") {
+			if !d.unmaking { // it may have been deployed since
+				continue
+			}
+			if c.row, err = d.settledRow(ctx, c); err != nil {
+				d.tellOverwritten(logicalID, c, row, err)
+				continue
+			}
+		}
+		if err := d.sendAgain(ctx, logicalID, row, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// settledRow is what the record of a stack says now, at which nobody is at work; nil for nothing.
+func (d *deployment) settledRow(ctx context.Context, c claim) (*state.Resource, error) {
+	place := d.store.Stack(c.stack, c.region)
+	if held, err := place.Peek(ctx); err != nil {
+		return nil, err
+	} else if held != nil && !held.Expired(now()) {
+		return nil, place.Held(*held)
+	}
+	record, _, err := place.Read(ctx)
+	if record == nil || !record.Row(c.logicalID).Is(c.row) {
+		return nil, err
+	}
+	return record.Row(c.logicalID), err
+}
+
+// sendAgain sends a resource the properties of the row that keeps it, in the place of those of
+// one that goes. What no later run could send either is named.
+func (d *deployment) sendAgain(ctx context.Context, logicalID string, going *state.Resource, c claim) error {
+	going, left, err := d.stillOn(ctx, logicalID, going)
+	if !left || c.row == nil {
+		return err
+	}
+	written, kept := going.Properties.Clone(), c.row.Clone()
+	kept.Properties = kept.Properties.Clone()
+	kind, spreads := spread[going.ResourceType]
+	for _, on := range kind.on { // only where both are
+		var both any
+		if list := slices.DeleteFunc(slices.Clone(written.List(on)), func(target any) bool { return !sharesOn(going, c.row, on, target) }); len(list) > 0 {
+			both = list
+		}
+		setOrDelete(written, on, both)
+		setOrDelete(kept.Properties, on, both)
+	}
+	if value.Equal(written, kept.Properties) || spreads && !shares(going, c.row) {
+		return nil
+	}
+	req, decision, err := d.recordedRequest(ctx, logicalID, kept, kept.Properties.Keys())
+	if err == nil {
+		req.PhysicalID, req.Previous, req.Unsure = kept.PhysicalID, written, true
+		d.name(req)
+		ev := Event{Action: plan.Update, LogicalID: logicalID, Type: kept.ResourceType, PhysicalID: kept.PhysicalID, Rollback: d.unmaking}
+		err = d.operation(ctx, ev, d.limit(kept.ResourceType), func(ctx context.Context) (string, error) {
+			_, err := d.provider(decision, retry.ForCreate(retry.Classifier{})).Update(ctx, req)
+			return kept.PhysicalID, err
+		})
+	}
+	switch {
+	case err == nil || errors.Is(err, provider.ErrNotFound):
+	case errors.Is(err, errNoEcho) || is[*provider.UnsupportedUpdateError](err):
+		d.tellOverwritten(logicalID, c, going, err)
+	default:
+		return &keptError{"remove what stands in the way; or " + d.leaving(logicalID), overwrote(c, err)}
+	}
+	return nil
+}
+
+func overwrote(c claim, err error) error {
+	return fmt.Errorf("it may have written over %s of stack %s, which was not put back: %w", c.logicalID, c.stack, err)
+}
+
+func (d *deployment) tellOverwritten(logicalID string, c claim, row *state.Resource, err error) {
+	d.unaddressed(logicalID, row.ResourceType, row.PhysicalID, overwrote(c, err).Error(), "drift of that stack tells what differs, and with revert puts right what it can")
 }

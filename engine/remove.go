@@ -47,13 +47,16 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 			if old == nil && d.disputed(id, row) != nil {
 				return nil // it was named when that was found
 			}
+			c := &plan.Change{LogicalID: id, Type: row.ResourceType, Action: plan.Delete}
+			if old == nil {
+				if err := d.giveBackElsewhere(ctx, id, row); err != nil && d.retiring {
+					return d.ending(err)
+				} else if err != nil {
+					return d.fail(c, row.PhysicalID, err)
+				}
+			}
 			policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
 			if old == nil && plan.Keeps(policy) && !(d.unmaking && policy == "RetainExceptOnCreate") {
-				if len(d.nestedRows()) > 0 && d.top().spared == nil {
-					if _, err := d.cede(ctx, id, row); err != nil && !is[*ElsewhereError](err) {
-						return d.ending(err)
-					}
-				}
 				d.retained(id, row)
 				d.change(func(r *state.Record) {
 					if d.spared != nil {
@@ -64,7 +67,6 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 				})
 				return nil
 			}
-			c := &plan.Change{LogicalID: id, Type: row.ResourceType, Action: plan.Delete}
 			if create, tried := d.sentCreate(ctx, id, row); tried && old == nil && !slices.Contains(d.found, id) { // no deploy with it has succeeded
 				doubt, err := d.tried(ctx, id, row, create)
 				if err != nil {

@@ -107,7 +107,7 @@ func (d *deployment) withDoubts(logicalID string, row *state.Resource, sending *
 	}
 	both := sending.Clone()
 	for _, name := range d.planned.doubtful[logicalID] {
-		setOrDelete(both, name, either(sending.Value(name), op.Properties.Value(name), row.Properties.Value(name)))
+		setOrDelete(both, name, either(op.Properties.Value(name), sending.Value(name), row.Properties.Value(name)))
 	}
 	return both
 }
@@ -147,10 +147,10 @@ func either(a, b, want any) any {
 			}
 		}
 		return out
-	case a != nil:
-		return a
+	case b != nil: // what is recorded a provider may know by the id
+		return b
 	}
-	return b
+	return a
 }
 
 func listOf(v any) []any {

@@ -108,6 +108,9 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 		}
 		return err
 	}
+	if err := u.giveBackElsewhere(ctx, op.LogicalID, row); err != nil {
+		return err
+	}
 	rest, err := u.cede(ctx, op.LogicalID, row)
 	if err != nil {
 		return u.letElsewhere(op, row, err)

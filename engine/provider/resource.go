@@ -97,6 +97,9 @@ type Resource struct {
 	// Strips names the properties that Delete takes off, with what is put on the resource,
 	// before the call that deletes it, and that an Update from none puts again.
 	Strips []string
+	// ReadFirst names the properties of which AWS refuses a change that is made already, or makes it
+	// twice. Before an update that is not sure of them they are read.
+	ReadFirst []string
 	// Leads names the properties of a type with PutOn that say what it leads to: leading
 	// to what the stack made itself, it cannot have been there before either.
 	Leads []string

@@ -73,7 +73,7 @@ func (s Satellite) wanted(r *Request) bool {
 func (s Satellite) apply(ctx context.Context, r *Request) error {
 	names := strings.Join(s.Properties, ", ")
 	if s.Reset != nil && !s.wanted(r) {
-		if err := s.Reset(ctx, r); err != nil {
+		if err := Removed(r, s.Reset(ctx, r)); err != nil {
 			return fmt.Errorf("reset %s of %s (%s): %w", names, r.LogicalID, r.Type, err)
 		}
 		return nil
@@ -100,7 +100,7 @@ func Members(property string, key func(element any) string, add, remove Member) 
 			// First remove: a key may be all that two elements may not share.
 			for k, e := range old.All() {
 				if !wanted.Has(k) {
-					if err := remove(ctx, r, e); err != nil {
+					if err := Removed(r, remove(ctx, r, e)); err != nil {
 						return err
 					}
 				}
@@ -109,7 +109,7 @@ func Members(property string, key func(element any) string, add, remove Member) 
 				if was, ok := old.Get(k); ok && value.Equal(was, e) {
 					continue
 				}
-				if err := add(ctx, r, e); err != nil {
+				if err := add(ctx, r, e); err != nil && !isSo(r, err, "AlreadyExists") {
 					return err
 				}
 			}

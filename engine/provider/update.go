@@ -9,7 +9,7 @@ import (
 
 // Update brings the resource from r.Previous to r.Properties.
 func (d *Driver) Update(ctx context.Context, r *Request) (Updated, error) {
-	r = d.prepare(r)
+	r = d.prepare(d.sure(ctx, r))
 	if r.PhysicalID == "" {
 		return Updated{}, fmt.Errorf("update %s (%s): no physical id is recorded", r.LogicalID, r.Type)
 	}

@@ -35,10 +35,11 @@ func usagePlan() provider.Resource {
 		return restClient(r.Session).GetUsagePlan(ctx, &apigateway.GetUsagePlanInput{UsagePlanId: &r.PhysicalID})
 	}
 	return provider.Resource{
-		Type:   "AWS::ApiGateway::UsagePlan",
-		Inputs: []provider.Input{createUsagePlanInput},
-		Tags:   restTags(func(r *provider.Request) string { return "/usageplans/" + r.PhysicalID }),
-		Create: createBy(restOnce, (*apigateway.Client).CreateUsagePlan, createUsagePlanInput, func(o *apigateway.CreateUsagePlanOutput) *string { return o.Id }),
+		Type:      "AWS::ApiGateway::UsagePlan",
+		ReadFirst: []string{"ApiStages"},
+		Inputs:    []provider.Input{createUsagePlanInput},
+		Tags:      restTags(func(r *provider.Request) string { return "/usageplans/" + r.PhysicalID }),
+		Create:    createBy(restOnce, (*apigateway.Client).CreateUsagePlan, createUsagePlanInput, func(o *apigateway.CreateUsagePlanOutput) *string { return o.Id }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			return provider.Updated{}, patchUsagePlan(ctx, r, usagePlanPatch(r, d))
 		},

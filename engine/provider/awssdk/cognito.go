@@ -3,6 +3,7 @@ package awssdk
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -169,15 +170,16 @@ func addAttributes(ctx context.Context, r *provider.Request) error {
 			added = append(added, a)
 		}
 	}
-	if len(before) > 0 {
-		return &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"Schema"}}
-	}
-	if added != nil && !r.Previous.Has("Schema") { // a pool that was found again has those of its create
+	if r.Unsure || added != nil && !r.Previous.Has("Schema") { // a pool that was found again has those of its create
 		pool, err := describePool(ctx, r, r.PhysicalID)
 		if err != nil {
 			return err
 		}
 		added = slices.DeleteFunc(added, func(a any) bool { return hasAttribute(pool, a) })
+		maps.DeleteFunc(before, func(_ string, a any) bool { return !hasAttribute(pool, a) })
+	}
+	if len(before) > 0 {
+		return &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"Schema"}}
 	}
 	if len(added) == 0 {
 		return nil

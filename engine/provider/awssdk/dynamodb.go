@@ -168,6 +168,7 @@ func table(typ string) provider.Resource {
 			From: provider.WaitNone, What: "the table to be gone", First: 500 * time.Millisecond, Cap: 5 * time.Second,
 			Read: tableActive.Read,
 		},
+		ReadFirst: []string{"BillingMode", "ProvisionedThroughput", "SSESpecification", "TimeToLiveSpecification", "KinesisStreamSpecification"},
 		Known: func(r *provider.Request) *value.Object {
 			name := r.PhysicalID
 			if name == "" {

@@ -22,14 +22,17 @@ func updateTable(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 	if err != nil {
 		return provider.Updated{}, err
 	}
-	if r.Unsure && d.Changed("GlobalSecondaryIndexes") {
+	var out provider.Updated
+	if r.Unsure && d.Changed("GlobalSecondaryIndexes", "StreamSpecification") {
 		now, err := dynamoClient(r.Session).DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: &r.PhysicalID})
 		if err != nil {
 			return provider.Updated{}, err
 		}
 		steps = slices.DeleteFunc(steps, func(in *dynamodb.UpdateTableInput) bool { return indexIsSo(now.Table, in) })
+		if d.Changed("StreamSpecification") {
+			steps, out.Attributes = streamSteps(r, now.Table, steps), streamARN(now.Table)
+		}
 	}
-	var out provider.Updated
 	for i, in := range steps {
 		if i > 0 {
 			if err := tableActive.Wait(ctx, r); err != nil {
@@ -56,6 +59,7 @@ func updateTable(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 		_, err = dynamoClient(r.Session).PutResourcePolicy(ctx, &dynamodb.PutResourcePolicyInput{ResourceArn: table, Policy: &policy})
 	} else {
 		_, err = dynamoClient(r.Session).DeleteResourcePolicy(ctx, &dynamodb.DeleteResourcePolicyInput{ResourceArn: table})
+		err = provider.Removed(r, err)
 	}
 	return out, err
 }
@@ -71,6 +75,22 @@ func indexIsSo(t *types.TableDescription, step *dynamodb.UpdateTableInput) bool 
 	return slices.ContainsFunc(step.GlobalSecondaryIndexUpdates, func(u types.GlobalSecondaryIndexUpdate) bool {
 		return u.Create != nil && has(u.Create.IndexName) || u.Delete != nil && !has(u.Delete.IndexName)
 	})
+}
+
+// streamSteps are steps in which those of the stream go by the one that the table has.
+func streamSteps(r *provider.Request, t *types.TableDescription, steps []*dynamodb.UpdateTableInput) []*dynamodb.UpdateTableInput {
+	var has types.StreamViewType
+	if s := t.StreamSpecification; s != nil && aws.ToBool(s.StreamEnabled) {
+		has = s.StreamViewType
+	}
+	so := string(has) == text(r.Properties.Object("StreamSpecification"), "StreamViewType")
+	steps = slices.DeleteFunc(steps, func(in *dynamodb.UpdateTableInput) bool {
+		return in.StreamSpecification != nil && (so || !aws.ToBool(in.StreamSpecification.StreamEnabled))
+	})
+	if so || has == "" {
+		return steps
+	}
+	return slices.Insert(steps, 0, &dynamodb.UpdateTableInput{TableName: &r.PhysicalID, StreamSpecification: &types.StreamSpecification{StreamEnabled: aws.Bool(false)}})
 }
 
 // tableSteps plans the calls of an update.

@@ -63,10 +63,11 @@ func modifyEndpoint(r *provider.Request, in *ec2.ModifyVpcEndpointInput) error {
 // or more, and their interfaces keep subnets and groups until they are gone.
 func vpcEndpoint() provider.Resource {
 	return provider.Resource{
-		Type:    "AWS::EC2::VPCEndpoint",
-		Inputs:  []provider.Input{createEndpointInput},
-		Updates: []provider.Input{modifyEndpointInput, endpointLists},
-		Tags:    taggable(physicalID),
+		Type:      "AWS::EC2::VPCEndpoint",
+		ReadFirst: []string{"RouteTableIds", "SecurityGroupIds", "SubnetIds"},
+		Inputs:    []provider.Input{createEndpointInput},
+		Updates:   []provider.Input{modifyEndpointInput, endpointLists},
+		Tags:      taggable(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateVpcEndpoint, createEndpointInput)
 			if err != nil {

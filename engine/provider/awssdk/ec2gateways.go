@@ -204,11 +204,12 @@ func natGateway() provider.Resource {
 		return string(g.State), aws.ToString(g.FailureMessage), nil
 	}
 	return provider.Resource{
-		Type:    "AWS::EC2::NatGateway",
-		Inputs:  []provider.Input{createNATInput},
-		Updates: []provider.Input{natAddresses},
-		Handled: []string{"MaxDrainDurationSeconds"}, // used when addresses are taken away
-		Tags:    taggable(physicalID),
+		Type:      "AWS::EC2::NatGateway",
+		ReadFirst: []string{"SecondaryAllocationIds", "SecondaryPrivateIpAddresses"},
+		Inputs:    []provider.Input{createNATInput},
+		Updates:   []provider.Input{natAddresses},
+		Handled:   []string{"MaxDrainDurationSeconds"}, // used when addresses are taken away
+		Tags:      taggable(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateNatGateway, createNATInput)
 			if err != nil {

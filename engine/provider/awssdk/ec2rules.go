@@ -238,6 +238,9 @@ func (d direction) change(ctx context.Context, r *provider.Request, group string
 			removed = append(removed, was.Object(key))
 		}
 	}
+	if r.Unsure {
+		added = append(added, retold...)
+	}
 	if err := d.allow(ctx, r, group, added); err != nil {
 		return err
 	}

@@ -98,10 +98,11 @@ var (
 // A rule is known by its ARN.
 func listenerRule() provider.Resource {
 	return provider.Resource{
-		Type:    "AWS::ElasticLoadBalancingV2::ListenerRule",
-		Inputs:  []provider.Input{createRuleInput},
-		Updates: []provider.Input{modifyRuleInput, rulePriorityInput},
-		Tags:    elbTags(),
+		Type:      "AWS::ElasticLoadBalancingV2::ListenerRule",
+		ReadFirst: []string{"Priority"},
+		Inputs:    []provider.Input{createRuleInput},
+		Updates:   []provider.Input{modifyRuleInput, rulePriorityInput},
+		Tags:      elbTags(),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, elbOnce, (*elbv2.Client).CreateRule, createRuleInput)
 			if err != nil {

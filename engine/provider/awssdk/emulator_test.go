@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -122,6 +123,40 @@ func object(t *testing.T, text string) *value.Object {
 	return o
 }
 
+// notAgain says of a type, or of a property of it, why an update is not sent a second time.
+var notAgain = map[string]string{
+	"AWS::EC2::LaunchTemplate":                         "it makes one more version, which the steps count",
+	"AWS::IAM::ManagedPolicy PolicyDocument":           "it makes one more version, which the steps count",
+	"AWS::ApiGateway::Method MethodResponses":          "the emulator crashes where AWS says that there is none",
+	"AWS::ApiGatewayV2::Route RequestParameters":       "the emulator crashes where AWS says that there is none",
+	"AWS::ElasticLoadBalancingV2::TargetGroup Targets": "the emulator refuses to deregister what is not registered, which AWS takes",
+	"AWS::DynamoDB::Table Tags":                        "the emulator keeps a tag twice",
+	"AWS::DynamoDB::GlobalTable Replicas":              "the emulator keeps a tag twice",
+	"AWS::RDS::DBInstance EnableCloudwatchLogsExports": "the emulator keeps an export twice",
+	"AWS::ApiGateway::UsagePlan ApiStages":             "the emulator does not keep all of a stage",
+	"AWS::RDS::DBSubnetGroup":                          "the emulator crashes at the second change",
+	"AWS::DocDB::DBSubnetGroup":                        "the emulator crashes at the second change",
+	"AWS::Neptune::DBSubnetGroup":                      "the emulator crashes at the second change",
+	"AWS::CloudTrail::Trail InsightSelectors":          "the emulator keeps a selector twice",
+}
+
+// again sends an update that had its effect once more, as the run does that follows one which
+// never had the answer (P-21).
+func again(ctx context.Context, t *testing.T, sent *provider.Request) {
+	t.Helper()
+	changed := provider.Compare(sent.Previous, sent.Properties)
+	for what := range notAgain {
+		if typ, property, _ := strings.Cut(what, " "); typ == sent.Type && (property == "" || changed.Changed(property)) {
+			return
+		}
+	}
+	r := *sent
+	r.Unsure = true
+	if _, err := provider.Drive(describe(t, r.Type), cloudcontrol.New(cloudcontrol.Options{})).Update(ctx, &r); err != nil {
+		t.Errorf("an update of %s, sent again: %v\nfrom %s\nto   %s", r.Type, err, value.JSON(r.Previous), value.JSON(r.Properties))
+	}
+}
+
 func (l life) run(t *testing.T, s *provider.Session) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // on a machine with much else to do
@@ -170,6 +205,7 @@ func (l life) run(t *testing.T, s *provider.Session) {
 			if err != nil {
 				t.Fatalf("%s: update: %v", st.name, err)
 			}
+			again(ctx, t, r)
 			if updated.Attributes != nil {
 				attributes = updated.Attributes
 			}

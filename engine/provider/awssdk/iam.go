@@ -142,7 +142,15 @@ func inlinePolicy() provider.Resource {
 		// A new name is a new policy; the old one goes when the engine deletes what
 		// was replaced.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			return provider.Updated{PhysicalID: text(r.Properties, "PolicyName")}, put(ctx, r)
+			name := text(r.Properties, "PolicyName")
+			if sent := text(r.Previous, "PolicyName"); r.Unsure && sent != "" && sent != name && sent != r.PhysicalID { // no row names that one
+				half := *r
+				half.PhysicalID = sent
+				if err := remove(ctx, &half, r.Previous); err != nil {
+					return provider.Updated{}, err
+				}
+			}
+			return provider.Updated{PhysicalID: name}, put(ctx, r)
 		},
 		Adopt:  adoptedBy(func(r *provider.Request) string { return text(r.Properties, "PolicyName") }),
 		Delete: func(ctx context.Context, r *provider.Request) error { return remove(ctx, r, r.Properties) },

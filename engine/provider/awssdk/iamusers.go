@@ -121,14 +121,16 @@ func putLoginProfile(ctx context.Context, r *provider.Request) error {
 		return errors.New("LoginProfile.Password is missing")
 	}
 	reset := text(profile, "PasswordResetRequired") == "true"
-	if r.Previous.Has("LoginProfile") {
-		_, err := c.UpdateLoginProfile(ctx, &iam.UpdateLoginProfileInput{
-			UserName: &r.PhysicalID, Password: &password, PasswordResetRequired: &reset,
+	if !r.Previous.Has("LoginProfile") || r.Unsure {
+		_, err := c.CreateLoginProfile(ctx, &iam.CreateLoginProfileInput{
+			UserName: &r.PhysicalID, Password: &password, PasswordResetRequired: reset,
 		})
-		return err
+		if !r.Unsure || !provider.HasCode(err, "EntityAlreadyExists") {
+			return err
+		}
 	}
-	_, err := c.CreateLoginProfile(ctx, &iam.CreateLoginProfileInput{
-		UserName: &r.PhysicalID, Password: &password, PasswordResetRequired: reset,
+	_, err := c.UpdateLoginProfile(ctx, &iam.UpdateLoginProfileInput{
+		UserName: &r.PhysicalID, Password: &password, PasswordResetRequired: &reset,
 	})
 	return err
 }

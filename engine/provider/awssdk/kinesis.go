@@ -79,10 +79,11 @@ func streamPart(property string, in provider.Input, put func(context.Context, *p
 func stream() provider.Resource {
 	streamARN := func(r *provider.Request, name string) string { return arn(r, "kinesis", "stream/"+name) }
 	return provider.Resource{
-		Type:    "AWS::Kinesis::Stream",
-		Name:    "Name",
-		Inputs:  []provider.Input{createStreamInput},
-		Updates: []provider.Input{shardCountInput, streamModeInput, recordSizeInput, throughputInput},
+		Type:      "AWS::Kinesis::Stream",
+		ReadFirst: []string{"RetentionPeriodHours", "StreamEncryption"},
+		Name:      "Name",
+		Inputs:    []provider.Input{createStreamInput},
+		Updates:   []provider.Input{shardCountInput, streamModeInput, recordSizeInput, throughputInput},
 		Satellites: []provider.Satellite{
 			streamPart("RetentionPeriodHours", nil, putRetention),
 			streamPart("StreamEncryption", startEncryption, putStreamEncryption),

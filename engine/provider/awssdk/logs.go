@@ -196,7 +196,7 @@ func putLogGroupPolicy(ctx context.Context, r *provider.Request) error {
 		return err
 	}
 	_, err := c.DeleteResourcePolicy(ctx, &logs.DeleteResourcePolicyInput{ResourceArn: &group})
-	return err
+	return provider.Removed(r, err)
 }
 
 func lookupLogGroup(ctx context.Context, r *provider.Request) (*provider.Holder, error) {

@@ -51,9 +51,10 @@ var (
 // ever have, tells whose create made it.
 func hostedZone() provider.Resource {
 	return provider.Resource{
-		Type:    "AWS::Route53::HostedZone",
-		Inputs:  []provider.Input{createZoneInput},
-		Updates: []provider.Input{zoneComment},
+		Type:      "AWS::Route53::HostedZone",
+		ReadFirst: []string{"VPCs"},
+		Inputs:    []provider.Input{createZoneInput},
+		Updates:   []provider.Input{zoneComment},
 		Satellites: []provider.Satellite{
 			{Properties: []string{"VPCs"}, Put: putZoneVPCs},
 			{

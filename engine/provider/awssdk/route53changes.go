@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -28,6 +29,7 @@ type zoneChanges struct {
 }
 
 type recordChange struct {
+	ctx     context.Context
 	changes []types.Change
 	done    chan error
 }
@@ -49,7 +51,7 @@ func newRecordChanges(cfg aws.Config, _ ...func(*struct{})) *recordChanges {
 func (q *recordChanges) change(ctx context.Context, zone string, changes ...types.Change) error {
 	known, _ := q.zones.LoadOrStore(zone, &zoneChanges{turn: make(chan struct{}, 1)})
 	z := known.(*zoneChanges)
-	own := &recordChange{changes, make(chan error, 1)}
+	own := &recordChange{ctx, changes, make(chan error, 1)}
 	z.mu.Lock()
 	z.waiting = append(z.waiting, own)
 	z.mu.Unlock()
@@ -97,11 +99,17 @@ func (z *zoneChanges) withdraw(own *recordChange) bool {
 // sendAll sends a batch. One that is refused was not made in part: then each
 // change is sent alone, so that none fails for another.
 func (q *recordChanges) sendAll(ctx context.Context, zone string, batch []*recordChange) {
-	// The others' changes must not end with the one that happens to send them.
+	// The others' changes must not end with the one that happens to send them, but when nobody waits any more.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*time.Minute)
 	defer cancel()
 	var all []types.Change
+	var left atomic.Int32
 	for _, b := range batch {
+		defer context.AfterFunc(b.ctx, func() {
+			if int(left.Add(1)) == len(batch) {
+				cancel()
+			}
+		})()
 		all = append(all, b.changes...)
 	}
 	err := q.send(ctx, zone, all)

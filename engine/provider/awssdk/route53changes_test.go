@@ -99,3 +99,27 @@ func TestRecordChangeIsWithdrawn(t *testing.T) {
 		}
 	})
 }
+
+// A request that has no answer is let go with the last of those who wait for it.
+func TestRecordChangesAreLetGo(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		q := &recordChanges{send: func(ctx context.Context, _ string, _ []types.Change) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}}
+		results := make(chan error, 3)
+		var cancels []context.CancelFunc
+		for range 3 { // the first goes alone, the others together
+			ctx, cancel := context.WithCancel(t.Context())
+			cancels = append(cancels, cancel)
+			go func() { results <- q.change(ctx, "z", types.Change{}) }()
+			synctest.Wait()
+		}
+		for i, want := range []int{1, 1, 3} {
+			cancels[i]()
+			if synctest.Wait(); len(results) != want {
+				t.Fatalf("%d have ended when %d were let go, want %d", len(results), i+1, want)
+			}
+		}
+	})
+}

@@ -47,11 +47,12 @@ var (
 // is generated from changes.
 func secret() provider.Resource {
 	return provider.Resource{
-		Type:    "AWS::SecretsManager::Secret",
-		Name:    "Name",
-		Inputs:  []provider.Input{createSecretInput},
-		Updates: []provider.Input{updateSecretInput},
-		Handled: []string{"GenerateSecretString", "ReplicaRegions"},
+		Type:      "AWS::SecretsManager::Secret",
+		ReadFirst: []string{"ReplicaRegions"},
+		Name:      "Name",
+		Inputs:    []provider.Input{createSecretInput},
+		Updates:   []provider.Input{updateSecretInput},
+		Handled:   []string{"GenerateSecretString", "ReplicaRegions"},
 		Tags: provider.Tags{
 			Property: "Tags", AtCreate: true,
 			Add: func(ctx context.Context, r *provider.Request, tags map[string]string) error {

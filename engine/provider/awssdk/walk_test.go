@@ -61,7 +61,13 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 	}
 	change := func(previous, wanted *value.Object) error {
 		// What does not settle takes all of it.
-		return do(15*time.Second, func(ctx context.Context) error { _, err := d.Update(ctx, request(previous, wanted)); return err })
+		return do(15*time.Second, func(ctx context.Context) error {
+			_, err := d.Update(ctx, request(previous, wanted))
+			if err == nil {
+				again(ctx, t, request(previous, wanted))
+			}
+			return err
+		})
 	}
 	var lines []string
 	remark := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }

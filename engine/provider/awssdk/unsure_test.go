@@ -1,0 +1,67 @@
+package awssdk
+
+import (
+	"testing"
+
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// An update that is not sure of what is there ends at what is wanted, although AWS has
+// something else than it is told (P-21).
+func TestUnsureUpdates(t *testing.T) {
+	s := emulated(t)
+	const document = `"PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}`
+	for _, name := range []string{"unsure-a", "unsure-b"} {
+		made(t, s, "AWS::IAM::User", name, `{}`)
+		made(t, s, "AWS::IAM::Group", name, `{}`)
+	}
+	group := func(rules string) string {
+		return `{"GroupDescription": "d", "SecurityGroupIngress": [{"IpProtocol": "tcp", "FromPort": 80, "ToPort": 80, "CidrIp": "10.0.0.0/8"}` + rules + `]}`
+	}
+	told := func(description string) string {
+		return `, {"IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8", "Description": "` + description + `"}`
+	}
+	for typ, tt := range map[string]struct{ has, told, want, property string }{
+		"AWS::Kinesis::Stream": {`{"ShardCount": 1, "RetentionPeriodHours": 72}`, `{"ShardCount": 1, "RetentionPeriodHours": 24}`,
+			`{"ShardCount": 1, "RetentionPeriodHours": 48}`, "RetentionPeriodHours"},
+		"AWS::EC2::SecurityGroup": {group(""), group(told("old")), group(told("new")), "SecurityGroupIngress"},
+		"AWS::IAM::UserToGroupAddition": {`{"GroupName": "unsure-a", "Users": ["unsure-a", "unsure-b"]}`, `{"GroupName": "unsure-b", "Users": ["unsure-b"]}`,
+			`{"GroupName": "unsure-a", "Users": ["unsure-a"]}`, "Users"},
+	} {
+		t.Run(typ, func(t *testing.T) {
+			d := provider.Drive(describe(t, typ), nil)
+			r := &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: typ, PhysicalID: made(t, s, typ, "unsure", tt.has),
+				Previous: object(t, tt.told), Properties: object(t, tt.want), Unsure: true}
+			if _, err := d.Update(t.Context(), r); err != nil {
+				t.Fatal(err)
+			}
+			want := r.Properties.Value(tt.property)
+			if typ == "AWS::IAM::UserToGroupAddition" { // it is read as far as it is declared
+				r.Properties = object(t, tt.has)
+			}
+			if got, err := d.Read(t.Context(), r); err != nil || !value.Equal(got.Value(tt.property), want) {
+				t.Errorf("AWS has %s (%v), want %s", value.JSON(got.Value(tt.property)), err, value.JSON(want))
+			}
+		})
+	}
+	t.Run("a policy's other name", func(t *testing.T) {
+		const typ = "AWS::IAM::Policy"
+		named := func(name string) string {
+			return `{"PolicyName": "` + name + `", "Users": ["unsure-a"], ` + document + `}`
+		}
+		d := provider.Drive(describe(t, typ), nil)
+		r := &provider.Request{Session: s, Stack: stack, LogicalID: "R", Type: typ, PhysicalID: made(t, s, typ, "", named("kept")),
+			Previous: object(t, named("half")), Properties: object(t, named("kept")), Unsure: true}
+		half := made(t, s, typ, "", named("half"))
+		if _, err := d.Update(t.Context(), r); err != nil {
+			t.Fatal(err)
+		}
+		for id, there := range map[string]bool{r.PhysicalID: true, half: false} {
+			r.PhysicalID = id
+			if _, err := d.Read(t.Context(), r); (err == nil) != there {
+				t.Errorf("%s is read with %v", id, err)
+			}
+		}
+	})
+}

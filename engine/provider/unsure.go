@@ -1,0 +1,77 @@
+package provider
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/aws/smithy-go"
+
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// An update that follows one without an answer may ask for what is so already. Most calls
+// take that. Of those that do not, some say so by their code; for the others it is read first.
+
+// isSo tells whether an update that is not sure of what is there was refused with a code
+// that holds one of some words.
+func isSo(r *Request, err error, words ...string) bool {
+	api, ok := errors.AsType[smithy.APIError](err)
+	return ok && r.Unsure && slices.ContainsFunc(words, func(word string) bool { return strings.Contains(api.ErrorCode(), word) })
+}
+
+// Removed is the error of a call that takes something off a resource; nil where an update
+// that is not sure of what is there finds that it is not.
+func Removed(r *Request, err error) error {
+	if isSo(r, err, "NotFound", "NoSuch") {
+		return nil
+	}
+	return err
+}
+
+// sure is a request whose previous properties are what AWS has, as far as it takes no change twice.
+// What cannot be read stays as it was.
+func (d *Driver) sure(ctx context.Context, r *Request) *Request {
+	if !r.Unsure || !Compare(r.Previous, r.Properties).Changed(d.res.ReadFirst...) {
+		return r
+	}
+	there, err := d.Read(ctx, r)
+	if err != nil {
+		return r
+	}
+	known := *r
+	known.Previous = merge(r.Previous, &value.Object{})
+	for _, name := range d.res.ReadFirst {
+		had, wanted, read := r.Previous.Value(name), r.Properties.Value(name), there.Value(name)
+		switch members := slices.Concat(r.Properties.List(name), r.Previous.List(name)); {
+		case value.Equal(had, wanted):
+		case len(members) > 0: // what somebody else has added is not this update's to remove
+			var present []any
+			for _, m := range there.List(name) {
+				if i := slices.IndexFunc(members, func(declared any) bool { return shows(m, declared) }); i >= 0 {
+					present = append(present, members[i])
+				}
+			}
+			known.Previous.Set(name, present)
+		case read == nil:
+			known.Previous.Delete(name)
+		case wanted != nil && shows(read, wanted):
+			known.Previous.Set(name, wanted)
+		default:
+			known.Previous.Set(name, read)
+		}
+	}
+	return &known
+}
+
+// shows tells whether what was read has all that is declared. AWS adds defaults, and a template may quote a number.
+func shows(read, declared any) bool {
+	if object, ok := declared.(*value.Object); ok {
+		o, _ := read.(*value.Object)
+		return o != nil && !slices.ContainsFunc(object.Keys(), func(name string) bool { return !shows(o.Value(name), object.Value(name)) })
+	}
+	a, isText := value.Text(read)
+	b, _ := value.Text(declared)
+	return isText && a == b || value.Equal(read, declared)
+}

@@ -76,8 +76,9 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 	row := d.world.row(c.LogicalID)
 	update := *req
 	update.PhysicalID, update.Previous, update.Attributes = id, d.previously(row, resolved, nil), row.Attributes
+	update.Unsure = true // it is as the app was then
 	if decision.Route.ProvisionedBy == state.ByCloudControl {
-		update.Unsure, update.Token = true, newToken() // it is as the app was then
+		update.Token = newToken()
 	}
 	f := d.depart(&update, d.creating(c, req, resolved, old))
 	var updated provider.Updated

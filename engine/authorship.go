@@ -40,18 +40,18 @@ func (d *deployment) sentCreate(ctx context.Context, logicalID string, row *stat
 }
 
 // createOf is what is known of the create of a row: what the ledger says, or that
-// it was sent after the run that did so began.
+// it was sent after the run that did so began, with the row's tag unless that was denied.
 func (d *deployment) createOf(ctx context.Context, logicalID string, row *state.Resource, began time.Time) authorship.Create {
 	if create, ok := d.sentCreate(ctx, logicalID, row); ok {
 		return create
 	}
-	return authorship.Create{Sent: began}
+	return authorship.Create{Sent: began, Tag: row.OwnerTag, Untagged: row.OwnerTag != ""}
 }
 
 // doubt says why a row that a create made is not to be deleted with it, "" when
 // it may be. began is when the run that sent the create began.
 func (d *deployment) doubt(ctx context.Context, logicalID string, row *state.Resource, began time.Time) (string, error) {
-	if !d.onTrial(row) {
+	if _, proved := d.proved.Load(namedResource{d.t.Name, logicalID, row.PhysicalID}); proved || !d.onTrial(row) {
 		return "", nil
 	}
 	return d.doubtOf(ctx, logicalID, row, d.createOf(ctx, logicalID, row, began))

@@ -65,6 +65,7 @@ type deployment struct {
 	before           *state.Record       // as it was when a nested stack's deploy began
 	tied             map[string]leftover // old copies that go with what is gone from the template, by logical id
 	unmadeResources  sync.Map            // of a top-level stack: the namedResources that rollbacks deleted in all of it
+	proved           sync.Map            // the namedResources that were found to be what earlier creates made
 	ceding           sync.Map            // rows of which other stacks are to count on nothing
 	putBackOn        sync.Map            // of a top-level stack: the attachments that are back
 	unmaking         bool                // what was created is undone: what is to be retained except on create goes

@@ -382,7 +382,7 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	req.Properties, req.Masked = resolved.Clear.(*value.Object), resolved.Masked
 	req.Previous = d.previously(row, resolved, c.Properties)
 	d.name(req)
-	d.unsure(req, c.LogicalID)
+	d.unsure(req, row)
 	before := row.Clone()
 	before.Properties = req.Previous
 	on, _, err := d.stillOn(ctx, c.LogicalID, before)

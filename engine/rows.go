@@ -15,13 +15,30 @@ import (
 // properties that cannot change. Should nothing more be learned of it, the
 // next deploy finds the others missing, and puts them.
 func (d *deployment) made(c *plan.Change, resolved template.Resolved, made provider.Created) {
-	fixed := fixedProperties(d.router, c.Type, resolved.Stored.(*value.Object))
 	d.change(func(r *state.Record) {
-		row := d.row(c, nil, made.PhysicalID, fixed, nil, d.redact(made.Attributes))
+		row := d.row(c, nil, made.PhysicalID, resolved.Stored.(*value.Object), nil, d.redact(made.Attributes))
+		d.unfinish(row)
 		row.OwnerTag = made.OwnerTag
 		hide(row, made.NoEcho)
 		r.Set(c.LogicalID, row)
 	})
+}
+
+// unfinish makes a row that of a create which has not come to its end.
+func (d *deployment) unfinish(row *state.Resource) {
+	all := row.Properties
+	row.Properties = fixedProperties(d.router, row.ResourceType, all)
+	if !isCustom(row.ResourceType) && row.ResourceType != nestedType && all.Len() > row.Properties.Len() {
+		row.Begun = all
+	}
+}
+
+// begun is what the create of a row was sent with, if it has not come to its end; else nil.
+func (d *deployment) begun(row *state.Resource) *value.Object {
+	if row.Begun == nil || !value.Equal(row.Properties, fixedProperties(d.router, row.ResourceType, row.Begun)) { // another engine went on
+		return nil
+	}
+	return row.Begun
 }
 
 // fixedProperties are those that a create settles for good.

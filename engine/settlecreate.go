@@ -115,7 +115,7 @@ func (s *settler) adoptFinding(v *verdict, op state.OpenOperation, f finding, ol
 	if f.by == byTag || f.by == byName {
 		// Only the first of the calls that make it was sent. The plan finds the
 		// rest missing, and puts it.
-		next.Properties = fixedProperties(s.router, op.ResourceType, next.Properties)
+		s.unfinish(next)
 		if driver := s.router.Driver(op.ResourceType); driver != nil && driver.Resource().Wait != nil {
 			v.later = state.StageSettling // nobody has waited for it
 		}
@@ -123,6 +123,7 @@ func (s *settler) adoptFinding(v *verdict, op state.OpenOperation, f finding, ol
 	next.NoEchoLeaves = maskedLeaves(next.Properties, nil)
 	hide(next, f.made.NoEcho)
 	v.edit = func(r *state.Record) { r.Set(op.LogicalID, next) }
+	s.proved.Store(namedResource{s.t.Name, op.LogicalID, next.PhysicalID}, true)
 	v.text = fmt.Sprintf("its create made %s, found by %s", f.made.PhysicalID, f.by)
 	v.made = &state.Operation{LogicalID: op.LogicalID, ResourceType: op.ResourceType, ChangeType: state.OpCreate,
 		PhysicalID: next.PhysicalID, Properties: op.Properties, ProvisionedBy: op.ProvisionedBy}

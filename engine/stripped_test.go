@@ -226,3 +226,31 @@ func TestAttachmentWithNoEchoIsNamed(t *testing.T) {
 		t.Errorf("%+v\n%s", st, s.log.String())
 	}
 }
+
+// A create that a later deploy finishes is not taken apart by that deploy's rollback (P-20, P-26).
+func TestRollbackOfAFinishedCreate(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role",
+		"Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+trusted+`, "Policies": [{"PolicyName": "own", "PolicyDocument": `+allowing+`}]}}}}`)
+	refused := s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Code: "ValidationError"})
+	s.want(s.run().deploy(), result.Failed)
+	s.RemoveFault(refused)
+	s.edit(`"R": {`, `"Bad": {"Type": "AWS::SNS::Topic", "DependsOn": "R"}, "R": {`)
+	s.AddFault(sandbox.Fault{Action: "CreateTopic", Code: "ValidationError"})
+	s.ClearLog()
+	if st := s.run().deployWith(engine.DeployOptions{}); !st.RolledBack || s.count("UpdateAssumeRolePolicy") != 1 {
+		t.Error(s.log.String())
+	}
+	s.wantPolicies(1)
+}
+
+// What a cancelled create is found to have made goes with the rollback, whatever its type can tell (P-26).
+func TestRollbackOfAFoundCreate(t *testing.T) {
+	if !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
+	s := startSlow(t, withoutRole)
+	_, s.Sandbox = newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	s.cancelledAt("CreateTopic", (*slowRun).deploy)
+	s.want(s.run().rollback(), result.Success)
+	s.wantOnce("DeleteTopic")
+}

@@ -78,15 +78,18 @@ func (d *deployment) revisit(p *planned) {
 
 // unsure makes an update compare with what AWS may have, too: what differs from
 // either is sent, and what either has that is not wanted is taken away.
-func (d *deployment) unsure(req *provider.Request, logicalID string) {
-	op := d.pending.uncertain[logicalID]
-	if op == nil || req.Type == nestedType {
-		return
+func (d *deployment) unsure(req *provider.Request, row *state.Resource) {
+	mayHave := func(sent *value.Object, names []string) {
+		req.Unsure, req.Previous = true, req.Previous.Clone()
+		for _, name := range names {
+			setOrDelete(req.Previous, name, either(req.Previous.Value(name), sent.Value(name), req.Properties.Value(name)))
+		}
 	}
-	req.Unsure = true
-	req.Previous = req.Previous.Clone()
-	for _, name := range d.planned.doubtful[logicalID] {
-		setOrDelete(req.Previous, name, either(req.Previous.Value(name), op.Properties.Value(name), req.Properties.Value(name)))
+	if sent := d.begun(row); sent != nil {
+		mayHave(sent, slices.DeleteFunc(sent.Keys(), row.Properties.Has))
+	}
+	if op := d.pending.uncertain[req.LogicalID]; op != nil && req.Type != nestedType {
+		mayHave(op.Properties, d.planned.doubtful[req.LogicalID])
 	}
 }
 

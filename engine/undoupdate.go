@@ -26,14 +26,16 @@ func hasMasks(row *state.Resource) bool {
 
 // back is the request that brings a resource back to what it was before op.
 func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Resource) (*provider.Request, provider.Decision, error) {
-	if hasMasks(op.Previous) {
+	// What an unfinished create left is not known, and its row alone describes nothing that could be.
+	was := op.Previous.Clone()
+	if was.Properties = cmp.Or(u.begun(was), was.Properties); hasMasks(was) {
 		return nil, provider.Decision{}, errNoEcho
 	}
 	decision, err := u.router.Recorded(op.LogicalID, op.Previous.ResourceType, op.Previous.ProvisionedBy)
 	if err != nil {
 		return nil, decision, err
 	}
-	before, err := u.resolveRecorded(ctx, op.Previous.Properties)
+	before, err := u.resolveRecorded(ctx, was.Properties)
 	if err != nil {
 		return nil, decision, fmt.Errorf("resolve the references in its previous properties: %w", err)
 	}

@@ -67,6 +67,10 @@ type Resource struct {
 	// proves nothing to be the stack's; it tells the resource from a later one of the same id. It is kept there too.
 	OwnerTag string
 
+	// Begun are the properties of a create that has not come to its end, in the metadata. Properties
+	// are then only those that it settled for good; AWS may have any of the others.
+	Begun *value.Object
+
 	// What deletes have done to a resource that is still recorded; in the metadata, too.
 	//
 	// DeleteSent is when one was sent that did not succeed (ms), 0 for never. Stripped says that it may
@@ -236,7 +240,7 @@ func (r *Resource) Clone() *Resource {
 // keeps nothing.
 func (r *Resource) Next() *Resource {
 	c := r.Clone()
-	c.Observed, c.NoEchoLeaves, c.NoEchoAttributes, c.Sources, c.Off = nil, nil, nil, nil, nil
+	c.Observed, c.NoEchoLeaves, c.NoEchoAttributes, c.Sources, c.Off, c.Begun = nil, nil, nil, nil, nil, nil
 	w := over(c.read)
 	for _, name := range []string{
 		"noEchoLeaves", "noEchoAttributeNames", "noEchoExactEchoLeaves",

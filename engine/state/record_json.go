@@ -85,6 +85,7 @@ func parseRow(where string, v any, problems *[]string, whole bool) *Resource {
 	}
 	marks := reader{o.Object("metadata"), where, new([]string)} // what is amiss there counts as not said
 	row.DeleteSent, row.Stripped, row.Off = marks.time(deleteSentKey), marks.flag(strippedKey), marks.texts(offKey)
+	row.Begun = marks.object(begunKey)
 	if whole && o.Value("resourceType") == nil {
 		in.bad("resourceType", "a string")
 	}
@@ -256,6 +257,7 @@ func (r *Resource) object() *value.Object {
 	metadata.put(deleteSentKey, value.Int(r.DeleteSent), r.DeleteSent != 0)
 	metadata.flag(strippedKey, r.Stripped)
 	metadata.texts(offKey, r.Off)
+	metadata.object(begunKey, r.Begun)
 	if had != nil || metadata.o.Len() > 0 {
 		w.o.Set("metadata", metadata.o)
 	}
@@ -269,4 +271,5 @@ const (
 	deleteSentKey = "cdkd-action:deleteSent"
 	strippedKey   = "cdkd-action:stripped"
 	offKey        = "cdkd-action:off"
+	begunKey      = "cdkd-action:begun"
 )

@@ -125,7 +125,7 @@ func putLoginProfile(ctx context.Context, r *provider.Request) error {
 		_, err := c.CreateLoginProfile(ctx, &iam.CreateLoginProfileInput{
 			UserName: &r.PhysicalID, Password: &password, PasswordResetRequired: reset,
 		})
-		if !r.Unsure || !provider.HasCode(err, "EntityAlreadyExists") {
+		if sure := !r.Unsure && r.Previous != nil; sure || !provider.HasCode(err, "EntityAlreadyExists") {
 			return err
 		}
 	}

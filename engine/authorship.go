@@ -45,6 +45,9 @@ func (d *deployment) createOf(ctx context.Context, logicalID string, row *state.
 	if create, ok := d.sentCreate(ctx, logicalID, row); ok {
 		return create
 	}
+	if d.ledger(ctx).Err() != nil { // it may say more against it than the row for it
+		return authorship.Create{Sent: began}
+	}
 	return authorship.Create{Sent: began, Tag: row.OwnerTag, Untagged: row.OwnerTag != ""}
 }
 

@@ -402,7 +402,10 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	err = d.operation(ctx, ev, d.limit(c.Type), func(ctx context.Context) (string, error) {
 		defer d.noteWhenSlow(ctx, f)()
 		var err error
-		updated, err = d.provider(d.lasting(decision, c.LogicalID, row), retry.ForCreate(retry.Classifier{})).Update(provider.Observing(ctx, &effect), req)
+		p := d.provider(d.lasting(decision, c.LogicalID, row), retry.ForCreate(retry.Classifier{}))
+		if updated, err = p.Update(provider.Observing(ctx, &effect), req); err != nil && d.begun(row) != nil {
+			updated, err = d.finishPlainly(provider.Observing(ctx, &effect), p, *req, d.previously(row, resolved, c.Properties), err)
+		}
 		return updated.PhysicalID, err
 	})
 	d.arrive(f, err)

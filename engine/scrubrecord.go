@@ -83,6 +83,7 @@ func (s *scrubbing) row(where string, row *state.Resource, known template.Resolv
 	if leaves := maskedLeaves(row.Properties, nil); len(leaves) > len(row.NoEchoLeaves) {
 		row.NoEchoLeaves = leaves
 	}
+	row.Begun = s.clean(where+" metadata", row.Begun, agreed(row.Begun, known.Clear, known.Stored), written)
 	row.Observed = s.clean(where+" observedProperties", row.Observed, agreed(row.Observed, known.Clear, known.Stored), written)
 	row.Attributes = s.clean(where+" attributes", row.Attributes, s.echoes(row.Attributes), nil)
 	for name, v := range row.Attributes.All() {

@@ -123,7 +123,9 @@ func (s *settler) adoptFinding(v *verdict, op state.OpenOperation, f finding, ol
 	next.NoEchoLeaves = maskedLeaves(next.Properties, nil)
 	hide(next, f.made.NoEcho)
 	v.edit = func(r *state.Record) { r.Set(op.LogicalID, next) }
-	s.proved.Store(namedResource{s.t.Name, op.LogicalID, next.PhysicalID}, true)
+	if !s.deployment.declared(op.LogicalID, next) { // under a declared name its tag has to prove it
+		s.proved.Store(namedResource{s.t.Name, op.LogicalID, next.PhysicalID}, true)
+	}
 	v.text = fmt.Sprintf("its create made %s, found by %s", f.made.PhysicalID, f.by)
 	v.made = &state.Operation{LogicalID: op.LogicalID, ResourceType: op.ResourceType, ChangeType: state.OpCreate,
 		PhysicalID: next.PhysicalID, Properties: op.Properties, ProvisionedBy: op.ProvisionedBy}

@@ -254,3 +254,15 @@ func TestRollbackOfAFoundCreate(t *testing.T) {
 	s.want(s.run().rollback(), result.Success)
 	s.wantOnce("DeleteTopic")
 }
+
+// The value for which a create failed does not keep the mended app from being deployed (P-20).
+func TestCreateIsFinishedWithoutWhatItFailedOn(t *testing.T) {
+	s := startSlow(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role", "Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+trusted+`, "ManagedPolicyArns": ["malformed"]}}}}`)
+	s.AddFault(sandbox.Fault{Service: "iam", Action: "AttachRolePolicy", Code: "InvalidInput"})
+	s.AddFault(sandbox.Fault{Service: "iam", Action: "DetachRolePolicy", Code: "InvalidInput"})
+	s.want(s.run().deploy(), result.Failed)
+	s.edit(`, "ManagedPolicyArns": ["malformed"]`, "")
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("DetachRolePolicy")
+	s.want(s.run().deploy(), result.NoChange)
+}

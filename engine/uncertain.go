@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"maps"
 	"slices"
 
@@ -91,6 +92,20 @@ func (d *deployment) unsure(req *provider.Request, row *state.Resource) {
 	if op := d.pending.uncertain[req.LogicalID]; op != nil && req.Type != nestedType {
 		mayHave(op.Properties, d.planned.doubtful[req.LogicalID])
 	}
+}
+
+// finishPlainly sends an update that finishes a create once more, without taking off what that
+// was sent with: AWS may refuse to remove the very value for which it refused the create.
+func (d *deployment) finishPlainly(ctx context.Context, p provider.Provider, req provider.Request, recorded *value.Object, refusal error) (provider.Updated, error) {
+	if value.Equal(req.Previous, recorded) || provider.Ambiguous(refusal) || provider.AccessDenied(refusal) || letGo(refusal) || ctx.Err() != nil {
+		return provider.Updated{}, refusal
+	}
+	req.Previous = recorded
+	updated, err := p.Update(ctx, &req)
+	if err == nil {
+		d.warn("%s (%s): what its unfinished create was sent with, and the app does not have any more, could not be taken off; if that was ever there, drift tells: %v", req.LogicalID, req.Type, refusal)
+	}
+	return updated, err
 }
 
 func setOrDelete(o *value.Object, name string, v any) {

@@ -26,7 +26,7 @@ func hasMasks(row *state.Resource) bool {
 
 // back is the request that brings a resource back to what it was before op.
 func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Resource) (*provider.Request, provider.Decision, error) {
-	// What an unfinished create left is not known, and its row alone describes nothing that could be.
+	// The row of an unfinished create alone describes nothing that could be made again.
 	was := op.Previous.Clone()
 	if was.Properties = cmp.Or(u.begun(was), was.Properties); hasMasks(was) {
 		return nil, provider.Decision{}, errNoEcho
@@ -51,6 +51,10 @@ func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Reso
 func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Resource, unsure bool) error {
 	if !hasMasks(op.Previous) && value.Equal(row.Properties, op.Previous.Properties) {
 		u.change(func(r *state.Record) { r.Set(op.LogicalID, previous(op, row.PhysicalID, row.OwnerTag)) }) // only policies differ
+		return nil
+	}
+	if u.begun(op.Previous) != nil { // there is nothing to go back to: its create may have failed on what it was sent with
+		u.observe(Event{Kind: Notice, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Text: "it stays as it is: the deploy went on with its create, which an earlier run began"})
 		return nil
 	}
 	req, decision, err := u.back(ctx, op, row)

@@ -49,20 +49,32 @@ func (d *Driver) sure(ctx context.Context, r *Request) *Request {
 		case len(members) > 0: // what somebody else has added is not this update's to remove
 			var present []any
 			for _, m := range there.List(name) {
-				if i := slices.IndexFunc(members, func(declared any) bool { return shows(m, declared) }); i >= 0 {
-					present = append(present, members[i])
+				if declared := shown(m, members...); declared != nil {
+					present = append(present, declared)
 				}
 			}
 			known.Previous.Set(name, present)
 		case read == nil:
 			known.Previous.Delete(name)
-		case wanted != nil && shows(read, wanted):
-			known.Previous.Set(name, wanted)
 		default:
+			if declared := shown(read, wanted, had); declared != nil {
+				read = declared
+			}
 			known.Previous.Set(name, read)
 		}
 	}
 	return &known
+}
+
+// shown is that of some declared values which what was read shows, nil for none. Of several it
+// is the one that says most: the others lack what an update would take away.
+func shown(read any, declared ...any) (most any) {
+	for _, v := range declared {
+		if v != nil && shows(read, v) && (most == nil || len(value.JSON(v)) > len(value.JSON(most))) {
+			most = v
+		}
+	}
+	return most
 }
 
 // shows tells whether what was read has all that is declared. AWS adds defaults, and a template may quote a number.

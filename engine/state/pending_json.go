@@ -179,13 +179,13 @@ func (r *Resource) size() int {
 	if r == nil {
 		return 0
 	}
-	return size(r.Properties)
+	return size(r.Properties) + size(r.Begun)
 }
 
 // bare is the row without its properties.
 func (r *Resource) bare() *Resource {
 	if r = r.Clone(); r != nil {
-		r.Properties = &value.Object{}
+		r.Properties, r.Begun = &value.Object{}, nil
 	}
 	return r
 }

@@ -47,11 +47,6 @@ func userToGroup() provider.Resource {
 			if err := join(ctx, r, come); err != nil {
 				return provider.Updated{}, err
 			}
-			if r.Unsure && d.Changed("GroupName") { // they may not have left this one
-				if err := leave(ctx, r, text(d.New, "GroupName"), less(had, wanted)); err != nil {
-					return provider.Updated{}, err
-				}
-			}
 			return provider.Updated{}, leave(ctx, r, text(d.Old, "GroupName"), gone)
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {

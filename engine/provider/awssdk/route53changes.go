@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -68,7 +69,11 @@ func (q *recordChanges) change(ctx context.Context, zone string, changes ...type
 			return context.Cause(ctx)
 		}
 	}
-	return <-own.done // sent, by us or by another
+	err := <-own.done // sent, by us or by another
+	if errors.Is(err, context.Canceled) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return ctx.Err()
+	}
+	return err
 }
 
 // take returns what is waiting, own first, up to a batch; nothing when own was

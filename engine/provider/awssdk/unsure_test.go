@@ -12,10 +12,7 @@ import (
 func TestUnsureUpdates(t *testing.T) {
 	s := emulated(t)
 	const document = `"PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}`
-	for _, name := range []string{"unsure-a", "unsure-b"} {
-		made(t, s, "AWS::IAM::User", name, `{}`)
-		made(t, s, "AWS::IAM::Group", name, `{}`)
-	}
+	made(t, s, "AWS::IAM::User", "unsure-a", `{}`)
 	group := func(rules string) string {
 		return `{"GroupDescription": "d", "SecurityGroupIngress": [{"IpProtocol": "tcp", "FromPort": 80, "ToPort": 80, "CidrIp": "10.0.0.0/8"}` + rules + `]}`
 	}
@@ -26,8 +23,6 @@ func TestUnsureUpdates(t *testing.T) {
 		"AWS::Kinesis::Stream": {`{"ShardCount": 1, "RetentionPeriodHours": 72}`, `{"ShardCount": 1, "RetentionPeriodHours": 24}`,
 			`{"ShardCount": 1, "RetentionPeriodHours": 48}`, "RetentionPeriodHours"},
 		"AWS::EC2::SecurityGroup": {group(""), group(told("old")), group(told("new")), "SecurityGroupIngress"},
-		"AWS::IAM::UserToGroupAddition": {`{"GroupName": "unsure-a", "Users": ["unsure-a", "unsure-b"]}`, `{"GroupName": "unsure-b", "Users": ["unsure-b"]}`,
-			`{"GroupName": "unsure-a", "Users": ["unsure-a"]}`, "Users"},
 	} {
 		t.Run(typ, func(t *testing.T) {
 			d := provider.Drive(describe(t, typ), nil)
@@ -37,9 +32,6 @@ func TestUnsureUpdates(t *testing.T) {
 				t.Fatal(err)
 			}
 			want := r.Properties.Value(tt.property)
-			if typ == "AWS::IAM::UserToGroupAddition" { // it is read as far as it is declared
-				r.Properties = object(t, tt.has)
-			}
 			if got, err := d.Read(t.Context(), r); err != nil || !value.Equal(got.Value(tt.property), want) {
 				t.Errorf("AWS has %s (%v), want %s", value.JSON(got.Value(tt.property)), err, value.JSON(want))
 			}

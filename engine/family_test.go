@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 
@@ -219,4 +220,33 @@ func TestRollbackTakesOffWhatIsOnANestedStack(t *testing.T) {
 		}
 		s.wantPolicies(0)
 	}
+}
+
+// A policy that is renamed after a run that failed halfway is on nothing but what the app says (P-21).
+func TestPolicyRenamedAfterAFailure(t *testing.T) {
+	app := func(name, on string) string {
+		return `{"Resources": {` + sharedRole + `, ` + strings.NewReplacer(`"R"`, `"Q"`, `"r"`, `"q"`).Replace(sharedRole) + `, ` +
+			strings.Replace(policyOn(on), `"put"`, `"`+name+`"`, 1) + `}}`
+	}
+	const r, q, both = `{"Ref": "R"}`, `{"Ref": "Q"}`, `{"Ref": "R"}, {"Ref": "Q"}`
+	t.Run("of its create", func(t *testing.T) {
+		s := startSlow(t, app("old", both))
+		refused := s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Mentions: "RoleName=q", Delay: 200 * time.Millisecond, Status: 403, Code: "AccessDenied"})
+		s.want(s.run().deploy(), result.Failed)
+		s.RemoveFault(refused)
+		s.write("Slow.template.json", app("put", r))
+		s.want(s.run().deploy(), result.Success)
+		s.wantPolicies(1)
+	})
+	t.Run("of its renaming", func(t *testing.T) {
+		s := startSlow(t, app("old", q))
+		s.want(s.run().deploy(), result.Success)
+		s.write("Slow.template.json", app("put", r))
+		refused := s.AddFault(sandbox.Fault{Action: "DeleteRolePolicy", Status: 403, Code: "AccessDenied"})
+		s.want(s.run().deploy(), result.Failed)
+		s.RemoveFault(refused)
+		s.write("Slow.template.json", app("put", q))
+		s.want(s.run().deploy(), result.Success)
+		s.wantPolicies(0)
+	})
 }

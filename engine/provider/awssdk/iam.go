@@ -133,6 +133,12 @@ func inlinePolicy() provider.Resource {
 				if err := put(ctx, r); err != nil {
 					return err
 				}
+				if renamed := *r; r.Unsure && text(r.Properties, "PolicyName") != r.PhysicalID { // it may be on these by the new name already
+					renamed.PhysicalID = text(r.Properties, "PolicyName")
+					if err := remove(ctx, &renamed, removed(r.Previous, r.Properties)); err != nil {
+						return err
+					}
+				}
 				return remove(ctx, r, removed(r.Previous, r.Properties))
 			},
 		}},

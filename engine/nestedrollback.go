@@ -251,6 +251,9 @@ func (u *undoing) fromJournal(ctx context.Context) (found bool, err error) {
 		return true, err
 	}
 	d.enroll()
+	if err := d.setAsideForRollback(reads, journal); err != nil {
+		return true, err
+	}
 	d.saveFrom(ctx, r.etag, r.record, nil)
 	return true, u.undoSegment(ctx, journal, g)
 }

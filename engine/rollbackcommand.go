@@ -231,6 +231,9 @@ func (d *deployment) rollBack(ctx context.Context, opt RollbackOptions) (err err
 		d.res.Changed = false
 		return nil
 	}
+	if err := d.setAsideForRollback(reads, journal); err != nil {
+		return err
+	}
 	d.history = d.place.StartRun(ctx, state.RunOptions{ID: d.runID, Command: "rollback", Engine: d.e.config.Version, Start: start})
 	d.saveFrom(ctx, r.etag, r.record, nil)
 	d.emitSettled()

@@ -62,6 +62,39 @@ func (d *deployment) setAside(ctx context.Context) error {
 	return err
 }
 
+// setAsideForRollback does so for unanswered replacements of rows that a rollback changes: an
+// entry counts as answered once its logical id has another resource. Where a rollback has to
+// make an old copy again, the entry may be that of one before it, and stays.
+func (d *deployment) setAsideForRollback(ctx context.Context, journal *state.Journal) error {
+	if !d.presence.OpenCreates {
+		return nil
+	}
+	var undone []*state.Operation
+	for _, g := range journal.Segments {
+		undone = append(undone, g.Operations...)
+	}
+	var ids []string
+	ledger, open := d.ledger(ctx), d.stillOpen()
+	entries := ledger.Open()
+	for _, id := range sortedKeys(entries) {
+		remade := slices.ContainsFunc(undone, func(op *state.Operation) bool {
+			return op.LogicalID == id && (op.OldDeletedFirst || replaced(op) && !op.OldRetained)
+		})
+		if open[id] || remade || d.world.row(state.Subject(id)) == nil {
+			continue
+		}
+		d.warn("an earlier run began to replace %s (%s) and recorded no id: a rollback leaves what that may have made, and the next deploy or destroy deletes it",
+			state.Subject(id), entries[id].Type())
+		if id == state.Subject(id) {
+			ids = append(ids, id)
+		}
+	}
+	if ids == nil {
+		return nil
+	}
+	return ledger.SetAside(ctx, ids...)
+}
+
 // strays are the logical ids of creates that an earlier run wrote down, that no
 // row answers, and that this run does not make either.
 func (d *deployment) strays() []string {

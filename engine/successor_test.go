@@ -297,3 +297,21 @@ func TestStrayWaitsForApproval(t *testing.T) {
 		t.Error("its delete was not shown")
 	}
 }
+
+// A rollback does not make the stack forget what a killed run made after the run that it undoes (P-10, P-35).
+func TestRollbackAfterAKilledReplacement(t *testing.T) {
+	s := startSucceeding(t, succeeding["topic"].declared)
+	s.edit(`"old"`, `"second"`)
+	s.edit(`"R": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "R"}, "R": {`)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+	s.want(s.run().deploy(), result.Failed)
+	s.edit(`"second"`, `"third"`)
+	s.ClearLog()
+	s.dies("CreateTopic", s.run().deploy)
+	s.want(s.run().rollback(), result.Success)
+	s.write("Slow.template.json", withoutRole)
+	s.want(s.run().deploy(), result.Success)
+	if left := answered(sns.NewFromConfig(s.Config()).ListTopics(t.Context(), &sns.ListTopicsInput{})).Topics; len(left) != 1 {
+		t.Errorf("there are %d topics, and the app has one\n%s", len(left), s.log.String())
+	}
+}

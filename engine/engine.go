@@ -148,6 +148,7 @@ type session struct {
 
 // New returns an engine. It sends no request.
 func New(config Config) *Engine {
+	config.AWS = withPlainBodies(config.AWS)
 	e := &Engine{config: config, sessions: map[string]*session{}, foreigners: map[string]*foreign{}, looking: map[string]chan struct{}{}, custodies: map[string]*custody{},
 		locks: &heldLocks{}, others: map[string]*Engine{}}
 	e.publishing = make(chan struct{}, cmp.Or(config.AssetPublishes, publishes))

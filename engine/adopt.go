@@ -33,31 +33,69 @@ func (d *deployment) findEarlier(ctx context.Context, c *plan.Change, req *provi
 	if driver == nil || byName || d.creates.open[c.LogicalID].Type() != c.Type || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
 		return "", nil
 	}
-	id, err := driver.Find(ctx, req)
-	if errors.Is(err, provider.ErrUntagged) {
-		entry := d.creates.open[c.LogicalID]
-		return "", &UnresolvedError{Stack: d.t.Name, LogicalID: c.LogicalID, Type: c.Type, Change: "create", At: time.UnixMilli(entry.FirstSentAt), Because: err.Error()}
+	return d.findSent(ctx, driver, req, d.creates.open[c.LogicalID])
+}
+
+// findSent looks for what the create of a ledger's entry made, before it is sent again.
+func (d *deployment) findSent(ctx context.Context, driver *provider.Driver, req *provider.Request, entry state.Entry) (string, error) {
+	// Nothing tells of which definition an API's deployment is, and one that no stage has does nothing.
+	if resendable[req.Type] != "" || req.Type == "AWS::ApiGateway::Deployment" {
+		return "", nil
 	}
-	return id, err
+	id, err := d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
+	doubt, doubted := errors.AsType[*doubtError](err)
+	if !doubted && !errors.Is(err, provider.ErrUntagged) {
+		return id, err
+	}
+	e := &UnresolvedError{Stack: d.t.Name, LogicalID: req.LogicalID, Type: req.Type, Change: "create", At: time.UnixMilli(entry.FirstSentAt), Because: err.Error()}
+	if doubted {
+		e.Found = doubt.only()
+	}
+	if row := d.asRead.Row(req.LogicalID); row != nil {
+		e.Recorded = row.PhysicalID
+	}
+	return "", e
+}
+
+// deletedSince tells whether what was found by its tag is gone: tags are listed for a while longer.
+func (d *deployment) deletedSince(ctx context.Context, req *provider.Request, id string) bool {
+	if driver := d.router.Driver(req.Type); driver == nil || driver.Resource().Read == nil || !driver.Resource().Tags.AtCreate {
+		return false
+	}
+	_, err := d.readNow(ctx, req.LogicalID, rowOf(req.Type, id, req.Properties))
+	return errors.Is(err, provider.ErrNotFound)
+}
+
+// beginAnew gives a create a token of its own, in the place of an earlier run's. That one is
+// looked for once more as a stray.
+func (d *deployment) beginAnew(ctx context.Context, c *plan.Change, req *provider.Request) error {
+	if err := d.creates.ledger.SetAside(ctx, c.LogicalID); err != nil {
+		return err
+	}
+	if err := d.enter(ctx, []state.Intent{d.making(c)}); err != nil {
+		return err
+	}
+	return d.admit(ctx, c, req)
 }
 
 // findUnanswered looks at once for what a create made that failed without a
 // clear answer: else a rollback would leave it behind.
-func (d *deployment) findUnanswered(ctx context.Context, c *plan.Change, req *provider.Request, failure error) string {
+func (d *deployment) findUnanswered(ctx context.Context, c *plan.Change, req *provider.Request, sent sending, failure error) string {
 	driver := d.router.Driver(c.Type)
 	if driver == nil || state.FateOf(failure) != state.FateUnknown || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK || ctx.Err() != nil {
 		return ""
 	}
-	id, err := driver.Find(ctx, req)
+	id, err := d.findMade(ctx, driver, req, sent)
 	if err != nil {
-		d.warn("%s (%s): whether the create was carried out could not be looked up: %v", c.LogicalID, c.Type, err)
+		d.warn("%s (%s): whether the create was carried out could not be told: %v", c.LogicalID, c.Type, err)
 	}
 	return id
 }
 
 // adopt records a resource that an earlier create made, and brings it to what the
 // template says. old is the row that it takes the place of, nil for a new one.
-func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, old *state.Resource, id string) error {
+// earlier says that the create was another run's.
+func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, old *state.Resource, id string, earlier bool) error {
 	found := provider.Created{PhysicalID: id}
 	decision := d.decisions[c.LogicalID]
 	if decision.Route.ProvisionedBy == state.BySDK {
@@ -67,13 +105,22 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 		found.OwnerTag = req.OwnerTag // it was found by that
 	}
 	tag := found.OwnerTag
-	d.made(c, resolved, found)
-	if err := d.madeOtherwise(ctx, c, resolved); err != nil {
-		d.over(c.LogicalID, c.Type, id, err)
-		return d.failedCreate(ctx, c, resolved, found, old, err)
+	row := d.madeRow(c, resolved, found)
+	var otherwise error
+	if earlier { // before it is recorded: no later run would doubt the row
+		read, err := d.readNow(ctx, c.LogicalID, row)
+		if err == nil {
+			row, otherwise = d.madeOtherwise(ctx, c, resolved, row, read)
+		} else if letGo(err) {
+			return d.fail(c, "", err)
+		} // else its update tells, if it can
+	}
+	d.change(func(r *state.Record) { r.Set(c.LogicalID, row) })
+	if otherwise != nil {
+		d.over(c.LogicalID, c.Type, id, otherwise)
+		return d.failedCreate(ctx, c, resolved, found, old, otherwise)
 	}
 	d.observe(Event{Kind: Notice, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: id, Text: "found again: an earlier create made it, and its answer was lost"})
-	row := d.world.row(c.LogicalID)
 	update := *req
 	update.PhysicalID, update.Previous, update.Attributes = id, d.previously(row, resolved, nil), row.Attributes
 	update.Unsure = true // it is as the app was then
@@ -105,16 +152,9 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 }
 
 // madeOtherwise fails a resource that was found again and was made with other properties
-// than the app has by now, where no update can change these. Its row says what it has.
-func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved template.Resolved) error {
-	row := d.world.row(c.LogicalID).Clone()
-	if d.creates.open[c.LogicalID].Type() != c.Type {
-		return nil
-	}
-	read, err := d.readNow(ctx, c.LogicalID, row)
-	if err != nil {
-		return nil // its update tells, if it can
-	}
+// than the app has by now, where no update can change these. The row that it returns says what it has.
+func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved template.Resolved, wanted *state.Resource, read *value.Object) (*state.Resource, error) {
+	row := wanted.Clone()
 	var other []string
 	for _, name := range d.againstTemplate(row, read).Properties() {
 		want := row.Properties.Value(name)
@@ -129,10 +169,9 @@ func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved
 	to, err := d.decide(ctx, c, row, resolved)
 	fixed := unchangeable(d.router, c.Type, row.Properties)
 	if other == nil || err != nil || to.Action != plan.Replace && !slices.ContainsFunc(other, func(name string) bool { return slices.Contains(fixed, name) }) {
-		return nil
+		return wanted, nil
 	}
-	d.change(func(r *state.Record) { r.Set(c.LogicalID, row) })
-	return &keptError{"deploy again: it is made anew where the rollback has deleted it, and else planned to be replaced",
+	return row, &keptError{"deploy again: it is made anew where the rollback has deleted it, and else planned to be replaced",
 		fmt.Errorf("an earlier run made it with another %s than the app has now, which cannot be changed", strings.Join(other, " and "))}
 }
 

@@ -193,14 +193,20 @@ func (d *deployment) making(c *plan.Change) state.Intent {
 }
 
 // called is the name that the plan has for a new resource, "" while it is not known.
-// One that holds a secret is not told either.
 func (d *deployment) called(c *plan.Change) string {
 	name := plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, c.Desired)
-	if name.Value == "" || plan.Unresolved(c.Desired.Value(name.Property)) || masked(name.Value) ||
-		strings.Contains(name.Value, "{{resolve:") || d.e.config.Secrets.Mask(name.Value) != name.Value {
+	if name.Value == "" || plan.Unresolved(c.Desired.Value(name.Property)) {
 		return ""
 	}
-	return name.Value
+	return d.tellable(name.Value)
+}
+
+// tellable is a name, or "" for one that holds a secret.
+func (d *deployment) tellable(name string) string {
+	if masked(name) || strings.Contains(name, "{{resolve:") || d.e.config.Secrets.Mask(name) != name {
+		return ""
+	}
+	return name
 }
 
 func (d *deployment) enter(ctx context.Context, intents []state.Intent) error {
@@ -263,15 +269,17 @@ func (d *deployment) admit(ctx context.Context, c *plan.Change, req *provider.Re
 }
 
 // intendAnother writes down a create that no plan has, in the place of the one
-// that it replaces, and sets what it is sent with. again tells that an earlier run
-// wrote the same down, and may have sent it.
-func (d *deployment) intendAnother(ctx context.Context, req *provider.Request, replaces string) (again bool, err error) {
+// that it replaces, and sets what it is sent with. earlier is the same as an earlier
+// run wrote it down, and may have sent it; nil if none did.
+func (d *deployment) intendAnother(ctx context.Context, req *provider.Request, intent state.Intent) (earlier *state.Entry, err error) {
 	ledger := d.ledger(ctx)
-	intent := state.Intent{LogicalID: req.LogicalID, Type: req.Type, Replaces: replaces, Keep: true}
-	before, open := ledger.Open()[req.LogicalID]
+	intent.LogicalID, intent.Type, intent.Called, intent.Keep = req.LogicalID, req.Type, d.tellable(req.Name), true
+	if before, open := ledger.Open()[req.LogicalID]; open && before.Answers(intent) {
+		earlier = &before
+	}
 	tickets, err := ledger.Intend(ctx, intent)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	req.Token, req.OwnerTag = tickets[0].Token, tickets[0].OwnerTag
 	if d.creates != nil {
@@ -279,7 +287,7 @@ func (d *deployment) intendAnother(ctx context.Context, req *provider.Request, r
 		defer d.creates.mu.Unlock()
 		d.creates.fates[req.LogicalID] = state.FateUnknown
 	}
-	return open && before.Answers(intent), nil
+	return earlier, nil
 }
 
 // over notes what became of a create.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -20,6 +21,9 @@ type custody struct {
 	mu   sync.Mutex
 	live map[state.Ref]member // as far as the run has come
 	held map[thing]*hold
+
+	alike      sync.Map    // *lookAlikes by type
+	unsurveyed atomic.Bool // the survey lacks a record
 
 	rehearsed sync.Map // plans that are not carried out, by the keys of their targets
 

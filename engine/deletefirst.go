@@ -73,7 +73,7 @@ func (d *deployment) createCleared(ctx context.Context, c *plan.Change, f *fligh
 		return provider.Created{}, err
 	}
 	again := *f.req
-	if _, err := d.intendAnother(ctx, &again, ""); err != nil {
+	if _, err := d.intendAnother(ctx, &again, state.Intent{}); err != nil {
 		return provider.Created{}, err
 	}
 	d.pending.mu.Lock()

@@ -244,15 +244,21 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	if err := d.announce(ctx, c, req, old); err != nil {
 		return d.fail(c, "", err)
 	}
-	id, err := d.findEarlier(ctx, c, req)
-	if err != nil {
-		return d.fail(c, "", fmt.Errorf("look for what an earlier run may have made: %w", err))
-	}
 	another := func(id string) bool {
 		return id != "" && !sameCopy(old, rowOf(c.Type, id, resolved.Stored.(*value.Object)))
 	} // the old one may have the same key
+	id, err := d.findEarlier(ctx, c, req)
+	if another(id) && d.deletedSince(ctx, req, id) {
+		id, err = "", d.beginAnew(ctx, c, req)
+	}
+	if err != nil {
+		return d.fail(c, "", fmt.Errorf("look for what an earlier run may have made: %w", err))
+	}
+	if !another(id) {
+		id = d.strayInTheWay(ctx, c, req)
+	}
 	if another(id) {
-		return d.adopt(ctx, c, req, resolved, old, id)
+		return d.adopt(ctx, c, req, resolved, old, id, true)
 	}
 	freed, err := d.makeRoom(ctx, c, req)
 	if err != nil {
@@ -265,9 +271,12 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	recorded := d.saver.Expect()
 	defer recorded()
 	var known provider.Created
+	listable := d.unlisted(c.Type)
+	defer listable()
 	req.Made = func(made provider.Created) {
 		known = made
 		d.made(c, resolved, made)
+		listable()
 		recorded()
 	}
 
@@ -294,6 +303,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		}
 		return made.PhysicalID, err
 	})
+	listable()
 	if errors.Is(err, errNotBegun) {
 		d.over(c.LogicalID, c.Type, "", err)
 		return d.fail(c, "", err)
@@ -305,9 +315,9 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		made = known
 	}
 	if err != nil && made.PhysicalID == "" {
-		if id := d.findUnanswered(ctx, c, req, err); another(id) {
+		if id := d.findUnanswered(ctx, c, req, sentUntil(f.op, now()), err); another(id) {
 			d.arrive(f, nil)
-			return d.adopt(ctx, c, req, resolved, old, id)
+			return d.adopt(ctx, c, req, resolved, old, id, false)
 		}
 	}
 	d.arrive(f, err)

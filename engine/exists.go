@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
@@ -60,13 +61,16 @@ func (e *ExistsError) Remedy() string {
 // existing is the error of a create that made nothing, with what to do about it
 // where its name was taken.
 func (d *deployment) existing(ctx context.Context, logicalID, typ string, resolved template.Resolved, err error) error {
-	if !retry.NameTaken(err) || Remedy(err) != "" {
+	if !retry.NameTaken(err) && !provider.HasCode(err, "InvalidSubnet.Conflict") || Remedy(err) != "" {
 		return err
 	}
 	for _, l := range d.pending.earlier {
 		if l.LogicalID == logicalID && l.Reason == state.LeftReplaced {
 			return &keptError{d.wayBack(ctx, l), err}
 		}
+	}
+	if !retry.NameTaken(err) {
+		return err
 	}
 	e := &ExistsError{Stack: d.t.Name, LogicalID: logicalID, Err: err}
 	if row := d.asRead.Row(logicalID); row != nil {

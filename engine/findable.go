@@ -38,21 +38,10 @@ var resendable = map[string]string{
 
 const byKnownToken = "its token is known, and answered with the first one's"
 
-// unfindable are those of which a second create may make a second one, with what
-// keeps the first from being found.
+// unfindable are those that have no candidates either, and of which a second create is not
+// harmless, with what keeps the first from being found.
 var unfindable = map[string]string{
-	"AWS::ApiGateway::Deployment":         "deployments of an API have neither a name nor a tag to be told apart by",
-	"AWS::ApiGateway::RequestValidator":   "validators of an API have neither a name of their own nor a tag to be told apart by",
-	"AWS::ApiGatewayV2::Integration":      "integrations of an API have neither a name nor a tag to be told apart by",
-	"AWS::AppSync::ApiKey":                "keys of an API have neither a name nor a tag to be told apart by",
-	"AWS::AppSync::FunctionConfiguration": "functions of an API have neither a name of their own nor a tag to be told apart by",
-	"AWS::Cognito::UserPoolClient":        "clients of a pool have no tag to be told apart by",
-	"AWS::Glue::Database":                 "a database has no tag that tells whose it is",
-	"AWS::Glue::Table":                    "a table has no tag that tells whose it is",
-	"AWS::IAM::AccessKey":                 "keys of a user have neither a name nor a tag to be told apart by",
-	"AWS::IAM::Group":                     "a group has no tag that tells whose it is",
-	"AWS::IAM::ServiceLinkedRole":         "such a role has no tag that tells whose it is",
-	"AWS::Lambda::LayerVersion":           "versions of a layer have no tag to be told apart by",
+	"AWS::IAM::ServiceLinkedRole": "such a role has no tag that tells whose it is, and its service may have made it by itself",
 }
 
 // notFindable says why what an unanswered create of a type made cannot be told.

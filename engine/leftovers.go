@@ -123,10 +123,23 @@ func (d *deployment) cleanUp(ctx context.Context, opt graph.Options) error {
 				order = append(order, l.logicalID)
 			}
 		}
-		d.deleteOld(ctx, d.putOffTied(order, batch), batch, opt)
-		left = rest
+		order, left = putOffUsed(d.putOffTied(order, batch), batch, rest)
+		d.deleteOld(ctx, order, batch, opt)
 	}
 	return d.stopCause()
+}
+
+// putOffUsed moves those old copies from a batch to the rest that one of the rest may use.
+func putOffUsed(order []string, batch map[string]leftover, rest []leftover) ([]string, []leftover) {
+	for i := 0; i < len(rest); i++ {
+		for _, id := range rest[i].row.Dependencies {
+			if l, ok := batch[id]; ok && len(batch) > 1 { // copies of different times may use each other
+				rest = append(rest, l)
+				delete(batch, id)
+			}
+		}
+	}
+	return slices.DeleteFunc(order, func(id string) bool { _, left := batch[id]; return !left }), rest
 }
 
 // putOffTied takes those old copies out of a batch that what is gone from the template uses,

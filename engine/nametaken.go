@@ -318,6 +318,7 @@ func (c *custody) survey(ctx context.Context, store *state.Store, warn func(form
 	all, err := store.Recorded(ctx)
 	if is[*state.AccessError](err) {
 		warn(unchecked, err)
+		c.unsurveyed.Store(true)
 		all, err = nil, nil
 	}
 	if err != nil {
@@ -331,6 +332,7 @@ func (c *custody) survey(ctx context.Context, store *state.Store, warn func(form
 			c.others[s.Ref] = s.Record
 		default:
 			warn(unchecked, s.Err)
+			c.unsurveyed.Store(true)
 		}
 	}
 	return c.surveyed, nil

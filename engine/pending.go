@@ -84,6 +84,14 @@ func (d *deployment) ledger(ctx context.Context) *state.Ledger {
 	return d.pending.proof
 }
 
+// evidence is what accounts for the holders of names.
+func (d *deployment) evidence(ctx context.Context) *state.Evidence {
+	if ledger := d.ledger(ctx); d.creates == nil {
+		return d.place.Evidence(d.asRead, ledger)
+	}
+	return d.creates.evidence
+}
+
 // changePending has the object changed, and returns when that is written.
 func (d *deployment) changePending(ctx context.Context, edit func(*state.Pending)) error {
 	file, err := d.openPending(ctx)

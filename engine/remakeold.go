@@ -25,6 +25,7 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 	if err != nil {
 		return err
 	}
+	defer u.unlisted(req.Type)()
 	f := u.depart(req, state.OpenOperation{
 		ChangeType: state.OpCreate, ProvisionedBy: op.Previous.ProvisionedBy, Replacing: row != nil, Previous: row, ClientToken: req.Token, Name: req.Name,
 		Properties: op.Previous.Properties, Dependencies: op.Previous.Dependencies,
@@ -50,6 +51,8 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 	u.arrive(f, err)
 	if u.creates != nil {
 		u.over(op.LogicalID, req.Type, made.PhysicalID, err)
+	} else if _, earlier := u.ledger(ctx).Open()[op.LogicalID]; !earlier && made.PhysicalID == "" && state.FateOf(err) == state.FateNothing {
+		_ = u.ledger(ctx).Drop(ctx, op.LogicalID) // else it is looked for in vain
 	}
 	switch {
 	case made.PhysicalID == "":
@@ -106,17 +109,35 @@ func (u *undoing) intendOld(ctx context.Context, req *provider.Request, row *sta
 		req.Token = newToken()
 		return "", nil
 	}
-	replaces := ""
-	if row != nil {
-		replaces = row.PhysicalID
+	if u.unansweredNew(ctx, req.LogicalID) {
+		if err := u.ledger(ctx).SetAside(ctx, req.LogicalID); err != nil {
+			return "", err
+		}
 	}
-	again, err := u.intendAnother(ctx, req, replaces)
+	intent := state.Intent{Undo: true}
+	if row != nil {
+		intent.Replaces = row.PhysicalID
+	}
+	earlier, err := u.intendAnother(ctx, req, intent)
 	driver := u.router.Driver(req.Type)
-	if err != nil || !again || driver == nil || decision.Route.ProvisionedBy != state.BySDK {
+	if err != nil || earlier == nil || driver == nil || decision.Route.ProvisionedBy != state.BySDK {
 		return "", err // Cloud Control tells by the token
 	}
-	if found, err = driver.Find(ctx, req); err != nil {
+	if found, err = u.findSent(ctx, driver, req, *earlier); err != nil {
 		err = fmt.Errorf("look for what an earlier rollback may have made: %w", err)
 	}
 	return found, err
+}
+
+// unansweredNew tells whether the deploy that rolls itself back may have made a new copy of which it
+// knows no id. What that is found by must not be written over.
+func (u *undoing) unansweredNew(ctx context.Context, logicalID string) bool {
+	if entry, _ := u.ledger(ctx).Sent(logicalID); u.creates == nil || entry.Base == "" || entry.Undo {
+		return false
+	}
+	u.creates.mu.Lock()
+	defer u.creates.mu.Unlock()
+	_, earlier := u.creates.open[logicalID]
+	fate := u.creates.fates[logicalID]
+	return fate == state.FateUnknown && u.world.row(logicalID) == nil || earlier && fate != state.FateOver
 }

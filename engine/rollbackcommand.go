@@ -188,6 +188,7 @@ func (d *deployment) rollBack(ctx context.Context, opt RollbackOptions) (err err
 	if err := d.rollable(r.record, journal); err != nil {
 		return err
 	}
+	journaled := journal.Segments[len(journal.Segments)-1].Timestamp
 	if r, err = d.settleOpen(reads, r, false); err != nil {
 		return err
 	}
@@ -237,7 +238,9 @@ func (d *deployment) rollBack(ctx context.Context, opt RollbackOptions) (err err
 	d.history = d.place.StartRun(ctx, state.RunOptions{ID: d.runID, Command: "rollback", Engine: d.e.config.Version, Start: start})
 	d.saveFrom(ctx, r.etag, r.record, nil)
 	d.emitSettled()
-	err = d.undoJournal(ctx, journal, opt)
+	if err = d.undoJournal(ctx, journal, opt); err == nil {
+		d.tellStrays(reads, journaled)
+	}
 	d.seal()
 	d.finishHistory(err)
 	return err

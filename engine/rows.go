@@ -15,13 +15,15 @@ import (
 // properties that cannot change. Should nothing more be learned of it, the
 // next deploy finds the others missing, and puts them.
 func (d *deployment) made(c *plan.Change, resolved template.Resolved, made provider.Created) {
-	d.change(func(r *state.Record) {
-		row := d.row(c, nil, made.PhysicalID, resolved.Stored.(*value.Object), nil, d.redact(made.Attributes))
-		d.unfinish(row)
-		row.OwnerTag = made.OwnerTag
-		hide(row, made.NoEcho)
-		r.Set(c.LogicalID, row)
-	})
+	d.change(func(r *state.Record) { r.Set(c.LogicalID, d.madeRow(c, resolved, made)) })
+}
+
+func (d *deployment) madeRow(c *plan.Change, resolved template.Resolved, made provider.Created) *state.Resource {
+	row := d.row(c, nil, made.PhysicalID, resolved.Stored.(*value.Object), nil, d.redact(made.Attributes))
+	d.unfinish(row)
+	row.OwnerTag = made.OwnerTag
+	hide(row, made.NoEcho)
+	return row
 }
 
 // unfinish makes a row that of a create which has not come to its end.

@@ -171,6 +171,7 @@ func (d *deployment) seal() {
 	err := d.changePending(ctx, func(p *state.Pending) {
 		d.dropDone(p, over)
 		for _, op := range let {
+			op.SealedAt = now().UnixMilli()
 			p.Enter(op)
 		}
 		for _, id := range sortedKeys(half) {

@@ -68,7 +68,15 @@ const slowTemplate = `{
 
 func startSlow(t *testing.T, template string) *slow {
 	t.Helper()
-	box, err := startSandbox(t, sandbox.Options{ProgressDelay: 10 * time.Minute})
+	return startSlowOn(t, sandbox.Options{ProgressDelay: 10 * time.Minute}, template)
+}
+
+func startSlowOn(t *testing.T, options sandbox.Options, template string) *slow {
+	t.Helper()
+	if options.Upstream == sandbox.Moto && !sandbox.MotoAvailable() {
+		t.Skip("needs moto_server")
+	}
+	box, err := startSandbox(t, options)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -511,7 +519,7 @@ func TestEveryTypeCanBeSettled(t *testing.T) {
 	for _, r := range awssdk.Resources() {
 		_, again := engine.Resendable[r.Type]
 		_, refused := engine.Unfindable[r.Type]
-		found := r.Find != nil || r.Holder != nil || r.Lookup != nil
+		found := r.Find != nil || r.Holder != nil || r.Lookup != nil || r.Candidates != nil && !again
 		if n := map[bool]int{true: 1}; n[found]+n[again]+n[refused] != 1 {
 			t.Errorf("%s: found %t, sent again %t, refused %t; want one of them", r.Type, found, again, refused)
 		}

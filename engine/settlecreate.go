@@ -28,10 +28,11 @@ const (
 type origin string
 
 const (
-	byRequest origin = "its request"
-	byToken   origin = "its token"
-	byTag     origin = "its tag"
-	byName    origin = "its name"
+	byRequest  origin = "its request"
+	byToken    origin = "its token"
+	byTag      origin = "its tag"
+	byName     origin = "its name"
+	byLikeness origin = "what it was sent with, and when"
 )
 
 // A finding is what an unanswered create came to.
@@ -112,7 +113,7 @@ func (s *settler) adoptFinding(v *verdict, op state.OpenOperation, f finding, ol
 	if next.Properties == nil {
 		next.Properties = &value.Object{}
 	}
-	if f.by == byTag || f.by == byName {
+	if f.by == byTag || f.by == byName || f.by == byLikeness {
 		// Only the first of the calls that make it was sent. The plan finds the
 		// rest missing, and puts it.
 		s.unfinish(next)
@@ -378,11 +379,14 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 	entry := ledger.Open()[op.LogicalID]
 	named := entry.ByName() || driver.Resource().Lookup != nil && op.Name != ""
 	again := s.declared(op.LogicalID, op.ResourceType) && !s.cancel
-	if !named && driver.Resource().Find == nil {
-		if again && resendable[op.ResourceType] != "" {
-			return finding{text: "its create is sent again: " + resendable[op.ResourceType], again: true}, nil
-		}
+	switch res := driver.Resource(); {
+	case named, res.Find != nil:
+	case again && resendable[op.ResourceType] != "":
+		return finding{text: "its create is sent again: " + resendable[op.ResourceType], again: true}, nil
+	case res.Candidates == nil:
 		return finding{unknown: notFindable(op.ResourceType)}, nil
+	case s.once:
+		return finding{}, errOpen
 	}
 	if named && again {
 		// Its create takes the name, or is refused because somebody holds it.
@@ -400,7 +404,13 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 			id, err = s.searchName(ctx, op, req, driver)
 			by = byName
 		} else {
-			id, err = driver.Find(ctx, req)
+			id, err = s.findMade(ctx, driver, req, sentUntil(op, s.ended(op, ledger)))
+		}
+		if driver.Resource().Candidates != nil {
+			by = byLikeness
+		}
+		if doubt, ok := errors.AsType[*doubtError](err); ok {
+			return finding{unknown: doubt.Error(), made: provider.Created{PhysicalID: doubt.only()}}, nil
 		}
 		if err != nil {
 			return finding{unknown: "it could not be looked up: " + err.Error()}, nil
@@ -412,7 +422,7 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 		if s.once {
 			return finding{}, errOpen // its create may go on with the same token
 		}
-		left := lateArrival - now().Sub(s.ended(ledger))
+		left := lateArrival - now().Sub(s.ended(op, ledger))
 		if waited || left <= 0 {
 			return finding{text: "its create made nothing", again: again}, nil
 		}
@@ -430,8 +440,7 @@ func (s *settler) searchName(ctx context.Context, op state.OpenOperation, req *p
 	if err != nil || held == nil {
 		return "", err
 	}
-	ledger := s.ledger(ctx)
-	verdict := s.place.Evidence(s.asRead, ledger).License(ctx, state.Holder{
+	verdict := s.place.Evidence(s.asRead, s.ledger(ctx)).License(ctx, state.Holder{
 		LogicalID: op.LogicalID, Type: op.ResourceType, Name: op.Name,
 		PhysicalID: held.PhysicalID, Created: held.Created, OwnerTag: held.Tags[provider.OwnerTagKey],
 	})
@@ -441,8 +450,11 @@ func (s *settler) searchName(ctx context.Context, op state.OpenOperation, req *p
 	return held.PhysicalID, nil
 }
 
-// ended is when the run that left the entries can last have sent something.
-func (s *settler) ended(ledger *state.Ledger) time.Time {
+// ended is when the run that left an operation can last have sent something.
+func (s *settler) ended(op state.OpenOperation, ledger *state.Ledger) time.Time {
+	if op.SealedAt > 0 {
+		return time.UnixMilli(op.SealedAt)
+	}
 	at := time.UnixMilli(max(s.found.SealedAt, s.found.WrittenAt))
 	if abandoned := ledger.Abandoned(); abandoned.After(at) {
 		at = abandoned

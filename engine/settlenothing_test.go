@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"regexp"
@@ -79,7 +80,14 @@ func TestCreateThatNeverArrived(t *testing.T) {
 		t.Fatalf("it is forgotten:\n%s", body)
 	}
 
+	// The run that was cancelled while it waited has not begun the two minutes anew.
 	s.age(3 * time.Minute)
+	s.S3.PutObject(bucket, slowPending, regexp.MustCompile(`"writtenAt": \d+`).ReplaceAll([]byte(s.object(slowPending)), fmt.Appendf(nil, `"writtenAt": %d`, time.Now().UnixMilli())))
+	s.hear = func(ev engine.Event) {
+		if strings.Contains(ev.Text, "as it may still arrive") {
+			t.Error(ev.Text)
+		}
+	}
 	var sent string
 	s.instead = s.seen(".CreateTable", &sent)
 	s.want(s.run().deploy(), result.Success)

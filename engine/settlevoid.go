@@ -81,16 +81,16 @@ func (s *settler) lookUpCreate(ctx context.Context, op state.OpenOperation, req 
 		if held, err = driver.Lookup(ctx, req); held != nil {
 			physicalID = held.PhysicalID
 		}
-	case driver.Resource().Find != nil:
+	case driver.Resource().Find != nil, driver.Resource().Candidates != nil && !s.once:
 		req.Token = op.ClientToken
-		physicalID, err = driver.Find(ctx, req)
+		physicalID, err = s.findMade(ctx, driver, req, sentUntil(op, s.ended(op, s.ledger(ctx))))
 	default:
 		return "", errors.New(notFindable(op.ResourceType))
 	}
 	if err != nil {
 		return "", fmt.Errorf("it could not be looked up: %w", err)
 	}
-	if left := lateArrival - now().Sub(s.ended(s.ledger(ctx))); physicalID == "" && left > 0 {
+	if left := lateArrival - now().Sub(s.ended(op, s.ledger(ctx))); physicalID == "" && left > 0 {
 		return "", fmt.Errorf("nothing is there yet; it may still show in the next %s", left.Round(time.Second))
 	}
 	return physicalID, nil

@@ -36,6 +36,9 @@ func (d *deployment) openStrays(ctx context.Context, r reading) {
 	}
 }
 
+// layerType is of what is found again, and not taken: nothing tells whether it has the code that the app has by now.
+const layerType = "AWS::Lambda::LayerVersion"
+
 // setAside takes the creates of earlier runs out of the way whose logical ids
 // are about something else by now: another type, another name, or the resource
 // that was to be replaced. They are strays as well.
@@ -49,7 +52,7 @@ func (d *deployment) setAside(ctx context.Context) error {
 		c := d.Plan.Change(id)
 		switch {
 		case open[id], c == nil && d.world.row(id) == nil:
-		case c != nil && d.isNew(c) && entry.Answers(d.making(c)):
+		case c != nil && d.isNew(c) && entry.Answers(d.making(c)) && c.Type != layerType:
 		default:
 			ids = append(ids, id)
 		}
@@ -62,30 +65,18 @@ func (d *deployment) setAside(ctx context.Context) error {
 	return err
 }
 
-// setAsideForRollback does so for unanswered replacements of rows that a rollback changes: an
-// entry counts as answered once its logical id has another resource. Where a rollback has to
-// make an old copy again, the entry may be that of one before it, and stays.
+// setAsideForRollback does so for unanswered creates of deploys whose logical ids a rollback may
+// give another resource: an entry counts as answered then.
 func (d *deployment) setAsideForRollback(ctx context.Context, journal *state.Journal) error {
 	if !d.presence.OpenCreates {
 		return nil
 	}
-	var undone []*state.Operation
-	for _, g := range journal.Segments {
-		undone = append(undone, g.Operations...)
-	}
 	var ids []string
 	ledger, open := d.ledger(ctx), d.stillOpen()
-	entries := ledger.Open()
-	for _, id := range sortedKeys(entries) {
-		remade := slices.ContainsFunc(undone, func(op *state.Operation) bool {
-			return op.LogicalID == id && (op.OldDeletedFirst || replaced(op) && !op.OldRetained)
-		})
-		if open[id] || remade || d.world.row(state.Subject(id)) == nil {
-			continue
-		}
-		d.warn("an earlier run began to replace %s (%s) and recorded no id: a rollback leaves what that may have made, and the next deploy or destroy deletes it",
-			state.Subject(id), entries[id].Type())
-		if id == state.Subject(id) {
+	for id, entry := range ledger.Open() {
+		if !open[id] && !entry.Undo && slices.ContainsFunc(journal.Segments, func(g *state.Segment) bool {
+			return slices.ContainsFunc(g.Operations, func(op *state.Operation) bool { return op.LogicalID == id && op.ChangeType != state.OpCreate })
+		}) {
 			ids = append(ids, id)
 		}
 	}
@@ -93,6 +84,81 @@ func (d *deployment) setAsideForRollback(ctx context.Context, journal *state.Jou
 		return nil
 	}
 	return ledger.SetAside(ctx, ids...)
+}
+
+// tellStrays names what a deploy has made that was killed after the journal's last, at a time.
+// A rollback deletes none of it: that run may have pointed other resources at it, and nothing
+// says which.
+func (d *deployment) tellStrays(ctx context.Context, journaled int64) {
+	if !d.presence.OpenCreates || d.stopCause() != nil {
+		return
+	}
+	const remedy = "deploy the app that is wanted: what it has is taken, and the rest is deleted"
+	tell := func(id string, row *state.Resource) {
+		d.unaddressed(id, row.ResourceType, row.PhysicalID, "a run made it that ended without a journal, so that it was not rolled back", remedy)
+	}
+	var untold []string
+	entries, open := d.ledger(ctx).Open(), d.stillOpen()
+	for _, id := range d.asRead.LogicalIDs() {
+		entry, _ := d.ledger(ctx).Sent(id)
+		if _, unanswered := entries[id]; !unanswered && !entry.Undo && entry.FirstSentAt > journaled && d.world.row(id).Is(d.asRead.Row(id)) {
+			tell(id, d.asRead.Row(id))
+		}
+	}
+	for _, id := range sortedKeys(entries) {
+		if now, _ := d.ledger(ctx).Sent(id); open[id] || now.Token != entries[id].Token {
+			continue
+		}
+		switch stray, err := d.findStray(ctx, id, entries[id]); {
+		case stray.physicalID != "" && !d.accountsFor(rowOf(entries[id].Type(), stray.physicalID, stray.properties)):
+			tell(state.Subject(id), rowOf(entries[id].Type(), stray.physicalID, nil))
+		case stray.physicalID == "" && (err != nil || !stray.looked):
+			untold = add(untold, state.Subject(id))
+		}
+	}
+	if untold != nil {
+		d.warn("an earlier run may have made what no journal has, and what cannot be looked for without the app (%s): %s", strings.Join(untold, ", "), remedy)
+	}
+}
+
+// accountsFor tells whether a resource is on record, or written down as a leftover.
+func (d *deployment) accountsFor(what *state.Resource) bool {
+	if d.taken(*oldCopy("", what, "")) {
+		return true
+	}
+	d.pending.mu.Lock()
+	defer d.pending.mu.Unlock()
+	return d.pending.file != nil && slices.ContainsFunc(d.pending.file.Current().Leftovers, func(l state.Leftover) bool { return l.Row().Is(what) })
+}
+
+// strayInTheWay returns a stray of the same logical id that has what a create asks for and only
+// one can have, "" for none. Strays go last, so that the create could never succeed: it takes
+// that one instead, with its tag.
+func (d *deployment) strayInTheWay(ctx context.Context, c *plan.Change, req *provider.Request) string {
+	if d.creates.names[c.LogicalID] != nil {
+		return "" // its create takes the name back by itself
+	}
+	for _, id := range append(sortedKeys(d.creates.open), d.asRead.LogicalIDs()...) {
+		if id == c.LogicalID || state.Subject(id) != c.LogicalID {
+			continue
+		}
+		row, tag := d.world.row(id), ""
+		if entry := d.creates.open[id]; row == nil && entry.Type() == c.Type {
+			stray, _ := d.findStray(ctx, id, entry) // the create's refusal tells
+			row, tag = rowOf(c.Type, stray.physicalID, stray.properties), entry.OwnerTag(d.creates.ledger.Nonce(), id)
+			row.ProvisionedBy = d.decisions[c.LogicalID].Route.ProvisionedBy
+		} else if d.router.Driver(c.Type) == nil {
+			continue // its own row would have it deleted: see heir
+		}
+		if row == nil || row.ResourceType != c.Type || row.PhysicalID == "" {
+			continue
+		}
+		if read, err := d.readNow(ctx, id, row); err == nil && d.collides(req, rowOf(c.Type, row.PhysicalID, read)) {
+			req.OwnerTag = tag
+			return row.PhysicalID
+		}
+	}
+	return ""
 }
 
 // strays are the logical ids of creates that an earlier run wrote down, that no
@@ -136,7 +202,7 @@ func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) []string {
 func (d *deployment) awaitArrival(ctx context.Context, ids []string) error {
 	var left time.Duration
 	for _, id := range ids {
-		left = max(left, d.untilSeen(d.creates.open[id]))
+		left = max(left, d.untilSeen(ctx, d.creates.open[id]))
 	}
 	d.observe(Event{Kind: Notice, Text: fmt.Sprintf("an earlier run may have sent creates of which nothing is there (%s): as they may still arrive, they are looked for again at %s",
 		strings.Join(ids, ", "), now().Add(left).UTC().Format(time.TimeOnly+" UTC"))})
@@ -161,6 +227,8 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 			} else {
 				d.warn("%s: %s", what, remedy)
 			}
+		case physicalID != "" && d.accountsFor(rowOf(entry.Type(), physicalID, stray.properties)):
+			d.forgetStray(id)
 		case physicalID != "":
 			d.observe(Event{Kind: Notice, LogicalID: id, Type: entry.Type(), PhysicalID: physicalID,
 				Text: "found: an earlier run made it and ended before it knew"})
@@ -176,7 +244,7 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 			})
 			d.forgetStray(id)
 			d.found = append(d.found, id)
-		case d.untilSeen(entry) <= 0:
+		case d.untilSeen(ctx, entry) <= 0:
 			d.forgetStray(id) // it made nothing
 		case !stray.taken && !slices.Contains(parts, entry.Type()) && !d.stillOpen()[id]: // what is open keeps the ledger by itself
 			expected = append(expected, id)
@@ -192,20 +260,24 @@ func (d *deployment) forgetStray(id string) {
 	d.creates.fates[id] = state.FateOver
 }
 
-// untilSeen is how long it may still take until what a create made is seen. Its run had
-// ended when this one got the lock, at the latest.
-func (d *deployment) untilSeen(entry state.Entry) time.Duration {
+// untilSeen is how long it may still take until what a create made is seen.
+func (d *deployment) untilSeen(ctx context.Context, entry state.Entry) time.Duration {
 	if d.lock.TookOver != nil {
 		return 0 // which takes longer
 	}
-	ended := d.creates.ledger.Abandoned()
+	return lateArrival - now().Sub(d.endOf(ctx, entry))
+}
+
+// endOf is when the run ended that wrote a create down: when this one got the lock, at the latest.
+func (d *deployment) endOf(ctx context.Context, entry state.Entry) time.Time {
+	ended := d.ledger(ctx).Abandoned()
 	if entry.FailedAt > 0 {
 		ended = time.UnixMilli(entry.FailedAt)
 	}
 	if locked := d.lock.Record().Acquired; ended.UnixMilli() < entry.FirstSentAt || ended.After(locked) { // not known, or only a bound
-		ended = locked
+		return locked
 	}
-	return lateArrival - now().Sub(ended)
+	return ended
 }
 
 // A traced create is what could be told of one that nothing names.
@@ -231,6 +303,10 @@ var sought = map[string][]string{
 	"AWS::ApiGateway::Stage":   {"RestApiId", "StageName"},
 	"AWS::ApiGatewayV2::Stage": {"ApiId", "StageName"},
 	"AWS::CloudTrail::Trail":   {"TrailName"},
+	"AWS::EC2::LaunchTemplate": {"LaunchTemplateName"},
+	"AWS::Glue::Database":      {"CatalogId", "DatabaseName", "DatabaseInput"},
+	"AWS::IAM::AccessKey":      {"UserName"},
+	"AWS::Scheduler::Schedule": {"Name", "GroupName"},
 	"AWS::ECS::Service":        {"Cluster"},
 	"AWS::ECS::TaskDefinition": {"Family"},
 	"AWS::IAM::ManagedPolicy":  {"Path"},
@@ -259,7 +335,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	}
 	found.properties = properties
 	req := d.request(subject, typ)
-	req.Properties, req.OwnerTag = properties, entry.OwnerTag(d.creates.ledger.Nonce(), id)
+	req.Properties, req.OwnerTag = properties, entry.OwnerTag(d.ledger(ctx).Nonce(), id)
 	if driver == nil {
 		found.physicalID, found.looked, err = d.findOwned(ctx, req)
 		if err == nil && found.looked && found.physicalID == "" { // one that is under way need not be listed yet
@@ -278,7 +354,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 		if err != nil || held == nil {
 			return found, err
 		}
-		verdict := d.creates.evidence.License(ctx, state.Holder{
+		verdict := d.evidence(ctx).License(ctx, state.Holder{
 			LogicalID: id, Type: typ, Name: entry.Token,
 			PhysicalID: held.PhysicalID, Created: held.Created, OwnerTag: held.Tags[provider.OwnerTagKey],
 		})
@@ -295,14 +371,17 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	req.Token = entry.Token
 	unsure := func(property string) bool { return slices.Contains(unresolved, property) }
 	switch {
-	case !res.Tags.AtCreate || slices.Contains(unowned, typ):
+	case res.Candidates == nil && !res.Tags.AtCreate || slices.Contains(unowned, typ), res.Candidates != nil && slices.Contains(parts, typ):
 		return found, nil
 	case res.Name != "" && (unsure(res.Name) || req.Name == "" && !properties.Has(res.Name)):
 		return found, nil
 	case len(sought[typ]) > 0 && (!declared || slices.ContainsFunc(sought[typ], unsure)):
 		return found, nil
-	case res.Find != nil:
-		found.physicalID, err = driver.Find(ctx, req)
+	case res.Find != nil, res.Candidates != nil:
+		found.physicalID, err = d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
+		if found.physicalID != "" && d.deletedSince(ctx, req, found.physicalID) {
+			return traced{properties: properties, looked: true}, nil
+		}
 	case res.Lookup != nil && req.Name != "" && req.OwnerTag == "":
 		err = provider.ErrUntagged
 	case res.Lookup != nil && req.Name != "":

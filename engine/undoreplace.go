@@ -156,11 +156,7 @@ func governed(row *state.Resource, policy string) *state.Resource {
 // the new one goes. Where both would have one name, the new one goes first. row
 // is nil when the new one was never made.
 func (u *undoing) revive(ctx context.Context, op *state.Operation, row *state.Resource) error {
-	from := row
-	if from == nil {
-		from = op.Previous
-	}
-	req, decision, err := u.back(ctx, op, from)
+	req, decision, err := u.back(ctx, op, op.Previous)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/kms"
 	kmstypes "github.com/aws/aws-sdk-go-v2/service/kms/types"
@@ -53,7 +54,18 @@ func made(t *testing.T, account *sandbox.Sandbox) []string {
 	for _, p := range listed(t, ctx, ssm.NewFromConfig(cfg).DescribeParameters, &ssm.DescribeParametersInput{}).Parameters {
 		add("parameter", *p.Name)
 	}
+	for _, g := range listed(t, ctx, iam.NewFromConfig(cfg).ListGroups, &iam.ListGroupsInput{}).Groups {
+		add("group", *g.GroupName)
+	}
+	for _, r := range listed(t, ctx, eventbridge.NewFromConfig(cfg).ListRules, &eventbridge.ListRulesInput{}).Rules {
+		add("rule", *r.Arn)
+	}
 	networks := ec2.NewFromConfig(cfg)
+	for _, g := range listed(t, ctx, networks.DescribeSecurityGroups, &ec2.DescribeSecurityGroupsInput{}).SecurityGroups {
+		if *g.GroupName != "default" {
+			add("security-group", *g.GroupId)
+		}
+	}
 	for _, v := range listed(t, ctx, networks.DescribeVpcs, &ec2.DescribeVpcsInput{}).Vpcs {
 		if v.IsDefault == nil || !*v.IsDefault {
 			add("vpc", *v.VpcId)

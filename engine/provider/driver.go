@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 
@@ -351,6 +352,17 @@ func (d *Driver) Find(ctx context.Context, r *Request) (string, error) {
 	return retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (string, error) {
 		return d.res.Find(ctx, d.prepare(r))
 	})
+}
+
+// Candidates lists what an unanswered create may have made, of a type that has them.
+func (d *Driver) Candidates(ctx context.Context, r *Request, since time.Time) ([]Candidate, error) {
+	all, err := retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) ([]Candidate, error) {
+		return d.res.Candidates(ctx, d.prepare(r), since)
+	})
+	if err != nil && errors.Is(d.gone(r, err), ErrNotFound) {
+		return nil, nil
+	}
+	return all, err
 }
 
 // Adopt returns the id under which an existing resource is to be recorded that

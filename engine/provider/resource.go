@@ -82,6 +82,11 @@ type Resource struct {
 	// an exact key: natural key, token or ownership tag. "" for nothing; who is
 	// found by the tag alone is ErrUntagged for a request without one.
 	Find func(ctx context.Context, r *Request) (physicalID string, err error)
+	// Candidates is for a type without such a key: it lists what looks as if that create
+	// had made it. What is older than since may be left out. Parent names the property
+	// that says what the resource is part of, where looking alike within that is enough.
+	Candidates func(ctx context.Context, r *Request, since time.Time) ([]Candidate, error)
+	Parent     string
 
 	// PutOn, when not nil, tells that Create is answered with what is there
 	// already, or overwrites it, and that nothing tells that afterwards; it names
@@ -144,6 +149,15 @@ type Holder struct {
 	Created    time.Time         // zero: the service does not tell
 	Tags       map[string]string // nil: they tell nothing
 	Unread     error             // why the tags could not be read; nil: they were, or tell nothing
+}
+
+// A Candidate is what an unanswered create may have made.
+type Candidate struct {
+	PhysicalID string
+	Created    time.Time // zero: the service does not tell
+	Token      string    // that its create was sent with; "": the service does not tell
+	Generated  bool      // its name is made of the stack's, by the type's own code
+	Secret     bool      // its id lets whoever reads it in
 }
 
 // A Satellite is a property, or a few that belong together, that a call of its

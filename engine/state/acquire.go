@@ -78,6 +78,17 @@ func (k *Stack) attempt(ctx context.Context, opt LockOptions) (*Lock, *HeldError
 	if ctx.Err() != nil {
 		return nil, nil, context.Cause(ctx)
 	}
+	// Only this lock says what a destroy may have deleted, and this run may not live to hold the next.
+	switch err := k.noteDestroy(ctx, *old, met.etag); {
+	case contended(err):
+		return nil, held, nil
+	case is[*MalformedError](err), is[*VersionError](err): // what mends that needs the lock
+		opt.Warn(err.Error())
+	case err != nil:
+		return nil, nil, err
+	}
+	writing, cancel = answered(ctx)
+	defer cancel()
 	err = k.store.removeIf(writing, k.key(lockName), met.etag)
 	switch {
 	case contended(err), errors.Is(err, errAbsent):

@@ -21,11 +21,13 @@ const Destroying = "destroy"
 // broken off, by the record that it left. Nested stacks are named as well, so that
 // they are visited: their locks say the same of them. Custom resources are not:
 // that their handlers are asked is written down when they are.
-func (k *Stack) noteDestroy(ctx context.Context, lock LockRecord) error {
+//
+// Who does not hold the lock names the one that is to be there still; else it is Absent.
+func (k *Stack) noteDestroy(ctx context.Context, lock LockRecord, still ETag) error {
 	if lock.Operation != Destroying {
 		return nil
 	}
-	err := k.enterDeletes(ctx, lock)
+	err := k.enterDeletes(ctx, lock, still)
 	if err != nil {
 		return fmt.Errorf("write down what a destroy of stack %s in %s, which was broken off, may have deleted: %w; "+
 			"its record may name what is gone: destroy it again before anything is deployed", k.Name, k.Region, err)
@@ -33,7 +35,7 @@ func (k *Stack) noteDestroy(ctx context.Context, lock LockRecord) error {
 	return nil
 }
 
-func (k *Stack) enterDeletes(ctx context.Context, lock LockRecord) error {
+func (k *Stack) enterDeletes(ctx context.Context, lock LockRecord, still ETag) error {
 	record, _, err := k.Read(ctx)
 	if err != nil || record == nil {
 		return err
@@ -64,6 +66,11 @@ func (k *Stack) enterDeletes(ctx context.Context, lock LockRecord) error {
 	}
 	if deletes == nil {
 		return nil
+	}
+	if still != Absent {
+		if _, etag, err := k.peek(ctx); err != nil || etag != still {
+			return err // another run has taken over, and what was read may be its work
+		}
 	}
 	defer file.End(ctx)
 	return file.Change(ctx, func(p *Pending) {

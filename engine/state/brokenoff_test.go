@@ -80,3 +80,19 @@ func TestDeletesOfADestroyThatIsBrokenOff(t *testing.T) {
 		})
 	}
 }
+
+// What a destroy may have deleted outlasts a run that removes its lock, and does not get one
+// of its own (S-91, P-22).
+func TestTakeoverThatIsBrokenOff(t *testing.T) {
+	cloud, k := shop(t)
+	cloud.PutObject(bucket, lockKey, []byte(`{"owner":"dead","operation":"destroy","timestamp":4,"expiresAt":5}`))
+	cloud.PutObject(bucket, recordKey, []byte(`{"version":9,"stackName":"Shop","region":"eu-west-1","resources":{
+		"Topic":{"physicalId":"t","resourceType":"AWS::SNS::Topic","properties":{}}},"outputs":{},"lastModified":7}`))
+	cloud.on("PutObject", lockName, 1, 0, answer(403, "AccessDenied"))
+	if _, err := k.Lock(t.Context(), LockOptions{Owner: "me", FailFast: true}); err == nil {
+		t.Fatal("it has the lock")
+	}
+	if found, err := k.ReadPending(t.Context()); err != nil || found == nil || !found.deletes("Topic") {
+		t.Errorf("open is %+v, %v", found, err)
+	}
+}

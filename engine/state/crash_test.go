@@ -102,7 +102,7 @@ func TestRunAfterACrash(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			c, k := bubbleShop(t)
 			made, _ := crash(t, c, k)
-			refused, _, end := deployTwo(t, k, map[string]Holder{"Q": queue(made.Add(LockInterval + 2*skew)), "T": topic})
+			refused, _, end := deployTwo(t, k, map[string]Holder{"Q": queue(made.Add(LockInterval + 2*Skew)), "T": topic})
 			end(Settlement{})
 			for _, id := range []string{"Q", "T"} {
 				if err := refused[id]; err == nil || !err.Own || !strings.Contains(err.Remedy(), "cdkd-action import Shop --resource "+id+"=") {

@@ -175,7 +175,7 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	if old, ok := d.sent[i.LogicalID]; ok && i.Keep && old.Answers(i) {
 		return false
 	}
-	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain}
+	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain, Undo: i.Undo}
 	if e.Token == "" {
 		e.Token = randomHex(16)
 		if bare {
@@ -203,7 +203,7 @@ func (d *ledgerDoc) setAside(logicalIDs []string) (changed bool) {
 	for _, id := range logicalIDs {
 		if e, ok := d.sent[id]; ok {
 			delete(d.sent, id)
-			d.sent[aside(id, e)] = e
+			d.sent[aside(id, e)], d.fresh[aside(id, e)] = e, d.fresh[id]
 			changed = true
 		}
 	}

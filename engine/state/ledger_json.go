@@ -17,16 +17,17 @@ const ledgerVersion = 1
 const (
 	calledKey = "@name" // its token is the name
 	retainKey = "@retain"
+	undoKey   = "@undo"
 )
 
 // An Entry is one create that a ledger vouches for: it was about to be sent.
 type Entry struct {
-	Base        string // what is made, from Intent
-	Token       string // the name it is made under, or the token it is sent with
-	FirstSentAt int64  // Unix milliseconds, by the clock of the run
-	FailedAt    int64  // when it came back without saying what it did; 0: it did not
-	Called      string // the name it is made under where Token is none, "" if not known
-	Retain      bool   // as in Intent
+	Base         string // what is made, from Intent
+	Token        string // the name it is made under, or the token it is sent with
+	FirstSentAt  int64  // Unix milliseconds, by the clock of the run
+	FailedAt     int64  // when it came back without saying what it did; 0: it did not
+	Called       string // the name it is made under where Token is none, "" if not known
+	Retain, Undo bool   // as in Intent
 
 	read *value.Object
 }
@@ -81,7 +82,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 	sent := in.object("sent")
 	for key, v := range sent.All() {
 		e, ok := parseEntry(v)
-		if !ok || strings.HasSuffix(key, calledKey) || strings.HasSuffix(key, retainKey) {
+		if !ok || strings.HasSuffix(key, calledKey) || strings.HasSuffix(key, retainKey) || strings.HasSuffix(key, undoKey) {
 			continue
 		}
 		beside := func(ending string) string {
@@ -90,7 +91,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 			}
 			return "" // also of an entry that was written anew since
 		}
-		e.Called, e.Retain = beside(calledKey), beside(retainKey) != ""
+		e.Called, e.Retain, e.Undo = beside(calledKey), beside(retainKey) != "", beside(undoKey) != ""
 		d.sent[key] = e
 	}
 	if d.abandonedAt = in.time("abandonedAt"); o.Has("abandonedAt") && d.abandonedAt <= 0 {
@@ -136,12 +137,14 @@ func (d *ledgerDoc) marshal() ([]byte, error) {
 	for _, id := range slices.Sorted(maps.Keys(d.sent)) {
 		e := d.sent[id]
 		sent.Set(id, e.object())
-		if e.Called != "" {
-			sent.Set(id+calledKey, Entry{Base: e.Base, Token: e.Called, FirstSentAt: e.FirstSentAt}.object())
+		beside := func(ending, token string, so bool) {
+			if so {
+				sent.Set(id+ending, Entry{Base: e.Base, Token: token, FirstSentAt: e.FirstSentAt}.object())
+			}
 		}
-		if e.Retain {
-			sent.Set(id+retainKey, Entry{Base: e.Base, Token: e.Token, FirstSentAt: e.FirstSentAt}.object())
-		}
+		beside(calledKey, e.Called, e.Called != "")
+		beside(retainKey, e.Token, e.Retain)
+		beside(undoKey, e.Token, e.Undo)
 	}
 	w.o.Set("sent", sent)
 	w.put("stateRecorded", true, d.recorded)

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// skew is what the clock of a run and that of a service may differ by.
-const skew = time.Minute
+// Skew is what the clock of a run and that of a service may differ by.
+const Skew = time.Minute
 
 // What an Entry's base says.
 const (
@@ -34,6 +34,8 @@ type Intent struct {
 	Replaces string
 	// Retain says that what it makes is never to be deleted.
 	Retain bool
+	// Undo says that a rollback makes an old copy again: that is no create of a deploy.
+	Undo bool
 
 	// Keep goes on from what an earlier run wrote: the name is held by what its
 	// entry licensed, or the create is sent once more with the same token. The
@@ -73,7 +75,7 @@ func (e Entry) Type() string {
 // Answers tells whether a create is the one that the entry is about.
 func (e Entry) Answers(i Intent) bool {
 	renamed := e.Called != "" && i.Called != "" && e.Called != i.Called
-	return e.Base == i.base() && (i.Name == "" || e.Token == i.Name) && !renamed
+	return e.Base == i.base() && e.Undo == i.Undo && (i.Name == "" || e.Token == i.Name) && !renamed
 }
 
 // aside is the name of an entry whose logical id is about another create by now.
@@ -114,14 +116,14 @@ func (e Entry) licenses(created time.Time, abandonedAt int64) bool {
 	if created.IsZero() {
 		return e.FailedAt == 0 && !bounded
 	}
-	return !created.Before(time.UnixMilli(e.FirstSentAt).Add(-skew)) &&
+	return !created.Before(time.UnixMilli(e.FirstSentAt).Add(-Skew)) &&
 		(e.FailedAt == 0 || within(created, e.FailedAt)) &&
 		(!bounded || within(created, abandonedAt))
 }
 
 // within tells whether a resource was made no later than a moment.
 func within(created time.Time, ms int64) bool {
-	return !created.After(time.UnixMilli(ms).Add(skew))
+	return !created.After(time.UnixMilli(ms).Add(Skew))
 }
 
 // untagged is how the token of a create begins that is sent without the tag that

@@ -217,7 +217,11 @@ func (k *Stack) ForceUnlock(ctx context.Context) (holder *LockRecord, there bool
 	r, etag, readErr := k.peek(ctx)
 	there = r != nil || etag != Absent || readErr != nil
 	if r != nil || etag != Absent {
-		if err := k.abandon(ctx, r); err != nil {
+		err := k.abandon(ctx, r)
+		if r != nil {
+			err = errors.Join(err, k.noteDestroy(ctx, *r, Absent))
+		}
+		if err != nil {
 			k.store.warn(err.Error())
 		}
 	}

@@ -362,8 +362,9 @@ func TestTakeoverPurgesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer l.Release(t.Context())
-		c.wantRequests(t, "PutObject "+lockKey, "GetObject "+lockKey, "DeleteObject "+lockKey, "PutObject "+lockKey, "GetObject "+ledgerKey,
-			"GetObject "+recordKey, "GetObject "+"cdkd/Shop/state.json") // of what a destroy may have deleted
+		c.wantRequests(t, "PutObject "+lockKey, "GetObject "+lockKey,
+			"GetObject "+recordKey, "GetObject "+"cdkd/Shop/state.json", // of what a destroy may have deleted
+			"DeleteObject "+lockKey, "PutObject "+lockKey, "GetObject "+ledgerKey)
 	})
 }
 

@@ -72,6 +72,8 @@ type OpenOperation struct {
 
 	// RunID is the run that sent it, where that is not the one that wrote last.
 	RunID string
+	// SealedAt is when that run let go of it; 0: it wrote it down before.
+	SealedAt int64
 	// Void is set once the record was removed or handed over: the entry then
 	// proves nothing, also when another ledger is begun.
 	Void bool

@@ -56,7 +56,7 @@ func parseOpen(where string, v any) OpenOperation {
 		ResponseKey: in.text("responseKey"), RequestID: in.text("requestId"), AnswerBy: in.time("answerBy"),
 		Properties: in.object("properties"), PropertiesOmitted: in.flag("propertiesOmitted"),
 		DeletionPolicy: in.text("deletionPolicy"), UpdateReplacePolicy: in.text("updateReplacePolicy"),
-		Dependencies: in.texts("dependencies"), RoleARN: in.text("roleArn"), RunID: in.text("runId"), Void: in.flag("void"), read: o,
+		Dependencies: in.texts("dependencies"), RoleARN: in.text("roleArn"), RunID: in.text("runId"), SealedAt: in.time("sealedAt"), Void: in.flag("void"), read: o,
 	}
 	if v := o.Value("previous"); v != nil {
 		op.Previous = parseRow("previous of "+where, v, &problems, false)
@@ -246,6 +246,7 @@ func (op *OpenOperation) value() any {
 	w.texts("dependencies", op.Dependencies)
 	w.text("roleArn", op.RoleARN)
 	w.text("runId", op.RunID)
+	w.put("sealedAt", value.Int(op.SealedAt), op.SealedAt > 0)
 	w.flag("void", op.Void)
 	return w.o
 }

@@ -249,7 +249,7 @@ func (l *Lock) GiveUp(ctx context.Context) error {
 	select {
 	case <-l.lost: // another has begun
 	default:
-		err = l.stack.noteDestroy(ctx, l.Record())
+		err = l.stack.noteDestroy(ctx, l.Record(), Absent)
 	}
 	return errors.Join(err, l.Release(ctx))
 }

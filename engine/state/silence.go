@@ -67,9 +67,9 @@ func (k *Stack) ReleaseDead(ctx context.Context, owner string, ended time.Time) 
 // written down, too.
 func (k *Stack) endDead(ctx context.Context, lock LockRecord, ended time.Time) error {
 	if ended.IsZero() {
-		return k.abandon(ctx, &lock)
+		return errors.Join(k.abandon(ctx, &lock), k.noteDestroy(ctx, lock, Absent))
 	}
-	return errors.Join(k.abandonAt(ctx, ended), k.noteDestroy(ctx, lock))
+	return errors.Join(k.abandonAt(ctx, ended), k.noteDestroy(ctx, lock, Absent))
 }
 
 // stillHeld says until when a lock that was seen is in the way.

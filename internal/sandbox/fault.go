@@ -3,6 +3,7 @@ package sandbox
 import (
 	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"time"
 
@@ -24,6 +25,7 @@ type Fault struct {
 	Service  string // signing name, "" any
 	Action   string // "" any
 	Mentions string // text that path, query or body must have: a key, a name
+	Changing bool   // none that only reads, by the name of its action
 	Nth      int
 	Count    int
 	// Rate, when set, spares as many calls a second, and Burst of them at once.
@@ -53,8 +55,10 @@ type fault struct {
 
 func (f *fault) matches(c *call) bool {
 	return (f.Service == "" || f.Service == c.Service) && (f.Action == "" || f.Action == c.Action) &&
-		(f.Mentions == "" || c.mentions(f.Mentions))
+		(f.Mentions == "" || c.mentions(f.Mentions)) && !(f.Changing && reading.MatchString(c.Action))
 }
+
+var reading = regexp.MustCompile(`^(Get|List|Describe|Head)`)
 
 // AddFault adds a fault and returns its id. Of several that match a call, the
 // one added first applies.

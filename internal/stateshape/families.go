@@ -189,7 +189,7 @@ var pending = members(map[string]member{
 		"name": opt(filled), "nameOrigin": opt(one("generated", "declared")),
 		"responseKey": opt(filled), "requestId": opt(filled), "answerBy": opt(millis),
 		"properties": opt(object), "propertiesOmitted": opt(boolean), "previous": opt(resource),
-		"deletionPolicy": opt(policy), "updateReplacePolicy": opt(policy), "dependencies": opt(list(filled)), "roleArn": opt(filled), "runId": opt(filled), "void": opt(boolean),
+		"deletionPolicy": opt(policy), "updateReplacePolicy": opt(policy), "dependencies": opt(list(filled)), "roleArn": opt(filled), "runId": opt(filled), "sealedAt": opt(millis), "void": opt(boolean),
 	}))),
 	"leftovers": must(list(members(map[string]member{
 		"logicalId": must(filled), "resourceType": must(filled), "physicalId": must(filled), "provisionedBy": must(layer),

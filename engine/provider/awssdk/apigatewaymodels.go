@@ -97,9 +97,10 @@ func requestValidator() provider.Resource {
 			})
 			return provider.Updated{}, err
 		},
-		Delete: provider.Call(restClient, (*apigateway.Client).DeleteRequestValidator, provider.Bind[apigateway.DeleteRequestValidatorInput]()),
-		Gone:   restGone,
-		Known:  knownID("RequestValidatorId"),
+		Delete:     provider.Call(restClient, (*apigateway.Client).DeleteRequestValidator, provider.Bind[apigateway.DeleteRequestValidatorInput]()),
+		Candidates: requestValidators, Parent: "RestApiId",
+		Gone:  restGone,
+		Known: knownID("RequestValidatorId"),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := restClient(r.Session).GetRequestValidator(ctx, &apigateway.GetRequestValidatorInput{RestApiId: restAPIOf(r), RequestValidatorId: ownID(r)})
 			if err != nil {

@@ -57,8 +57,9 @@ func restDeployment() provider.Resource {
 			})
 			return provider.Updated{}, err
 		},
-		Delete: deleteRestDeployment,
-		Gone:   restGone,
+		Delete:     deleteRestDeployment,
+		Candidates: restDeployments, Parent: "RestApiId",
+		Gone: restGone,
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil

@@ -113,6 +113,7 @@ func httpIntegration() provider.Resource {
 			_, err := httpClient(r.Session).DeleteIntegration(ctx, &apigatewayv2.DeleteIntegrationInput{ApiId: httpAPIOf(r), IntegrationId: ownID(r)})
 			return err
 		},
+		Candidates: httpIntegrations, Parent: "ApiId",
 		Gone:       httpGone,
 		Known:      knownID("IntegrationId"),
 		Identifier: belowHTTPAPI,

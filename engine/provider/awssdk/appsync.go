@@ -241,8 +241,9 @@ func graphKey() provider.Resource {
 			_, err := appSyncClient(r.Session).DeleteApiKey(ctx, &appsync.DeleteApiKeyInput{ApiId: aws.String(text(r.Properties, "ApiId")), Id: keyOf(r)})
 			return err
 		},
-		Gone:  appSyncGone,
-		Adopt: adoptedBy(func(r *provider.Request) string { return *graphAPIOf(r) + "|" + *keyOf(r) }),
+		Candidates: graphKeys,
+		Gone:       appSyncGone,
+		Adopt:      adoptedBy(func(r *provider.Request) string { return *graphAPIOf(r) + "|" + *keyOf(r) }),
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil

@@ -156,6 +156,7 @@ func graphFunction() provider.Resource {
 			_, err := appSyncClient(r.Session).DeleteFunction(ctx, &appsync.DeleteFunctionInput{ApiId: graphAPIOf(r), FunctionId: own(r)})
 			return err
 		},
+		Candidates: graphFunctions, Parent: "ApiId",
 		Gone: appSyncGone,
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {

@@ -117,9 +117,10 @@ func distribution() provider.Resource {
 				return in.DistributionConfig
 			})
 		},
-		Delete: deleteDistribution,
-		Strips: []string{"DistributionConfig"},
-		Gone:   []string{distributionGone},
+		Delete:     deleteDistribution,
+		Strips:     []string{"DistributionConfig"},
+		Candidates: distributions,
+		Gone:       []string{distributionGone},
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil

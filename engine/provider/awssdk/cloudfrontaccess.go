@@ -125,8 +125,9 @@ func originAccessIdentity() provider.Resource {
 			_, err = cdnClient(r.Session).DeleteCloudFrontOriginAccessIdentity(ctx, &cloudfront.DeleteCloudFrontOriginAccessIdentityInput{Id: &r.PhysicalID, IfMatch: now.ETag})
 			return err
 		},
-		Gone:  []string{"NoSuchCloudFrontOriginAccessIdentity"},
-		Known: knownID("Id"),
+		Candidates: originAccessIdentities,
+		Gone:       []string{"NoSuchCloudFrontOriginAccessIdentity"},
+		Known:      knownID("Id"),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			now, err := get(ctx, r)
 			if err != nil {

@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -283,6 +284,13 @@ func userPoolClient() provider.Resource {
 			_, err := cognitoClient(r.Session).DeleteUserPoolClient(ctx, &cognito.DeleteUserPoolClientInput{UserPoolId: &pool, ClientId: &id})
 			return err
 		},
+		Known: func(r *provider.Request) *value.Object {
+			if r.PhysicalID == "" {
+				return nil
+			}
+			return value.NewObject("ClientId", *ownID(r), "Name", cmp.Or(text(r.Properties, "ClientName"), r.LogicalID))
+		},
+		Candidates: userPoolClients, Parent: "UserPoolId",
 		Gone: cognitoGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			c, err := read(ctx, r)

@@ -46,8 +46,9 @@ func launchTemplate() provider.Resource {
 			_, err := ec2Client(r.Session).DeleteLaunchTemplate(ctx, &ec2.DeleteLaunchTemplateInput{LaunchTemplateId: &r.PhysicalID})
 			return err
 		},
-		Gone:  launchTemplateGone,
-		Known: idAs("LaunchTemplateId"),
+		Candidates: launchTemplates,
+		Gone:       launchTemplateGone,
+		Known:      idAs("LaunchTemplateId"),
 		// The create and the update tell the numbers; an imported template is asked.
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("LatestVersionNumber") {

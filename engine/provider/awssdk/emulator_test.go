@@ -190,6 +190,12 @@ func (l life) run(t *testing.T, s *provider.Session) {
 			if found, err := d.Find(ctx, r); d.Resource().Find != nil && !l.noFind && (found != id || err != nil) {
 				t.Errorf("%s: found %q, %v after a create whose answer was lost, want %q", st.name, found, err, id)
 			}
+			if d.Resource().Candidates != nil && !l.noFind {
+				all, err := d.Candidates(ctx, r, time.Time{})
+				if !slices.ContainsFunc(all, func(c provider.Candidate) bool { return c.PhysicalID == id && stdcmp.Or(c.Token, r.Token) == r.Token }) {
+					t.Errorf("%s: candidates %+v, %v after a create whose answer was lost, want %q", st.name, all, err, id)
+				}
+			}
 			if l.id != "" && id != l.id {
 				t.Errorf("physical id %q, want %q", id, l.id)
 			}
@@ -265,6 +271,15 @@ func (l life) run(t *testing.T, s *provider.Session) {
 		r.PhysicalID, r.Properties, r.Attributes = id, recorded, attributes
 		if _, err := d.Delete(ctx, r); err != nil {
 			t.Fatalf("%s: %v", when, err)
+		}
+	}
+	if res := d.Resource(); l.undeleted == "" && !l.noFind && res.Tags.AtCreate {
+		r := request()
+		r.Properties, r.OwnerTag = object(t, l.steps[0].props), stdcmp.Or(l.owner, "0123456789abcdef0123456789abcdef")
+		if r.PhysicalID, _ = d.Find(ctx, r); r.PhysicalID == id {
+			if _, err := d.Read(ctx, r); res.Read == nil || err == nil {
+				t.Error("it is found after its delete, and no read of its own says that it is gone")
+			}
 		}
 	}
 	if l.gone != nil {

@@ -81,7 +81,8 @@ func glueDatabase() provider.Resource {
 			_, err := glueClient(r.Session).DeleteDatabase(ctx, &glue.DeleteDatabaseInput{Name: &r.PhysicalID, CatalogId: catalog(r)})
 			return err
 		},
-		Gone: glueGone,
+		Candidates: glueDatabases,
+		Gone:       glueGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := get(ctx, r)
 			if err != nil {
@@ -187,7 +188,8 @@ func glueTable() provider.Resource {
 			_, err := glueClient(r.Session).DeleteTable(ctx, &glue.DeleteTableInput{Name: ownID(r), CatalogId: catalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
 			return err
 		},
-		Gone: glueGone,
+		Candidates: glueTables,
+		Gone:       glueGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := get(ctx, r)
 			if err != nil {

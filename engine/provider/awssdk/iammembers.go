@@ -105,7 +105,8 @@ func accessKey() provider.Resource {
 			_, err := iamClient(r.Session).DeleteAccessKey(ctx, &iam.DeleteAccessKeyInput{AccessKeyId: &r.PhysicalID, UserName: aws.String(text(r.Properties, "UserName"))})
 			return err
 		},
-		Gone: iamGone,
+		Candidates: accessKeys,
+		Gone:       iamGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			pages := iam.NewListAccessKeysPaginator(iamClient(r.Session), &iam.ListAccessKeysInput{UserName: aws.String(text(r.Properties, "UserName"))})
 			for pages.HasMorePages() {

@@ -209,8 +209,9 @@ func group() provider.Resource {
 			_, err := c.DeleteGroup(ctx, &iam.DeleteGroupInput{GroupName: &r.PhysicalID})
 			return err
 		},
-		Gone:  iamGone,
-		Known: knownARN("group"),
+		Candidates: iamGroups,
+		Gone:       iamGone,
+		Known:      knownARN("group"),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := iamClient(r.Session).GetGroup(ctx, &iam.GetGroupInput{GroupName: &r.PhysicalID})
 			if err != nil {

@@ -170,14 +170,16 @@ func findKey(ctx context.Context, r *provider.Request) (string, error) {
 			} else if err != nil {
 				return unlessGone(err, []string{"NotFoundException"})
 			}
-			for _, t := range out.Tags {
-				if aws.ToString(t.TagKey) == provider.OwnerTagKey && aws.ToString(t.TagValue) == r.OwnerTag {
-					mu.Lock()
-					defer mu.Unlock()
-					found = aws.ToString(k.KeyId)
-				}
+			if tagMap(out.Tags, func(t types.Tag) (k, v *string) { return t.TagKey, t.TagValue })[provider.OwnerTagKey] != r.OwnerTag {
+				return nil
 			}
-			return nil
+			key, err := c.DescribeKey(ctx, &kms.DescribeKeyInput{KeyId: k.KeyId})
+			if err == nil && key.KeyMetadata.KeyState != types.KeyStatePendingDeletion && key.KeyMetadata.KeyState != types.KeyStatePendingReplicaDeletion {
+				mu.Lock()
+				defer mu.Unlock()
+				found = aws.ToString(k.KeyId)
+			}
+			return err // a deleted key is listed for weeks, with its tags
 		})
 		if err != nil {
 			return "", err

@@ -30,7 +30,8 @@ func layerVersion() provider.Resource {
 			_, err = lambdaClient(r.Session).DeleteLayerVersion(ctx, &lambda.DeleteLayerVersionInput{LayerName: &layer, VersionNumber: &number})
 			return err
 		},
-		Gone: lambdaGone,
+		Candidates: layerVersions,
+		Gone:       lambdaGone,
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil

@@ -65,7 +65,8 @@ func schedule() provider.Resource {
 			_, err := schedulerClient(r.Session).DeleteSchedule(ctx, &scheduler.DeleteScheduleInput{Name: &r.PhysicalID, GroupName: group(r)})
 			return err
 		},
-		Gone: []string{"ResourceNotFoundException"},
+		Candidates: schedules,
+		Gone:       []string{"ResourceNotFoundException"},
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := get(ctx, r)
 			if err != nil {
@@ -114,7 +115,8 @@ func scheduleGroup() provider.Resource {
 			}
 			return string(out.State), "", nil
 		}},
-		Gone: []string{"ResourceNotFoundException"},
+		Candidates: scheduleGroups,
+		Gone:       []string{"ResourceNotFoundException"},
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil

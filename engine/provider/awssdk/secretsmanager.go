@@ -101,7 +101,7 @@ func secret() provider.Resource {
 		// without a value has none, and is known by its tag.
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			out, err := secretsClient(r.Session).DescribeSecret(ctx, &secretsmanager.DescribeSecretInput{SecretId: aws.String(text(r.Properties, "Name"))})
-			if provider.HasCode(err, secretGone...) {
+			if provider.HasCode(err, secretGone...) || err == nil && out.DeletedDate != nil {
 				return "", nil
 			} else if err != nil {
 				return "", err

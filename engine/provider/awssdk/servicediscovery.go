@@ -127,7 +127,8 @@ func namespace(typ string, create, change provider.Input, begin, alter func(ctx 
 			}
 			return err
 		},
-		Gone: []string{"NamespaceNotFound"},
+		Candidates: namespaces,
+		Gone:       []string{"NamespaceNotFound"},
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			n, err := getNamespace(ctx, r)
 			if err != nil {
@@ -247,8 +248,9 @@ func discoveryService() provider.Resource {
 			}
 			return provider.Updated{}, err
 		},
-		Delete: provider.Call(cloudMapClient, (*cloudmap.Client).DeleteService, byID[cloudmap.DeleteServiceInput]("Id")),
-		Gone:   []string{"ServiceNotFound"},
+		Delete:     provider.Call(cloudMapClient, (*cloudmap.Client).DeleteService, byID[cloudmap.DeleteServiceInput]("Id")),
+		Candidates: discoveryServices,
+		Gone:       []string{"ServiceNotFound"},
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			s, err := getDiscovery(ctx, r)
 			if err != nil {

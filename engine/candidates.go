@@ -47,6 +47,7 @@ func (e *doubtError) only() string {
 type sending struct {
 	from, to time.Time
 	replaces func(physicalID string) bool // that is older than what it made
+	unknown  bool                         // what it was sent with: the app may have changed since
 }
 
 // longestSending bounds a sending whose end is known only by the run that follows it.
@@ -54,7 +55,7 @@ const longestSending = time.Hour
 
 // sendingOf is that of a ledger's entry.
 func (d *deployment) sendingOf(ctx context.Context, entry state.Entry) sending {
-	s := sending{time.UnixMilli(entry.FirstSentAt), d.endOf(ctx, entry), entry.Replaces}
+	s := sending{time.UnixMilli(entry.FirstSentAt), d.endOf(ctx, entry), entry.Replaces, true}
 	if s.to.Sub(s.from) > longestSending {
 		s.to = s.from.Add(longestSending)
 	}
@@ -63,7 +64,7 @@ func (d *deployment) sendingOf(ctx context.Context, entry state.Entry) sending {
 
 // sentUntil is that of an operation.
 func sentUntil(op state.OpenOperation, ended time.Time) sending {
-	return sending{time.UnixMilli(op.StartedAt), ended, func(id string) bool { return op.Previous != nil && op.Previous.PhysicalID == id }}
+	return sending{from: time.UnixMilli(op.StartedAt), to: ended, replaces: func(id string) bool { return op.Previous != nil && op.Previous.PhysicalID == id }}
 }
 
 // findMade looks for what a create made, "" for nothing. The error is a *doubtError where there
@@ -106,6 +107,12 @@ func (d *deployment) findMade(ctx context.Context, driver *provider.Driver, req 
 				row.ResourceType == req.Type && row.PhysicalID != c.PhysicalID && slices.Contains(strings.Split(row.PhysicalID, "|"), c.PhysicalID)
 		})
 	})
+	all = slices.DeleteFunc(all, func(c provider.Candidate) bool {
+		if c.Unlike && sent.unknown {
+			d.unlike.Store(thing{typ: req.Type, name: c.PhysicalID}, req.LogicalID)
+		}
+		return c.Unlike
+	})
 	if len(all) == 0 {
 		return "", nil
 	}
@@ -116,6 +123,17 @@ func (d *deployment) findMade(ctx context.Context, driver *provider.Driver, req 
 	}
 	alike.claimed[c.PhysicalID] = claimant
 	return c.PhysicalID, nil
+}
+
+// tellUnlike names what a killed run may have made with other properties than the app has by now,
+// and no create of this run has taken.
+func (d *deployment) tellUnlike() {
+	for key, logicalID := range d.unlike.Range {
+		if t := key.(thing); !d.accountsFor(rowOf(t.typ, t.name, nil)) {
+			d.warn("%s (%s): no record has %s, which an earlier run may have made with other properties before it was killed: look whose it is, and delete it by hand if it is not wanted",
+				logicalID, t.typ, t.name)
+		}
+	}
 }
 
 // hasParent tells whether the stack, or one that it is nested in, has what a property of a create

@@ -42,6 +42,7 @@ func (s *slow) iamGroups() int {
 // What has no tag to be found by is there once after its create had no answer, and not at all
 // when it is not wanted any more; nobody has to look (P-15, P-35).
 func TestUnansweredCreateWithoutATag(t *testing.T) {
+	t.Parallel()
 	s := startSlowOn(t, withMoto, "{}")
 	s.S3.AddBucket("code", "us-east-1", "")
 	s.S3.PutObject("code", "layer.zip", append([]byte("PK\x05\x06"), make([]byte, 18)...))
@@ -103,6 +104,7 @@ func TestUnansweredCreateWithoutATag(t *testing.T) {
 
 // A declared name does not prove whose a group is, whenever it was made (P-17, P-35).
 func TestCandidateOfADeclaredName(t *testing.T) {
+	t.Parallel()
 	s := startSlowOn(t, withMoto, `{"Resources": {"R": {"Type": "AWS::IAM::Group", "Properties": {"GroupName": "ops"}}}}`)
 	fault := s.AddFault(sandbox.Fault{Action: "CreateGroup", Hold: true, Drop: true})
 	s.want(s.cancelled("CreateGroup"), result.Cancelled)
@@ -119,6 +121,7 @@ func TestCandidateOfADeclaredName(t *testing.T) {
 
 // Of resources that look alike none takes what another is making in the same run (P-35).
 func TestCandidatesThatLookAlike(t *testing.T) {
+	t.Parallel()
 	s := startSlowOn(t, withMoto, `{"Resources": {`+strings.Join([]string{httpAPI, integration("A"),
 		`"Wait": {"Type": "AWS::SQS::Queue", "DependsOn": "Api"}`, strings.Replace(integration("B"), `{`, `{"DependsOn": "Wait", `, 1)}, ",")+`}}`)
 	s.dies("CreateApi", s.run().deploy)
@@ -126,4 +129,27 @@ func TestCandidatesThatLookAlike(t *testing.T) {
 	if s.want(s.run().deploy(), result.Success); s.integrations() != 2 {
 		t.Errorf("there are %d\n%s", s.integrations(), &s.log)
 	}
+}
+
+// What a killed run made with other properties than the app has by now is named (P-35).
+func TestCandidateOfAnEarlierApp(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, `{"Resources": {`+httpAPI+","+integration("R")+`}}`)
+	s.dies("CreateIntegration", s.run().deploy)
+	s.edit("example.org", "example.com")
+	if s.want(s.run().deploy(), result.Success); !strings.Contains(s.log.String(), "may have made with other properties") {
+		t.Error(&s.log)
+	}
+}
+
+// A name from a NoEcho parameter is not written down, and its mask is not looked for (P-6, P-17).
+func TestCandidateOfASecretName(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, `{"Parameters": {"P": {"Type": "String", "NoEcho": true, "Default": "hunter2hunter2"}},
+		"Resources": {"R": {"Type": "AWS::IAM::Group", "Properties": {"GroupName": {"Ref": "P"}}}}}`)
+	s.cancelledAt("CreateGroup", (*slowRun).deploy)
+	if body := s.object(slowPending); strings.Contains(body, "hunter2") {
+		t.Error(body)
+	}
+	s.want(s.run().destroy(), result.Partial)
 }

@@ -32,6 +32,7 @@ func (d *deployment) carryOut(ctx context.Context, before reading) error {
 			d.intend(ctx)
 			err := d.withAssets(ctx, d.execute)
 			d.creates.wait()
+			d.tellUnlike()
 			return err
 		})
 	} else {

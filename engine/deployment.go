@@ -106,6 +106,7 @@ type deployment struct {
 	moved     map[string]*ElsewhereError // rows whose resources are other stacks' by now
 	uncertain []string                   // creates that failed without an answer: they may have made something
 	handedUp  map[string]*value.Object   // masked outputs of nested stacks, by the row's logical id; never stored
+	unlike    sync.Map                   // see tellUnlike: the logical id by the thing
 	holders   map[thing]*provider.Holder // what creates on trial were answered with, by physical id, as far as it was looked up
 	others    int                        // resources left because they may be somebody else's
 }

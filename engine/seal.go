@@ -50,6 +50,9 @@ func flightKey(logicalID, changeType string) string { return changeType + " " + 
 func (d *deployment) depart(req *provider.Request, op state.OpenOperation) *flight {
 	op.LogicalID, op.ResourceType, op.Stage = req.LogicalID, req.Type, state.StageSent
 	op.StartedAt, op.RoleARN = now().UnixMilli(), d.e.config.RoleARN
+	if op.Name != d.tellable(op.Name) {
+		op.Name = state.Masked
+	}
 	f := &flight{op: op, req: req}
 	d.pending.mu.Lock()
 	defer d.pending.mu.Unlock()

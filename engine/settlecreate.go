@@ -230,6 +230,9 @@ func (s *settler) requestOf(ctx context.Context, op state.OpenOperation) (*provi
 		return nil, fmt.Errorf("the secrets in what it was sent with cannot be resolved again: %w", err)
 	}
 	req.Properties = resolved.Clear.(*value.Object)
+	if masked(op.Name) {
+		s.name(req)
+	}
 	return req, nil
 }
 
@@ -391,6 +394,13 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 	if named && again {
 		// Its create takes the name, or is refused because somebody holds it.
 		return finding{text: "its create goes on under the same name", again: true}, nil
+	}
+	// What it would be looked for by may be what is not recorded.
+	if res := driver.Resource(); masked(req.Name) || res.Candidates != nil && !res.Tags.AtCreate && masked(req.Properties) {
+		if again {
+			return finding{text: "it is looked for before its create is sent again, with the parameters that are not recorded", again: true}, nil
+		}
+		return finding{unknown: "what it was sent with came from a NoEcho parameter and is not recorded, so that only a deploy of the app can look for it"}, nil
 	}
 	req.Token = op.ClientToken
 	if entry.Base != "" {

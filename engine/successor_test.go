@@ -308,7 +308,7 @@ func TestRollbackAfterAKilledReplacement(t *testing.T) {
 	s.edit(`"second"`, `"third"`)
 	s.ClearLog()
 	s.dies("CreateTopic", s.run().deploy)
-	s.want(s.run().rollback(), result.Success)
+	s.want(s.run().rollback(), result.Partial)
 	s.write("Slow.template.json", withoutRole)
 	s.want(s.run().deploy(), result.Success)
 	if left := answered(sns.NewFromConfig(s.Config()).ListTopics(t.Context(), &sns.ListTopicsInput{})).Topics; len(left) != 1 {

@@ -44,6 +44,7 @@ func (s *slow) wantSubnets(want ...string) {
 // A rollback names what a killed deploy after the failed one has made, and the deploy that
 // asks for its addresses takes it (P-10, P-35).
 func TestRollbackAfterAFailedAndAKilledDeploy(t *testing.T) {
+	t.Parallel()
 	for name, opt := range map[string]engine.DeployOptions{
 		"the old copy is there":      {NoRollback: true},
 		"the old copy is made again": {NoRollback: true, Replacements: engine.Replacements{Recreate: []string{"Subnet"}}},
@@ -72,6 +73,7 @@ func TestRollbackAfterAFailedAndAKilledDeploy(t *testing.T) {
 
 // So it does with what that deploy has recorded (P-35).
 func TestRollbackNamesWhatNoJournalHas(t *testing.T) {
+	t.Parallel()
 	s := startNetwork(t)
 	s.edit(`"DelaySeconds": 1`, `"DelaySeconds": 2`)
 	s.edit("fine", "FAIL")
@@ -90,6 +92,7 @@ func TestRollbackNamesWhatNoJournalHas(t *testing.T) {
 
 // What a killed rollback has deleted is not found again by its tag, which is still listed (P-20).
 func TestDeletedIsNotFoundAgain(t *testing.T) {
+	t.Parallel()
 	s := startNetwork(t)
 	s.edit("10.7.1.0", "10.7.2.0")
 	s.edit("fine", "FAIL")
@@ -101,6 +104,7 @@ func TestDeletedIsNotFoundAgain(t *testing.T) {
 
 // An old copy is made again under its own name, not under that of the new one (S-132).
 func TestOldCopyOfAGeneratedNameIsMadeAgain(t *testing.T) {
+	t.Parallel()
 	s := startNetwork(t)
 	s.edit(`"DelaySeconds": 1`, `"QueueName": "declared"`)
 	s.edit("fine", "FAIL")
@@ -113,6 +117,7 @@ func TestOldCopyOfAGeneratedNameIsMadeAgain(t *testing.T) {
 
 // Old copies of different runs go in one order: a network after all of its subnets (P-24).
 func TestOldCopiesOfSeveralRuns(t *testing.T) {
+	t.Parallel()
 	s := startNetwork(t)
 	s.edit("10.7.1.0", "10.7.2.0")
 	s.edit("fine", "FAIL")
@@ -132,6 +137,7 @@ func TestOldCopiesOfSeveralRuns(t *testing.T) {
 
 // Nor is a key, which is listed until its waiting period is over (P-20).
 func TestDeletedKeyIsNotFoundAgain(t *testing.T) {
+	t.Parallel()
 	s := startSlowOn(t, withMoto, `{"Resources": {"Key": {"Type": "AWS::KMS::Key", "DeletionPolicy": "Delete"}}}`)
 	s.dies("CreateKey", s.run().deploy)
 	s.dies("ScheduleKeyDeletion", s.run().destroy)
@@ -144,6 +150,7 @@ func TestDeletedKeyIsNotFoundAgain(t *testing.T) {
 // A deploy that rolls itself back keeps what it has to find the new copy by, of which it had no
 // answer (P-35).
 func TestRollbackKeepsTheUnansweredNewCopy(t *testing.T) {
+	t.Parallel()
 	s := startNetwork(t)
 	s.edit("10.7.1.0", "10.7.2.0")
 	s.AddFault(sandbox.Fault{Action: "CreateSubnet", Count: 1, After: true, Drop: true})
@@ -157,6 +164,7 @@ func TestRollbackKeepsTheUnansweredNewCopy(t *testing.T) {
 
 // What is found again is not recorded as the app has it by now before it was looked at (P-20).
 func TestKilledWhileItLooksAtWhatWasFound(t *testing.T) {
+	t.Parallel()
 	s := startSlowOn(t, withMoto, `{"Resources": {"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.7.0.0/16"}}}}`)
 	s.dies("CreateVpc", s.run().deploy)
 	s.edit("10.7.0.0", "10.8.0.0")

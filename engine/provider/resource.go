@@ -157,6 +157,7 @@ type Candidate struct {
 	Created    time.Time // zero: the service does not tell
 	Token      string    // that its create was sent with; "": the service does not tell
 	Generated  bool      // its name is made of the stack's, by the type's own code
+	Unlike     bool      // it is part of the same, and has other properties: an earlier app may have had those
 	Secret     bool      // its id lets whoever reads it in
 }
 

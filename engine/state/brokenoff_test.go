@@ -96,3 +96,19 @@ func TestTakeoverThatIsBrokenOff(t *testing.T) {
 		t.Errorf("open is %+v, %v", found, err)
 	}
 }
+
+// Creates with a token are bounded by the end of their run, too, though not by the ledger's
+// own bound (S-238, P-15).
+func TestUnlockBoundsCreatesWithAToken(t *testing.T) {
+	cloud, k := shop(t)
+	cloud.PutObject(bucket, lockKey, fmt.Appendf(nil, `{"owner":"dead","operation":"deploy","timestamp":4,"expiresAt":%d}`, LockTTL.Milliseconds()+5))
+	cloud.PutObject(bucket, ledgerKey, []byte(`{"ledgerVersion":1,"nonce":"n","sent":{"G":{"base":"create:AWS::IAM::Group","token":"0123456789abcdef0123456789abcdef","firstSentAt":4}}}`))
+	if _, _, err := k.ForceUnlock(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	ledger := k.OpenLedger(t.Context(), true, nil)
+	defer ledger.End(t.Context())
+	if got := ledger.Open()["G"].FailedAt; got != LockInterval.Milliseconds()+5 || !ledger.Abandoned().IsZero() {
+		t.Errorf("ended at %d, the ledger at %v", got, ledger.Abandoned())
+	}
+}

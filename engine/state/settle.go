@@ -212,15 +212,28 @@ func (k *Stack) abandon(ctx context.Context, lock *LockRecord) error {
 	return k.abandonAt(ctx, at)
 }
 
-// abandonAt notes that the run before this one did nothing after a moment.
+// abandonAt notes that the run before this one did nothing after a moment: in the ledger's
+// own bound, which is written only beside an intent that vouches for a name, and else in each entry.
 func (k *Stack) abandonAt(ctx context.Context, at time.Time) error {
 	d, etag, err := k.readLedger(ctx)
-	if err != nil || d == nil || !d.adopts() {
+	if err != nil || d == nil {
 		return err
 	}
 	ledger := newSeries(ctx, k.store, k.key(ledgerName), d, etag)
 	defer ledger.end(ctx)
-	if err := ledger.change(ctx, func(d *ledgerDoc) bool { return d.end(at) }); err != nil {
+	err = ledger.change(ctx, func(d *ledgerDoc) (changed bool) {
+		if d.adopts() {
+			return d.end(at)
+		}
+		for id, e := range d.sent {
+			if e.FirstSentAt <= at.UnixMilli() && e.FailedAt < at.UnixMilli() {
+				e.FailedAt = at.UnixMilli()
+				d.sent[id], changed = e, true
+			}
+		}
+		return changed
+	})
+	if err != nil {
 		return fmt.Errorf("note in the ledger of stack %s in %s when its earlier run ended: %w", k.Name, k.Region, err)
 	}
 	return nil

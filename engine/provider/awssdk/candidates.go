@@ -56,9 +56,7 @@ func requestValidators(ctx context.Context, r *provider.Request, _ time.Time) (a
 			return nil, err
 		}
 		for _, v := range out.Items {
-			if says(r, "Name", v.Name) {
-				all = append(all, provider.Candidate{PhysicalID: *restAPIOf(r) + "|" + *v.Id})
-			}
+			all = append(all, provider.Candidate{PhysicalID: *restAPIOf(r) + "|" + *v.Id, Unlike: !says(r, "Name", v.Name)})
 		}
 		if in.Position = out.Position; in.Position == nil {
 			return all, nil
@@ -74,9 +72,10 @@ func httpIntegrations(ctx context.Context, r *provider.Request, _ time.Time) (al
 			return nil, err
 		}
 		for _, i := range out.Items {
-			if !aws.ToBool(i.ApiGatewayManaged) && says(r, "IntegrationType", (*string)(&i.IntegrationType)) && says(r, "IntegrationUri", i.IntegrationUri) &&
-				says(r, "IntegrationSubtype", i.IntegrationSubtype) && says(r, "Description", i.Description) {
-				all = append(all, provider.Candidate{PhysicalID: *i.IntegrationId})
+			like := says(r, "IntegrationType", (*string)(&i.IntegrationType)) && says(r, "IntegrationUri", i.IntegrationUri) &&
+				says(r, "IntegrationSubtype", i.IntegrationSubtype) && says(r, "Description", i.Description)
+			if !aws.ToBool(i.ApiGatewayManaged) {
+				all = append(all, provider.Candidate{PhysicalID: *i.IntegrationId, Unlike: !like})
 			}
 		}
 		if in.NextToken = out.NextToken; in.NextToken == nil {
@@ -109,9 +108,7 @@ func graphFunctions(ctx context.Context, r *provider.Request, _ time.Time) (all 
 			return nil, err
 		}
 		for _, f := range page.Functions {
-			if says(r, "Name", f.Name) && says(r, "DataSourceName", f.DataSourceName) {
-				all = append(all, provider.Candidate{PhysicalID: *f.FunctionArn})
-			}
+			all = append(all, provider.Candidate{PhysicalID: *f.FunctionArn, Unlike: !says(r, "Name", f.Name) || !says(r, "DataSourceName", f.DataSourceName)})
 		}
 	}
 	return all, nil
@@ -127,6 +124,7 @@ func userPoolClients(ctx context.Context, r *provider.Request, _ time.Time) (all
 		}
 		for _, client := range page.UserPoolClients {
 			if aws.ToString(client.ClientName) != cmp.Or(text(r.Properties, "ClientName"), r.LogicalID) {
+				all = append(all, provider.Candidate{PhysicalID: pool + "|" + *client.ClientId, Unlike: true})
 				continue
 			}
 			out, err := c.DescribeUserPoolClient(ctx, &cognito.DescribeUserPoolClientInput{UserPoolId: &pool, ClientId: client.ClientId})

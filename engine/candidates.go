@@ -50,7 +50,8 @@ type sending struct {
 	unknown  bool                         // what it was sent with: the app may have changed since
 }
 
-// longestSending bounds a sending whose end is known only by the run that follows it.
+// longestSending bounds the sending of a ledger's entry, whose end may be known only by the run
+// that follows it, days later. What is made after that is doubted.
 const longestSending = time.Hour
 
 // sendingOf is that of a ledger's entry.

@@ -186,7 +186,7 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	return true
 }
 
-// SetAside moves entries of earlier runs out of the way of other creates under
+// SetAside moves unanswered entries out of the way of other creates under
 // the same logical ids, so that what they may have made is not forgotten. They
 // stay open, by other names: see Subject.
 func (l *Ledger) SetAside(ctx context.Context, logicalIDs ...string) error {

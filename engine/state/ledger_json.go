@@ -25,7 +25,7 @@ type Entry struct {
 	Base         string // what is made, from Intent
 	Token        string // the name it is made under, or the token it is sent with
 	FirstSentAt  int64  // Unix milliseconds, by the clock of the run
-	FailedAt     int64  // when it came back without saying what it did; 0: it did not
+	FailedAt     int64  // when it came back without saying what it did, or its killed run ended at the latest; 0: not known
 	Called       string // the name it is made under where Token is none, "" if not known
 	Retain, Undo bool   // as in Intent
 

@@ -99,7 +99,7 @@ func holdSize(t *testing.T, program string) {
 		t.Fatal(err)
 	}
 	for _, flags := range []string{"-trimpath -buildvcs=false -tags release,timetzdata", "-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l",
-		"-gcflags=github.com/org/cdkd-action/engine/provider/...=-l", "-s -w -funcalign=16 -buildid="} {
+		"-gcflags=github.com/org/cdkd-action/...=-l", "-s -w -funcalign=16 -buildid="} {
 		if !strings.Contains(string(image), flags) {
 			t.Errorf("the Dockerfile does not build with %s, which is measured", flags)
 		}

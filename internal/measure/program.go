@@ -38,7 +38,7 @@ func build(ctx context.Context, dir string) (program string, err error) {
 	program = filepath.Join(dir, "cdkd-action")
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-tags", "release,timetzdata",
 		"-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l",
-		"-gcflags=github.com/org/cdkd-action/engine/provider/...=-l", "-ldflags", "-s -w -funcalign=16 -buildid=", "-o", program, "github.com/org/cdkd-action/cmd/action")
+		"-gcflags=github.com/org/cdkd-action/...=-l", "-ldflags", "-s -w -funcalign=16 -buildid=", "-o", program, "github.com/org/cdkd-action/cmd/action")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the released binary: %w\n%s", err, out)

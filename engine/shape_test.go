@@ -11,5 +11,6 @@ import (
 // the shapes that all readers of them know (S-2, S-4).
 func startSandbox(t *testing.T, options sandbox.Options) (*sandbox.Sandbox, error) {
 	options.Stored = stateshape.Watch(t, t.Name(), bucket, "other")
+	options.Stock = &stock
 	return sandbox.Start(t.Context(), options)
 }

@@ -54,8 +54,11 @@ const stateBucket = "state"
 // shapes that all of its readers know (S-2, S-4).
 func startSandbox(t *testing.T, options sandbox.Options) (*sandbox.Sandbox, error) {
 	options.Stored = stateshape.Watch(t, t.Name(), stateBucket)
+	options.Stock = &stock
 	return sandbox.Start(t.Context(), options)
 }
+
+var stock sandbox.Stock // ends with the process
 
 func setUp(t *testing.T, env *testscript.Env) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)

@@ -5,12 +5,16 @@ Its creates under a name that is taken do to tags what AWS's do: see CREATES.
 It has one Lambda, which runs nothing.
 """
 
+import gc
 import importlib
 import inspect
 import os
 import signal
+import sys
 import threading
+import time
 
+from moto.backends import get_backend
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, create_backend_app
 from werkzeug.serving import WSGIRequestHandler, make_server
 
@@ -87,6 +91,18 @@ def tag_dashboards():
     responses.put_dashboard = wrapped
 
 
+def date_distributions():
+    """moto's were all changed last on one day of 2021."""
+    kind = importlib.import_module("moto.cloudfront.models").Distribution
+    original = kind.__init__
+
+    def wrapped(self, *args, **kwargs):
+        original(self, *args, **kwargs)
+        self.last_modified_time = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+
+    kind.__init__ = wrapped
+
+
 def backend_app(service):
     app = create_backend_app(service)
     for kind, *create in CREATES.get(service, ()):
@@ -94,6 +110,8 @@ def backend_app(service):
         like_aws(getattr(importlib.import_module(f"moto.{module}"), name), *create)
     if service == "cloudwatch":
         tag_dashboards()
+    if service == "cloudfront":
+        date_distributions()
     return app
 
 
@@ -129,6 +147,8 @@ def divide():
         # The other threads are not in the copy, and this one is its main one.
         os.close(read)
         server.socket.close()
+        if os.getppid() == stock:
+            os.setpgid(0, 0)  # to be ended with its own copies
         copy = listen()
         os.write(write, f"{os.getpid()} {address_of(copy)}".encode())
         os.close(write)
@@ -159,7 +179,19 @@ def address_of(s):
     return f"http://127.0.0.1:{s.port}"
 
 
+def load():
+    """Does what takes seconds at a first request, so that no copy has to."""
+    for service in "apigateway", "ec2", "iam":
+        moto.app_instances[service] = backend_app(service)
+    get_backend("ec2")["123456789012"]["us-east-1"].describe_vpcs()
+    get_backend("iam")["123456789012"]["global"].list_roles()
+    gc.freeze()  # else the collector of each copy writes to all pages
+
+
 if __name__ == "__main__":
+    stock = sys.argv[1:] == ["stock"] and os.getpid()
+    if stock:
+        load()
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # nobody waits for copies
     listen()
     print("Running on", address_of(server), flush=True)

@@ -28,8 +28,8 @@ var motoAddress = regexp.MustCompile(`Running on (http://127\.0\.0\.1:\d+)`)
 var motoProgram string
 
 // startMoto runs moto as a child process and waits until it answers.
-func startMoto(ctx context.Context) (*upstream, error) {
-	cmd := exec.Command("python3", "-c", motoProgram)
+func startMoto(ctx context.Context, args ...string) (*upstream, error) {
+	cmd := exec.Command("python3", append([]string{"-c", motoProgram}, args...)...)
 	// Without them AttachRolePolicy fails for every policy of AWS's.
 	cmd.Env = append(os.Environ(), "MOTO_IAM_LOAD_MANAGED_POLICIES=true", "PYTHONUNBUFFERED=1")
 	at, stop, err := launch(ctx, cmd, motoAddress)

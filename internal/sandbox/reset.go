@@ -36,5 +36,6 @@ func (s *Sandbox) Reset(ctx context.Context) error {
 	s.CloudControl, s.CloudFormation = s.newCloudControl(), s.newCloudFormation()
 	s.log, s.faults, s.latencies, s.handlers = nil, nil, nil, nil
 	s.functions, s.mirrored = map[functionKey]*function{}, map[string]bool{}
+	clear(s.tokens)
 	return nil
 }

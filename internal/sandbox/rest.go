@@ -104,6 +104,8 @@ var routes = []route{
 	r("cloudfront", "GET", "/2020-05-31/distribution/{}/config", "GetDistributionConfig"),
 	r("cloudfront", "PUT", "/2020-05-31/distribution/{}/config", "UpdateDistribution"),
 	r("cloudfront", "DELETE", "/2020-05-31/distribution/{}", "DeleteDistribution"),
+
+	r("scheduler", "POST", "/schedules/{}", "CreateSchedule"),
 }
 
 func restAction(service string, req *http.Request) (action, resource string) {

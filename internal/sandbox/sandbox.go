@@ -57,6 +57,8 @@ type Options struct {
 	Region    string   // default region of Env and Config; "" is us-east-1
 	Addr      string   // to listen at; "" is a free port on 127.0.0.1
 	Upstream  Upstream // "" is Kumo
+	// Stock, if not nil, is where Moto comes from.
+	Stock *Stock
 	// ProgressDelay is how long Cloud Control's operations take.
 	ProgressDelay time.Duration
 	// Types finds Cloud Control's schemas; nil is schema.Lookup.
@@ -102,6 +104,7 @@ type Sandbox struct {
 	latencies  []latency
 	handlers   []handler
 	functions  map[functionKey]*function
+	tokens     map[string]tokenUse
 	mirrored   map[string]bool
 	denied     []string // actions, in simulations
 }
@@ -128,7 +131,7 @@ func Start(ctx context.Context, o Options) (*Sandbox, error) {
 		began:   time.Now(),
 		account: o.AccountID, region: o.Region, types: o.Types, stored: o.Stored, runCode: o.RunCode, progress: o.ProgressDelay, kind: o.Upstream,
 		served: make(chan error, 1), changed: make(chan struct{}),
-		functions: map[functionKey]*function{}, mirrored: map[string]bool{},
+		functions: map[functionKey]*function{}, mirrored: map[string]bool{}, tokens: map[string]tokenUse{},
 	}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.CloudControl, s.CloudFormation = s.newCloudControl(), s.newCloudFormation()
@@ -140,7 +143,11 @@ func Start(ctx context.Context, o Options) (*Sandbox, error) {
 	case Kumo:
 		s.upstream, err = startKumo(ctx, o.AccountID)
 	case Moto:
-		s.upstream, err = startMoto(ctx)
+		if o.Stock != nil {
+			s.upstream, err = o.Stock.copy(ctx)
+		} else {
+			s.upstream, err = startMoto(ctx)
+		}
 	case None:
 	default:
 		err = fmt.Errorf("unknown upstream %q: use kumo, moto or none", o.Upstream)

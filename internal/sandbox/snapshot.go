@@ -20,6 +20,7 @@ type Snapshot struct {
 	moto      *upstream // that answers nobody any more; nil without an upstream
 	functions map[functionKey]*function
 	mirrored  map[string]bool
+	tokens    map[string]tokenUse
 }
 
 // Snapshot keeps what the account holds now. Kumo cannot be kept. No call may be
@@ -35,7 +36,7 @@ func (s *Sandbox) Snapshot(ctx context.Context) (*Snapshot, error) {
 	s.mu.Lock()
 	kept := &Snapshot{
 		s3: s.S3.Clone(), control: control, moto: s.upstream,
-		functions: maps.Clone(s.functions), mirrored: maps.Clone(s.mirrored),
+		functions: maps.Clone(s.functions), mirrored: maps.Clone(s.mirrored), tokens: maps.Clone(s.tokens),
 	}
 	s.mu.Unlock()
 	if s.upstream != nil {
@@ -69,6 +70,7 @@ func (s *Sandbox) Restore(ctx context.Context, to *Snapshot) error {
 	defer s.mu.Unlock()
 	s.S3, s.CloudControl = to.s3.Clone(), control
 	s.functions, s.mirrored = maps.Clone(to.functions), maps.Clone(to.mirrored)
+	s.tokens = maps.Clone(to.tokens)
 	s.log, s.faults, s.latencies = nil, nil, nil
 	return nil
 }
@@ -89,5 +91,5 @@ func (u *upstream) divide(ctx context.Context) (*upstream, error) {
 			p.Kill() // or it has ended
 		}
 	}
-	return &upstream{Handler: proxyTo(at), url: at, stop: u.stop, end: end}, nil
+	return &upstream{Handler: proxyTo(at), url: at, pid: pid, stop: u.stop, end: end}, nil
 }

@@ -13,6 +13,7 @@ import (
 type upstream struct {
 	http.Handler
 	url  string
+	pid  int    // of a copy
 	stop func() // ends it and all its copies
 	end  func() // ends this copy only; nil in what is none
 }

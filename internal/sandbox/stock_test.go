@@ -1,0 +1,41 @@
+package sandbox
+
+import (
+	"net/http"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+)
+
+// Copies of a stock share nothing, and each ends with its snapshots and without the others.
+func TestStock(t *testing.T) {
+	if !MotoAvailable() {
+		t.Skip("needs moto_server")
+	}
+	var stock Stock
+	defer stock.Close()
+	var boxes [2]*Sandbox
+	for i := range boxes {
+		s, err := Start(t.Context(), Options{Upstream: Moto, Stock: &stock})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer s.Close()
+		boxes[i] = s
+	}
+	if _, err := sqs.NewFromConfig(boxes[0].Config()).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("q")}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := boxes[0].Snapshot(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	boxes[0].Close()
+	if out, err := sqs.NewFromConfig(boxes[1].Config()).ListQueues(t.Context(), &sqs.ListQueuesInput{}); err != nil || len(out.QueueUrls) > 0 {
+		t.Errorf("the other has %v, %v", out, err)
+	}
+	if res, err := http.Get(boxes[0].upstream.url + "/moto-api/"); err == nil {
+		res.Body.Close()
+		t.Error("a copy of the one that was closed answers")
+	}
+}

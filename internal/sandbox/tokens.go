@@ -1,0 +1,32 @@
+package sandbox
+
+import (
+	"bytes"
+	"net/http"
+)
+
+// A tokenUse is the first create that succeeded with a client token.
+type tokenUse struct {
+	input []byte
+	out   *answer
+}
+
+// once forwards a create of EC2, or answers it as the first one with its token was: moto
+// ignores the token. https://docs.aws.amazon.com/ec2/latest/devguide/ec2-api-idempotency.html
+func (s *Sandbox) once(w http.ResponseWriter, c *call) {
+	token := c.form.Get("ClientToken")
+	s.mu.Lock()
+	first, known := s.tokens[token]
+	s.mu.Unlock()
+	switch {
+	case !known:
+		first = tokenUse{c.body, newAnswer()}
+		if s.forward(first.out, c); token != "" && first.out.status == http.StatusOK {
+			s.edit(func() { s.tokens[token] = first })
+		}
+	case !bytes.Equal(first.input, c.body):
+		refuse(w, c, http.StatusBadRequest, "IdempotentParameterMismatch", "The client token was used with other parameters.")
+		return
+	}
+	first.out.send(w)
+}

@@ -20,7 +20,7 @@ import (
 // findEarlier looks for what a create of an earlier run made that never got its
 // answer: exactly, by the tag that this create gave it, or by a key that only
 // it can have. "" is nothing.
-func (d *deployment) findEarlier(ctx context.Context, c *plan.Change, req *provider.Request) (string, error) {
+func (d *deployment) findEarlier(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved) (string, error) {
 	driver := d.router.Driver(c.Type)
 	if d.resent(c) {
 		id, looked, err := d.findOwned(ctx, req)
@@ -29,21 +29,38 @@ func (d *deployment) findEarlier(ctx context.Context, c *plan.Change, req *provi
 		}
 		return id, nil
 	}
+	entry := d.creates.open[c.LogicalID]
 	byName := d.creates.names[c.LogicalID] != nil // its create takes the name back by itself
-	if driver == nil || byName || d.creates.open[c.LogicalID].Type() != c.Type || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
+	if driver == nil || byName || entry.Type() != c.Type || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
 		return "", nil
 	}
-	return d.findSent(ctx, driver, req, d.creates.open[c.LogicalID])
+	if entry.KnownBy != "" && entry.KnownBy != d.knownBy(c, resolved) { // that is another resource
+		return "", d.beginAnew(ctx, c, req)
+	}
+	id, err := d.findSent(ctx, driver, req, entry)
+	if id != "" || err != nil || entry.KnownBy == "" || resendable[c.Type] != "" || d.untilSeen(ctx, entry) <= 0 {
+		return id, err
+	}
+	if err := d.awaitArrival(ctx, []string{c.LogicalID}); err != nil { // it is known to have been sent
+		return "", err
+	}
+	return d.findSent(ctx, driver, req, entry)
 }
+
+// directTokens is how long a service is taken to know a token. Few of them say.
+const directTokens = time.Hour
 
 // findSent looks for what the create of a ledger's entry made, before it is sent again.
 func (d *deployment) findSent(ctx context.Context, driver *provider.Driver, req *provider.Request, entry state.Entry) (string, error) {
 	// Nothing tells of which definition an API's deployment is, and one that no stage has does nothing.
-	if resendable[req.Type] != "" || req.Type == "AWS::ApiGateway::Deployment" {
+	if resendable[req.Type] != "" && driver.Resource().Candidates == nil || req.Type == "AWS::ApiGateway::Deployment" {
 		return "", nil
 	}
 	id, err := d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
 	doubt, doubted := errors.AsType[*doubtError](err)
+	if err != nil && !letGo(err) && resendable[req.Type] != "" && (!doubted || now().Sub(time.UnixMilli(entry.FirstSentAt)) < directTokens) {
+		return "", nil // the token tells, or the name is refused
+	}
 	if !doubted && !errors.Is(err, provider.ErrUntagged) {
 		return id, err
 	}
@@ -67,7 +84,7 @@ func (d *deployment) deletedSince(ctx context.Context, req *provider.Request, id
 }
 
 // beginAnew gives a create a token of its own, in the place of an earlier run's. That one is
-// looked for once more as a stray.
+// looked for once more, as a stray.
 func (d *deployment) beginAnew(ctx context.Context, c *plan.Change, req *provider.Request) error {
 	if err := d.creates.ledger.SetAside(ctx, c.LogicalID); err != nil {
 		return err

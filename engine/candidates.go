@@ -13,6 +13,8 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // Of some types no read says which create made a resource. What an unanswered one made is
@@ -56,7 +58,7 @@ const longestSending = time.Hour
 
 // sendingOf is that of a ledger's entry.
 func (d *deployment) sendingOf(ctx context.Context, entry state.Entry) sending {
-	s := sending{time.UnixMilli(entry.FirstSentAt), d.endOf(ctx, entry), entry.Replaces, true}
+	s := sending{time.UnixMilli(entry.FirstSentAt), d.endOf(ctx, entry), entry.Replaces, entry.KnownBy == ""}
 	if s.to.Sub(s.from) > longestSending {
 		s.to = s.from.Add(longestSending)
 	}
@@ -66,6 +68,41 @@ func (d *deployment) sendingOf(ctx context.Context, entry state.Entry) sending {
 // sentUntil is that of an operation.
 func sentUntil(op state.OpenOperation, ended time.Time) sending {
 	return sending{from: time.UnixMilli(op.StartedAt), to: ended, replaces: func(id string) bool { return op.Previous != nil && op.Previous.PhysicalID == id }}
+}
+
+// knownBy is what the ledger says of a create's properties: the run that looks for its result
+// may have another app. It is "" for a type that needs none, and where they hold a secret.
+func (d *deployment) knownBy(c *plan.Change, resolved template.Resolved) string {
+	driver := d.router.Driver(c.Type)
+	if driver == nil || driver.Resource().KnownBy == nil || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
+		return ""
+	}
+	stored, known := resolved.Stored.(*value.Object), &value.Object{}
+	for _, path := range driver.Resource().KnownBy {
+		path, otherwise, _ := strings.Cut(path, "=")
+		if otherwise != "" {
+			known.Set(path, otherwise)
+		}
+		outer, inner, nested := strings.Cut(path, ".")
+		if nested && stored.Object(outer).Has(inner) {
+			known.Set(outer, value.NewObject(inner, stored.Object(outer).Value(inner)))
+		} else if !nested && stored.Has(outer) {
+			known.Set(outer, stored.Value(outer))
+		}
+	}
+	if masked(known) {
+		return ""
+	}
+	return d.tellable(value.JSON(known))
+}
+
+// noteSending has that written beside the create. One that goes on under an earlier run's token
+// stays that run's.
+func (d *deployment) noteSending(c *plan.Change, resolved template.Resolved) {
+	entry, _ := d.creates.ledger.Sent(c.LogicalID)
+	if known := d.knownBy(c, resolved); known != "" && (resendable[c.Type] == "" || entry.Token != d.creates.open[c.LogicalID].Token) {
+		d.creates.ledger.Sending(c.LogicalID, known)
+	}
 }
 
 // findMade looks for what a create made, "" for nothing. The error is a *doubtError where there

@@ -8,10 +8,12 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
+	"github.com/aws/aws-sdk-go-v2/service/cloudfront"
 	cognito "github.com/aws/aws-sdk-go-v2/service/cognitoidentityprovider"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/scheduler"
 	"github.com/aws/aws-sdk-go-v2/service/servicediscovery"
 
 	"github.com/org/cdkd-action/engine/result"
@@ -39,6 +41,20 @@ func (s *slow) iamGroups() int {
 	return len(answered(iam.NewFromConfig(s.Config()).ListGroups(s.t.Context(), &iam.ListGroupsInput{})).Groups)
 }
 
+func hourly(more string) string {
+	return `"R": {"Type": "AWS::Scheduler::Schedule", "Properties": {` + more + `"ScheduleExpression": "rate(1 hour)", "FlexibleTimeWindow": {"Mode": "OFF"},
+		"Target": {"Arn": "arn:aws:sqs:us-east-1:123456789012:q", "RoleArn": "arn:aws:iam::123456789012:role/r"}}}`
+}
+
+func (s *slow) schedules() int {
+	return len(answered(scheduler.NewFromConfig(s.Config()).ListSchedules(s.t.Context(), &scheduler.ListSchedulesInput{})).Schedules)
+}
+
+// using is a resource that needs an attribute of R.
+func using(attribute string) string {
+	return `"Using": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["R", "` + attribute + `"]}}}`
+}
+
 // What has no tag to be found by is there once after its create had no answer, and not at all
 // when it is not wanted any more; nobody has to look (P-15, P-35).
 func TestUnansweredCreateWithoutATag(t *testing.T) {
@@ -50,32 +66,33 @@ func TestUnansweredCreateWithoutATag(t *testing.T) {
 	for _, tt := range []struct {
 		create, resources string
 		count             func() int
-		byToken           bool // which moto does not heed
 	}{
-		{"CreateGroup", `"R": {"Type": "AWS::IAM::Group"}`, s.iamGroups, false},
-		{"CreateIntegration", httpAPI + "," + integration("R"), s.integrations, false},
-		{"CreateUserPoolClient", `"Pool": {"Type": "AWS::Cognito::UserPool"}, "R": {"Type": "AWS::Cognito::UserPoolClient", "Properties": {"UserPoolId": {"Ref": "Pool"}}},
-			"Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["R", "ClientId"]}}}`, func() (n int) {
+		{"CreateGroup", `"R": {"Type": "AWS::IAM::Group"}`, s.iamGroups},
+		{"CreateIntegration", httpAPI + "," + integration("R"), s.integrations},
+		{"CreateUserPoolClient", `"Pool": {"Type": "AWS::Cognito::UserPool"}, "R": {"Type": "AWS::Cognito::UserPoolClient", "Properties": {"UserPoolId": {"Ref": "Pool"}}},` + using("ClientId"), func() (n int) {
 			c := cognito.NewFromConfig(s.Config())
 			for _, pool := range answered(c.ListUserPools(t.Context(), &cognito.ListUserPoolsInput{MaxResults: aws.Int32(9)})).UserPools {
 				n += len(answered(c.ListUserPoolClients(t.Context(), &cognito.ListUserPoolClientsInput{UserPoolId: pool.Id})).UserPoolClients)
 			}
 			return n
-		}, false},
+		}},
 		{"PublishLayerVersion", `"R": {"Type": "AWS::Lambda::LayerVersion", "Properties": {"Content": {"S3Bucket": "code", "S3Key": "layer.zip"}}}`, func() int {
 			return len(answered(lambda.NewFromConfig(s.Config()).ListLayerVersions(t.Context(), &lambda.ListLayerVersionsInput{LayerName: aws.String("Slow-R")})).LayerVersions)
-		}, false},
+		}},
 		{"CreateLaunchTemplate", `"R": {"Type": "AWS::EC2::LaunchTemplate", "Properties": {"LaunchTemplateData": {"InstanceType": "t3.micro"}}}`, func() int {
 			return len(answered(ec2.NewFromConfig(s.Config()).DescribeLaunchTemplates(t.Context(), &ec2.DescribeLaunchTemplatesInput{})).LaunchTemplates)
-		}, true},
+		}},
+		{"CreateSchedule", hourly("") + "," + using("Arn"), s.schedules},
+		{"CreateDistribution", `"R": {"Type": "AWS::CloudFront::Distribution", "Properties": {"DistributionConfig": {"Enabled": true,
+			"Origins": [{"Id": "o", "DomainName": "example.org", "CustomOriginConfig": {"OriginProtocolPolicy": "https-only"}}],
+			"DefaultCacheBehavior": {"TargetOriginId": "o", "ViewerProtocolPolicy": "allow-all", "ForwardedValues": {"QueryString": false}}}}},` + using("DomainName"), func() int {
+			return len(answered(cloudfront.NewFromConfig(s.Config()).ListDistributions(t.Context(), &cloudfront.ListDistributionsInput{})).DistributionList.Items)
+		}},
 		{"CreateHttpNamespace", `"R": {"Type": "AWS::ServiceDiscovery::HttpNamespace", "Properties": {"Name": "names"}}`, func() int {
 			return len(answered(servicediscovery.NewFromConfig(s.Config()).ListNamespaces(t.Context(), &servicediscovery.ListNamespacesInput{})).Namespaces)
-		}, true},
+		}},
 	} {
 		for _, killed := range []bool{false, true} {
-			if killed && tt.byToken {
-				continue
-			}
 			t.Run(fmt.Sprintf("%s, killed %t", tt.create, killed), func(t *testing.T) {
 				s.t = t
 				if err := s.Restore(t.Context(), empty); err != nil {
@@ -89,10 +106,12 @@ func TestUnansweredCreateWithoutATag(t *testing.T) {
 				} else {
 					s.cancelledAt(tt.create, (*slowRun).deploy)
 				}
-				if !tt.byToken {
-					if st := s.run().deploy(); st.Outcome != result.Success && st.Outcome != result.NoChange || tt.count() != 1 {
-						t.Fatalf("%s %+v, and there are %d\n%s", st.Outcome, st.Failures, tt.count(), &s.log)
-					}
+				sent := s.count(tt.create)
+				if st := s.run().deploy(); st.Outcome != result.Success && st.Outcome != result.NoChange || tt.count() != 1 {
+					t.Fatalf("%s %+v, and there are %d\n%s", st.Outcome, st.Failures, tt.count(), &s.log)
+				}
+				if s.count(tt.create) > sent && (!killed || tt.create != "PublishLayerVersion") { // which may have other code
+					t.Errorf("it was sent again\n%s", &s.log)
 				}
 				if s.want(s.run().destroy(), result.Success); tt.count() != 0 {
 					t.Errorf("there are %d\n%s", tt.count(), &s.log)
@@ -131,14 +150,94 @@ func TestCandidatesThatLookAlike(t *testing.T) {
 	}
 }
 
-// What a killed run made with other properties than the app has by now is named (P-35).
+// What a killed run made is found by what it was sent with, whatever the app has by now (P-10, P-35).
 func TestCandidateOfAnEarlierApp(t *testing.T) {
 	t.Parallel()
-	s := startSlowOn(t, withMoto, `{"Resources": {`+httpAPI+","+integration("R")+`}}`)
+	s := startSlowOn(t, withMoto, "{}")
+	empty := answered(s.Snapshot(t.Context()))
+	for name, tt := range map[string]struct {
+		now  string
+		want int
+	}{
+		"another address": {httpAPI + "," + strings.Replace(integration("R"), "example.org", "example.com", 1), 1},
+		"another id":      {httpAPI + "," + strings.Replace(integration("S"), "example.org", "example.com", 1), 1},
+		"dropped":         {httpAPI, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s.t = t
+			if err := s.Restore(t.Context(), empty); err != nil {
+				t.Fatal(err)
+			}
+			s.log.Reset()
+			s.write("Slow.template.json", `{"Resources": {`+httpAPI+","+integration("R")+`}}`)
+			s.dies("CreateIntegration", s.run().deploy, "@knownBy")
+			s.write("Slow.template.json", `{"Resources": {`+tt.now+`}}`)
+			if s.want(s.run().deploy(), result.Success); s.integrations() != tt.want || s.count("CreateIntegration") != 1+tt.want {
+				t.Errorf("there are %d\n%s", s.integrations(), &s.log)
+			}
+			s.want(s.run().deploy(), result.NoChange)
+		})
+	}
+}
+
+// A schedule of the same name in another group is another (P-35).
+func TestCandidateThatWasMoved(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, `{"Resources": {`+hourly("")+`}}`)
+	s.dies("CreateSchedule", s.run().deploy, "@knownBy")
+	s.write("Slow.template.json", `{"Resources": {"G": {"Type": "AWS::Scheduler::ScheduleGroup"}, `+hourly(`"GroupName": {"Ref": "G"},`)+`}}`)
+	if s.want(s.run().deploy(), result.Success); s.schedules() != 1 {
+		t.Errorf("there are %d\n%s", s.schedules(), &s.log)
+	}
+}
+
+// One that nothing proves to be the stack's is named, under the name that it was sent with (P-17).
+func TestCandidateThatWasRenamed(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, `{"Resources": {"R": {"Type": "AWS::Glue::Database",
+		"Properties": {"CatalogId": {"Ref": "AWS::AccountId"}, "DatabaseInput": {"Name": "first"}}}}}`)
+	s.dies("CreateDatabase", s.run().deploy, "@knownBy")
+	s.edit("first", "second")
+	if s.want(s.run().deploy(), result.Success); !strings.Contains(s.log.String(), "there is first, which it may have made") {
+		t.Error(&s.log)
+	}
+}
+
+// What a create is known by is not written down where it holds a secret; what it made is named (P-6, P-35).
+func TestCandidateOfAnEarlierSecret(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, `{"Parameters": {"P": {"Type": "String", "NoEcho": true, "Default": "https://hunter2.example.org"}},
+		"Resources": {`+httpAPI+","+strings.Replace(integration("R"), `"https://example.org"`, `{"Ref": "P"}`, 1)+`}}`)
 	s.dies("CreateIntegration", s.run().deploy)
-	s.edit("example.org", "example.com")
+	if body := s.object(slowKey + "create-tokens.json"); strings.Contains(body, "hunter2") || strings.Contains(body, "@knownBy") {
+		t.Error(body)
+	}
+	s.edit("hunter2", "hunter3")
 	if s.want(s.run().deploy(), result.Success); !strings.Contains(s.log.String(), "may have made with other properties") {
 		t.Error(&s.log)
+	}
+}
+
+// A token is not sent again with the properties of a newer app: what it made is updated (P-15).
+func TestTokenOfAnEarlierApp(t *testing.T) {
+	t.Parallel()
+	for name, declared := range map[string]string{"found by its token": "", "sent again as it was": `"LaunchTemplateName": "web",`} {
+		t.Run(name, func(t *testing.T) {
+			s := startSlowOn(t, withMoto, `{"Resources": {"R": {"Type": "AWS::EC2::LaunchTemplate", "Properties": {`+declared+`"LaunchTemplateData": {"InstanceType": "t3.micro"}}}},
+				"Outputs": {"Version": {"Value": {"Fn::GetAtt": ["R", "LatestVersionNumber"]}}}}`)
+			s.cancelledAt("CreateLaunchTemplate", (*slowRun).deploy)
+			s.edit("t3.micro", "t3.large")
+			s.want(s.run().deploy(), result.Success)
+			c := ec2.NewFromConfig(s.Config())
+			all := answered(c.DescribeLaunchTemplates(t.Context(), &ec2.DescribeLaunchTemplatesInput{})).LaunchTemplates
+			if len(all) != 1 {
+				t.Fatalf("there are %d\n%s", len(all), &s.log)
+			}
+			latest := answered(c.DescribeLaunchTemplateVersions(t.Context(), &ec2.DescribeLaunchTemplateVersionsInput{LaunchTemplateId: all[0].LaunchTemplateId, Versions: []string{"$Latest"}}))
+			if got := latest.LaunchTemplateVersions[0].LaunchTemplateData.InstanceType; got != "t3.large" {
+				t.Errorf("it has %s\n%s", got, &s.log)
+			}
+		})
 	}
 }
 

@@ -247,7 +247,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	another := func(id string) bool {
 		return id != "" && !sameCopy(old, rowOf(c.Type, id, resolved.Stored.(*value.Object)))
 	} // the old one may have the same key
-	id, err := d.findEarlier(ctx, c, req)
+	id, err := d.findEarlier(ctx, c, req, resolved)
 	if another(id) && d.deletedSince(ctx, req, id) {
 		id, err = "", d.beginAnew(ctx, c, req)
 	}
@@ -280,6 +280,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		recorded()
 	}
 
+	d.noteSending(c, resolved)
 	f := d.depart(req, d.creating(c, req, resolved, old))
 	var made provider.Created
 	ev := Event{Action: c.Action, LogicalID: c.LogicalID, Type: c.Type}

@@ -384,7 +384,7 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 	again := s.declared(op.LogicalID, op.ResourceType) && !s.cancel
 	switch res := driver.Resource(); {
 	case named, res.Find != nil:
-	case again && resendable[op.ResourceType] != "":
+	case again && resendable[op.ResourceType] != "" && res.Candidates == nil:
 		return finding{text: "its create is sent again: " + resendable[op.ResourceType], again: true}, nil
 	case res.Candidates == nil:
 		return finding{unknown: notFindable(op.ResourceType)}, nil
@@ -419,6 +419,11 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 		if driver.Resource().Candidates != nil {
 			by = byLikeness
 		}
+		if err != nil && !letGo(err) && again && resendable[op.ResourceType] != "" {
+			if f, err := s.replayDirect(ctx, op, req, driver); err != nil || f.by != "" {
+				return f, err
+			}
+		}
 		if doubt, ok := errors.AsType[*doubtError](err); ok {
 			return finding{unknown: doubt.Error(), made: provider.Created{PhysicalID: doubt.only()}}, nil
 		}
@@ -442,6 +447,21 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 			return finding{}, err
 		}
 	}
+}
+
+// replayDirect is replay for a service that takes a token, where no read proves whose a resource
+// is. A refusal proves nothing either.
+func (s *settler) replayDirect(ctx context.Context, op state.OpenOperation, req *provider.Request, driver *provider.Driver) (finding, error) {
+	if op.ClientToken == "" || op.PropertiesOmitted || masked(op.Properties) || now().Sub(time.UnixMilli(op.StartedAt)) > directTokens {
+		return finding{}, nil
+	}
+	made, err := driver.Create(ctx, req)
+	if letGo(err) {
+		return finding{}, err
+	} else if err != nil {
+		return finding{}, nil
+	}
+	return finding{made: made, by: byToken}, nil
 }
 
 // searchName looks who has the name of a create, "" for nobody or somebody else.

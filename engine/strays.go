@@ -171,7 +171,7 @@ func (d *deployment) strays() []string {
 	for _, c := range d.Changes {
 		declared[c.LogicalID] = true
 	}
-	open := maps.Clone(d.creates.open)
+	open := d.creates.ledger.Open() // with what the creates of this run have set aside
 	maps.DeleteFunc(open, func(id string, _ state.Entry) bool { return declared[id] || d.world.row(id) != nil })
 	return slices.Sorted(maps.Keys(open))
 }
@@ -192,7 +192,7 @@ func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) []string {
 			return d.found
 		}
 		for _, id := range expected {
-			d.unaddressed(id, d.creates.open[id].Type(), "", "an earlier run began to create it, and it may still arrive", "run the same command again")
+			d.unaddressed(id, d.creates.ledger.Open()[id].Type(), "", "an earlier run began to create it, and it may still arrive", "run the same command again")
 		}
 	}
 	return d.found
@@ -202,7 +202,7 @@ func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) []string {
 func (d *deployment) awaitArrival(ctx context.Context, ids []string) error {
 	var left time.Duration
 	for _, id := range ids {
-		left = max(left, d.untilSeen(ctx, d.creates.open[id]))
+		left = max(left, d.untilSeen(ctx, d.creates.ledger.Open()[id]))
 	}
 	d.observe(Event{Kind: Notice, Text: fmt.Sprintf("an earlier run may have sent creates of which nothing is there (%s): as they may still arrive, they are looked for again at %s",
 		strings.Join(ids, ", "), now().Add(left).UTC().Format(time.TimeOnly+" UTC"))})
@@ -212,7 +212,7 @@ func (d *deployment) awaitArrival(ctx context.Context, ids []string) error {
 // lookForStrays returns those of which nothing is there, and something may still arrive.
 func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown bool) (expected []string) {
 	for _, id := range ids {
-		entry := d.creates.open[id]
+		entry := d.creates.ledger.Open()[id]
 		stray, err := d.findStray(ctx, id, entry)
 		physicalID := stray.physicalID
 		switch {
@@ -326,6 +326,11 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	driver := d.router.Driver(typ)
 	subject := state.Subject(id)
 	properties, unresolved, declared := d.declaration(ctx, subject, typ)
+	key, malformed := value.ParseObject([]byte(entry.KnownBy))
+	keyed := malformed == nil
+	if keyed {
+		properties, unresolved, declared = key, nil, true
+	}
 	name := plan.PhysicalName(d.t.Name, subject, typ, properties)
 	if entry.Called != "" && name.Property != "" {
 		properties = properties.Clone()
@@ -371,7 +376,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	req.Token = entry.Token
 	unsure := func(property string) bool { return slices.Contains(unresolved, property) }
 	switch {
-	case res.Candidates == nil && !res.Tags.AtCreate || slices.Contains(unowned, typ), res.Candidates != nil && slices.Contains(parts, typ):
+	case res.Candidates == nil && !res.Tags.AtCreate || slices.Contains(unowned, typ), res.Candidates != nil && slices.Contains(parts, typ) && !keyed:
 		return found, nil
 	case res.Name != "" && (unsure(res.Name) || req.Name == "" && !properties.Has(res.Name)):
 		return found, nil
@@ -394,7 +399,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	}
 	// Without its declaration, or under one that is of another by now, it may have
 	// been called or kept otherwise than what was looked for.
-	found.looked = found.physicalID != "" || declared && subject == id || (res.Name == "" || entry.Called != "") && len(sought[typ]) == 0
+	found.looked = found.physicalID != "" || keyed || declared && subject == id || (res.Name == "" || entry.Called != "") && len(sought[typ]) == 0
 	return found, err
 }
 

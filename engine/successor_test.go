@@ -219,11 +219,17 @@ func TestRollbackKeepsADisputeOpen(t *testing.T) {
 }
 
 // dies has a run be killed when a call has had its effect, and frees its lock.
-func (s *slow) dies(action string, run func() *result.Stack) {
+// It lives until its ledger has the texts of written.
+func (s *slow) dies(action string, run func() *result.Stack, written ...string) {
 	held := s.AddFault(sandbox.Fault{Action: action, Count: 1, After: true, Hold: true, Drop: true})
 	var killed routine.Group
 	killed.Go(func() { run() })
 	s.await(action)
+	for _, text := range written {
+		for end := time.Now().Add(time.Minute); !strings.Contains(s.object(slowKey+"create-tokens.json"), text) && time.Now().Before(end); {
+			time.Sleep(5 * time.Millisecond)
+		}
+	}
 	dead := s.AddFault(sandbox.Fault{Status: 400, Code: "Gone"})
 	s.Release(held)
 	killed.Wait()

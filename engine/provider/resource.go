@@ -87,6 +87,10 @@ type Resource struct {
 	// that says what the resource is part of, where looking alike within that is enough.
 	Candidates func(ctx context.Context, r *Request, since time.Time) ([]Candidate, error)
 	Parent     string
+	// KnownBy are the properties, beside Name, that Candidates goes by; a dot leads into an
+	// object, and = to the default. They are written down beside each create, since the app
+	// may have others by the time that a killed run's result is looked for.
+	KnownBy []string
 
 	// PutOn, when not nil, tells that Create is answered with what is there
 	// already, or overwrites it, and that nothing tells that afterwards; it names

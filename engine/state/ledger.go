@@ -186,15 +186,33 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	return true
 }
 
+// Sending notes that the create of an entry is sent now, and what its result is known by. What
+// an earlier sending made must have been looked for. It does not wait: the entry is good without.
+func (l *Ledger) Sending(logicalID, knownBy string) {
+	if l.unusable != nil {
+		return
+	}
+	at := time.Now().UnixMilli()
+	l.series.ask(0, func(d *ledgerDoc) bool {
+		e, ok := d.sent[logicalID]
+		if ok {
+			e.KnownBy, e.FirstSentAt, e.FailedAt = knownBy, at, 0
+			d.sent[logicalID] = e
+		}
+		return ok
+	})
+}
+
 // SetAside moves unanswered entries out of the way of other creates under
 // the same logical ids, so that what they may have made is not forgotten. They
 // stay open, by other names: see Subject.
 func (l *Ledger) SetAside(ctx context.Context, logicalIDs ...string) error {
 	err := l.amend(ctx, func(d *ledgerDoc) bool { return d.setAside(logicalIDs) })
-	if err == nil {
-		before := l.before.Load().clone()
+	for stored := err != nil; !stored; {
+		was := l.before.Load()
+		before := was.clone()
 		before.setAside(logicalIDs)
-		l.before.Store(before)
+		stored = l.before.CompareAndSwap(was, before)
 	}
 	return err
 }

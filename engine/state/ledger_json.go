@@ -18,6 +18,7 @@ const (
 	calledKey = "@name" // its token is the name
 	retainKey = "@retain"
 	undoKey   = "@undo"
+	knownKey  = "@knownBy"
 )
 
 // An Entry is one create that a ledger vouches for: it was about to be sent.
@@ -28,6 +29,7 @@ type Entry struct {
 	FailedAt     int64  // when it came back without saying what it did, or its killed run ended at the latest; 0: not known
 	Called       string // the name it is made under where Token is none, "" if not known
 	Retain, Undo bool   // as in Intent
+	KnownBy      string // the properties that its result is recognised by, a JSON object; "" if not known
 
 	read *value.Object
 }
@@ -82,7 +84,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 	sent := in.object("sent")
 	for key, v := range sent.All() {
 		e, ok := parseEntry(v)
-		if !ok || strings.HasSuffix(key, calledKey) || strings.HasSuffix(key, retainKey) || strings.HasSuffix(key, undoKey) {
+		if !ok || slices.Contains([]string{calledKey, retainKey, undoKey, knownKey}, key[max(strings.LastIndexByte(key, '@'), 0):]) {
 			continue
 		}
 		beside := func(ending string) string {
@@ -92,6 +94,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 			return "" // also of an entry that was written anew since
 		}
 		e.Called, e.Retain, e.Undo = beside(calledKey), beside(retainKey) != "", beside(undoKey) != ""
+		e.KnownBy = beside(knownKey)
 		d.sent[key] = e
 	}
 	if d.abandonedAt = in.time("abandonedAt"); o.Has("abandonedAt") && d.abandonedAt <= 0 {
@@ -145,6 +148,7 @@ func (d *ledgerDoc) marshal() ([]byte, error) {
 		beside(calledKey, e.Called, e.Called != "")
 		beside(retainKey, e.Token, e.Retain)
 		beside(undoKey, e.Token, e.Undo)
+		beside(knownKey, e.KnownBy, e.KnownBy != "")
 	}
 	w.o.Set("sent", sent)
 	w.put("stateRecorded", true, d.recorded)

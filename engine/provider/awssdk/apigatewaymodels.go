@@ -99,8 +99,9 @@ func requestValidator() provider.Resource {
 		},
 		Delete:     provider.Call(restClient, (*apigateway.Client).DeleteRequestValidator, provider.Bind[apigateway.DeleteRequestValidatorInput]()),
 		Candidates: requestValidators, Parent: "RestApiId",
-		Gone:  restGone,
-		Known: knownID("RequestValidatorId"),
+		KnownBy: []string{"RestApiId", "Name"},
+		Gone:    restGone,
+		Known:   knownID("RequestValidatorId"),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := restClient(r.Session).GetRequestValidator(ctx, &apigateway.GetRequestValidatorInput{RestApiId: restAPIOf(r), RequestValidatorId: ownID(r)})
 			if err != nil {

@@ -114,6 +114,7 @@ func httpIntegration() provider.Resource {
 			return err
 		},
 		Candidates: httpIntegrations, Parent: "ApiId",
+		KnownBy:    []string{"ApiId", "IntegrationType", "IntegrationSubtype", "IntegrationUri", "Description"},
 		Gone:       httpGone,
 		Known:      knownID("IntegrationId"),
 		Identifier: belowHTTPAPI,

@@ -242,6 +242,7 @@ func graphKey() provider.Resource {
 			return err
 		},
 		Candidates: graphKeys,
+		KnownBy:    []string{"ApiId", "Description"},
 		Gone:       appSyncGone,
 		Adopt:      adoptedBy(func(r *provider.Request) string { return *graphAPIOf(r) + "|" + *keyOf(r) }),
 		Known: func(r *provider.Request) *value.Object {

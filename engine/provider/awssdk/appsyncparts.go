@@ -157,7 +157,8 @@ func graphFunction() provider.Resource {
 			return err
 		},
 		Candidates: graphFunctions, Parent: "ApiId",
-		Gone: appSyncGone,
+		KnownBy: []string{"ApiId", "Name", "DataSourceName"},
+		Gone:    appSyncGone,
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil

@@ -128,6 +128,17 @@ func originAccessIdentity() provider.Resource {
 		Candidates: originAccessIdentities,
 		Gone:       []string{"NoSuchCloudFrontOriginAccessIdentity"},
 		Known:      knownID("Id"),
+		// The create tells it; one that was found again or imported is asked.
+		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
+			if r.Attributes.Has("S3CanonicalUserId") {
+				return nil, nil
+			}
+			now, err := get(ctx, r)
+			if err != nil {
+				return nil, err
+			}
+			return value.NewObject("S3CanonicalUserId", aws.ToString(now.CloudFrontOriginAccessIdentity.S3CanonicalUserId)), nil
+		},
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			now, err := get(ctx, r)
 			if err != nil {

@@ -291,7 +291,8 @@ func userPoolClient() provider.Resource {
 			return value.NewObject("ClientId", *ownID(r), "Name", cmp.Or(text(r.Properties, "ClientName"), r.LogicalID))
 		},
 		Candidates: userPoolClients, Parent: "UserPoolId",
-		Gone: cognitoGone,
+		KnownBy: []string{"UserPoolId", "ClientName"},
+		Gone:    cognitoGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			c, err := read(ctx, r)
 			if err != nil {

@@ -47,6 +47,7 @@ func launchTemplate() provider.Resource {
 			return err
 		},
 		Candidates: launchTemplates,
+		KnownBy:    []string{"LaunchTemplateName"},
 		Gone:       launchTemplateGone,
 		Known:      idAs("LaunchTemplateId"),
 		// The create and the update tell the numbers; an imported template is asked.

@@ -82,6 +82,7 @@ func glueDatabase() provider.Resource {
 			return err
 		},
 		Candidates: glueDatabases,
+		KnownBy:    []string{"CatalogId", "DatabaseName", "DatabaseInput.Name"},
 		Gone:       glueGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := get(ctx, r)
@@ -189,6 +190,7 @@ func glueTable() provider.Resource {
 			return err
 		},
 		Candidates: glueTables,
+		KnownBy:    []string{"CatalogId", "DatabaseName", "Name", "TableInput.Name"},
 		Gone:       glueGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := get(ctx, r)

@@ -106,6 +106,7 @@ func accessKey() provider.Resource {
 			return err
 		},
 		Candidates: accessKeys,
+		KnownBy:    []string{"UserName"},
 		Gone:       iamGone,
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			pages := iam.NewListAccessKeysPaginator(iamClient(r.Session), &iam.ListAccessKeysInput{UserName: aws.String(text(r.Properties, "UserName"))})

@@ -65,7 +65,14 @@ func schedule() provider.Resource {
 			_, err := schedulerClient(r.Session).DeleteSchedule(ctx, &scheduler.DeleteScheduleInput{Name: &r.PhysicalID, GroupName: group(r)})
 			return err
 		},
+		Known: func(r *provider.Request) *value.Object {
+			if r.PhysicalID == "" {
+				return nil
+			}
+			return value.NewObject("Arn", arn(r, "scheduler", "schedule/"+cmp.Or(text(r.Properties, "GroupName"), "default")+"/"+r.PhysicalID))
+		},
 		Candidates: schedules,
+		KnownBy:    []string{"Name", "GroupName=default"},
 		Gone:       []string{"ResourceNotFoundException"},
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			out, err := get(ctx, r)

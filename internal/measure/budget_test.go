@@ -98,8 +98,7 @@ func holdSize(t *testing.T, program string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, flags := range []string{"-trimpath -buildvcs=false -tags release,timetzdata", "-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l",
-		"-gcflags=github.com/org/cdkd-action/...=-l", "-s -w -funcalign=16 -buildid="} {
+	for _, flags := range append([]string{"-trimpath -buildvcs=false -tags release,timetzdata", "-s -w -funcalign=16 -buildid="}, notInlined...) {
 		if !strings.Contains(string(image), flags) {
 			t.Errorf("the Dockerfile does not build with %s, which is measured", flags)
 		}

@@ -31,20 +31,41 @@ func (d *deployment) findEarlier(ctx context.Context, c *plan.Change, req *provi
 	}
 	entry := d.creates.open[c.LogicalID]
 	byName := d.creates.names[c.LogicalID] != nil // its create takes the name back by itself
-	if driver == nil || byName || entry.Type() != c.Type || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
+	if driver == nil || byName || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
 		return "", nil
 	}
-	if entry.KnownBy != "" && entry.KnownBy != d.knownBy(c, resolved) { // that is another resource
+	if entry.Type() != c.Type {
+		var renamed bool
+		if !byProperties(driver) {
+			return "", nil
+		} else if entry, renamed = d.forerunner(c, d.sentWith(driver, resolved)); !renamed {
+			return "", nil
+		}
+		return d.findSent(ctx, driver, req, entry)
+	}
+	noted := notedIn(entry)
+	if noted == nil {
+		return d.findSent(ctx, driver, req, entry)
+	}
+	asSent := *req // what it is found by may be changed by an update, as a route's key is
+	asSent.Properties = merged(noted, req.Properties)
+	if !value.Equal(d.identity(driver, noted), d.identity(driver, resolved.Stored.(*value.Object))) {
+		// That is another resource, and goes last: unless it has the key that this one needs.
+		asSent.Properties = noted
+		id, err := driver.Find(ctx, req)
+		if made, _ := driver.Find(ctx, &asSent); err != nil || id != "" && id == made && !entry.Older(id) {
+			return id, err
+		}
 		return "", d.beginAnew(ctx, c, req)
 	}
-	id, err := d.findSent(ctx, driver, req, entry)
-	if id != "" || err != nil || entry.KnownBy == "" || resendable[c.Type] != "" || d.untilSeen(ctx, entry) <= 0 {
+	id, err := d.findSent(ctx, driver, &asSent, entry)
+	if id != "" || err != nil || driver.Resource().Candidates == nil || resendable[c.Type] != "" || d.untilSeen(ctx, entry) <= 0 {
 		return id, err
 	}
-	if err := d.awaitArrival(ctx, []string{c.LogicalID}); err != nil { // it is known to have been sent
+	if err := d.awaitArrival(ctx, []string{c.LogicalID}); err != nil { // it was sent, and AWS would not refuse a second
 		return "", err
 	}
-	return d.findSent(ctx, driver, req, entry)
+	return d.findSent(ctx, driver, &asSent, entry)
 }
 
 // directTokens is how long a service is taken to know a token. Few of them say.
@@ -89,7 +110,9 @@ func (d *deployment) beginAnew(ctx context.Context, c *plan.Change, req *provide
 	if err := d.creates.ledger.SetAside(ctx, c.LogicalID); err != nil {
 		return err
 	}
-	if err := d.enter(ctx, []state.Intent{d.making(c)}); err != nil {
+	i := d.making(c)
+	i.Older = d.older(ctx, c)
+	if err := d.enter(ctx, []state.Intent{i}); err != nil {
 		return err
 	}
 	return d.admit(ctx, c, req)
@@ -124,10 +147,12 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 	tag := found.OwnerTag
 	row := d.madeRow(c, resolved, found)
 	var otherwise error
+	var surplus *value.Object
 	if earlier { // before it is recorded: no later run would doubt the row
 		read, err := d.readNow(ctx, c.LogicalID, row)
 		if err == nil {
 			row, otherwise = d.madeOtherwise(ctx, c, resolved, row, read)
+			surplus = d.surplus(c, row, read)
 		} else if letGo(err) {
 			return d.fail(c, "", err)
 		} // else its update tells, if it can
@@ -139,7 +164,7 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 	}
 	d.observe(Event{Kind: Notice, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: id, Text: "found again: an earlier create made it, and its answer was lost"})
 	update := *req
-	update.PhysicalID, update.Previous, update.Attributes = id, d.previously(row, resolved, nil), row.Attributes
+	update.PhysicalID, update.Previous, update.Attributes = id, merged(surplus, d.previously(row, resolved, nil)), row.Attributes
 	update.Unsure = true // it is as the app was then
 	if decision.Route.ProvisionedBy == state.ByCloudControl {
 		update.Token = newToken()
@@ -166,6 +191,21 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 	}
 	d.created(c, resolved, old, made)
 	return d.reattachNow(ctx, c.LogicalID)
+}
+
+// surplus is what a resource that was found by its likeness has, and the app does not declare: it may be the
+// result of its twin's create. Its update takes that away.
+func (d *deployment) surplus(c *plan.Change, row *state.Resource, read *value.Object) *value.Object {
+	surplus := &value.Object{}
+	if driver := d.foundByProperties(c); driver != nil && driver.Resource().Parent != "" {
+		fixed := fixedProperties(d.router, c.Type, read)
+		for name, v := range read.All() {
+			if !row.Properties.Has(name) && !fixed.Has(name) {
+				surplus.Set(name, v)
+			}
+		}
+	}
+	return surplus
 }
 
 // madeOtherwise fails a resource that was found again and was made with other properties

@@ -13,8 +13,6 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/engine/template"
-	"github.com/org/cdkd-action/engine/value"
 )
 
 // Of some types no read says which create made a resource. What an unanswered one made is
@@ -49,6 +47,7 @@ func (e *doubtError) only() string {
 type sending struct {
 	from, to time.Time
 	replaces func(physicalID string) bool // that is older than what it made
+	older    func(physicalID string) bool // that was there when it was planned
 	unknown  bool                         // what it was sent with: the app may have changed since
 }
 
@@ -58,7 +57,7 @@ const longestSending = time.Hour
 
 // sendingOf is that of a ledger's entry.
 func (d *deployment) sendingOf(ctx context.Context, entry state.Entry) sending {
-	s := sending{time.UnixMilli(entry.FirstSentAt), d.endOf(ctx, entry), entry.Replaces, entry.KnownBy == ""}
+	s := sending{time.UnixMilli(entry.FirstSentAt), d.endOf(ctx, entry), entry.Replaces, entry.Older, entry.Properties == ""}
 	if s.to.Sub(s.from) > longestSending {
 		s.to = s.from.Add(longestSending)
 	}
@@ -66,50 +65,21 @@ func (d *deployment) sendingOf(ctx context.Context, entry state.Entry) sending {
 }
 
 // sentUntil is that of an operation.
-func sentUntil(op state.OpenOperation, ended time.Time) sending {
-	return sending{from: time.UnixMilli(op.StartedAt), to: ended, replaces: func(id string) bool { return op.Previous != nil && op.Previous.PhysicalID == id }}
-}
-
-// knownBy is what the ledger says of a create's properties: the run that looks for its result
-// may have another app. It is "" for a type that needs none, and where they hold a secret.
-func (d *deployment) knownBy(c *plan.Change, resolved template.Resolved) string {
-	driver := d.router.Driver(c.Type)
-	if driver == nil || driver.Resource().KnownBy == nil || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
-		return ""
-	}
-	stored, known := resolved.Stored.(*value.Object), &value.Object{}
-	for _, path := range driver.Resource().KnownBy {
-		path, otherwise, _ := strings.Cut(path, "=")
-		if otherwise != "" {
-			known.Set(path, otherwise)
-		}
-		outer, inner, nested := strings.Cut(path, ".")
-		if nested && stored.Object(outer).Has(inner) {
-			known.Set(outer, value.NewObject(inner, stored.Object(outer).Value(inner)))
-		} else if !nested && stored.Has(outer) {
-			known.Set(outer, stored.Value(outer))
-		}
-	}
-	if masked(known) {
-		return ""
-	}
-	return d.tellable(value.JSON(known))
-}
-
-// noteSending has that written beside the create. One that goes on under an earlier run's token
-// stays that run's.
-func (d *deployment) noteSending(c *plan.Change, resolved template.Resolved) {
-	entry, _ := d.creates.ledger.Sent(c.LogicalID)
-	if known := d.knownBy(c, resolved); known != "" && (resendable[c.Type] == "" || entry.Token != d.creates.open[c.LogicalID].Token) {
-		d.creates.ledger.Sending(c.LogicalID, known)
-	}
+func (d *deployment) sentUntil(ctx context.Context, op state.OpenOperation, ended time.Time) sending {
+	entry, _ := d.ledger(ctx).Sent(op.LogicalID)
+	return sending{from: time.UnixMilli(op.StartedAt), to: ended, older: entry.Older,
+		replaces: func(id string) bool { return op.Previous != nil && op.Previous.PhysicalID == id }}
 }
 
 // findMade looks for what a create made, "" for nothing. The error is a *doubtError where there
 // are candidates and nothing is proved.
 func (d *deployment) findMade(ctx context.Context, driver *provider.Driver, req *provider.Request, sent sending) (string, error) {
 	if driver.Resource().Candidates == nil {
-		return driver.Find(ctx, req)
+		id, err := driver.Find(ctx, req)
+		if id != "" && sent.older(id) {
+			return "", nil
+		}
+		return id, err
 	}
 	alike := d.custody.lookAlikes(req.Type)
 	alike.Lock()
@@ -129,7 +99,7 @@ func (d *deployment) findMade(ctx context.Context, driver *provider.Driver, req 
 	}
 	claimant := d.t.Name + " " + req.LogicalID
 	all = slices.DeleteFunc(all, func(c provider.Candidate) bool {
-		return c.Token != "" || cmp.Or(alike.claimed[c.PhysicalID], claimant) != claimant || !c.Created.IsZero() && c.Created.Before(since)
+		return c.Token != "" || sent.older(c.PhysicalID) || cmp.Or(alike.claimed[c.PhysicalID], claimant) != claimant || !c.Created.IsZero() && c.Created.Before(since)
 	})
 	if len(all) == 0 {
 		return "", nil
@@ -139,11 +109,7 @@ func (d *deployment) findMade(ctx context.Context, driver *provider.Driver, req 
 		return "", err
 	}
 	all = slices.DeleteFunc(all, func(c provider.Candidate) bool {
-		return slices.ContainsFunc(known, func(row *state.Resource) bool {
-			// Cloud Control's ids have the parent's beside them.
-			return row.Is(rowOf(req.Type, c.PhysicalID, req.Properties)) ||
-				row.ResourceType == req.Type && row.PhysicalID != c.PhysicalID && slices.Contains(strings.Split(row.PhysicalID, "|"), c.PhysicalID)
-		})
+		return hasRow(known, req, c.PhysicalID)
 	})
 	all = slices.DeleteFunc(all, func(c provider.Candidate) bool {
 		if c.Unlike && sent.unknown {
@@ -163,6 +129,15 @@ func (d *deployment) findMade(ctx context.Context, driver *provider.Driver, req 
 	return c.PhysicalID, nil
 }
 
+// hasRow tells whether some row is of what a look for a create's result has found.
+func hasRow(rows []*state.Resource, req *provider.Request, physicalID string) bool {
+	return slices.ContainsFunc(rows, func(row *state.Resource) bool {
+		// Cloud Control's ids have the parent's beside them.
+		return row.Is(rowOf(req.Type, physicalID, req.Properties)) ||
+			row.ResourceType == req.Type && row.PhysicalID != physicalID && slices.Contains(strings.Split(row.PhysicalID, "|"), physicalID)
+	})
+}
+
 // tellUnlike names what a killed run may have made with other properties than the app has by now,
 // and no create of this run has taken.
 func (d *deployment) tellUnlike() {
@@ -179,12 +154,19 @@ func (d *deployment) tellUnlike() {
 func (d *deployment) hasParent(req *provider.Request, property string) bool {
 	id, _ := req.Properties.Value(property).(string)
 	d.world.mu.Lock()
-	has := id != "" && slices.ContainsFunc(slices.Collect(maps.Values(d.world.record.Resources)), func(row *state.Resource) bool {
-		return service(row.ResourceType) == service(req.Type) && (row.PhysicalID == id || strings.HasSuffix(row.PhysicalID, "/"+id)) &&
-			!row.Properties.Has("Body") && !row.Properties.Has("BodyS3Location")
+	has := slices.ContainsFunc(slices.Collect(maps.Values(d.world.record.Resources)), func(row *state.Resource) bool {
+		return refersTo(req.Type, id, row) && !row.Properties.Has("Body") && !row.Properties.Has("BodyS3Location")
 	})
 	d.world.mu.Unlock()
 	return has || d.t.parent != nil && d.t.parent.hasParent(req, property)
+}
+
+// refersTo tells whether a property of a resource of some type names a row of the same service.
+func refersTo(typ, text string, row *state.Resource) bool {
+	ends := func(long, short string) bool {
+		return strings.HasSuffix(long, "/"+short) || strings.HasSuffix(long, "|"+short)
+	}
+	return text != "" && service(row.ResourceType) == service(typ) && (row.PhysicalID == text || ends(row.PhysicalID, text) || ends(text, row.PhysicalID))
 }
 
 // lookAlikes are the resources of one type with candidates, as far as a run is concerned with them.

@@ -170,7 +170,7 @@ func TestCandidateOfAnEarlierApp(t *testing.T) {
 			}
 			s.log.Reset()
 			s.write("Slow.template.json", `{"Resources": {`+httpAPI+","+integration("R")+`}}`)
-			s.dies("CreateIntegration", s.run().deploy, "@knownBy")
+			s.dies("CreateIntegration", s.run().deploy, "@properties")
 			s.write("Slow.template.json", `{"Resources": {`+tt.now+`}}`)
 			if s.want(s.run().deploy(), result.Success); s.integrations() != tt.want || s.count("CreateIntegration") != 1+tt.want {
 				t.Errorf("there are %d\n%s", s.integrations(), &s.log)
@@ -184,7 +184,7 @@ func TestCandidateOfAnEarlierApp(t *testing.T) {
 func TestCandidateThatWasMoved(t *testing.T) {
 	t.Parallel()
 	s := startSlowOn(t, withMoto, `{"Resources": {`+hourly("")+`}}`)
-	s.dies("CreateSchedule", s.run().deploy, "@knownBy")
+	s.dies("CreateSchedule", s.run().deploy, "@properties")
 	s.write("Slow.template.json", `{"Resources": {"G": {"Type": "AWS::Scheduler::ScheduleGroup"}, `+hourly(`"GroupName": {"Ref": "G"},`)+`}}`)
 	if s.want(s.run().deploy(), result.Success); s.schedules() != 1 {
 		t.Errorf("there are %d\n%s", s.schedules(), &s.log)
@@ -196,7 +196,7 @@ func TestCandidateThatWasRenamed(t *testing.T) {
 	t.Parallel()
 	s := startSlowOn(t, withMoto, `{"Resources": {"R": {"Type": "AWS::Glue::Database",
 		"Properties": {"CatalogId": {"Ref": "AWS::AccountId"}, "DatabaseInput": {"Name": "first"}}}}}`)
-	s.dies("CreateDatabase", s.run().deploy, "@knownBy")
+	s.dies("CreateDatabase", s.run().deploy, "@properties")
 	s.edit("first", "second")
 	if s.want(s.run().deploy(), result.Success); !strings.Contains(s.log.String(), "there is first, which it may have made") {
 		t.Error(&s.log)
@@ -209,7 +209,7 @@ func TestCandidateOfAnEarlierSecret(t *testing.T) {
 	s := startSlowOn(t, withMoto, `{"Parameters": {"P": {"Type": "String", "NoEcho": true, "Default": "https://hunter2.example.org"}},
 		"Resources": {`+httpAPI+","+strings.Replace(integration("R"), `"https://example.org"`, `{"Ref": "P"}`, 1)+`}}`)
 	s.dies("CreateIntegration", s.run().deploy)
-	if body := s.object(slowKey + "create-tokens.json"); strings.Contains(body, "hunter2") || strings.Contains(body, "@knownBy") {
+	if body := s.object(slowKey + "create-tokens.json"); strings.Contains(body, "hunter2") || strings.Contains(body, "@properties") {
 		t.Error(body)
 	}
 	s.edit("hunter2", "hunter3")

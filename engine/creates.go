@@ -105,7 +105,7 @@ func (d *deployment) intend(ctx context.Context) {
 		}
 		d.creates.writing.Go(func() {
 			defer func() { ready <- e }()
-			e.intents = d.intents(typ, changes)
+			e.intents = d.intents(ctx, typ, changes)
 		})
 	}
 	d.creates.writing.Go(func() {
@@ -128,13 +128,25 @@ func (d *deployment) intend(ctx context.Context) {
 }
 
 // intents are the creates of a type that may be sent, once its names are looked up.
-func (d *deployment) intents(typ string, changes []*plan.Change) (intents []state.Intent) {
+func (d *deployment) intents(ctx context.Context, typ string, changes []*plan.Change) []state.Intent {
 	if looking := d.creates.looking[typ]; looking != nil {
 		looking.Wait()
 	}
-	for _, c := range changes {
-		if n := d.creates.names[c.LogicalID]; n == nil || n.refusal == nil || n.late || reappears(typ) {
-			intents = append(intents, d.intent(c))
+	changes = slices.DeleteFunc(slices.Clone(changes), func(c *plan.Change) bool {
+		n := d.creates.names[c.LogicalID]
+		return n != nil && n.refusal != nil && !n.late && !reappears(typ)
+	})
+	intents := make([]state.Intent, len(changes))
+	var looking routine.Group
+	defer looking.Wait()
+	atOnce := make(chan struct{}, 4)
+	for i, c := range changes {
+		if intents[i] = d.intent(c); !intents[i].Keep {
+			atOnce <- struct{}{}
+			looking.Go(func() {
+				defer func() { <-atOnce }()
+				intents[i].Older = d.older(ctx, c)
+			})
 		}
 	}
 	return intents

@@ -316,7 +316,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		made = known
 	}
 	if err != nil && made.PhysicalID == "" {
-		if id := d.findUnanswered(ctx, c, req, sentUntil(f.op, now()), err); another(id) {
+		if id := d.findUnanswered(ctx, c, req, d.sentUntil(ctx, f.op, now()), err); another(id) {
 			d.arrive(f, nil)
 			return d.adopt(ctx, c, req, resolved, old, id, false)
 		}

@@ -414,9 +414,9 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 			id, err = s.searchName(ctx, op, req, driver)
 			by = byName
 		} else {
-			id, err = s.findMade(ctx, driver, req, sentUntil(op, s.ended(op, ledger)))
+			id, err = s.findMade(ctx, driver, req, s.sentUntil(ctx, op, s.ended(op, ledger)))
 		}
-		if driver.Resource().Candidates != nil {
+		if !named && byProperties(driver) {
 			by = byLikeness
 		}
 		if err != nil && !letGo(err) && again && resendable[op.ResourceType] != "" {

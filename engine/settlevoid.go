@@ -83,7 +83,7 @@ func (s *settler) lookUpCreate(ctx context.Context, op state.OpenOperation, req 
 		}
 	case driver.Resource().Find != nil, driver.Resource().Candidates != nil && !s.once:
 		req.Token = op.ClientToken
-		physicalID, err = s.findMade(ctx, driver, req, sentUntil(op, s.ended(op, s.ledger(ctx))))
+		physicalID, err = s.findMade(ctx, driver, req, s.sentUntil(ctx, op, s.ended(op, s.ledger(ctx))))
 	default:
 		return "", errors.New(notFindable(op.ResourceType))
 	}

@@ -216,6 +216,7 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 		stray, err := d.findStray(ctx, id, entry)
 		physicalID := stray.physicalID
 		switch {
+		case (err != nil || !stray.looked) && takenDown && d.stillOpen()[id]: // it is named as what is open
 		case err != nil || !stray.looked:
 			what := fmt.Sprintf("an earlier run began to create %s (%s) and recorded no id; whether it exists cannot be told", state.Subject(id), stray.named(d, id, entry.Type()))
 			if err != nil {
@@ -250,7 +251,27 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 			expected = append(expected, id)
 		}
 	}
+	d.orderStrays()
 	return expected
+}
+
+// orderStrays has the strays that were found depend on what their properties name, to go before that.
+func (d *deployment) orderStrays() {
+	if d.found == nil {
+		return
+	}
+	d.change(func(r *state.Record) {
+		for _, id := range d.found {
+			row := r.Row(id).Clone()
+			for _, other := range r.LogicalIDs() {
+				if o := r.Row(other); o.ResourceType != row.ResourceType && !slices.Contains(o.Dependencies, id) &&
+					slices.ContainsFunc(row.Properties.Keys(), func(property string) bool { return refersTo(row.ResourceType, row.Properties.String(property), o) }) {
+					row.Dependencies = add(row.Dependencies, other)
+				}
+			}
+			r.Set(id, row)
+		}
+	})
 }
 
 // forgetStray takes a create out of the ledger at the end of this run.
@@ -284,12 +305,16 @@ func (d *deployment) endOf(ctx context.Context, entry state.Entry) time.Time {
 type traced struct {
 	physicalID string        // "": there is nothing, if looked
 	properties *value.Object // as far as the template tells them
+	keyed      bool          // these are what it was sent with
 	looked     bool          // false: nothing tells whether it exists
 	taken      bool          // its name is another's, so that it can make nothing
 }
 
 // named says what is known of a create that could not be found.
 func (t traced) named(d *deployment, id, typ string) string {
+	if driver := d.router.Driver(typ); t.keyed && driver != nil {
+		return typ + ", " + value.JSON(d.identity(driver, t.properties))
+	}
 	name := plan.PhysicalName(d.t.Name, state.Subject(id), typ, t.properties)
 	if name.Value == "" || name.Generated {
 		return typ
@@ -326,10 +351,9 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	driver := d.router.Driver(typ)
 	subject := state.Subject(id)
 	properties, unresolved, declared := d.declaration(ctx, subject, typ)
-	key, malformed := value.ParseObject([]byte(entry.KnownBy))
-	keyed := malformed == nil
+	keyed := notedIn(entry) != nil
 	if keyed {
-		properties, unresolved, declared = key, nil, true
+		properties, unresolved, declared = notedIn(entry), nil, true
 	}
 	name := plan.PhysicalName(d.t.Name, subject, typ, properties)
 	if entry.Called != "" && name.Property != "" {
@@ -338,7 +362,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 		unresolved = slices.DeleteFunc(unresolved, func(p string) bool { return p == name.Property })
 		name.Value, name.Generated = entry.Called, false
 	}
-	found.properties = properties
+	found.properties, found.keyed = properties, keyed
 	req := d.request(subject, typ)
 	req.Properties, req.OwnerTag = properties, entry.OwnerTag(d.ledger(ctx).Nonce(), id)
 	if driver == nil {
@@ -376,6 +400,13 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	req.Token = entry.Token
 	unsure := func(property string) bool { return slices.Contains(unresolved, property) }
 	switch {
+	case keyed && res.Find != nil && !slices.Contains(unowned, typ):
+		id, err := d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
+		if id != "" && !d.partOfOurs(req, d.identity(driver, properties)) && !d.accountsFor(rowOf(typ, id, properties)) {
+			return found, &doubtError{[]provider.Candidate{{PhysicalID: id}}}
+		}
+		found.physicalID, found.looked = id, true
+		return found, err
 	case res.Candidates == nil && !res.Tags.AtCreate || slices.Contains(unowned, typ), res.Candidates != nil && slices.Contains(parts, typ) && !keyed:
 		return found, nil
 	case res.Name != "" && (unsure(res.Name) || req.Name == "" && !properties.Has(res.Name)):

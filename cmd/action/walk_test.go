@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -276,6 +278,9 @@ func (k *walk) step(args []string) {
 	k.overdue("cdkd/Crash/us-east-1/")
 }
 
+// displaced finds the subnet of which a refusal says that its advice leaves it behind.
+var displaced = regexp.MustCompile(`(subnet-\w+), which is on record, is left in AWS`)
+
 // finish runs a command that has to succeed, at the latest when what it advises was done.
 func (k *walk) finish(args []string) {
 	k.t.Helper()
@@ -287,6 +292,11 @@ func (k *walk) finish(args []string) {
 		case imports != nil:
 			for _, r := range imports {
 				k.calmly([]string{"import", r[1], "--resource", r[2], "--app", "walk", "--yes", "--force"})
+			}
+			for _, left := range displaced.FindAllStringSubmatch(said, -1) { // by hand, or its VPC can never go
+				if _, err := ec2.NewFromConfig(k.aws.Config()).DeleteSubnet(k.t.Context(), &ec2.DeleteSubnetInput{SubnetId: &left[1]}); err != nil {
+					k.t.Fatal(err)
+				}
 			}
 		case !strings.Contains(said, "what to do: deploy again"):
 			k.t.Fatalf("%s did not succeed", args[0])

@@ -349,9 +349,13 @@ func (d *Driver) Find(ctx context.Context, r *Request) (string, error) {
 	if d.res.Find == nil {
 		return "", nil
 	}
-	return retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (string, error) {
+	id, err := retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (string, error) {
 		return d.res.Find(ctx, d.prepare(r))
 	})
+	if err != nil && errors.Is(d.gone(r, err), ErrNotFound) { // what it would be part of
+		return "", nil
+	}
+	return id, err
 }
 
 // Candidates lists what an unanswered create may have made, of a type that has them.

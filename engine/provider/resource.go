@@ -87,9 +87,8 @@ type Resource struct {
 	// that says what the resource is part of, where looking alike within that is enough.
 	Candidates func(ctx context.Context, r *Request, since time.Time) ([]Candidate, error)
 	Parent     string
-	// KnownBy are the properties, beside Name, that Candidates goes by; a dot leads into an
-	// object, and = to the default. They are written down beside each create, since the app
-	// may have others by the time that a killed run's result is looked for.
+	// KnownBy are the properties that Candidates goes by: with others it is another resource.
+	// A dot leads into an object, and = to the default. nil: those that no update can change.
 	KnownBy []string
 
 	// PutOn, when not nil, tells that Create is answered with what is there

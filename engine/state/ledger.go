@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -176,6 +177,9 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 		return false
 	}
 	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain, Undo: i.Undo}
+	for _, id := range i.Older {
+		e.older = strings.TrimSpace(e.older + " " + shortHash(id)) // some ids are secrets
+	}
 	if e.Token == "" {
 		e.Token = randomHex(16)
 		if bare {
@@ -186,9 +190,9 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	return true
 }
 
-// Sending notes that the create of an entry is sent now, and what its result is known by. What
+// Sending notes that the create of an entry is sent now, and with which properties. What
 // an earlier sending made must have been looked for. It does not wait: the entry is good without.
-func (l *Ledger) Sending(logicalID, knownBy string) {
+func (l *Ledger) Sending(logicalID, properties string) {
 	if l.unusable != nil {
 		return
 	}
@@ -196,7 +200,7 @@ func (l *Ledger) Sending(logicalID, knownBy string) {
 	l.series.ask(0, func(d *ledgerDoc) bool {
 		e, ok := d.sent[logicalID]
 		if ok {
-			e.KnownBy, e.FirstSentAt, e.FailedAt = knownBy, at, 0
+			e.Properties, e.FirstSentAt, e.FailedAt = properties, at, 0
 			d.sent[logicalID] = e
 		}
 		return ok

@@ -18,7 +18,8 @@ const (
 	calledKey = "@name" // its token is the name
 	retainKey = "@retain"
 	undoKey   = "@undo"
-	knownKey  = "@knownBy"
+	sentKey   = "@properties"
+	olderKey  = "@older"
 )
 
 // An Entry is one create that a ledger vouches for: it was about to be sent.
@@ -29,7 +30,8 @@ type Entry struct {
 	FailedAt     int64  // when it came back without saying what it did, or its killed run ended at the latest; 0: not known
 	Called       string // the name it is made under where Token is none, "" if not known
 	Retain, Undo bool   // as in Intent
-	KnownBy      string // the properties that its result is recognised by, a JSON object; "" if not known
+	Properties   string // what it was sent with, a JSON object; "" if not known, or not needed to find its result
+	older        string // hashes of Intent.Older
 
 	read *value.Object
 }
@@ -84,7 +86,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 	sent := in.object("sent")
 	for key, v := range sent.All() {
 		e, ok := parseEntry(v)
-		if !ok || slices.Contains([]string{calledKey, retainKey, undoKey, knownKey}, key[max(strings.LastIndexByte(key, '@'), 0):]) {
+		if !ok || slices.Contains([]string{calledKey, retainKey, undoKey, sentKey, olderKey}, key[max(strings.LastIndexByte(key, '@'), 0):]) {
 			continue
 		}
 		beside := func(ending string) string {
@@ -94,7 +96,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 			return "" // also of an entry that was written anew since
 		}
 		e.Called, e.Retain, e.Undo = beside(calledKey), beside(retainKey) != "", beside(undoKey) != ""
-		e.KnownBy = beside(knownKey)
+		e.Properties, e.older = beside(sentKey), beside(olderKey)
 		d.sent[key] = e
 	}
 	if d.abandonedAt = in.time("abandonedAt"); o.Has("abandonedAt") && d.abandonedAt <= 0 {
@@ -148,7 +150,8 @@ func (d *ledgerDoc) marshal() ([]byte, error) {
 		beside(calledKey, e.Called, e.Called != "")
 		beside(retainKey, e.Token, e.Retain)
 		beside(undoKey, e.Token, e.Undo)
-		beside(knownKey, e.KnownBy, e.KnownBy != "")
+		beside(sentKey, e.Properties, e.Properties != "")
+		beside(olderKey, e.older, e.older != "")
 	}
 	w.o.Set("sent", sent)
 	w.put("stateRecorded", true, d.recorded)

@@ -32,6 +32,8 @@ type Intent struct {
 	// Replaces is the physical id of the old copy, when this is the create half
 	// of a replacement.
 	Replaces string
+	// Older are the physical ids of what looks like its result, and is there before it is sent.
+	Older []string
 	// Retain says that what it makes is never to be deleted.
 	Retain bool
 	// Undo says that a rollback makes an old copy again: that is no create of a deploy.
@@ -77,6 +79,9 @@ func (e Entry) Answers(i Intent) bool {
 	renamed := e.Called != "" && i.Called != "" && e.Called != i.Called
 	return e.Base == i.base() && e.Undo == i.Undo && (i.Name == "" || e.Token == i.Name) && !renamed
 }
+
+// Older tells whether a resource was there before the create was written down.
+func (e Entry) Older(physicalID string) bool { return strings.Contains(e.older, shortHash(physicalID)) }
 
 // aside is the name of an entry whose logical id is about another create by now.
 // Logical ids have no @.

@@ -17,13 +17,13 @@ var budgets = map[string]budget{
 
 	cancel.name: {requests: 13, chain: 6}, // the journal twice, when it was written before all was known
 
-	"serverless, first deploy": {requests: 50, chain: 15},
+	"serverless, first deploy": {requests: 53, chain: 15}, // up to six note in the ledger what a create is sent with, beside it
 	"serverless, no change":    {requests: 9, chain: 5},
 	"serverless, destroy":      {requests: 54, chain: 19},
 	"webapp, first deploy":     {requests: 76, chain: 40},
 	"ecs, first deploy":        {requests: 66, chain: 40},
 	"ec2, first deploy":        {requests: 62, chain: 40},
-	"cloudfront, first deploy": {requests: 25, chain: 12},
+	"cloudfront, first deploy": {requests: 26, chain: 12},
 	"cloudfront, destroy":      {requests: 33, chain: 19},
 	"nested, no change":        {requests: 62, chain: 6}, // each nested stack's record is read, side by side
 

@@ -1,0 +1,158 @@
+package engine
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// What has no tag is found again by its properties, and for that the ledger says two things more.
+// What the create was sent with, since the run that looks may have another app: that is written
+// beside the create, which does not wait for it. And what looked like its result before it was
+// sent, since few of these types tell their age.
+
+// byProperties tells whether a type is one of those.
+func byProperties(driver *provider.Driver) bool {
+	res := driver.Resource()
+	return res.KnownBy != nil || !res.Tags.AtCreate && res.Lookup == nil && res.Holder == nil &&
+		(res.Find != nil || resendable[res.Type] != "" && res.Candidates == nil)
+}
+
+// foundByProperties returns the driver of a create of such a type, else nil.
+func (d *deployment) foundByProperties(c *plan.Change) *provider.Driver {
+	if driver := d.router.Driver(c.Type); driver != nil && d.decisions[c.LogicalID].Route.ProvisionedBy == state.BySDK && byProperties(driver) {
+		return driver
+	}
+	return nil
+}
+
+// identity is that part of a create's properties with which it would be another resource if it differed.
+func (d *deployment) identity(driver *provider.Driver, properties *value.Object) *value.Object {
+	res, key := driver.Resource(), &value.Object{}
+	paths := res.KnownBy
+	if paths == nil {
+		key, paths = fixedProperties(d.router, res.Type, properties), res.PutOn
+		if res.Name != "" {
+			paths = append(slices.Clone(paths), res.Name)
+		}
+	}
+	for _, path := range paths {
+		path, otherwise, _ := strings.Cut(path, "=")
+		if otherwise != "" {
+			key.Set(path, otherwise)
+		}
+		outer, inner, nested := strings.Cut(path, ".")
+		if nested && properties.Object(outer).Has(inner) {
+			key.Set(outer, value.NewObject(inner, properties.Object(outer).Value(inner)))
+		} else if !nested && properties.Has(outer) {
+			key.Set(outer, properties.Value(outer))
+		}
+	}
+	return key
+}
+
+// longestNoted is the size, in bytes, up to which a property is written down that is not part of the identity.
+const longestNoted = 512
+
+// sentWith is what the ledger is to say of a create's properties: none that holds a secret, and
+// nil where its identity does.
+func (d *deployment) sentWith(driver *provider.Driver, resolved template.Resolved) *value.Object {
+	secret := func(v any) bool { return masked(v) || d.tellable(value.JSON(v)) == "" }
+	stored := resolved.Stored.(*value.Object)
+	noted := d.identity(driver, stored)
+	if secret(noted) {
+		return nil
+	}
+	for name, v := range stored.All() {
+		if !noted.Has(name) && !secret(v) && len(value.JSON(v)) <= longestNoted {
+			noted.Set(name, v)
+		}
+	}
+	return noted
+}
+
+// notedIn are the properties that an entry has, nil for none.
+func notedIn(entry state.Entry) *value.Object {
+	noted, err := value.ParseObject([]byte(entry.Properties))
+	if err != nil {
+		return nil
+	}
+	return noted
+}
+
+// noteSending has them written. A create that goes on under an earlier run's token stays that run's.
+func (d *deployment) noteSending(c *plan.Change, resolved template.Resolved) {
+	driver := d.foundByProperties(c)
+	if driver == nil {
+		return
+	}
+	entry, _ := d.creates.ledger.Sent(c.LogicalID)
+	if noted := d.sentWith(driver, resolved); noted != nil && (resendable[c.Type] != byKnownToken || entry.Token != d.creates.open[c.LogicalID].Token) {
+		d.creates.ledger.Sending(c.LogicalID, value.JSON(noted))
+	}
+}
+
+// forerunner returns the entry of an earlier run that was sent with the same properties under a
+// logical id that the app does not have any more.
+func (d *deployment) forerunner(c *plan.Change, noted *value.Object) (state.Entry, bool) {
+	for _, id := range sortedKeys(d.creates.open) {
+		if e := d.creates.open[id]; noted != nil && e.Type() == c.Type && d.Plan.Change(state.Subject(id)) == nil && value.Equal(notedIn(e), noted) {
+			return e, true
+		}
+	}
+	return state.Entry{}, false
+}
+
+// older looks for what would be taken for a planned create's result, and is nobody's that is known.
+// Nothing is asked where it is part of nothing, or its identity is of something that the deploy makes.
+// A read that fails finds nothing, and is not what the deploy is about.
+func (d *deployment) older(ctx context.Context, c *plan.Change) []string {
+	driver := d.foundByProperties(c)
+	if driver == nil || resendable[c.Type] != "" {
+		return nil
+	}
+	if identity := d.identity(driver, c.Desired); identity.Len() == 0 || plan.Unresolved(identity) {
+		return nil
+	}
+	req := d.request(c.LogicalID, c.Type)
+	req.Properties = &value.Object{}
+	for name, v := range c.Desired.All() {
+		if !plan.Unresolved(v) {
+			req.Properties.Set(name, v)
+		}
+	}
+	d.name(req)
+	lookOnce(req)
+	if _, ours := d.forerunner(c, d.sentWith(driver, template.Resolved{Stored: req.Properties})); ours || masked(d.identity(driver, req.Properties)) {
+		return nil
+	}
+	var ids []string
+	if driver.Resource().Candidates == nil {
+		if id, _ := driver.Find(ctx, req); id != "" {
+			ids = append(ids, id)
+		}
+	} else {
+		all, _ := driver.Candidates(ctx, req, now().Add(-state.Skew))
+		for _, c := range all {
+			if !c.Unlike {
+				ids = append(ids, c.PhysicalID)
+			}
+		}
+	}
+	if ids == nil {
+		return nil
+	}
+	known, _, _ := d.everyRow(ctx) // one of these may be deleted first, and its id be given again
+	return slices.DeleteFunc(ids, func(id string) bool { return hasRow(known, req, id) })
+}
+
+// partOfOurs tells whether a resource with that identity is part of one that the stack has, or one that it is nested in.
+func (d *deployment) partOfOurs(req *provider.Request, identity *value.Object) bool {
+	return slices.ContainsFunc(identity.Keys(), func(property string) bool { return d.hasParent(req, property) })
+}

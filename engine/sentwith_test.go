@@ -1,0 +1,120 @@
+package engine_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
+
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func httpRoute(id, key string) string {
+	return fmt.Sprintf(`%q: {"Type": "AWS::ApiGatewayV2::Route", "Properties": {"ApiId": {"Ref": "Api"}, "RouteKey": %q,
+		"Target": {"Fn::Join": ["/", ["integrations", {"Ref": "I"}]]}}}`, id, key)
+}
+
+func (s *slow) declare(resources ...string) {
+	s.write("Slow.template.json", `{"Resources": {`+strings.Join(resources, ",")+`}}`)
+}
+
+// api returns a client, and the id of the one HTTP API that there is.
+func (s *slow) api() (*apigatewayv2.Client, *string) {
+	c := apigatewayv2.NewFromConfig(s.Config())
+	return c, answered(c.GetApis(s.t.Context(), &apigatewayv2.GetApisInput{})).Items[0].ApiId
+}
+
+func (s *slow) wantRoutes(want ...string) {
+	s.t.Helper()
+	c, api := s.api()
+	var keys []string
+	for _, r := range answered(c.GetRoutes(s.t.Context(), &apigatewayv2.GetRoutesInput{ApiId: api})).Items {
+		keys = append(keys, *r.RouteKey)
+	}
+	if !slices.Equal(keys, want) {
+		s.t.Errorf("the routes are %q, want %q\n%s", keys, want, &s.log)
+	}
+}
+
+// What has a natural key is found by the one that it was sent with (P-10, P-15, P-35).
+func TestNaturalKeyOfAnEarlierApp(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct{ now, want []string }{
+		"another key": {[]string{httpAPI, integration("I"), httpRoute("R", "GET /b")}, []string{"GET /b"}},
+		"another id":  {[]string{httpAPI, integration("I"), httpRoute("S", "GET /a")}, []string{"GET /a"}},
+		"both":        {[]string{httpAPI, integration("I"), httpRoute("S", "GET /b")}, []string{"GET /b"}},
+		"dropped":     {[]string{httpAPI}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startSlowOn(t, withMoto, "{}")
+			s.declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
+			s.dies("CreateRoute", s.run().deploy, "GET /a")
+			s.declare(tt.now...)
+			s.want(s.run().deploy(), result.Success)
+			s.wantRoutes(tt.want...)
+			s.want(s.run().deploy(), result.NoChange)
+			s.want(s.run().destroy(), result.Success)
+		})
+	}
+}
+
+// One that cannot be looked for is named by what it was sent with (P-17, P-35).
+func TestSubscriptionOfAnEarlierApp(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "R": {"Type": "AWS::SNS::Subscription",
+		"Properties": {"TopicArn": {"Ref": "Topic"}, "Protocol": "sqs", "Endpoint": "arn:aws:sqs:us-east-1:123456789012:first"}}}}`)
+	s.cancelledAt("Subscribe", (*slowRun).deploy)
+	s.edit("first", "second")
+	s.log.Reset()
+	if s.want(s.run().deploy(), result.Success); !strings.Contains(s.log.String(), "123456789012:first") {
+		t.Error(&s.log)
+	}
+}
+
+// What was there before the create was planned is not its result, however alike it is (P-35).
+func TestOlderLookAlike(t *testing.T) {
+	t.Parallel()
+	for name, next := range map[string][]string{
+		"the same app": {httpAPI, integration("I"), httpRoute("R", "GET /a")},
+		"dropped":      {httpAPI},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startSlowOn(t, withMoto, `{"Resources": {`+httpAPI+`}}`)
+			s.want(s.run().deploy(), result.Success)
+			c, api := s.api()
+			theirs := answered(c.CreateIntegration(t.Context(), &apigatewayv2.CreateIntegrationInput{ApiId: api, IntegrationType: "HTTP_PROXY", IntegrationUri: aws.String("https://example.org")}))
+			target := "integrations/" + *theirs.IntegrationId
+			route := answered(c.CreateRoute(t.Context(), &apigatewayv2.CreateRouteInput{ApiId: api, RouteKey: aws.String("GET /a"), Target: &target}))
+			s.declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
+			s.ClearLog()
+			s.dies("CreateIntegration", s.run().deploy, "@properties")
+			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API"})
+			s.declare(next...)
+			s.run().deploy()
+			if got := answered(c.GetRoute(t.Context(), &apigatewayv2.GetRouteInput{ApiId: api, RouteId: route.RouteId})); *got.Target != target {
+				t.Errorf("their route leads to %s\n%s", *got.Target, &s.log)
+			}
+			if record := s.object(slowKey + "state.json"); strings.Contains(record, *theirs.IntegrationId) || s.integrations() != min(len(next), 2) {
+				t.Errorf("there are %d\n%s\n%s", s.integrations(), record, &s.log)
+			}
+		})
+	}
+}
+
+// What is taken by its likeness loses what the app does not declare: it may be its twin's (P-20).
+func TestLookAlikeOfATwin(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(httpAPI, strings.Replace(integration("I"), `"IntegrationMethod"`, `"TimeoutInMillis": 5000, "IntegrationMethod"`, 1))
+	s.dies("CreateIntegration", s.run().deploy, "@properties")
+	s.declare(httpAPI, integration("I"))
+	s.want(s.run().deploy(), result.Success)
+	c, api := s.api()
+	if all := answered(c.GetIntegrations(t.Context(), &apigatewayv2.GetIntegrationsInput{ApiId: api})).Items; len(all) != 1 || aws.ToInt32(all[0].TimeoutInMillis) == 5000 {
+		t.Errorf("there are %d, the first waits %d ms\n%s", len(all), aws.ToInt32(all[0].TimeoutInMillis), &s.log)
+	}
+}

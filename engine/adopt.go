@@ -48,12 +48,11 @@ func (d *deployment) findEarlier(ctx context.Context, c *plan.Change, req *provi
 		return d.findSent(ctx, driver, req, entry)
 	}
 	asSent := *req // what it is found by may be changed by an update, as a route's key is
-	asSent.Properties = merged(noted, req.Properties)
+	asSent.Properties = unmasked(noted, req.Properties)
 	if !value.Equal(d.identity(driver, noted), d.identity(driver, resolved.Stored.(*value.Object))) {
 		// That is another resource, and goes last: unless it has the key that this one needs.
-		asSent.Properties = noted
 		id, err := driver.Find(ctx, req)
-		if made, _ := driver.Find(ctx, &asSent); err != nil || id != "" && id == made && !entry.Older(id) {
+		if made, _ := driver.Find(ctx, &asSent); err != nil || id != "" && id == made && !entry.Older(id) && rowOf(c.Type, id, asSent.Properties).Is(rowOf(c.Type, id, req.Properties)) {
 			return id, err
 		}
 		return "", d.beginAnew(ctx, c, req)
@@ -197,7 +196,7 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 // result of its twin's create. Its update takes that away.
 func (d *deployment) surplus(c *plan.Change, row *state.Resource, read *value.Object) *value.Object {
 	surplus := &value.Object{}
-	if driver := d.foundByProperties(c); driver != nil && driver.Resource().Parent != "" {
+	if driver := d.foundByProperties(c); driver != nil && driver.Resource().Candidates != nil && driver.Resource().Parent != "" {
 		fixed := fixedProperties(d.router, c.Type, read)
 		for name, v := range read.All() {
 			if !row.Properties.Has(name) && !fixed.Has(name) {

@@ -154,19 +154,12 @@ func (d *deployment) tellUnlike() {
 func (d *deployment) hasParent(req *provider.Request, property string) bool {
 	id, _ := req.Properties.Value(property).(string)
 	d.world.mu.Lock()
-	has := slices.ContainsFunc(slices.Collect(maps.Values(d.world.record.Resources)), func(row *state.Resource) bool {
-		return refersTo(req.Type, id, row) && !row.Properties.Has("Body") && !row.Properties.Has("BodyS3Location")
+	has := id != "" && slices.ContainsFunc(slices.Collect(maps.Values(d.world.record.Resources)), func(row *state.Resource) bool {
+		return service(row.ResourceType) == service(req.Type) && (row.PhysicalID == id || strings.HasSuffix(row.PhysicalID, "/"+id)) &&
+			!row.Properties.Has("Body") && !row.Properties.Has("BodyS3Location")
 	})
 	d.world.mu.Unlock()
 	return has || d.t.parent != nil && d.t.parent.hasParent(req, property)
-}
-
-// refersTo tells whether a property of a resource of some type names a row of the same service.
-func refersTo(typ, text string, row *state.Resource) bool {
-	ends := func(long, short string) bool {
-		return strings.HasSuffix(long, "/"+short) || strings.HasSuffix(long, "|"+short)
-	}
-	return text != "" && service(row.ResourceType) == service(typ) && (row.PhysicalID == text || ends(row.PhysicalID, text) || ends(text, row.PhysicalID))
 }
 
 // lookAlikes are the resources of one type with candidates, as far as a run is concerned with them.

@@ -280,7 +280,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		recorded()
 	}
 
-	d.noteSending(c, resolved)
+	d.noteSending(ctx, c, req, resolved)
 	f := d.depart(req, d.creating(c, req, resolved, old))
 	var made provider.Created
 	ev := Event{Action: c.Action, LogicalID: c.LogicalID, Type: c.Type}

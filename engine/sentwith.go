@@ -60,8 +60,8 @@ func (d *deployment) identity(driver *provider.Driver, properties *value.Object)
 // longestNoted is the size, in bytes, up to which a property is written down that is not part of the identity.
 const longestNoted = 512
 
-// sentWith is what the ledger is to say of a create's properties: none that holds a secret, and
-// nil where its identity does.
+// sentWith is what the ledger is to say of a create's properties: masks for those that are long or
+// hold a secret, and nil where its identity holds one.
 func (d *deployment) sentWith(driver *provider.Driver, resolved template.Resolved) *value.Object {
 	secret := func(v any) bool { return masked(v) || d.tellable(value.JSON(v)) == "" }
 	stored := resolved.Stored.(*value.Object)
@@ -70,7 +70,11 @@ func (d *deployment) sentWith(driver *provider.Driver, resolved template.Resolve
 		return nil
 	}
 	for name, v := range stored.All() {
-		if !noted.Has(name) && !secret(v) && len(value.JSON(v)) <= longestNoted {
+		switch {
+		case noted.Has(name):
+		case secret(v) || len(value.JSON(v)) > longestNoted:
+			noted.Set(name, state.Masked)
+		default:
 			noted.Set(name, v)
 		}
 	}
@@ -86,16 +90,36 @@ func notedIn(entry state.Entry) *value.Object {
 	return noted
 }
 
+// unmasked are noted properties with what others have in the place of the masks, or nothing.
+func unmasked(noted, others *value.Object) *value.Object {
+	out := &value.Object{}
+	for name, v := range noted.All() {
+		if !masked(v) {
+			out.Set(name, v)
+		} else if others.Has(name) {
+			out.Set(name, others.Value(name))
+		}
+	}
+	return out
+}
+
 // noteSending has them written. A create that goes on under an earlier run's token stays that run's.
-func (d *deployment) noteSending(c *plan.Change, resolved template.Resolved) {
+func (d *deployment) noteSending(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved) {
 	driver := d.foundByProperties(c)
 	if driver == nil {
 		return
 	}
 	entry, _ := d.creates.ledger.Sent(c.LogicalID)
-	if noted := d.sentWith(driver, resolved); noted != nil && (resendable[c.Type] != byKnownToken || entry.Token != d.creates.open[c.LogicalID].Token) {
-		d.creates.ledger.Sending(c.LogicalID, value.JSON(noted))
+	noted := d.sentWith(driver, resolved)
+	if noted == nil || resendable[c.Type] == byKnownToken && entry.Token == d.creates.open[c.LogicalID].Token {
+		return
 	}
+	vacant := false
+	if entry.HasOlder() && driver.Resource().Find != nil { // if that has gone since, the result may get its id
+		id, err := driver.Find(ctx, req)
+		vacant = id == "" && err == nil
+	}
+	d.creates.ledger.Sending(c.LogicalID, value.JSON(noted), vacant)
 }
 
 // forerunner returns the entry of an earlier run that was sent with the same properties under a
@@ -145,14 +169,32 @@ func (d *deployment) older(ctx context.Context, c *plan.Change) []string {
 			}
 		}
 	}
-	if ids == nil {
+	// What is on record may be deleted first, and its id be given again.
+	ids = slices.DeleteFunc(ids, func(id string) bool { return d.accountsFor(rowOf(c.Type, id, req.Properties)) })
+	if len(ids) == 0 {
 		return nil
 	}
-	known, _, _ := d.everyRow(ctx) // one of these may be deleted first, and its id be given again
+	known, _, _ := d.everyRow(ctx)
 	return slices.DeleteFunc(ids, func(id string) bool { return hasRow(known, req, id) })
 }
 
-// partOfOurs tells whether a resource with that identity is part of one that the stack has, or one that it is nested in.
-func (d *deployment) partOfOurs(req *provider.Request, identity *value.Object) bool {
-	return slices.ContainsFunc(identity.Keys(), func(property string) bool { return d.hasParent(req, property) })
+// findByKey looks for a stray by the natural key that it was sent with. It is the stack's to delete
+// only where its type names a parent, and that is the stack's. Others may stand for what is declared
+// in another way by now, as a rule does that has moved into its group: they are named.
+func (d *deployment) findByKey(ctx context.Context, driver *provider.Driver, req *provider.Request, entry state.Entry) (id string, looked bool, err error) {
+	id, err = d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
+	if id == "" || err != nil {
+		return "", !masked(notedIn(entry)), err
+	}
+	known, whole, err := d.everyRow(ctx)
+	switch {
+	case err != nil:
+		return "", false, err
+	case d.accountsFor(rowOf(req.Type, id, req.Properties)):
+	case hasRow(known, req, id):
+		return "", true, nil
+	case !whole || !d.hasParent(req, driver.Resource().Parent):
+		return "", false, &doubtError{[]provider.Candidate{{PhysicalID: id}}}
+	}
+	return id, true, nil
 }

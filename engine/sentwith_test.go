@@ -118,3 +118,20 @@ func TestLookAlikeOfATwin(t *testing.T) {
 		t.Errorf("there are %d, the first waits %d ms\n%s", len(all), aws.ToInt32(all[0].TimeoutInMillis), &s.log)
 	}
 }
+
+// A rule that has moved into its group is not revoked as a killed run's (P-35).
+func TestRuleThatMovedIntoItsGroup(t *testing.T) {
+	t.Parallel()
+	const rule = `"IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"`
+	group := func(more string) string {
+		return `"G": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"` + more + `}}`
+	}
+	s := startSlowOn(t, withMoto, `{"Resources": {`+group("")+`}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.declare(group(""), `"R": {"Type": "AWS::EC2::SecurityGroupIngress", "Properties": {"GroupId": {"Fn::GetAtt": ["G", "GroupId"]}, `+rule+`}}`)
+	s.dies("AuthorizeSecurityGroupIngress", s.run().deploy, "@properties")
+	s.declare(group(`, "SecurityGroupIngress": [{` + rule + `}]`))
+	if s.want(s.run().deploy(), result.Success); s.count("RevokeSecurityGroupIngress") > 0 {
+		t.Error(&s.log)
+	}
+}

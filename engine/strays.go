@@ -255,6 +255,11 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 	return expected
 }
 
+// refersTo tells whether a property of a resource of some type seems to name a row of the same service.
+func refersTo(typ, text string, row *state.Resource) bool {
+	return text != "" && service(row.ResourceType) == service(typ) && (row.PhysicalID == text || strings.HasSuffix(text, "/"+row.PhysicalID))
+}
+
 // orderStrays has the strays that were found depend on what their properties name, to go before that.
 func (d *deployment) orderStrays() {
 	if d.found == nil {
@@ -353,7 +358,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	properties, unresolved, declared := d.declaration(ctx, subject, typ)
 	keyed := notedIn(entry) != nil
 	if keyed {
-		properties, unresolved, declared = notedIn(entry), nil, true
+		properties, unresolved, declared = unmasked(notedIn(entry), nil), nil, true
 	}
 	name := plan.PhysicalName(d.t.Name, subject, typ, properties)
 	if entry.Called != "" && name.Property != "" {
@@ -401,11 +406,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	unsure := func(property string) bool { return slices.Contains(unresolved, property) }
 	switch {
 	case keyed && res.Find != nil && !slices.Contains(unowned, typ):
-		id, err := d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
-		if id != "" && !d.partOfOurs(req, d.identity(driver, properties)) && !d.accountsFor(rowOf(typ, id, properties)) {
-			return found, &doubtError{[]provider.Candidate{{PhysicalID: id}}}
-		}
-		found.physicalID, found.looked = id, true
+		found.physicalID, found.looked, err = d.findByKey(ctx, driver, req, entry)
 		return found, err
 	case res.Candidates == nil && !res.Tags.AtCreate || slices.Contains(unowned, typ), res.Candidates != nil && slices.Contains(parts, typ) && !keyed:
 		return found, nil

@@ -84,7 +84,8 @@ type Resource struct {
 	Find func(ctx context.Context, r *Request) (physicalID string, err error)
 	// Candidates is for a type without such a key: it lists what looks as if that create
 	// had made it. What is older than since may be left out. Parent names the property
-	// that says what the resource is part of, where looking alike within that is enough.
+	// that says what the resource is part of, where looking alike within that is enough;
+	// beside Find, where what a killed run made in it may be deleted when the app has it no more.
 	Candidates func(ctx context.Context, r *Request, since time.Time) ([]Candidate, error)
 	Parent     string
 	// KnownBy are the properties that Candidates goes by: with others it is another resource.

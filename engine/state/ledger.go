@@ -192,7 +192,8 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 
 // Sending notes that the create of an entry is sent now, and with which properties. What
 // an earlier sending made must have been looked for. It does not wait: the entry is good without.
-func (l *Ledger) Sending(logicalID, properties string) {
+// vacant says that what was older is gone.
+func (l *Ledger) Sending(logicalID, properties string, vacant bool) {
 	if l.unusable != nil {
 		return
 	}
@@ -201,6 +202,9 @@ func (l *Ledger) Sending(logicalID, properties string) {
 		e, ok := d.sent[logicalID]
 		if ok {
 			e.Properties, e.FirstSentAt, e.FailedAt = properties, at, 0
+			if vacant {
+				e.older = ""
+			}
 			d.sent[logicalID] = e
 		}
 		return ok

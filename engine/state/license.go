@@ -83,6 +83,9 @@ func (e Entry) Answers(i Intent) bool {
 // Older tells whether a resource was there before the create was written down.
 func (e Entry) Older(physicalID string) bool { return strings.Contains(e.older, shortHash(physicalID)) }
 
+// HasOlder tells whether any was.
+func (e Entry) HasOlder() bool { return e.older != "" }
+
 // aside is the name of an entry whose logical id is about another create by now.
 // Logical ids have no @.
 func aside(logicalID string, e Entry) string {

@@ -122,7 +122,8 @@ func restMethod() provider.Resource {
 			_, err := restClient(r.Session).DeleteMethod(ctx, &apigateway.DeleteMethodInput{RestApiId: &m.api, ResourceId: &m.resource, HttpMethod: &m.verb})
 			return err
 		},
-		Gone: restGone,
+		Gone:   restGone,
+		Parent: "RestApiId",
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			_, err := restClient(r.Session).GetMethod(ctx, &apigateway.GetMethodInput{
 				RestApiId: restAPIOf(r), ResourceId: aws.String(text(r.Properties, "ResourceId")), HttpMethod: aws.String(text(r.Properties, "HttpMethod")),

@@ -182,6 +182,7 @@ func httpRoute() provider.Resource {
 		Gone:       httpGone,
 		Known:      knownID("RouteId"),
 		Identifier: belowHTTPAPI,
+		Parent:     "ApiId",
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			in := &apigatewayv2.GetRoutesInput{ApiId: httpAPIOf(r), MaxResults: aws.String("500")}
 			for {

@@ -17,7 +17,7 @@ var budgets = map[string]budget{
 
 	cancel.name: {requests: 13, chain: 6}, // the journal twice, when it was written before all was known
 
-	"serverless, first deploy": {requests: 53, chain: 15}, // up to six note in the ledger what a create is sent with, beside it
+	"serverless, first deploy": {requests: 53, chain: 15}, // some note in the ledger what a create is sent with, beside it
 	"serverless, no change":    {requests: 9, chain: 5},
 	"serverless, destroy":      {requests: 54, chain: 19},
 	"webapp, first deploy":     {requests: 76, chain: 40},

@@ -273,7 +273,7 @@ func (d *deployment) planUnderLock(ctx context.Context, r reading) (reading, err
 		if err := d.makePlan(ctx, r.record); err != nil {
 			return r, err
 		}
-		stale := provisional && d.lock.Contended // who held it may have saved since
+		stale := provisional && r.early
 		if !d.changing() && !d.readopted && r.record != nil && !d.strayed(r) && !d.unfinished() && !stale {
 			return r, nil
 		}
@@ -281,13 +281,9 @@ func (d *deployment) planUnderLock(ctx context.Context, r reading) (reading, err
 		if !errors.As(err, new(*state.ConflictError)) {
 			return r, err
 		}
-		if r.record, r.etag, err = d.place.Read(ctx); err != nil {
+		if r, err = d.readAnew(ctx, r, false); err != nil {
 			return r, err
 		}
-		if r.presence, err = d.place.Presence(ctx); err != nil {
-			return r, err
-		}
-		d.know(r)
 	}
 }
 

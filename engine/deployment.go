@@ -230,6 +230,7 @@ type reading struct {
 	etag     state.ETag
 	presence state.Presence
 	runs     *state.RunIndex // nil when it could not be read; who writes it tries again
+	early    bool            // it was begun while another run held the lock, which may have written since
 }
 
 // acquire takes the lock and reads the record beside it, so that the reading is
@@ -253,8 +254,7 @@ func (d *deployment) acquire(ctx context.Context, opt state.LockOptions) (readin
 		wg.Go(func() { r.runs, _ = d.place.RunIndex(ctx) })
 	}
 	wg.Wait()
-	if lockErr == nil && listErr == nil && d.lock.Contended {
-		// Who held it may have left something since.
+	if r.early = lockErr == nil && d.lock.Follows(r.presence); r.early && listErr == nil {
 		r.presence, listErr = d.place.Presence(ctx)
 	}
 	d.know(r)
@@ -262,6 +262,24 @@ func (d *deployment) acquire(ctx context.Context, opt state.LockOptions) (readin
 	if err == nil {
 		err = d.mine(ctx, r.presence)
 	}
+	return r, err
+}
+
+// readAnew replaces a reading that has turned out to be older than the lock, and settles what the
+// run in between has left open.
+func (d *deployment) readAnew(ctx context.Context, r reading, cancel bool) (_ reading, err error) {
+	if r, err = d.readUnderLock(ctx, r); err != nil || d.pending.file != nil {
+		return r, err
+	}
+	d.creates = nil // its ledger is as old
+	return d.settleOpen(ctx, r, cancel)
+}
+
+func (d *deployment) readUnderLock(ctx context.Context, r reading) (_ reading, err error) {
+	if r.record, r.etag, err = d.place.Read(ctx); err == nil {
+		r.presence, err = d.place.Presence(ctx)
+	}
+	d.know(r)
 	return r, err
 }
 

@@ -242,7 +242,6 @@ func (d *deployment) destroy(ctx context.Context) error {
 	if r, err = d.settleOpen(reads, r, true); err != nil {
 		return err
 	}
-	d.leaveUnresolved()
 	exporting := func() bool {
 		if d.t.parent != nil && d.run == nil {
 			return false // it goes with the stack that it is nested in, which was asked about
@@ -266,13 +265,14 @@ func (d *deployment) destroy(ctx context.Context) error {
 	err = d.place.Confirm(reads, r.etag)
 	asking.Wait()
 	if errors.As(err, new(*state.ConflictError)) {
-		r.presence.Journal, r.presence.Ledger = true, true // they may have come with the change
-		r.record, r.etag, err = d.place.Read(reads)
-		d.openStrays(reads, r)
+		if r, err = d.readAnew(reads, r, true); err == nil {
+			d.openStrays(reads, r)
+		}
 	}
 	if err != nil {
 		return err
 	}
+	d.leaveUnresolved()
 	if r.record == nil && remains(r.presence) {
 		// A first deploy died before it saved anything, or a destroy before its last
 		// removal.

@@ -201,10 +201,7 @@ func (d *deployment) settleFound(ctx context.Context, r reading, cancel, once bo
 func (d *deployment) reread(ctx context.Context, r reading) (reading, error) {
 	err := d.place.Confirm(ctx, r.etag)
 	if errors.As(err, new(*state.ConflictError)) {
-		if r.record, r.etag, err = d.place.Read(ctx); err == nil {
-			r.presence, err = d.place.Presence(ctx)
-		}
-		d.know(r)
+		r, err = d.readUnderLock(ctx, r)
 	}
 	if err != nil {
 		return r, err

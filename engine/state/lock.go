@@ -102,9 +102,8 @@ type Lock struct {
 	// TookOver is the expired lock that this one replaced, nil when there was
 	// none.
 	TookOver *LockRecord
-	// Contended tells whether somebody had it when it was first asked for: what
-	// was read beside may be older than what they left.
-	Contended bool
+
+	contended bool // somebody had it when it was first asked for
 
 	lost    chan struct{}
 	hurry   chan struct{}      // asks for a renewal at once
@@ -122,6 +121,14 @@ type Lock struct {
 	gone   bool // lost: not ours to delete
 
 	sent []LockRecord // renewals without an answer
+}
+
+// Follows tells whether somebody else had the lock when it was first asked for, or when the objects
+// were listed beside that: what was read then may be older than what they left.
+func (l *Lock) Follows(beside Presence) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.contended || beside.lock != Absent && beside.lock != l.etag
 }
 
 // Lock takes the stack's lock, or returns a *HeldError. It ends at once when

@@ -220,11 +220,11 @@ func (s *Store) delete(ctx context.Context, in *s3.DeleteObjectInput) error {
 // list calls each for every key under a prefix, and for every folder when
 // delimiter is "/"; each returns false to stop.
 func (s *Store) list(ctx context.Context, prefix, delimiter string, each func(key string) bool) error {
-	return s.listSizes(ctx, prefix, delimiter, func(key string, _ int64) bool { return each(key) })
+	return s.listObjects(ctx, prefix, delimiter, func(key string, _ int64, _ ETag) bool { return each(key) })
 }
 
-// listSizes is list with the objects' sizes in bytes, 0 for a folder's.
-func (s *Store) listSizes(ctx context.Context, prefix, delimiter string, each func(key string, size int64) bool) error {
+// listObjects is list with the objects' sizes in bytes and their versions. A folder has neither.
+func (s *Store) listObjects(ctx context.Context, prefix, delimiter string, each func(key string, size int64, etag ETag) bool) error {
 	in := &s3.ListObjectsV2Input{Bucket: &s.bucket, Prefix: &prefix}
 	if delimiter != "" {
 		in.Delimiter = &delimiter
@@ -235,12 +235,12 @@ func (s *Store) listSizes(ctx context.Context, prefix, delimiter string, each fu
 			return s.failed("list", "", "s3:ListBucket", Absent, err)
 		}
 		for _, o := range out.Contents {
-			if !each(aws.ToString(o.Key), aws.ToInt64(o.Size)) {
+			if !each(aws.ToString(o.Key), aws.ToInt64(o.Size), ETag(aws.ToString(o.ETag))) {
 				return nil
 			}
 		}
 		for _, p := range out.CommonPrefixes {
-			if !each(aws.ToString(p.Prefix), 0) {
+			if !each(aws.ToString(p.Prefix), 0, Absent) {
 				return nil
 			}
 		}

@@ -79,6 +79,8 @@ type Presence struct {
 
 	// Histories are the ids of the runs that have one, oldest first.
 	Histories []string
+
+	lock ETag
 }
 
 // Presence looks which objects there are, in one request.
@@ -89,10 +91,13 @@ func (k *Stack) Presence(ctx context.Context) (Presence, error) {
 		pendingName: &p.Pending, retainedName: &p.Retained, handoverName: &p.Handover,
 	}
 	folder := k.key("")
-	err := k.store.listSizes(ctx, folder, "", func(key string, size int64) bool {
+	err := k.store.listObjects(ctx, folder, "", func(key string, size int64, etag ETag) bool {
 		name := strings.TrimPrefix(key, folder)
 		if flag := flags[name]; flag != nil {
 			*flag = true
+		}
+		if name == lockName {
+			p.lock = etag
 		}
 		p.OpenCreates = p.OpenCreates || name == ledgerName && size > longestEmptyLedger
 		if event, ok := strings.CutPrefix(name, eventsFolder); ok {
@@ -241,7 +246,7 @@ func (s *Store) ListAll(ctx context.Context) (refs []Ref, traces []Trace, err er
 	}
 	var legacy []string
 	root := s.prefix + "/"
-	err = s.listSizes(ctx, root, "", func(key string, size int64) bool {
+	err = s.listObjects(ctx, root, "", func(key string, size int64, _ ETag) bool {
 		switch parts := strings.Split(strings.TrimPrefix(key, root), "/"); {
 		case len(parts) == 2 && parts[1] == recordName:
 			legacy = append(legacy, parts[0])

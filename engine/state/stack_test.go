@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
 func TestKeys(t *testing.T) { // (S-13, S-164)
@@ -45,7 +46,7 @@ func TestPresence(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if diff := cmp.Diff(tt.want, got); diff != "" {
+			if diff := cmp.Diff(tt.want, got, cmpopts.IgnoreUnexported(got)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 			c.wantRequests(t, "ListObjectsV2")

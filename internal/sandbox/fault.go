@@ -135,7 +135,7 @@ func (s *Sandbox) faultFor(c *call) *fault {
 	return strikes
 }
 
-// A latency is how long calls take on top of what they need.
+// A latency is how long calls take at least.
 type latency struct {
 	service, action string
 	d               time.Duration

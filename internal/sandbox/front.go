@@ -72,12 +72,14 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // answer lets a call have its effect, and what was set up go wrong with it.
 func (s *Sandbox) answer(c *call, fault *fault) (out *answer, dropped bool) {
 	latency := s.latencyOf(c)
-	if s.kind == Moto { // whose own tens of milliseconds are part of it, and not taken for the caller's
-		due := time.Now().Add(latency)
-		defer func() { s.sleep(time.Until(due)) }()
-		latency /= 10
+	// The emulator's own time is part of it, and not taken for the caller's.
+	due := time.Now().Add(latency)
+	defer func() { s.sleep(time.Until(due)) }()
+	if s.kind == Moto { // which needs most of it
+		s.sleep(latency / 10)
+	} else {
+		s.sleep(latency / 2)
 	}
-	s.sleep(latency)
 	if fault != nil && !fault.After {
 		if out, dropped := s.strike(c, fault); out != nil || dropped {
 			return out, dropped

@@ -23,6 +23,7 @@ func twoAccounts(t *testing.T) (dir string) {
 // Stacks of an account that there are no credentials for are refused with the whole
 // run before anything is written (T-55).
 func TestStacksOfAnotherAccountAreRefused(t *testing.T) {
+	t.Parallel()
 	dir := twoAccounts(t)
 	sel := engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}
 	for name, command := range map[string]func(e *engine.Engine, sel engine.Selection) (message, remedy string){
@@ -67,6 +68,7 @@ func TestStacksOfAnotherAccountAreRefused(t *testing.T) {
 // A policy is one account's: stacks of another are not in it, which is said, and
 // are refused where there are no others (T-55).
 func TestPolicyIsOfOneAccount(t *testing.T) {
+	t.Parallel()
 	e, _ := newEngine(t)
 	opt := engine.PermissionsOptions{Selection: engine.Selection{Assembly: twoAccounts(t)}, For: permission.Deploy}
 	p, err := e.Permissions(t.Context(), opt)

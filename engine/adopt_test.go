@@ -16,6 +16,7 @@ import (
 // tag: at once, or by the next run where nobody could look. It takes the old
 // one's place, and no other is made (S-213, P-10, P-13).
 func TestReplacementIsFoundAgain(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("needs moto_server")
 	}

@@ -22,6 +22,7 @@ import (
 // about something else by the next run: it goes when it is found, and when nobody
 // can tell it stays written down until somebody had it forgotten (P-10, P-17).
 func TestLogicalIDThatIsAboutSomethingElse(t *testing.T) {
+	t.Parallel()
 	const (
 		token     = "0123456789abcdef0123456789abcdef"
 		parameter = `"X": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "x"}}`

@@ -86,6 +86,7 @@ func (v *van) deployTo(change func(*engine.DeployOptions)) *result.Run {
 // under its name: by recreate, by a replacement that deletes first, by the rollback
 // of one, and after somebody deleted it by hand.
 func TestAttachedAgain(t *testing.T) {
+	t.Parallel()
 	all := []string{"Q", "B", "T", "R", "F"}
 	moved := strings.Replace(attachedTemplate, "/one/", "/two/", 1)
 	for name, lose := range map[string]func(t *testing.T, v *van) *result.Run{
@@ -150,6 +151,7 @@ func TestAttachedAgain(t *testing.T) {
 
 // What cannot be put again fails the deploy.
 func TestAttachedAgainFails(t *testing.T) {
+	t.Parallel()
 	v := newVan(t)
 	v.deploy(parked{"On": attachedTemplate})
 	v.aws.AddFault(sandbox.Fault{Action: "PutBucketPolicy", Status: 403, Code: "AccessDenied"})

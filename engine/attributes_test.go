@@ -152,6 +152,7 @@ func denied() (int, string, string) {
 // with a warning and comes with a later deploy, also one without changes (T-259a, T-1105,
 // T-259f).
 func TestAddressOfAnInstance(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name    string
 		answer  func() (int, string, string)
@@ -206,6 +207,7 @@ func TestAddressOfAnInstance(t *testing.T) {
 // The endpoint of a database that is not up yet is its identifier until it is
 // there, with a warning, and only without strict-getatt (T-259b).
 func TestEndpointOfADatabase(t *testing.T) {
+	t.Parallel()
 	described := func(endpoint string) func() (int, string, string) {
 		return func() (int, string, string) {
 			return http.StatusOK, "text/xml", "<DescribeDBInstancesResponse><DescribeDBInstancesResult><DBInstances><DBInstance>" + endpoint +
@@ -250,6 +252,7 @@ func TestEndpointOfADatabase(t *testing.T) {
 // keeps what is recorded of it, its export name too, and is named; the others
 // are saved (T-306).
 func TestNoChangeKeepsWhatItCannotResolve(t *testing.T) {
+	t.Parallel()
 	l := startLate(t, "AWS::EC2::Instance", "i-1", `{"ImageId": "ami-1"}`, "PublicIp", `{"Out": "192.0.2.1", "late-out": "192.0.2.1", "Fixed": "old", "Gone": "x"}`)
 	l.answer = denied
 	stack, record := l.deploy(t, false)
@@ -273,6 +276,7 @@ func TestNoChangeKeepsWhatItCannotResolve(t *testing.T) {
 // whose resources were all made: these stay, the outputs are those from before,
 // and nothing is rolled back but by a person (S-80, T-301).
 func TestOutputsFailAfterTheResources(t *testing.T) {
+	t.Parallel()
 	l := startLate(t, "AWS::EC2::Instance", "i-1", `{"ImageId": "ami-1"}`, "PublicIp", `{"Fixed": "old"}`)
 	l.write(t, "Late.template.json", `{
 		"Resources": {"R": {"Type": "AWS::EC2::Instance", "Properties": {"ImageId": "ami-1"}},

@@ -85,6 +85,7 @@ var undoers = map[string]func(context.Context, *engine.Engine, string) (*result.
 // that create only if it made it: somebody else's survives whatever undoes a first
 // deploy that failed, and one's own does not (S-200, S-132, S-304).
 func TestSomebodyElsesSurvives(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -166,6 +167,7 @@ func TestSomebodyElsesSurvives(t *testing.T) {
 // That survives whatever undoes the deploy that came second (S-132, S-200, S-209,
 // S-304).
 func TestMadeInBetweenSurvives(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -255,6 +257,7 @@ func TestMadeInBetweenSurvives(t *testing.T) {
 // What a rollback that is not complete left as another's does not stay in the
 // journal: it would be taken for this stack's own by the next deploy (S-210).
 func TestLeftIsNoEvidence(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	theirs := elsewhere(t, cloud)
 	const topic = `"T": {"Type": "AWS::SNS::Topic"}`
@@ -298,6 +301,7 @@ func quoted[V any](m map[string]V) string { return `"` + strings.Join(sortedName
 // What is put on somebody else's resource may have been there before, and stays;
 // what is put on one's own goes (S-200).
 func TestPutOnSomebodyElses(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	others := configOn(t, cloud)
 	others.Prefix = "others"
@@ -343,6 +347,7 @@ func TestPutOnSomebodyElses(t *testing.T) {
 // Who may not look whose a resource is keeps it on record and in the journal when a
 // create is undone, so that who may look undoes it (S-129, S-200).
 func TestRollbackThatMayNotLook(t *testing.T) {
+	t.Parallel()
 	for name, fault := range map[string]sandbox.Fault{
 		"at the resource": {Service: "sns", Action: "GetTopicAttributes", Status: 403, Code: "AuthorizationError"},
 		"at its tags":     {Service: "sns", Action: "ListTagsForResource", Status: 403, Code: "AuthorizationError"},

@@ -10,6 +10,7 @@ import (
 
 // What other resources give to a user or a group comes and goes without drift (S-317).
 func TestAttachedIsNoDrift(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("needs moto_server")
 	}

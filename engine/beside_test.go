@@ -23,6 +23,7 @@ import (
 // runs left of the lock, and never the lock that is held. One that may not says
 // nothing: whoever deploys often would be told each time (S-19, S-93).
 func TestDeployTidiesItsLock(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	_, err := s3.NewFromConfig(cloud.Config(), func(o *s3.Options) { o.UsePathStyle = true }).PutBucketVersioning(t.Context(), &s3.PutBucketVersioningInput{
 		Bucket: aws.String(bucket), VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusEnabled},
@@ -76,6 +77,7 @@ func (p pacemaker) Do(r *http.Request) (*http.Response, error) {
 // What the ledger says of creates that are on record is taken back beside the
 // last save of the record, and not after it (S-234, S-410).
 func TestLedgerIsSettledBesideTheLastSave(t *testing.T) {
+	t.Parallel()
 	cloud, err := startSandbox(t, sandbox.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -108,6 +110,7 @@ func TestLedgerIsSettledBesideTheLastSave(t *testing.T) {
 
 // After the last save nothing waits for the ledger's end but the release of the lock (S-234).
 func TestExportsGoBesideTheLedger(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	opt := deployAll(t.TempDir())
 	writeApp(t, opt.Assembly, map[string]string{"Shop": `"T": {"Type": "AWS::SNS::Topic"}}, "Outputs": {"O": {"Value": "1", "Export": {"Name": "o"}}`})

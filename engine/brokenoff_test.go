@@ -77,6 +77,7 @@ func (f *forsaken) wantNothingOpen() {
 // gone. However the lock goes, the next deploy looks at each resource, and makes
 // again what is not there; another destroy ends what was begun (P-22, P-35).
 func TestDestroyThatIsBrokenOff(t *testing.T) {
+	t.Parallel()
 	unlocks := map[string]func(*forsaken){
 		"expired": func(f *forsaken) {
 			lock := f.lock()
@@ -151,6 +152,7 @@ func TestDestroyThatIsBrokenOff(t *testing.T) {
 // The same holds for a destroy that could not save what it deleted, and left
 // something (P-22).
 func TestDestroyWhoseRecordIsNotSaved(t *testing.T) {
+	t.Parallel()
 	_, aws := newEngine(t)
 	f := &forsaken{t: t, aws: aws, dir: t.TempDir()}
 	f.deploy(result.Success, queueA, queueB)
@@ -175,6 +177,7 @@ func TestDestroyWhoseRecordIsNotSaved(t *testing.T) {
 // AWS has taken a delete, and the destroy may not look whether the resource is gone:
 // it is named as left, and the next run looks (P-22).
 func TestDestroyThatMayNotLook(t *testing.T) {
+	t.Parallel()
 	for _, next := range []string{"deploy", "destroy", "orphan"} {
 		t.Run(next, func(t *testing.T) {
 			e, aws := newEngine(t)
@@ -219,6 +222,7 @@ func TestDestroyThatMayNotLook(t *testing.T) {
 // What a destroy that was killed had AWS delete, and is still to be seen, is waited
 // for: it is as good as gone (P-22).
 func TestDestroyIsBrokenOffWhileSomethingGoes(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}

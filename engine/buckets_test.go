@@ -54,6 +54,7 @@ func hasChecksum(h http.Header) bool {
 // that fails and is rolled back, one that changes nothing, a destroy. What cannot
 // be cleared away is said once a run at most (S-14, S-18, S-19, S-400).
 func TestStateBucketsOfEveryKind(t *testing.T) {
+	t.Parallel()
 	on := func(status types.BucketVersioningStatus) func(*testing.T, *sandbox.Sandbox) {
 		return func(t *testing.T, cloud *sandbox.Sandbox) {
 			_, err := s3.NewFromConfig(cloud.Config(), func(o *s3.Options) { o.UsePathStyle = true }).PutBucketVersioning(t.Context(), &s3.PutBucketVersioningInput{

@@ -62,6 +62,7 @@ func shop(rows ...string) []byte {
 // record without resources is not asked about, and has grown when it has some
 // (S-171).
 func TestConsentCoversWhatWasSeen(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		shown, then []string
 		asked       bool
@@ -104,6 +105,7 @@ func TestConsentCoversWhatWasSeen(t *testing.T) {
 // While a question stands somebody may begin to work on the stack: what they
 // hold, and what they wrote, is not removed (S-310, S-172).
 func TestOrphanLooksAgainAfterTheQuestion(t *testing.T) {
+	t.Parallel()
 	const lock = `{"owner": "bob@laptop:1", "timestamp": 4000000000000, "expiresAt": 4000001800000, "operation": "deploy"}`
 	for name, tt := range map[string]struct {
 		meanwhile func(*sandbox.Sandbox)

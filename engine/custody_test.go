@@ -174,6 +174,7 @@ func k(name string) string { return fmt.Sprintf(stays, name) }
 // What another stack of the run, or of another run, has by now is not deleted for
 // the row that goes (P-3, P-12).
 func TestMoveBetweenStacks(t *testing.T) {
+	t.Parallel()
 	const all = "A B E K L Q T"
 	for name, tt := range map[string]struct {
 		before, after parked
@@ -230,6 +231,7 @@ func TestMoveBetweenStacks(t *testing.T) {
 // A move takes two deploys where each is of one stack, and the second may be a
 // destroy.
 func TestMoveInTwoRuns(t *testing.T) {
+	t.Parallel()
 	before := parked{"WA": k("a") + "," + goods, "WB": k("b")}
 	after := parked{"WA": k("a"), "WB": k("b") + "," + goods}
 	for name, second := range map[string]func(*van) *result.Run{
@@ -266,6 +268,7 @@ func TestMoveInTwoRuns(t *testing.T) {
 // A name belongs to one stack of a run: the create that would share it is refused
 // before it is sent, whichever of the stacks comes first.
 func TestNameOfAnotherStack(t *testing.T) {
+	t.Parallel()
 	const queue = `"%s": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q"}}`
 	mine, yours := fmt.Sprintf(queue, "Mine"), fmt.Sprintf(queue, "Yours")
 	for name, tt := range map[string]struct{ before, after parked }{
@@ -306,6 +309,7 @@ func failures(run *result.Run) (text string) {
 // A rollback of the new owner, or of the old one after it, deletes nothing of what
 // moved. It is the old owner's again where that still has it on record.
 func TestMoveRolledBack(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		before, after parked
 		then          map[string]string
@@ -345,6 +349,7 @@ func TestMoveRolledBack(t *testing.T) {
 // A create waits for the delete of another stack that is under way, and makes the
 // resource anew.
 func TestCreateWaitsForDelete(t *testing.T) {
+	t.Parallel()
 	const topic = `"T": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "van-t"}}`
 	v := newVan(t)
 	v.deploy(parked{"WA": k("a") + "," + topic, "WB": k("b")})

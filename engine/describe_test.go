@@ -35,6 +35,7 @@ func registry(name string) (*schema.Type, bool) {
 // A type that only AWS knows is made through Cloud Control, and its schema, asked
 // for once a run, says what replaces it (T-202, T-410, T-413).
 func TestTypesThatOnlyAWSKnows(t *testing.T) {
+	t.Parallel()
 	for _, typ := range []string{"AWS::Younger::Thing", "Acme::Shop::Thing"} {
 		t.Run(typ, func(t *testing.T) {
 			e, cloud := newEngineOn(t, sandbox.Options{Types: registry})
@@ -80,6 +81,7 @@ func TestTypesThatOnlyAWSKnows(t *testing.T) {
 
 // What nothing can make, or nobody has, is refused before anything is made.
 func TestTypesThatNobodyHas(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ name, typ, want string }{
 		{"misspelt", "AWS::SQS::Queu", "there is no such type in us-east-1; check its spelling"},
 		{"not to be managed", "AWS::Younger::Frozen", "Cloud Control cannot manage it"},
@@ -106,6 +108,7 @@ func TestTypesThatNobodyHas(t *testing.T) {
 // Without the permission a type of AWS is tried, and what that costs is said; one of
 // somebody else is not.
 func TestTypesThatMayNotBeDescribed(t *testing.T) {
+	t.Parallel()
 	for typ, want := range map[string]string{
 		"AWS::Younger::Thing": "",
 		"Acme::Shop::Thing":   "what the account has of it cannot be read (cloudformation:DescribeType)",

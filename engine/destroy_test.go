@@ -20,6 +20,7 @@ import (
 // the record of it; a record older than the policies deletes plainly (S-137,
 // S-141, S-247, S-301, S-302, S-303, S-304).
 func TestDestroyGoesByPolicy(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		resources string
 		member    string // that the record gets in place of another, "from => to"
@@ -78,6 +79,7 @@ func TestDestroyGoesByPolicy(t *testing.T) {
 // Deletion protection is switched off before the delete, which Cloud Control does for what it
 // made, and only for who asked (T-1009, S-302).
 func TestRemoveProtectionReachesCloudControl(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		resource string
 		unasked  bool
@@ -114,6 +116,7 @@ func TestRemoveProtectionReachesCloudControl(t *testing.T) {
 // What a destroy leaves comes with why, and with advice for what keeps it; what
 // the advice ends with lets the next destroy go through (S-304).
 func TestDestroySaysWhatKeepsWhatIsLeft(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		resource      string
 		service, call string

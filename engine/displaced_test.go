@@ -19,6 +19,7 @@ const displacedTemplate = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
 	"Name": {"Type": "AWS::SSM::Parameter", "DependsOn": "Topic", "Properties": {"Type": "String", "Value": "v"}}}}`
 
 func TestDisplacedDeployWritesNoJournal(t *testing.T) {
+	t.Parallel()
 	for _, end := range []string{"it fails", "it is cancelled"} {
 		t.Run(end, func(t *testing.T) {
 			s := startSlow(t, displacedTemplate)
@@ -44,6 +45,7 @@ func TestDisplacedDeployWritesNoJournal(t *testing.T) {
 }
 
 func TestDisplacedDestroyLeavesTheLedger(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, displacedTemplate)
 	s.want(s.run().deploy(), result.Success)
 	held := s.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true})
@@ -59,6 +61,7 @@ func TestDisplacedDestroyLeavesTheLedger(t *testing.T) {
 }
 
 func TestDisplacedRollbackLeavesTheJournal(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, displacedTemplate)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
 	s.want(s.run().deploy(), result.Failed)
@@ -76,6 +79,7 @@ func TestDisplacedRollbackLeavesTheJournal(t *testing.T) {
 }
 
 func TestDisplacedWhileTheJournalIsRead(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, displacedTemplate)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
 	held := s.AddFault(sandbox.Fault{Action: "GetObject", Mentions: "rollback-journal.json", Hold: true, Delay: 1100 * time.Millisecond})

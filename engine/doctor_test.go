@@ -31,6 +31,7 @@ func (s skewed) Do(r *http.Request) (*http.Response, error) {
 
 // A clock that is off is told from what AWS answers, since locks expire by it.
 func TestDoctorReadsTheClock(t *testing.T) {
+	t.Parallel()
 	sandboxed, err := startSandbox(t, sandbox.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -69,6 +70,7 @@ func TestDoctorReadsTheClock(t *testing.T) {
 // What a deploy asks CloudFormation is asked before it is needed, where it is: who
 // may not gets a line with what to allow.
 func TestDoctorAsksCloudFormation(t *testing.T) {
+	t.Parallel()
 	const plain = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic", "Properties": {}}}}`
 	const declared = `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "formed"}}}}`
 	const importing = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::ImportValue": "a"}}}}}`

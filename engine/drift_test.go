@@ -50,6 +50,7 @@ var driftTypes = []struct {
 // Each property that is changed behind our back is found, alone, whichever
 // baseline there is, and can be put back (S-317).
 func TestDriftOfEachProperty(t *testing.T) {
+	t.Parallel()
 	for _, upstream := range []sandbox.Upstream{sandbox.Kumo, sandbox.Moto} {
 		t.Run(string(upstream), func(t *testing.T) {
 			if _, err := exec.LookPath("moto_server"); err != nil && upstream == sandbox.Moto {

@@ -18,6 +18,7 @@ import (
 
 // What is a resource's drift, and what it is put back to (S-317, S-155).
 func TestDriftGoesByTheBaseline(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}

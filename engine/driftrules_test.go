@@ -13,6 +13,7 @@ import (
 
 // A port that somebody opens is drift, and one that another stack opens is not (S-317).
 func TestDriftOfSecurityGroupRules(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}

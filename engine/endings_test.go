@@ -29,6 +29,7 @@ func (m meanwhile) Do(r *http.Request) (*http.Response, error) {
 // one is, the list of what was kept and the name's release beside the exports.
 // One stack's comes after the other's, and each is under its own lock (S-271).
 func TestEndsOfDestroysOverlap(t *testing.T) {
+	t.Parallel()
 	cloud, err := startSandbox(t, sandbox.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 // followed: of what was to replace something, which is on record, with force
 // (S-251, S-315).
 func TestAdvisedImportOfAReplacementNeedsForce(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	role := func(name string) string {

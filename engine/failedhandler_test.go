@@ -21,6 +21,7 @@ import (
 // delete, by the rollback or before it is asked to create again, and never once
 // another is there (T-648, P-18, S-109).
 func TestHandlerThatFailsItsCreate(t *testing.T) {
+	t.Parallel()
 	failed := map[string]any{"Status": "FAILED", "Reason": "no", "PhysicalResourceId": "half"}
 	deleted := map[string]any{"Status": "SUCCESS"}
 	for name, tt := range map[string]struct {
@@ -81,6 +82,7 @@ func TestHandlerThatFailsItsCreate(t *testing.T) {
 // How often a denied handler is invoked again is what the variable says: not at all
 // when it is 0 (T-641, T-644).
 func TestDeniedHandlerIsNotInvokedAgain(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	config := configOn(t, cloud)
 	config.HandlerRetries = "0"
@@ -114,6 +116,7 @@ func makeFunction(t *testing.T, cloud *sandbox.Sandbox, name string) {
 // A run that is cut off while it looks at a handler that it was to invoke leaves
 // nothing open: the next one asks it at once (T-611, T-645, P-18).
 func TestCutOffBeforeTheHandler(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Thing"))
 	var creates atomic.Int32
 	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
@@ -136,6 +139,7 @@ func TestCutOffBeforeTheHandler(t *testing.T) {
 // A handler is told the stack's own id in every event: of a deploy, of its rollback
 // and of a destroy (T-605, T-248).
 func TestHandlerIsToldOneStackID(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	asked := make(chan string, 10)
 	cloud.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {

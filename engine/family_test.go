@@ -43,6 +43,7 @@ func (r *slowRun) recreating(ids ...string) *result.Stack {
 
 // What one stack of a family put on a resource of another comes back, or is named (P-22, P-23, P-35).
 func TestAttachmentsAcrossNestedStacks(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct{ top, role, policy string }{
 		"on the parent's": {sharedRole + `, ` + givenRole("Between", "between.json", `{"Ref": "R"}`), "R", "Between/User/P"},
 		"on a child's":    {nestedRow("Owner", "owner.json") + `, ` + policyOn(fromOwner), "Slow~Owner:R", "P"},
@@ -101,6 +102,7 @@ func TestAttachmentsAcrossNestedStacks(t *testing.T) {
 
 // What a stack outside the family had put on a resource is not this run's to put again.
 func TestAttachmentOfAnotherStackIsNamed(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {`+sharedRole+`}}`)
 	s.write("Other.json", `{"Resources": {`+policyOn(`"r"`)+`}}`)
 	s.write("manifest.json", `{"version": "48.0.0", "artifacts": {
@@ -117,6 +119,7 @@ func TestAttachmentOfAnotherStackIsNamed(t *testing.T) {
 
 // The same, while the app changes or somebody else takes the name (P-22, P-35).
 func TestAttachmentsInAChangingFamily(t *testing.T) {
+	t.Parallel()
 	user := sharedRole + `, ` + givenRole("User", "user.json", `{"Ref": "R"}`)
 	plant := func(s *slow) {
 		c := iam.NewFromConfig(s.Config())
@@ -178,6 +181,7 @@ func (s *slow) policies() (allowed [2]string) {
 
 // A policy that moves to another stack is on what its new owner says, and as it was when that is taken back (P-35).
 func TestPolicyMovesInAFamily(t *testing.T) {
+	t.Parallel()
 	roles := sharedRole + `, ` + strings.NewReplacer(`"R"`, `"Q"`, `"r"`, `"q"`).Replace(sharedRole)
 	old := roles + `, ` + policyOn(`{"Ref": "R"}, {"Ref": "Q"}`)
 	failing := func(s *slow, keep bool) {
@@ -210,6 +214,7 @@ func TestPolicyMovesInAFamily(t *testing.T) {
 
 // A resource of a nested stack is the family's own: what a deploy put on it goes with its rollback (P-35).
 func TestRollbackTakesOffWhatIsOnANestedStack(t *testing.T) {
+	t.Parallel()
 	for _, later := range []bool{false, true} {
 		s := startFamily(t, nestedRow("Owner", "owner.json"))
 		s.edit(`"Owner": {`, policyOn(fromOwner)+`, "Last": {"Type": "AWS::SQS::Queue", "DependsOn": "P"}, "Owner": {`)
@@ -224,6 +229,7 @@ func TestRollbackTakesOffWhatIsOnANestedStack(t *testing.T) {
 
 // A policy that is renamed after a run that failed halfway is on nothing but what the app says (P-21).
 func TestPolicyRenamedAfterAFailure(t *testing.T) {
+	t.Parallel()
 	app := func(name, on string) string {
 		return `{"Resources": {` + sharedRole + `, ` + strings.NewReplacer(`"R"`, `"Q"`, `"r"`, `"q"`).Replace(sharedRole) + `, ` +
 			strings.Replace(policyOn(on), `"put"`, `"`+name+`"`, 1) + `}}`

@@ -17,6 +17,7 @@ import (
 // The ledger's entry of a create that failed goes when AWS rejected it outright,
 // and stays, with the time, when it may have been carried out (S-234, S-240).
 func TestLedgerOfAFailedCreate(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		fault sandbox.Fault
 		kept  bool

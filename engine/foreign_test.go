@@ -20,6 +20,7 @@ import (
 // role, which is assumed once; nothing is locked there, and the reading is not
 // recorded. A secret does not cross (S-151).
 func TestStackOutputOfAnotherAccount(t *testing.T) {
+	t.Parallel()
 	const theirs = "cdkd-state-123456789012"
 	e, cloud := newEngine(t)
 	cloud.S3.AddBucket(theirs, "eu-west-1", "")
@@ -84,6 +85,7 @@ func TestStackOutputOfAnotherAccount(t *testing.T) {
 // A secret that another region's stack puts out is resolved there, and the one
 // that uses it records the reference (S-152).
 func TestSecretOutputOfAnotherRegion(t *testing.T) {
+	t.Parallel()
 	const expression = "{{resolve:secretsmanager:db}}"
 	e, cloud := newEngine(t)
 	r := state.NewRecord("Net", "eu-west-1")

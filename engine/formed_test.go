@@ -14,6 +14,7 @@ import (
 // touched, where its creates could be answered with CloudFormation's resources;
 // asking costs nothing else, and nothing where no name is declared (S-200, S-263).
 func TestFirstDeployOfAStackOfCloudFormation(t *testing.T) {
+	t.Parallel()
 	const declared = `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "formed"}}}}`
 	for name, tt := range map[string]struct {
 		before  func(*handover)
@@ -76,6 +77,7 @@ func TestFirstDeployOfAStackOfCloudFormation(t *testing.T) {
 // An import says what CloudFormation goes on to own, and a migration which parameters
 // a deploy would set back (S-315).
 func TestImportWarnsOfWhatCloudFormationHas(t *testing.T) {
+	t.Parallel()
 	f := form(t, `{"Parameters": {"Stage": {"Type": "String", "Default": "test"}}, "Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`)
 	if _, err := f.export(func(o *engine.ExportOptions) { o.Parameters = map[string]string{"Stage": "production"} }); err != nil {
 		t.Fatal(err)

@@ -21,6 +21,7 @@ func hash(digit string) string { return strings.Repeat(digit, 64) }
 // Assets that nothing in the state bucket names are deleted, those that anything
 // names stay (S-330, S-331).
 func TestGC(t *testing.T) {
+	t.Parallel()
 	const assets, repository = "cdkd-assets-123456789012-us-east-1", "cdkd-container-assets-123456789012-us-east-1"
 	record := func(asset string) string {
 		return fmt.Sprintf(`{"version": 11, "stackName": "A", "region": "us-east-1", "resources": {"F": {"physicalId": "f", "resourceType": "AWS::Lambda::Function", "properties": {"Code": {"S3Key": %q}}}}, "lastModified": 1}`, asset)

@@ -17,6 +17,7 @@ import (
 // What stacks of another state bucket name is theirs: bootstrap gives all state
 // buckets of an account the same storage in a region (S-330, S-322, T-130).
 func TestStorageThatStateBucketsShare(t *testing.T) {
+	t.Parallel()
 	const (
 		assets = "cdkd-assets-123456789012-us-east-1"
 		other  = "state-of-others"

@@ -16,6 +16,7 @@ import (
 // and what to do; that is not tried again, as it would be for one made just now
 // (T-905, T-909). Done as it says, the next deploy makes it again.
 func TestChangeOfWhatIsGone(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		resource, old, new string
 		remove             func(*testing.T, aws.Config) error

@@ -64,6 +64,7 @@ func (s *slow) queue() string {
 // An update that failed and had an effect all the same is put back by the
 // rollback, whoever carries it out (C-9, S-115).
 func TestFailedUpdateIsPutBack(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		old, new string
 		fault    sandbox.Fault
@@ -116,6 +117,7 @@ func (s *slow) wantFirst(set *string) {
 // What was refused before anything was changed is not sent its old properties,
 // which would be refused as well.
 func TestRefusedUpdateIsNotPutBack(t *testing.T) {
+	t.Parallel()
 	for action, edit := range map[string][2]string{
 		"SetQueueAttributes": {"300", "5"},
 		"UpdateResource":     {`"Description": "first"`, `"Description": "second"`}, // which its handler refuses
@@ -140,6 +142,7 @@ func TestRefusedUpdateIsNotPutBack(t *testing.T) {
 // is not forgotten: the deploy of the old app, or a rollback told to, puts it back
 // (S-134, P-21).
 func TestFailedUpdateThatIsNotPutBack(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		noRollback bool
 		then       func(*slow) *result.Stack
@@ -185,6 +188,7 @@ func TestFailedUpdateThatIsNotPutBack(t *testing.T) {
 // The record says what the deploy made of the queue, and AWS has half of what it was
 // before (P-21).
 func TestRollbackThatFailsHalfway(t *testing.T) {
+	t.Parallel()
 	for want, then := range map[string]func(*slow){
 		"5 second": func(s *slow) {
 			s.edit(`"Setting": "bad"`, `"Setting": "first"`)
@@ -217,6 +221,7 @@ func TestRollbackThatFailsHalfway(t *testing.T) {
 
 // P-21.
 func TestSecondOpenUpdateKeepsTheDoubtsOfTheFirst(t *testing.T) {
+	t.Parallel()
 	s, _ := halfway(t)
 	s.edit(`300, "Tags": [{"Key": "is", "Value": "first"`, `5, "Tags": [{"Key": "is", "Value": "second"`)
 	s.AddFault(sandbox.Fault{Action: "TagQueue", Status: 403, Code: "AccessDenied", ID: "tag"})
@@ -235,6 +240,7 @@ func TestSecondOpenUpdateKeepsTheDoubtsOfTheFirst(t *testing.T) {
 
 // P-3.
 func TestSettledUpdateBringsItsPolicy(t *testing.T) {
+	t.Parallel()
 	s, _ := halfway(t)
 	s.CloudControl.SetDelay(time.Hour)
 	s.edit(`"Description": "first"}`, `"Description": "second"}, "DeletionPolicy": "Retain"`)
@@ -249,6 +255,7 @@ func TestSettledUpdateBringsItsPolicy(t *testing.T) {
 
 // A tag that a cancelled update took off comes back with the app that has it (P-21).
 func TestCancelledUpdateOfTagsIsTakenBack(t *testing.T) {
+	t.Parallel()
 	const kept, both = `{"Key": "a", "Value": "1"}`, `{"Key": "a", "Value": "1"}, {"Key": "b", "Value": "1"}`
 	s := startSlow(t, `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [`+both+`]}}}}`)
 	s.want(s.run().deploy(), result.Success)

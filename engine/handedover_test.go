@@ -117,6 +117,7 @@ func (f *handover) refusedAll(remedy string) {
 // run of the same command finishes, whatever name that is given of the stack there
 // (S-315).
 func TestTakeOverHalfWay(t *testing.T) {
+	t.Parallel()
 	const finish = "cdkd-action import Formed --migrate-from-cloudformation --cfn-stack-name Legacy"
 	for _, c := range []struct {
 		name, action string
@@ -172,6 +173,7 @@ func TestTakeOverHalfWay(t *testing.T) {
 // What CloudFormation still has all of can be given up, and deployed from there
 // (S-310, S-315).
 func TestTakeOverGivenUp(t *testing.T) {
+	t.Parallel()
 	f := formedThere(t)
 	f.stopped("UpdateStack", 1)
 	if _, err := f.takeOver(); err == nil || f.half() != "retaining" {
@@ -189,6 +191,7 @@ func TestTakeOverGivenUp(t *testing.T) {
 // A stack of which a nested stack is gone from CloudFormation is not given up by
 // mistake (S-310).
 func TestTakeOverNotGivenUp(t *testing.T) {
+	t.Parallel()
 	f := formedThere(t)
 	f.stopped("DeleteStack", 2)
 	if _, err := f.takeOver(); err == nil || f.half() != "retiring" {
@@ -203,6 +206,7 @@ func TestTakeOverNotGivenUp(t *testing.T) {
 // The CloudFormation stack that a run began with is gone on with, not another that
 // took its name since (S-315).
 func TestTakeOverGoesByTheStackItBeganWith(t *testing.T) {
+	t.Parallel()
 	f := formedThere(t)
 	f.aws.AddFault(sandbox.Fault{Service: "s3", Action: "DeleteObject", ID: "stays", Mentions: "handover.json", Status: 403, Code: "AccessDenied"})
 	if _, err := f.takeOver(); err == nil || f.half() != "retiring" || f.has("Formed") != "" {
@@ -226,6 +230,7 @@ func TestTakeOverGoesByTheStackItBeganWith(t *testing.T) {
 // A stack that was being exported stays out of reach until an export finishes, or
 // what CloudFormation has of it is taken back (S-316).
 func TestExportHalfWay(t *testing.T) {
+	t.Parallel()
 	const remedy = "finish it: cdkd-action export Formed --cfn-stack-name Legacy; or take back what CloudFormation has of it: " +
 		"cdkd-action import Formed --migrate-from-cloudformation --cfn-stack-name Legacy"
 	for _, c := range []struct {
@@ -272,6 +277,7 @@ func TestExportHalfWay(t *testing.T) {
 // An export that CloudFormation refuses before it takes anything leaves the stack
 // as it was (S-316).
 func TestExportRefusedThereLeavesNothingHalfWay(t *testing.T) {
+	t.Parallel()
 	f := form(t, formed)
 	f.stopped("CreateChangeSet", 1)
 	if _, err := f.export(); err == nil || f.half() != "" {
@@ -283,6 +289,7 @@ func TestExportRefusedThereLeavesNothingHalfWay(t *testing.T) {
 // An export that ended before it said so is finished by another run, with the
 // record gone (S-316).
 func TestExportFinishesWithoutARecord(t *testing.T) {
+	t.Parallel()
 	f := form(t, formed)
 	f.aws.AddFault(sandbox.Fault{Service: "s3", Action: "DeleteObject", ID: "stays", Mentions: "handover.json", Status: 403, Code: "AccessDenied"})
 	if _, err := f.export(); err == nil || f.half() != "forgetting" {
@@ -303,6 +310,7 @@ func TestExportFinishesWithoutARecord(t *testing.T) {
 
 // Who lists what is recorded is told of a stack that is half way (S-20).
 func TestStateListTellsOfAHandover(t *testing.T) {
+	t.Parallel()
 	f := formedThere(t)
 	f.stopped("UpdateStack", 1)
 	if _, err := f.takeOver(); err == nil {
@@ -324,6 +332,7 @@ func TestStateListTellsOfAHandover(t *testing.T) {
 // A handover that cannot be understood is not written over, nor taken for none
 // (S-15).
 func TestHandoverOfANewerRelease(t *testing.T) {
+	t.Parallel()
 	f := form(t, formed)
 	f.aws.S3.PutObject(bucket, "cdkd/Formed/us-east-1/handover.json", []byte(`{"handoverVersion": 2}`))
 	var version *state.VersionError

@@ -119,6 +119,7 @@ func includeAll(o *engine.ExportOptions) { o.IncludeNonImportable = true }
 // Nested stacks go first, and are taken in by the one that they are nested in.
 // The records go when CloudFormation has everything (S-316, S-270).
 func TestExportWithNested(t *testing.T) {
+	t.Parallel()
 	f := form(t, formed)
 	x, err := f.export(func(o *engine.ExportOptions) { o.DryRun = true })
 	if err != nil || x.Done || len(f.recorded()) == 0 || f.has("Formed") != "" {
@@ -145,6 +146,7 @@ func TestExportWithNested(t *testing.T) {
 // Nested stacks are called as somebody wants, and a run that goes on knows how
 // (S-316).
 func TestExportNamesNestedStacks(t *testing.T) {
+	t.Parallel()
 	f := form(t, formed)
 	called := func(path, name string) func(*engine.ExportOptions) {
 		return func(o *engine.ExportOptions) { o.ChildNames = map[string]string{path: name} }
@@ -170,6 +172,7 @@ func TestExportNamesNestedStacks(t *testing.T) {
 // Where the template of a nested stack cannot be put, nothing has begun that would have to
 // be finished: CloudFormation has nothing, and the stack can be deployed (S-316).
 func TestExportWithoutTheBucketOfTemplates(t *testing.T) {
+	t.Parallel()
 	f := form(t, formed)
 	before := f.recorded()
 	f.aws.AddFault(sandbox.Fault{ID: "denied", Service: "s3", Action: "PutObject", Mentions: "x/inner.json", Status: 403, Code: "AccessDenied", Message: "no"})
@@ -188,6 +191,7 @@ func TestExportWithoutTheBucketOfTemplates(t *testing.T) {
 // Whatever call of CloudFormation's fails, before or after its effect, the
 // records stay until it has everything, and a second run finishes (S-316).
 func TestExportGoesOn(t *testing.T) {
+	t.Parallel()
 	for _, action := range []string{"CreateChangeSet", "DescribeChangeSet", "ExecuteChangeSet", "UpdateStack", "ListStackResources"} {
 		for _, after := range []bool{false, true} {
 			for nth := 1; nth <= 2; nth++ { // of the nested stack, of the stack
@@ -217,6 +221,7 @@ func TestExportGoesOn(t *testing.T) {
 // What CloudFormation cannot import is named and nothing is done, or it is made
 // anew; what refers to it is imported with the value (S-316).
 func TestExportOfWhatCannotBeImported(t *testing.T) {
+	t.Parallel()
 	const unimportable = `{"Resources": {
 		"Queue": {"Type": "AWS::SQS::Queue", "DependsOn": "Policy", "Properties": {"QueueName": "q", "Tags": [{"Key": "policy", "Value": {"Ref": "Policy"}}]}},
 		"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}]}}},
@@ -243,6 +248,7 @@ func TestExportOfWhatCannotBeImported(t *testing.T) {
 // A mask is never written into a template: the value of a NoEcho parameter is
 // asked for (S-160, S-316).
 func TestExportAsksForSecrets(t *testing.T) {
+	t.Parallel()
 	f := &handover{t: t, dir: t.TempDir()}
 	f.e, f.aws = newEngine(t)
 	f.write("manifest.json", `{"version": "48.0.0", "artifacts": {"Formed": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "formed.json"}}}}`)
@@ -268,6 +274,7 @@ func TestExportAsksForSecrets(t *testing.T) {
 // A CloudFormation stack of the name that has something else is not touched, and
 // nor is one exported whose imports nobody exports there (S-316).
 func TestExportRefusals(t *testing.T) {
+	t.Parallel()
 	f := form(t, formed)
 	if _, err := f.export(); err != nil {
 		t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 // run that would have to know it says so, and a nested stack that is given it
 // masks it whatever its parameter declares (S-160, T-218, T-219, T-624, T-708).
 func TestNoEchoOutputOfANestedStack(t *testing.T) {
+	t.Parallel()
 	for _, value := range []string{"first-secret-value", "ab"} { // a short one, too
 		t.Run(value, func(t *testing.T) {
 			e, cloud := newEngine(t)

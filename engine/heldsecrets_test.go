@@ -14,6 +14,7 @@ import (
 
 // The key whose secret is held is not deleted, wherever its replacement ends (S-160).
 func TestReplacedKeyWhoseSecretIsHeld(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -69,6 +70,7 @@ func TestReplacedKeyWhoseSecretIsHeld(t *testing.T) {
 }
 
 func TestNewSecretOfAHandlerThatNobodyGot(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, strings.Replace(only("Thing"), `"Thing":`,
 		`"Holder": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Thing", "Word"]}}}, "Thing":`, 1))
 	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
@@ -105,6 +107,7 @@ func TestNewSecretOfAHandlerThatNobodyGot(t *testing.T) {
 }
 
 func TestParameterAroundANestedSecret(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json", "Parameters": {"Host": "host-1", "Other": "other-1"}}},
 		"Holder": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Inner", "Outputs.O"]}}}}}`)

@@ -19,6 +19,7 @@ import (
 
 // Resources that are recorded under one physical id (S-49) come and go each by itself.
 func TestResourcesOfOneID(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -95,6 +96,7 @@ func TestResourcesOfOneID(t *testing.T) {
 }
 
 func TestRulesWhoseSourcesAreMasks(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -121,6 +123,7 @@ func TestRulesWhoseSourcesAreMasks(t *testing.T) {
 
 // A policy under a new logical id, and for one of two queues only.
 func TestPolicyIsTakenOffWhatItsHeirDoesNotName(t *testing.T) {
+	t.Parallel()
 	for _, stays := range []string{"One", "Two"} {
 		const both = `{"Ref": "One"}, {"Ref": "Two"}`
 		s := startSlow(t, `{"Resources": {"One": {"Type": "AWS::SQS::Queue"}, "Two": {"Type": "AWS::SQS::Queue"},

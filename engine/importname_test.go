@@ -14,6 +14,7 @@ import (
 // An id of something that has another name than the template declares is refused
 // with nothing recorded; that of what is declared is taken (S-315).
 func TestImportOfAnotherThanDeclared(t *testing.T) {
+	t.Parallel()
 	const one = `{"Resources": {
 		"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "%[1]s"}},
 		"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "%[1]s"}},
@@ -57,6 +58,7 @@ func TestImportOfAnotherThanDeclared(t *testing.T) {
 
 // A mapping says one thing of each resource, however it is written down (S-315).
 func TestParseMapping(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name, text string
 		want       map[string]string

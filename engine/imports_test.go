@@ -30,6 +30,7 @@ func deployOne(t *testing.T, e *engine.Engine, dir, stack string) *result.Stack 
 // that run has asked for already, waits for the end of that run and goes by what is
 // exported then (S-142, S-153).
 func TestImportOfWhatIsWithdrawn(t *testing.T) {
+	t.Parallel()
 	const (
 		queue    = `"Old": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "old"}}, "Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "q"}}`
 		export   = `}, "Outputs": {"Q": {"Value": "VALUE", "Export": {"Name": "q"}}`
@@ -136,6 +137,7 @@ func TestImportOfWhatIsWithdrawn(t *testing.T) {
 // Two deploys that each take away what the other begins to import do not wait for
 // each other: both see it, and are refused (S-153).
 func TestImportsThatCross(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	queue := func(name string) string {

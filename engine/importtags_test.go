@@ -35,6 +35,7 @@ func taggedApp() map[string]string {
 // Resources are found by their tags, whatever their ids look like, and recorded under
 // the ids that a deploy records (S-315).
 func TestImportByTag(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}

@@ -351,6 +351,7 @@ func (m *meantime) there(stack string) string {
 // Nothing is then made twice, taken or deleted that nothing proves to be the
 // stack's (P-11, P-13, P-29, P-35).
 func TestAnotherEngineInBetween(t *testing.T) {
+	t.Parallel()
 	var all sync.WaitGroup
 	defer all.Wait()
 	atOnce := make(chan struct{}, 4)

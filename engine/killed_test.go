@@ -42,6 +42,7 @@ func requestsToKill() (first, step int) {
 // stack, or its records do; no resource is touched; and another run finishes, or
 // says that all is done (S-315, S-332).
 func TestTakeOverKilledAtAnyRequest(t *testing.T) {
+	t.Parallel()
 	first, step := requestsToKill()
 	kills := 0
 	for _, after := range []bool{false, true} {
@@ -75,6 +76,7 @@ func TestTakeOverKilledAtAnyRequest(t *testing.T) {
 // Wherever an export dies, another run finishes it, with no resource touched; and
 // nothing is deployed by mistake in between (S-316, S-332).
 func TestExportKilledAtAnyRequest(t *testing.T) {
+	t.Parallel()
 	first, step := requestsToKill()
 	kills := 0
 	for _, after := range []bool{false, true} {

@@ -13,6 +13,7 @@ import (
 
 // A layer that changes gets another version under its name, and the old one goes.
 func TestLayerIsReplacedUnderItsName(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("needs moto_server")
 	}

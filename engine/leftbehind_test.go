@@ -16,6 +16,7 @@ import (
 
 // What is otherwise in AWS than the app makes one think is said.
 func TestWhatStaysIsSaid(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -51,6 +52,7 @@ func TestWhatStaysIsSaid(t *testing.T) {
 
 // P-34.
 func TestCreateIsNotSentAgainWhileNobodyCanLook(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Key": {"Type": "AWS::KMS::Key"}}}`)
 	s.AddFault(sandbox.Fault{Action: "CreateKey", After: true, Status: 500, Code: "KMSInternalException", Count: 1})
 	s.AddFault(sandbox.Fault{Action: "ListKeys", Status: 403, Code: "AccessDeniedException", Count: 1})
@@ -59,6 +61,7 @@ func TestCreateIsNotSentAgainWhileNobodyCanLook(t *testing.T) {
 }
 
 func TestNoVersionOfAnAnswerStays(t *testing.T) {
+	t.Parallel()
 	s, _ := halfway(t)
 	c := s3.NewFromConfig(s.Config())
 	answered(c.PutBucketVersioning(t.Context(), &s3.PutBucketVersioningInput{Bucket: new(bucket), VersioningConfiguration: &types.VersioningConfiguration{Status: "Enabled"}}))
@@ -71,6 +74,7 @@ func TestNoVersionOfAnAnswerStays(t *testing.T) {
 }
 
 func TestOrphanThatWasOvertakenRemovesNothing(t *testing.T) {
+	t.Parallel()
 	s := startCopied(t)
 	_, err := s.run().e.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}, Consent: func([]engine.Orphaned) bool {
 		s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true}), result.Failed)

@@ -22,6 +22,7 @@ func (s *slow) member(key, name string) string {
 // create to come is not answered with it. What is open stays proved (S-244, P-2,
 // P-11).
 func TestLetGoRenewsTheLedger(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {
 		"Kept": {"Type": "AWS::Athena::WorkGroup", "DeletionPolicy": "Retain", "Properties": {"Name": "kept"}},
 		"Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/slow", "Value": "one"}}}}`)

@@ -20,6 +20,7 @@ import (
 
 // All stacks of a run share the limit on look-ups of names (S-203).
 func TestLookUpsShareTheirLimit(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	aws.SetLatency("sns", "GetTopicAttributes", 30*time.Millisecond)
 	dir := t.TempDir()
@@ -56,6 +57,7 @@ func TestLookUpsShareTheirLimit(t *testing.T) {
 
 // A create does not wait for the answer about another type's names (S-203).
 func TestLookUpHoldsBackItsOwnType(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `"T": {"Type": "AWS::SNS::Topic"}, "Q": {"Type": "AWS::SQS::Queue"}`})
@@ -78,6 +80,7 @@ func TestLookUpHoldsBackItsOwnType(t *testing.T) {
 // of the look-up is one warning, also where the service answers it with 400
 // (S-201, S-203).
 func TestLookUpsInBatches(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		deny bool
 		held bool
@@ -133,6 +136,7 @@ func TestLookUpsInBatches(t *testing.T) {
 // Names are looked up once the answer to a question is there, so that none is
 // out of date when its create comes (S-207).
 func TestLookUpsComeAfterTheAnswer(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `"T": {"Type": "AWS::SNS::Topic", "Properties": {}}`})
@@ -160,6 +164,7 @@ func TestLookUpsComeAfterTheAnswer(t *testing.T) {
 // A rule whose bus is still to be made is looked up on that bus once it is
 // there, and on no other (S-205).
 func TestRuleIsLookedUpOnItsBus(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	aws.AddFault(sandbox.Fault{ID: "on its bus", Action: "DescribeRule", Mentions: `"EventBusName":"shop-bus"`, Delay: time.Nanosecond})
@@ -201,6 +206,7 @@ func deployAll(dir string) engine.DeployOptions {
 // whichever of the stacks meets it, with the permission that is missing (S-202,
 // S-213, S-400).
 func TestDenialsAreSaidOnceARun(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	topics := `"A": {"Type": "AWS::SNS::Topic", "Properties": {}}, "B": {"Type": "AWS::SNS::Topic", "Properties": {}}`

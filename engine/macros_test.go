@@ -65,6 +65,7 @@ func (f *formation) Do(r *http.Request) (*http.Response, error) {
 // A stack whose template has macros is deployed as CloudFormation expands it, and
 // compared in the same way (T-80, T-81, T-86, T-87).
 func TestMacros(t *testing.T) {
+	t.Parallel()
 	aws, err := startSandbox(t, sandbox.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -43,6 +43,7 @@ func (v *van) foreseen(only ...string) (refused []string) {
 // whether the app has that stack, does not deploy it, or has it no more; diff says
 // so before, and what the refusal advises moves the resource.
 func TestNameOfAStackThatIsNotDeployed(t *testing.T) {
+	t.Parallel()
 	const queue = `"%s": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q"}}`
 	mine, yours := fmt.Sprintf(queue, "Mine"), fmt.Sprintf(queue, "Yours")
 	const kept = `, and its template keeps it`

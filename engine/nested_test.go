@@ -16,6 +16,7 @@ import (
 // changed. When its row goes, it is taken down, and who holds its lock fails the
 // row at once (S-42, S-44, S-166, S-170, S-260).
 func TestNestedStack(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	const (

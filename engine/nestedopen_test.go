@@ -10,6 +10,7 @@ import (
 // What a nested stack let go is gone on with although the one above it was killed
 // before it wrote down that something is open, and nothing else changes (P-23).
 func TestNestedStackAfterAKill(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
 	const one = `"Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}}`

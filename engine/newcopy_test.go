@@ -33,6 +33,7 @@ func startCopied(t *testing.T) *slow {
 }
 
 func TestNewCopyGoesAfterWhatWasMadeInIt(t *testing.T) {
+	t.Parallel()
 	for _, recreate := range [][]string{nil, {"Place"}} {
 		s := startCopied(t)
 		st := s.run().deployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: recreate}})
@@ -46,8 +47,9 @@ func TestNewCopyGoesAfterWhatWasMadeInIt(t *testing.T) {
 
 // P-35.
 func TestNewCopyOfAKilledRollbackIsNotForgotten(t *testing.T) {
+	t.Parallel()
 	s := startCopied(t)
-	s.AddFault(sandbox.Fault{Action: "DeleteParameter", Delay: 300 * time.Millisecond}) // for the record to be saved
+	s.AddFault(sandbox.Fault{Action: "DeleteParameter", Delay: 2 * time.Second}) // for the record to be saved
 	revive := s.kill(1, true, func(r *http.Request) bool { return strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DeleteParameter") })
 	s.run().deployWith(engine.DeployOptions{})
 	revive()
@@ -61,6 +63,7 @@ func TestNewCopyOfAKilledRollbackIsNotForgotten(t *testing.T) {
 }
 
 func TestOldCopyIsKeptByAPolicyThatCameLater(t *testing.T) {
+	t.Parallel()
 	s := startCopied(t)
 	s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
 	s.RemoveFault("bad")
@@ -73,6 +76,7 @@ func TestOldCopyIsKeptByAPolicyThatCameLater(t *testing.T) {
 
 // P-24.
 func TestDestroyDeletesAnOldCopyBeforeWhatItIsIn(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Outer": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}},
 		"Place": {"Type": "AWS::SNS::Topic", "DependsOn": "Outer", "Properties": {"TopicName": "old"}}}}`)
 	s.want(s.run().deploy(), result.Success)
@@ -89,6 +93,7 @@ func TestDestroyDeletesAnOldCopyBeforeWhatItIsIn(t *testing.T) {
 }
 
 func TestRollbackFinishesTheDeleteOfANewCopy(t *testing.T) {
+	t.Parallel()
 	s := startCopied(t)
 	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 400, Code: "InvalidParameter", Count: 1})
 	s.want(s.run().deployWith(engine.DeployOptions{}), result.Failed)
@@ -102,6 +107,7 @@ func TestRollbackFinishesTheDeleteOfANewCopy(t *testing.T) {
 // A replacement back to the first name is answered with the first copy, which no rollback
 // may take for a new one.
 func TestRollbackKeepsTheFirstCopy(t *testing.T) {
+	t.Parallel()
 	s := startCopied(t)
 	s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
 	s.edit(`"new"`, `"old"`)
@@ -118,6 +124,7 @@ func TestRollbackKeepsTheFirstCopy(t *testing.T) {
 
 // A new copy that a rollback left goes before it is made again. An old one may be in service (P-5, P-24).
 func TestReplacementWantsTheNameOfACopyThatWasLeft(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct{ typ, delete string }{
 		"Cloud Control": {`"AWS::Athena::WorkGroup", "Properties": {"Name": "old"}`, "DeleteResource"},
 		"direct calls": {`"AWS::IAM::Role", "Properties": {"RoleName": "old", "AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [
@@ -177,6 +184,7 @@ func TestReplacementWantsTheNameOfACopyThatWasLeft(t *testing.T) {
 
 // What comes back by its create loses its old settings, and is the stack's own (P-13).
 func TestCopyThatComesBackByItsCreate(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"R": {"Type": "AWS::Logs::LogGroup", "UpdateReplacePolicy": "Delete", "Properties": {"LogGroupName": "old", "RetentionInDays": 1}},
 		"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "R"}}}}}`)
 	s.want(s.run().deploy(), result.Success)
@@ -196,6 +204,7 @@ func TestCopyThatComesBackByItsCreate(t *testing.T) {
 
 // A deploy that recreates is finished by the same command, wherever it was killed (T-837, T-838).
 func TestRecreateIsFinishedByTheSameCommand(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		how    engine.Replacements
 		killed string

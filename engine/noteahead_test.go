@@ -114,6 +114,7 @@ func (f *forsaken) timeouts() string {
 // it back leaves a record that says otherwise. The next deploy looks, whatever it
 // is that it deploys (P-10, P-21, P-22, P-35).
 func TestDiesBetweenTheEffectAndTheSave(t *testing.T) {
+	t.Parallel()
 	killed := sandbox.Fault{Status: 400, Code: "Gone", Message: "killed"}
 	unsaved := sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: "state.json", Status: 403, Code: "AccessDenied"}
 	fails := func(f *forsaken) { _, _ = f.try(true, false, queueA2, queueB, breaks) }
@@ -180,6 +181,7 @@ func TestDiesBetweenTheEffectAndTheSave(t *testing.T) {
 
 // What a killed create made is kept by a destroy if the app says so (S-40, S-306).
 func TestStrayThatIsToBeRetained(t *testing.T) {
+	t.Parallel()
 	_, aws := newEngine(t)
 	f := &forsaken{t: t, aws: aws, dir: t.TempDir()}
 	f.dies("CreateQueue", 1, sandbox.Fault{Status: 400, Code: "Gone"}, func() {

@@ -15,6 +15,7 @@ import (
 // What CloudFormation does around a resource beside changing it is not done, and a
 // plan in which it would be says so; one in which it would not be does not.
 func TestPoliciesThatAreNotFollowed(t *testing.T) {
+	t.Parallel()
 	e, _ := newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	dir := t.TempDir()
 	warnings := func(of func() (*result.Run, error)) []string {
@@ -65,6 +66,7 @@ func TestPoliciesThatAreNotFollowed(t *testing.T) {
 // A rule whose assertion does not hold refuses the plan and the deploy with what
 // the assertion says, before anything is touched.
 func TestRulesRefuseThePlanAndTheDeploy(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `"Q": {"Type": "AWS::SQS::Queue"}},

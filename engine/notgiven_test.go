@@ -19,6 +19,7 @@ import (
 // what does not change is left alone, and a first deploy takes the Default
 // (S-160).
 func TestNoEchoParameterNotGiven(t *testing.T) {
+	t.Parallel()
 	const (
 		before   = `"S": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/s", "Value": {"Ref": "Pw"}}}`
 		after    = `"S": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/s", "Value": {"Ref": "Pw"}, "Description": "new"}}`

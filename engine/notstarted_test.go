@@ -17,6 +17,7 @@ import (
 // A stack that an interrupted run did not come to is cancelled and has not failed, and
 // nothing of it was touched (T-1204).
 func TestInterruptedBeforeAStack(t *testing.T) {
+	t.Parallel()
 	cloud, err := startSandbox(t, sandbox.Options{})
 	if err != nil {
 		t.Fatal(err)

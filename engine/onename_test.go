@@ -19,6 +19,7 @@ import (
 // and a lock of its own, is made in its region while the state is in one bucket, and is
 // told apart by what the app calls it (T-62, T-71, T-1202, T-1203).
 func TestStacksOfOneNameInTwoRegions(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	dir := t.TempDir()
 	for name, text := range map[string]string{

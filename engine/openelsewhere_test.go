@@ -12,6 +12,7 @@ import (
 // A nested stack that somebody else holds is not settled, nor is the row that
 // waits for it, and nothing waits for that lock (P-23).
 func TestHeldNestedStackStaysOpen(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
 	s.write("inner.template.json", only("Table"))
@@ -45,6 +46,7 @@ func TestHeldNestedStackStaysOpen(t *testing.T) {
 // lock away bounds what the run can have made, changes nothing else, and is told
 // what is open (P-27).
 func TestOpenCreateInLedgerAndRegistry(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
 	const ledger, marker = slowKey + "create-tokens.json", "_cdkd-registry/us-east-1/Slow.json"

@@ -73,6 +73,7 @@ const (
 // its work on record and in the journal before any of it is undone, and again
 // after that (S-78, S-79, S-108, S-128, S-410, S-437, T-200, T-860).
 func TestOrderOfWrites(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	run := func(what string, want result.Outcome, do func() (*result.Run, error)) trace {
@@ -134,6 +135,7 @@ func TestOrderOfWrites(t *testing.T) {
 // name is. Another prefix's: the resource stays, which is said, and so does the
 // journal (S-114, S-268).
 func TestRollbackAsksWhoseTheNameIs(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/p", "Value": "x"}}`})
@@ -169,6 +171,7 @@ func TestRollbackAsksWhoseTheNameIs(t *testing.T) {
 // The region is in lower case in every key, whatever the environment or the app
 // says (S-6).
 func TestRegionInLowerCase(t *testing.T) {
+	t.Parallel()
 	for _, app := range []bool{true, false} {
 		e, cloud := newEngine(t)
 		dir := t.TempDir()
@@ -203,6 +206,7 @@ func TestRegionInLowerCase(t *testing.T) {
 // A rollback puts back what a recorded expression stands for, and the record
 // keeps the expression (S-136).
 func TestRollbackResolvesAgain(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	if _, err := secretsmanager.NewFromConfig(cloud.Config()).CreateSecret(t.Context(), &secretsmanager.CreateSecretInput{Name: aws.String("db"), SecretString: aws.String("hunter2")}); err != nil {
 		t.Fatal(err)
@@ -236,6 +240,7 @@ func TestRollbackResolvesAgain(t *testing.T) {
 // What a stack read before stays among its imports while a deploy is under way
 // and when it fails, and goes only with one that succeeds (S-77).
 func TestImportsAreUnitedUntilTheEnd(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	producer := made + `}, "Outputs": {"A": {"Value": "a", "Export": {"Name": "a"}}, "B": {"Value": "b", "Export": {"Name": "b"}}`
@@ -276,6 +281,7 @@ func TestImportsAreUnitedUntilTheEnd(t *testing.T) {
 // A row depends on what its resource refers to itself, by Ref, Fn::GetAtt, Fn::Sub
 // or DependsOn, and on no parameter; an import records the same (S-45, T-802).
 func TestRecordedDependencies(t *testing.T) {
+	t.Parallel()
 	topic := func(id, more string) string {
 		return `"` + id + `": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "` + id + `"` + more + `}`
 	}
@@ -324,6 +330,7 @@ func TestRecordedDependencies(t *testing.T) {
 
 // What is left of a stack keeps the stacks that it uses, in that destroy and in later ones (S-142).
 func TestUndestroyedStackKeepsWhatItImports(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{

@@ -40,6 +40,7 @@ func (s *slow) wantPolicy(action string) {
 // the same resource is put back when the deploy fails, or at the latest by the
 // next one of the old app (C-9, P-21).
 func TestOverwrittenIsPutBack(t *testing.T) {
+	t.Parallel()
 	rename := func(s *slow) {
 		s.edit(`"Policy"`, `"Renamed"`)
 		s.edit("SendMessage", "ReceiveMessage")
@@ -103,6 +104,7 @@ func TestOverwrittenIsPutBack(t *testing.T) {
 
 // The new app goes on from a deploy that failed and was not rolled back.
 func TestOverwrittenGoesOn(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, renamedTemplate)
 	s.want(s.run().deployWith(engine.DeployOptions{}), result.Success)
 	s.edit(`"Policy"`, `"Renamed"`)

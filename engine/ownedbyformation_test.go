@@ -18,6 +18,7 @@ import (
 // create that is refused for a name says which stack has it (S-200, S-208, S-263).
 // Nothing is asked for that where nothing is refused.
 func TestCreateOfWhatCloudFormationHas(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -116,6 +117,7 @@ func TestCreateOfWhatCloudFormationHas(t *testing.T) {
 // declared names that could be had not at all: a policy's name in its role is
 // nobody else's (S-263).
 func TestFirstDeployAsksCloudFormationOnce(t *testing.T) {
+	t.Parallel()
 	for template, want := range map[string]int{
 		`{"Resources": {"Word": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/free/word", "Type": "String", "Value": "x"}}}}`: 1,
 		`{"Resources": {"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": []}}},

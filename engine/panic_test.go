@@ -66,6 +66,7 @@ func expired(t *turn, _ *sandbox.Sandbox) *http.Response {
 // had been (S-191, S-440, P-35). So it does where AWS refuses the request: that
 // to follow what Cloud Control does does not end it.
 func TestFaultAtEachRequest(t *testing.T) {
+	t.Parallel()
 	apps := writeVersions(t)
 	for _, story := range []struct {
 		name, before, app string

@@ -43,6 +43,7 @@ func outcomes(t *testing.T, cloud *sandbox.Sandbox, opt engine.DeployOptions, wa
 
 // A mask cannot be compared, and the version of what it stands for can (T-214, S-160).
 func TestNoEchoParameterOfTheStore(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	opt := deployAll(t.TempDir())
 	writeApp(t, opt.Assembly, map[string]string{"Shop": `"S": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/s", "Value": {"Ref": "Pw"}}}},
@@ -66,6 +67,7 @@ func TestNoEchoParameterOfTheStore(t *testing.T) {
 
 // What nobody saw is not allowed by the approval of something else (G-8.10).
 func TestBroadeningAfterApproval(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	opt := deployAll(t.TempDir())
 	writeApp(t, opt.Assembly, map[string]string{"Shop": `"R": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument":
@@ -88,6 +90,7 @@ func TestBroadeningAfterApproval(t *testing.T) {
 
 // What one stack read of the store does not hide what a later one wrote there (T-292).
 func TestParameterWrittenBetweenTwoReads(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	opt := deployAll(t.TempDir())
 	opt.StackConcurrency = 1
@@ -105,6 +108,7 @@ func TestParameterWrittenBetweenTwoReads(t *testing.T) {
 
 // What a plan could not tell of a permission does not hold up the deploy that it was approved for.
 func TestApprovedWithAParameterToCome(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	opt := deployAll(t.TempDir())
 	opt.StackConcurrency, opt.Approve = 1, func(*result.Run) error { return nil }
@@ -118,6 +122,7 @@ func TestApprovedWithAParameterToCome(t *testing.T) {
 
 // What the plan to be approved read of the store is not what the deploy goes by (T-292).
 func TestParameterWrittenAfterApproval(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	opt := deployAll(t.TempDir())
 	writeApp(t, opt.Assembly, map[string]string{"Shop": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/copy", "Value": "{{resolve:ssm:/source}}"}}`})

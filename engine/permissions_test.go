@@ -58,6 +58,7 @@ func allows(t *testing.T, aws *sandbox.Sandbox, policy map[string][]string, purp
 // What a deploy, a look for drift and a destroy of the shop ask for is in their policies; the roles
 // that are passed are the template's (S-202, S-261).
 func TestPoliciesAllowWhatIsDone(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, examples.Shop); err != nil {
@@ -130,6 +131,7 @@ func TestPoliciesAllowWhatIsDone(t *testing.T) {
 // A first deploy asks whether CloudFormation has the stack, where names are declared
 // (S-200, S-263).
 func TestPolicyOfAFirstDeploy(t *testing.T) {
+	t.Parallel()
 	for properties, want := range map[string][]string{
 		`{}`:                      nil,
 		`{"QueueName": "orders"}`: {"arn:aws:cloudformation:us-east-1:123456789012:stack/Formed/*"},
@@ -148,6 +150,7 @@ func TestPolicyOfAFirstDeploy(t *testing.T) {
 // What an export and the way back ask for is in their policies, and nothing that
 // makes or deletes a resource is (S-315, S-316).
 func TestPoliciesOfAHandoverAllowWhatIsDone(t *testing.T) {
+	t.Parallel()
 	f := form(t, formed)
 	for purpose, work := range map[permission.Purpose]func() error{
 		permission.Export: func() error { _, err := f.export(); return err },
@@ -186,6 +189,7 @@ func TestPoliciesOfAHandoverAllowWhatIsDone(t *testing.T) {
 // What the caller lacks is named with the resource; that IAM may not be asked is
 // no answer.
 func TestPermissionsAreChecked(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, examples.Shop); err != nil {

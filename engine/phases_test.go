@@ -39,6 +39,7 @@ func recordOf(t *testing.T, cloud *sandbox.Sandbox, key string) *state.Record {
 // then what is gone from the template. When something fails, nothing is deleted
 // but what this run made (T-338, T-339, T-850).
 func TestPhases(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	deploy := func(resources string, want result.Outcome) trace {
@@ -74,6 +75,7 @@ func TestPhases(t *testing.T) {
 
 // What is made is on record at once, on a first deploy too (T-342, T-343).
 func TestFirstDeployRecordsAtOnce(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": made + "," + later})
@@ -98,6 +100,7 @@ func TestFirstDeployRecordsAtOnce(t *testing.T) {
 // An operation that takes longer than it may is called off, and fails (T-340,
 // T-341).
 func TestResourceDeadline(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `"Later": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "later"}}`})
@@ -118,6 +121,7 @@ func TestResourceDeadline(t *testing.T) {
 // starting; the others go on, and every stack is in the result (T-153, T-154,
 // T-155, T-1204).
 func TestStackThatOthersWaitFor(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	parameter := func(name string) string {
@@ -159,6 +163,7 @@ func TestStackThatOthersWaitFor(t *testing.T) {
 // A dry run writes nothing anywhere: no lock, no record, no asset, no asset
 // storage (T-157, T-158, T-1207).
 func TestDryRunWritesNothing(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": made})
@@ -191,6 +196,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 // is replaced; of a policy that changes too only the record is told (T-419, T-420,
 // T-813).
 func TestFollowedChangeThatIsNone(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	deploy := func(queue, policy string) *result.Stack {
@@ -234,6 +240,7 @@ func TestFollowedChangeThatIsNone(t *testing.T) {
 // cannot be told before what changes in it. The plan says so, an approval asks for
 // it, and the deploy does it.
 func TestNestedStackThatCannotBeToldBefore(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "inner.template.json"), []byte(`{"Parameters": {"Of": {"Type": "String"}},
@@ -268,6 +275,7 @@ func TestNestedStackThatCannotBeToldBefore(t *testing.T) {
 // the failure's class, like creates and updates. What was spent on that in vain is
 // a warning of the run (T-353, T-922, T-924, T-935, T-936).
 func TestWhatIsTriedAgain(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	deploy := func(resources string, want result.Outcome) *result.Stack {
@@ -317,6 +325,7 @@ func TestWhatIsTriedAgain(t *testing.T) {
 // secret that was rotated is no change, and a diff costs no call to a service
 // (T-296, T-297, T-400).
 func TestDiffAsksNoResource(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	secrets := secretsmanager.NewFromConfig(cloud.Config())
@@ -349,6 +358,7 @@ func TestDiffAsksNoResource(t *testing.T) {
 // A deploy switches no protection off: what AWS refuses to delete for it stays on
 // record, and is named with AWS's own error (T-851).
 func TestProtectedResourceStays(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	const protected = `"T": {"Type": "AWS::DynamoDB::Table", "Properties": {"TableName": "kept", "DeletionProtectionEnabled": true, "BillingMode": "PAY_PER_REQUEST",
@@ -383,6 +393,7 @@ func TestProtectedResourceStays(t *testing.T) {
 // called and called again, and what came of it is recorded, before what reads it
 // begins (T-800).
 func TestOneOperation(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "orders"}},

@@ -14,6 +14,7 @@ import (
 // the end is saved with the record: nobody locks the stack once more for it
 // (S-48, S-78).
 func TestBaselineIsReadBesideTheDeploy(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `
@@ -54,6 +55,7 @@ func TestBaselineIsReadBesideTheDeploy(t *testing.T) {
 // A reading that takes long is waited for neither by the record nor by the lock,
 // and is not lost.
 func TestNothingWaitsForABaseline(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 5}}`})
@@ -79,6 +81,7 @@ func TestNothingWaitsForABaseline(t *testing.T) {
 // A resource is read when what others do to it is done: a policy of its own
 // resource shows in the role.
 func TestBaselineIsReadAfterWhatChangesIt(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `

@@ -17,6 +17,7 @@ import (
 // that failed: it is deleted and made again, unless its policy keeps it (P-19,
 // T-840).
 func TestFailedWhileNobodyWaited(t *testing.T) {
+	t.Parallel()
 	for policy, again := range map[string]bool{"": true, "Retain": false} {
 		t.Run("policy "+policy, func(t *testing.T) {
 			stream := `"Stream": {"Type": "AWS::KinesisFirehose::DeliveryStream", "DeletionPolicy": "` + policy + `", "Properties": {"S3DestinationConfiguration": {
@@ -73,6 +74,7 @@ func TestFailedWhileNobodyWaited(t *testing.T) {
 // The old copy of a replacement is recorded again when the new one failed while nobody
 // waited, and could not be made anew (P-19, P-26).
 func TestRollbackOfAReplacementThatFailedLater(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Stream": {"Type": "AWS::KinesisFirehose::DeliveryStream", "UpdateReplacePolicy": "Retain", "Properties": {
 		"DeliveryStreamName": "old", "S3DestinationConfiguration": {"BucketARN": "arn:aws:s3:::somewhere", "RoleARN": "arn:aws:iam::123456789012:role/delivery"}}}}}`)
 	s.want(s.run().deploy(), result.Success)

@@ -23,6 +23,7 @@ import (
 // ten seconds for about 65, since a deleted one is seen for a while. Only its own
 // create waits, and a signal ends the wait at once (S-187, S-206).
 func TestHeldNameIsLookedAtAgain(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		gone, signal time.Duration // after the deploy began; 0: never
 		looks        int

@@ -16,6 +16,7 @@ import (
 // and not taken: the failure names what holds the name, and an import of it, which
 // it prints, is all that the next deploy takes (S-208, S-236, S-241).
 func TestUnansweredCreateIsRefusedUntilItIsImported(t *testing.T) {
+	t.Parallel()
 	e, aws := newEngine(t)
 	dir := t.TempDir()
 	writeApp(t, dir, map[string]string{"Shop": `"T": {"Type": "AWS::SNS::Topic", "Properties": {}}`})

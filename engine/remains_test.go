@@ -27,6 +27,7 @@ func left(cloud *sandbox.Sandbox) (keys []string) {
 // A command that ended before one of its last removals clears the rest away when
 // it is run again (S-74, S-130, S-171, P-25).
 func TestLastRemovals(t *testing.T) {
+	t.Parallel()
 	const (
 		template = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "q"}}, "Fails": {"Type": "AWS::SSM::Parameter", "DependsOn": "Q", "Properties": {"Type": "String", "Name": "/fails", "Value": "x"}}`
 		pending  = `{"pendingVersion": 1, "stackName": "Shop", "region": "us-east-1", "runId": "r", "owner": "o", "writtenAt": 1, "ledgerNonce": "gone", "recordLastModified": 5, "leftovers": [],
@@ -91,6 +92,7 @@ func TestLastRemovals(t *testing.T) {
 // The empty record that a first deploy left goes when a later one fails as well
 // and is undone; that of a stack which was deployed whole stays (S-270).
 func TestEmptyRecordOfAFirstDeploy(t *testing.T) {
+	t.Parallel()
 	for name, first := range map[string]bool{"a first deploy failed": true, "one without resources succeeded": false} {
 		t.Run(name, func(t *testing.T) {
 			e, cloud := newEngine(t)

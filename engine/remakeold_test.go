@@ -82,6 +82,7 @@ func (r *slowRun) deployWith(opt engine.DeployOptions) *result.Stack {
 // of its own, which is written down like any other: a run that is killed when it
 // was sent makes no second one (S-230a, T-806, T-832).
 func TestKilledAfterTheWayWasCleared(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, "{"+`"Resources": {`+strings.ReplaceAll(gateway, "STACK", "Slow")+"}}")
 	s.CloudControl.SetDelay(0)
 	s.want(s.run().deploy(), result.Success)
@@ -102,6 +103,7 @@ func TestKilledAfterTheWayWasCleared(t *testing.T) {
 // Wherever a rollback dies that makes an old copy again, another one ends it, or
 // the deploy after it: each resource is there once (P-35, S-132, T-806).
 func TestRollbackThatRemakesKilledAtAnyRequest(t *testing.T) {
+	t.Parallel()
 	first, step := requestsToKill()
 	kills := 0
 	for _, after := range []bool{false, true} {

@@ -16,6 +16,7 @@ import (
 // deploy before another create, by `rollback` and by destroy, and until it is gone
 // the outcome says that it is there (T-1003).
 func TestRemnantThatCannotBeDeleted(t *testing.T) {
+	t.Parallel()
 	const name, nameless = `{"Resources": {"R": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group", "Description": "one"}}}}`,
 		`{"Resources": {"R": {"Type": "AWS::CodeArtifact::PackageGroup", "Properties": {"DomainName": "d", "Pattern": "/npm/*"}}}}`
 	deploy := func(s *slow) *result.Stack { return s.run().deployWith(engine.DeployOptions{}) }
@@ -73,6 +74,7 @@ func TestRemnantThatCannotBeDeleted(t *testing.T) {
 // Beside what it was to replace, too, which is not touched; and as long as it cannot
 // be deleted, what ran into that is not done (T-1003).
 func TestRemnantOfAReplacement(t *testing.T) {
+	t.Parallel()
 	for rule, tt := range map[string]struct {
 		then    func(*slow) *result.Stack
 		refused int // deletes

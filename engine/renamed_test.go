@@ -53,6 +53,7 @@ func (f *handover) there(name string) map[string]string {
 // when the app names it otherwise by the next one: it is deleted, or named where
 // nothing tells that it is the stack's (P-10, P-35).
 func TestDeployKilledBeforeARename(t *testing.T) {
+	t.Parallel()
 	first, step := requestsToKill()
 	if step > 1 {
 		first, step = 12, 2 // where the creates are

@@ -27,6 +27,7 @@ func (c lateWriter) Write(p []byte) (int, error) {
 
 // An answer that begins before the sender has noticed the end of its request is read to its end.
 func TestAnswerOvertakesItsRequest(t *testing.T) {
+	// Not beside others: closing the server closes the idle connections of the default transport.
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		io.Copy(io.Discard, r.Body)
 		fmt.Fprint(w, "<SimulateCustomPolicyResponse><SimulateCustomPolicyResult>")

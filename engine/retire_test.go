@@ -151,6 +151,7 @@ func (n *nesting) breakRoof() {
 // the very same resources. One that succeeds deletes each once, when everything
 // is made (T-338, T-339, T-712, S-168, S-169).
 func TestNestedRemovalWaitsForTheTop(t *testing.T) {
+	t.Parallel()
 	n := newNesting(t)
 	n.before()
 	n.deploy(result.Success)
@@ -192,6 +193,7 @@ func TestNestedRemovalWaitsForTheTop(t *testing.T) {
 // The same holds where nothing is rolled back at once: the rollback that comes
 // later finds what was taken out, and so does the next deploy (S-112, S-169).
 func TestNestedRemovalIsLeftByAFailure(t *testing.T) {
+	t.Parallel()
 	for _, again := range []bool{false, true} {
 		n := newNesting(t)
 		n.before()
@@ -223,6 +225,7 @@ func TestNestedRemovalIsLeftByAFailure(t *testing.T) {
 // A nested stack that is taken out of another goes with what is in it when the
 // top-level stack has succeeded, not before.
 func TestNestedStackGoesLast(t *testing.T) {
+	t.Parallel()
 	n := newNesting(t)
 	n.before()
 	n.deploy(result.Success)
@@ -246,6 +249,7 @@ func TestNestedStackGoesLast(t *testing.T) {
 // and goes with the next deploy, although nothing else is to be done. What does
 // not depend on it is deleted (T-804, T-831, T-850).
 func TestUndeletedInTheEnd(t *testing.T) {
+	t.Parallel()
 	n := newNesting(t)
 	n.before()
 	n.deploy(result.Success)
@@ -279,6 +283,7 @@ func TestUndeletedInTheEnd(t *testing.T) {
 // A removed resource that cannot be deleted does not undo a stack without nested
 // ones either: what was removed beside it is gone already (T-850).
 func TestUndeletedOfTheTop(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	deploy := func(want result.Outcome, resources string) *result.Stack {
@@ -306,6 +311,7 @@ func TestUndeletedOfTheTop(t *testing.T) {
 // Where an output that cannot be told fails the deploy, it does so before anything
 // is deleted.
 func TestNothingGoesBeforeTheOutputsAreTold(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	deploy := func(resources string) *result.Stack {
@@ -333,6 +339,7 @@ func TestNothingGoesBeforeTheOutputsAreTold(t *testing.T) {
 // What goes from several stacks goes in one order: each after what depended on it,
 // through the outputs and the parameters of nested stacks, too (T-350).
 func TestNestedRemovalOrder(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	write := func(file, text string) {
@@ -370,6 +377,7 @@ func TestNestedRemovalOrder(t *testing.T) {
 // top-level stack has changed everything, and the next deploy ends as an undisturbed
 // one (P-23, P-24, P-35).
 func TestNestedRemovalKilledAtAnyRequest(t *testing.T) {
+	t.Parallel()
 	first, step := requestsToKill()
 	kills := 0
 	for _, after := range []bool{false, true} {

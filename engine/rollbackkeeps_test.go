@@ -38,6 +38,7 @@ func (s *slow) rollbackOrphaning(ids ...string) *result.Stack {
 
 // S-132.
 func TestOrphanInANestedStackThatTheRunMade(t *testing.T) {
+	t.Parallel()
 	s := startNesting(t, keptGroup+`, "Value": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}}`)
 	s.failing()
 	for _, wrong := range []string{"Inner/Nope", "Inner/Deep/Nope", "Inner/Deep/Group/More"} {
@@ -53,6 +54,7 @@ func TestOrphanInANestedStackThatTheRunMade(t *testing.T) {
 
 // S-82.
 func TestWhatANewNestedStackRetainsIsTakenBack(t *testing.T) {
+	t.Parallel()
 	s := startNesting(t, `"Kept": {"Type": "AWS::Logs::QueryDefinition", "DeletionPolicy": "Retain", "Properties": {"Name": "q", "QueryString": "fields a"}}`)
 	fault := s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
 	for range 2 { // the second takes it back, and keeps it again
@@ -72,6 +74,7 @@ func TestWhatANewNestedStackRetainsIsTakenBack(t *testing.T) {
 
 // S-129.
 func TestRollbackOfANewNestedStackGoesOn(t *testing.T) {
+	t.Parallel()
 	s := startNesting(t, keptGroup)
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
 	s.AddFault(sandbox.Fault{Action: "DeleteResource", Status: 400, Code: "AccessDeniedException", Count: 1})
@@ -88,6 +91,7 @@ func TestRollbackOfANewNestedStackGoesOn(t *testing.T) {
 
 // A rollback that was killed when only its journal was left to write has nothing to report.
 func TestRollbackOfANestedStackThatIsUndone(t *testing.T) {
+	t.Parallel()
 	s := startNesting(t, keptGroup)
 	s.edit(", "+lastQueue, "")
 	s.want(s.run().deploy(), result.Success)
@@ -102,6 +106,7 @@ func TestRollbackOfANestedStackThatIsUndone(t *testing.T) {
 
 // What the plan of a rollback keeps by a policy is kept, also when a later run set that (S-132).
 func TestRollbackKeepsByThePolicyThatItShowed(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {`+keptGroup+`, "Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Group"}}}`)
 	s.finish()
 	s.failing()
@@ -115,6 +120,7 @@ func TestRollbackKeepsByThePolicyThatItShowed(t *testing.T) {
 
 // P-24, P-35.
 func TestOldCopyIsNamedWhereItIsLeft(t *testing.T) {
+	t.Parallel()
 	s := startCopied(t)
 	s.want(s.run().deploy(), result.Failed)
 	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 400, Code: "InvalidParameter"})
@@ -129,6 +135,7 @@ func TestOldCopyIsNamedWhereItIsLeft(t *testing.T) {
 
 // P-30.
 func TestCancelledWhileSettling(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.cancelled("GetResourceRequestStatus")
 	var said []string
@@ -151,6 +158,7 @@ func TestCancelledWhileSettling(t *testing.T) {
 
 // What a handler would not delete keeps the handler, which is asked again (S-304, T-633).
 func TestRefusedDeleteKeepsItsHandler(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Thing"))
 	refuses := true
 	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
@@ -177,6 +185,7 @@ func TestRefusedDeleteKeepsItsHandler(t *testing.T) {
 
 // What a nested stack's own rollback left is not named when the stack above has deleted it.
 func TestLeftAndDeletedAfterAll(t *testing.T) {
+	t.Parallel()
 	s := startNesting(t, keptGroup+`, "Bad": {"Type": "AWS::SQS::Queue", "DependsOn": "Group"}`)
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
 	s.AddFault(sandbox.Fault{Action: "DeleteResource", Status: 400, Code: "AccessDeniedException", Count: 1})
@@ -187,6 +196,7 @@ func TestLeftAndDeletedAfterAll(t *testing.T) {
 
 // S-138.
 func TestDropFailedInANestedStack(t *testing.T) {
+	t.Parallel()
 	s := startNesting(t, `"Bad": {"Type": "AWS::SQS::Queue"}`)
 	s.failing()
 	s.want(answered(s.run().e.Rollback(t.Context(), engine.RollbackOptions{Stack: "Slow", DropFailed: []string{"Inner/Deep/Bad", "Other/Nope"}})).Stacks[0], result.Failed)
@@ -198,6 +208,7 @@ func TestDropFailedInANestedStack(t *testing.T) {
 
 // An update that failed half way is named by a rollback that is not to revert it (S-135).
 func TestFailedUpdateIsNamedWhereItIsNotPutBack(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}}}}`)
 	s.want(s.run().deploy(), result.Success)
 	s.edit(`1}`, `2, "Tags": [{"Key": "a", "Value": "b"}]}`)
@@ -208,6 +219,7 @@ func TestFailedUpdateIsNamedWhereItIsNotPutBack(t *testing.T) {
 
 // An old copy goes after what leaves the template and has used it, and before what it uses.
 func TestOldCopyGoesInOrderWithWhatLeaves(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Below": {"Type": "AWS::SQS::Queue"},
 		"Place": {"Type": "AWS::SNS::Topic", "DependsOn": "Below", "Properties": {"TopicName": "first"}},
 		"Above": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "Place"}}}}}`)
@@ -227,6 +239,7 @@ func TestOldCopyGoesInOrderWithWhatLeaves(t *testing.T) {
 
 // A topic always has a policy: that of a new one is none of the stack's (P-22).
 func TestTopicPolicyThatAKilledDestroyDeleted(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "Policy": {"Type": "AWS::SNS::TopicPolicy",
 		"Properties": {"Topics": [{"Ref": "Topic"}], "PolicyDocument": {"Statement": []}}}}}`)
 	s.want(s.run().deploy(), result.Success)

@@ -24,6 +24,7 @@ import (
 // policy keeps it. A delete that fails leaves it to the next run. A change of the
 // ServiceToken is an update (T-630, T-631, T-632, T-801).
 func TestCustomResourceWithAnotherID(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	var mu sync.Mutex
@@ -82,6 +83,7 @@ func TestCustomResourceWithAnotherID(t *testing.T) {
 // stays on record, for the parent's destroy too (T-700, T-701, T-703, T-705,
 // T-708, T-709, T-710, T-713, T-714).
 func TestNestedStackIsAStack(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	dir := t.TempDir()
 	const key = "cdkd/Shop~In/us-east-1/"

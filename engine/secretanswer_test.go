@@ -23,6 +23,7 @@ import (
 // and stored nowhere, also where a handler repeats a secret in its reason. A later
 // run that would have to know it says so (T-294, T-624, T-634).
 func TestHandlerThatAnswersASecret(t *testing.T) {
+	t.Parallel()
 	const given, made = "given-secret-value", "made-secret-value"
 	_, cloud := newEngine(t)
 	var mu sync.Mutex
@@ -93,6 +94,7 @@ func TestHandlerThatAnswersASecret(t *testing.T) {
 
 // What shows only on the way to need a mask fails, and the record stays of its version (S-32).
 func TestMasksUnderAPin(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	config := configOn(t, cloud)
 	config.SchemaVersion = 8
@@ -122,6 +124,7 @@ func TestMasksUnderAPin(t *testing.T) {
 
 // The CDK takes a database's user from the secret that it generates.
 func TestUpdateBesideASecretThatCannotChange(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -146,6 +149,7 @@ func TestUpdateBesideASecretThatCannotChange(t *testing.T) {
 
 // A run that is killed before it deletes an answer leaves it to scrub (S-19, S-162).
 func TestScrubFindsAnAnswerThatWasLeft(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	var stackID any
 	cloud.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {

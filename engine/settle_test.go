@@ -307,6 +307,7 @@ func (s *slow) wantSettled() {
 // What takes ten minutes and is cancelled in the middle is finished by the next
 // run, without any of it being started again (P-9, P-14, P-18, P-19, P-35).
 func TestCancelledInTheMiddle(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, slowTemplate)
 	st := s.cancelled("Invoke", "GetResourceRequestStatus", "DescribeTable")
 	s.want(st, result.Cancelled)
@@ -394,6 +395,7 @@ func (s *slow) groups() (names []string) {
 // A create that failed after it was let go made nothing, and is sent anew
 // (P-14).
 func TestCreateFailsAfterTheSeal(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.CloudControl.Fail(cloudcontrol.Failure{TypeName: "AWS::Athena::WorkGroup", Operation: "CREATE", Code: "InternalFailure", Times: 1})
 	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
@@ -408,6 +410,7 @@ func TestCreateFailsAfterTheSeal(t *testing.T) {
 // A handler that failed a create is told to delete what it gave an id for, and
 // then asked anew (P-18).
 func TestHandlerFailsAfterTheSeal(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Thing"))
 	s.want(s.cancelled("Invoke"), result.Cancelled)
 	s.answer(`{"Status": "FAILED", "Reason": "no", "RequestId": %q, "LogicalResourceId": %q, "StackId": %q, "PhysicalResourceId": "half"}`)
@@ -427,6 +430,7 @@ func TestHandlerFailsAfterTheSeal(t *testing.T) {
 
 // An update and a delete that were let go are followed to their end (P-13, P-14).
 func TestUpdateAndDeleteAfterTheSeal(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.CloudControl.SetDelay(0)
 	s.want(s.run().deploy(), result.Success)
@@ -458,6 +462,7 @@ func TestUpdateAndDeleteAfterTheSeal(t *testing.T) {
 // An update of which nobody knows what it did is applied again, also where the
 // commit was taken back (P-21).
 func TestUpdateOfUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.CloudControl.SetDelay(0)
 	s.want(s.run().deploy(), result.Success)
@@ -481,6 +486,7 @@ func TestUpdateOfUnknownOutcome(t *testing.T) {
 // A create through Cloud Control that had no answer is sent once more with its
 // token, which is answered with the first one's resource (P-15).
 func TestCreateWithoutAnAnswer(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.CloudControl.SetDelay(0)
 	fault := s.AddFault(sandbox.Fault{Action: "CreateResource", Hold: true, After: true})
@@ -497,6 +503,7 @@ func TestCreateWithoutAnAnswer(t *testing.T) {
 
 // A destroy ends what goes on, and leaves nothing (P-28).
 func TestDestroyAfterTheSeal(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, slowTemplate)
 	s.want(s.cancelled("Invoke", "GetResourceRequestStatus", "DescribeTable"), result.Cancelled)
 	s.tableReady.Store(true)
@@ -516,6 +523,7 @@ func TestDestroyAfterTheSeal(t *testing.T) {
 // Every type can be found after an unanswered create, may be sent again, or is
 // on the list of those that are refused (P-34).
 func TestEveryTypeCanBeSettled(t *testing.T) {
+	t.Parallel()
 	for _, r := range awssdk.Resources() {
 		_, again := engine.Resendable[r.Type]
 		_, refused := engine.Unfindable[r.Type]
@@ -529,6 +537,7 @@ func TestEveryTypeCanBeSettled(t *testing.T) {
 // What a nested stack let go is settled when the stack around it is deployed
 // again, whether or not that changed (P-9, P-23).
 func TestNestedStackAfterTheSeal(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
 	s.write("inner.template.json", only("Group"))
@@ -558,6 +567,7 @@ func TestNestedStackAfterTheSeal(t *testing.T) {
 // What cannot be told keeps the resource from being touched, and nothing else
 // (P-17).
 func TestUnresolved(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.CloudControl.SetDelay(0)
 	fault := s.AddFault(sandbox.Fault{Action: "CreateResource", Hold: true, After: true})
@@ -581,6 +591,7 @@ func TestUnresolved(t *testing.T) {
 
 // To settle is no change of what was approved (P-12).
 func TestApprovedAfterTheSeal(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.cancelled("CreateResource")
 	s.finish()

@@ -26,6 +26,7 @@ func (s *slow) weekPasses() {
 
 // What has the name of a create by the time that it is settled need not be of its making (P-14, P-24, P-35).
 func TestSettlingSparesOthers(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		late, failed bool
 		tag          string // of what is put in its place, "" for nothing
@@ -102,6 +103,7 @@ func TestUpdateWhoseRequestIsForgotten(t *testing.T) { // (P-14, P-21)
 
 // A token that is sent again is answered with its old failure (P-35).
 func TestReplaySparesOthers(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.finish()
 	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "NotStabilized", Remnant: true})
@@ -117,6 +119,7 @@ func TestReplaySparesOthers(t *testing.T) {
 
 // What another engine recorded since is not overwritten by an older outcome (P-29).
 func TestOutcomeThatIsOvertaken(t *testing.T) {
+	t.Parallel()
 	two := strings.Replace(only("Group"), "one", "two", 1)
 	for _, cancelled := range []string{two, `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`} {
 		s := startSlow(t, only("Group"))
@@ -140,6 +143,7 @@ func TestOutcomeThatIsOvertaken(t *testing.T) {
 
 // A delete that turns out to have arrived makes a create of what was agreed to as unchanged.
 func TestSettledDeleteNeedsApproval(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.finish()
 	s.want(s.run().deploy(), result.Success)
@@ -177,6 +181,7 @@ func TestRollbackAfterTwoCancels(t *testing.T) { // (P-26)
 // The run that settles is refused every request from one on. The next forgets neither
 // what a handler made nor its old copy, and can roll both back (P-18, P-25, P-26).
 func TestSettlingThatIsCutOff(t *testing.T) {
+	t.Parallel()
 	for _, next := range []string{"destroy", "rollback"} {
 		for n, done := 1, false; !done; n++ {
 			s := startSlow(t, only("Thing"))

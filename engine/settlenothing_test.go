@@ -55,6 +55,7 @@ func (s *slow) seen(action string, body *string) func(*http.Request) *http.Respo
 // that sent it: until then it may still arrive. The next is sent with the same token
 // all the same (P-16).
 func TestCreateThatNeverArrived(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Table"))
 	s.tableReady.Store(true)
 	fault := s.AddFault(sandbox.Fault{Action: "CreateTable", Hold: true, Drop: true})
@@ -100,6 +101,7 @@ func TestCreateThatNeverArrived(t *testing.T) {
 // A delete without an answer has had its effect when somebody made another of the
 // same name since: that is not this stack's to delete (P-22).
 func TestAnotherMadeAfterADelete(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "mine"}}, "Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}}}}`)
 	s.want(s.run().deploy(), result.Success)
 	s.ClearLog()

@@ -30,6 +30,7 @@ func (s *slow) refresh() map[string]engine.Refresh {
 // Commands that do not wait look once at what is open: what is decided is
 // recorded, and what is not is left alone (P-12).
 func TestSettleOnce(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, strings.Replace(only("Group"), `"AWS::Athena::WorkGroup",`, `"AWS::Athena::WorkGroup", "Metadata": {"aws:cdk:path": "Slow/Group"},`, 1))
 	s.CloudControl.SetDelay(0)
 	s.want(s.run().deploy(), result.Success)
@@ -75,6 +76,7 @@ func TestSettleOnce(t *testing.T) {
 // A handler is not invoked by a command that only looks: what its failed create
 // left is for a deploy to have deleted (P-12, P-18).
 func TestSettleOnceInvokesNothing(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Thing"))
 	s.want(s.cancelled("Invoke"), result.Cancelled)
 	s.answer(`{"Status": "FAILED", "Reason": "no", "RequestId": %q, "LogicalResourceId": %q, "StackId": %q, "PhysicalResourceId": "half"}`)
@@ -99,6 +101,7 @@ func TestSettleOnceInvokesNothing(t *testing.T) {
 
 // An export waits for what is open, since nobody settles it afterwards (P-12, P-28).
 func TestExportSettles(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.CloudControl.SetDelay(0)
 	s.want(s.run().deploy(), result.Success)

@@ -34,6 +34,7 @@ func (s *slow) described() (all string) {
 // out to be made, it is an operation of that segment, and a rollback undoes it
 // with the rest (S-190, P-12, P-26).
 func TestRollbackAfterTheSeal(t *testing.T) {
+	t.Parallel()
 	const journal = slowKey + "rollback-journal.json"
 	app := func(resources string) string {
 		return `{"Resources": {"Other": {"Type": "AWS::SQS::Queue"}` + resources + `}}`
@@ -73,6 +74,7 @@ func TestRollbackAfterTheSeal(t *testing.T) {
 // The update by which a cancelled deploy was bringing a custom resource back is
 // settled like any other (P-18, P-26).
 func TestRollbackThatWasLetGo(t *testing.T) {
+	t.Parallel()
 	for next, want := range map[string]string{"deploy": "3>4 4>3 3>4 ", "rollback": "3>4 4>3 "} {
 		t.Run(next, func(t *testing.T) {
 			s := startSlow(t, only("Thing"))
@@ -112,6 +114,7 @@ func TestRollbackThatWasLetGo(t *testing.T) {
 
 // What was open in a nested stack goes with it (P-23).
 func TestRollbackOfANestedStackAfterTheSeal(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
 	s.write("inner.template.json", only("Thing"))
@@ -128,6 +131,7 @@ func TestRollbackOfANestedStackAfterTheSeal(t *testing.T) {
 
 // An update that failed halfway stays open when putting it back is let go.
 func TestPuttingBackThatWasLetGo(t *testing.T) {
+	t.Parallel()
 	s, set := halfway(t)
 	s.edit(`"Setting": "first"`, `"Setting": "bad"`)
 	s.want(s.run().deploy(), result.Failed)

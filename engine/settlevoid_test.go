@@ -20,6 +20,7 @@ func (s *slow) removed() { s.forget("create-tokens.json", "state.json", "rollbac
 
 // A void create that made nothing stands in nobody's way (P-11).
 func TestVoidCreateThatMadeNothing(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.CloudControl.Fail(cloudcontrol.Failure{TypeName: "AWS::Athena::WorkGroup", Operation: "CREATE", Code: "InternalFailure"})
 	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
@@ -32,6 +33,7 @@ func TestVoidCreateThatMadeNothing(t *testing.T) {
 
 // What a void create made is recorded by an import, as its refusal says (P-11, P-28).
 func TestVoidCreateIsImported(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
 	s.removed()
@@ -54,6 +56,7 @@ func TestVoidCreateIsImported(t *testing.T) {
 // What a failed create left is named once its record was removed, and not deleted
 // (P-11).
 func TestVoidCreateThatFailed(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.CloudControl.Fail(cloudcontrol.Failure{TypeName: "AWS::Athena::WorkGroup", Operation: "CREATE", Code: "InternalFailure", Remnant: true})
 	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
@@ -71,6 +74,7 @@ func TestVoidCreateThatFailed(t *testing.T) {
 
 // Entries that are void do not void what a later run lets go (P-11).
 func TestVoidBesideLive(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
 	s.removed()
@@ -92,6 +96,7 @@ func TestVoidBesideLive(t *testing.T) {
 // go: also when the run that made it was killed, so that only the ledger tells of it
 // (P-10, P-20).
 func TestFoundResourceIsWaitedFor(t *testing.T) {
+	t.Parallel()
 	for name, killed := range map[string]bool{"cancelled": false, "killed": true} {
 		t.Run(name, func(t *testing.T) {
 			s := startSlow(t, only("Table"))
@@ -121,6 +126,7 @@ func TestFoundResourceIsWaitedFor(t *testing.T) {
 // A destroy that ends a create takes what that had made by then, when it bears the
 // tag that only this create gave, and names it when not (P-14, P-28, T-1003).
 func TestDestroyOfHalfACreate(t *testing.T) {
+	t.Parallel()
 	for name, mine := range map[string]bool{"ours": true, "somebody's": false} {
 		t.Run(name, func(t *testing.T) {
 			s := startSlow(t, only("Group"))
@@ -162,6 +168,7 @@ func TestDestroyOfHalfACreate(t *testing.T) {
 // An answer with another status than the two is none yet: it is waited for
 // (T-619).
 func TestAnswerThatIsNone(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Thing"))
 	s.want(s.cancelled("Invoke"), result.Cancelled)
 	s.mu.Lock()

@@ -139,6 +139,7 @@ func namesOf(log []sandbox.Request, action string) (names []string) {
 // stack in its account, with the state in the bucket of that account, and in the order
 // in which they depend on each other.
 func TestStacksOfSeveralAccounts(t *testing.T) {
+	t.Parallel()
 	e, o := newOrganization(t)
 	dir := threeOfTwo(t)
 	run, err := e.Deploy(t.Context(), deployAll(dir))
@@ -203,6 +204,7 @@ func TestStacksOfSeveralAccounts(t *testing.T) {
 
 // Stacks of one name and region in two accounts are two stacks.
 func TestStacksOfOneNameInTwoAccounts(t *testing.T) {
+	t.Parallel()
 	e, o := newOrganization(t)
 	dir := appOf(t,
 		madeFor{id: "ShopTest", name: "Shop", account: ours, resources: queueNamed("test")},
@@ -224,6 +226,7 @@ func TestStacksOfOneNameInTwoAccounts(t *testing.T) {
 // What goes wrong in one account is told of its stacks, keeps those that depend on
 // them, and no others.
 func TestFailureInOneOfSeveralAccounts(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name    string
 		prepare func(o *organization)
@@ -272,6 +275,7 @@ func TestFailureInOneOfSeveralAccounts(t *testing.T) {
 // A bucket that is named is one account's: with stacks of several it is refused before
 // anything is asked of AWS but whose the credentials are.
 func TestSeveralAccountsWithOneBucket(t *testing.T) {
+	t.Parallel()
 	_, o := newOrganization(t)
 	config := o.config(t)
 	config.Bucket = state.Wanted{Environment: "cdkd-state-" + ours}
@@ -286,6 +290,7 @@ func TestSeveralAccountsWithOneBucket(t *testing.T) {
 
 // The stacks of an account other than the credentials' need nothing of the latter.
 func TestStacksOfTheOtherAccountAlone(t *testing.T) {
+	t.Parallel()
 	e, _ := newOrganization(t, ours)
 	opt := deployAll(threeOfTwo(t))
 	opt.Selection.Selection = assembly.Selection{Patterns: []string{"Shop"}, Exclusively: true}
@@ -302,6 +307,7 @@ func TestStacksOfTheOtherAccountAlone(t *testing.T) {
 // One call lets go of the locks in all accounts, and what a dead run left is released
 // in that in which it is.
 func TestLocksOfSeveralAccounts(t *testing.T) {
+	t.Parallel()
 	e, o := newOrganization(t)
 	dir := appOf(t,
 		madeFor{id: "Here", name: "Here", account: ours, resources: queueNamed("here")},
@@ -360,6 +366,7 @@ func TestLocksOfSeveralAccounts(t *testing.T) {
 // An account that cannot be opened fails the look for drift, and the others are
 // looked at all the same (S-317).
 func TestDriftBesideAnAccountThatFails(t *testing.T) {
+	t.Parallel()
 	e, o := newOrganization(t, theirs)
 	if _, err := e.Deploy(t.Context(), deployAll(appOf(t, madeFor{id: "Shop", name: "Shop", resources: queueNamed("shop")}))); err != nil {
 		t.Fatal(err)
@@ -372,6 +379,7 @@ func TestDriftBesideAnAccountThatFails(t *testing.T) {
 
 // A plan is approved for one account, and advice leads to the stack that it is about.
 func TestStacksOfOneNameAreNotMistaken(t *testing.T) {
+	t.Parallel()
 	_, o := newOrganization(t)
 	config := o.config(t)
 	config.Prefix = "pr 7"

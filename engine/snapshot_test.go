@@ -68,6 +68,7 @@ func (v *volumeSnapshots) answer(r *http.Request) *http.Response {
 // Refused, it is kept (S-303); cancelled meanwhile, it is not deleted and nothing
 // is open, and the next run goes on with the same snapshot (T-836).
 func TestVolumeIsSnappedBeforeItGoes(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "DeletionPolicy": "Snapshot",
 		"Properties": {"AvailabilityZone": "us-east-1a", "Size": 1}}}}`)
 	s.CloudControl.SetDelay(0)
@@ -110,6 +111,7 @@ func TestVolumeIsSnappedBeforeItGoes(t *testing.T) {
 
 // A snapshot from before a deploy lacks what was written since, and is not the final one (T-836).
 func TestSnapshotFromBeforeADeployDoesNotServe(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "DeletionPolicy": "Snapshot",
 		"Properties": {"AvailabilityZone": "us-east-1a", "Size": 1}}}}`)
 	s.finish()
@@ -126,6 +128,7 @@ func TestSnapshotFromBeforeADeployDoesNotServe(t *testing.T) {
 // (T-822), and refused before anything is touched where it cannot (T-830,
 // T-831).
 func TestReplacedVolumeLeavesASnapshot(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "UpdateReplacePolicy": "Snapshot",
 		"Properties": {"AvailabilityZone": "us-east-1a", "Size": 1}}}}`)
 	s.CloudControl.SetDelay(0)

@@ -15,6 +15,7 @@ import (
 // The tags of a stack are in the manifest, and CloudFormation puts them on what takes
 // tags. That they are not put on anything is said, and not where the app has done so.
 func TestTagsOfAStackThatNothingHas(t *testing.T) {
+	t.Parallel()
 	const (
 		queue = `{"Type": "AWS::SQS::Queue"`
 		topic = `"T": {"Type": "AWS::SNS::Topic", "Properties": {"Tags": [{"Key": "team", "Value": {"Ref": "AWS::StackName"}}]}}`

@@ -27,6 +27,7 @@ import (
 // that was the first and nothing is recorded at all; what is somebody else's it
 // leaves alone (S-230, P-10).
 func TestDestroyTakesWhatADeadDeployMade(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		record []byte
 		sent   time.Duration // when the dead deploy began to create, from now
@@ -88,6 +89,7 @@ func TestDestroyTakesWhatADeadDeployMade(t *testing.T) {
 // nobody delete what has it: a topic does not tell when it was made, and one with
 // the tag of another create is another's (S-213, S-236).
 func TestDestroyLeavesWhatItKnowsByNameOnly(t *testing.T) {
+	t.Parallel()
 	for name, tag := range map[string]string{"it has no tag": "", "it has another tag": "another"} {
 		t.Run(name, func(t *testing.T) {
 			e, cloud := newEngine(t)
@@ -123,6 +125,7 @@ func TestDestroyLeavesWhatItKnowsByNameOnly(t *testing.T) {
 // What was kept by its policy is not found again as what a killed create may have
 // made (S-213, S-247).
 func TestKeptIsNoStray(t *testing.T) {
+	t.Parallel()
 	const (
 		queue = `"Q": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}`
 		other = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/p", "Value": "%s"}}`
@@ -155,6 +158,7 @@ func TestKeptIsNoStray(t *testing.T) {
 // What a killed create of a declared name made is found under that name by its
 // tag, and a secret by the name that was made for it (S-230, P-10).
 func TestDestroyTakesWhatAKilledCreateTagged(t *testing.T) {
+	t.Parallel()
 	const token = "0123456789abcdef0123456789abcdef"
 	for typ, declared := range map[string]string{
 		"AWS::SQS::Queue":             `{"QueueName": "mine"}`,
@@ -201,6 +205,7 @@ func TestDestroyTakesWhatAKilledCreateTagged(t *testing.T) {
 // What has the name of a create that was sent without the tag, and no tag itself,
 // proves nothing: a destroy leaves it, and says so (S-213, P-15).
 func TestDestroyLeavesWhatNobodyTagged(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	queues := sqs.NewFromConfig(cloud.Config())
 	if _, err := queues.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("mine")}); err != nil {
@@ -226,6 +231,7 @@ func TestDestroyLeavesWhatNobodyTagged(t *testing.T) {
 // a person had it forgotten; what is part of another resource does not (P-17,
 // P-28).
 func TestDestroyForgetsNothing(t *testing.T) {
+	t.Parallel()
 	for typ, kept := range map[string]bool{
 		"AWS::IAM::Group":         true,
 		"AWS::Lambda::Permission": false,
@@ -274,6 +280,7 @@ func TestDestroyForgetsNothing(t *testing.T) {
 // What a ledger that cannot be read knows of is not forgotten with the stack: its
 // resources go, and the ledger stays, under a record that is empty (S-232, S-243).
 func TestDestroyKeepsALedgerThatCannotBeRead(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	const broken = `{"ledgerVersion": 1, "nonce": "n", "sent": []}`
 	cloud.S3.PutObject(bucket, shopKey+"state.json", shop("P"))
@@ -313,6 +320,7 @@ func TestDestroyKeepsALedgerThatCannotBeRead(t *testing.T) {
 // An open operation of which nothing can be understood is named as that, with a
 // command that has it forgotten (P-31).
 func TestUnresolvedOfNothing(t *testing.T) {
+	t.Parallel()
 	e := &engine.UnresolvedError{Stack: "Shop", Because: "its entry cannot be understood: operations[0] is a number"}
 	if said := e.Error(); !strings.HasPrefix(said, "an earlier run left something open, about what is not said: its entry") {
 		t.Error(said)

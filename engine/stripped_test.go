@@ -62,6 +62,7 @@ func (s *slow) cancelledAt(action string, run func(*slowRun) *result.Stack) {
 
 // What a delete took off a resource that is there after all is put on it again (P-22, P-35).
 func TestStrippedRoleIsPutRight(t *testing.T) {
+	t.Parallel()
 	denied := sandbox.Fault{Action: "DeleteRole", Status: 403, Code: "AccessDenied"}
 	t.Run("by the rollback of a replacement", func(t *testing.T) {
 		s := startWithPolicies(t)
@@ -116,6 +117,7 @@ func TestStrippedRoleIsPutRight(t *testing.T) {
 
 // A new copy that is found while settling is the other half of its replacement (P-20, P-26).
 func TestCancelledBetweenDeleteAndAnswer(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -145,6 +147,7 @@ func TestCancelledBetweenDeleteAndAnswer(t *testing.T) {
 
 // What has the name of a resource whose delete was refused may be another by the next attempt (P-35).
 func TestSuccessorOfWhatWouldNotGo(t *testing.T) {
+	t.Parallel()
 	tt := succeeding["Cloud Control, timed"]
 	s := startSucceeding(t, tt.declared)
 	s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, Status: 403, Code: "AccessDeniedException"})
@@ -159,6 +162,7 @@ func TestSuccessorOfWhatWouldNotGo(t *testing.T) {
 // Attachments come back whichever side declares them, and so does what a delete of several
 // calls had taken off (P-22, P-35).
 func TestAttachmentsComeBack(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -199,6 +203,7 @@ func TestAttachmentsComeBack(t *testing.T) {
 
 // What is put on a resource is told by the name of a property, which has to hold that of a type.
 func TestPlacesAreNamedByTheirTypes(t *testing.T) {
+	t.Parallel()
 	all := awssdk.Resources()
 	for _, part := range all {
 		service := part.Type[:strings.LastIndex(part.Type, ":")+1]
@@ -215,6 +220,7 @@ func TestPlacesAreNamedByTheirTypes(t *testing.T) {
 
 // What was sent with a NoEcho value cannot be sent again from the record (P-22).
 func TestAttachmentWithNoEchoIsNamed(t *testing.T) {
+	t.Parallel()
 	const hidden = "arn:aws:s3:::hunter2-hunter2"
 	s := startSlow(t, `{"Parameters": {"Hidden": {"Type": "String", "NoEcho": true, "Default": "`+hidden+`"}}, "Resources": {`+
 		sharedRole+`, `+strings.Replace(policyOn(`{"Ref": "R"}`), `"*"`, `{"Ref": "Hidden"}`, 1)+`}}`)
@@ -229,6 +235,7 @@ func TestAttachmentWithNoEchoIsNamed(t *testing.T) {
 
 // A create that a later deploy finishes is not taken apart by that deploy's rollback (P-20, P-26).
 func TestRollbackOfAFinishedCreate(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role",
 		"Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+trusted+`, "Policies": [{"PolicyName": "own", "PolicyDocument": `+allowing+`}]}}}}`)
 	refused := s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Code: "ValidationError"})
@@ -245,6 +252,7 @@ func TestRollbackOfAFinishedCreate(t *testing.T) {
 
 // What a cancelled create is found to have made goes with the rollback, whatever its type can tell (P-26).
 func TestRollbackOfAFoundCreate(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -257,6 +265,7 @@ func TestRollbackOfAFoundCreate(t *testing.T) {
 
 // The value for which a create failed does not keep the mended app from being deployed (P-20).
 func TestCreateIsFinishedWithoutWhatItFailedOn(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role", "Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+trusted+`, "ManagedPolicyArns": ["malformed"]}}}}`)
 	s.AddFault(sandbox.Fault{Service: "iam", Action: "AttachRolePolicy", Code: "InvalidInput"})
 	s.AddFault(sandbox.Fault{Service: "iam", Action: "DetachRolePolicy", Code: "InvalidInput"})

@@ -85,6 +85,7 @@ func startSucceeding(t *testing.T, declared string) *slow {
 
 // What somebody makes under the name of an old copy is neither deleted nor taken back (P-24, P-35).
 func TestSuccessorOfAnOldCopy(t *testing.T) {
+	t.Parallel()
 	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
 	for name, tt := range succeeding {
 		for _, next := range []string{"deploy", "destroy", "rollback", "deploy, and it is the same"} {
@@ -128,6 +129,7 @@ func TestSuccessorOfAnOldCopy(t *testing.T) {
 // Nor is what somebody makes in the place of what a killed destroy deleted. Where only a tag
 // is missing, a person says whose it is (P-17, P-22, P-35).
 func TestSuccessorOfWhatWasDeleted(t *testing.T) {
+	t.Parallel()
 	for name, tt := range succeeding {
 		for whose, forget := range map[string]engine.OrphanOptions{"theirs": {Resources: []string{"R"}}, "ours": {Pending: []string{"R"}}} {
 			if whose == "ours" && (tt.timed || onMoto(tt.declared)) {
@@ -161,6 +163,7 @@ func TestSuccessorOfWhatWasDeleted(t *testing.T) {
 
 // What is put on a successor is the successor's (P-17, P-35).
 func TestSuccessorKeepsItsPolicy(t *testing.T) {
+	t.Parallel()
 	for _, command := range []string{"destroy", "replace"} {
 		t.Run(command, func(t *testing.T) {
 			s := startSucceeding(t, succeeding["Cloud Control"].declared)
@@ -203,6 +206,7 @@ func TestSuccessorKeepsItsPolicy(t *testing.T) {
 
 // However often a rollback is run, it does not forget that a resource may be another's (P-17).
 func TestRollbackKeepsADisputeOpen(t *testing.T) {
+	t.Parallel()
 	tt := succeeding["Cloud Control"]
 	s := startSlow(t, `{"Resources": {"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "R"}, "R": {"Type": `+strings.Replace(tt.declared, "TAGS", "[]", 1)+`}}}`)
 	s.finish()
@@ -239,6 +243,7 @@ func (s *slow) dies(action string, run func() *result.Stack, written ...string) 
 
 // What cannot be looked up is not deleted, until it can (P-17, P-35).
 func TestSuccessorThatCannotBeSeen(t *testing.T) {
+	t.Parallel()
 	tt := succeeding["Cloud Control"]
 	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
 	for name, interrupt := range map[string]func(*slow) (again func() *result.Stack){
@@ -273,6 +278,7 @@ func TestSuccessorThatCannotBeSeen(t *testing.T) {
 
 // Nor does a rollback delete the table that somebody made in the place of one that its run made (P-35).
 func TestSuccessorOfWhatARunMade(t *testing.T) {
+	t.Parallel()
 	tt := succeeding["table"]
 	s := startSucceeding(t, tt.declared)
 	s.edit(`"R": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Made"}, "Made": {`)
@@ -289,6 +295,7 @@ func TestSuccessorOfWhatARunMade(t *testing.T) {
 
 // What a killed run made holds data by now: it is not deleted before an approved plan has shown that (T-1211).
 func TestStrayWaitsForApproval(t *testing.T) {
+	t.Parallel()
 	s := startSucceeding(t, succeeding["topic"].declared)
 	s.edit(`"R": {`, `"T": {"Type": `+strings.Replace(succeeding["table"].declared, "TAGS", "[]", 1)+`}, "R": {`)
 	s.dies("CreateTable", s.run().deploy)
@@ -306,6 +313,7 @@ func TestStrayWaitsForApproval(t *testing.T) {
 
 // A rollback does not make the stack forget what a killed run made after the run that it undoes (P-10, P-35).
 func TestRollbackAfterAKilledReplacement(t *testing.T) {
+	t.Parallel()
 	s := startSucceeding(t, succeeding["topic"].declared)
 	s.edit(`"old"`, `"second"`)
 	s.edit(`"R": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "R"}, "R": {`)

@@ -10,6 +10,7 @@ import (
 // Of a resource that becomes one of another type nothing is known before the
 // deploy: who refers to it is not shown what the old one gives (T-415).
 func TestReferenceToAnotherTypeIsUnknown(t *testing.T) {
+	t.Parallel()
 	const (
 		queue = `"X": {"Type": "AWS::SQS::Queue"}, "D": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/d", "Value": {"Fn::GetAtt": ["X", "Arn"]}}}`
 		topic = `"X": {"Type": "AWS::SNS::Topic"}, "D": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/d", "Value": {"Ref": "X"}}}`

@@ -16,6 +16,7 @@ import (
 // CloudFormation: its handler is sent an update of the new id to the old
 // properties, and then a delete of what the answer supersedes (S-133, T-648).
 func TestHandlerTakesBack(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct {
 		ids        []string // of its answers, to creates and updates
 		noRollback bool     // it is undone by the command

@@ -49,6 +49,7 @@ func (f *handover) unchanged() {
 // has everything still or everything is recorded; no resource is ever touched;
 // and a second run finishes (S-315).
 func TestTakeOverGoesOn(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		action string
 		calls  int
@@ -93,6 +94,7 @@ func TestTakeOverGoesOn(t *testing.T) {
 
 // A stack that could not be retired is refused before anything is done (S-315).
 func TestTakeOverRefusals(t *testing.T) {
+	t.Parallel()
 	f := formedThere(t)
 	for _, c := range []struct {
 		name     string
@@ -144,6 +146,7 @@ func TestTakeOverRefusals(t *testing.T) {
 // An export that another stack of CloudFormation's imports keeps the stack there
 // (S-315).
 func TestTakeOverOfExportsInUse(t *testing.T) {
+	t.Parallel()
 	f := form(t, formed)
 	f.write("manifest.json", `{"version": "48.0.0", "artifacts": {
 		"Formed": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "formed.json"}},
@@ -182,6 +185,7 @@ func TestTakeOverOfExportsInUse(t *testing.T) {
 // Of two at once one is told that the stack is locked, and the other is done
 // (S-97).
 func TestTwoTakeOversAtOnce(t *testing.T) {
+	t.Parallel()
 	f := formedThere(t)
 	held := f.aws.AddFault(sandbox.Fault{Service: "cloudformation", Action: "UpdateStack", Hold: true})
 	var wg sync.WaitGroup
@@ -202,6 +206,7 @@ func TestTwoTakeOversAtOnce(t *testing.T) {
 // of its parameters, its names and its ids, so that only what the app changed
 // since is a change (S-315).
 func TestTakeOverOfWhatCloudFormationMade(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}
@@ -241,6 +246,7 @@ func TestTakeOverOfWhatCloudFormationMade(t *testing.T) {
 // What a parameter of the store was at CloudFormation's last deploy is what is
 // recorded, so that what it is by now is a change (S-315, T-212).
 func TestTakeOverOfStoredParameters(t *testing.T) {
+	t.Parallel()
 	if !sandbox.MotoAvailable() {
 		t.Skip("moto_server is not installed")
 	}

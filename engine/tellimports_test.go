@@ -17,6 +17,7 @@ import (
 // only from its end: neither a destroy nor a deploy takes it away or changes it
 // meanwhile. A stack that then does nothing after all leaves no record (S-142).
 func TestFirstImportKeepsAnExport(t *testing.T) {
+	t.Parallel()
 	const producer = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "q"}}}, "Outputs": {"Q": {"Value": "VALUE", "Export": {"Name": "q"}}`
 	const consumer = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/p", "Value": {"Fn::ImportValue": "q"}}}`
 	const consumerKey = "cdkd/Consumer/us-east-1/state.json"

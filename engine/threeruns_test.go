@@ -81,7 +81,7 @@ func TestRollbackNamesWhatNoJournalHas(t *testing.T) {
 	s.edit(`"Queue": {`, `"Added": {"Type": "AWS::SNS::Topic"}, "Queue": {"DependsOn": "Added", `)
 	s.edit(`"DelaySeconds": 2`, `"DelaySeconds": 3`)
 	s.ClearLog()
-	s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Count: 1, Delay: 500 * time.Millisecond}) // until the topic is saved
+	s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Count: 1, Delay: 2 * time.Second}) // until the topic is saved
 	s.edit("FAIL", "fine again")
 	s.dies("PutParameter", s.run().deploy)
 	st := s.run().rollback()

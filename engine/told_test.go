@@ -13,6 +13,7 @@ import (
 // Whatever is planned is over once, at the end of what was done to it, also when
 // that was nothing: else somebody would wait for it.
 func TestWhateverIsPlannedIsOver(t *testing.T) {
+	t.Parallel()
 	const changed = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q", "VisibilityTimeout": 7}},
 		"T": {"Type": "AWS::SNS::Topic", "UpdateReplacePolicy": "Retain", "Properties": {"TopicName": "van-t"}},
 		"N": {"Type": "AWS::SQS::Queue"}`

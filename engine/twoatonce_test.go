@@ -71,6 +71,7 @@ var versions = map[string]string{
 // never do two write one record without one being refused, and every resource
 // exists once, whoever came first (S-72, S-89, S-91, S-105, S-209, S-430, S-432).
 func TestTwoAtOnce(t *testing.T) {
+	t.Parallel()
 	apps := writeVersions(t)
 	for _, d := range duels {
 		t.Run(d.name, func(t *testing.T) {

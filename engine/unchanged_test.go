@@ -11,6 +11,7 @@ import (
 )
 
 func TestAttributeThatChangesUnforeseen(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group", "Description": "one"}},
 		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Group", "CreationTime"]}}}}}`)
 	s.finish()
@@ -25,6 +26,7 @@ func TestAttributeThatChangesUnforeseen(t *testing.T) {
 }
 
 func TestDigestCoversWhatIsNotEvaluated(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Parameters": {"X": {"Type": "String", "Default": "x"}}, "Resources": {"A": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}},
 		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Sub": "${A.Value}-${X}"}}}}}`)
 	digest := func(x string) string {
@@ -42,6 +44,7 @@ func TestDigestCoversWhatIsNotEvaluated(t *testing.T) {
 }
 
 func TestDigestCoversOutputsAndImports(t *testing.T) {
+	t.Parallel()
 	const app = `{"Parameters": {"X": {"Type": "String", "Default": "x"}}, "Resources": {"Good": {"Type": "AWS::SQS::Queue"}, "Evil": {"Type": "AWS::SQS::Queue"},
 		"Reader": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::Join": ["", [{"Ref": "Good"}, {"Fn::ImportValue": "word"}]]}}}},
 		"Outputs": {"O": {"Value": {"Fn::Sub": "${Good.Arn}${X}"}, "Export": {"Name": {"Fn::Sub": "${Good.QueueName}-one"}}}}}`
@@ -81,6 +84,7 @@ func TestPropertiesBehindAConditionFollow(t *testing.T) { // (T-415)
 }
 
 func TestPermissionThatReadsWhatChanges(t *testing.T) {
+	t.Parallel()
 	for name, resource := range map[string]string{
 		"split":    `{"Fn::Split": [",", {"Fn::GetAtt": ["V", "Value"]}]}`,
 		"variable": `{"Fn::Sub": ["${x}", {"x": {"Fn::GetAtt": "V.Value"}}]}`,

@@ -31,6 +31,7 @@ func (s *slow) finishWhenListed(run func() *result.Stack) *result.Stack {
 }
 
 func TestDestroyWaitsForAKilledCreateOfCloudControl(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
 	s.age(time.Hour)
@@ -42,6 +43,7 @@ func TestDestroyWaitsForAKilledCreateOfCloudControl(t *testing.T) {
 }
 
 func TestDeployWaitsForAKilledDeleteOfCloudControl(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, only("Group"))
 	s.finish()
 	s.want(s.run().deploy(), result.Success)
@@ -60,12 +62,13 @@ func TestDeployWaitsForAKilledDeleteOfCloudControl(t *testing.T) {
 }
 
 func TestDestroyLooksAgainForALateCreate(t *testing.T) {
+	t.Parallel()
 	const token = "0123456789abcdef0123456789abcdef"
-	start := func(t *testing.T, ended time.Time, waits func(*slow, *slowRun)) (*slow, *result.Stack) {
+	start := func(t *testing.T, ago time.Duration, waits func(*slow, *slowRun)) (*slow, *result.Stack) {
 		s := startSlow(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
 		s.want(s.run().deploy(), result.Success)
 		s.S3.PutObject(bucket, slowKey+"create-tokens.json", fmt.Appendf(nil, `{"ledgerVersion": 1, "nonce": "n", "abandonedAt": %d, "sent": {
-			"Q": {"base": "create:AWS::SQS::Queue", "token": %q, "firstSentAt": %[1]d}, "Q@name": {"base": "create:AWS::SQS::Queue", "token": "late", "firstSentAt": %[1]d}}}`, ended.UnixMilli(), token))
+			"Q": {"base": "create:AWS::SQS::Queue", "token": %q, "firstSentAt": %[1]d}, "Q@name": {"base": "create:AWS::SQS::Queue", "token": "late", "firstSentAt": %[1]d}}}`, time.Now().Add(-ago).UnixMilli(), token))
 		r := s.run()
 		s.hear = func(ev engine.Event) {
 			if strings.Contains(ev.Text, "they may still arrive") {
@@ -75,7 +78,7 @@ func TestDestroyLooksAgainForALateCreate(t *testing.T) {
 		return s, r.destroy()
 	}
 	t.Run("it arrives", func(t *testing.T) {
-		s, st := start(t, time.Now().Add(-2*time.Minute+6*time.Second), func(s *slow, _ *slowRun) {
+		s, st := start(t, 2*time.Minute-8*time.Second, func(s *slow, _ *slowRun) {
 			name := "late"
 			answered(sqs.NewFromConfig(s.Config()).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: &name, Tags: map[string]string{provider.OwnerTagKey: token}}))
 		})
@@ -83,7 +86,7 @@ func TestDestroyLooksAgainForALateCreate(t *testing.T) {
 		s.wantOnce("DeleteQueue")
 	})
 	t.Run("a signal ends the wait", func(t *testing.T) {
-		s, st := start(t, time.Now(), func(_ *slow, r *slowRun) { r.signals <- syscall.SIGINT })
+		s, st := start(t, 0, func(_ *slow, r *slowRun) { r.signals <- syscall.SIGINT })
 		s.want(st, result.Cancelled)
 		if !strings.Contains(s.object(slowKey+"create-tokens.json"), token) {
 			t.Error("the create is forgotten")
@@ -92,6 +95,7 @@ func TestDestroyLooksAgainForALateCreate(t *testing.T) {
 }
 
 func TestRollbackNamesACreateWithoutAnAnswer(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
 	s.want(s.run().deploy(), result.Success)
 	s.edit(`"Topic": {`, `"Queue": {"Type": "AWS::SQS::Queue"}, "Topic": {`)
@@ -128,6 +132,7 @@ func TestFoundAgainWithWhatNoUpdateGives(t *testing.T) { // (P-10, P-20)
 
 // Only its lock says that a nested stack was being taken down (P-23).
 func TestKilledTeardownOfANestedStack(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
 	s.write("inner.template.json", only("Group"))

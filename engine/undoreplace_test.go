@@ -15,6 +15,7 @@ import (
 // A journal says that an old copy is there for as long as no deploy succeeds. A rollback
 // never leaves neither copy (S-116).
 func TestRollbackLooksForTheOldCopy(t *testing.T) {
+	t.Parallel()
 	const (
 		topic = `{"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "NAME"}}`
 		table = `{"Type": "AWS::DynamoDB::Table", "Properties": {"TableName": "NAME", "BillingMode": "PAY_PER_REQUEST",
@@ -106,6 +107,7 @@ func TestNewCopyThatARollbackKeptIsNoStray(t *testing.T) { // (S-230)
 }
 
 func TestRollbackOfAnOldCopyThatNeedsAnother(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "old"}},
 		"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": {"Ref": "Group"}}}}}`)
 	s.finish()
@@ -119,6 +121,7 @@ func TestRollbackOfAnOldCopyThatNeedsAnother(t *testing.T) {
 }
 
 func TestRollbackThatWouldLoseSomething(t *testing.T) {
+	t.Parallel()
 	const jobs = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`
 	write := func(s *slow, resources ...string) {
 		s.write("Slow.template.json", `{"Resources": {`+strings.Join(resources, ",")+`}}`)
@@ -155,6 +158,7 @@ func TestRollbackThatWouldLoseSomething(t *testing.T) {
 }
 
 func TestRollbackOfANameThatIsPartOfTheOld(t *testing.T) {
+	t.Parallel()
 	s := startSlow(t, `{"Resources": {"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "users-v1"}},
 		"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "It"}}}}}`)
 	s.want(s.run().deploy(), result.Success)

@@ -11,6 +11,7 @@ import (
 // Without a region a stack is unlocked where it is recorded, and where it has a lock
 // though nothing is recorded: a first deploy that was killed leaves that (S-434).
 func TestForceUnlockFindsTheRegion(t *testing.T) {
+	t.Parallel()
 	e, cloud := newEngine(t)
 	lock := fmt.Appendf(nil, `{"owner": "me@gone", "operation": "deploy", "timestamp": %d, "expiresAt": %d}`,
 		time.Now().UnixMilli(), time.Now().Add(time.Hour).UnixMilli())

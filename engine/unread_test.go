@@ -18,6 +18,7 @@ import (
 // What became of a delete without an answer stays open while it cannot be read, and
 // its row is kept. An app that has the resource back is warned (P-17, P-22).
 func TestDeleteThatCannotBeRead(t *testing.T) {
+	t.Parallel()
 	queueB60 := strings.Replace(queueB0, `"b"`, `"b", "VisibilityTimeout": 60`, 1)
 	for name, tt := range map[string]struct {
 		gone   bool
@@ -66,6 +67,7 @@ func TestDeleteThatCannotBeRead(t *testing.T) {
 // A resource whose wait was let go stays open while it may not be read, also where
 // the deploy that meets it is rolled back (P-19).
 func TestSettlingThatCannotBeRead(t *testing.T) {
+	t.Parallel()
 	for _, keep := range []bool{true, false} {
 		t.Run(fmt.Sprintf("kept %t", keep), func(t *testing.T) {
 			s := startSlow(t, only("Table"))

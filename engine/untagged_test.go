@@ -17,6 +17,7 @@ import (
 // With the tag switched off none is sent. The time of making still proves what a
 // rollback may delete (S-213).
 func TestWithoutOwnershipTag(t *testing.T) {
+	t.Parallel()
 	_, cloud := newEngine(t)
 	config := configOn(t, cloud)
 	config.NoOwnerTag = true
@@ -48,6 +49,7 @@ func TestWithoutOwnershipTag(t *testing.T) {
 // no answer, is not sent again by anybody, with the tag or without, until somebody
 // has looked (S-213, P-17).
 func TestUntaggedCreateIsNotSentTwice(t *testing.T) {
+	t.Parallel()
 	tagging, cloud := newEngine(t)
 	config := configOn(t, cloud)
 	config.NoOwnerTag = true

@@ -96,7 +96,7 @@ func (l *told) check(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if chosen := flag.Lookup("test.run").Value.String(); l.skipped || strings.Contains(chosen, "/") {
+	if chosen := flag.Lookup("test.run").Value.String() + flag.Lookup("test.skip").Value.String(); l.skipped || strings.Contains(chosen, "/") {
 		return // what the others print is not known
 	}
 	if len(l.scripts) != len(all) {

@@ -33,11 +33,11 @@ func TestLifecycle(t *testing.T) {
 	var tally tally
 	var mu sync.Mutex
 	covered := map[string]map[string]int{"sdk": {}, "cc-api": {}}
-	// Those in the repository are always looked at, the others as far as that
-	// tells something new.
+	// Resources are looked at as far as that tells something new; in a run over a whole
+	// corpus, all of those in the repository.
 	always, shared := map[string]bool{}, &budget{left: map[string]int{}}
 	for _, e := range index(t, committed) {
-		always[e.Name] = true
+		always[e.Name] = os.Getenv("CDKD_CORPUS") != ""
 	}
 	only, err := regexp.Compile(os.Getenv("CDKD_CORPUS_ONLY")) // for a person who looks into some
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"sync"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // DeployOptions govern a deploy. The zero value is not useful: time limits and
@@ -188,6 +190,7 @@ func (d *deployment) deploy(ctx context.Context) (err error) {
 	}
 	reads, cancel := d.e.config.Window.Interruptible(ctx)
 	defer cancel()
+	defer d.zonesEarly(reads)()
 	defer d.release()
 	before, err := d.acquire(reads, state.LockOptions{
 		Operation: "deploy", Subject: d.subject(), Wait: d.opt.LockWait,
@@ -255,6 +258,18 @@ func (d *deployment) tellLegacy(etag state.ETag) {
 	if etag == state.Legacy {
 		d.warn("the record is at a key of the oldest form, without a region: the next save moves it")
 	}
+}
+
+// zonesEarly begins to ask for the region's zones, if the template does: no plan can be made without.
+func (d *deployment) zonesEarly(ctx context.Context) (wait func()) {
+	var wg routine.Group
+	wg.Go(func() {
+		if strings.Contains(value.JSON(d.t.Template.Body), `"Fn::GetAZs":""`) {
+			// Whoever needs them asks again, and is told of the error.
+			_, _ = d.e.session(d.t.Region).reference.AvailabilityZones(ctx, d.t.Region)
+		}
+	})
+	return wg.Wait
 }
 
 func (d *deployment) subject() string {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
@@ -124,13 +125,17 @@ func (d *Driver) complete(ctx context.Context, r *Request, made Created) (Create
 			now = append(now, s)
 		}
 	}
-	var tagging routine.Group
+	var beside routine.Group
 	var tagErr error
 	if !d.res.Tags.AtCreate {
-		tagging.Go(func() { tagErr = d.tag(ctx, r) })
+		beside.Go(func() { tagErr = d.tag(ctx, r) })
+	}
+	attributes := sync.OnceValues(func() (*value.Object, error) { return d.res.Attributes(ctx, r) })
+	if d.res.AttributesEarly {
+		beside.Go(func() { attributes() })
 	}
 	err := puts(ctx, r, now)
-	tagging.Wait()
+	beside.Wait()
 	if err == nil {
 		err = tagErr
 	}
@@ -149,7 +154,7 @@ func (d *Driver) complete(ctx context.Context, r *Request, made Created) (Create
 		return fail(err)
 	}
 	if d.res.Attributes != nil {
-		read, err := d.res.Attributes(ctx, r)
+		read, err := attributes()
 		if err != nil {
 			return fail(fmt.Errorf("read attributes of %s (%s): %w", r.LogicalID, r.Type, err))
 		}

@@ -64,6 +64,8 @@ type Resource struct {
 	Known func(r *Request) *value.Object
 	// Attributes reads those that have to be read, after a create or update.
 	Attributes func(ctx context.Context, r *Request) (*value.Object, error)
+	// AttributesEarly says that they depend on nothing that follows a create's call, and are read beside it.
+	AttributesEarly bool
 
 	// Wait lets a create or update settle. DeleteWait lets a delete.
 	Wait, DeleteWait *Waiter
@@ -162,7 +164,8 @@ type Candidate struct {
 	Token      string    // that its create was sent with; "": the service does not tell
 	Generated  bool      // its name is made of the stack's, by the type's own code
 	Unlike     bool      // it is part of the same, and has other properties: an earlier app may have had those
-	Secret     bool      // its id lets whoever reads it in
+	Secret     bool      // its id is a credential, or half of one
+	Of         string    // where it is, for who has to look without the id
 }
 
 // A Satellite is a property, or a few that belong together, that a call of its

@@ -25,6 +25,7 @@ import (
 	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 
 	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -82,9 +83,11 @@ func (r *Resolver) once(ctx context.Context, question string, ask func() (any, b
 			return nil, false, context.Cause(ctx)
 		}
 	}
-	a.err = retry.Do(ctx, retry.ForReading(), retry.Task{Name: question}, func(context.Context) (err error) {
-		a.value, a.secret, err = ask()
-		return err
+	a.err = routine.Try(func() error { // others wait for it, however it ends
+		return retry.Do(ctx, retry.ForReading(), retry.Task{Name: question}, func(context.Context) (err error) {
+			a.value, a.secret, err = ask()
+			return err
+		})
 	})
 	if a.err != nil {
 		r.mu.Lock()

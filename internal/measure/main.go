@@ -109,9 +109,15 @@ func report(ctx context.Context, out io.Writer, program string, only *regexp.Reg
 		fmt.Fprintf(&sequences, "- %s: %s\n", c.name, strings.Join(calls, ", "))
 		fmt.Fprintf(&sent, "- %s: %s\n", c.name, strings.Join(byAction(m.log, kept), ", "))
 	}
-	fmt.Fprintf(out, "%s\n\nWhat was sent one after another:\n\n%s\nA first deploy of the wide stack needs, one after another:\n\n", t.RenderMarkdown(), sequences.String())
-	for _, n := range firstDeploy() {
-		fmt.Fprintf(out, "- for %s: %s\n", n.what, strings.Join(n.calls, ", "))
+	fmt.Fprintf(out, "%s\n\nWhat was sent one after another:\n\n%s\nWhat is needed one after another:\n\n", t.RenderMarkdown(), sequences.String())
+	for _, c := range chapters {
+		var parts []string
+		for _, n := range c.needs {
+			parts = append(parts, fmt.Sprintf("for %s, %s", n.what, strings.Join(n.calls, ", ")))
+		}
+		if parts != nil && c.concurrency == "" {
+			fmt.Fprintf(out, "- %s: %s\n", c.name, strings.Join(parts, "; "))
+		}
 	}
 	fmt.Fprintf(out, "\n<details><summary>All that was sent, by action</summary>\n\nBehind a number stands how many of these are avoidable.\n\n%s\n</details>\n", sent.String())
 	if requests {

@@ -43,6 +43,36 @@ var (
 	}}
 )
 
+// Of the shapes of apps: the longest way through what their templates have depend on each other.
+var shapeNeeds = map[shape][]need{
+	"serverless": {
+		openingNeeds,
+		{"the role", []string{"CreateRole", "AttachRolePolicy"}},
+		{"its policy, which the function depends on", []string{"PutRolePolicy"}},
+		{"the function and the way to it", []string{"CreateFunction", "CreateIntegration", "CreateRoute"}},
+		ledgerNeeds,
+	},
+	"webapp": {
+		openingNeeds, vpcNeeds,
+		{"a public subnet", []string{"CreateSubnet", "ModifySubnetAttribute", "AssociateRouteTable"}},
+		// Its attributes can be put while it is being provisioned; the listener comes when it is active.
+		{"the load balancer", []string{"CreateLoadBalancer", "DescribeLoadBalancers", "CreateListener"}},
+		ledgerNeeds,
+	},
+	"ecs": {
+		openingNeeds, vpcNeeds,
+		{"a public subnet", []string{"CreateSubnet", "ModifySubnetAttribute"}}, // beside it, the security group
+		{"the service", []string{"CreateService"}},
+		ledgerNeeds,
+	},
+}
+
+var (
+	vpcNeeds = need{"the VPC", []string{"CreateVpc", "ModifyVpcAttribute"}} // beside the second, its defaults are read
+	// The close where the ledger names the last create: it may forget that only once the record has it.
+	ledgerNeeds = need{closingNeeds.what, []string{"PutObject state.json", "PutObject create-tokens.json", "DeleteObject lock.json"}}
+)
+
 // firstDeploy is the longest chain of a first deploy of the wide stack.
 func firstDeploy() []need {
 	longest := slices.MaxFunc(typeNeeds, func(a, b need) int { return len(a.calls) - len(b.calls) })

@@ -46,7 +46,7 @@ func (s shape) chapters() []chapter {
 		wanted = ""
 	}
 	return []chapter{
-		{name: string(s) + ", first deploy", command: "deploy", app: s, limit: wanted},
+		{name: string(s) + ", first deploy", command: "deploy", app: s, needs: shapeNeeds[s], limit: wanted},
 		{name: string(s) + ", no change", command: "deploy", app: s},
 		{name: string(s) + ", destroy", command: "destroy", app: s},
 	}

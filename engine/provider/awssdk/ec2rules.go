@@ -244,12 +244,11 @@ func (d direction) change(ctx context.Context, r *provider.Request, group string
 	if err := d.allow(ctx, r, group, added); err != nil {
 		return err
 	}
+	calls := []func(context.Context) error{func(ctx context.Context) error { return d.forbid(ctx, r, group, removed) }}
 	if len(retold) > 0 {
-		if err := d.describe(ctx, r, group, d.permissionsOf(retold)); err != nil {
-			return err
-		}
+		calls = append(calls, func(ctx context.Context) error { return d.describe(ctx, r, group, d.permissionsOf(retold)) })
 	}
-	return d.forbid(ctx, r, group, removed)
+	return forEach(ctx, calls, func(ctx context.Context, call func(context.Context) error) error { return call(ctx) })
 }
 
 // allow adds rules in one call. When one of them is there already, as after an

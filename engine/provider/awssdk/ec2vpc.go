@@ -45,8 +45,8 @@ func vpc() provider.Resource {
 		},
 		Gone:       vpcGone,
 		Find:       byTag(findTagged),
-		Attributes: vpcAttributes,
-		Read:       readVPC,
+		Attributes: vpcAttributes, AttributesEarly: true,
+		Read: readVPC,
 	}
 }
 
@@ -109,7 +109,11 @@ func vpcAttributes(ctx context.Context, r *provider.Request) (*value.Object, err
 			return err
 		})
 	}
-	err := forEach(ctx, reads, func(ctx context.Context, read func(context.Context) error) error { return read(ctx) })
+	each := func(ctx context.Context, read func(context.Context) error) error { return read(ctx) }
+	err := forEach(ctx, reads, each)
+	if err == nil && (group == "" || acl == "") { // asked for before the VPC could be seen
+		err = forEach(ctx, reads[1:], each)
+	}
 	if err != nil {
 		return nil, err
 	}

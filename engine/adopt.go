@@ -43,10 +43,15 @@ func (d *deployment) findEarlier(ctx context.Context, c *plan.Change, req *provi
 		}
 		return d.findSent(ctx, driver, req, entry)
 	}
-	noted := notedIn(entry)
-	if noted == nil {
-		return d.findSent(ctx, driver, req, entry)
+	if noted := notedIn(entry); noted != nil {
+		return d.findAsNoted(ctx, c, req, resolved, noted)
 	}
+	return d.findSent(ctx, driver, req, entry)
+}
+
+// findAsNoted is findEarlier for a create of which the ledger says what it was sent with.
+func (d *deployment) findAsNoted(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, noted *value.Object) (string, error) {
+	driver, entry := d.router.Driver(c.Type), d.creates.open[c.LogicalID]
 	asSent := *req // what it is found by may be changed by an update, as a route's key is
 	asSent.Properties = unmasked(noted, req.Properties)
 	if !value.Equal(d.identity(driver, noted), d.identity(driver, resolved.Stored.(*value.Object))) {
@@ -72,11 +77,19 @@ const directTokens = time.Hour
 
 // findSent looks for what the create of a ledger's entry made, before it is sent again.
 func (d *deployment) findSent(ctx context.Context, driver *provider.Driver, req *provider.Request, entry state.Entry) (string, error) {
-	// Nothing tells of which definition an API's deployment is, and one that no stage has does nothing.
-	if resendable[req.Type] != "" && driver.Resource().Candidates == nil || req.Type == "AWS::ApiGateway::Deployment" {
+	if resendable[req.Type] != "" && driver.Resource().Candidates == nil {
 		return "", nil
 	}
 	id, err := d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
+	if req.Type == restDeploymentType { // one that no stage has does nothing: it is only named
+		if id != "" {
+			d.unlike.Store(thing{typ: req.Type, name: id}, req.LogicalID)
+		}
+		return "", nil
+	}
+	if id != "" && entry.PlannedOtherwise(req.Properties) { // so it may be older, though it was not seen then
+		err = &doubtError{[]provider.Candidate{{PhysicalID: id}}}
+	}
 	doubt, doubted := errors.AsType[*doubtError](err)
 	if err != nil && !letGo(err) && resendable[req.Type] != "" && (!doubted || now().Sub(time.UnixMilli(entry.FirstSentAt)) < directTokens) {
 		return "", nil // the token tells, or the name is refused
@@ -110,7 +123,7 @@ func (d *deployment) beginAnew(ctx context.Context, c *plan.Change, req *provide
 		return err
 	}
 	i := d.making(c)
-	i.Older = d.older(ctx, c)
+	i.Planned, i.LookAlikes = d.older(ctx, c)
 	if err := d.enter(ctx, []state.Intent{i}); err != nil {
 		return err
 	}
@@ -176,7 +189,10 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 			return id, err
 		}
 		var err error
-		updated, err = d.provider(decision, retry.ForCreate(retry.Classifier{})).Update(ctx, &update)
+		p := d.provider(decision, retry.ForCreate(retry.Classifier{}))
+		if updated, err = p.Update(ctx, &update); err == nil {
+			d.takeOffWithdrawn(ctx, c, update, p, true)
+		}
 		return id, err
 	})
 	d.arrive(f, err)

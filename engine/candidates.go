@@ -30,6 +30,9 @@ func (e *doubtError) Error() string {
 		if c.Secret {
 			c.PhysicalID = "one that ends in " + c.PhysicalID[len(c.PhysicalID)-4:]
 		}
+		if c.Of != "" {
+			c.PhysicalID += " (of " + c.Of + ")"
+		}
 		ids = append(ids, c.PhysicalID)
 	}
 	return fmt.Sprintf("there is %s, which it may have made, and which nothing proves to be this stack's", strings.Join(ids, " and "))
@@ -78,6 +81,11 @@ func (d *deployment) findMade(ctx context.Context, driver *provider.Driver, req 
 		id, err := driver.Find(ctx, req)
 		if id != "" && sent.older(id) {
 			return "", nil
+		}
+		if id != "" && byProperties(driver) && !d.accountsFor(rowOf(req.Type, id, req.Properties)) { // a key may be another stack's
+			if known, _, err := d.everyRow(ctx); err != nil || hasRow(known, req, id) {
+				return "", err
+			}
 		}
 		return id, err
 	}

@@ -252,3 +252,18 @@ func TestCandidateOfASecretName(t *testing.T) {
 	}
 	s.want(s.run().destroy(), result.Partial)
 }
+
+// The log hides the id of an access key, so the refusal tells it otherwise (P-17).
+func TestDoubtedAccessKey(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, `{"Resources": {"User": {"Type": "AWS::IAM::User"}, "R": {"Type": "AWS::IAM::AccessKey", "Properties": {"UserName": {"Ref": "User"}}}}}`)
+	s.dies("CreateAccessKey", s.run().deploy)
+	c := iam.NewFromConfig(s.Config())
+	user := answered(c.ListUsers(t.Context(), &iam.ListUsersInput{})).Users[0].UserName
+	key := *answered(c.ListAccessKeys(t.Context(), &iam.ListAccessKeysInput{UserName: user})).AccessKeyMetadata[0].AccessKeyId
+	st := s.run().deploy()
+	s.want(st, result.Failed)
+	if f := st.Failures[0]; !strings.Contains(f.Message, key[len(key)-4:]+" (of user "+*user) || strings.Contains(f.Message+f.Remedy, key) {
+		t.Errorf("%+v", f)
+	}
+}

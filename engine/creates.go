@@ -145,7 +145,7 @@ func (d *deployment) intents(ctx context.Context, typ string, changes []*plan.Ch
 			atOnce <- struct{}{}
 			looking.Go(func() {
 				defer func() { <-atOnce }()
-				intents[i].Older = d.older(ctx, c)
+				intents[i].Planned, intents[i].LookAlikes = d.older(ctx, c)
 			})
 		}
 	}
@@ -180,6 +180,7 @@ func (d *deployment) isNew(c *plan.Change) bool {
 
 func (d *deployment) intent(c *plan.Change) state.Intent {
 	i := d.making(c)
+	i.Settings = d.settings(c)
 	if n := d.creates.names[c.LogicalID]; n != nil && c.Action == plan.Create {
 		i.Keep = n.taken
 	} else {

@@ -273,6 +273,7 @@ func (d *deployment) destroy(ctx context.Context) error {
 		return err
 	}
 	d.leaveUnresolved()
+	d.res.Unawaited = nil // what was settled is about to go
 	if r.record == nil && remains(r.presence) {
 		// A first deploy died before it saved anything, or a destroy before its last
 		// removal.

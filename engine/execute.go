@@ -302,6 +302,11 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		if err == nil {
 			err = d.cameBack(ctx, req, p, &made)
 		}
+		if err == nil {
+			update, name := *req, d.creates.names[c.LogicalID]
+			update.PhysicalID, update.Attributes = made.PhysicalID, made.Attributes
+			d.takeOffWithdrawn(ctx, c, update, p, d.resent(c) || name != nil && name.taken)
+		}
 		return made.PhysicalID, err
 	})
 	listable()

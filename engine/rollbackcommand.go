@@ -175,7 +175,7 @@ func (d *deployment) rollBack(ctx context.Context, opt RollbackOptions) (err err
 		return err
 	}
 	// What is undone goes by what is recorded now that the lock is held.
-	if r.record, r.etag, err = d.place.Read(reads); err != nil {
+	if r, err = d.reread(reads, r); err != nil {
 		return err
 	}
 	journal, err := d.place.ReadUndoable(reads)

@@ -29,7 +29,7 @@ type Scrubbed struct {
 	state.Ref
 	Found    []string // where a secret stood in clear, and is an expression or a mask now
 	Keys     []string // where the name of a member holds one, which is not renamed
-	Versions int      // earlier versions of the record, the journal and what is open that hold one, and answers of handlers
+	Versions int      // earlier versions of the record, the journal, the ledger and what is open that hold one, and answers of handlers
 	Recorded bool     // something is
 	Err      error    // why nothing of it was done, or not all
 }
@@ -128,6 +128,9 @@ func (s *scrubbing) learn(ctx context.Context) (nested []target, err error) {
 	}
 	for _, r := range d.scope.Resources() {
 		if s.Recorded && record.Row(r.LogicalID) == nil {
+			if strings.Contains(value.JSON(r.Properties), "{{resolve:") { // its create may be open; what cannot be had was not sent
+				s.texts[r.LogicalID], _ = d.scope.ResolvedProperties(ctx, r.LogicalID)
+			}
 			continue
 		}
 		resolved, err := d.scope.ResolvedProperties(ctx, r.LogicalID)
@@ -201,7 +204,7 @@ func (s *scrubbing) run(ctx context.Context, opt ScrubOptions) error {
 		if changed = len(s.Found) > 0; changed {
 			record.Drop("skippedOutputs")
 		}
-		beside, versions = errors.Join(s.beside(ctx, !opt.DryRun), s.index(ctx, record, !opt.DryRun)), nil
+		beside, versions = errors.Join(s.beside(ctx, !opt.DryRun), s.ledger(ctx, record, !opt.DryRun), s.index(ctx, record, !opt.DryRun)), nil
 		if s.Versions, err = s.earlierVersions(ctx); err != nil {
 			versions = fmt.Errorf("whether earlier versions hold a secret could not be looked at: %w", err)
 		}
@@ -261,6 +264,34 @@ func (s *scrubbing) beside(ctx context.Context, write bool) error {
 	}
 	defer file.End(ctx)
 	return file.Change(ctx, func(p *state.Pending) { p.Operations, p.Leftovers = open.Operations, open.Leftovers })
+}
+
+// ledger takes the secrets out of what creates were sent with.
+func (s *scrubbing) ledger(ctx context.Context, record *state.Record, write bool) error {
+	ledger := s.d.place.OpenLedger(ctx, true, record)
+	defer ledger.End(ctx)
+	entries, err := ledger.Entries()
+	if err != nil {
+		return err
+	}
+	cleaned := map[string]string{}
+	for _, name := range sortedKeys(entries) {
+		id, sent := state.Subject(name), notedIn(entries[name])
+		if e := entries[name]; s.d.e.config.Secrets.Contains(e.Called) || e.ByName() && s.d.e.config.Secrets.Contains(e.Token) {
+			s.Keys = add(s.Keys, "the name under which an earlier run began to create "+id)
+		}
+		if sent == nil {
+			continue
+		}
+		clean := s.clean("ledger "+id+" properties", sent, agreed(sent, s.texts[id].Clear, s.texts[id].Stored), s.written[id])
+		if !value.Equal(clean, sent) {
+			cleaned[name] = s.d.scrubbedNote(entries[name].Type(), sent, clean)
+		}
+	}
+	if !write {
+		return nil
+	}
+	return ledger.Renote(ctx, cleaned)
 }
 
 // index has the index of exports say what a clean record does, where it holds a secret.

@@ -63,22 +63,37 @@ const longestNoted = 512
 // sentWith is what the ledger is to say of a create's properties: masks for those that are long or
 // hold a secret, and nil where its identity holds one.
 func (d *deployment) sentWith(driver *provider.Driver, resolved template.Resolved) *value.Object {
-	secret := func(v any) bool { return masked(v) || d.tellable(value.JSON(v)) == "" }
 	stored := resolved.Stored.(*value.Object)
 	noted := d.identity(driver, stored)
-	if secret(noted) {
+	if d.secretIn(noted) {
 		return nil
 	}
 	for name, v := range stored.All() {
 		switch {
 		case noted.Has(name):
-		case secret(v) || len(value.JSON(v)) > longestNoted:
+		case d.secretIn(v) || len(value.JSON(v)) > longestNoted:
 			noted.Set(name, state.Masked)
 		default:
 			noted.Set(name, v)
 		}
 	}
 	return noted
+}
+
+func (d *deployment) secretIn(v any) bool { return masked(v) || d.tellable(value.JSON(v)) == "" }
+
+// scrubbedNote is what sentWith would have noted had it known the secrets that clean lacks.
+func (d *deployment) scrubbedNote(typ string, noted, clean *value.Object) string {
+	driver := d.router.Driver(typ)
+	if driver == nil || !value.Equal(d.identity(driver, noted), d.identity(driver, clean)) {
+		return ""
+	}
+	for name, v := range noted.All() {
+		if !value.Equal(v, clean.Value(name)) {
+			clean.Set(name, state.Masked)
+		}
+	}
+	return value.JSON(clean)
 }
 
 // notedIn are the properties that an entry has, nil for none.
@@ -133,49 +148,56 @@ func (d *deployment) forerunner(c *plan.Change, noted *value.Object) (state.Entr
 	return state.Entry{}, false
 }
 
-// older looks for what would be taken for a planned create's result, and is nobody's that is known.
-// Nothing is asked where it is part of nothing, or its identity is of something that the deploy makes.
-// A read that fails finds nothing, and is not what the deploy is about.
-func (d *deployment) older(ctx context.Context, c *plan.Change) []string {
+// older looks for what would be taken for a planned create's result, and is nobody's that is known;
+// planned is what it looked by, less secrets. Nothing is asked where the create is part of nothing,
+// or its identity is of something that the deploy makes. A read that fails finds nothing, and is
+// not what the deploy is about.
+func (d *deployment) older(ctx context.Context, c *plan.Change) (planned *value.Object, ids []string) {
 	driver := d.foundByProperties(c)
 	if driver == nil || resendable[c.Type] != "" {
-		return nil
+		return nil, nil
 	}
 	if identity := d.identity(driver, c.Desired); identity.Len() == 0 || plan.Unresolved(identity) {
-		return nil
+		return nil, nil
 	}
 	req := d.request(c.LogicalID, c.Type)
-	req.Properties = &value.Object{}
+	req.Properties, planned = &value.Object{}, &value.Object{}
 	for name, v := range c.Desired.All() {
-		if !plan.Unresolved(v) {
-			req.Properties.Set(name, v)
+		if plan.Unresolved(v) {
+			continue
+		}
+		if req.Properties.Set(name, v); !d.secretIn(v) && !refersToSecret(value.JSON(v)) {
+			planned.Set(name, v)
 		}
 	}
 	d.name(req)
 	lookOnce(req)
 	if _, ours := d.forerunner(c, d.sentWith(driver, template.Resolved{Stored: req.Properties})); ours || masked(d.identity(driver, req.Properties)) {
-		return nil
+		return nil, nil
 	}
-	var ids []string
+	var err error
 	if driver.Resource().Candidates == nil {
-		if id, _ := driver.Find(ctx, req); id != "" {
-			ids = append(ids, id)
-		}
+		ids = make([]string, 1)
+		ids[0], err = driver.Find(ctx, req)
 	} else {
-		all, _ := driver.Candidates(ctx, req, now().Add(-state.Skew))
+		var all []provider.Candidate
+		all, err = driver.Candidates(ctx, req, now().Add(-state.Skew))
 		for _, c := range all {
 			if !c.Unlike {
 				ids = append(ids, c.PhysicalID)
 			}
 		}
 	}
-	// What is on record may be deleted first, and its id be given again.
-	ids = slices.DeleteFunc(ids, func(id string) bool { return d.accountsFor(rowOf(c.Type, id, req.Properties)) })
-	if len(ids) == 0 {
-		return nil
+	if err != nil {
+		d.observe(Event{Kind: Detail, LogicalID: c.LogicalID, Type: c.Type, Text: "look for what is like it already: " + err.Error()})
 	}
-	known, _, _ := d.everyRow(ctx)
-	return slices.DeleteFunc(ids, func(id string) bool { return hasRow(known, req, id) })
+	// What is on record may be deleted first, and its id be given again.
+	ids = slices.DeleteFunc(ids, func(id string) bool { return id == "" || d.accountsFor(rowOf(c.Type, id, req.Properties)) })
+	if len(ids) > 0 {
+		known, _, _ := d.everyRow(ctx)
+		ids = slices.DeleteFunc(ids, func(id string) bool { return hasRow(known, req, id) })
+	}
+	return planned, ids
 }
 
 // findByKey looks for a stray by the natural key that it was sent with. It is the stack's to delete
@@ -186,13 +208,11 @@ func (d *deployment) findByKey(ctx context.Context, driver *provider.Driver, req
 	if id == "" || err != nil {
 		return "", !masked(notedIn(entry)), err
 	}
-	known, whole, err := d.everyRow(ctx)
+	_, whole, err := d.everyRow(ctx)
 	switch {
 	case err != nil:
 		return "", false, err
 	case d.accountsFor(rowOf(req.Type, id, req.Properties)):
-	case hasRow(known, req, id):
-		return "", true, nil
 	case !whole || !d.hasParent(req, driver.Resource().Parent):
 		return "", false, &doubtError{[]provider.Candidate{{PhysicalID: id}}}
 	}

@@ -1,14 +1,22 @@
 package engine_test
 
 import (
+	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/apigateway"
 	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	s3types "github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
 
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -134,4 +142,111 @@ func TestRuleThatMovedIntoItsGroup(t *testing.T) {
 	if s.want(s.run().deploy(), result.Success); s.count("RevokeSecurityGroupIngress") > 0 {
 		t.Error(&s.log)
 	}
+}
+
+// What a create was sent with may have become a secret since.
+func TestScrubOfTheLedger(t *testing.T) {
+	t.Parallel()
+	for _, property := range []string{"Description", "IntegrationUri", "CredentialsArn"} {
+		t.Run(property, func(t *testing.T) { scrubLedger(t, property) })
+	}
+}
+
+func scrubLedger(t *testing.T, property string) {
+	const password = "https://correct-horse.example.org"
+	s := startSlowOn(t, withMoto, "{}")
+	objects := s3.NewFromConfig(s.Config(), func(o *s3.Options) { o.UsePathStyle = true })
+	answered(objects.PutBucketVersioning(t.Context(), &s3.PutBucketVersioningInput{
+		Bucket: new(bucket), VersioningConfiguration: &s3types.VersioningConfiguration{Status: s3types.BucketVersioningStatusEnabled},
+	}))
+	answered(secretsmanager.NewFromConfig(s.Config()).CreateSecret(t.Context(), &secretsmanager.CreateSecretInput{Name: new("word"), SecretString: new(password)}))
+	s.declare(httpAPI)
+	s.want(s.run().deploy(), result.Success)
+	properties := map[string]any{"ApiId": map[string]string{"Ref": "Api"}, "IntegrationType": "HTTP_PROXY", "IntegrationMethod": "GET", "IntegrationUri": "https://example.org"}
+	properties[property] = password
+	s.declare(httpAPI, `"I": {"Type": "AWS::ApiGatewayV2::Integration", "Properties": `+string(answered(json.Marshal(properties)))+`}`)
+	s.dies("CreateIntegration", s.run().deploy, password)
+	s.edit(password, "{{resolve:secretsmanager:word}}")
+
+	for _, tt := range []struct{ dry, clean bool }{{true, false}, {false, false}, {true, true}} {
+		got := answered(s.run().e.Scrub(t.Context(), engine.ScrubOptions{
+			Selection: engine.Selection{Assembly: s.dir, Selection: assembly.Selection{All: true}}, DryRun: tt.dry,
+		}))[0]
+		if got.Err != nil || got.Clean() != tt.clean {
+			t.Fatalf("%+v: %+v", tt, got)
+		}
+	}
+	for _, v := range answered(objects.ListObjectVersions(t.Context(), &s3.ListObjectVersionsInput{Bucket: new(bucket)})).Versions {
+		body := answered(io.ReadAll(answered(objects.GetObject(t.Context(), &s3.GetObjectInput{Bucket: new(bucket), Key: v.Key, VersionId: v.VersionId})).Body))
+		if strings.Contains(string(body), password) {
+			t.Errorf("a version of %s holds it", *v.Key)
+		}
+	}
+	if s.want(s.run().deploy(), result.Success); s.integrations() != 1 {
+		t.Errorf("there are %d\n%s", s.integrations(), &s.log)
+	}
+}
+
+// A run that died before it sent a create has not made what a later app asks for, nor what another
+// stack has on record (P-35).
+func TestKeyThatTheKilledRunDidNotMake(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		planned  string
+		recorded bool // by another stack
+		since    bool // it is made after the kill, as by a create whose note was not written
+	}{
+		"it was planned with another key": {planned: "GET /other"},
+		"it is another stack's":           {planned: "GET /a", recorded: true},
+		"but what it sent is taken":       {planned: "GET /a", since: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startSlowOn(t, withMoto, `{"Resources": {`+httpAPI+`}}`)
+			s.want(s.run().deploy(), result.Success)
+			c, api := s.api()
+			route := func() string {
+				return *answered(c.CreateRoute(t.Context(), &apigatewayv2.CreateRouteInput{ApiId: api, RouteKey: new("GET /a")})).RouteId
+			}
+			var id string
+			if !tt.since {
+				id = route()
+			}
+			if tt.recorded {
+				s.S3.PutObject(bucket, "cdkd/Other/us-east-1/state.json", fmt.Appendf(nil, `{"version": 8, "stackName": "Other", "region": "us-east-1", "lastModified": 1, "outputs": {},
+					"resources": {"R": {"physicalId": %q, "resourceType": "AWS::ApiGatewayV2::Route", "properties": {"ApiId": %q, "RouteKey": "GET /a"}}}}`, id, *api))
+			}
+			s.declare(httpAPI, integration("I"), httpRoute("R", tt.planned))
+			s.ClearLog()
+			s.dies("CreateIntegration", s.run().deploy, `"R"`)
+			if tt.since {
+				id = route()
+			}
+			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API"})
+			s.declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
+			s.run().deploy()
+			if taken := strings.Contains(s.object(slowKey+"state.json"), id); taken != tt.since {
+				t.Errorf("taken: %t\n%s", taken, &s.log)
+			}
+		})
+	}
+}
+
+// A killed run's deployment may be of another definition: it goes when the new one is there (P-35).
+func TestRESTDeploymentOfAKilledRun(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(`"Api": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "api"}}`,
+		`"Get": {"Type": "AWS::ApiGateway::Method", "Properties": {"RestApiId": {"Ref": "Api"}, "ResourceId": {"Fn::GetAtt": ["Api", "RootResourceId"]},
+			"HttpMethod": "GET", "AuthorizationType": "NONE", "Integration": {"Type": "MOCK"}}}`,
+		`"R": {"Type": "AWS::ApiGateway::Deployment", "DependsOn": "Get", "Properties": {"RestApiId": {"Ref": "Api"}, "Description": "described"}}`,
+		`"Stage": {"Type": "AWS::ApiGateway::Stage", "Properties": {"RestApiId": {"Ref": "Api"}, "DeploymentId": {"Ref": "R"}, "StageName": "prod"}}`)
+	s.dies("CreateDeployment", s.run().deploy, "described")
+	s.want(s.run().deploy(), result.Success)
+	c := apigateway.NewFromConfig(s.Config())
+	api := answered(c.GetRestApis(t.Context(), &apigateway.GetRestApisInput{})).Items[0].Id
+	all := answered(c.GetDeployments(t.Context(), &apigateway.GetDeploymentsInput{RestApiId: api})).Items
+	if len(all) != 1 || !strings.Contains(s.object(slowKey+"state.json"), *all[0].Id) {
+		t.Errorf("there are %d\n%s", len(all), &s.log)
+	}
+	s.want(s.run().deploy(), result.NoChange)
 }

@@ -167,9 +167,6 @@ func (d *deployment) settleFound(ctx context.Context, r reading, cancel, once bo
 	if err := d.knowRecord(ctx, record); err != nil {
 		return r, err
 	}
-	if !once {
-		d.shareCustody()
-	}
 	d.pending.since = new(r.etag)
 	d.saveFrom(ctx, r.etag, r.record, nil)
 	defer func() { d.saver = nil }()

@@ -36,8 +36,17 @@ func (d *deployment) openStrays(ctx context.Context, r reading) {
 	}
 }
 
-// layerType is of what is found again, and not taken: nothing tells whether it has the code that the app has by now.
-const layerType = "AWS::Lambda::LayerVersion"
+// What a killed run made of these types is found again, and not taken: nothing tells whether it has
+// the code, or the API's definition, that the app has by now.
+const (
+	layerType          = "AWS::Lambda::LayerVersion"
+	restDeploymentType = "AWS::ApiGateway::Deployment"
+)
+
+// outdated tells whether an entry is of those, and can be looked for as a stray.
+func outdated(entry state.Entry) bool {
+	return entry.Type() == layerType || entry.Type() == restDeploymentType && entry.Properties != ""
+}
 
 // setAside takes the creates of earlier runs out of the way whose logical ids
 // are about something else by now: another type, another name, or the resource
@@ -52,7 +61,7 @@ func (d *deployment) setAside(ctx context.Context) error {
 		c := d.Plan.Change(id)
 		switch {
 		case open[id], c == nil && d.world.row(id) == nil:
-		case c != nil && d.isNew(c) && entry.Answers(d.making(c)) && c.Type != layerType:
+		case c != nil && d.isNew(c) && entry.Answers(d.making(c)) && !outdated(entry):
 		default:
 			ids = append(ids, id)
 		}

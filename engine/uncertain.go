@@ -31,6 +31,11 @@ func (d *deployment) doubtful(record *state.Record) map[string][]string {
 			all[id] = names
 		}
 	}
+	for _, id := range record.LogicalIDs() { // what an unfinished create may have put
+		if row := record.Row(id); d.begun(row) != nil {
+			all[id] = add(all[id], slices.DeleteFunc(row.Begun.Keys(), row.Properties.Has)...)
+		}
+	}
 	return all
 }
 

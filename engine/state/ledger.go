@@ -174,10 +174,14 @@ func (l *Ledger) Intend(ctx context.Context, intents ...Intent) ([]Ticket, error
 // enter puts an intent into the document, unless it keeps what is there.
 func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	if old, ok := d.sent[i.LogicalID]; ok && i.Keep && old.Answers(i) {
-		return false
+		was := old.settings
+		old.settings = old.withSettings(i.Settings)
+		d.sent[i.LogicalID] = old
+		return old.settings != was
 	}
 	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain, Undo: i.Undo}
-	for _, id := range i.Older {
+	e.planned, e.settings = strings.Join(marks(i.Planned), " "), e.withSettings(i.Settings)
+	for _, id := range i.LookAlikes {
 		e.older = strings.TrimSpace(e.older + " " + shortHash(id)) // some ids are secrets
 	}
 	if e.Token == "" {
@@ -201,13 +205,30 @@ func (l *Ledger) Sending(logicalID, properties string, vacant bool) {
 	l.series.ask(0, func(d *ledgerDoc) bool {
 		e, ok := d.sent[logicalID]
 		if ok {
-			e.Properties, e.FirstSentAt, e.FailedAt = properties, at, 0
+			e.Properties, e.planned, e.FirstSentAt, e.FailedAt = properties, "", at, 0
 			if vacant {
 				e.older = ""
 			}
 			d.sent[logicalID] = e
 		}
 		return ok
+	})
+}
+
+// Entries returns all that is written down, also what a row answers.
+func (l *Ledger) Entries() (map[string]Entry, error) {
+	return maps.Clone(l.series.current().sent), l.unusable
+}
+
+// Renote writes other properties, or none, for some of the Entries.
+func (l *Ledger) Renote(ctx context.Context, properties map[string]string) error {
+	return l.amend(ctx, func(d *ledgerDoc) bool {
+		for id, noted := range properties {
+			e := d.sent[id]
+			e.Properties = noted
+			d.sent[id] = e
+		}
+		return len(properties) > 0
 	})
 }
 

@@ -15,11 +15,13 @@ const ledgerVersion = 1
 // What an entry has no member for stands beside it, under its key with an ending. That is
 // an entry by its members, for readers that know no other.
 const (
-	calledKey = "@name" // its token is the name
-	retainKey = "@retain"
-	undoKey   = "@undo"
-	sentKey   = "@properties"
-	olderKey  = "@older"
+	calledKey   = "@name" // its token is the name
+	retainKey   = "@retain"
+	undoKey     = "@undo"
+	sentKey     = "@properties"
+	olderKey    = "@older"
+	plannedKey  = "@planned"
+	settingsKey = "@settings"
 )
 
 // An Entry is one create that a ledger vouches for: it was about to be sent.
@@ -31,7 +33,9 @@ type Entry struct {
 	Called       string // the name it is made under where Token is none, "" if not known
 	Retain, Undo bool   // as in Intent
 	Properties   string // what it was sent with, a JSON object; "" if not known, or not needed to find its result
-	older        string // hashes of Intent.Older
+	older        string // hashes of Intent.LookAlikes
+	planned      string // marks of Intent.Planned, until there are Properties
+	settings     string // marks of Intent.Settings
 
 	read *value.Object
 }
@@ -86,7 +90,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 	sent := in.object("sent")
 	for key, v := range sent.All() {
 		e, ok := parseEntry(v)
-		if !ok || slices.Contains([]string{calledKey, retainKey, undoKey, sentKey, olderKey}, key[max(strings.LastIndexByte(key, '@'), 0):]) {
+		if !ok || slices.Contains([]string{calledKey, retainKey, undoKey, sentKey, olderKey, plannedKey, settingsKey}, key[max(strings.LastIndexByte(key, '@'), 0):]) {
 			continue
 		}
 		beside := func(ending string) string {
@@ -96,7 +100,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 			return "" // also of an entry that was written anew since
 		}
 		e.Called, e.Retain, e.Undo = beside(calledKey), beside(retainKey) != "", beside(undoKey) != ""
-		e.Properties, e.older = beside(sentKey), beside(olderKey)
+		e.Properties, e.older, e.planned, e.settings = beside(sentKey), beside(olderKey), beside(plannedKey), beside(settingsKey)
 		d.sent[key] = e
 	}
 	if d.abandonedAt = in.time("abandonedAt"); o.Has("abandonedAt") && d.abandonedAt <= 0 {
@@ -152,6 +156,8 @@ func (d *ledgerDoc) marshal() ([]byte, error) {
 		beside(undoKey, e.Token, e.Undo)
 		beside(sentKey, e.Properties, e.Properties != "")
 		beside(olderKey, e.older, e.older != "")
+		beside(plannedKey, e.planned, e.planned != "")
+		beside(settingsKey, e.settings, e.settings != "")
 	}
 	w.o.Set("sent", sent)
 	w.put("stateRecorded", true, d.recorded)

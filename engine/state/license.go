@@ -4,9 +4,12 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // Skew is what the clock of a run and that of a service may differ by.
@@ -32,8 +35,12 @@ type Intent struct {
 	// Replaces is the physical id of the old copy, when this is the create half
 	// of a replacement.
 	Replaces string
-	// Older are the physical ids of what looks like its result, and is there before it is sent.
-	Older []string
+	// LookAlikes are the physical ids of what looks like its result, and is there before it is sent.
+	// Planned are the properties by which that was looked for.
+	LookAlikes []string
+	Planned    *value.Object
+	// Settings are those of its properties that an update can take off again.
+	Settings *value.Object
 	// Retain says that what it makes is never to be deleted.
 	Retain bool
 	// Undo says that a rollback makes an old copy again: that is no create of a deploy.
@@ -82,6 +89,35 @@ func (e Entry) Answers(i Intent) bool {
 
 // Older tells whether a resource was there before the create was written down.
 func (e Entry) Older(physicalID string) bool { return strings.Contains(e.older, shortHash(physicalID)) }
+
+// PlannedOtherwise tells whether some property of Intent.Planned is not among these.
+func (e Entry) PlannedOtherwise(properties *value.Object) bool {
+	are := marks(properties)
+	return slices.ContainsFunc(strings.Fields(e.planned), func(was string) bool { return !slices.Contains(are, was) })
+}
+
+// marks are the names of properties, each with a hash of its value.
+func marks(properties *value.Object) (all []string) {
+	for name, v := range properties.All() {
+		all = append(all, name+"="+shortHash(value.JSON(v)))
+	}
+	return all
+}
+
+// Withdrawn names the Settings of all the Intents for it that are not among these, or are otherwise.
+func (e Entry) Withdrawn(settings *value.Object) (names []string) {
+	are := marks(settings)
+	for _, was := range strings.Fields(e.settings) {
+		if name, _, _ := strings.Cut(was, "="); !slices.Contains(are, was) && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func (e Entry) withSettings(more *value.Object) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(append(strings.Fields(e.settings), marks(more)...)))), " ")
+}
 
 // HasOlder tells whether any was.
 func (e Entry) HasOlder() bool { return e.older != "" }

@@ -114,9 +114,9 @@ func (s *Store) unpurged(key string, err error) {
 func (k *Stack) PurgeLock(ctx context.Context) error { return k.store.purge(ctx, k.key(lockName)) }
 
 // withProperties are the objects that hold the properties of resources.
-var withProperties = [...]string{recordName, journalName, pendingName}
+var withProperties = [...]string{recordName, journalName, pendingName, ledgerName}
 
-// PurgeVersions removes the earlier versions of the record, the journal and what
+// PurgeVersions removes the earlier versions of the record, the journal, the ledger and what
 // is open. Only what must not stay readable is a reason to: they are what those are
 // restored from. Those of the index of exports, which repeats outputs, go too.
 func (k *Stack) PurgeVersions(ctx context.Context) error {

@@ -239,7 +239,7 @@ func (s *series[D]) send(next D, body []byte, etag ETag) (ETag, error) {
 	if errors.Is(err, errAbsent) {
 		err = nil
 	}
-	if err == nil && slices.Contains(withProperties[:], path.Base(s.key)) {
+	if name := path.Base(s.key); err == nil && name != ledgerName && slices.Contains(withProperties[:], name) { // the ledger's stay, as the record's do
 		s.store.Purge(s.writing, s.key)
 	}
 	return Absent, err

@@ -59,7 +59,8 @@ func restDeployment() provider.Resource {
 		},
 		Delete:     deleteRestDeployment,
 		Candidates: restDeployments, Parent: "RestApiId",
-		Gone: restGone,
+		KnownBy: []string{"RestApiId", "Description"},
+		Gone:    restGone,
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil

@@ -173,7 +173,7 @@ func accessKeys(ctx context.Context, r *provider.Request, _ time.Time) (all cand
 		return nil, err
 	}
 	for _, k := range out.AccessKeyMetadata {
-		all = append(all, provider.Candidate{PhysicalID: *k.AccessKeyId, Created: aws.ToTime(k.CreateDate)})
+		all = append(all, provider.Candidate{PhysicalID: *k.AccessKeyId, Created: aws.ToTime(k.CreateDate), Secret: true, Of: "user " + aws.ToString(k.UserName)})
 	}
 	return all, nil
 }

@@ -94,13 +94,13 @@ func putEgress(ctx context.Context, r *provider.Request) error {
 		return nil
 	case r.Previous == nil:
 		old = everywhere()
-	case len(wanted) == 0 && r.Rollback || len(old) == 0:
+	case len(wanted) == 0 && r.Rollback || len(old) == 0 || len(wanted) > 0 && r.Unsure:
 		live, err := outbound(ctx, r, r.PhysicalID)
 		if err != nil {
 			return err
 		}
-		if len(old) == 0 {
-			old = defaultEgress(live)
+		if len(wanted) > 0 { // who began to change the rules may not have got to those that the group was made with
+			old = append(defaultEgress(live), old...)
 		} else if len(less(live.Keys(), egress.byKey(append(everywhere(), old...)).Keys())) == 0 {
 			wanted = everywhere()[:1]
 		}

@@ -1,0 +1,86 @@
+package engine_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func (s *slow) securityGroup() ec2types.SecurityGroup {
+	return answered(ec2.NewFromConfig(s.Config()).DescribeSecurityGroups(s.t.Context(), &ec2.DescribeSecurityGroupsInput{
+		Filters: []ec2types.Filter{{Name: new("description"), Values: []string{"g"}}},
+	})).SecurityGroups[0]
+}
+
+// Who stops a deploy of a mistake and pushes the fix has what the fix says (P-20).
+func TestSettingOfAnUnfinishedCreate(t *testing.T) {
+	t.Parallel()
+	const (
+		group = `"AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"%s}`
+		rule  = `[{"IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "0.0.0.0/0"}]`
+	)
+	for name, tt := range map[string]struct {
+		resource, mistake, fix string
+		at                     string // the request after which it is stopped
+		stays                  func(*slow) bool
+	}{
+		"objects expire": {
+			`"AWS::S3::Bucket", "Properties": {"BucketName": "things"%s}`, `, "LifecycleConfiguration": {"Rules": [{"Status": "Enabled", "ExpirationInDays": 1}]}`, "",
+			"PutBucketLifecycleConfiguration", func(s *slow) bool {
+				c := s3.NewFromConfig(s.Config(), func(o *s3.Options) { o.UsePathStyle = true })
+				_, err := c.GetBucketLifecycleConfiguration(s.t.Context(), &s3.GetBucketLifecycleConfigurationInput{Bucket: new("things")})
+				return err == nil
+			}},
+		"logs expire": {
+			`"AWS::Logs::LogGroup", "Properties": {"LogGroupName": "logs"%s}`, `, "RetentionInDays": 1`, "",
+			"PutRetentionPolicy", func(s *slow) bool {
+				return answered(cloudwatchlogs.NewFromConfig(s.Config()).DescribeLogGroups(s.t.Context(), &cloudwatchlogs.DescribeLogGroupsInput{})).LogGroups[0].RetentionInDays != nil
+			}},
+		"an attribute of the create itself": {
+			`"AWS::SQS::Queue", "Properties": {%s}`, `"VisibilityTimeout": 99`, "",
+			"CreateQueue", func(s *slow) bool {
+				c := sqs.NewFromConfig(s.Config())
+				url := answered(c.ListQueues(s.t.Context(), &sqs.ListQueuesInput{})).QueueUrls[0]
+				return answered(c.GetQueueAttributes(s.t.Context(), &sqs.GetQueueAttributesInput{
+					QueueUrl: &url, AttributeNames: []sqstypes.QueueAttributeName{"All"},
+				})).Attributes["VisibilityTimeout"] != "30"
+			}},
+		"a port is open": {
+			group, `, "SecurityGroupIngress": ` + rule, "",
+			"AuthorizeSecurityGroupIngress", func(s *slow) bool { return len(s.securityGroup().IpPermissions) > 0 }},
+		"all may leave": {
+			group, `, "SecurityGroupEgress": ` + rule, `, "SecurityGroupEgress": ` + strings.ReplaceAll(rule, "22", "443"),
+			"AuthorizeSecurityGroupEgress", func(s *slow) bool { return len(s.securityGroup().IpPermissionsEgress) != 1 }},
+	} {
+		for how, stop := range map[string]func(*slow){
+			"cancelled": func(s *slow) { s.cancelledAt(tt.at, (*slowRun).deploy) },
+			"killed":    func(s *slow) { s.dies(tt.at, s.run().deploy) },
+			"killed before a save": func(s *slow) {
+				defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Code: "Gone"}))
+				s.dies(tt.at, s.run().deploy)
+			},
+		} {
+			t.Run(name+", "+how, func(t *testing.T) {
+				t.Parallel()
+				s := startSlowOn(t, withMoto, "{}")
+				s.declare(`"R": {"Type": ` + fmt.Sprintf(tt.resource, tt.mistake) + `}`)
+				stop(s)
+				s.declare(`"R": {"Type": ` + fmt.Sprintf(tt.resource, tt.fix) + `}`)
+				if s.want(s.run().deploy(), result.Success); tt.stays(s) {
+					t.Errorf("it stays\n%s", &s.log)
+				}
+				s.want(s.run().deploy(), result.NoChange)
+			})
+		}
+	}
+}

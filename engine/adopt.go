@@ -123,6 +123,7 @@ func (d *deployment) beginAnew(ctx context.Context, c *plan.Change, req *provide
 		return err
 	}
 	i := d.making(c)
+	i.Settings = d.settings(c)
 	i.Planned, i.LookAlikes = d.older(ctx, c)
 	if err := d.enter(ctx, []state.Intent{i}); err != nil {
 		return err

@@ -58,6 +58,9 @@ func TestSettingOfAnUnfinishedCreate(t *testing.T) {
 		"a port is open": {
 			group, `, "SecurityGroupIngress": ` + rule, "",
 			"AuthorizeSecurityGroupIngress", func(s *slow) bool { return len(s.securityGroup().IpPermissions) > 0 }},
+		"nothing may leave": {
+			group, `, "SecurityGroupEgress": ` + rule, "",
+			"CreateSecurityGroup", func(s *slow) bool { return len(s.securityGroup().IpPermissionsEgress) != 1 }},
 		"all may leave": {
 			group, `, "SecurityGroupEgress": ` + rule, `, "SecurityGroupEgress": ` + strings.ReplaceAll(rule, "22", "443"),
 			"AuthorizeSecurityGroupEgress", func(s *slow) bool { return len(s.securityGroup().IpPermissionsEgress) != 1 }},
@@ -82,5 +85,17 @@ func TestSettingOfAnUnfinishedCreate(t *testing.T) {
 				s.want(s.run().deploy(), result.NoChange)
 			})
 		}
+	}
+}
+
+// What others may have added to is not emptied, but named (P-35).
+func TestListOfAnUnsavedCreate(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(`"R": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [{"Key": "wrong", "Value": "1"}]}}`)
+	s.dies("CreateQueue", s.run().deploy)
+	s.edit("wrong", "right")
+	if s.want(s.run().deploy(), result.Success); !strings.Contains(s.log.String(), "something of Tags") || s.count("UntagQueue") > 0 {
+		t.Error(&s.log)
 	}
 }

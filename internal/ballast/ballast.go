@@ -8,6 +8,7 @@
 // It imports nothing, and so is initialized before all that needs net/http.
 package ballast
 
+//lint:ignore U1000 it is there to be held
 var ballast []byte
 
 func init() { ballast = make([]byte, 24<<20) }

@@ -235,9 +235,12 @@ func TestKeyThatTheKilledRunDidNotMake(t *testing.T) {
 func TestRESTDeploymentOfAKilledRun(t *testing.T) {
 	t.Parallel()
 	s := startSlowOn(t, withMoto, "{}")
-	s.declare(`"Api": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "api"}}`,
-		`"Get": {"Type": "AWS::ApiGateway::Method", "Properties": {"RestApiId": {"Ref": "Api"}, "ResourceId": {"Fn::GetAtt": ["Api", "RootResourceId"]},
-			"HttpMethod": "GET", "AuthorizationType": "NONE", "Integration": {"Type": "MOCK"}}}`,
+	const definition = `"Api": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "api"}},
+		"Get": {"Type": "AWS::ApiGateway::Method", "Properties": {"RestApiId": {"Ref": "Api"}, "ResourceId": {"Fn::GetAtt": ["Api", "RootResourceId"]},
+			"HttpMethod": "GET", "AuthorizationType": "NONE", "Integration": {"Type": "MOCK"}}}`
+	s.declare(definition)
+	s.want(s.run().deploy(), result.Success) // moto cannot update a method that a kill left unfinished
+	s.declare(definition,
 		`"R": {"Type": "AWS::ApiGateway::Deployment", "DependsOn": "Get", "Properties": {"RestApiId": {"Ref": "Api"}, "Description": "described"}}`,
 		`"Stage": {"Type": "AWS::ApiGateway::Stage", "Properties": {"RestApiId": {"Ref": "Api"}, "DeploymentId": {"Ref": "R"}, "StageName": "prod"}}`)
 	s.dies("CreateDeployment", s.run().deploy, "described")

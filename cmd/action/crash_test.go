@@ -333,8 +333,8 @@ func (w *crashWorld) quiet(connections int) {
 	if err := w.aws.Left(ctx, connections); err != nil {
 		w.t.Fatalf("connections that stay: %v", err)
 	}
-	all := len(w.aws.Log())
-	if _, err := w.aws.Await(ctx, all, func(r sandbox.Request) bool { return r.State == sandbox.Done }); err != nil {
+	sent := w.aws.Log() // a handler's answer that comes meanwhile must not count for one of these
+	if _, err := w.aws.Await(ctx, len(sent), func(r sandbox.Request) bool { return r.ID <= sent[len(sent)-1].ID && r.State == sandbox.Done }); err != nil {
 		w.t.Fatalf("requests that are not answered: %v", err)
 	}
 }

@@ -2,6 +2,7 @@ package sandbox
 
 import (
 	"context"
+	"maps"
 	"net"
 	"net/http"
 	"slices"
@@ -43,21 +44,31 @@ func (s *Sandbox) Await(ctx context.Context, n int, wanted func(Request) bool) (
 	}
 }
 
-// Connections is how many connections clients have.
+// Connections is how many connections clients have made so far.
 func (s *Sandbox) Connections() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.open
+	return s.accepted
 }
 
-// Left waits until clients have no more than n connections. What a process that was
-// killed had sent has come to its effect when its own are closed.
+// Left waits until the connections after the first n are closed. What a process that was
+// killed had sent has come to its effect when its own are.
 func (s *Sandbox) Left(ctx context.Context, n int) error {
+	// Its last ones may not be accepted yet: they are when one that is made now is answered.
+	last, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL+controlPath, nil)
+	if err != nil {
+		return err
+	}
+	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(last)
+	if err != nil {
+		return err
+	}
+	answer.Body.Close()
 	for {
 		s.mu.Lock()
-		changed, open := s.changed, s.open
+		changed, open := s.changed, slices.Collect(maps.Values(s.open))
 		s.mu.Unlock()
-		if open <= n {
+		if !slices.ContainsFunc(open, func(number int) bool { return number > n }) {
 			return nil
 		}
 		select {
@@ -68,12 +79,12 @@ func (s *Sandbox) Left(ctx context.Context, n int) error {
 	}
 }
 
-func (s *Sandbox) connection(_ net.Conn, state http.ConnState) {
+func (s *Sandbox) connection(c net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
-		s.edit(func() { s.open++ })
+		s.edit(func() { s.accepted++; s.open[c] = s.accepted })
 	case http.StateClosed, http.StateHijacked:
-		s.edit(func() { s.open-- })
+		s.edit(func() { delete(s.open, c) })
 	}
 }
 

@@ -98,7 +98,8 @@ type Sandbox struct {
 	closed     bool
 	changed    chan struct{}
 	log        []*Request
-	open       int // connections of clients
+	accepted   int              // connections of clients
+	open       map[net.Conn]int // of these, with their numbers
 	faults     []*fault
 	faultCount int
 	latencies  []latency
@@ -130,7 +131,7 @@ func Start(ctx context.Context, o Options) (*Sandbox, error) {
 		S3:      s3.New(s3.Options{AccountID: o.AccountID, Region: o.Region, Stored: o.Stored}),
 		began:   time.Now(),
 		account: o.AccountID, region: o.Region, types: o.Types, stored: o.Stored, runCode: o.RunCode, progress: o.ProgressDelay, kind: o.Upstream,
-		served: make(chan error, 1), changed: make(chan struct{}),
+		served: make(chan error, 1), changed: make(chan struct{}), open: map[net.Conn]int{},
 		functions: map[functionKey]*function{}, mirrored: map[string]bool{}, tokens: map[string]tokenUse{},
 	}
 	s.life, s.end = context.WithCancel(context.Background())

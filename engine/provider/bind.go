@@ -203,7 +203,7 @@ func Bind[In any](opts ...Option) *Binding[In] {
 		b.finish = append(b.finish, set)
 	}
 	for _, member := range append(append([]string{}, b.id...), b.token...) {
-		if b.field(b.typ, member) == nil {
+		if _, exact := b.typ.FieldByName(member); !exact && b.field(b.typ, member) == nil { // which is slow for the start of a process
 			panic(fmt.Sprintf("bind %s: it has no member %s", b.typ, member))
 		}
 	}

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -134,15 +135,20 @@ func (d *Driver) complete(ctx context.Context, r *Request, made Created) (Create
 	if d.res.AttributesEarly {
 		beside.Go(func() { attributes() })
 	}
+	waiting, stop := context.WithCancel(ctx)
+	settle := sync.OnceValues(func() (string, error) { return d.settle(waiting, r, len(settled) > 0) })
+	var waiter routine.Group
+	defer waiter.Wait()
+	defer stop()
+	if d.res.Wait != nil && d.res.Wait.Beside {
+		waiter.Go(func() { settle() })
+	}
 	err := puts(ctx, r, now)
 	beside.Wait()
-	if err == nil {
-		err = tagErr
-	}
-	if err != nil {
+	if err = cmp.Or(err, tagErr); err != nil {
 		return fail(err)
 	}
-	unsettled, err := d.settle(ctx, r, len(settled) > 0)
+	unsettled, err := settle()
 	if errors.Is(err, ErrDraining) || err != nil && ctx.Err() != nil {
 		err = &SettlingError{Unput: propertiesOf(settled), Err: err}
 	}

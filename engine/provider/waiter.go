@@ -24,6 +24,8 @@ type Waiter struct {
 	Timeout    time.Duration // 10 minutes when zero
 	// TimeoutWarns makes running out of time a notice instead of an error.
 	TimeoutWarns bool
+	// Beside says that a create's satellites do not change the state, so that the wait need not follow them.
+	Beside bool
 	// Command tells how to look at the state by hand, for a wait not made.
 	Command func(r *Request) string
 }

@@ -170,6 +170,11 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 			return d.fail(c, "", err)
 		} // else its update tells, if it can
 	}
+	if earlier && otherwise == nil {
+		if err := d.takeOff(ctx, c, *req, d.rowToBe(c, id, found.Attributes)); err != nil {
+			return d.fail(c, "", err)
+		}
+	}
 	d.change(func(r *state.Record) { r.Set(c.LogicalID, row) })
 	if otherwise != nil {
 		d.over(c.LogicalID, c.Type, id, otherwise)
@@ -190,10 +195,7 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 			return id, err
 		}
 		var err error
-		p := d.provider(decision, retry.ForCreate(retry.Classifier{}))
-		if updated, err = p.Update(ctx, &update); err == nil {
-			d.takeOffWithdrawn(ctx, c, update, p, true)
-		}
+		updated, err = d.provider(decision, retry.ForCreate(retry.Classifier{})).Update(ctx, &update)
 		return id, err
 	})
 	d.arrive(f, err)

@@ -157,13 +157,16 @@ func (d *deployment) fallBack(ctx context.Context, cause error) error {
 		d.finishHistory(cause)
 		return cause
 	}
+	stays := d.opt.NoRollback || d.retiring || errors.As(cause, new(*OutputsError))
+	if !stays {
+		d.claimDependents(ctx)
+	}
 	d.noteOverwritten()
 	d.keepReferences()
 	d.change(func(*state.Record) {})
 	interrupted := errors.Is(cause, errInterrupted) || d.e.config.Window.Interrupted()
 	lost := !interrupted && d.mayBegin(ctx) != nil
 	saved := sync.OnceValue(d.saved)
-	stays := d.opt.NoRollback || d.retiring || errors.As(cause, new(*OutputsError))
 	if !interrupted && !lost {
 		reason := state.RollbackStarted
 		if stays {

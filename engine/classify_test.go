@@ -12,6 +12,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/feature/ec2/imds"
+	"github.com/aws/smithy-go"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -74,5 +76,16 @@ func TestRemedyOfCredentials(t *testing.T) {
 		if remedy := Remedy(err); !strings.HasPrefix(remedy, tt.want) {
 			t.Errorf("%v: %s; want %s", err, remedy, tt.want)
 		}
+	}
+}
+
+// STS is asked for a role's session on the way to being asked who is calling.
+func TestRoleWithoutANetwork(t *testing.T) {
+	var err error = &smithyhttp.RequestSendError{Err: errors.New("connection refused")}
+	for _, name := range []string{"AssumeRole", "GetCallerIdentity"} {
+		err = &smithy.OperationError{ServiceID: "STS", OperationName: name, Err: err}
+	}
+	if remedy := Remedy(&CredentialsError{Err: err}); !strings.Contains(remedy, "check the network") {
+		t.Error(remedy)
 	}
 }

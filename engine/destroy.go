@@ -163,7 +163,11 @@ func (d *deployment) takeDown(ctx context.Context, opt DestroyOptions) error {
 			if users, _ := d.store.ConsumersOfAll(ctx, d.t.Name, d.t.Region); users != nil && record.Outputs.Len() > 0 { // asked again under the lock
 				return &InUseError{d.t.Name, users}
 			}
-			if len(record.Resources) > 0 && !opt.Consent(d.t.Name, removal(d.t, record)) {
+			p, err := d.removalWithCopies(ctx, record)
+			if err != nil {
+				return err
+			}
+			if len(p.Changes) > 0 && !opt.Consent(d.t.Name, p) {
 				d.observe(Event{Kind: Notice, Text: "not destroyed: declined"})
 				return nil
 			}
@@ -228,6 +232,21 @@ func removal(t target, record *state.Record) *plan.Plan {
 		p.Changes = append(p.Changes, c)
 	}
 	return p
+}
+
+// removalWithCopies is removal for who is asked: it also has the copies that earlier runs left to be deleted.
+func (d *deployment) removalWithCopies(ctx context.Context, record *state.Record) (*plan.Plan, error) {
+	p := removal(d.t, record)
+	open, err := d.place.ReadPending(ctx)
+	if open == nil {
+		return p, err
+	}
+	for _, l := range open.Leftovers {
+		if l.Malformed == "" && !l.Void && !inUse(record, l) && !plan.Keeps(d.policyOfLeft(l, record.Row(l.LogicalID))) {
+			p.Changes = append(p.Changes, &plan.Change{LogicalID: l.LogicalID, Type: l.ResourceType, Action: plan.Delete, PhysicalID: l.PhysicalID, Pending: leftText(l)})
+		}
+	}
+	return p, nil
 }
 
 // destroy deletes a stack's resources and its record, from lock to release.

@@ -35,6 +35,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/reference"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
@@ -125,6 +126,7 @@ type Engine struct {
 	account func(context.Context) (string, error)
 	open    func(context.Context) (*state.Store, error)
 	choice  state.Choice // of the bucket; set by open
+	types   func() []provider.Resource
 
 	locks *heldLocks // of this run
 
@@ -157,6 +159,7 @@ func New(config Config) *Engine {
 	}
 	e.account = once(e.callerAccount)
 	e.open = once(e.openStore)
+	e.types = sync.OnceValue(awssdk.Resources)
 	for _, a := range config.Others {
 		e.others[a.ID] = e.ofAccount(a)
 	}
@@ -201,8 +204,11 @@ func (e *CredentialsError) Remedy() string {
 	}
 	// To find credentials other services may have been asked, which do not answer
 	// where there are none.
-	if op, ok := errors.AsType[*smithy.OperationError](e.Err); ok && op.ServiceID == sts.ServiceID &&
-		!is[*smithy.OperationError](op.Err) && is[*smithyhttp.RequestSendError](op.Err) {
+	last, _ := errors.AsType[*smithy.OperationError](e.Err)
+	for last != nil && is[*smithy.OperationError](last.Err) {
+		last, _ = errors.AsType[*smithy.OperationError](last.Err)
+	}
+	if last != nil && last.ServiceID == sts.ServiceID && unreachable(last.Err) {
 		return "AWS could not be reached: check the network of the machine, and its proxy if it has one; what is recorded is as it was"
 	}
 	if answer, ok := errors.AsType[*smithyhttp.ResponseError](e.Err); ok && answer.HTTPStatusCode() == http.StatusProxyAuthRequired {

@@ -260,6 +260,9 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	if another(id) {
 		return d.adopt(ctx, c, req, resolved, old, id, true)
 	}
+	if err := d.takeOffHolder(ctx, c, req, old); err != nil {
+		return d.fail(c, "", err)
+	}
 	freed, err := d.makeRoom(ctx, c, req)
 	if err != nil {
 		d.over(c.LogicalID, c.Type, "", errNotBegun)
@@ -303,9 +306,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 			err = d.cameBack(ctx, req, p, &made)
 		}
 		if err == nil {
-			update, name := *req, d.creates.names[c.LogicalID]
-			update.PhysicalID, update.Attributes = made.PhysicalID, made.Attributes
-			d.takeOffWithdrawn(ctx, c, update, p, d.resent(c) || name != nil && name.taken)
+			d.takeOffPart(ctx, c, req, made)
 		}
 		return made.PhysicalID, err
 	})

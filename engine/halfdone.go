@@ -91,6 +91,9 @@ func (u *undoing) putBack(ctx context.Context, stop <-chan struct{}, handled boo
 		}
 		u.reportFailed(op, err)
 		if err != nil {
+			if !is[*skip](err) {
+				u.stuck = append(u.stuck, op.LogicalID)
+			}
 			continue
 		}
 		u.forgetHalf(op.LogicalID)

@@ -279,6 +279,7 @@ type importing struct {
 	tagged map[string][]string // ARNs of what is tagged as a resource, by logical id
 
 	before    reading
+	unsettled *state.Record // as before has it, without what open operations came to
 	next      *state.Record // what is to be recorded
 	elsewhere []state.Surveyed
 	children  map[string]*importing // by logical id

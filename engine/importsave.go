@@ -108,6 +108,7 @@ func (i *importing) read(ctx context.Context) (err error) {
 	if err := i.place.Own(i.before.record); err != nil || i.opt.DryRun {
 		return err
 	}
+	i.unsettled = i.before.record.Clone()
 	i.before, err = i.settleOnce(ctx, i.before)
 	return err
 }
@@ -126,7 +127,8 @@ func (i *importing) mayRecord() error {
 	}
 	var recorded []string
 	for _, id := range sortedKeys(i.given) {
-		if row := i.before.record.Row(id); row != nil {
+		// What is named may be what an open create has just been found to have made.
+		if row := i.before.record.Row(id); row != nil && (i.opt.DryRun || row.Is(i.unsettled.Row(id)) || row.PhysicalID != i.given[id]) {
 			recorded = append(recorded, fmt.Sprintf("%s as %s", id, row.PhysicalID))
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A keptError is a delete that AWS refused, with how to take away what keeps the
+// A keptError is a delete that was refused, with how to take away what keeps the
 // resource.
 type keptError struct {
 	remedy string

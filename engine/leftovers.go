@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
 )
 
 // A leftover is the old copy of a replaced resource, which goes when everything
@@ -216,10 +217,9 @@ func (d *deployment) earlierLeftovers(ctx context.Context) ([]leftover, error) {
 	}
 	var left []leftover
 	for _, l := range d.pending.earlier {
-		row, now := l.Row(), d.world.row(l.LogicalID)
-		if l.Reason == state.LeftReplaced && now != nil && !slices.Contains([]string{"", "Delete", row.UpdateReplacePolicy}, now.UpdateReplacePolicy) {
-			// It was added since, to save the old copy, and the row that says so may go first.
-			row.UpdateReplacePolicy, l.Previous = now.UpdateReplacePolicy, row
+		row := l.Row()
+		if policy := d.policyOfLeft(l, d.world.row(l.LogicalID)); policy != row.UpdateReplacePolicy {
+			row.UpdateReplacePolicy, l.Previous = policy, row // the row that says so may go first
 			if err := d.changePending(ctx, func(p *state.Pending) { p.Leave(l) }); err != nil {
 				return nil, err
 			}
@@ -241,11 +241,34 @@ func (d *deployment) earlierLeftovers(ctx context.Context) ([]leftover, error) {
 			d.unaddressed(l.LogicalID, l.ResourceType, l.PhysicalID, "a second one was made since, and this one was kept: its data would be lost",
 				"delete it by hand, then have it forgotten: "+forgetCommand(d.t.Name, l.LogicalID))
 		default:
+			d.observe(Event{Kind: Notice, LogicalID: l.LogicalID, Type: l.ResourceType, PhysicalID: l.PhysicalID, Text: leftText(l)})
 			left = append(left, leftover{logicalID: l.LogicalID, row: row, earlier: true, since: time.UnixMilli(l.Since)})
 		}
 	}
 	d.pending.earlier = nil
 	return left, nil
+}
+
+// policyOfLeft is the UpdateReplacePolicy of a leftover: its own, unless the app or the row
+// in its place, which may be nil, was given one since to save it.
+func (d *deployment) policyOfLeft(l state.Leftover, now *state.Resource) string {
+	var since []string
+	if t := d.t.inApp(); t != nil && t.Template != nil {
+		since = append(since, cmp.Or(t.Template.Resource(l.LogicalID), &template.Resource{}).UpdateReplacePolicy)
+	}
+	if now != nil {
+		since = append(since, now.UpdateReplacePolicy)
+	}
+	for _, policy := range since {
+		if l.Reason == state.LeftReplaced && (policy == "Retain" || policy == "Snapshot") {
+			return policy
+		}
+	}
+	return l.Row().UpdateReplacePolicy
+}
+
+func leftText(l state.Leftover) string {
+	return fmt.Sprintf("an earlier run left its copy %s to be deleted", l.PhysicalID)
 }
 
 // announce writes down what a later run has to know of a create before it is

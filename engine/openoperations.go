@@ -44,7 +44,11 @@ func (d *deployment) markPending(p *state.Pending) {
 		c.Pending = PendingText(op, now())
 	}
 	for _, l := range p.Leftovers {
-		d.warn("%s (%s) %s: an earlier run left it to be deleted (%s); the next deploy that succeeds deletes it", l.LogicalID, l.ResourceType, l.PhysicalID, l.Reason)
+		fate := "deletes it"
+		if plan.Keeps(d.policyOfLeft(l, d.world.row(l.LogicalID))) {
+			fate = "keeps it in AWS, by its UpdateReplacePolicy"
+		}
+		d.warn("%s (%s) %s: an earlier run left it to be deleted (%s); the next deploy that succeeds %s", l.LogicalID, l.ResourceType, l.PhysicalID, l.Reason, fate)
 	}
 	unfinished := slices.ContainsFunc(d.Plan.Changes, func(c *plan.Change) bool { return c.Pending != "" })
 	if unfinished {
@@ -56,6 +60,11 @@ func (d *deployment) markPending(p *state.Pending) {
 // lock. Nothing in AWS is touched, nor is the record.
 func (e *Engine) orphanPending(ctx context.Context, store *state.Store, opt OrphanOptions) ([]Orphaned, error) {
 	place, err := recorded(ctx, store, opt.Stacks[0], opt.Region)
+	if is[*InputError](err) { // what is open may have outlived the record
+		if _, regions, _ := remaining(ctx, store, opt.Stacks[0], ""); len(regions) == 1 {
+			place, err = store.Stack(opt.Stacks[0], regions[0]), nil
+		}
+	}
 	if err != nil {
 		return nil, err
 	}

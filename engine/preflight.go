@@ -10,7 +10,6 @@ import (
 	"github.com/org/cdkd-action/engine/asset"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
-	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -22,7 +21,7 @@ import (
 // and those that are not of AWS.
 func (e *Engine) preflight(ctx context.Context, sel *selected, options provider.RouterOptions) error {
 	var faults []error
-	router := provider.NewRouter(options, nil, nil, map[string]provider.Provider{nestedType: &nested{}}, awssdk.Resources())
+	router := provider.NewRouter(options, nil, nil, map[string]provider.Provider{nestedType: &nested{}}, e.types())
 	sel.described = e.describeTypes(ctx, sel, router)
 	for _, t := range sel.targets {
 		router.Described = sel.described[t.Region]

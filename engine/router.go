@@ -29,7 +29,7 @@ func (e *Engine) router(d *deployment) *provider.Router {
 		AuthzRetries: customresource.AuthzRetries(d.e.config.HandlerRetries), Recycle: d.e.config.RecycleHandlers,
 		Sending: d.sending, Over: d.undelivered, KeepResponses: true,
 	})
-	router := provider.NewRouter(d.opt.Router, d.cloud, d.custom, own, awssdk.Resources())
+	router := provider.NewRouter(d.opt.Router, d.cloud, d.custom, own, e.types())
 	if d.run != nil {
 		router.Described = d.run.described[d.t.Region]
 	}

@@ -60,9 +60,10 @@ func (e *Engine) start(ctx context.Context, s Selection, parameters map[string]s
 		wg.Wait()
 		return nil, err
 	}
+	e.types() // made, like the schemas, while the bucket is waited for
 	for _, t := range sel.targets {
 		for _, r := range declared(t) {
-			schema.Lookup(r.Type) // decoded while the bucket is waited for
+			schema.Lookup(r.Type)
 		}
 	}
 	wg.Wait()

@@ -187,3 +187,23 @@ func TestAnswerThatIsNone(t *testing.T) {
 	s.want(s.run().deploy(), result.NoChange)
 	s.wantSettled()
 }
+
+// The commands that a refusal advises work as they are printed (P-17, P-28).
+func TestAdvisedCommands(t *testing.T) {
+	t.Parallel()
+	t.Run("orphan, without a record", func(t *testing.T) {
+		s := startSlow(t, only("Group"))
+		s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
+		s.removed()
+		answered(s.run().e.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}, Pending: []string{"Group"}}))
+		s.wantSettled()
+	})
+	t.Run("import of what is found by now", func(t *testing.T) {
+		s := startSlow(t, only("Group"))
+		s.want(s.cancelled("GetResourceRequestStatus"), result.Cancelled)
+		s.finish()
+		answered(s.run().e.Import(t.Context(), engine.ImportOptions{Selection: engine.Selection{Assembly: s.dir}, Resources: map[string]string{"Group": "group"}}))
+		s.wantSettled()
+		s.want(s.run().deploy(), result.NoChange)
+	})
+}

@@ -73,6 +73,14 @@ func (t target) child(d *deployment, logicalID string, n *assembly.Nested, param
 	}
 }
 
+// inApp is what the app has of a stack, also of a nested one that is taken down; nil for nothing.
+func (t target) inApp() *assembly.Nested {
+	if t.Template != nil || t.parent == nil {
+		return &assembly.Nested{Template: t.Template, Nested: t.Nested}
+	}
+	return cmp.Or(t.parent.t.inApp(), &assembly.Nested{}).Nested[t.parentLogicalID]
+}
+
 // parametersOf picks what is meant for a stack: Name=value goes to every stack
 // that declares the parameter, Stack:Name=value to those of a name, or to the one
 // that the app calls so.

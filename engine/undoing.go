@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/schema"
@@ -35,6 +36,8 @@ type undoing struct {
 	mu      sync.Mutex
 	failed  int
 	skipped int
+	// stuck are the logical ids of updates and replacements that failed to be undone.
+	stuck   []string
 	stopped bool // before everything had its turn
 	// foreign are the logical ids of what was left because it may be somebody
 	// else's: no journal may say that this stack made it.
@@ -56,6 +59,7 @@ func (u *undoing) deletes(completed []*state.Operation) bool {
 type skip struct {
 	reason string
 	remedy string // "": deploy what is wanted
+	back   bool   // it was undone, and only its new copy stays
 }
 
 func (s *skip) Error() string { return s.reason }
@@ -97,11 +101,18 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 		before := undoneBefore(op, u.world.row(op.LogicalID))
 		err := u.operation(ctx, op)
 		u.report(op, err)
-		if err != nil {
+		s, skipped := errors.AsType[*skip](err)
+		if err != nil && !skipped {
+			u.stuck = append(u.stuck, op.LogicalID)
+		}
+		if err != nil && !(skipped && s.back) {
 			continue
 		}
 		if u.own || !before && !slices.Contains(u.orphan, op.LogicalID) {
 			u.undone(op)
+			if (op.OldDeletedFirst || u.wasRemade(op.LogicalID)) && op.Previous != nil && loss.Holds(op.Previous.ResourceType) {
+				u.warn("%s (%s) was deleted for its replacement: it is there again, without what it held", op.LogicalID, op.Previous.ResourceType)
+			}
 		}
 		if op.ResourceType == nestedType {
 			left = left[:len(left)-1]
@@ -148,7 +159,11 @@ func (u *undoing) report(op *state.Operation, err error) {
 	if row := u.world.row(op.LogicalID); errors.Is(err, errNoEcho) && row != nil {
 		u.keepsSecret(op.LogicalID, origins(row) != origins(op.Previous))
 	}
-	u.notUndone(op, err, "not rolled back", "roll the stack back: command `rollback` of the Action, or `"+u.rollingBack()+"`")
+	what := "not rolled back"
+	if s, ok := errors.AsType[*skip](err); ok && s.back {
+		what = "rolled back in part"
+	}
+	u.notUndone(op, err, what, "roll the stack back: command `rollback` of the Action, or `"+u.rollingBack()+"`")
 }
 
 // reportFailed does so for an operation that failed and may have changed
@@ -305,4 +320,15 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return u.unreplace(ctx, op, row)
 	}
 	return u.revert(ctx, op, row, false)
+}
+
+// inUse is why what the deploy made has to stay: something that could not be put back still
+// depends on it. CloudFormation does not clean up after such a rollback either.
+func (u *undoing) inUse(logicalID string) error {
+	for _, id := range u.stuck {
+		if row := u.world.row(id); row != nil && (slices.Contains(row.Dependencies, logicalID) || u.own && slices.Contains(u.recorded[id], logicalID)) {
+			return &keptError{"have " + id + " put back", fmt.Errorf("it stays as long as %s is as the deploy made it, which depends on it", id)}
+		}
+	}
+	return nil
 }

@@ -26,6 +26,8 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 	case remains && row == nil:
 		u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous.Clone()) })
 		return nil
+	case remains && u.inUse(op.LogicalID) != nil: // an old copy that is gone may be what its users wait for
+		return u.inUse(op.LogicalID)
 	case remains:
 		return u.takeBack(ctx, op, row)
 	}
@@ -65,6 +67,7 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 		return false, &skip{
 			reason: fmt.Sprintf("the old copy is recorded again; its new copy %s was kept, as its UpdateReplacePolicy says", row.PhysicalID),
 			remedy: "delete the new copy by hand if it is not wanted: no record names it any more",
+			back:   true,
 		}
 	}
 	doubt := ""
@@ -78,6 +81,7 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 		return false, &skip{
 			reason: fmt.Sprintf("the old copy is recorded again; what the replacement was answered with, %s, was kept: %s", row.PhysicalID, doubt),
 			remedy: "look whose it is, and put right what the deploy changed of it, or delete it by hand: no record names it any more",
+			back:   true,
 		}
 	}
 	return true, nil
@@ -122,6 +126,7 @@ func (u *undoing) deleteNew(ctx context.Context, op *state.Operation, row *state
 		return &skip{
 			reason: fmt.Sprintf("its new copy %s was left behind: %v", row.PhysicalID, err),
 			remedy: "the next deploy that succeeds deletes it, and so does a destroy",
+			back:   true,
 		}
 	}
 	u.goneLeftover(row)

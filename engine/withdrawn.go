@@ -2,11 +2,14 @@ package engine
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -35,29 +38,77 @@ func (d *deployment) settings(c *plan.Change) *value.Object {
 	return settings
 }
 
-// takeOffWithdrawn does to the result of a create what an update from the earlier app would. own says
-// that it is known to be the stack's. What cannot be done is only said: most often the earlier run had
-// not got as far as to put any of it.
-func (d *deployment) takeOffWithdrawn(ctx context.Context, c *plan.Change, update provider.Request, p provider.Provider, own bool) {
-	row := &state.Resource{ResourceType: c.Type, PhysicalID: update.PhysicalID, Attributes: update.Attributes, ProvisionedBy: d.decisions[c.LogicalID].Route.ProvisionedBy}
+// withdrawn names the settings that the earlier run's create was planned with, where this one goes on from it.
+func (d *deployment) withdrawn(c *plan.Change, req *provider.Request) []string {
 	earlier := d.creates.open[c.LogicalID]
-	if earlier.Type() != c.Type || !own && !d.onTrial(row) {
+	if now, _ := d.creates.ledger.Sent(c.LogicalID); earlier.Type() != c.Type || now.Token != earlier.Token {
+		return nil
+	}
+	// What the app still has is overwritten, unless it is a list.
+	return slices.DeleteFunc(earlier.Withdrawn(d.settings(c)), req.Properties.Has)
+}
+
+// takeOffHolder is takeOff for a create that will be answered with what has its name. What
+// may be somebody else's keeps its settings.
+func (d *deployment) takeOffHolder(ctx context.Context, c *plan.Change, req *provider.Request, old *state.Resource) error {
+	names, row := d.withdrawn(c, req), d.rowToBe(c, "", nil)
+	create, upsert := d.sentCreate(ctx, c.LogicalID, row)
+	if len(names) == 0 || !upsert {
+		return nil
+	}
+	driver := d.router.Driver(c.Type)
+	held, err := driver.Lookup(ctx, req)
+	switch name := d.creates.names[c.LogicalID]; {
+	case err != nil && !provider.AccessDenied(err):
+		return err
+	case err == nil && (held == nil || sameCopy(old, rowOf(c.Type, held.PhysicalID, req.Properties))):
+		return nil
+	case err == nil && (name != nil && name.taken || authorship.Doubt(create, held) == "" && !held.Created.After(d.endOf(ctx, d.creates.open[c.LogicalID]).Add(state.Skew))):
+		return d.takeOff(ctx, c, *req, d.rowToBe(c, held.PhysicalID, driver.Known(req)))
+	}
+	d.warnOfWithdrawn(c, names)
+	return nil
+}
+
+// takeOffPart is takeOff for what is put on another resource. That is not known before its create
+// is answered, so that no later run comes back to it.
+func (d *deployment) takeOffPart(ctx context.Context, c *plan.Change, req *provider.Request, made provider.Created) {
+	row := d.rowToBe(c, made.PhysicalID, made.Attributes)
+	if len(d.withdrawn(c, req)) == 0 || !d.onTrial(row) || d.router.Driver(c.Type).Resource().Lookup != nil {
 		return
 	}
-	if now, _ := d.creates.ledger.Sent(c.LogicalID); now.Token != earlier.Token {
-		return // this create made another resource
+	row.Properties = req.Properties
+	if owns, _ := d.owns(ctx, c.LogicalID, row); !owns {
+		d.warnOfWithdrawn(c, d.withdrawn(c, req))
+	} else if err := d.takeOff(ctx, c, *req, d.rowToBe(c, made.PhysicalID, made.Attributes)); err != nil {
+		d.unaddressed(c.LogicalID, c.Type, made.PhysicalID, err.Error(), byHand)
 	}
-	// What the app still has was overwritten, unless it is a list.
-	names := slices.DeleteFunc(earlier.Withdrawn(d.settings(c)), update.Properties.Has)
+}
+
+// rowToBe is a row of a create's result that says nothing of its properties.
+func (d *deployment) rowToBe(c *plan.Change, physicalID string, attributes *value.Object) *state.Resource {
+	return &state.Resource{ResourceType: c.Type, PhysicalID: physicalID, Attributes: attributes, ProvisionedBy: d.decisions[c.LogicalID].Route.ProvisionedBy}
+}
+
+const byHand = "look, and take it off by hand"
+
+// takeOff does to the result of an earlier run's create what an update from that run's app would. It
+// comes before the resource is recorded: after an error the ledger has the next run try again. A refusal,
+// which would only be repeated, is no error: it is left to a person.
+func (d *deployment) takeOff(ctx context.Context, c *plan.Change, update provider.Request, row *state.Resource) error {
+	names := d.withdrawn(c, &update)
 	if len(names) == 0 {
-		return
+		return nil
 	}
-	var read *value.Object
-	if own {
-		read, _ = d.readNow(ctx, c.LogicalID, row) // without properties: all that it has
+	ctx, cancel := context.WithTimeout(ctx, d.limit(c.Type))
+	defer cancel()
+	read, unread := d.readNow(ctx, c.LogicalID, row) // without properties: all that it has
+	if unread != nil {
+		d.observe(Event{Kind: Detail, LogicalID: c.LogicalID, Type: c.Type, Text: "read what an earlier run's create has put: " + unread.Error()})
 	}
 	// Others may have added to a list of what they can name, and tag what they find.
 	unnamed := !d.idHoldsName(c.Type, update.NameProperty)
+	update.PhysicalID, update.Attributes, update.Made = row.PhysicalID, row.Attributes, nil
 	update.Previous, update.Token, update.Unsure, update.Rollback = update.Properties.Clone(), newToken(), true, true
 	var taken, left []string
 	for _, name := range names {
@@ -73,13 +124,34 @@ func (d *deployment) takeOffWithdrawn(ctx context.Context, c *plan.Change, updat
 		}
 		taken = add(taken, name)
 	}
-	const look = "%s (%s): an earlier run's create may have put something of %s that the app has no more: look, and take it off by hand"
+	if letGo(unread) {
+		return unread
+	}
 	if left != nil {
-		d.warn(look, c.LogicalID, c.Type, strings.Join(left, " and "))
+		d.warnOfWithdrawn(c, left)
 	}
-	if taken != nil {
-		if _, err := p.Update(ctx, &update); err != nil {
-			d.warn(look+": %v", c.LogicalID, c.Type, strings.Join(taken, " and "), err)
+	if taken == nil {
+		return nil
+	}
+	decision := d.decisions[c.LogicalID]
+	err := d.settled(ctx, decision, &update, &provider.Created{PhysicalID: row.PhysicalID})
+	if err == nil {
+		if err := d.mayBegin(ctx); err != nil {
+			return err
 		}
+		_, err = d.provider(decision, retry.ForCreate(retry.Classifier{})).Update(ctx, &update)
 	}
+	if err != nil {
+		err = fmt.Errorf("take off what an earlier run's create may have put, and the app has no more (%s): %w", strings.Join(taken, ", "), err)
+		if letGo(err) || provider.Ambiguous(err) || provider.AccessDenied(err) || (retry.Classifier{}).Of(err) == retry.Throttle || ctx.Err() != nil {
+			return err
+		}
+		d.unaddressed(c.LogicalID, c.Type, row.PhysicalID, err.Error(), byHand)
+	}
+	return nil
+}
+
+func (d *deployment) warnOfWithdrawn(c *plan.Change, names []string) {
+	d.warn("%s (%s): an earlier run's create may have put something of %s that the app has no more: %s",
+		c.LogicalID, c.Type, strings.ReplaceAll(strings.Join(names, " and "), listMark, ""), byHand)
 }

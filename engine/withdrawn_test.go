@@ -3,6 +3,7 @@ package engine_test
 import (
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
@@ -43,9 +44,7 @@ func TestSettingOfAnUnfinishedCreate(t *testing.T) {
 			}},
 		"logs expire": {
 			`"AWS::Logs::LogGroup", "Properties": {"LogGroupName": "logs"%s}`, `, "RetentionInDays": 1`, "",
-			"PutRetentionPolicy", func(s *slow) bool {
-				return answered(cloudwatchlogs.NewFromConfig(s.Config()).DescribeLogGroups(s.t.Context(), &cloudwatchlogs.DescribeLogGroupsInput{})).LogGroups[0].RetentionInDays != nil
-			}},
+			"PutRetentionPolicy", (*slow).logsExpire},
 		"an attribute of the create itself": {
 			`"AWS::SQS::Queue", "Properties": {%s}`, `"VisibilityTimeout": 99`, "",
 			"CreateQueue", func(s *slow) bool {
@@ -97,5 +96,66 @@ func TestListOfAnUnsavedCreate(t *testing.T) {
 	s.edit("wrong", "right")
 	if s.want(s.run().deploy(), result.Success); !strings.Contains(s.log.String(), "something of Tags") || s.count("UntagQueue") > 0 {
 		t.Error(&s.log)
+	}
+}
+
+func (s *slow) logsExpire() bool {
+	return answered(cloudwatchlogs.NewFromConfig(s.Config()).DescribeLogGroups(s.t.Context(), &cloudwatchlogs.DescribeLogGroupsInput{})).LogGroups[0].RetentionInDays != nil
+}
+
+const expiringLogs = `"R": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "logs", "RetentionInDays": 1}}`
+
+// A declared name takes what is there, with the settings that its owner gave it (P-35).
+func TestSettingOfAStranger(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	c := cloudwatchlogs.NewFromConfig(s.Config())
+	answered(c.CreateLogGroup(t.Context(), &cloudwatchlogs.CreateLogGroupInput{LogGroupName: new("logs")}))
+	answered(c.PutRetentionPolicy(t.Context(), &cloudwatchlogs.PutRetentionPolicyInput{LogGroupName: new("logs"), RetentionInDays: new(int32(30))}))
+	s.ClearLog()
+	s.declare(`"First": {"Type": "AWS::SQS::Queue"}`, strings.Replace(expiringLogs, `"Type"`, `"DependsOn": "First", "Type"`, 1))
+	s.dies("CreateQueue", s.run().deploy, `"R"`)
+	s.edit(`, "RetentionInDays": 1`, "")
+	if s.want(s.run().deploy(), result.Success); !s.logsExpire() || !strings.Contains(s.log.String(), "something of RetentionInDays") {
+		t.Error(&s.log)
+	}
+}
+
+// A setting that could not be taken off is tried again, or named with exit code 2 (P-9).
+func TestSettingThatIsNotTakenOff(t *testing.T) {
+	t.Parallel()
+	const action = "DeleteRetentionPolicy"
+	for name, tt := range map[string]struct {
+		fault sandbox.Fault
+		want  result.Outcome
+	}{
+		"cancelled": {sandbox.Fault{Hold: true, Drop: true}, result.Cancelled},
+		"denied":    {sandbox.Fault{Status: 403, Code: "AccessDeniedException"}, result.Failed},
+		"refused":   {sandbox.Fault{Status: 400, Code: "InvalidParameterException"}, result.Partial},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			s.declare(expiringLogs)
+			unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Code: "Gone"})
+			s.dies("PutRetentionPolicy", s.run().deploy)
+			s.RemoveFault(unsaved)
+			s.edit(`, "RetentionInDays": 1`, "")
+			tt.fault.Action = action
+			fault := s.AddFault(tt.fault)
+			r, done := s.run(), make(chan *result.Stack, 1)
+			go func() { done <- r.deploy() }()
+			if tt.want == result.Cancelled {
+				s.await(action)
+				r.signals <- syscall.SIGINT
+			}
+			s.want(<-done, tt.want)
+			if s.RemoveFault(fault); tt.want == result.Partial {
+				return
+			}
+			if s.want(s.run().deploy(), result.Success); s.logsExpire() {
+				t.Errorf("it stays\n%s", &s.log)
+			}
+		})
 	}
 }

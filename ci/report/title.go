@@ -53,9 +53,11 @@ func title(run *result.Run, name func(string) string) string {
 		if planned(run) && run.Command == "diff" && !failed(run) {
 			break // what differs is the failure
 		}
-		if one := onlyFailed(run); one != nil {
-			subject = name(one.Name + run.Apart(one))
-			run = &result.Run{Stacks: []*result.Stack{one}}
+		switch some := slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return s.Outcome != result.Failed }); {
+		case len(some) == 1:
+			subject, run = name(some[0].Name+run.Apart(some[0])), &result.Run{Stacks: some}
+		case len(some) > 1 && len(some) < len(run.Stacks):
+			subject = fmt.Sprintf("%d of %s", len(some), subject)
 		}
 		return command + " of " + subject + " failed" + rolledBack(run)
 	case result.Partial:
@@ -201,20 +203,6 @@ func locked(run *result.Run, subject string, name func(string) string) string {
 		return name(names[0]) + " is locked by another run"
 	}
 	return fmt.Sprintf("%d of %s are locked by another run", len(names), subject)
-}
-
-// onlyFailed is the one stack that a run failed for, nil when there are more.
-func onlyFailed(run *result.Run) *result.Stack {
-	var one *result.Stack
-	for _, s := range run.Stacks {
-		if s.Outcome == result.Failed {
-			if one != nil {
-				return nil
-			}
-			one = s
-		}
-	}
-	return one
 }
 
 func rolledBack(run *result.Run) string {

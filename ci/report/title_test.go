@@ -60,3 +60,12 @@ func TestStacksOfOneNameAreToldApart(t *testing.T) {
 		}
 	}
 }
+
+func TestTitleOfSomeThatFailed(t *testing.T) {
+	run := &result.Run{Command: "deploy", Outcome: result.Failed, Stacks: []*result.Stack{
+		{Name: "Shop", Outcome: result.Failed}, {Name: "Store", Outcome: result.Success}, {Name: "Till", Outcome: result.Failed},
+	}}
+	if got, want := Title(run), "Deploy of 2 of 3 stacks failed"; got != want {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

@@ -147,7 +147,7 @@ func (t *idToken) GetIdentityToken() ([]byte, error) {
 	github := githubactions.New(githubactions.WithGetenv(t.s.surface.Getenv), githubactions.WithHTTPClient(&http.Client{Transport: patient{proxied().Transport}}))
 	token, err := github.GetIDToken(ctx, audience)
 	if err != nil {
-		err = fmt.Errorf("ask GitHub for the job's OIDC token: %w", err)
+		err = fmt.Errorf("get the job's OIDC token from GitHub: %w", err)
 		if !t.given {
 			t.refused = err
 		}

@@ -44,7 +44,7 @@ func TestRoleByIDToken(t *testing.T) {
 		"the job's token":                  {status: 200, asked: 1, action: "AssumeRoleWithWebIdentity"},
 		"credentials of an earlier step":   {status: 200, keys: true, action: "AssumeRole"},
 		"GitHub has a fault":               {status: 503, asked: 3, refused: "run the job again in a while"},
-		"GitHub does not give out a token": {status: 403, asked: 1, refused: "ask GitHub for the job's OIDC token"},
+		"GitHub does not give out a token": {status: 403, asked: 1, refused: "get the job's OIDC token from GitHub"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			aws, err := startSandbox(t, sandbox.Options{})

@@ -43,7 +43,7 @@ func network(resourceType string, p *value.Object) []Rule {
 		block := p.Object(publicAccess)
 		for _, name := range blocks {
 			if text, _ := value.Text(block.Value(name)); text == "true" {
-				out = append(out, Rule{Kind: Permission, Deny: true, Who: "*", What: name})
+				out = append(out, Rule{Kind: Permission, Deny: true, Who: "*", What: "get past " + name})
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -237,16 +238,38 @@ func removal(t target, record *state.Record) *plan.Plan {
 // removalWithCopies is removal for who is asked: it also has the copies that earlier runs left to be deleted.
 func (d *deployment) removalWithCopies(ctx context.Context, record *state.Record) (*plan.Plan, error) {
 	p := removal(d.t, record)
+	copies, err := d.copiesToGo(ctx, "", record)
+	p.Changes = append(p.Changes, copies...)
+	return p, err
+}
+
+// copiesToGo are those of a stack and of the ones nested in it, each with the path of its stack.
+func (d *deployment) copiesToGo(ctx context.Context, path string, record *state.Record) (copies []*plan.Change, _ error) {
 	open, err := d.place.ReadPending(ctx)
-	if open == nil {
-		return p, err
+	if err != nil {
+		return nil, err
 	}
-	for _, l := range open.Leftovers {
+	for _, l := range cmp.Or(open, &state.Pending{}).Leftovers {
 		if l.Malformed == "" && !l.Void && !inUse(record, l) && !plan.Keeps(d.policyOfLeft(l, record.Row(l.LogicalID))) {
-			p.Changes = append(p.Changes, &plan.Change{LogicalID: l.LogicalID, Type: l.ResourceType, Action: plan.Delete, PhysicalID: l.PhysicalID, Pending: leftText(l)})
+			copies = append(copies, &plan.Change{LogicalID: path + l.LogicalID, Type: l.ResourceType, Action: plan.Delete, PhysicalID: l.PhysicalID, Pending: leftText(l)})
 		}
 	}
-	return p, nil
+	for _, id := range record.LogicalIDs() {
+		if row := record.Row(id); row.ResourceType != nestedType || plan.Keeps(row.DeletionPolicy) {
+			continue
+		}
+		child := d.within(id)
+		below, _, err := child.place.Read(ctx)
+		if err != nil {
+			return nil, err
+		}
+		more, err := child.copiesToGo(ctx, path+id+"/", cmp.Or(below, state.NewRecord(child.t.Name, child.t.Region)))
+		if err != nil {
+			return nil, err
+		}
+		copies = append(copies, more...)
+	}
+	return copies, nil
 }
 
 // destroy deletes a stack's resources and its record, from lock to release.

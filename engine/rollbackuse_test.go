@@ -98,6 +98,7 @@ func TestDestroyOfAnOldCopy(t *testing.T) {
 	}{
 		{"Slow", "Delete", 2, 2},
 		{"Slow", "Retain", 1, 1},
+		{"Slow~Inner", "Delete", 2, 2},
 		{"Slow~Inner", "Retain", 1, 1},
 	} {
 		t.Run(tt.stack+" "+tt.policy, func(t *testing.T) {

@@ -260,7 +260,7 @@ func (d *deployment) policyOfLeft(l state.Leftover, now *state.Resource) string 
 		since = append(since, now.UpdateReplacePolicy)
 	}
 	for _, policy := range since {
-		if l.Reason == state.LeftReplaced && (policy == "Retain" || policy == "Snapshot") {
+		if l.Reason == state.LeftReplaced && (plan.Keeps(policy) || policy == "Snapshot") {
 			return policy
 		}
 	}

@@ -98,7 +98,7 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	if u.forbidden != nil {
 		return &skip{reason: fmt.Sprintf("it was kept: %v", u.forbidden)}
 	}
-	if err := cmp.Or(u.held(op.LogicalID), u.inUse(op.LogicalID)); err != nil {
+	if err := cmp.Or(u.held(op.LogicalID), u.stillNeeded(op.LogicalID)); err != nil {
 		return err
 	}
 	if _, shared := u.unshared(op.LogicalID, row, u.going); shared != "" || u.heir(op.LogicalID, row, nil) != "" { // it was there before

@@ -29,6 +29,8 @@ type undoing struct {
 	last map[string]*unwanted
 	// going are the rows that undoing their creates takes off the record.
 	going map[string]*state.Resource
+	// stuck are the logical ids of updates and replacements that failed to be undone.
+	stuck []string
 	// forbidden is why nothing may be deleted, nil when it may: the stack may be
 	// another prefix's.
 	forbidden error
@@ -36,8 +38,6 @@ type undoing struct {
 	mu      sync.Mutex
 	failed  int
 	skipped int
-	// stuck are the logical ids of updates and replacements that failed to be undone.
-	stuck   []string
 	stopped bool // before everything had its turn
 	// foreign are the logical ids of what was left because it may be somebody
 	// else's: no journal may say that this stack made it.
@@ -322,9 +322,9 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 	return u.revert(ctx, op, row, false)
 }
 
-// inUse is why what the deploy made has to stay: something that could not be put back still
+// stillNeeded is why what the deploy made has to stay: something that could not be put back still
 // depends on it. CloudFormation does not clean up after such a rollback either.
-func (u *undoing) inUse(logicalID string) error {
+func (u *undoing) stillNeeded(logicalID string) error {
 	for _, id := range u.stuck {
 		if row := u.world.row(id); row != nil && (slices.Contains(row.Dependencies, logicalID) || u.own && slices.Contains(u.recorded[id], logicalID)) {
 			return &keptError{"have " + id + " put back", fmt.Errorf("it stays as long as %s is as the deploy made it, which depends on it", id)}

@@ -26,8 +26,8 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 	case remains && row == nil:
 		u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous.Clone()) })
 		return nil
-	case remains && u.inUse(op.LogicalID) != nil: // an old copy that is gone may be what its users wait for
-		return u.inUse(op.LogicalID)
+	case remains && u.stillNeeded(op.LogicalID) != nil: // an old copy that is gone may be what its users wait for
+		return u.stillNeeded(op.LogicalID)
 	case remains:
 		return u.takeBack(ctx, op, row)
 	}

@@ -237,6 +237,11 @@ func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved
 			other = append(other, name)
 		}
 	}
+	for _, name := range d.dropped(c) {
+		if name, fixed := strings.CutSuffix(name, fixedMark); fixed && read.Has(name) && !c.Desired.Has(name) {
+			other = add(other, name)
+		}
+	}
 	row.Properties = row.Properties.Clone()
 	for _, name := range other {
 		row.Properties.Set(name, read.Value(name))

@@ -159,7 +159,7 @@ func (d *deployment) fallBack(ctx context.Context, cause error) error {
 	}
 	stays := d.opt.NoRollback || d.retiring || errors.As(cause, new(*OutputsError))
 	if !stays {
-		d.claimDependents(ctx)
+		d.claimOccupants(ctx)
 	}
 	d.noteOverwritten()
 	d.keepReferences()

@@ -43,12 +43,17 @@ func (d *deployment) clearWay(ctx context.Context, c *plan.Change, old *state.Re
 	d.cleared[c.LogicalID] = true
 	d.mu.Unlock()
 	d.goneLeftover(old)
-	d.change(func(r *state.Record) { r.Remove(c.LogicalID) })
-	// With the old row on record, what the create to come makes would be forgotten.
+	d.vacate(c.LogicalID)
+	return nil
+}
+
+// vacate takes what was deleted off the record before another is made in its place: with the
+// row on record, what that create makes would be forgotten.
+func (d *deployment) vacate(logicalID string) {
+	d.change(func(r *state.Record) { r.Remove(logicalID) })
 	saving, cancel := d.e.config.Window.Cleanup(30 * time.Second)
 	defer cancel()
 	_ = d.saver.Flush(saving) // who waits for the last save says what came of it
-	return nil
 }
 
 // oldGoesFirst tells, of a planned replacement, whether the old resource is deleted

@@ -144,7 +144,7 @@ func putOffUsed(order []string, batch map[string]leftover, rest []leftover) ([]s
 }
 
 // putOffTied takes those old copies out of a batch that what is gone from the template uses,
-// or that use it, and what they use in turn: they go with that, in one order.
+// or that use it, or that a stray may be in, and what they use in turn: they go with that, in one order.
 func (d *deployment) putOffTied(order []string, batch map[string]leftover) []string {
 	if d.spared != nil || d.tied != nil { // a destroy has its own order
 		return order
@@ -161,6 +161,18 @@ func (d *deployment) putOffTied(order []string, batch map[string]leftover) []str
 			}
 		}
 	}
+	for _, b := range d.due {
+		if b.hasGone() {
+			tied = add(tied, b.row.Dependencies...)
+		}
+	}
+	for _, stray := range d.strays() {
+		for _, id := range order {
+			if typ, old := d.creates.ledger.Open()[stray].Type(), batch[id].row.ResourceType; typ != old && service(typ) == service(old) {
+				tied = add(tied, id)
+			}
+		}
+	}
 	for i := 0; i < len(tied); i++ {
 		id := tied[i]
 		if l, ok := batch[id]; ok && l.within == nil && d.Plan.Change(id) != nil && !d.Plan.Change(id).Gone() {
@@ -169,6 +181,15 @@ func (d *deployment) putOffTied(order []string, batch map[string]leftover) []str
 		}
 	}
 	return slices.DeleteFunc(order, func(id string) bool { _, left := batch[id]; return !left })
+}
+
+// tiedRows are the old copies that putOffTied has put off, by logical id.
+func (d *deployment) tiedRows() map[string]*state.Resource {
+	rows := map[string]*state.Resource{}
+	for id, l := range d.tied {
+		rows[id] = l.row
+	}
+	return rows
 }
 
 func (d *deployment) newIsOld(l leftover) bool {

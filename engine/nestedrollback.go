@@ -189,7 +189,7 @@ func (u *undoing) undoNested(ctx context.Context, logicalID string) (found bool,
 	d := u.within(logicalID)
 	below := &undoing{
 		deployment: d, own: u.own, run: u.run, orphan: orphanedIn(u.orphan, logicalID),
-		alsoFailed: u.alsoFailed, forbidden: u.forbidden,
+		alsoFailed: u.alsoFailed, forbidden: u.forbidden, above: u,
 	}
 	found, err = below.fromJournal(ctx)
 	(&nested{parent: u.deployment}).adopt(d)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A run that is killed between a delete and the save leaves a record that names
@@ -110,7 +111,7 @@ func (u *undoing) noteUndoing(ctx context.Context, completed []*state.Operation)
 		switch {
 		case row == nil, row.PhysicalID != op.PhysicalID, slices.Contains(u.orphan, op.LogicalID):
 		case op.ChangeType == state.OpCreate && row.DeletionPolicy == "Retain":
-		case op.ChangeType == state.OpCreate, replaced(op):
+		case op.ChangeType == state.OpCreate, replaced(op), op.OldDeletedFirst && op.Previous != nil && !value.Equal(row.Properties, op.Previous.Properties):
 			if u.forbidden == nil {
 				ops = append(ops, deleting(op.LogicalID, row))
 			}

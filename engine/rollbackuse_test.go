@@ -56,23 +56,43 @@ func TestRollbackKeepsWhatIsStillUsed(t *testing.T) {
 	}
 }
 
-// What is found again goes with what the killed run had made in it (P-35).
-func TestRollbackOfWhatWasFoundAgain(t *testing.T) {
+// So does what a nested stack has made for it, and nothing else in that (S-115).
+func TestRollbackKeepsWhatANestedStackMadeForIt(t *testing.T) {
 	t.Parallel()
-	s := startSlowOn(t, withMoto, "{}")
-	const vpc = `"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.7.0.0/16"}}`
-	const subnet = `"Subnet": {"Type": "AWS::EC2::Subnet", "Properties": {"VpcId": {"Ref": "Vpc"}, "CidrBlock": "10.7.1.0/24"}}`
-	s.declare(vpc, subnet)
-	unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Hold: true, Drop: true})
-	s.dies("CreateSubnet", func() *result.Stack {
-		go func() { s.await("CreateSubnet"); s.RemoveFault(unsaved) }()
-		return s.run().deploy()
-	})
-	s.declare(vpc, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Vpc"}`, strings.Replace(subnet, `"Type"`, `"DependsOn": "Jobs", "Type"`, 1))
-	s.failingBack()
-	if s.wantSubnets(); s.count("DeleteVpc") != 1 || !strings.Contains(s.log.String(), "found again") {
+	s := startSlow(t, "{}")
+	inner := func(topic, more string) {
+		s.write("Slow~Inner.template.json", `{"Resources": {`+topic+more+`}, "Outputs": {"It": {"Value": {"Ref": "It"}}}}`)
+	}
+	app := []string{nestedRow("Inner", "Slow~Inner.template.json"), userOf(`{"Fn::GetAtt": ["Inner", "Outputs.It"]}`)}
+	inner(oldTopic, "")
+	s.declare(app...)
+	s.want(s.run().deploy(), result.Success)
+	inner(strings.Replace(oldTopic, "old", "new", 1), `, "Spare": {"Type": "AWS::Logs::LogGroup"}`)
+	s.declare(append(app, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "User"}`)...)
+	s.edit("example.com/1", "example.com/2")
+	back := s.AddFault(sandbox.Fault{Action: "PutParameter", Nth: 2, Code: "ValidationException"})
+	if s.failingBack(); s.count("DeleteTopic") > 0 || s.count("DeleteLogGroup") != 1 {
 		t.Error(&s.log)
 	}
+	s.RemoveFault(back)
+	if s.want(s.run().rollback(), result.Success); s.count("DeleteTopic") != 1 {
+		t.Error(&s.log)
+	}
+}
+
+// A rollback that is killed when it has deleted a new copy of the old one's id (P-35).
+func TestRollbackKilledBetweenTwoCopiesOfOneName(t *testing.T) {
+	t.Parallel()
+	s := startWithPolicies(t)
+	moved := strings.Replace(withPolicies, "/one/", "/two/", 1)
+	s.write("Slow.template.json", strings.Replace(moved, `"Other"`, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "P"}, "Other"`, 1))
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+	s.want(s.run().deployWith(engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{DeleteFirst: true}}), result.Failed)
+	s.ClearLog()
+	s.dies("DeleteRole", func() *result.Stack { s.run().tryRollback(); return nil })
+	s.write("Slow.template.json", moved)
+	s.want(s.run().deploy(), result.Success)
+	s.wantPolicies(2)
 }
 
 // A rollback cannot bring data back, and says so.

@@ -201,20 +201,23 @@ func (d *deployment) older(ctx context.Context, c *plan.Change) (planned *value.
 }
 
 // findByKey looks for a stray by the natural key that it was sent with. It is the stack's to delete
-// only where its type names a parent, and that is the stack's. Others may stand for what is declared
-// in another way by now, as a rule does that has moved into its group: they are named.
-func (d *deployment) findByKey(ctx context.Context, driver *provider.Driver, req *provider.Request, entry state.Entry) (id string, looked bool, err error) {
-	id, err = d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
+// where its type names a parent, and that is the stack's. Others may stand for what is declared
+// in another way by now, as a rule does that has moved into its group: they are doubted.
+func (d *deployment) findByKey(ctx context.Context, driver *provider.Driver, req *provider.Request, entry state.Entry, found *traced) error {
+	id, err := d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
 	if id == "" || err != nil {
-		return "", !masked(notedIn(entry)), err
+		found.looked = !masked(notedIn(entry))
+		return err
 	}
 	_, whole, err := d.everyRow(ctx)
 	switch {
 	case err != nil:
-		return "", false, err
-	case d.accountsFor(rowOf(req.Type, id, req.Properties)):
-	case !whole || !d.hasParent(req, driver.Resource().Parent):
-		return "", false, &doubtError{[]provider.Candidate{{PhysicalID: id}}}
+		return err
+	case d.accountsFor(rowOf(req.Type, id, req.Properties)), whole && d.hasParent(req, driver.Resource().Parent):
+		found.physicalID, found.looked = id, true
+		return nil
+	case whole:
+		found.part = id
 	}
-	return id, true, nil
+	return &doubtError{[]provider.Candidate{{PhysicalID: id}}}
 }

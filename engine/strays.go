@@ -222,10 +222,15 @@ func (d *deployment) awaitArrival(ctx context.Context, ids []string) error {
 
 // lookForStrays returns those of which nothing is there, and something may still arrive.
 func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown bool) (expected []string) {
-	for _, id := range ids {
+	isPart := func(id string) bool { return slices.Contains(parts, d.creates.ledger.Open()[id].Type()) }
+	wholes := slices.DeleteFunc(slices.Clone(ids), isPart)
+	for _, id := range add(wholes, ids...) { // parts after what they may be part of
 		entry := d.creates.ledger.Open()[id]
 		stray, err := d.findStray(ctx, id, entry)
 		physicalID := stray.physicalID
+		if stray.part != "" && referredTo(rowOf(entry.Type(), stray.part, stray.properties), d.toGo(takenDown), d.tiedRows()) != nil {
+			physicalID, stray.looked, err = stray.part, true, nil
+		}
 		switch {
 		case (err != nil || !stray.looked) && takenDown && d.stillOpen()[id]: // it is named as what is open
 		case err != nil || !stray.looked:
@@ -243,16 +248,7 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 			d.forgetStray(id)
 		case physicalID != "":
 			d.observe(Event{Kind: Notice, LogicalID: id, Type: entry.Type(), PhysicalID: physicalID, Text: foundStray})
-			d.change(func(r *state.Record) {
-				row := &state.Resource{PhysicalID: physicalID, ResourceType: entry.Type(), Properties: stray.properties, ProvisionedBy: state.BySDK}
-				if d.router.Driver(entry.Type()) == nil {
-					row.ProvisionedBy = state.ByCloudControl
-				}
-				if entry.Retain || d.t.Template != nil && cmp.Or(d.t.Template.Resource(id), &template.Resource{}).DeletionPolicy == "Retain" {
-					row.DeletionPolicy = "Retain"
-				}
-				r.Set(id, row)
-			})
+			d.change(func(r *state.Record) { r.Set(id, d.strayRow(id, entry, physicalID, stray.properties)) })
 			d.forgetStray(id)
 			d.found = append(d.found, id)
 		case d.untilSeen(ctx, entry) <= 0:
@@ -265,9 +261,46 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 	return expected
 }
 
+// strayRow is the row of what an entry's create has made.
+func (d *deployment) strayRow(id string, entry state.Entry, physicalID string, properties *value.Object) *state.Resource {
+	row := &state.Resource{PhysicalID: physicalID, ResourceType: entry.Type(), Properties: properties, ProvisionedBy: state.BySDK}
+	if d.router.Driver(entry.Type()) == nil {
+		row.ProvisionedBy = state.ByCloudControl
+	}
+	if entry.Retain || d.t.Template != nil && cmp.Or(d.t.Template.Resource(id), &template.Resource{}).DeletionPolicy == "Retain" {
+		row.DeletionPolicy = "Retain"
+	}
+	return row
+}
+
+// toGo are the rows that a deploy is about to delete, or a destroy, by logical id.
+func (d *deployment) toGo(takenDown bool) map[string]*state.Resource {
+	d.world.mu.Lock()
+	rows := maps.Clone(d.world.record.Resources)
+	d.world.mu.Unlock()
+	maps.DeleteFunc(rows, func(id string, row *state.Resource) bool {
+		return plan.Keeps(row.DeletionPolicy) || !takenDown && d.Plan.Change(id) != nil && !d.Plan.Change(id).Gone()
+	})
+	return rows
+}
+
 // refersTo tells whether a property of a resource of some type seems to name a row of the same service.
 func refersTo(typ, text string, row *state.Resource) bool {
 	return text != "" && service(row.ResourceType) == service(typ) && (row.PhysicalID == text || strings.HasSuffix(text, "/"+row.PhysicalID))
+}
+
+// referredTo are the logical ids of the rows of other types that the properties of a stray seem to name.
+func referredTo(stray *state.Resource, among ...map[string]*state.Resource) (ids []string) {
+	for _, rows := range among {
+		for _, id := range sortedKeys(rows) {
+			if rows[id].ResourceType != stray.ResourceType && slices.ContainsFunc(stray.Properties.Keys(), func(property string) bool {
+				return refersTo(stray.ResourceType, stray.Properties.String(property), rows[id])
+			}) {
+				ids = add(ids, id)
+			}
+		}
+	}
+	return ids
 }
 
 // orderStrays has the strays that were found depend on what their properties name, to go before that.
@@ -278,9 +311,8 @@ func (d *deployment) orderStrays() {
 	d.change(func(r *state.Record) {
 		for _, id := range d.found {
 			row := r.Row(id).Clone()
-			for _, other := range r.LogicalIDs() {
-				if o := r.Row(other); o.ResourceType != row.ResourceType && !slices.Contains(o.Dependencies, id) &&
-					slices.ContainsFunc(row.Properties.Keys(), func(property string) bool { return refersTo(row.ResourceType, row.Properties.String(property), o) }) {
+			for _, other := range referredTo(row, r.Resources, d.tiedRows()) {
+				if o := r.Row(other); o == nil || !slices.Contains(o.Dependencies, id) {
 					row.Dependencies = add(row.Dependencies, other)
 				}
 			}
@@ -320,6 +352,7 @@ func (d *deployment) endOf(ctx context.Context, entry state.Entry) time.Time {
 type traced struct {
 	physicalID string        // "": there is nothing, if looked
 	properties *value.Object // as far as the template tells them
+	part       string        // what has its key, and is the stack's to delete only with what the key names
 	keyed      bool          // these are what it was sent with
 	looked     bool          // false: nothing tells whether it exists
 	taken      bool          // its name is another's, so that it can make nothing
@@ -416,7 +449,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	unsure := func(property string) bool { return slices.Contains(unresolved, property) }
 	switch {
 	case keyed && res.Find != nil && !slices.Contains(unowned, typ):
-		found.physicalID, found.looked, err = d.findByKey(ctx, driver, req, entry)
+		err = d.findByKey(ctx, driver, req, entry, &found)
 		return found, err
 	case res.Candidates == nil && !res.Tags.AtCreate || slices.Contains(unowned, typ), res.Candidates != nil && slices.Contains(parts, typ) && !keyed:
 		return found, nil

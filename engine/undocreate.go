@@ -101,6 +101,9 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	if err := cmp.Or(u.held(op.LogicalID), u.stillNeeded(op.LogicalID)); err != nil {
 		return err
 	}
+	if why := u.occupied[op.LogicalID]; why != nil && !slices.Contains(u.orphan, op.LogicalID) {
+		return why
+	}
 	if _, shared := u.unshared(op.LogicalID, row, u.going); shared != "" || u.heir(op.LogicalID, row, nil) != "" { // it was there before
 		err := u.giveBack(ctx, row, cmp.Or(u.heir(op.LogicalID, row, u.going), shared))
 		if err == nil || is[*skip](err) {

@@ -31,6 +31,10 @@ type undoing struct {
 	going map[string]*state.Resource
 	// stuck are the logical ids of updates and replacements that failed to be undone.
 	stuck []string
+	// occupied says why these stay, by logical id: see spareOccupied.
+	occupied map[string]*skip
+	// above is the rollback of the stack that this one is nested in, if any.
+	above *undoing
 	// forbidden is why nothing may be deleted, nil when it may: the stack may be
 	// another prefix's.
 	forbidden error
@@ -76,6 +80,7 @@ var errStopped = errors.New("the rollback was stopped before its turn came")
 func (u *undoing) operations(ctx context.Context, completed []*state.Operation) (left []*state.Operation) {
 	stop, done := u.stopping(false)
 	defer done()
+	u.spareOccupied(ctx, completed)
 	u.noteUndoing(ctx, completed)
 	u.last = map[string]*unwanted{}
 	for _, op := range completed {
@@ -325,9 +330,17 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 // stillNeeded is why what the deploy made has to stay: something that could not be put back still
 // depends on it. CloudFormation does not clean up after such a rollback either.
 func (u *undoing) stillNeeded(logicalID string) error {
-	for _, id := range u.stuck {
-		if row := u.world.row(id); row != nil && (slices.Contains(row.Dependencies, logicalID) || u.own && slices.Contains(u.recorded[id], logicalID)) {
-			return &keptError{"have " + id + " put back", fmt.Errorf("it stays as long as %s is as the deploy made it, which depends on it", id)}
+	made := u.world.row(logicalID)
+	for at, through := u, logicalID; at != nil; at, through = at.above, at.t.parentLogicalID {
+		for _, id := range at.stuck {
+			user := at.world.row(id)
+			if user == nil || !slices.Contains(user.Dependencies, through) && !(at.own && slices.Contains(at.recorded[id], through)) {
+				continue
+			}
+			// Of a nested stack only that stays: the rest may be what its users wait for.
+			if at == u || made != nil && mentions(user.Properties, made) {
+				return &keptError{"have " + id + " put back", fmt.Errorf("it stays as long as %s is as the deploy made it, which depends on it", id)}
+			}
 		}
 	}
 	return nil

@@ -114,6 +114,9 @@ func (u *undoing) deleteOrPutOff(ctx context.Context, op *state.Operation, row *
 
 // deleteNew deletes a new copy by its UpdateReplacePolicy. One that stays is a leftover.
 func (u *undoing) deleteNew(ctx context.Context, op *state.Operation, row *state.Resource) error {
+	if why := u.occupied[op.LogicalID]; why != nil {
+		return &skip{reason: fmt.Sprintf("its new copy %s was left behind: %v", row.PhysicalID, why), remedy: why.remedy, back: true}
+	}
 	skipped, err := u.delete(ctx, op.LogicalID, governed(row, row.UpdateReplacePolicy), retry.ForDelete(retry.Classifier{}), true)
 	if e, ok := errors.AsType[*ElsewhereError](err); ok {
 		u.givenAway(op.LogicalID, row, e)
@@ -199,7 +202,7 @@ func (u *undoing) revive(ctx context.Context, op *state.Operation, row *state.Re
 	if skipped != "" {
 		return &skip{reason: skipped}
 	}
-	u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
+	u.vacate(op.LogicalID)
 	if err := remake(retry.ForRecreate(retry.Classifier{})); err != nil {
 		return fmt.Errorf("the new copy is gone already, and making the old one again failed: %w", err)
 	}

@@ -18,18 +18,20 @@ import (
 // app had then, and has withdrawn since, would stay: a rule that expires objects, an open port.
 // The ledger has the names of those properties, and AWS their values.
 
-// listMark ends the name of a setting that is a list.
-const listMark = "[]"
+// These end the name of a setting that is a list, and of one that no update can change.
+const listMark, fixedMark = "[]", "!"
 
-// settings are the properties of a create that an update can change, as the template has them written.
+// settings are the properties of a create, as the template has them written.
 func (d *deployment) settings(c *plan.Change) *value.Object {
 	settings, fixed := &value.Object{}, fixedProperties(d.router, c.Type, c.Desired)
 	if r := d.scope.Resource(c.LogicalID); r != nil {
 		for name, v := range r.Properties.All() {
-			if !c.Desired.Has(name) || fixed.Has(name) {
+			if !c.Desired.Has(name) {
 				continue
 			}
-			if _, isList := c.Desired.Value(name).([]any); isList {
+			if _, isList := c.Desired.Value(name).([]any); fixed.Has(name) {
+				name, v = name+fixedMark, true // AWS tells another value
+			} else if isList {
 				name += listMark
 			}
 			settings.Set(name, v)
@@ -38,14 +40,18 @@ func (d *deployment) settings(c *plan.Change) *value.Object {
 	return settings
 }
 
-// withdrawn names the settings that the earlier run's create was planned with, where this one goes on from it.
-func (d *deployment) withdrawn(c *plan.Change, req *provider.Request) []string {
+// dropped names the settings that the earlier run's create was planned with, where this one goes on from it.
+func (d *deployment) dropped(c *plan.Change) []string {
 	earlier := d.creates.open[c.LogicalID]
 	if now, _ := d.creates.ledger.Sent(c.LogicalID); earlier.Type() != c.Type || now.Token != earlier.Token {
 		return nil
 	}
-	// What the app still has is overwritten, unless it is a list.
-	return slices.DeleteFunc(earlier.Withdrawn(d.settings(c)), req.Properties.Has)
+	return earlier.Withdrawn(d.settings(c))
+}
+
+// withdrawn are those that an update has to take off. What the app still has is overwritten, unless it is a list.
+func (d *deployment) withdrawn(c *plan.Change, req *provider.Request) []string {
+	return slices.DeleteFunc(d.dropped(c), func(name string) bool { return req.Properties.Has(name) || strings.HasSuffix(name, fixedMark) })
 }
 
 // takeOffHolder is takeOff for a create that will be answered with what has its name. What

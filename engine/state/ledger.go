@@ -250,7 +250,7 @@ func (d *ledgerDoc) setAside(logicalIDs []string) (changed bool) {
 	for _, id := range logicalIDs {
 		if e, ok := d.sent[id]; ok {
 			delete(d.sent, id)
-			d.sent[aside(id, e)], d.fresh[aside(id, e)] = e, d.fresh[id]
+			d.sent[Aside(id, e)], d.fresh[Aside(id, e)] = e, d.fresh[id]
 			changed = true
 		}
 	}

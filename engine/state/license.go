@@ -122,9 +122,9 @@ func (e Entry) withSettings(more *value.Object) string {
 // HasOlder tells whether any was.
 func (e Entry) HasOlder() bool { return e.older != "" }
 
-// aside is the name of an entry whose logical id is about another create by now.
+// Aside is the name of an entry whose logical id is about another create by now.
 // Logical ids have no @.
-func aside(logicalID string, e Entry) string {
+func Aside(logicalID string, e Entry) string {
 	return logicalID + "@" + shortHash(e.Base+" "+e.Token)
 }
 

@@ -5,6 +5,7 @@ Its creates under a name that is taken do to tags what AWS's do: see CREATES.
 It has one Lambda, which runs nothing.
 """
 
+import functools
 import gc
 import importlib
 import inspect
@@ -123,7 +124,23 @@ def one_lambda():
     importlib.import_module("moto.awslambda_simple.models").lambda_simple_backends = lambdas.lambda_backends
 
 
+def less_work():
+    """Half of what moto does for a request is the same each time: it lists its own
+    folder and its methods, and makes an IAM in every partition to look for a key."""
+    backends, responses, iam = (importlib.import_module(f"moto.{m}") for m in ("backends", "core.responses", "iam.models"))
+    modules = tuple(backends.list_of_moto_modules())
+    backends.list_of_moto_modules = lambda: modules
+    responses.method_names_from_class = functools.cache(responses.method_names_from_class)
+
+    def account_of(key):
+        made = ((account, b) for account, partitions in list(iam.iam_backends.items()) for b in list(partitions.values()))
+        return next((account for account, b in made if key in b.access_keys), iam.DEFAULT_ACCOUNT_ID)
+
+    iam.get_account_id_from = account_of
+
+
 one_lambda()  # before others take the names
+less_work()
 moto = DomainDispatcherApplication(backend_app)
 moto.debug = True
 
@@ -181,8 +198,10 @@ def address_of(s):
 
 def load():
     """Does what takes seconds at a first request, so that no copy has to."""
-    for service in "apigateway", "ec2", "iam":
+    utils = importlib.import_module("moto.core.utils")
+    for service in "apigateway cloudformation cloudwatch dynamodb ec2 ecs events iam kms logs secretsmanager sns sqs ssm stepfunctions sts".split():
         moto.app_instances[service] = backend_app(service)
+        utils.get_service_model(utils.service_name_from_moto_package_name(service))
     get_backend("ec2")["123456789012"]["us-east-1"].describe_vpcs()
     get_backend("iam")["123456789012"]["global"].list_roles()
     gc.freeze()  # else the collector of each copy writes to all pages

@@ -237,14 +237,15 @@ func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved
 			other = append(other, name)
 		}
 	}
-	for _, name := range d.dropped(c) {
-		if name, fixed := strings.CutSuffix(name, fixedMark); fixed && read.Has(name) && !c.Desired.Has(name) {
-			other = add(other, name)
-		}
-	}
 	row.Properties = row.Properties.Clone()
 	for _, name := range other {
 		row.Properties.Set(name, read.Value(name))
+	}
+	for _, name := range d.dropped(c) {
+		if name, fixed := strings.CutSuffix(name, fixedMark); fixed && read.Has(name) && !c.Desired.Has(name) {
+			other = add(other, name)
+			row.Properties.Set(name, state.Masked) // nothing tells any more whether it was a secret
+		}
 	}
 	to, err := d.decide(ctx, c, row, resolved)
 	fixed := unchangeable(d.router, c.Type, row.Properties)

@@ -50,7 +50,7 @@ func (d *deployment) reattach(ctx context.Context, logicalID string, only func(*
 			continue
 		}
 		row := d.world.row(id)
-		if err := d.putAgain(ctx, id, row, logicalID, owner); err != nil {
+		if err := d.putAgain(ctx, id, row, owner, wentWith+logicalID); err != nil {
 			tell(id, row, err)
 		}
 	}
@@ -108,12 +108,14 @@ func apartFrom(v any, owner *state.Resource) (rest any, found bool) {
 	return v, false
 }
 
-// putAgain puts a row's resource on its owner, which messages name as called.
-func (d *deployment) putAgain(ctx context.Context, logicalID string, row *state.Resource, called string, owner *state.Resource) (err error) {
-	d.observe(Event{Kind: Notice, LogicalID: logicalID, Type: row.ResourceType, PhysicalID: row.PhysicalID, Text: "put again: it went with a delete of " + called})
+const wentWith = "it went with a delete of "
+
+// putAgain puts a row's resource on its owner. why says how it came off.
+func (d *deployment) putAgain(ctx context.Context, logicalID string, row, owner *state.Resource, why string) (err error) {
+	d.observe(Event{Kind: Notice, LogicalID: logicalID, Type: row.ResourceType, PhysicalID: row.PhysicalID, Text: "put again: " + why})
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("put it on %s again, with whose delete it went: %w", called, err)
+			err = fmt.Errorf("put it again, as %s: %w", why, err)
 		}
 	}()
 	req, decision, err := d.recordedRequest(ctx, logicalID, row, d.naming(row, owner.ResourceType))

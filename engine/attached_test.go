@@ -158,7 +158,7 @@ func TestAttachedAgainFails(t *testing.T) {
 	run := v.deployTo(func(o *engine.DeployOptions) {
 		o.Replacements, o.NoRollback = engine.Replacements{Recreate: []string{"B"}, LoseData: []string{"true"}}, true
 	})
-	if said := failures(run); run.Outcome != result.Failed || !strings.Contains(said, "put it on B again, with whose delete it went") {
+	if said := failures(run); run.Outcome != result.Failed || !strings.Contains(said, "put it again, as it went with a delete of B") {
 		t.Errorf("%s: %s", run.Outcome, said)
 	}
 }

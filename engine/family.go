@@ -255,7 +255,7 @@ func (d *deployment) awaited(family []relative, stack, logicalID string, part *s
 func (d *deployment) putOnFamily(ctx context.Context, family []relative, logicalID string) error {
 	places := d.awaited(family, d.t.Name, logicalID, d.world.row(logicalID))
 	for _, mark := range sortedKeys(places) {
-		if err := d.putAgain(ctx, logicalID, d.world.row(logicalID), marked(mark).PhysicalID, places[mark]); err != nil {
+		if err := d.putAgain(ctx, logicalID, d.world.row(logicalID), places[mark], wentWith+marked(mark).PhysicalID); err != nil {
 			return err
 		}
 		d.top().putBackOn.Store(attachment{d.t.Name, logicalID, mark}, true)

@@ -161,18 +161,20 @@ func (d *deployment) putOffTied(order []string, batch map[string]leftover) []str
 			}
 		}
 	}
+	var perhaps []string
 	for _, b := range d.due {
 		if b.hasGone() {
-			tied = add(tied, b.row.Dependencies...)
+			perhaps = add(perhaps, b.row.Dependencies...)
 		}
 	}
 	for _, stray := range d.strays() {
 		for _, id := range order {
 			if typ, old := d.creates.ledger.Open()[stray].Type(), batch[id].row.ResourceType; typ != old && service(typ) == service(old) {
-				tied = add(tied, id)
+				perhaps = add(perhaps, id)
 			}
 		}
 	}
+	tied = add(tied, slices.DeleteFunc(perhaps, func(id string) bool { return usesNested(id, batch) })...)
 	for i := 0; i < len(tied); i++ {
 		id := tied[i]
 		if l, ok := batch[id]; ok && l.within == nil && d.Plan.Change(id) != nil && !d.Plan.Change(id).Gone() {
@@ -181,6 +183,19 @@ func (d *deployment) putOffTied(order []string, batch map[string]leftover) []str
 		}
 	}
 	return slices.DeleteFunc(order, func(id string) bool { _, left := batch[id]; return !left })
+}
+
+// usesNested tells whether an old copy depends on a nested stack that has old copies in the same
+// batch. These are not put off, and it has to go before them.
+func usesNested(id string, batch map[string]leftover) bool {
+	for used, i := []string{id}, 0; i < len(used); i++ {
+		if l, ok := batch[used[i]]; ok && l.within != nil {
+			return true
+		} else if ok {
+			used = add(used, l.row.Dependencies...)
+		}
+	}
+	return false
 }
 
 // tiedRows are the old copies that putOffTied has put off, by logical id.

@@ -43,8 +43,8 @@ func (d *deployment) occupants(ctx context.Context, entries map[string]state.Ent
 		if properties, err := d.readNow(ctx, id, row); err == nil {
 			read[id] = rowOf(row.ResourceType, row.PhysicalID, properties)
 		}
-		if d.world.row(id) == nil {
-			uses[id] = d.recorded[id]
+		if d.world.row(id) == nil && d.creates != nil { // what is new in this run, it cannot be in
+			uses[id] = slices.DeleteFunc(slices.Clone(d.recorded[id]), func(other string) bool { _, earlier := d.creates.open[other]; return !earlier })
 		}
 	}
 	found := map[string]*state.Resource{}
@@ -103,15 +103,16 @@ func (d *deployment) claimOccupants(ctx context.Context) {
 	})
 	found := d.occupants(ctx, entries, going)
 	names := map[string]string{} // that they are recorded under
-	for id, row := range found {
-		c := d.Plan.Change(id)
+	for _, id := range sortedKeys(found) {
+		c, row := d.Plan.Change(id), found[id]
 		switch {
 		case row.DeletionPolicy == "Retain":
-		case d.world.row(id) == nil && c == nil:
-			names[id] = id
-		case d.world.row(id) == nil && c.Action == plan.Create:
+		case d.world.row(id) == nil && c != nil && c.Action == plan.Create:
 			names[id] = id
 			row.DeletionPolicy, row.UpdateReplacePolicy = d.policies(id)
+		case plan.Stateful(row.ResourceType): // no plan has shown it, and no policy is known
+		case d.world.row(id) == nil && c == nil:
+			names[id] = id
 		case d.creates.ledger.SetAside(ctx, id) == nil: // a new copy: the old one has the logical id
 			names[id] = state.Aside(id, entries[id])
 		}

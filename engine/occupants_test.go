@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -8,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -139,4 +141,70 @@ func TestFoundAgainWithWhatTheAppHasDroppedAndNoUpdateChanges(t *testing.T) {
 		t.Error(&s.log)
 	}
 	s.want(s.run().deploy(), result.Success)
+}
+
+// A subnet that a killed or failed run has given another route table gets its own back (P-35).
+func TestAssociationOfAKilledRun(t *testing.T) {
+	t.Parallel()
+	const (
+		table       = `"Routes": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}}}`
+		other       = `"Other": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}, "Tags": [{"Key": "k", "Value": "v"}]}}`
+		association = `"Association": {"Type": "AWS::EC2::SubnetRouteTableAssociation", "Properties": {"SubnetId": {"Ref": "Subnet"}, "RouteTableId": {"Ref": "Routes"}}}`
+	)
+	moved := strings.Replace(association, `"Routes"`, `"Other"`, 1)
+	killed := func(s *slow) {
+		s.diesUnsaved(`"Association"`, []string{"SubnetId"}, aVPC, aSubnet, table, other, moved)
+	}
+	renamed := func(s *slow) {
+		s.declare(aVPC, aSubnet, table, other, strings.Replace(queueAfterVPC, `"Vpc"`, `"Renamed"`, 1), strings.Replace(moved, `"Association"`, `"Renamed"`, 1))
+	}
+	reverted := func(s *slow) {
+		s.declare(aVPC, aSubnet, table, association)
+		s.want(s.run().deploy(), result.Success)
+	}
+	for name, story := range map[string]func(*slow){
+		"from the old app": func(s *slow) { killed(s); reverted(s) },
+		"in a rollback": func(s *slow) {
+			killed(s)
+			s.declare(aVPC, aSubnet, table, other, strings.Replace(queueAfterVPC, `"Vpc"`, `"Other"`, 1), strings.Replace(moved, `"Type"`, `"DependsOn": "Jobs", "Type"`, 1))
+			s.failingBack()
+		},
+		"in the rollback of a rename, without a kill": func(s *slow) { renamed(s); s.failingBack() },
+		"from the old app after a rename that failed": func(s *slow) { renamed(s); s.failing(); reverted(s) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			reverted(s)
+			story(s)
+			record := answered(state.ParseRecord("state.json", []byte(s.object("cdkd/Slow/us-east-1/state.json"))))
+			var have []string
+			for _, table := range answered(ec2.NewFromConfig(s.Config()).DescribeRouteTables(t.Context(), &ec2.DescribeRouteTablesInput{})).RouteTables {
+				for _, a := range table.Associations {
+					if a.SubnetId != nil && *a.SubnetId == record.Row("Subnet").PhysicalID {
+						have = append(have, *a.RouteTableAssociationId, *table.RouteTableId)
+					}
+				}
+			}
+			if want := []string{record.Row("Association").PhysicalID, record.Row("Routes").PhysicalID}; !slices.Equal(have, want) || record.Row("Other") != nil {
+				t.Errorf("the subnet has %v, and the record %v\n%s", have, want, &s.log)
+			}
+		})
+	}
+}
+
+// What is in the old copy of a nested stack's VPC goes first, whatever another nested stack drops.
+func TestOldCopyInANestedStacksOldCopy(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	deploy := func(vpc, app string) {
+		s.write("Slow~Net.template.json", `{"Resources": {`+vpc+`}, "Outputs": {"Id": {"Value": {"Ref": "Vpc"}}}}`)
+		s.write("Slow~App.template.json", `{"Resources": {`+app+`}}`)
+		s.declare(nestedRow("Net", "Slow~Net.template.json"), strings.Replace(aSubnet, `{"Ref": "Vpc"}`, `{"Fn::GetAtt": ["Net", "Outputs.Id"]}`, 1),
+			strings.Replace(nestedRow("App", "Slow~App.template.json"), `"Type"`, `"DependsOn": "Subnet", "Type"`, 1))
+		s.want(s.run().deploy(), result.Success)
+	}
+	deploy(aVPC, oldTopic)
+	deploy(strings.Replace(aVPC, "/16", "/17", 1), `"Jobs": {"Type": "AWS::SQS::Queue"}`)
+	s.wantVPCs(1)
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -171,4 +172,27 @@ func overwrote(c claim, err error) error {
 
 func (d *deployment) tellOverwritten(logicalID string, c claim, row *state.Resource, err error) {
 	d.unaddressed(logicalID, row.ResourceType, row.PhysicalID, overwrote(c, err).Error(), "drift of that stack tells what differs, and with revert puts right what it can")
+}
+
+// giveBackSubnet comes before the delete of a route table's association. Where that has taken its
+// subnet from one that stays on record, that one is made again: else the main table would route it.
+func (d *deployment) giveBackSubnet(ctx context.Context, logicalID string, row *state.Resource, going map[string]*state.Resource) error {
+	if row.ResourceType != "AWS::EC2::SubnetRouteTableAssociation" {
+		return nil
+	}
+	d.world.mu.Lock()
+	rows := maps.Clone(d.world.record.Resources)
+	d.world.mu.Unlock()
+	subnet := rowOf("AWS::EC2::Subnet", row.Properties.String("SubnetId"), nil)
+	for _, id := range sortedKeys(rows) {
+		other := rows[id]
+		if other.ResourceType != row.ResourceType || other.PhysicalID == row.PhysicalID || going[id] != nil || !d.isOn(other, subnet) {
+			continue
+		}
+		if _, err := d.readNow(ctx, logicalID, row); errors.Is(err, provider.ErrNotFound) {
+			return nil // the other came later
+		}
+		return d.putAgain(ctx, id, other, subnet, state.Subject(logicalID)+" had taken its subnet")
+	}
+	return nil
 }

@@ -103,6 +103,13 @@ func (d *deployment) retire(ctx context.Context, opt graph.Options) error {
 // removeGone deletes what is gone from the template.
 func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 	order, rows, heirs := d.goneRows(d.agreedOf(d.adoptStrays(ctx, false)))
+	order = slices.DeleteFunc(order, func(id string) bool {
+		err := d.giveBackSubnet(ctx, id, rows[id], rows)
+		if err != nil {
+			d.unaddressed(id, rows[id].ResourceType, rows[id].PhysicalID, err.Error(), againLater)
+		}
+		return err != nil
+	})
 	g := outgoing{order: order, rows: maps.Clone(rows), within: map[string]*deployment{}, old: d.tied}
 	for _, id := range sortedKeys(d.tied) {
 		g.order, g.rows[id] = append(g.order, id), d.tied[id].row

@@ -267,7 +267,7 @@ func (d *deployment) strayRow(id string, entry state.Entry, physicalID string, p
 	if d.router.Driver(entry.Type()) == nil {
 		row.ProvisionedBy = state.ByCloudControl
 	}
-	if entry.Retain || d.t.Template != nil && cmp.Or(d.t.Template.Resource(id), &template.Resource{}).DeletionPolicy == "Retain" {
+	if entry.Retain || d.t.Template != nil && cmp.Or(d.t.Template.Resource(state.Subject(id)), &template.Resource{}).DeletionPolicy == "Retain" {
 		row.DeletionPolicy = "Retain"
 	}
 	return row

@@ -168,6 +168,9 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 			return err
 		}
 	}
+	if err := u.giveBackSubnet(ctx, op.LogicalID, row, u.going); err != nil {
+		return err
+	}
 	skipped, err := u.delete(ctx, op.LogicalID, row, retry.ForDelete(retry.Classifier{}), true)
 	if err != nil {
 		return u.letElsewhere(op, row, err)

@@ -104,6 +104,20 @@ def date_distributions():
     kind.__init__ = wrapped
 
 
+def one_route_table():
+    """moto answers the association of a subnet with a second table with that of the first."""
+    kind = importlib.import_module("moto.ec2.models.route_tables").RouteBackend
+    original = kind.associate_route_table
+
+    def wrapped(self, route_table_id, gateway_id=None, subnet_id=None):
+        association = original(self, route_table_id, gateway_id, subnet_id)
+        if association not in self.get_route_table(route_table_id).all_associations_ids:
+            raise importlib.import_module("moto.ec2.exceptions").ResourceAlreadyAssociatedError(subnet_id)
+        return association
+
+    kind.associate_route_table = wrapped
+
+
 def backend_app(service):
     app = create_backend_app(service)
     for kind, *create in CREATES.get(service, ()):
@@ -111,6 +125,8 @@ def backend_app(service):
         like_aws(getattr(importlib.import_module(f"moto.{module}"), name), *create)
     if service == "cloudwatch":
         tag_dashboards()
+    if service == "ec2":
+        one_route_table()
     if service == "cloudfront":
         date_distributions()
     return app

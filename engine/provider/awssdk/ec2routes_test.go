@@ -8,7 +8,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 
 	"github.com/org/cdkd-action/engine/provider"
-	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 func TestRouteTable(t *testing.T) {
@@ -96,7 +95,6 @@ func TestRouteTableAssociationIsReplaced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer moto.RemoveFault(moto.AddFault(sandbox.Fault{Service: "ec2", Action: "AssociateRouteTable", Mentions: subnet, Code: "Resource.AlreadyAssociated"}))
 	made, err := d.Create(t.Context(), request(second))
 	if err != nil {
 		t.Fatal(err)

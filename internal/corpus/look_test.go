@@ -84,8 +84,8 @@ func (r resource) probe() (p probe, ok bool) {
 	return p, ok
 }
 
-// A budget bounds how often a type is looked at in a run: a look takes half a
-// second. It is nothing with -short, and nil is without bounds.
+// A budget bounds how often a type is looked at in a run: a look takes a second.
+// It is a third without a corpus, and nothing with -short; nil is without bounds.
 type budget struct {
 	mu   sync.Mutex
 	left map[string]int
@@ -100,7 +100,9 @@ func (b *budget) take(what string, all int) bool {
 	defer b.mu.Unlock()
 	left, known := b.left[what]
 	if !known && !testing.Short() {
-		left = all
+		if left = all; os.Getenv("CDKD_CORPUS") == "" {
+			left /= 3
+		}
 	}
 	b.left[what] = left - 1
 	return left > 0

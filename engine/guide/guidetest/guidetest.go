@@ -10,21 +10,25 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"strconv"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/guide"
 )
 
-// folder returns a folder by its path from the one of this file.
+// folder returns a folder by its path in the module, in which tests run.
 func folder(path string) string {
-	_, here, _, _ := runtime.Caller(0)
-	return filepath.Join(filepath.Dir(here), filepath.FromSlash(path))
+	dir, _ := os.Getwd()
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			break
+		}
+	}
+	return filepath.Join(dir, filepath.FromSlash(path))
 }
 
 // Docs is the folder of the pages.
-func Docs() string { return folder("../../../docs/errors") }
+func Docs() string { return folder("docs/errors") }
 
 // A Group are pages that stand together.
 type Group struct {
@@ -34,7 +38,7 @@ type Group struct {
 
 // Groups are the pages that package guide has, as it has them.
 func Groups() ([]Group, error) {
-	f, err := parser.ParseFile(token.NewFileSet(), folder("../guide.go"), nil, parser.ParseComments)
+	f, err := parser.ParseFile(token.NewFileSet(), folder("engine/guide/guide.go"), nil, parser.ParseComments)
 	if err != nil {
 		return nil, err
 	}

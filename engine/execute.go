@@ -463,6 +463,9 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	if updated.Partial != "" {
 		d.unaddressed(c.LogicalID, c.Type, id, updated.Partial, "look at the resource and deploy again")
 	}
+	if err := d.keepParts(ctx, c.LogicalID, req.Previous); err != nil {
+		d.unaddressed(c.LogicalID, c.Type, id, err.Error(), "drift names what is missing")
+	}
 	return nil
 }
 

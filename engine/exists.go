@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/org/cdkd-action/engine/cloudformation"
@@ -64,10 +65,13 @@ func (d *deployment) existing(ctx context.Context, logicalID, typ string, resolv
 	if !retry.NameTaken(err) && !provider.HasCode(err, "InvalidSubnet.Conflict") || Remedy(err) != "" {
 		return err
 	}
-	for _, l := range d.pending.earlier {
-		if l.LogicalID == logicalID && l.Reason == state.LeftReplaced {
-			return &keptError{d.wayBack(ctx, l), err}
-		}
+	copies := slices.DeleteFunc(slices.Clone(d.pending.earlier), func(l state.Leftover) bool { return l.LogicalID != logicalID || l.Reason != state.LeftReplaced })
+	if len(copies) > 0 {
+		req := d.request(logicalID, typ)
+		req.Properties = resolved.Clear.(*value.Object)
+		d.name(req)
+		inTheWay := slices.IndexFunc(copies, func(l state.Leftover) bool { return d.collides(req, l.Row()) })
+		return &keptError{d.wayBack(ctx, copies[max(inTheWay, 0)]), err}
 	}
 	if !retry.NameTaken(err) {
 		return err

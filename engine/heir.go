@@ -108,6 +108,10 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 	}
 	for _, id := range gone {
 		rows[id] = d.world.row(id)
+		if _, spreads := spread[rows[id].ResourceType]; spreads && d.begun(rows[id]) != nil { // only that says what it may be on
+			rows[id] = rows[id].Clone()
+			rows[id].Properties = rows[id].Begun
+		}
 	}
 	for _, id := range gone {
 		heir := d.heir(id, rows[id], rows)

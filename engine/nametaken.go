@@ -73,7 +73,7 @@ func (d *deployment) mayTakeName(ctx context.Context, logicalID, typ string, nam
 	wanted := &state.Resource{ResourceType: typ, Properties: properties, ProvisionedBy: d.decisions[logicalID].Route.ProvisionedBy}
 	named := func(row *state.Resource) bool {
 		return row.ResourceType == typ && state.NameIn(typ, row.PhysicalID) == name.Value &&
-			state.Apart(typ, properties, row.Properties) == "" && samePlace(typ, properties, row.Properties) &&
+			state.Apart(typ, properties, row.Sent()) == "" && samePlace(typ, properties, row.Sent()) &&
 			value.Equal(properties.Value("EventBusName"), row.Properties.Value("EventBusName"))
 	}
 	held := func(by state.Ref, id string, ofApp bool) error {

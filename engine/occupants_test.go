@@ -158,6 +158,9 @@ func TestAssociationOfAKilledRun(t *testing.T) {
 	renamed := func(s *slow) {
 		s.declare(aVPC, aSubnet, table, other, strings.Replace(queueAfterVPC, `"Vpc"`, `"Renamed"`, 1), strings.Replace(moved, `"Association"`, `"Renamed"`, 1))
 	}
+	replaced := func(s *slow) {
+		s.declare(aVPC, aSubnet, table, other, strings.Replace(queueAfterVPC, `"Vpc"`, `"Association"`, 1), moved)
+	}
 	reverted := func(s *slow) {
 		s.declare(aVPC, aSubnet, table, association)
 		s.want(s.run().deploy(), result.Success)
@@ -169,8 +172,11 @@ func TestAssociationOfAKilledRun(t *testing.T) {
 			s.declare(aVPC, aSubnet, table, other, strings.Replace(queueAfterVPC, `"Vpc"`, `"Other"`, 1), strings.Replace(moved, `"Type"`, `"DependsOn": "Jobs", "Type"`, 1))
 			s.failingBack()
 		},
-		"in the rollback of a rename, without a kill": func(s *slow) { renamed(s); s.failingBack() },
-		"from the old app after a rename that failed": func(s *slow) { renamed(s); s.failing(); reverted(s) },
+		"in the rollback of a rename, without a kill":      func(s *slow) { renamed(s); s.failingBack() },
+		"in the rollback of a replacement":                 func(s *slow) { replaced(s); s.failingBack() },
+		"by the rollback command":                          func(s *slow) { replaced(s); s.failing(); s.want(s.run().rollback(), result.Success) },
+		"from the old app after a replacement that failed": func(s *slow) { replaced(s); s.failing(); reverted(s) },
+		"from the old app after a rename that failed":      func(s *slow) { renamed(s); s.failing(); reverted(s) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -174,15 +173,16 @@ func (d *deployment) tellOverwritten(logicalID string, c claim, row *state.Resou
 	d.unaddressed(logicalID, row.ResourceType, row.PhysicalID, overwrote(c, err).Error(), "drift of that stack tells what differs, and with revert puts right what it can")
 }
 
+// A second association of a subnet with a route table ends the first.
+const associationType = "AWS::EC2::SubnetRouteTableAssociation"
+
 // giveBackSubnet comes before the delete of a route table's association. Where that has taken its
 // subnet from one that stays on record, that one is made again: else the main table would route it.
 func (d *deployment) giveBackSubnet(ctx context.Context, logicalID string, row *state.Resource, going map[string]*state.Resource) error {
-	if row.ResourceType != "AWS::EC2::SubnetRouteTableAssociation" {
+	if row.ResourceType != associationType {
 		return nil
 	}
-	d.world.mu.Lock()
-	rows := maps.Clone(d.world.record.Resources)
-	d.world.mu.Unlock()
+	rows := d.world.rows()
 	subnet := rowOf("AWS::EC2::Subnet", row.Properties.String("SubnetId"), nil)
 	for _, id := range sortedKeys(rows) {
 		other := rows[id]
@@ -195,4 +195,35 @@ func (d *deployment) giveBackSubnet(ctx context.Context, logicalID string, row *
 		return d.putAgain(ctx, id, other, subnet, state.Subject(logicalID)+" had taken its subnet")
 	}
 	return nil
+}
+
+// inPlaceOf returns the logical id of the row that has the very place for which a create was sent,
+// such as that of a bucket's policy; "" for none. Rows that go do not count.
+func (d *deployment) inPlaceOf(typ string, sent *value.Object, going map[string]*state.Resource) string {
+	driver := d.router.Driver(typ)
+	if driver == nil || sent == nil || len(driver.Resource().PutOn) == 0 {
+		return ""
+	}
+	for id, row := range d.world.rows() {
+		if row.ResourceType == typ && going[id] == nil && value.Equal(d.identity(driver, row.Properties), d.identity(driver, sent)) {
+			return id
+		}
+	}
+	return ""
+}
+
+// takePlaceBack sends such a row again for a stray that cannot be looked for, and tells whether there is one.
+func (d *deployment) takePlaceBack(ctx context.Context, id string, entry state.Entry) bool {
+	other := d.inPlaceOf(entry.Type(), notedIn(entry), d.toGo(false))
+	if other == "" {
+		return false
+	}
+	row := d.world.row(other)
+	if err := d.sendAgain(ctx, state.Subject(id), rowOf(row.ResourceType, row.PhysicalID, notedIn(entry)), claim{stack: d.t.Name, logicalID: other, row: row}); err != nil {
+		d.unaddressed(id, row.ResourceType, row.PhysicalID, err.Error(), againLater)
+	} else {
+		d.forgetStray(id)
+		d.res.Changed = true
+	}
+	return true
 }

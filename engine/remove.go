@@ -189,6 +189,11 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	if !left {
 		return "", err // it went with what it was put on
 	}
+	if d.top().spared == nil { // a destroy takes all
+		if on = d.notInline(on); on == nil {
+			return "", nil
+		}
+	}
 	if whose, err := d.sinceDelete(ctx, id, row); err != nil {
 		return "", err
 	} else if whose == authorship.Another {

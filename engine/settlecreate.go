@@ -60,6 +60,9 @@ func (s *settler) settleCreate(ctx context.Context, op state.OpenOperation, row 
 	}
 	v := verdict{text: f.text, failed: f.failed, sent: sentOf(op)}
 	switch {
+	case f.unknown != "" && row == nil && s.inPlaceOf(op.ResourceType, op.Properties, nil) != "":
+		v.text = "its place is the stack's own, and is written again" // by its create, or as a stray's: the ledger keeps it
+		return v, nil
 	case f.unknown != "":
 		v := s.unresolvedBy(op, f.unknown)
 		v.open.Found = f.made.PhysicalID

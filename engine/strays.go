@@ -232,6 +232,7 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 			physicalID, stray.looked, err = stray.part, true, nil
 		}
 		switch {
+		case err == nil && !stray.looked && !takenDown && d.takePlaceBack(ctx, id, entry):
 		case (err != nil || !stray.looked) && takenDown && d.stillOpen()[id]: // it is named as what is open
 		case err != nil || !stray.looked:
 			what := fmt.Sprintf("an earlier run began to create %s (%s) and recorded no id; whether it exists cannot be told", state.Subject(id), stray.named(d, id, entry.Type()))
@@ -275,9 +276,7 @@ func (d *deployment) strayRow(id string, entry state.Entry, physicalID string, p
 
 // toGo are the rows that a deploy is about to delete, or a destroy, by logical id.
 func (d *deployment) toGo(takenDown bool) map[string]*state.Resource {
-	d.world.mu.Lock()
-	rows := maps.Clone(d.world.record.Resources)
-	d.world.mu.Unlock()
+	rows := d.world.rows()
 	maps.DeleteFunc(rows, func(id string, row *state.Resource) bool {
 		return plan.Keeps(row.DeletionPolicy) || !takenDown && d.Plan.Change(id) != nil && !d.Plan.Change(id).Gone()
 	})

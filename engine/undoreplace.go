@@ -19,6 +19,8 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 	remains, err := op.OldRetained, error(nil)
 	if !u.own {
 		remains, err = u.oldRemains(ctx, op, row)
+	} else if op.ResourceType == associationType && row != nil && row.Properties.String("SubnetId") == op.Previous.Properties.String("SubnetId") {
+		remains = false
 	}
 	switch {
 	case err != nil:

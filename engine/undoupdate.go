@@ -95,7 +95,7 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 		}
 		r.Set(op.LogicalID, row)
 	})
-	return u.superseded(ctx, op, row)
+	return cmp.Or(u.keepParts(ctx, op.LogicalID, row.Properties), u.superseded(ctx, op, row))
 }
 
 // previous is the row before an operation, with the id and the ownership tag that the

@@ -2,8 +2,8 @@
 // reach what, when it is carried out.
 //
 // It knows policy documents wherever they stand, how policies are attached, and
-// the rules of security groups; it compares both sides statement by statement,
-// so that a statement which only moved is no change. It does not evaluate
+// the rules of security groups and network ACLs; it compares both sides statement
+// by statement, so that a statement which only moved is no change. It does not evaluate
 // policies: a statement that is granted may have been granted by another one
 // before. It is pure, and what it does not understand it shows rather than
 // leaves out.
@@ -116,7 +116,8 @@ func lifted(p *plan.Plan, c *plan.Change) (out []Rule) {
 	stays := func(id string) bool {
 		return id != "" && !slices.ContainsFunc(p.Changes, func(o *plan.Change) bool { return o != c && o.Action == plan.Delete && o.PhysicalID == id })
 	}
-	guards := strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attached(c, c.Recorded)+", "+putOn(c.Recorded), ", "), stays)
+	guards := strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attached(c, c.Recorded)+", "+putOn(c.Recorded), ", "), stays) ||
+		stays(cmp.Or(c.Recorded.String("SubnetId"), c.Recorded.String("NetworkAclId")))
 	for _, r := range rules(c, c.Recorded) {
 		if r.Change = c; !r.Deny || guards {
 			out = append(out, r)

@@ -150,11 +150,24 @@ func TestWhatBroadens(t *testing.T) {
 	denial := &plan.Change{Type: "AWS::IAM::Policy", Action: plan.Delete, Recorded: object(parse(`{"Roles":["r"],"PolicyDocument":{"Statement":[{"Effect":"Deny","Action":"*"}]}}`))}
 	fed := &plan.Change{Type: "AWS::EC2::SecurityGroupIngress", Action: plan.MayReplace, Desired: object(parse(`{"IpProtocol":"tcp","CidrIp":"10.0.0.0/8"}`)),
 		Properties: []plan.PropertyChange{{Path: "CidrIp", Old: "10.0.0.0/8", HasOld: true, New: parse(`{"Fn::GetAtt":["X","Value"]}`), Carried: true}}}
+	const entry = `{"NetworkAclId":"acl-1","RuleNumber":1,"Protocol":6,"PortRange":{"From":22,"To":22},"RuleAction":"deny","CidrBlock":"10.0.0.0/8"}`
+	allowed := strings.Replace(entry, "deny", "allow", 1)
+	deleted := func(typ, id, properties string) *plan.Change {
+		return &plan.Change{Type: "AWS::EC2::" + typ, Action: plan.Delete, PhysicalID: id, Recorded: object(parse(properties))}
+	}
 	type changes = []*plan.Change
 	for name, tt := range map[string]struct {
 		changes
 		want bool
 	}{
+		"an ACL's denial that goes":         {changes{deleted("NetworkAclEntry", "e", entry)}, true},
+		"the same, with its ACL":            {changes{deleted("NetworkAclEntry", "e", entry), deleted("NetworkAcl", "acl-1", "{}")}, false},
+		"a new denial of an ACL":            {changes{change("AWS::EC2::NetworkAclEntry", "", entry)}, false},
+		"an ACL that lets in more":          {changes{change("AWS::EC2::NetworkAclEntry", allowed, strings.Replace(allowed, "10.0.0.0/8", "0.0.0.0/0", 1))}, true},
+		"a subnet that loses its ACL":       {changes{deleted("SubnetNetworkAclAssociation", "a", `{"SubnetId":"s","NetworkAclId":"acl-1"}`)}, true},
+		"another route table":               {changes{change("AWS::EC2::SubnetRouteTableAssociation", `{"SubnetId":"s","RouteTableId":"a"}`, `{"SubnetId":"s","RouteTableId":"b"}`)}, true},
+		"the table of a new subnet":         {changes{change("AWS::EC2::SubnetRouteTableAssociation", "", `{"SubnetId":{"Ref":"S"},"RouteTableId":"b"}`)}, false},
+		"another endpoint":                  {changes{change("AWS::SNS::Subscription", `{"Protocol":"https","Endpoint":"a"}`, `{"Protocol":"https","Endpoint":"b"}`)}, true},
 		"another value of a condition":      {changes{change("AWS::IAM::Role", trust(`"main"`), trust(`"*"`))}, true},
 		"its values in another order":       {changes{change("AWS::IAM::Role", trust(`["a","b"]`), trust(`["b","a"]`))}, false},
 		"another source":                    {changes{change("AWS::Lambda::Permission", `{"Principal":"s3","Action":"a","SourceAccount":"1"}`, `{"Principal":"s3","Action":"a","SourceAccount":"2"}`)}, true},

@@ -1,11 +1,15 @@
 package exposure
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// network reads the rules of security groups, and the switches that put a
+// network reads the rules of security groups and network ACLs, and the switches that put a
 // resource on the internet.
 func network(resourceType string, p *value.Object) []Rule {
 	var out []Rule
@@ -33,6 +37,19 @@ func network(resourceType string, p *value.Object) []Rule {
 		to := p.String("DestinationCidrBlock") + p.String("DestinationIpv6CidrBlock")
 		if (to == "0.0.0.0/0" || to == "::/0") && p.Has("GatewayId") {
 			out = append(out, Rule{Kind: Network, Who: "the internet", What: "connections by " + plan.Readable(p.Value("GatewayId")), On: plan.Readable(p.Value("RouteTableId"))})
+		}
+	case "AWS::EC2::SubnetRouteTableAssociation":
+		if subnet := p.String("SubnetId"); subnet != "" { // a new subnet has nothing in it yet
+			out = append(out, Rule{Kind: Network, Who: "whatever " + plan.Readable(p.Value("RouteTableId")) + " has routes to", What: "connections", On: subnet})
+		}
+	case "AWS::EC2::SubnetNetworkAclAssociation":
+		out = append(out, Rule{Kind: Network, Deny: true, Who: "*", What: "get past " + plan.Readable(p.Value("NetworkAclId")), On: plan.Readable(p.Value("SubnetId"))})
+	case "AWS::EC2::NetworkAclEntry":
+		out = append(out, aclEntry(p))
+	case "AWS::SNS::Subscription":
+		if slices.Contains([]string{"http", "https", "email", "email-json", "sms"}, p.String("Protocol")) {
+			out = append(out, Rule{Kind: Permission, Who: "an endpoint outside AWS", What: "get its messages by " + p.String("Protocol"),
+				On: plan.Readable(p.Value("TopicArn")), unshown: plan.Readable(p.Value("Endpoint"))})
 		}
 	case "AWS::IAM::AccessKey":
 		out = append(out, Rule{Kind: Permission, Who: plan.Readable(p.Value("UserName")), What: "calls with an access key"})
@@ -89,6 +106,21 @@ func traffic(r *value.Object, direction, group string) Rule {
 	}
 	out.What = direction + ports(r)
 	return out
+}
+
+// aclEntry is an entry of a network ACL. Its number decides which of two entries counts.
+func aclEntry(p *value.Object) Rule {
+	direction := "in "
+	if egress, _ := value.Text(p.Value("Egress")); egress == "true" {
+		direction = outgoing
+	}
+	what := value.NewObject("IpProtocol", "protocol "+plan.Readable(p.Value("Protocol")))
+	if span := p.Object("PortRange"); span != nil {
+		what.Set("FromPort", span.Value("From"))
+		what.Set("ToPort", span.Value("To"))
+	}
+	return Rule{Kind: Network, Deny: strings.EqualFold(p.String("RuleAction"), "deny"), Who: plan.Readable(cmp.Or(p.Value("CidrBlock"), p.Value("Ipv6CidrBlock"))),
+		What: direction + ports(what), On: plan.Readable(p.Value("NetworkAclId")), unshown: plan.Readable(p.Value("RuleNumber"))}
 }
 
 func ports(r *value.Object) string {

@@ -21,7 +21,16 @@ var scopes = map[string][]string{
 // Is tells whether two rows, either of which may be nil, stand for one resource.
 func (r *Resource) Is(o *Resource) bool {
 	return r != nil && o != nil && r.ResourceType == o.ResourceType &&
-		SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Properties, o.Properties) == "" && !r.otherRule(o)
+		SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Sent(), o.Sent()) == "" && !r.otherRule(o)
+}
+
+// Sent are the row's properties or, where its create has not come so far that it has any, those that
+// the create was sent with.
+func (r *Resource) Sent() *value.Object {
+	if r.Properties.Len() == 0 && r.Begun != nil {
+		return r.Begun
+	}
+	return r.Properties
 }
 
 // otherRule tells inbound rules apart by their own ids where their sources are masks.

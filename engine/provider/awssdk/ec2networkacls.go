@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+	"github.com/aws/smithy-go"
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
@@ -112,7 +113,9 @@ func networkACLAssociation() provider.Resource {
 				return provider.Created{}, fmt.Errorf("find the network ACL of %s: %w", subnet, err)
 			}
 			if !aws.ToBool(acl.IsDefault) {
-				return provider.Created{}, fmt.Errorf("%s has the network ACL %s already, which is not the default one of its VPC: take that off the subnet first, or import its association", subnet, *acl.NetworkAclId)
+				// A name that is taken, to the engine: a replacement that may goes on by deleting the old copy.
+				return provider.Created{}, &smithy.GenericAPIError{Code: "AssociationAlreadyExists",
+					Message: fmt.Sprintf("%s has the network ACL %s already, which is not the default one of its VPC", subnet, *acl.NetworkAclId)}
 			}
 			id, err := replace(ctx, r, now.NetworkAclAssociationId, aws.String(text(r.Properties, "NetworkAclId")))
 			if err != nil {

@@ -30,20 +30,21 @@ var inlinings = []inlining{
 	{"AWS::SNS::Subscription", "AWS::SNS::Topic", "TopicArn", "Subscription", []string{"Protocol", "Endpoint"}},
 }
 
-// has tells whether a resource has in its list what a part of it is.
-func (in inlining) has(owner, part *state.Resource) bool {
-	if owner.ResourceType != in.owner || part.ResourceType != in.part {
-		return false
+// member is what a resource has in its list for a part of it; nil for nothing.
+func (in inlining) member(owner, part *state.Resource) *value.Object {
+	if _, on := apartFrom(part.Properties.Value(in.on), owner); !on || owner.ResourceType != in.owner || part.ResourceType != in.part {
+		return nil
 	}
-	_, on := apartFrom(part.Properties.Value(in.on), owner)
-	return on && slices.ContainsFunc(owner.Properties.List(in.list), func(v any) bool {
-		member, _ := v.(*value.Object)
-		return !slices.ContainsFunc(in.key, func(name string) bool {
+	for _, v := range owner.Properties.List(in.list) {
+		if member, _ := v.(*value.Object); !slices.ContainsFunc(in.key, func(name string) bool {
 			a, _ := value.Text(member.Value(name))
 			b, _ := value.Text(part.Properties.Value(name))
 			return a != b || a == state.Masked
-		})
-	})
+		}) {
+			return member
+		}
+	}
+	return nil
 }
 
 // rows are the rows of the record as it is now.
@@ -53,26 +54,42 @@ func (w *world) rows() map[string]*state.Resource {
 	return maps.Clone(w.record.Resources)
 }
 
-// notInline is a row that is to be deleted without the resources that have it in their lists; nil if none is left.
-func (d *deployment) notInline(part *state.Resource) *state.Resource {
+// leaveToLists returns a row that is to be deleted without the resources that have it in their
+// lists, nil if none is left. On these it becomes what the list says.
+func (d *deployment) leaveToLists(ctx context.Context, logicalID string, part *state.Resource) (*state.Resource, error) {
 	for _, in := range inlinings {
 		if in.part != part.ResourceType {
 			continue
 		}
-		for _, owner := range d.world.rows() {
-			if !in.has(owner, part) {
+		for id, owner := range d.world.rows() {
+			member := in.member(owner, part)
+			if member == nil {
 				continue
 			}
-			rest, _ := apartFrom(part.Properties.Value(in.on), owner)
-			if _, several := rest.([]any); !several {
-				return nil
+			on := part.Properties.Value(in.on)
+			rest, _ := apartFrom(on, owner)
+			_, several := on.([]any)
+			if several {
+				on = []any{owner.PhysicalID}
+			}
+			if in.owner != "AWS::EC2::SecurityGroup" { // all that counts of a rule is in its key
+				listed := part.Clone()
+				listed.Properties = member.Clone()
+				listed.Properties.Set(in.on, on)
+				setOrDelete(listed.Properties, "Region", part.Properties.Value("Region"))
+				if err := d.sendAgain(ctx, logicalID, part, claim{stack: d.t.Name, logicalID: id, row: listed}); err != nil {
+					return nil, err
+				}
+			}
+			if !several {
+				return nil, nil
 			}
 			part = part.Clone()
 			part.Properties = part.Properties.Clone()
 			part.Properties.Set(in.on, rest)
 		}
 	}
-	return part
+	return part, nil
 }
 
 // keepParts comes after an update of a resource that had other properties before. It puts
@@ -87,7 +104,7 @@ func (d *deployment) keepParts(ctx context.Context, logicalID string, before *va
 		}
 		rows := d.world.rows()
 		for _, id := range sortedKeys(rows) {
-			if in.has(was, rows[id]) && !d.goes(id) && !in.has(owner, rows[id]) {
+			if in.member(was, rows[id]) != nil && in.member(owner, rows[id]) == nil && !d.goes(id) {
 				if err := d.putAgain(ctx, id, rows[id], owner, logicalID+" had the same in its "+in.list); err != nil {
 					return err
 				}

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,7 +41,8 @@ func TestBetweenAListAndAResource(t *testing.T) {
 		`"Policy": {"Type": "AWS::IAM::Policy", "Properties": {"Roles": [{"Ref": "Role"}], ` + namedPolicy + `}}`,
 		`"Sent": {"Type": "AWS::SNS::Subscription", "Properties": {"TopicArn": {"Ref": "Topic"}, ` + sent + `}}`,
 		`"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": ["Rule", "Policy", "Sent"]}`}
-	for name, apps := range map[string][2][]string{"into the list": {apart, listed}, "out of it": {listed, apart}} {
+	over := append(slices.Clone(listed[:3]), strings.Replace(apart[4], "GetObject", "*", 1), `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Policy"}`)
+	for name, apps := range map[string][2][]string{"into the list": {apart, listed}, "out of it": {listed, apart}, "another over it, and off again": {listed, over}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startSlowOn(t, withMoto, "{}")
@@ -48,6 +50,10 @@ func TestBetweenAListAndAResource(t *testing.T) {
 				groups := answered(ec2.NewFromConfig(s.Config()).DescribeSecurityGroups(t.Context(), &ec2.DescribeSecurityGroupsInput{GroupIds: []string{*s.idOf("Group")}}))
 				policies := answered(iam.NewFromConfig(s.Config()).ListRolePolicies(t.Context(), &iam.ListRolePoliciesInput{RoleName: s.idOf("Role")}))
 				sent := answered(sns.NewFromConfig(s.Config()).ListSubscriptionsByTopic(t.Context(), &sns.ListSubscriptionsByTopicInput{TopicArn: s.idOf("Topic")}))
+				policy := answered(iam.NewFromConfig(s.Config()).GetRolePolicy(t.Context(), &iam.GetRolePolicyInput{RoleName: s.idOf("Role"), PolicyName: new("p")}))
+				if !strings.Contains(*policy.PolicyDocument, "GetObject") {
+					t.Errorf("%s: %s", when, *policy.PolicyDocument)
+				}
 				if have := [3]int{len(groups.SecurityGroups[0].IpPermissions), len(policies.PolicyNames), len(sent.Subscriptions)}; have != [3]int{1, 1, 1} {
 					t.Fatalf("%s: rules, policies and subscriptions: %v\n%s", when, have, &s.log)
 				}
@@ -58,6 +64,10 @@ func TestBetweenAListAndAResource(t *testing.T) {
 			s.failingBack()
 			there("after the rollback")
 			s.want(s.run().deploy(), result.Success)
+			if slices.Equal(apps[1], over) {
+				s.declare(listed...)
+				s.want(s.run().deploy(), result.Success)
+			}
 			there("after the deploy")
 			s.want(s.run().destroy(), result.Success)
 		})

@@ -201,7 +201,8 @@ func (d *deployment) giveBackSubnet(ctx context.Context, logicalID string, row *
 // such as that of a bucket's policy; "" for none. Rows that go do not count.
 func (d *deployment) inPlaceOf(typ string, sent *value.Object, going map[string]*state.Resource) string {
 	driver := d.router.Driver(typ)
-	if driver == nil || sent == nil || len(driver.Resource().PutOn) == 0 {
+	one := strings.HasSuffix(typ, "Policy") || typ == "AWS::Lambda::EventInvokeConfig" // of others, such as filters, there may be several alike
+	if !one || driver == nil || sent == nil || len(driver.Resource().PutOn) == 0 {
 		return ""
 	}
 	for id, row := range d.world.rows() {

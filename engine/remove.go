@@ -190,8 +190,8 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 		return "", err // it went with what it was put on
 	}
 	if d.top().spared == nil { // a destroy takes all
-		if on = d.notInline(on); on == nil {
-			return "", nil
+		if on, err = d.leaveToLists(ctx, id, on); on == nil {
+			return "", err
 		}
 	}
 	if whose, err := d.sinceDelete(ctx, id, row); err != nil {

@@ -50,6 +50,16 @@ var spread = map[string]struct {
 	"AWS::SQS::QueuePolicy":         {"", []string{"Queues"}},
 }
 
+// spreadOn is a row of such a type with what its create was sent with, if that has not come to
+// its end: only that says what it may be on. Any other row is returned as it is.
+func (d *deployment) spreadOn(row *state.Resource) *state.Resource {
+	if _, spreads := spread[row.ResourceType]; spreads && d.begun(row) != nil {
+		row = row.Clone()
+		row.Properties = row.Begun
+	}
+	return row
+}
+
 // shares tells whether two rows of such a type have put the same on one resource.
 func shares(row, other *state.Resource) bool {
 	kind := spread[row.ResourceType]
@@ -107,11 +117,7 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 		}
 	}
 	for _, id := range gone {
-		rows[id] = d.world.row(id)
-		if _, spreads := spread[rows[id].ResourceType]; spreads && d.begun(rows[id]) != nil { // only that says what it may be on
-			rows[id] = rows[id].Clone()
-			rows[id].Properties = rows[id].Begun
-		}
+		rows[id] = d.spreadOn(d.world.row(id))
 	}
 	for _, id := range gone {
 		heir := d.heir(id, rows[id], rows)

@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/state"
@@ -45,13 +44,6 @@ func (in inlining) member(owner, part *state.Resource) *value.Object {
 		}
 	}
 	return nil
-}
-
-// rows are the rows of the record as it is now.
-func (w *world) rows() map[string]*state.Resource {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return maps.Clone(w.record.Resources)
 }
 
 // leaveToLists returns a row that is to be deleted without the resources that have it in their

@@ -84,11 +84,7 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 			}
 			doomed := row
 			if old != nil {
-				doomed = governed(row, row.UpdateReplacePolicy)
-				if _, spreads := spread[row.ResourceType]; spreads && d.begun(row) != nil { // only that says what it may be on
-					doomed = doomed.Clone()
-					doomed.Properties = row.Begun
-				}
+				doomed = d.spreadOn(governed(row, row.UpdateReplacePolicy))
 			}
 			skipped, err := d.delete(ctx, id, doomed, retries, false)
 			elsewhere, moved := errors.AsType[*ElsewhereError](err)

@@ -20,7 +20,7 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 	if !u.own {
 		remains, err = u.oldRemains(ctx, op, row)
 	} else if op.ResourceType == associationType && row != nil && row.Properties.String("SubnetId") == op.Previous.Properties.String("SubnetId") {
-		remains = false
+		remains = false // the new one has ended it
 	}
 	switch {
 	case err != nil:

@@ -51,7 +51,8 @@ func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Reso
 func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Resource, unsure bool) error {
 	if !hasMasks(op.Previous) && value.Equal(row.Properties, op.Previous.Properties) {
 		u.change(func(r *state.Record) { r.Set(op.LogicalID, previous(op, row.PhysicalID, row.OwnerTag)) }) // only policies differ
-		return u.keepParts(ctx, op.LogicalID, op.Properties)                                                // or an earlier try failed at this
+		// Or an earlier try came so far, and failed at this.
+		return u.keepParts(ctx, op.LogicalID, op.Properties)
 	}
 	if u.begun(op.Previous) != nil { // there is nothing to go back to: its create may have failed on what it was sent with
 		u.observe(Event{Kind: Notice, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Text: "it stays as it is: the deploy went on with its create, which an earlier run began"})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -52,6 +53,13 @@ func (w *world) row(logicalID string) *state.Resource {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.record.Row(logicalID)
+}
+
+// rows are the rows of the record as it is now.
+func (w *world) rows() map[string]*state.Resource {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return maps.Clone(w.record.Resources)
 }
 
 func (w *world) known(row *state.Resource) attribute.Row {

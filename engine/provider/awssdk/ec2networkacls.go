@@ -115,7 +115,7 @@ func networkACLAssociation() provider.Resource {
 			if !aws.ToBool(acl.IsDefault) {
 				// A name that is taken, to the engine: a replacement that may goes on by deleting the old copy.
 				return provider.Created{}, &smithy.GenericAPIError{Code: "AssociationAlreadyExists",
-					Message: fmt.Sprintf("%s has the network ACL %s already, which is not the default one of its VPC", subnet, *acl.NetworkAclId)}
+					Message: fmt.Sprintf("%s has the network ACL %s already, which is not the default one of its VPC: that has to come off the subnet first", subnet, *acl.NetworkAclId)}
 			}
 			id, err := replace(ctx, r, now.NetworkAclAssociationId, aws.String(text(r.Properties, "NetworkAclId")))
 			if err != nil {

@@ -80,6 +80,7 @@ func Of(p *plan.Plan) []Rule {
 			out = append(append(out, difference(c)...), followed(p, c)...)
 		}
 	}
+	out = slices.DeleteFunc(out, func(r Rule) bool { return r.Who == endpointOf+p.Account })
 	slices.SortStableFunc(out, func(a, b Rule) int { return cmp.Compare(rank(a), rank(b)) })
 	return out
 }

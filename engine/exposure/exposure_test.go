@@ -167,6 +167,9 @@ func TestWhatBroadens(t *testing.T) {
 		"a subnet that loses its ACL":       {changes{deleted("SubnetNetworkAclAssociation", "a", `{"SubnetId":"s","NetworkAclId":"acl-1"}`)}, true},
 		"another route table":               {changes{change("AWS::EC2::SubnetRouteTableAssociation", `{"SubnetId":"s","RouteTableId":"a"}`, `{"SubnetId":"s","RouteTableId":"b"}`)}, true},
 		"the table of a new subnet":         {changes{change("AWS::EC2::SubnetRouteTableAssociation", "", `{"SubnetId":{"Ref":"S"},"RouteTableId":"b"}`)}, false},
+		"a queue of another account":        {changes{change("AWS::SNS::Subscription", "", `{"Protocol":"sqs","Endpoint":"arn:aws:sqs:r:2:q"}`)}, true},
+		"the same in a topic's list":        {changes{change("AWS::SNS::Topic", `{}`, `{"Subscription":[{"Protocol":"sqs","Endpoint":"arn:aws:sqs:r:2:q"}]}`)}, true},
+		"a queue of the same account":       {changes{change("AWS::SNS::Subscription", "", `{"Protocol":"sqs","Endpoint":"arn:aws:sqs:r:1:q"}`)}, false},
 		"another endpoint":                  {changes{change("AWS::SNS::Subscription", `{"Protocol":"https","Endpoint":"a"}`, `{"Protocol":"https","Endpoint":"b"}`)}, true},
 		"another value of a condition":      {changes{change("AWS::IAM::Role", trust(`"main"`), trust(`"*"`))}, true},
 		"its values in another order":       {changes{change("AWS::IAM::Role", trust(`["a","b"]`), trust(`["b","a"]`))}, false},
@@ -185,7 +188,7 @@ func TestWhatBroadens(t *testing.T) {
 		"with its role":                     {changes{denial, {Type: "AWS::IAM::Role", Action: plan.Delete, PhysicalID: "r"}}, false},
 		"a peer that another resource says": {changes{fed, change("AWS::SSM::Parameter", `{"Value":"10.0.0.0/8"}`, `{"Value":"0.0.0.0/0"}`)}, true},
 	} {
-		if p := (&plan.Plan{Changes: tt.changes}); Broadens(p) != tt.want {
+		if p := (&plan.Plan{Account: "1", Changes: tt.changes}); Broadens(p) != tt.want {
 			t.Errorf("%s: want %t of\n%s", name, tt.want, text(Of(p)))
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -47,9 +49,10 @@ func network(resourceType string, p *value.Object) []Rule {
 	case "AWS::EC2::NetworkAclEntry":
 		out = append(out, aclEntry(p))
 	case "AWS::SNS::Subscription":
-		if slices.Contains([]string{"http", "https", "email", "email-json", "sms"}, p.String("Protocol")) {
-			out = append(out, Rule{Kind: Permission, Who: "an endpoint outside AWS", What: "get its messages by " + p.String("Protocol"),
-				On: plan.Readable(p.Value("TopicArn")), unshown: plan.Readable(p.Value("Endpoint"))})
+		out = subscriber(p)
+	case "AWS::SNS::Topic":
+		for _, s := range list(p.Value("Subscription")) {
+			out = append(out, subscriber(object(s))...)
 		}
 	case "AWS::IAM::AccessKey":
 		out = append(out, Rule{Kind: Permission, Who: plan.Readable(p.Value("UserName")), What: "calls with an access key"})
@@ -68,6 +71,20 @@ func network(resourceType string, p *value.Object) []Rule {
 		out = append(out, Rule{Kind: Network, Who: "the internet", What: "connections"})
 	}
 	return out
+}
+
+// endpointOf begins a subscriber in an account. One in the stack's own is no exposure.
+const endpointOf = "an endpoint of account "
+
+// subscriber reads a subscription to a topic.
+func subscriber(p *value.Object) []Rule {
+	who := "an endpoint outside AWS"
+	if endpoint, err := arn.Parse(p.String("Endpoint")); err == nil {
+		who = endpointOf + endpoint.AccountID
+	} else if !slices.Contains([]string{"http", "https", "email", "email-json", "sms"}, p.String("Protocol")) {
+		return nil
+	}
+	return []Rule{{Kind: Permission, Who: who, What: "get its messages by " + p.String("Protocol"), On: texts(p.Value("TopicArn")), unshown: plan.Readable(p.Value("Endpoint"))}}
 }
 
 // publicAccess is the property of a bucket that has the blocks.

@@ -299,13 +299,13 @@ func (e *Engine) notStarted(t target, o graph.Outcome, heldBy *result.Stack) *re
 			Stack: t.Name, Reason: "not destroyed: stack " + heldBy.Name + " depends on it, and is still there", Remedy: "destroy it again, with that stack or after it",
 		}}
 	case o.Status == graph.Skipped:
-		s.Message = "not started: a stack that it has to wait for did not get done"
+		s.NotStarted, s.Message = true, "not started: a stack that it has to wait for did not get done"
 		if heldBy != nil {
 			s.Message += ": " + heldBy.Name
 		}
 	default:
 		s.Outcome, s.Reason = result.Cancelled, ""
-		s.Message = "not started: the run was interrupted before"
+		s.NotStarted, s.Message = true, "not started: the run was interrupted before"
 	}
 	e.observe(Event{Kind: StackFinished, Stack: t.Name, Region: t.Region, Result: s})
 	return s

@@ -323,6 +323,9 @@ func (p *page) unawaited() {
 }
 
 func ended(s *result.Stack) string {
+	if s.NotStarted {
+		return " was skipped"
+	}
 	switch s.Outcome {
 	case result.Success, result.NoChange, "":
 		return ""

@@ -53,7 +53,7 @@ func title(run *result.Run, name func(string) string) string {
 		if planned(run) && run.Command == "diff" && !failed(run) {
 			break // what differs is the failure
 		}
-		switch some := slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return s.Outcome != result.Failed }); {
+		switch some := slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return s.Outcome != result.Failed || s.NotStarted }); {
 		case len(some) == 1:
 			subject, run = name(some[0].Name+run.Apart(some[0])), &result.Run{Stacks: some}
 		case len(some) > 1 && len(some) < len(run.Stacks):

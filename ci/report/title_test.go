@@ -69,3 +69,11 @@ func TestTitleOfSomeThatFailed(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+func TestTitleNamesTheStackThatHeldOthersBack(t *testing.T) {
+	skipped := &result.Stack{Name: "B", Outcome: result.Failed, NotStarted: true}
+	run := &result.Run{Command: "deploy", Outcome: result.Failed, Stacks: []*result.Stack{{Name: "A", Outcome: result.Failed, RolledBack: true}, skipped}}
+	if got, want := title(run, code)+"; B"+ended(skipped), "Deploy of `A` failed and was rolled back; B was skipped"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

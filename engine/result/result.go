@@ -161,6 +161,7 @@ type Stack struct {
 	Timeline []Span
 
 	Changed    bool // something was changed, or would be
+	NotStarted bool // its turn did not come: Message says why
 	RolledBack bool // the deploy failed and what it had done was undone
 	// RollbackIncomplete says that it failed and not all of what it had done was
 	// undone: Unaddressed has what was not.

@@ -252,7 +252,7 @@ inputs:
     description: 'Properties that the SDK provider may leave out instead of handing the resource to Cloud Control, as `AWS::Some::Type:Property`. Takes a list, one entry a line.'
     required: false
   replace:
-    description: 'Where a resource has to be replaced and the new one would have the name of the old one, delete the old one first. It is gone until the new one is there. Without this, the replacement is refused. Takes true or false (on or off).'
+    description: 'Where a resource has to be replaced and the new one would have the name of the old one, or an attachment its gateway, or an ACL association its subnet, delete the old one first. It is gone until the new one is there. Without this, the replacement is refused. Takes true or false (on or off).'
     required: false
     default: 'false'
   force-stateful-recreation:

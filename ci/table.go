@@ -187,7 +187,7 @@ var table = []Input{
 	{Name: "allow-unsupported-properties", Field: func(in *Inputs) any { return &in.AllowUnsupportedProperties }, Commands: []Name{Deploy, Diff, Check, Permissions},
 		Description: "Properties that the SDK provider may leave out instead of handing the resource to Cloud Control, as `AWS::Some::Type:Property`."},
 	{Name: "replace", Field: func(in *Inputs) any { return &in.Replace }, Default: "false", Commands: []Name{Deploy, Diff, Check},
-		Description: "Where a resource has to be replaced and the new one would have the name of the old one, delete the old one first. It is gone until the new one is there. Without this, the replacement is refused."},
+		Description: "Where a resource has to be replaced and the new one would have the name of the old one, or an attachment its gateway, or an ACL association its subnet, delete the old one first. It is gone until the new one is there. Without this, the replacement is refused."},
 	{Name: "force-stateful-recreation", Field: func(in *Inputs) any { return &in.LoseData }, Commands: []Name{Deploy, Diff, Check},
 		Description: "Resources that hold data and may be replaced or recreated all the same, by logical id, or `true` for all. **Their data is lost.** Those of a nested stack, or of one of several stacks, are named as `Stack:LogicalID`, with `Stack~Child` for a nested stack."},
 	{Name: "recreate", Field: func(in *Inputs) any { return &in.Recreate }, Commands: []Name{Deploy, Diff, Check},

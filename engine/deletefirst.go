@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -90,5 +92,26 @@ func (d *deployment) createCleared(ctx context.Context, c *plan.Change, f *fligh
 // mayClear tells whether an old copy that has the name of its new one may be
 // deleted first.
 func (d *deployment) mayClear(c *plan.Change) bool {
-	return (d.opt.DeleteFirst || c.Recreate != "") && c.UpdateReplacePolicy != "Retain"
+	return (d.opt.DeleteFirst && d.comesBackAsItWas(c.Type) || c.Recreate != "") && c.UpdateReplacePolicy != "Retain"
+}
+
+// comesBackAsItWas is false for a type with a key by whose id others refer to it, as to a subnet:
+// a rollback would make it under another id, and leave them without it. Only recreate, which
+// names the resource, has such an old copy deleted first.
+func (d *deployment) comesBackAsItWas(typ string) bool {
+	return d.keys(typ) == nil || slices.Contains(parts, typ)
+}
+
+// mayHold tells whether an old copy can be what has the name that a create was refused for.
+// Where that is somebody else's, it would be deleted in vain.
+func (d *deployment) mayHold(old *state.Resource, req *provider.Request) bool {
+	had := plan.PhysicalName(d.t.Name, req.LogicalID, old.ResourceType, old.Properties).Value
+	switch {
+	case d.keys(req.Type) != nil:
+		return d.collides(req, old) || hasMasks(old)
+	case req.Name == "" || d.tellable(had) == "":
+		return true
+	}
+	// What was imported has its name in its id alone, and some services ignore case.
+	return strings.EqualFold(had, req.Name) || strings.EqualFold(state.NameIn(old.ResourceType, old.PhysicalID), req.Name)
 }

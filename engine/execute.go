@@ -299,7 +299,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		} else {
 			made, err = p.Create(ctx, req)
 		}
-		if old != nil && retry.NameTaken(err) && made.PhysicalID == "" && d.mayClear(c) && !d.isCleared(c.LogicalID) {
+		if old != nil && retry.NameTaken(err) && made.PhysicalID == "" && d.mayClear(c) && !d.isCleared(c.LogicalID) && d.mayHold(old, req) {
 			made, err = d.createCleared(ctx, c, f, old, decision)
 		}
 		if err == nil {
@@ -423,6 +423,9 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 		if updated, err = p.Update(provider.Observing(ctx, &effect), req); err != nil && d.begun(row) != nil {
 			updated, err = d.finishPlainly(provider.Observing(ctx, &effect), p, *req, d.previously(row, resolved, c.Properties), err)
 		}
+		if err == nil {
+			err = d.keepParts(ctx, req)
+		}
 		return updated.PhysicalID, err
 	})
 	d.arrive(f, err)
@@ -462,9 +465,6 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	d.done(op, func(n *result.Counts) { n.Updated++ })
 	if updated.Partial != "" {
 		d.unaddressed(c.LogicalID, c.Type, id, updated.Partial, "look at the resource and deploy again")
-	}
-	if err := d.keepParts(ctx, c.LogicalID, req.Previous); err != nil {
-		d.unaddressed(c.LogicalID, c.Type, id, err.Error(), "drift names what is missing")
 	}
 	return nil
 }

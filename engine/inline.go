@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -23,6 +24,8 @@ type inlining struct {
 var inlinings = []inlining{
 	{"AWS::EC2::SecurityGroupIngress", "AWS::EC2::SecurityGroup", "GroupId", "SecurityGroupIngress",
 		[]string{"IpProtocol", "FromPort", "ToPort", "CidrIp", "CidrIpv6", "SourceSecurityGroupId", "SourceSecurityGroupName", "SourcePrefixListId"}},
+	{"AWS::EC2::SecurityGroupEgress", "AWS::EC2::SecurityGroup", "GroupId", "SecurityGroupEgress",
+		[]string{"IpProtocol", "FromPort", "ToPort", "CidrIp", "CidrIpv6", "DestinationSecurityGroupId", "DestinationPrefixListId"}},
 	{"AWS::IAM::Policy", "AWS::IAM::Role", "Roles", "Policies", []string{"PolicyName"}},
 	{"AWS::IAM::Policy", "AWS::IAM::User", "Users", "Policies", []string{"PolicyName"}},
 	{"AWS::IAM::Policy", "AWS::IAM::Group", "Groups", "Policies", []string{"PolicyName"}},
@@ -84,12 +87,10 @@ func (d *deployment) leaveToLists(ctx context.Context, logicalID string, part *s
 	return part, nil
 }
 
-// keepParts comes after an update of a resource that had other properties before. It puts
-// again what the update took out of a list and is on record as a resource of its own.
-func (d *deployment) keepParts(ctx context.Context, logicalID string, before *value.Object) error {
-	owner := d.world.row(logicalID)
-	was := owner.Clone()
-	was.Properties = before
+// keepParts puts again what an update took out of a list and is on record as a resource of its
+// own. It is the update's last step: until it has succeeded, that is half done, and is sent again.
+func (d *deployment) keepParts(ctx context.Context, update *provider.Request) error {
+	was, owner := rowOf(update.Type, update.PhysicalID, update.Previous), rowOf(update.Type, update.PhysicalID, update.Properties)
 	for _, in := range inlinings {
 		if in.owner != owner.ResourceType {
 			continue
@@ -97,7 +98,7 @@ func (d *deployment) keepParts(ctx context.Context, logicalID string, before *va
 		rows := d.world.rows()
 		for _, id := range sortedKeys(rows) {
 			if in.member(was, rows[id]) != nil && in.member(owner, rows[id]) == nil && !d.goes(id) {
-				if err := d.putAgain(ctx, id, rows[id], owner, logicalID+" had the same in its "+in.list); err != nil {
+				if err := d.putAgain(ctx, id, rows[id], owner, update.LogicalID+" had the same in its "+in.list); err != nil {
 					return err
 				}
 			}

@@ -11,9 +11,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
-	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 const (
@@ -34,13 +34,14 @@ func TestBetweenAListAndAResource(t *testing.T) {
 		topic = `"Topic": {"Type": "AWS::SNS::Topic", "Properties": {%s"DisplayName": "d"}}`
 		sent  = `"Protocol": "sqs", "Endpoint": "arn:aws:sqs:us-east-1:123456789012:q"`
 	)
-	listed := []string{fmt.Sprintf(group, `"SecurityGroupIngress": [{`+rule+`}], `), fmt.Sprintf(aRole, `"Policies": [{`+namedPolicy+`}], `), fmt.Sprintf(topic, `"Subscription": [{`+sent+`}], `),
+	listed := []string{fmt.Sprintf(group, `"SecurityGroupIngress": [{`+rule+`}], "SecurityGroupEgress": [{`+rule+`}], `), fmt.Sprintf(aRole, `"Policies": [{`+namedPolicy+`}], `), fmt.Sprintf(topic, `"Subscription": [{`+sent+`}], `),
 		`"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": ["Group", "Role", "Topic"]}`}
 	apart := []string{fmt.Sprintf(group, ""), fmt.Sprintf(aRole, ""), fmt.Sprintf(topic, ""),
 		`"Rule": {"Type": "AWS::EC2::SecurityGroupIngress", "Properties": {"GroupId": {"Fn::GetAtt": ["Group", "GroupId"]}, ` + rule + `}}`,
 		`"Policy": {"Type": "AWS::IAM::Policy", "Properties": {"Roles": [{"Ref": "Role"}], ` + namedPolicy + `}}`,
 		`"Sent": {"Type": "AWS::SNS::Subscription", "Properties": {"TopicArn": {"Ref": "Topic"}, ` + sent + `}}`,
-		`"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": ["Rule", "Policy", "Sent"]}`}
+		`"Out": {"Type": "AWS::EC2::SecurityGroupEgress", "Properties": {"GroupId": {"Fn::GetAtt": ["Group", "GroupId"]}, ` + rule + `}}`,
+		`"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": ["Rule", "Out", "Policy", "Sent"]}`}
 	over := append(slices.Clone(listed[:3]), strings.Replace(apart[4], "GetObject", "*", 1), `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Policy"}`)
 	for name, apps := range map[string][2][]string{"into the list": {apart, listed}, "out of it": {listed, apart}, "another over it, and off again": {listed, over}} {
 		t.Run(name, func(t *testing.T) {
@@ -53,6 +54,9 @@ func TestBetweenAListAndAResource(t *testing.T) {
 				policy := answered(iam.NewFromConfig(s.Config()).GetRolePolicy(t.Context(), &iam.GetRolePolicyInput{RoleName: s.idOf("Role"), PolicyName: new("p")}))
 				if !strings.Contains(*policy.PolicyDocument, "GetObject") {
 					t.Errorf("%s: %s", when, *policy.PolicyDocument)
+				}
+				if out := groups.SecurityGroups[0].IpPermissionsEgress; len(out) != 1 || *out[0].IpProtocol != "tcp" {
+					t.Errorf("%s: %d outbound rules, or another\n%s", when, len(out), &s.log)
 				}
 				if have := [3]int{len(groups.SecurityGroups[0].IpPermissions), len(policies.PolicyNames), len(sent.Subscriptions)}; have != [3]int{1, 1, 1} {
 					t.Fatalf("%s: rules, policies and subscriptions: %v\n%s", when, have, &s.log)
@@ -113,17 +117,39 @@ func TestRenamedPolicyOfAKilledRun(t *testing.T) {
 	}
 }
 
-// A subnet can be given another network ACL, where the old association may go first.
-func TestAnotherNetworkACL(t *testing.T) {
+// A policy that an update took along, and that could not be put again, is by the next run (P-21).
+func TestPartThatIsNotPutAgain(t *testing.T) {
 	t.Parallel()
-	s := startSlowOn(t, withMoto, "{}")
-	s.declare(aVPC, aSubnet, `"A": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}}`, `"B": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}}`,
-		`"On": {"Type": "AWS::EC2::SubnetNetworkAclAssociation", "Properties": {"SubnetId": {"Ref": "Subnet"}, "NetworkAclId": {"Ref": "A"}}}`)
-	s.want(s.run().deploy(), result.Success)
-	s.edit(`{"Ref": "A"}`, `{"Ref": "B"}`)
-	s.want(s.run().deployWith(engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}}), result.Success)
-	acls := answered(ec2.NewFromConfig(s.Config()).DescribeNetworkAcls(t.Context(), &ec2.DescribeNetworkAclsInput{NetworkAclIds: []string{*s.idOf("B")}}))
-	if len(acls.NetworkAcls[0].Associations) != 1 {
-		t.Error(&s.log)
+	const policy = `"Policy": {"Type": "AWS::IAM::Policy", "Properties": {"Roles": [{"Ref": "Role"}], ` + namedPolicy + `}}`
+	listing, bare := fmt.Sprintf(aRole, `"Policies": [{`+namedPolicy+`}], `), fmt.Sprintf(aRole, "")
+	for name, prepare := range map[string]func(*slow) (run func(*slowRun) *result.Stack){
+		"deploy": func(s *slow) func(*slowRun) *result.Stack {
+			s.declare(listing, policy)
+			s.want(s.run().deploy(), result.Success)
+			s.declare(bare, policy)
+			return (*slowRun).deploy
+		},
+		"rollback": func(s *slow) func(*slowRun) *result.Stack {
+			s.declare(bare, policy)
+			s.want(s.run().deploy(), result.Success)
+			s.declare(listing, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Role"}`)
+			s.failing()
+			return (*slowRun).rollback
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			run := prepare(s)
+			refused := s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Status: 400, Code: "InvalidInput"})
+			if st := run(s.run()); st.Outcome == result.Success {
+				t.Fatal(&s.log)
+			}
+			s.RemoveFault(refused)
+			s.want(run(s.run()), result.Success)
+			if _, err := iam.NewFromConfig(s.Config()).GetRolePolicy(t.Context(), &iam.GetRolePolicyInput{RoleName: s.idOf("Role"), PolicyName: new("p")}); err != nil {
+				t.Errorf("%v\n%s", err, &s.log)
+			}
+		})
 	}
 }

@@ -61,7 +61,9 @@ func (d *deployment) markPending(p *state.Pending) {
 func (e *Engine) orphanPending(ctx context.Context, store *state.Store, opt OrphanOptions) ([]Orphaned, error) {
 	place, err := recorded(ctx, store, opt.Stacks[0], opt.Region)
 	if is[*InputError](err) { // what is open may have outlived the record
-		if _, regions, _ := remaining(ctx, store, opt.Stacks[0], ""); len(regions) == 1 {
+		if _, regions, unlisted := remaining(ctx, store, opt.Stacks[0], ""); unlisted != nil {
+			err = unlisted
+		} else if len(regions) == 1 {
 			place, err = store.Stack(opt.Stacks[0], regions[0]), nil
 		}
 	}

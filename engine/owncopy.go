@@ -73,15 +73,33 @@ func (d *deployment) collides(req *provider.Request, row *state.Resource) bool {
 	if name := plan.PhysicalName(d.t.Name, req.LogicalID, req.Type, row.Properties); name.Value != "" {
 		return name.Value == req.Name && !name.Shared
 	}
-	var key []string
-	if req.Type == "AWS::EC2::Subnet" {
-		key = []string{"VpcId", "CidrBlock"}
-	} else if typ, known := d.router.Schema(req.Type); known {
-		key = typ.PrimaryIdentifier
+	typ, known := d.router.Schema(req.Type)
+	return known && bothHave(req.Properties, row.Properties, typ.PrimaryIdentifier) || d.sameKey(req.Type, req.Properties, row.Properties) != nil
+}
+
+// keys are the groups of properties, beside a name, that no two resources of a type can have alike.
+func (d *deployment) keys(typ string) [][]string {
+	if driver := d.router.Driver(typ); driver != nil {
+		return driver.Resource().Unique
 	}
+	return nil
+}
+
+// bothHave tells whether two resources both have all of some properties, with the same values.
+func bothHave(a, b *value.Object, key []string) bool {
 	return len(key) > 0 && !slices.ContainsFunc(key, func(property string) bool {
-		return !row.Properties.Has(property) || !value.Equal(row.Properties.Value(property), req.Properties.Value(property))
+		return !a.Has(property) || !value.Equal(a.Value(property), b.Value(property))
 	})
+}
+
+// sameKey returns one of the keys that two resources have alike, nil for none.
+func (d *deployment) sameKey(typ string, a, b *value.Object) []string {
+	for _, key := range d.keys(typ) {
+		if bothHave(a, b, key) {
+			return key
+		}
+	}
+	return nil
 }
 
 // cameBack finishes a create that was answered with such a copy: what that had and the app

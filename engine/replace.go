@@ -61,7 +61,7 @@ func (e *ReplacementError) Error() string {
 func (e *ReplacementError) Remedy() string { return e.Next }
 
 // mayReplace refuses a replacement that would lose data, or that cannot work
-// because the new resource would have the old one's name, and tells whether the
+// because the new resource would have the old one's name or key, and tells whether the
 // old resource is to be deleted first.
 func (d *deployment) mayReplace(c *plan.Change, properties *value.Object, old *state.Resource) (first bool, err error) {
 	refuse := &ReplacementError{LogicalID: c.LogicalID, Type: c.Type, PhysicalID: old.PhysicalID}
@@ -88,19 +88,27 @@ func (d *deployment) mayReplace(c *plan.Change, properties *value.Object, old *s
 		return false, nil
 	}
 	name := plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, properties)
-	if name.Value == "" || name.Shared || name.Value != plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, old.Properties).Value {
-		return false, nil
-	}
-	if d.mayClear(c) {
-		return true, nil
-	}
+	sameName := name.Value != "" && !name.Shared && name.Value == plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, old.Properties).Value
 	refuse.Because = fmt.Sprintf("the new resource would have the name of the old one, %s", name.Value)
-	refuse.Next = fmt.Sprintf("change the declared %s, or leave it out to have a name made", name.Property)
-	if name.Generated {
+	switch key := d.sameKey(c.Type, properties, old.Properties); {
+	case !sameName && key == nil:
+		return false, nil
+	case d.mayClear(c):
+		return true, nil
+	case !sameName:
+		refuse.Because = fmt.Sprintf("the new resource needs the %s that the old one still has", strings.Join(key, " and "))
+		refuse.Next = fmt.Sprintf("give it another %s, or take it out of the app for one deploy", key[len(key)-1])
+	case name.Generated:
 		refuse.Next = fmt.Sprintf("declare another %s, or change the construct's id so that another name is made", name.Property)
+	default:
+		refuse.Next = fmt.Sprintf("change the declared %s, or leave it out to have a name made", name.Property)
 	}
 	if c.UpdateReplacePolicy != "Retain" {
-		refuse.Next += "; or set replace, to have the old resource deleted first"
+		how := "set replace"
+		if !d.comesBackAsItWas(c.Type) {
+			how = "name it in recreate"
+		}
+		refuse.Next += "; or " + how + ", to have the old resource deleted first"
 	}
 	return false, refuse
 }

@@ -462,6 +462,7 @@ func (s *settler) replayDirect(ctx context.Context, op state.OpenOperation, req 
 	if letGo(err) {
 		return finding{}, err
 	} else if err != nil {
+		s.observe(Event{Kind: Notice, LogicalID: op.LogicalID, Type: op.ResourceType, Text: "its create was sent once more with its token, and refused: " + err.Error()})
 		return finding{}, nil
 	}
 	return finding{made: made, by: byToken}, nil

@@ -51,8 +51,7 @@ func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Reso
 func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Resource, unsure bool) error {
 	if !hasMasks(op.Previous) && value.Equal(row.Properties, op.Previous.Properties) {
 		u.change(func(r *state.Record) { r.Set(op.LogicalID, previous(op, row.PhysicalID, row.OwnerTag)) }) // only policies differ
-		// Or an earlier try came so far, and failed at this.
-		return u.keepParts(ctx, op.LogicalID, op.Properties)
+		return nil
 	}
 	if u.begun(op.Previous) != nil { // there is nothing to go back to: its create may have failed on what it was sent with
 		u.observe(Event{Kind: Notice, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Text: "it stays as it is: the deploy went on with its create, which an earlier run began"})
@@ -76,6 +75,9 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 	err = u.deployment.operation(ctx, ev, u.limit(op.ResourceType), func(ctx context.Context) (string, error) {
 		var err error
 		updated, err = u.provider(decision, retry.ForCreate(retry.Classifier{})).Update(provider.Observing(ctx, &effect), req)
+		if err == nil {
+			err = u.keepParts(ctx, req)
+		}
 		return updated.PhysicalID, err
 	})
 	u.arrive(f, err)
@@ -96,7 +98,7 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 		}
 		r.Set(op.LogicalID, row)
 	})
-	return cmp.Or(u.keepParts(ctx, op.LogicalID, row.Properties), u.superseded(ctx, op, row))
+	return u.superseded(ctx, op, row)
 }
 
 // previous is the row before an operation, with the id and the ownership tag that the

@@ -84,7 +84,10 @@ func (d *deployment) takeOffPart(ctx context.Context, c *plan.Change, req *provi
 		return
 	}
 	row.Properties = req.Properties
-	if owns, _ := d.owns(ctx, c.LogicalID, row); !owns {
+	if owns, err := d.owns(ctx, c.LogicalID, row); !owns {
+		if err != nil {
+			d.warn("%s (%s): %v", c.LogicalID, c.Type, err)
+		}
 		d.warnOfWithdrawn(c, d.withdrawn(c, req))
 	} else if err := d.takeOff(ctx, c, *req, d.rowToBe(c, made.PhysicalID, made.Attributes)); err != nil {
 		d.unaddressed(c.LogicalID, c.Type, made.PhysicalID, err.Error(), byHand)

@@ -36,6 +36,9 @@ type Resource struct {
 
 	// Exclusive are groups of properties of which a resource may have one.
 	Exclusive [][]string
+	// Unique are groups of properties whose values, like a name, only one resource of the
+	// type can have at a time: a replacement that keeps them cannot be made beside its old copy.
+	Unique [][]string
 
 	Satellites []Satellite
 	Tags       Tags

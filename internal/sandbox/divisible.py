@@ -118,6 +118,21 @@ def one_route_table():
     kind.associate_route_table = wrapped
 
 
+def free_addresses():
+    """moto's NAT gateway keeps its Elastic IP when it is deleted."""
+    kind = importlib.import_module("moto.ec2.models.nat_gateways").NatGatewayBackend
+    original = kind.delete_nat_gateway
+
+    def wrapped(self, nat_gateway_id):
+        gateway = original(self, nat_gateway_id)
+        for address in self.addresses:
+            if address.eni is gateway._eni:
+                self.disassociate_address(association_id=address.association_id)
+        return gateway
+
+    kind.delete_nat_gateway = wrapped
+
+
 def backend_app(service):
     app = create_backend_app(service)
     for kind, *create in CREATES.get(service, ()):
@@ -127,6 +142,7 @@ def backend_app(service):
         tag_dashboards()
     if service == "ec2":
         one_route_table()
+        free_addresses()
     if service == "cloudfront":
         date_distributions()
     return app

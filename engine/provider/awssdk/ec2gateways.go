@@ -84,6 +84,7 @@ func gatewayAttachment() provider.Resource {
 			},
 		},
 		Exclusive: [][]string{{"InternetGatewayId", "VpnGatewayId"}},
+		Unique:    [][]string{{"InternetGatewayId"}, {"VpnGatewayId"}},
 		Create:    attachGateway,
 		// A VPC has one gateway of a kind: the old one goes first.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
@@ -205,6 +206,7 @@ func natGateway() provider.Resource {
 	}
 	return provider.Resource{
 		Type:      "AWS::EC2::NatGateway",
+		Unique:    [][]string{{"AllocationId"}},
 		ReadFirst: []string{"SecondaryAllocationIds", "SecondaryPrivateIpAddresses"},
 		Inputs:    []provider.Input{createNATInput},
 		Updates:   []provider.Input{natAddresses},

@@ -106,6 +106,7 @@ func networkACLAssociation() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::EC2::SubnetNetworkAclAssociation",
 		Handled: []string{"NetworkAclId", "SubnetId"},
+		Unique:  [][]string{{"SubnetId"}},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			subnet := text(r.Properties, "SubnetId")
 			acl, now, err := aclAssociation(ctx, r, having("association.subnet-id", subnet))
@@ -113,7 +114,7 @@ func networkACLAssociation() provider.Resource {
 				return provider.Created{}, fmt.Errorf("find the network ACL of %s: %w", subnet, err)
 			}
 			if !aws.ToBool(acl.IsDefault) {
-				// A name that is taken, to the engine: a replacement that may goes on by deleting the old copy.
+				// Tried again like a name that is taken, after an old copy was deleted: the read may lag.
 				return provider.Created{}, &smithy.GenericAPIError{Code: "AssociationAlreadyExists",
 					Message: fmt.Sprintf("%s has the network ACL %s already, which is not the default one of its VPC: that has to come off the subnet first", subnet, *acl.NetworkAclId)}
 			}

@@ -22,6 +22,7 @@ var (
 func subnet() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::EC2::Subnet",
+		Unique:  [][]string{{"VpcId", "CidrBlock"}},
 		Inputs:  []provider.Input{createSubnetInput},
 		Updates: []provider.Input{subnetBlock},
 		Satellites: []provider.Satellite{

@@ -1,0 +1,75 @@
+package engine_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+var oldFirst = engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}}
+
+const twoACLs = `"A": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}}, "B": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}},
+	"On": {"Type": "AWS::EC2::SubnetNetworkAclAssociation", "Properties": {"SubnetId": {"Ref": "Subnet"}, "NetworkAclId": {"Ref": "A"}}}`
+
+// A replacement that needs what its old copy has is refused with advice, and made by following it (T-834).
+func TestReplacementNeedsWhatTheOldCopyHas(t *testing.T) {
+	t.Parallel()
+	for key, tt := range map[string]struct {
+		recreate, more, from, to string
+		done                     func(*slow, *ec2.Client) bool
+	}{
+		"SubnetId": {"", twoACLs, `{"Ref": "A"}`, `{"Ref": "B"}`, func(s *slow, c *ec2.Client) bool {
+			return len(answered(c.DescribeNetworkAcls(s.t.Context(), &ec2.DescribeNetworkAclsInput{NetworkAclIds: []string{*s.idOf("B")}})).NetworkAcls[0].Associations) == 1
+		}},
+		"InternetGatewayId": {"", routing, "/16", "/17", func(s *slow, c *ec2.Client) bool {
+			gateways := answered(c.DescribeInternetGateways(s.t.Context(), &ec2.DescribeInternetGatewaysInput{InternetGatewayIds: []string{*s.idOf("Gateway")}}))
+			return *gateways.InternetGateways[0].Attachments[0].VpcId == *s.idOf("Vpc")
+		}},
+		"CidrBlock": {"Subnet", routing, `/24"`, `/24", "AvailabilityZone": "us-east-1c"`, func(s *slow, c *ec2.Client) bool {
+			return *answered(c.DescribeSubnets(s.t.Context(), &ec2.DescribeSubnetsInput{SubnetIds: []string{*s.idOf("Subnet")}})).Subnets[0].AvailabilityZone == "us-east-1c"
+		}},
+		"AllocationId": {"Nat", `"Address": {"Type": "AWS::EC2::EIP", "Properties": {"Domain": "vpc"}},
+			"Nat": {"Type": "AWS::EC2::NatGateway", "Properties": {"SubnetId": {"Ref": "Subnet"}, "AllocationId": {"Fn::GetAtt": ["Address", "AllocationId"]}}}`,
+			"10.7.1.", "10.7.2.", func(s *slow, c *ec2.Client) bool {
+				return *answered(c.DescribeNatGateways(s.t.Context(), &ec2.DescribeNatGatewaysInput{NatGatewayIds: []string{*s.idOf("Nat")}})).NatGateways[0].SubnetId == *s.idOf("Subnet")
+			}},
+	} {
+		t.Run(key, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			s.declare(aVPC, aSubnet, tt.more)
+			s.want(s.run().deploy(), result.Success)
+			s.edit(tt.from, tt.to)
+			refused, advice, followed := engine.DeployOptions{}, "set replace", oldFirst
+			if tt.recreate != "" {
+				refused, advice, followed.Replacements = oldFirst, "in recreate", engine.Replacements{Recreate: []string{tt.recreate}}
+			}
+			st := s.run().deployWith(refused)
+			if s.want(st, result.Failed); st.RollbackIncomplete || !strings.Contains(st.Failures[0].Message, key) || !strings.Contains(st.Failures[0].Remedy, advice) {
+				t.Fatalf("%+v\n%s", st.Failures, &s.log)
+			}
+			if s.want(s.run().deployWith(followed), result.Success); !tt.done(s, ec2.NewFromConfig(s.Config())) {
+				t.Error(&s.log)
+			}
+			s.wantVPCs(1)
+		})
+	}
+}
+
+// An old copy is not deleted to free a name that somebody else has (T-832).
+func TestOldCopyIsNotDeletedInVain(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	answered(iam.NewFromConfig(s.Config()).CreateUser(t.Context(), &iam.CreateUserInput{UserName: new("theirs")}))
+	s.declare(`"User": {"Type": "AWS::IAM::User", "Properties": {"UserName": "ours"}}`)
+	s.want(s.run().deploy(), result.Success)
+	s.edit("ours", "theirs")
+	if s.want(s.run().deployWith(oldFirst), result.Failed); s.count("DeleteUser") > 0 {
+		t.Error(&s.log)
+	}
+}

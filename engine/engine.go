@@ -214,6 +214,9 @@ func (e *CredentialsError) Remedy() string {
 	if answer, ok := errors.AsType[*smithyhttp.ResponseError](e.Err); ok && answer.HTTPStatusCode() == http.StatusProxyAuthRequired {
 		return "the proxy wants to know who is calling: give user and password in its URL"
 	}
+	if provider.HasCode(e.Err, "InvalidIdentityToken") {
+		return "the role's account needs an IAM identity provider for token.actions.githubusercontent.com, with the audience sts.amazonaws.com"
+	}
 	switch (retry.Classifier{}).Of(e.Err) {
 	case retry.Throttle, retry.Server:
 		return "AWS has a fault of its own, or is asked too much: run the command again in a while; nothing was changed"

@@ -35,13 +35,14 @@ func (s *step) assumeRole(ctx context.Context, cfg *aws.Config, roleARN string) 
 		role = stscreds.NewAssumeRoleProvider(sts.NewFromConfig(*cfg), roleARN,
 			func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName = sessionName })
 	}
-	cfg.Credentials = &session{role: roleARN, cache: aws.NewCredentialsCache(role, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = renewAhead })}
+	cfg.Credentials = newSession(roleARN, role)
 }
 
 const (
 	renewAhead = 5 * time.Minute        // of a session's end
 	renewWait  = 500 * time.Millisecond // of a request, for a renewal that goes on without it
 	renewPause = 10 * time.Second       // after one that was not there in time
+	renewLimit = 40 * time.Second       // of one, the job's OIDC token included
 )
 
 // A session of a role is used to its end when STS refuses the next one, or does not
@@ -53,6 +54,16 @@ type session struct {
 	mu   sync.Mutex
 	last aws.Credentials // as the cache gave them: they end renewAhead later than they say
 	next time.Time       // of an attempt
+}
+
+func newSession(roleARN string, role aws.CredentialsProvider) *session {
+	// The cache has all callers wait for one renewal, which none of their deadlines ends.
+	limited := aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), renewLimit)
+		defer cancel()
+		return role.Retrieve(ctx)
+	})
+	return &session{role: roleARN, cache: aws.NewCredentialsCache(limited, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = renewAhead })}
 }
 
 // Retrieve implements aws.CredentialsProvider.

@@ -281,7 +281,7 @@ func TestSessionThatIsNotRenewed(t *testing.T) {
 				}
 				return aws.Credentials{AccessKeyID: "first", SecretAccessKey: "s", CanExpire: true, Expires: began.Add(time.Hour)}, nil
 			})
-			s := &session{role: "deploy", cache: aws.NewCredentialsCache(sts, func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = renewAhead })}
+			s := newSession("deploy", sts)
 			for _, later := range []time.Duration{0, 56 * time.Minute, 0, 3 * time.Minute} {
 				time.Sleep(later)
 				asked := time.Now()
@@ -297,4 +297,27 @@ func TestSessionThatIsNotRenewed(t *testing.T) {
 			}
 		})
 	}
+}
+
+// A renewal that is never answered does not keep the next from being asked for.
+func TestRenewalThatHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		asked := 0
+		s := newSession("deploy", aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
+			if asked++; asked == 2 {
+				<-ctx.Done()
+				return aws.Credentials{}, ctx.Err()
+			}
+			return aws.Credentials{AccessKeyID: strconv.Itoa(asked), SecretAccessKey: "s", CanExpire: true, Expires: time.Now().Add(time.Hour)}, nil
+		}))
+		used := ""
+		for _, later := range []time.Duration{0, 56 * time.Minute, time.Minute} {
+			time.Sleep(later)
+			c, _ := s.Retrieve(t.Context())
+			used += c.AccessKeyID
+		}
+		if used != "113" {
+			t.Errorf("sessions used: %s, want 113", used)
+		}
+	})
 }

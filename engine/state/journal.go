@@ -173,6 +173,7 @@ func (k *Stack) WriteJournal(ctx context.Context, j *Journal) error {
 	if len(j.Segments) == 0 {
 		return k.DeleteJournal(ctx)
 	}
+	k.appended.Store(nil)
 	j.StackName, j.Region = k.Name, k.Region
 	body, err := j.Marshal()
 	if err != nil {
@@ -192,6 +193,13 @@ func (k *Stack) WriteJournal(ctx context.Context, j *Journal) error {
 // staleLook is after how long a look at the lock is repeated before the journal is written.
 const staleLook = time.Second
 
+// appended is the journal as a lock's holder has written it, and when it looked at the lock for that.
+type appended struct {
+	journal *Journal
+	lock    *Lock
+	looked  time.Time
+}
+
 // AppendSegment adds a run's segment to the journal, or replaces it when it was written
 // before. A segment without operations is not written, unless the stack is nested and may
 // have changed in its outputs only. A journal that cannot be read is never overwritten.
@@ -202,19 +210,28 @@ func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	if !g.tells() {
 		return nil
 	}
+	// A cancelled run writes twice in a moment, and has no round trip to spare.
+	if a := l.stack.appended.Swap(nil); a != nil && a.lock == l && g.Reason == Interrupted && time.Since(a.looked) <= staleLook {
+		a.journal.Put(g)
+		return l.stack.WriteJournal(ctx, a.journal)
+	}
 	var wg routine.Group
 	var lost error
-	began := time.Now()
+	a := &appended{lock: l, looked: time.Now()}
 	wg.Go(func() { lost = l.Verify(ctx) })
 	err := l.stack.changeJournal(ctx, func(j *Journal) bool {
 		j.Put(g)
-		if wg.Wait(); lost == nil && time.Since(began) > staleLook {
+		a.journal = j
+		if wg.Wait(); lost == nil && time.Since(a.looked) > staleLook {
 			lost = l.Verify(ctx)
 		}
 		return lost == nil
 	})
 	wg.Wait()
-	return cmp.Or(lost, err)
+	if err = cmp.Or(lost, err); err == nil {
+		l.stack.appended.Store(a)
+	}
+	return err
 }
 
 func (g *Segment) tells() bool {
@@ -242,6 +259,7 @@ func (k *Stack) changeJournal(ctx context.Context, change func(*Journal) bool) e
 
 // DeleteJournal removes the journal and its earlier versions.
 func (k *Stack) DeleteJournal(ctx context.Context) error {
+	k.appended.Store(nil)
 	key := k.key(journalName)
 	if err := k.store.remove(ctx, key); err != nil {
 		return k.journaling("delete", err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -18,6 +19,7 @@ import (
 const (
 	patience         = 5 * time.Second
 	drainingPatience = 1500 * time.Millisecond // from the signal on, at least
+	morePatience     = time.Second             // after each time that this was too little: the bucket may just be slow
 
 	slowest = 256 << 10 // bytes a second that a body may take besides
 )
@@ -27,6 +29,7 @@ const (
 type patient struct {
 	client   aws.HTTPClient
 	draining <-chan struct{} // nil: never
+	lapses   *atomic.Int64   // how often the patience has run out since then
 }
 
 // withPatience makes the requests of a configuration time out by themselves.
@@ -35,7 +38,7 @@ func withPatience(cfg aws.Config, draining <-chan struct{}) aws.Config {
 	if client == nil {
 		client = awshttp.NewBuildableClient()
 	}
-	cfg.HTTPClient = patient{client, draining}
+	cfg.HTTPClient = patient{client, draining, new(atomic.Int64)}
 	return cfg
 }
 
@@ -85,7 +88,7 @@ func (p patient) watch(ctx context.Context, length int64, answered <-chan struct
 	end := time.Now().Add(patience + sending)
 	limit := time.NewTimer(time.Until(end))
 	defer limit.Stop()
-	draining := p.draining
+	draining, lapses := p.draining, int64(-1)
 	for {
 		select {
 		case <-answered:
@@ -93,9 +96,10 @@ func (p patient) watch(ctx context.Context, length int64, answered <-chan struct
 		case <-ctx.Done():
 			return
 		case <-draining:
-			draining = nil
-			limit.Reset(min(time.Until(end), drainingPatience+sending))
+			draining, lapses = nil, p.lapses.Load()
+			limit.Reset(min(time.Until(end), drainingPatience+time.Duration(lapses)*morePatience+sending))
 		case <-limit.C:
+			p.lapses.CompareAndSwap(lapses, lapses+1) // once for all that waited together
 			giveUp()
 			return
 		}

@@ -135,3 +135,28 @@ func TestSaveThatTimedOut(t *testing.T) {
 		})
 	}
 }
+
+// A bucket that is slow, or has a fault for a moment, gets the record and the lock after a signal (S-189).
+func TestSealOnASlowBucket(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		draining := make(chan struct{})
+		c, k := bubbleShop(t, func(o *Options) { o.Draining = draining })
+		lock, err := k.Lock(t.Context(), LockOptions{Owner: "me", Operation: "deploy"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.on("PutObject", recordName, 0, 0, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
+			time.Sleep(2 * time.Second)
+			next.ServeHTTP(w, r)
+		})
+		c.on("DeleteObject", lockName, 0, 3, answer(http.StatusInternalServerError, "InternalError"))
+		close(draining)
+		start, s := time.Now(), NewSaver(t.Context(), k, Absent, SaverOptions{})
+		if err := errors.Join(s.Save(rows(1)), s.Flush(t.Context())); err != nil || time.Since(start) > 6*time.Second {
+			t.Errorf("after %s: %v", time.Since(start), err)
+		}
+		if err := lock.Release(t.Context()); err != nil || c.has(shopKey+lockName) {
+			t.Errorf("the lock stays: %v", err)
+		}
+	})
+}

@@ -1,12 +1,14 @@
 package state
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"strings"
 	"unicode"
 
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -266,19 +268,26 @@ func (g *Registry) reread(ctx context.Context) (ours bool, err error) {
 // something: a record, a journal or open operations that name a resource, or
 // creates that nobody answered.
 func (g *Registry) ReleaseUnused(ctx context.Context) error {
-	r, _, err := g.stack.Read(ctx)
-	owns, open := "", []Unsettled(nil)
-	if err == nil && r == nil {
-		owns, err = g.stack.owns(ctx)
-	}
-	if err == nil && r == nil && owns == "" {
-		open, err = g.stack.Unsettled(ctx)
-	}
-	switch {
-	case err != nil:
-		return fmt.Errorf("keep the name of stack %s in %s, as what was left there is not known: %w", g.stack.Name, g.stack.Region, err)
-	case r != nil || owns != "" || len(open) > 0:
+	var (
+		wg      routine.Group
+		record  *Record
+		journal *Journal
+		pending *Pending
+		ledger  *ledgerDoc
+		errs    [4]error
+	)
+	wg.Go(func() { record, _, errs[0] = g.stack.Read(ctx) })
+	wg.Go(func() { journal, errs[1] = g.stack.ReadJournal(ctx) })
+	wg.Go(func() { pending, errs[2] = g.stack.ReadPending(ctx) })
+	wg.Go(func() { ledger, _, errs[3] = g.stack.readLedger(ctx) })
+	wg.Wait()
+	if record != nil || journal.owns() || pending != nil && !pending.empty() || ledger != nil && len(ledger.sent) > 0 {
 		return nil
+	}
+	if err := cmp.Or(errs[:]...); is[*MalformedError](err) || is[*VersionError](err) {
+		return nil // it may name anything
+	} else if err != nil {
+		return fmt.Errorf("keep the name of stack %s in %s, as what was left there is not known: %w", g.stack.Name, g.stack.Region, err)
 	}
 	return g.Release(ctx)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"time"
 
@@ -232,7 +233,11 @@ func (l *Lock) Leave() {
 func (l *Lock) Release(ctx context.Context) error {
 	l.once.Do(func() {
 		l.Leave()
-		if err := l.remove(ctx); err != nil {
+		err := l.remove(ctx)
+		for tries := 0; tries < 2 && status(err) >= http.StatusInternalServerError && passing(err) && pause(ctx, 200*time.Millisecond) == nil; tries++ {
+			err = l.remove(ctx)
+		}
+		if err != nil {
 			l.releaseErr = fmt.Errorf("release the lock of %s %s in %s: %w", l.opt.Subject, l.stack.Name, l.stack.Region, err)
 			if !isConflict(err) && !errors.Is(err, errNotOurs) {
 				l.releaseErr = fmt.Errorf("%w; it is in the way until %s, and force-unlock removes it sooner", l.releaseErr, l.record.Expires.UTC().Format(time.RFC3339))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
@@ -18,6 +19,8 @@ type Stack struct {
 	prefix string
 	Name   string
 	Region string
+
+	appended atomic.Pointer[appended] // nil once the journal is written in another way
 }
 
 // Stack returns the place of a stack. It sends no request.

@@ -191,7 +191,7 @@ func (d *deployment) deploy(ctx context.Context) (err error) {
 	reads, cancel := d.e.config.Window.Interruptible(ctx)
 	defer cancel()
 	defer d.zonesEarly(reads)()
-	defer d.release()
+	defer func() { d.releaseAfter(err) }()
 	before, err := d.acquire(reads, state.LockOptions{
 		Operation: "deploy", Subject: d.subject(), Wait: d.opt.LockWait,
 		Waiting: func(held *state.HeldError) { d.observe(Event{Kind: LockWaiting, Text: held.Error()}) },

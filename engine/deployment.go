@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/aws/smithy-go"
@@ -51,6 +52,7 @@ type deployment struct {
 	unanswered       bool          // whether the record is saved is not known
 	finishing        routine.Group // the history is written
 	beside           routine.Group // what only the release waits for
+	outlasts         atomic.Bool   // it is released after its parent has taken its result
 	readBacks        *readBacks    // nil unless resources are read back beside the work
 	account, stackID string
 	initial          bool // there was no record
@@ -94,7 +96,9 @@ type deployment struct {
 	remade    []string          // logical ids of old copies that a rollback made again
 	stop      <-chan struct{}   // closes when nothing is to be tried again; nil between phases
 	stopWork  func()            // closes it; nil where a failure does not
-	failure   error             // the first of a resource
+	halted    <-chan struct{}   // see halting
+	halt      func()
+	failure   error // the first of a resource
 	completed []*state.Operation
 	counted   map[string]bool // what of them the counts have, nested stacks' too: stack/logical id; the top stack's
 	failed    []*state.Operation
@@ -118,9 +122,13 @@ func (d *deployment) observe(ev Event) {
 
 func (d *deployment) warn(format string, args ...any) {
 	text := d.e.config.Secrets.Mask(d.e.Aim(fmt.Sprintf(format, args...)))
-	d.mu.Lock()
-	d.res.Warnings = add(d.res.Warnings, text)
-	d.mu.Unlock()
+	to := d
+	if d.outlasts.Load() {
+		to = d.top()
+	}
+	to.mu.Lock()
+	to.res.Warnings = add(to.res.Warnings, text)
+	to.mu.Unlock()
 	d.observe(Event{Kind: Warning, Text: text})
 }
 
@@ -137,12 +145,14 @@ func (d *deployment) warnOnce(kind, format string, args ...any) {
 // or, where one failure ends the phase, a resource failed. done must be called
 // when that is of no interest any more.
 func (d *deployment) stopping(atFailure bool) (stop <-chan struct{}, done func()) {
-	closed, quit, failed := make(chan struct{}), make(chan struct{}), make(chan struct{})
-	d.mu.Lock()
-	d.stop = closed
+	closed, quit := make(chan struct{}), make(chan struct{})
+	var failed <-chan struct{}
+	var stopWork func()
 	if atFailure {
-		d.stopWork = sync.OnceFunc(func() { close(failed) })
+		failed, stopWork = d.top().halting()
 	}
+	d.mu.Lock()
+	d.stop, d.stopWork = closed, stopWork
 	d.mu.Unlock()
 	var wg routine.Group
 	wg.Go(func() {
@@ -160,7 +170,7 @@ func (d *deployment) stopping(atFailure bool) (stop <-chan struct{}, done func()
 		}
 		close(closed)
 	})
-	if isClosed(d.e.config.Window.Draining()) {
+	if isClosed(d.e.config.Window.Draining()) || isClosed(failed) {
 		<-closed // before anything can start
 	}
 	return closed, func() {
@@ -171,6 +181,21 @@ func (d *deployment) stopping(atFailure bool) (stop <-chan struct{}, done func()
 		wg.Wait()
 	}
 }
+
+// halting returns the channel that a failure closes in a top-level stack or in any that is
+// nested in it, and the function that does: they are one deploy.
+func (d *deployment) halting() (halted <-chan struct{}, halt func()) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.halted == nil {
+		halted := make(chan struct{})
+		d.halted, d.halt = halted, sync.OnceFunc(func() { close(halted) })
+	}
+	return d.halted, d.halt
+}
+
+// errHalted ends a nested stack in which nothing has failed.
+var errHalted = errors.New("stopped, because a resource outside of it failed")
 
 // errInterrupted says that a signal stopped work that would have been done.
 var errInterrupted = errors.New("interrupted by a signal before everything was done")

@@ -117,7 +117,7 @@ func (c *comparing) revertAll(ctx, reads context.Context) error {
 			continue
 		}
 		r.Left = "its turn did not come"
-		tasks = append(tasks, graph.Task{ID: r.LogicalID, API: service(r.Type), Run: func(ctx context.Context) error {
+		tasks = append(tasks, graph.Task{ID: r.LogicalID, API: c.api(r.Type), Run: func(ctx context.Context) error {
 			err := c.revertRow(ctx, r, row)
 			if err == nil {
 				r.Settled, r.Left = true, ""

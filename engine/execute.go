@@ -87,6 +87,9 @@ func (d *deployment) settle(outcomes map[string]graph.Outcome) error {
 		return stopped
 	}
 	if first = cmp.Or(d.failure, first); first == nil {
+		if halted, _ := d.top().halting(); isClosed(halted) {
+			return errHalted
+		}
 		first = fmt.Errorf("nothing failed, and these wait for each other: %s", strings.Join(waiting, ", "))
 	}
 	return &ResourcesError{Stack: d.t.Name, Region: d.t.Region, Failed: len(d.res.Failures), First: first}
@@ -479,7 +482,7 @@ func (d *deployment) provider(decision provider.Decision, policy retry.Policy) p
 	d.mu.Unlock()
 	return provider.Retrying(decision.Provider, provider.Policies{
 		Create: policy, Update: policy, Delete: policy, Stop: stop,
-		Throttled: func(typ string) { d.opt.share.Throttled(service(typ)) }, Crowded: d.opt.share.Crowded,
+		Throttled: d.throttled, Crowded: d.opt.share.Crowded,
 		Retrying: func(line string) { d.observe(Event{Kind: Detail, Text: line}) },
 		GaveUp:   func(line string) { d.warn("%s", line) },
 	})

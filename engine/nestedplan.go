@@ -37,7 +37,7 @@ func (d *deployment) planNested(ctx context.Context, record *state.Record) error
 	for again := true; again; {
 		var rows []*plan.Change
 		for _, c := range d.Changes {
-			if c.Type != nestedType || c.Action == plan.Retain {
+			if c.Type != nestedType && !unnested(c) || c.Action == plan.Retain {
 				continue
 			}
 			unknown := d.unknownTo(c)
@@ -79,6 +79,11 @@ func (d *deployment) planNested(ctx context.Context, record *state.Record) error
 	return nil
 }
 
+// unnested tells whether a nested stack goes because a resource of another type takes its logical id.
+func unnested(c *plan.Change) bool {
+	return c.Retyped == nestedType && !plan.Keeps(c.UpdateReplacePolicy)
+}
+
 // learnFrom has the stack's plan go by those of the nested ones, and tells whether it has
 // to be made again for that. open are the stacks below in which something is open.
 func (d *deployment) learnFrom(below map[string]*deployment, open []string) (again bool) {
@@ -117,7 +122,7 @@ func (p *planned) steady(row *state.Resource) (attributes []string) {
 // unknownTo names the parameters of a nested stack whose values are not there yet,
 // or may be others when it is its turn.
 func (d *deployment) unknownTo(c *plan.Change) (parameters []string) {
-	if c.Gone() {
+	if c.Gone() || unnested(c) {
 		return nil
 	}
 	moves := func(ref plan.Reference) bool {
@@ -148,7 +153,7 @@ func (d *deployment) planBelow(ctx context.Context, c *plan.Change, row *state.R
 			d.custody.note(state.Ref{Stack: name, Region: d.t.Region}, record)
 		}
 	}
-	if c.Gone() {
+	if c.Gone() || unnested(c) {
 		if record == nil {
 			return nil, nil
 		}

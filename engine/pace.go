@@ -35,6 +35,25 @@ func (d *deployment) pace(stop <-chan struct{}) graph.Options {
 	return graph.Options{Share: s, Stop: stop}
 }
 
+// api is what the calls for a type count against: AWS limits a service in each account and region by itself.
+func (d *deployment) api(typ string) string {
+	switch {
+	case typ == nestedType:
+		return ""
+	case global(typ):
+		return service(typ) + " " + d.e.named
+	}
+	return service(typ) + " " + d.e.named + " " + d.t.Region
+}
+
+// throttled has fewer resources of a type's service worked on at once, and says so once.
+func (d *deployment) throttled(typ string) {
+	d.opt.share.Throttled(d.api(typ))
+	if _, said := d.e.warned.LoadOrStore(d.runID+" throttled "+d.api(typ), true); !said {
+		d.observe(Event{Kind: Notice, Text: service(typ) + " throttles requests: they are tried again, and fewer are sent at once"})
+	}
+}
+
 // service is the part of a resource type that names its service, such as
 // AWS::SQS. That of a custom resource is Custom; a nested stack has none, as it waits
 // for its own resources.

@@ -285,6 +285,18 @@ func (d *deployment) release() {
 	d.e.locks.drop(d.lock)
 }
 
+// releaseAfter is release at the end of a deploy. The parent of a nested stack that was
+// interrupted seals meanwhile, and waits only with its own release: else each level would
+// cost a round trip more.
+func (d *deployment) releaseAfter(err error) {
+	if err == nil || d.t.parent == nil || !d.e.config.Window.Interrupted() {
+		d.release()
+		return
+	}
+	d.outlasts.Store(true)
+	d.t.parent.beside.Go(d.release)
+}
+
 // endWrites returns when nothing that is written beside the record is under way,
 // nor the record itself if that was waited for long enough.
 func (d *deployment) endWrites() {

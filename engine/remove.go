@@ -42,7 +42,7 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 	var tasks []graph.Task
 	for _, id := range order {
 		row := rows[id]
-		tasks = append(tasks, graph.Task{ID: id, API: service(row.ResourceType), Cost: slowTypes[row.ResourceType], Run: func(ctx context.Context) error {
+		tasks = append(tasks, graph.Task{ID: id, API: d.api(row.ResourceType), Cost: slowTypes[row.ResourceType], Run: func(ctx context.Context) error {
 			defer d.observe(Event{Kind: ResourceOver, LogicalID: id, Type: row.ResourceType})
 			if old == nil && d.disputed(id, row) != nil {
 				return nil // it was named when that was found

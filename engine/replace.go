@@ -285,7 +285,7 @@ func (d *deployment) fail(c *plan.Change, physicalID string, err error) error {
 
 // ending marks an error that is there only because the run is ending.
 func (d *deployment) ending(err error) error {
-	if d.e.config.Window.Interrupted() && letGo(err) || errors.Is(err, errNotBegun) {
+	if d.e.config.Window.Interrupted() && letGo(err) || errors.Is(err, errNotBegun) || errors.Is(err, errHalted) {
 		return errors.Join(errLetGo, err)
 	}
 	return err

@@ -301,7 +301,7 @@ func (e *Engine) notStarted(t target, o graph.Outcome, heldBy *result.Stack) *re
 	case o.Status == graph.Skipped:
 		s.NotStarted, s.Message = true, "not started: a stack that it has to wait for did not get done"
 		if heldBy != nil {
-			s.Message += ": " + heldBy.Name
+			s.Outcome, s.Reason, s.Message = heldBy.Outcome, heldBy.Reason, s.Message+": "+heldBy.Name
 		}
 	default:
 		s.Outcome, s.Reason = result.Cancelled, ""

@@ -54,7 +54,7 @@ func (u *undoing) deleteAll(ctx context.Context, stop <-chan struct{}, completed
 			u.going[id] = row
 		}
 		rows[id], order = row, append(order, id)
-		tasks = append(tasks, graph.Task{ID: id, API: service(row.ResourceType), Run: func(ctx context.Context) error {
+		tasks = append(tasks, graph.Task{ID: id, API: u.api(row.ResourceType), Run: func(ctx context.Context) error {
 			err := undo(ctx, op, row)
 			u.report(op, err)
 			if errors.As(err, new(*skip)) {

@@ -151,7 +151,7 @@ func reasons(run *result.Run, c *plan.Change, quote func(string) string) []strin
 	switch {
 	case plan.Keeps(c.UpdateReplacePolicy):
 		why = append(why, "the old one is kept in AWS")
-	case plan.Stateful(c.Type):
+	case plan.Stateful(c.OldType()):
 		why = append(why, "**it may hold data**")
 	}
 	return why

@@ -192,7 +192,7 @@ func failed(run *result.Run) bool {
 func locked(run *result.Run, subject string, name func(string) string) string {
 	var names []string
 	for _, s := range run.Stacks {
-		if s.Outcome == result.Locked {
+		if s.Outcome == result.Locked && !s.NotStarted {
 			names = append(names, s.Name)
 		}
 	}

@@ -144,6 +144,7 @@ func (s *step) agreed(ctx context.Context, run *result.Run) error {
 		for _, st := range run.Stacks {
 			s.surface.Print(report.PlanText(st.Plan))
 		}
+		s.surface.Print("This needs approval:\n" + strings.Join(needs, "\n"))
 		if s.confirm(ctx, "Deploy this?", false) {
 			return nil
 		}

@@ -115,15 +115,27 @@ func (s *step) observe(ev engine.Event) {
 	}
 	subject := ""
 	if ev.Stack != "" {
-		subject = ev.Stack + ": "
-		if ev.Account != "" && ev.Kind != engine.StackStarted {
-			subject = ev.Stack + " (" + ev.Account + "): "
-		}
+		subject = ev.Stack + s.apart(ev) + ": "
 	}
 	if ev.LogicalID != "" {
 		subject += ev.LogicalID + " (" + ev.Type + ") "
 	}
 	log.Msg(report.Line(subject + line))
+}
+
+// apart tells a stack from others of its name: by its account, and from the second on by its region.
+func (s *step) apart(ev engine.Event) string {
+	where := ev.Account
+	if ev.Region != "" {
+		top, _, _ := strings.Cut(ev.Stack, "~")
+		if first, _ := s.firstRegion.LoadOrStore(ev.Account+"/"+top, ev.Region); first != ev.Region {
+			where = strings.TrimSpace(where + " " + ev.Region)
+		}
+	}
+	if where == "" || ev.Kind == engine.StackStarted { // which says both
+		return ""
+	}
+	return " (" + where + ")"
 }
 
 func appMessage(ev engine.Event) ci.Annotation {

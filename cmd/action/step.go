@@ -42,6 +42,7 @@ type step struct {
 	shown       []review.Plan // what the comment holds a deploy to
 	observing   observing
 	bucketTold  sync.Once
+	firstRegion sync.Map        // by account and stack: where the first of that name is
 	table       *progress.Table // of what is under way; nil where nobody sees it
 }
 

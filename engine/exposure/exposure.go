@@ -77,7 +77,7 @@ func Of(p *plan.Plan) []Rule {
 		case c.Action == plan.Delete:
 			out = append(out, lifted(p, c)...)
 		case c.Action != plan.NoChange && c.Desired != nil:
-			out = append(append(out, difference(c)...), followed(p, c)...)
+			out = append(out, slices.Concat(difference(c), followed(p, c), switched(c))...)
 		}
 	}
 	out = slices.DeleteFunc(out, func(r Rule) bool { return r.Who == endpointOf+p.Account })
@@ -151,6 +151,25 @@ func followed(p *plan.Plan, c *plan.Change) (out []Rule) {
 		if slices.ContainsFunc(changing, func(read string) bool { return strings.Contains(r.Who+r.What+r.On+r.unshown, read) }) {
 			r.Change, r.Added = c, !r.Deny
 			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// roles are the properties that say as whom a resource acts.
+var roles = []string{"Role", "RoleArn", "TaskRoleArn", "ExecutionRoleArn", "ServiceRole", "IamInstanceProfile"}
+
+// switched is what an existing resource gains by another role, or opens by dropping its
+// authorization. What a new role allows is shown with that.
+func switched(c *plan.Change) (out []Rule) {
+	for _, p := range c.Properties {
+		to, known := p.New.(string)
+		switch {
+		case c.Action == plan.Create || p.Secret || p.NoEcho || p.Propagated || p.Carried:
+		case slices.Contains(roles, p.Path) && known:
+			out = append(out, Rule{Change: c, Added: true, Kind: Permission, Who: "${" + c.LogicalID + "}", What: "everything that " + to + " allows"})
+		case p.Path == "AuthorizationType" && p.HasOld && p.Old != "NONE" && (!p.HasNew || to == "NONE"):
+			out = append(out, Rule{Change: c, Added: true, Kind: Network, Who: "*", What: "calls without authentication"})
 		}
 	}
 	return out

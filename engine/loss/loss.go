@@ -35,7 +35,7 @@ func Of(p *plan.Plan) (all []Loss) {
 func reasons(c *plan.Change) (why []string) {
 	switch {
 	case c.Action == plan.Delete, (c.Action == plan.Replace || c.Action == plan.MayReplace) && !plan.Keeps(c.UpdateReplacePolicy):
-		if Holds(c.Type) {
+		if Holds(c.OldType()) {
 			return []string{fmt.Sprintf("may hold data: %s", c.Action)}
 		}
 	case c.Action == plan.Create:

@@ -100,7 +100,7 @@ func (c *computation) wanted(want *Resource) *row {
 	case record == nil:
 		r.Action = Create
 	case record.ResourceType != want.Type:
-		r.PhysicalID = record.PhysicalID
+		r.PhysicalID, r.Retyped = record.PhysicalID, record.ResourceType
 		r.Properties = []PropertyChange{{
 			Path: "Type", Old: record.ResourceType, New: want.Type, HasOld: true, HasNew: true, Replaces: true,
 		}}

@@ -17,6 +17,7 @@
 package plan
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/value"
@@ -99,10 +100,15 @@ type Change struct {
 	// Untold is set on a nested stack's row when it cannot be told before the deploy
 	// what becomes of the stack below.
 	Untold bool
+	// Retyped is the type that the existing resource has, where that is not Type.
+	Retyped string
 	// ChildChanged is set on a nested stack's row when the stack below differs,
 	// which makes it an Update without changes of its own.
 	ChildChanged bool
 }
+
+// OldType is the type of the existing resource: of what a replacement deletes.
+func (c *Change) OldType() string { return cmp.Or(c.Retyped, c.Type) }
 
 // A PropertyChange is a difference below one top-level property.
 type PropertyChange struct {

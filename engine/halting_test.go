@@ -1,0 +1,108 @@
+package engine_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/loss"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// A failure stops new work in the stacks that are nested in the same one, which are rolled back and have not failed.
+func TestFailureStopsNestedStacks(t *testing.T) {
+	t.Parallel()
+	const failing, steady = `"Jobs": {"Type": "AWS::SQS::Queue"}`, `"Logs": {"Type": "AWS::Logs::LogGroup"}`
+	chain, a, b := oldTopic+", "+userOf(`{"Ref": "It"}`), nestedRow("A", "a.json"), nestedRow("B", "b.json")
+	for name, in := range map[string]struct{ top, a, b string }{
+		"below it":        {a + ", " + failing, chain, ""},
+		"two levels down": {a + ", " + failing, b, chain},
+		"beside it":       {a + ", " + b, chain, failing},
+	} {
+		for _, action := range []string{"created", "updated"} {
+			t.Run(name+", "+action, func(t *testing.T) {
+				t.Parallel()
+				s := startSlow(t, "{}")
+				declare := func(r *strings.Replacer) {
+					s.declare(r.Replace(in.top))
+					s.write("a.json", `{"Resources": {`+r.Replace(in.a)+`}}`)
+					s.write("b.json", `{"Resources": {`+r.Replace(in.b)+`}}`)
+				}
+				if action == "updated" {
+					declare(strings.NewReplacer(failing, steady, chain, steady))
+					s.want(s.run().deploy(), result.Success)
+				}
+				declare(strings.NewReplacer())
+				topic := s.AddFault(sandbox.Fault{Action: "CreateTopic", Hold: true, Count: 1})
+				queue := s.AddFault(sandbox.Fault{Action: "CreateQueue", Hold: true, Count: 1, Code: "InvalidAttributeName"})
+				s.hear = func(ev engine.Event) {
+					if ev.Kind == engine.ResourceOver && ev.LogicalID == "Jobs" {
+						s.Release(topic)
+					}
+				}
+				done := make(chan *result.Stack, 1)
+				go func() { done <- s.run().deployWith(engine.DeployOptions{}) }()
+				s.await("CreateTopic")
+				s.await("CreateQueue")
+				s.Release(queue)
+				st := <-done
+				if s.want(st, result.Failed); !st.RolledBack || s.count("PutParameter") > 0 || s.count("DeleteTopic") != 1 || strings.Contains(s.log.String(), "resource-failed A") {
+					t.Error(&s.log)
+				}
+				s.want(s.run().deploy(), result.Success)
+			})
+		}
+	}
+}
+
+// A stack that waits for a locked one leaves the run's outcome locked.
+func TestStackThatWaitsForALockedOne(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, `{"Resources": {`+oldTopic+`}}`)
+	const stack = `{"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "Slow.template.json"}`
+	s.edit(`"TopicName"`, `"DisplayName"`)
+	s.write("manifest.json", `{"version": "48.0.0", "artifacts": {"Slow": `+stack+`}, "Next": `+stack+`, "dependencies": ["Slow"]}}}`)
+	s.S3.PutObject(bucket, slowKey+"lock.json", fmt.Appendf(nil, `{"owner": "another", "timestamp": %d, "expiresAt": %d, "operation": "deploy"}`,
+		time.Now().UnixMilli(), time.Now().Add(20*time.Minute).UnixMilli()))
+	if run := answered(s.run().e.Deploy(t.Context(), deployAll(s.dir))); run.Outcome != result.Locked || run.Reason != result.ReasonLock || !run.Stacks[1].NotStarted {
+		t.Errorf("%+v", run)
+	}
+}
+
+// What goes because another type takes its logical id is named as a loss, in a nested stack too.
+func TestLossByAnotherType(t *testing.T) {
+	t.Parallel()
+	const queue = `"Jobs": {"Type": "AWS::SQS::Queue"}`
+	s := startSlow(t, "{}")
+	s.write("a.json", `{"Resources": {`+queue+`}}`)
+	s.declare(queue, nestedRow("A", "a.json"))
+	s.want(s.run().deploy(), result.Success)
+	s.declare(`"Jobs": {"Type": "AWS::SNS::Topic"}, "A": {"Type": "AWS::SNS::Topic"}`)
+	if p := s.run().deployWith(engine.DeployOptions{DryRun: true}).Plan; len(loss.Of(p)) != 1 || len(p.Children) != 1 || len(loss.Of(p.Children[0])) != 1 {
+		t.Errorf("%+v", p)
+	}
+	if s.want(s.run().deploy(), result.Success); s.count("DeleteQueue") != 2 {
+		t.Error(&s.log)
+	}
+}
+
+// The cancel of nested stacks releases children before parents (S-189).
+func TestCancelOfNestedStacks(t *testing.T) {
+	t.Parallel()
+	s := startNesting(t, `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`)
+	s.want(s.cancelled("CreateResource"), result.Cancelled)
+	var released []sandbox.Request
+	for _, r := range s.Log() {
+		if r.Action == "DeleteObject" && strings.HasSuffix(r.Resource, "/lock.json") {
+			released = append(released, r)
+		}
+	}
+	for i, r := range released {
+		if len(released) != 3 || strings.Count(r.Resource, "~") != 2-i {
+			t.Errorf("release %d of %d is %s", i+1, len(released), r.Resource)
+		}
+	}
+}

@@ -69,13 +69,15 @@ func (u *undoing) giveBack(ctx context.Context, by *state.Resource, logicalID st
 }
 
 // mayHaveOverwritten tells whether a row that goes is of a create that is answered with what
-// is there, and with which no deploy has succeeded: it is then newer than another row of its resource.
+// is there, so that AWS may have its properties instead of those of another row of its resource: a
+// run or a rollback that was stopped leaves no word of which came last. Masks cannot be sent again,
+// and count only where no deploy with the row has succeeded.
 func (d *deployment) mayHaveOverwritten(ctx context.Context, logicalID string, row *state.Resource) bool {
 	if !d.onTrial(row) || row.DeleteSent != 0 || d.top().spared != nil {
 		return false
 	}
 	_, tried := d.sentCreate(ctx, logicalID, row)
-	return tried || d.unmaking
+	return tried || d.unmaking || !hasMasks(row)
 }
 
 // giveBackElsewhere is giveBack for the rows of other stacks.
@@ -213,14 +215,35 @@ func (d *deployment) inPlaceOf(typ string, sent *value.Object, going map[string]
 	return ""
 }
 
-// takePlaceBack sends such a row again for a stray that cannot be looked for, and tells whether there is one.
+// namesake returns the logical id of the row that stays and has the name for which a create was
+// sent under another, where that is answered with what is there; "" for none.
+func (d *deployment) namesake(id string, entry state.Entry) string {
+	for _, c := range d.Changes {
+		if c.Type != entry.Type() || c.Gone() || d.isNew(c) || c.LogicalID == state.Subject(id) || entry.Called == "" || d.called(c) != entry.Called {
+			continue
+		}
+		if d.onTrial(d.world.row(c.LogicalID)) && d.router.Driver(c.Type).Resource().Lookup != nil {
+			return c.LogicalID
+		}
+	}
+	return ""
+}
+
+// takePlaceBack sends such a row again for a stray that has no resource of its own, and tells whether there is one.
 func (d *deployment) takePlaceBack(ctx context.Context, id string, entry state.Entry) bool {
-	other := d.inPlaceOf(entry.Type(), notedIn(entry), d.toGo(false))
+	sent := notedIn(entry)
+	other := cmp.Or(d.inPlaceOf(entry.Type(), sent, d.toGo(false)), d.namesake(id, entry))
 	if other == "" {
 		return false
 	}
 	row := d.world.row(other)
-	if err := d.sendAgain(ctx, state.Subject(id), rowOf(row.ResourceType, row.PhysicalID, notedIn(entry)), claim{stack: d.t.Name, logicalID: other, row: row}); err != nil {
+	if c := d.Plan.Change(other); sent == nil { // all is put again
+		sent = fixedProperties(d.router, row.ResourceType, row.Properties)
+		if names := lacking(entry.Withdrawn(d.settings(c)), row.Properties); len(names) > 0 {
+			d.warnOfWithdrawn(c, names)
+		}
+	}
+	if err := d.sendAgain(ctx, state.Subject(id), rowOf(row.ResourceType, row.PhysicalID, sent), claim{stack: d.t.Name, logicalID: other, row: row}); err != nil {
 		d.unaddressed(id, row.ResourceType, row.PhysicalID, err.Error(), againLater)
 	} else {
 		d.forgetStray(id)

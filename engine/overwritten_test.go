@@ -1,10 +1,12 @@
 package engine_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
 
@@ -117,4 +119,41 @@ func TestOverwrittenGoesOn(t *testing.T) {
 	s.wantPolicy("sqs:ReceiveMessage")
 	s.wantSettled()
 	s.want(s.run().deployWith(engine.DeployOptions{}), result.NoChange)
+}
+
+// Whichever of two logical ids a stopped run wrote a named resource under last, it ends as the app has it (P-21).
+func TestRenamedResourceOfAStoppedRun(t *testing.T) {
+	t.Parallel()
+	alarm := func(id string, threshold int) string {
+		return fmt.Sprintf(`%q: {"Type": "AWS::CloudWatch::Alarm", "Properties": {"AlarmName": "a", "Namespace": "n", "MetricName": "m", "Statistic": "Sum",
+			"Period": 60, "EvaluationPeriods": 1, "ComparisonOperator": "GreaterThanThreshold", "Threshold": %d}}`, id, threshold)
+	}
+	for name, tt := range map[string]struct {
+		stop      func(*slow)
+		id        string
+		threshold int
+	}{
+		"killed, and reverted":    {func(s *slow) { s.dies("PutMetricAlarm", s.run().deploy) }, "Old", 1},
+		"cancelled, and reverted": {func(s *slow) { s.cancelledAt("PutMetricAlarm", (*slowRun).deploy) }, "Old", 1},
+		"its rollback cancelled": {func(s *slow) {
+			s.failing()
+			s.ClearLog()
+			s.cancelledAt("PutMetricAlarm", (*slowRun).rollback)
+		}, "New", 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			s.declare(alarm("Old", 1))
+			s.want(s.run().deploy(), result.Success)
+			s.declare(alarm("New", 2), `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "New"}`)
+			s.ClearLog()
+			tt.stop(s)
+			s.declare(alarm(tt.id, tt.threshold))
+			s.want(s.run().deploy(), result.Success)
+			if alarms := answered(cloudwatch.NewFromConfig(s.Config()).DescribeAlarms(t.Context(), &cloudwatch.DescribeAlarmsInput{})); *alarms.MetricAlarms[0].Threshold != float64(tt.threshold) {
+				t.Error(&s.log)
+			}
+		})
+	}
 }

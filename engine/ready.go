@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -45,6 +46,8 @@ func (d *deployment) ready(ctx context.Context, c *plan.Change, resolved templat
 		return false, nil
 	case failed && settled.After == 0 && op.ChangeType == state.OpCreate, errors.Is(err, provider.ErrNotFound):
 		return true, d.remake(ctx, c, resolved, row, err)
+	case letGo(err):
+		d.tell([]state.OpenOperation{*op}, nil) // it stays written down
 	}
 	return false, d.fail(c, row.PhysicalID, err)
 }
@@ -76,6 +79,18 @@ func (d *deployment) awaitReady(ctx context.Context, op *state.OpenOperation, ro
 	d.finish(op.LogicalID, op.ChangeType)
 	d.unawaited(op.LogicalID, row.ResourceType, row.PhysicalID, made.Unsettled)
 	return nil
+}
+
+// awaitIdle comes before the delete of what an earlier run may have left AWS at work on.
+func (d *deployment) awaitIdle(ctx context.Context, req *provider.Request, row *state.Resource) error {
+	id, driver := req.LogicalID, d.router.Driver(row.ResourceType)
+	begun := row.Begun != nil && d.asRead.Row(id).Is(row) || slices.Contains(d.found, id)
+	if driver == nil || row.ProvisionedBy == state.ByCloudControl || !begun && d.pending.settling[id] == nil && d.pending.uncertain[id] == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, d.limit(row.ResourceType))
+	defer cancel()
+	return driver.AwaitIdle(ctx, req)
 }
 
 // remake deletes what failed after it was made, and makes it again, as CloudFormation

@@ -5,9 +5,12 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 
+	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -95,4 +98,43 @@ func TestRollbackOfAReplacementThatFailedLater(t *testing.T) {
 	s.want(st, result.Partial) // the delete of the new copy is named
 	s.edit(`"new"`, `"old"`)
 	s.want(s.run().deploy(), result.NoChange)
+}
+
+// Nothing is sent to a resource while AWS is at work on what an earlier run began (P-19).
+func TestBusyWithAnEarlierRun(t *testing.T) {
+	t.Parallel()
+	const database = `"DB": {"Type": "AWS::RDS::DBInstance", "DeletionPolicy": "Snapshot", "Properties": {"Engine": "postgres", "DBInstanceClass": "db.t3.micro",
+		"AllocatedStorage": "20", "MasterUsername": "u", "MasterUserPassword": "password1"}}`
+	for name, tt := range map[string]struct {
+		state, call string
+		next        func(*slowRun) *result.Stack
+	}{
+		"an update, deployed again": {"modifying", "ModifyDBInstance", (*slowRun).deploy},
+		"an update, rolled back":    {"modifying", "ModifyDBInstance", (*slowRun).rollback},
+		"a create, rolled back":     {"creating", "DeleteDBInstance", (*slowRun).rollback},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			if s.declare(database); tt.state == "modifying" {
+				s.want(s.run().deploy(), result.Success)
+				s.edit("micro", "large")
+			}
+			busy := s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">" + tt.state + "<"}})
+			atTheWait := func(do func()) {
+				once := sync.OnceFunc(do)
+				s.hear = func(ev engine.Event) {
+					if ev.Kind == engine.ResourceAwaits && strings.Contains(ev.Text, tt.state) {
+						once()
+					}
+				}
+			}
+			first := s.run()
+			atTheWait(func() { first.signals <- syscall.SIGINT })
+			s.want(first.deploy(), result.Cancelled)
+			refused := s.AddFault(sandbox.Fault{Action: tt.call, Code: "InvalidDBInstanceState"})
+			atTheWait(func() { s.RemoveFault(busy); s.RemoveFault(refused) })
+			s.want(tt.next(s.run()), result.Success)
+		})
+	}
 }

@@ -202,6 +202,9 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	if req.Properties, err = d.reveal(ctx, on); err != nil {
 		return "", err
 	}
+	if err := d.awaitIdle(ctx, req, row); err != nil {
+		return "", err
+	}
 	if snapshot {
 		req.FinalSnapshot = plan.FinalSnapshotName(row.ResourceType, row.PhysicalID, time.Now())
 	}

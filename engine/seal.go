@@ -102,7 +102,7 @@ func (d *deployment) letGoOf(op *state.OpenOperation, err error) bool {
 	case !interrupted || is[*provider.PartialError](err):
 		return false
 	case errors.Is(err, provider.ErrDraining) && !is[*retry.InterruptedError](err):
-		if op.ChangeType == state.OpDelete {
+		if op.ChangeType != state.OpCreate {
 			op.Stage = state.StageAccepted
 		}
 	case !provider.Ambiguous(err):

@@ -37,6 +37,9 @@ func (s *settler) settleUpdate(ctx context.Context, op state.OpenOperation, row 
 		made, err = s.cloudControl.Settle(ctx, req, op.RequestToken, types.OperationUpdate, time.UnixMilli(op.StartedAt))
 	case op.Previous != nil && op.ResourceType != nestedType && inDoubt(&op, row) == nil:
 		return verdict{text: "another run has changed the same since; drift tells which of the two AWS has"}, nil
+	case op.Stage == state.StageAccepted:
+		unknown.text = "its update was not followed to its end; it is applied again once AWS is done with it"
+		return unknown, nil
 	default:
 		return unknown, nil
 	}

@@ -231,8 +231,9 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 		if stray.part != "" && referredTo(rowOf(entry.Type(), stray.part, stray.properties), d.toGo(takenDown), d.tiedRows()) != nil {
 			physicalID, stray.looked, err = stray.part, true, nil
 		}
+		recorded := physicalID != "" && d.accountsFor(rowOf(entry.Type(), physicalID, stray.properties))
 		switch {
-		case err == nil && !stray.looked && !takenDown && d.takePlaceBack(ctx, id, entry):
+		case err == nil && (!stray.looked || stray.taken && (physicalID == "" || recorded)) && !takenDown && d.takePlaceBack(ctx, id, entry):
 		case (err != nil || !stray.looked) && takenDown && d.stillOpen()[id]: // it is named as what is open
 		case err != nil || !stray.looked:
 			what := fmt.Sprintf("an earlier run began to create %s (%s) and recorded no id; whether it exists cannot be told", state.Subject(id), stray.named(d, id, entry.Type()))
@@ -245,7 +246,7 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 			} else {
 				d.warn("%s: %s", what, remedy)
 			}
-		case physicalID != "" && d.accountsFor(rowOf(entry.Type(), physicalID, stray.properties)):
+		case recorded:
 			d.forgetStray(id)
 		case physicalID != "":
 			d.observe(Event{Kind: Notice, LogicalID: id, Type: entry.Type(), PhysicalID: physicalID, Text: foundStray})

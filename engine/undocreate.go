@@ -182,7 +182,21 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	}
 	u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
 	u.undone(op)
+	u.tellSameID(op.LogicalID, row)
 	return nil
+}
+
+// tellSameID warns of custom resources that stay and have the id and the handler of one that was
+// deleted. As in CloudFormation, only the handler knows whether the two were one.
+func (u *undoing) tellSameID(logicalID string, row *state.Resource) {
+	if !isCustom(row.ResourceType) {
+		return
+	}
+	for id, other := range u.world.rows() {
+		if u.going[id] == nil && other.PhysicalID == row.PhysicalID && other.Properties.String("ServiceToken") == row.Properties.String("ServiceToken") {
+			u.warn("%s (%s) has the same id and handler as %s, which was deleted: if the two were one, deploy with recreate: %[1]s", id, other.ResourceType, logicalID)
+		}
+	}
 }
 
 // setAside tells of a resource that an earlier rollback left, and that the record

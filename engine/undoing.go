@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/schema"
@@ -31,6 +30,8 @@ type undoing struct {
 	going map[string]*state.Resource
 	// stuck are the logical ids of updates and replacements that failed to be undone.
 	stuck []string
+	// before are the rows that resources had which are back, by logical id: see repoint.
+	before sync.Map
 	// occupied says why these stay, by logical id: see spareOccupied.
 	occupied map[string]*skip
 	// above is the rollback of the stack that this one is nested in, if any.
@@ -91,45 +92,14 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 	if u.own {
 		u.putBack(ctx, stop, false)
 	}
-	for _, op := range slices.Backward(completed) {
-		left = append(left, op)
-		if op.ChangeType == state.OpCreate {
-			continue
-		}
-		if isClosed(stop) {
-			u.report(op, errStopped)
-			continue
-		}
-		if op.OldDeletedFirst && !undoneBefore(op, u.world.row(op.LogicalID)) { // its new copy cannot wait until last
-			u.deleteAll(ctx, stop, completed, u.takeDependents(op.LogicalID))
-		}
-		before := undoneBefore(op, u.world.row(op.LogicalID))
-		err := u.operation(ctx, op)
-		u.report(op, err)
-		s, skipped := errors.AsType[*skip](err)
-		if err != nil && !skipped {
-			u.stuck = append(u.stuck, op.LogicalID)
-		}
-		if err != nil && !(skipped && s.back) {
-			continue
-		}
-		if u.own || !before && !slices.Contains(u.orphan, op.LogicalID) {
-			u.undone(op)
-			if (op.OldDeletedFirst || u.wasRemade(op.LogicalID)) && op.Previous != nil && loss.Holds(op.Previous.ResourceType) {
-				u.warn("%s (%s) was deleted for its replacement: it is there again, without what it held", op.LogicalID, op.Previous.ResourceType)
-			}
-		}
-		if op.ResourceType == nestedType {
-			left = left[:len(left)-1]
-		}
-	}
+	back := u.changes(ctx, stop, completed)
+	left = slices.DeleteFunc(slices.Clone(completed), func(op *state.Operation) bool { return op.ResourceType == nestedType && slices.Contains(back, op) })
 	if u.own {
 		u.putBack(ctx, stop, true)
 	}
-	slices.Reverse(left)
+	u.repoint(ctx, stop)
 	u.deleteAll(ctx, stop, completed, u.last)
 	u.last = nil
-	u.tellDangling(completed)
 	u.mendAll(ctx, completed)
 	return slices.DeleteFunc(left, func(op *state.Operation) bool { return slices.Contains(u.foreign, op.LogicalID) })
 }
@@ -324,8 +294,10 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 	case replaced:
 		return u.unreplace(ctx, op, row)
 	}
-	return u.revert(ctx, op, row, false)
+	return u.revert(ctx, u.following(op), row, false)
 }
+
+var errNeeded = errors.New("it stays")
 
 // stillNeeded is why what the deploy made has to stay: something that could not be put back still
 // depends on it. CloudFormation does not clean up after such a rollback either.
@@ -339,7 +311,7 @@ func (u *undoing) stillNeeded(logicalID string) error {
 			}
 			// Of a nested stack only that stays: the rest may be what its users wait for.
 			if at == u || made != nil && mentions(user.Properties, made) {
-				return &keptError{"have " + id + " put back", fmt.Errorf("it stays as long as %s is as the deploy made it, which depends on it", id)}
+				return &keptError{"have " + id + " put back", fmt.Errorf("%w as long as %s is as the deploy made it, which depends on it", errNeeded, id)}
 			}
 		}
 	}

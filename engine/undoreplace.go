@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/engine/value"
 )
 
 // unreplace undoes a replacement. row is its new copy, nil when there is none.
@@ -103,13 +101,15 @@ func (u *undoing) leftBefore(what *state.Resource, since time.Time) *state.Resou
 }
 
 // deleteOrPutOff deletes a new copy, unless something was made in it that is still to
-// go: then it goes with the creates, in their order.
+// go, or has yet to move off it: then it goes with the creates, in their order.
 func (u *undoing) deleteOrPutOff(ctx context.Context, op *state.Operation, row *state.Resource) error {
+	used := u.stillNeeded(op.LogicalID) != nil
 	for _, other := range u.last {
-		if u.last[op.LogicalID] == nil && slices.Contains(other.row.Dependencies, op.LogicalID) {
-			u.last[op.LogicalID] = &unwanted{op, row}
-			return nil
-		}
+		used = used || slices.Contains(other.row.Dependencies, op.LogicalID)
+	}
+	if used && u.last != nil && u.last[op.LogicalID] == nil {
+		u.last[op.LogicalID] = &unwanted{op, row}
+		return nil
 	}
 	return u.deleteNew(ctx, op, row)
 }
@@ -118,6 +118,9 @@ func (u *undoing) deleteOrPutOff(ctx context.Context, op *state.Operation, row *
 func (u *undoing) deleteNew(ctx context.Context, op *state.Operation, row *state.Resource) error {
 	if why := u.occupied[op.LogicalID]; why != nil {
 		return &skip{reason: fmt.Sprintf("its new copy %s was left behind: %v", row.PhysicalID, why), remedy: why.remedy, back: true}
+	}
+	if why := u.stillNeeded(op.LogicalID); why != nil {
+		return &skip{reason: fmt.Sprintf("its new copy %s was left behind: %v", row.PhysicalID, why), remedy: Remedy(why), back: true}
 	}
 	skipped, err := u.delete(ctx, op.LogicalID, governed(row, row.UpdateReplacePolicy), retry.ForDelete(retry.Classifier{}), true)
 	if e, ok := errors.AsType[*ElsewhereError](err); ok {
@@ -136,23 +139,6 @@ func (u *undoing) deleteNew(ctx context.Context, op *state.Operation, row *state
 	}
 	u.goneLeftover(row)
 	return nil
-}
-
-// tellDangling names what was brought back to refer to an old copy that could only be
-// made again under another id.
-func (u *undoing) tellDangling(completed []*state.Operation) {
-	for _, op := range completed {
-		now := u.world.row(op.LogicalID)
-		if !u.wasRemade(op.LogicalID) || op.Previous == nil || now == nil || now.PhysicalID == op.Previous.PhysicalID {
-			continue
-		}
-		for _, reader := range completed {
-			row := u.world.row(reader.LogicalID)
-			if row != nil && slices.Contains(row.Dependencies, op.LogicalID) && strings.Contains(value.JSON(row.Properties), op.Previous.PhysicalID) {
-				u.report(reader, &skip{reason: fmt.Sprintf("it refers to %s, which is gone: %s was made again as %s", op.Previous.PhysicalID, op.LogicalID, now.PhysicalID)})
-			}
-		}
-	}
 }
 
 // governed is a row whose deletion another policy decides about.

@@ -61,7 +61,7 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 	if err := cmp.Or(u.disputed(op.LogicalID, row), err); err != nil {
 		return err
 	}
-	req.Unsure, req.Rollback = unsure, true
+	req.Unsure, req.Rollback = unsure || u.halfDone(op.LogicalID) || u.pending.uncertain[op.LogicalID] != nil, true
 	open := state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row,
 		Properties: op.Previous.Properties, ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy}
 	if unsure { // what stays open is the update that failed
@@ -98,6 +98,10 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 		}
 		r.Set(op.LogicalID, row)
 	})
+	u.before.Store(op.LogicalID, op.Previous)
+	if updated.Partial != "" {
+		u.report(op, &skip{reason: updated.Partial, remedy: "look at the resource, and put that right by hand", back: true})
+	}
 	return u.superseded(ctx, op, row)
 }
 

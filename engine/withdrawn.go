@@ -51,7 +51,11 @@ func (d *deployment) dropped(c *plan.Change) []string {
 
 // withdrawn are those that an update has to take off. What the app still has is overwritten, unless it is a list.
 func (d *deployment) withdrawn(c *plan.Change, req *provider.Request) []string {
-	return slices.DeleteFunc(d.dropped(c), func(name string) bool { return req.Properties.Has(name) || strings.HasSuffix(name, fixedMark) })
+	return lacking(d.dropped(c), req.Properties)
+}
+
+func lacking(settings []string, properties *value.Object) []string {
+	return slices.DeleteFunc(settings, func(name string) bool { return properties.Has(name) || strings.HasSuffix(name, fixedMark) })
 }
 
 // takeOffHolder is takeOff for a create that will be answered with what has its name. What

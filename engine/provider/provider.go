@@ -60,7 +60,7 @@ type Request struct {
 	// holds its expression.
 	Previous *value.Object
 	// Unsure says that Previous may not be what is in AWS, because an earlier
-	// update had no answer.
+	// update had no answer, and that AWS may still be at work on the resource.
 	Unsure bool
 	// Rollback says that the resource is brought back to what it was.
 	Rollback bool

@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -86,4 +87,26 @@ func shows(read, declared any) bool {
 	a, isText := value.Text(read)
 	b, _ := value.Text(declared)
 	return isText && a == b || value.Equal(read, declared)
+}
+
+// busy matches the services' words for states that pass by themselves, and in which they
+// refuse a change. In others, such as stopped, the change may be what is waited for.
+var busy = regexp.MustCompile(`(?i)^(creating|modifying|updating|upgrading|backing-up|configuring|rebooting|resetting|renaming|snapshotting|provisioning|starting|pending$)`)
+
+// AwaitIdle lets AWS finish what an earlier request began, whatever the wait mode.
+// What cannot be read, or takes too long, is left to the next call to tell.
+func (d *Driver) AwaitIdle(ctx context.Context, r *Request) error {
+	if d.res.Wait == nil {
+		return nil
+	}
+	idle := *d.res.Wait
+	idle.OK, idle.TimeoutWarns = []string{""}, true
+	idle.Read = func(ctx context.Context, r *Request) (string, string, error) {
+		state, detail, err := d.res.Wait.Read(ctx, r)
+		if err != nil || !busy.MatchString(state) || slices.Contains(slices.Concat(d.res.Wait.OK, d.res.Wait.Failed), state) {
+			return "", "", nil
+		}
+		return state, detail, nil
+	}
+	return idle.Wait(ctx, d.prepare(r))
 }

@@ -3,12 +3,18 @@ package provider
 import (
 	"context"
 	"fmt"
-	"github.com/org/cdkd-action/engine/value"
 	"slices"
+
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // Update brings the resource from r.Previous to r.Properties.
 func (d *Driver) Update(ctx context.Context, r *Request) (Updated, error) {
+	if r.Unsure {
+		if err := d.AwaitIdle(ctx, r); err != nil {
+			return Updated{}, err
+		}
+	}
 	r = d.prepare(d.sure(ctx, r))
 	if r.PhysicalID == "" {
 		return Updated{}, fmt.Errorf("update %s (%s): no physical id is recorded", r.LogicalID, r.Type)

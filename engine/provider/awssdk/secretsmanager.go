@@ -127,38 +127,38 @@ func secret() provider.Resource {
 	}
 }
 
-func updateSecret(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
+func updateSecret(ctx context.Context, r *provider.Request, d provider.Diff) (out provider.Updated, _ error) {
 	c := secretsClient(r.Session)
 	if d.Changed("Description", "KmsKeyId", "SecretString", "GenerateSecretString", "Type") {
 		in, err := updateSecretInput.Input(r)
 		if err != nil {
-			return provider.Updated{}, err
+			return out, err
 		}
 		if d.Changed("GenerateSecretString") && r.Properties.Has("GenerateSecretString") {
 			if in.SecretString, err = generateSecret(ctx, r); err != nil {
-				return provider.Updated{}, err
+				return out, err
 			}
-			if r.Rollback && r.Notice != nil {
-				r.Notice(r.LogicalID + ": its value is generated once more; the one from before the deploy is among those of: " +
-					"aws secretsmanager list-secret-version-ids --include-deprecated --secret-id " + r.PhysicalID)
+			if r.Rollback {
+				out.Partial = "its value was generated once more; the one from before the deploy is among those of: " +
+					"aws secretsmanager list-secret-version-ids --include-deprecated --secret-id " + r.PhysicalID
 			}
 		}
 		if _, err := c.UpdateSecret(ctx, in); err != nil {
-			return provider.Updated{}, err
+			return out, err
 		}
 	}
 	if !d.Changed("ReplicaRegions") {
-		return provider.Updated{}, nil
+		return out, nil
 	}
 	if gone := replicasBeyond(r.Previous, r.Properties); len(gone) > 0 {
 		_, err := c.RemoveRegionsFromReplication(ctx, &secretsmanager.RemoveRegionsFromReplicationInput{SecretId: &r.PhysicalID, RemoveReplicaRegions: gone})
 		if err != nil {
-			return provider.Updated{}, err
+			return out, err
 		}
 	}
 	in, err := replicaRegions.Input(r)
 	if err != nil {
-		return provider.Updated{}, err
+		return out, err
 	}
 	fresh := replicasBeyond(r.Properties, r.Previous)
 	var add []types.ReplicaRegionType
@@ -170,11 +170,11 @@ func updateSecret(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 		}
 	}
 	if len(add) == 0 {
-		return provider.Updated{}, nil
+		return out, nil
 	}
 	in.AddReplicaRegions = add
 	_, err = c.ReplicateSecretToRegions(ctx, in)
-	return provider.Updated{}, err
+	return out, err
 }
 
 // replicasBeyond are the regions of the replicas that other does not have, or has

@@ -1,0 +1,109 @@
+package engine
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// Not everything comes back as what it was: a task definition that is registered again has
+// another revision, a stream that is switched on again another ARN. A rollback has no template to
+// evaluate, so what depends on such a resource is given the new id in the place of the old one.
+
+// shortestID is the length below which a handler's id is as likely any other text.
+const shortestID = 6
+
+// successions are the id and the ARNs that a resource has now that it is back, by those that it had.
+func (u *undoing) successions(logicalID string) map[string]string {
+	before, back := u.before.Load(logicalID)
+	row := u.world.row(logicalID)
+	if !back || row == nil {
+		return nil
+	}
+	was, all := before.(*state.Resource), map[string]string{}
+	if was.PhysicalID != row.PhysicalID && len(was.PhysicalID) >= shortestID {
+		all[was.PhysicalID] = row.PhysicalID
+	}
+	for _, name := range was.Attributes.Keys() {
+		if old, now := was.Attributes.String(name), row.Attributes.String(name); old != now && strings.HasPrefix(old, "arn:") && strings.HasPrefix(now, "arn:") {
+			all[old] = now
+		}
+	}
+	return all
+}
+
+// repointed are values with the successions of some resources. why tells of one; "": there is none in them.
+func (u *undoing) repointed(values *value.Object, logicalIDs []string) (_ *value.Object, why string) {
+	for _, id := range logicalIDs {
+		successions := u.successions(id)
+		for _, old := range sortedKeys(successions) {
+			if next := substituted(values.Clone(), old, successions[old]).(*value.Object); !value.Equal(next, values) {
+				values, why = next, fmt.Sprintf("%s, which %s does not have any more: it came back with %s", old, id, successions[old])
+			}
+		}
+	}
+	return values, why
+}
+
+// substituted changes a value to have an id wherever another stands whole.
+func substituted(v any, old, id string) any {
+	switch v := v.(type) {
+	case *value.Object:
+		for name, member := range v.All() {
+			v.Set(name, substituted(member, old, id))
+		}
+	case []any:
+		for i, member := range v {
+			v[i] = substituted(member, old, id)
+		}
+	case string:
+		if strings.Contains(v, old) && !strings.Contains(v, id) || v == old {
+			whole := regexp.MustCompile(`(^|[^\w-])` + regexp.QuoteMeta(old) + `($|[^\w-])`)
+			return whole.ReplaceAllString(v, "${1}"+strings.ReplaceAll(id, "$", "$$")+"${2}")
+		}
+	}
+	return v
+}
+
+// following is an update whose previous row refers to what there is now, where an update can make it.
+func (u *undoing) following(op *state.Operation) *state.Operation {
+	properties, why := u.repointed(op.Previous.Properties, op.Previous.Dependencies)
+	if why == "" || op.ResourceType == nestedType ||
+		!value.Equal(fixedProperties(u.router, op.ResourceType, properties), fixedProperties(u.router, op.ResourceType, op.Previous.Properties)) {
+		return op
+	}
+	next := *op
+	next.Previous = op.Previous.Clone()
+	next.Previous.Properties = properties
+	return &next
+}
+
+// repoint updates what stays and refers to an id that did not come back, and names what it cannot.
+func (u *undoing) repoint(ctx context.Context, stop <-chan struct{}) {
+	rows := u.world.rows()
+	for _, id := range sortedKeys(rows) {
+		row := u.world.row(id)
+		_, why := u.repointed(row.Properties, row.Dependencies)
+		if going := u.last[id]; why == "" || going != nil && going.op.ChangeType == state.OpCreate || slices.Contains(u.stuck, id) || slices.Contains(u.orphan, id) {
+			continue
+		}
+		op := &state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Properties: row.Properties}
+		switch next := u.following(op); {
+		case next == op:
+			u.report(op, &skip{reason: "it refers to " + why})
+		case isClosed(stop):
+			u.report(op, errStopped)
+		default:
+			u.observe(Event{Kind: Notice, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID, Text: "it refers to " + why})
+			u.report(op, u.revert(ctx, next, row, false))
+		}
+	}
+	if _, why := u.repointed(u.world.record.Outputs, sortedKeys(rows)); why != "" {
+		u.unaddressed("", "", "", "an output of the stack has "+why, "deploy the version of the app that you want, and the stacks that read its outputs")
+	}
+}

@@ -1,0 +1,103 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/loss"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// Changes are undone newest first, so that what uses a new copy has moved off it when that goes.
+// But a resource may need what it depends on to be back first: a handler its old policy, a policy
+// its old role. What fails therefore has another turn when something that it is tied to is back.
+
+// An attempt is that to undo one change.
+type attempt struct {
+	op  *state.Operation
+	err error // of the last one
+	due bool
+}
+
+// changes undoes updates, replacements and deletes, and returns those that are back.
+func (u *undoing) changes(ctx context.Context, stop <-chan struct{}, completed []*state.Operation) (back []*state.Operation) {
+	var open []*attempt
+	for _, op := range slices.Backward(completed) {
+		if op.ChangeType != state.OpCreate {
+			open = append(open, &attempt{op: op, due: true})
+		}
+	}
+	for ; slices.ContainsFunc(open, func(a *attempt) bool { return a.due }); slices.Reverse(open) {
+		for _, a := range open {
+			if !a.due || !u.try(ctx, stop, completed, a) {
+				continue
+			}
+			back = append(back, a.op)
+			for _, other := range open {
+				other.due = other.due || other.err != nil && u.mayHelp(a.op, other)
+			}
+		}
+	}
+	for _, a := range open {
+		u.report(a.op, a.err)
+	}
+	return back
+}
+
+// try makes an attempt, and tells whether the change is back. A failure is left in it, unreported.
+func (u *undoing) try(ctx context.Context, stop <-chan struct{}, completed []*state.Operation, a *attempt) bool {
+	op := a.op
+	if a.due = false; isClosed(stop) {
+		a.err = errStopped
+		return false
+	}
+	before := undoneBefore(op, u.world.row(op.LogicalID))
+	if op.OldDeletedFirst && !before { // its new copy cannot wait until last
+		u.deleteAll(ctx, stop, completed, u.takeDependents(op.LogicalID))
+	}
+	again := a.err != nil
+	a.err = u.operation(ctx, op)
+	if s, skipped := errors.AsType[*skip](a.err); skipped {
+		u.report(op, a.err)
+		if a.err = nil; !s.back {
+			return false
+		}
+	} else if a.err != nil {
+		u.stuck = add(u.stuck, op.LogicalID)
+		return false
+	}
+	if again {
+		u.forgetHalf(op.LogicalID)
+		u.stuck = slices.DeleteFunc(u.stuck, func(id string) bool { return id == op.LogicalID })
+	}
+	if slices.Contains(u.orphan, op.LogicalID) {
+		return true
+	}
+	u.before.Store(op.LogicalID, op.Previous)
+	if u.own || !before {
+		u.undone(op)
+		if (op.OldDeletedFirst || u.wasRemade(op.LogicalID)) && loss.Holds(op.Previous.ResourceType) {
+			u.warn("%s (%s) was deleted for its replacement: it is there again, without what it held", op.LogicalID, op.Previous.ResourceType)
+		}
+	}
+	return true
+}
+
+// mayHelp tells whether an attempt that failed may succeed now that a change is back. That of a
+// nested stack has named what failed in it, and is left to another rollback.
+func (u *undoing) mayHelp(back *state.Operation, a *attempt) bool {
+	switch {
+	case a.op.ResourceType == nestedType || a.op.Previous == nil:
+		return false
+	case replaced(a.op) || a.op.OldDeletedFirst: // only what was not begun
+		return errors.Is(a.err, errNeeded) && u.stillNeeded(a.op.LogicalID) == nil
+	}
+	needs := slices.Clone(a.op.Previous.Dependencies)
+	for i := 0; i < len(needs); i++ {
+		if row := u.world.row(needs[i]); row != nil {
+			needs = add(needs, row.Dependencies...)
+		}
+	}
+	return slices.Contains(needs, back.LogicalID)
+}

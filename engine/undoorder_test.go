@@ -1,0 +1,81 @@
+package engine_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func (s *slow) parameter(logicalID string) string {
+	return *answered(ssm.NewFromConfig(s.Config()).GetParameter(s.t.Context(), &ssm.GetParameterInput{Name: s.idOf(logicalID)})).Parameter.Value
+}
+
+// What can be put back only after what it depends on has another turn, and so has the new copy that it kept (S-115).
+func TestRollbackOfWhatNeedsItsDependencyBack(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	user := strings.Replace(userOf(`{"Ref": "It"}`), `"Type"`, `"DependsOn": "Role", "Type"`, 1)
+	s.declare(oldTopic, user, fmt.Sprintf(aRole, `"Description": "old", `))
+	s.want(s.run().deploy(), result.Success)
+	s.declare(strings.Replace(oldTopic, "old", "new", 1), user, fmt.Sprintf(aRole, `"Description": "new", `), queueAfter)
+	s.hear = func(ev engine.Event) {
+		if ev.Kind == engine.RollbackStarted {
+			s.AddFault(sandbox.Fault{ID: "early", Action: "PutParameter", Code: "ValidationException"})
+		} else if ev.Kind == engine.ResourceSucceeded && ev.Rollback && ev.LogicalID == "Role" {
+			s.RemoveFault("early")
+		}
+	}
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+	if st := s.run().deployWith(engine.DeployOptions{}); !st.RolledBack || !strings.HasSuffix(s.parameter("User"), ":old") || s.count("DeleteTopic") != 1 {
+		t.Error(&s.log)
+	}
+}
+
+// What refers to a resource that came back under another id is given that, or named.
+func TestRollbackToAnotherID(t *testing.T) {
+	t.Parallel()
+	const gateway = `"It": {"Type": "AWS::EC2::InternetGateway"}`
+	for name, tt := range map[string]struct{ more, named string }{
+		"by an update":          {oldTopicAs("Other", `"t"`), ""},
+		"only by a replacement": {oldTopicAs("Other", `{"Ref": "It"}`), "Other"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			user := userOf(`{"Fn::Sub": "via/${It}"}`)
+			s.declare(gateway, user, tt.more)
+			s.want(s.run().deploy(), result.Success)
+			s.declare(gateway, user, tt.more, queueAfter)
+			s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+			st, named := s.run().deployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: []string{"It"}}}), ""
+			for _, u := range st.Unaddressed {
+				named += u.LogicalID
+			}
+			if named != tt.named || st.RolledBack != (named == "") || s.parameter("User") != "via/"+*s.idOf("It") {
+				t.Error(&s.log)
+			}
+		})
+	}
+}
+
+func oldTopicAs(logicalID, name string) string {
+	return strings.NewReplacer("It", logicalID, `"old"`, name).Replace(oldTopic)
+}
+
+// A secret that a rollback generates anew is not what it was.
+func TestRollbackOfAGeneratedSecret(t *testing.T) {
+	t.Parallel()
+	const secret = `"It": {"Type": "AWS::SecretsManager::Secret", "Properties": {"GenerateSecretString": {"PasswordLength": %d}}}`
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(fmt.Sprintf(secret, 20))
+	s.want(s.run().deploy(), result.Success)
+	s.declare(fmt.Sprintf(secret, 30), userOf(`"v"`), queueAfter)
+	s.failing()
+	s.want(s.run().rollback(), result.Partial)
+}

@@ -182,7 +182,7 @@ func (d *deployment) intent(c *plan.Change) state.Intent {
 	i := d.making(c)
 	i.Settings = d.settings(c)
 	if n := d.creates.names[c.LogicalID]; n != nil && c.Action == plan.Create {
-		i.Keep = n.taken
+		i.Keep = !n.free // an earlier run's entry may be all that accounts for a holder
 	} else {
 		// The same token again, so that what an earlier run may have made is found.
 		i.Keep = d.creates.open[c.LogicalID].Type() == c.Type

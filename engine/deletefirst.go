@@ -61,7 +61,7 @@ func (d *deployment) vacate(logicalID string) {
 // oldGoesFirst tells, of a planned replacement, whether the old resource is deleted
 // before the new one is made.
 func (d *deployment) oldGoesFirst(c *plan.Change, old *state.Resource) bool {
-	first, err := d.mayReplace(c, c.Desired, old)
+	first, err := d.mayReplace(c, d.foreseen(c), old)
 	return first && err == nil
 }
 

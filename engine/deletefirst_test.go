@@ -73,3 +73,14 @@ func TestOldCopyIsNotDeletedInVain(t *testing.T) {
 		t.Error(&s.log)
 	}
 }
+
+// A subnet keeps its addresses in a VPC that is new.
+func TestKeyThatFollowsAReplacement(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(aVPC, aSubnet)
+	s.want(s.run().deploy(), result.Success)
+	s.edit("/16", "/17")
+	s.edit(`/24"`, `/24", "AvailabilityZone": "us-east-1c"`)
+	s.want(s.run().deploy(), result.Success)
+}

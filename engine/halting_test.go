@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -94,15 +95,13 @@ func TestCancelOfNestedStacks(t *testing.T) {
 	t.Parallel()
 	s := startNesting(t, `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`)
 	s.want(s.cancelled("CreateResource"), result.Cancelled)
-	var released []sandbox.Request
+	var depths []int
 	for _, r := range s.Log() {
 		if r.Action == "DeleteObject" && strings.HasSuffix(r.Resource, "/lock.json") {
-			released = append(released, r)
+			depths = append(depths, strings.Count(r.Resource, "~"))
 		}
 	}
-	for i, r := range released {
-		if len(released) != 3 || strings.Count(r.Resource, "~") != 2-i {
-			t.Errorf("release %d of %d is %s", i+1, len(released), r.Resource)
-		}
+	if !slices.Equal(depths, []int{2, 1, 0}) {
+		t.Errorf("locks were released at the depths %v", depths)
 	}
 }

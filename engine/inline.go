@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/provider"
@@ -98,7 +99,9 @@ func (d *deployment) keepParts(ctx context.Context, update *provider.Request) er
 		rows := d.world.rows()
 		for _, id := range sortedKeys(rows) {
 			if in.member(was, rows[id]) != nil && in.member(owner, rows[id]) == nil && !d.goes(id) {
-				if err := d.putAgain(ctx, id, rows[id], owner, update.LogicalID+" had the same in its "+in.list); err != nil {
+				if err := d.putAgain(ctx, id, rows[id], owner, update.LogicalID+" had the same in its "+in.list); errors.Is(err, errNoEcho) { // nor could a later run
+					d.unaddressed(id, in.part, rows[id].PhysicalID, err.Error(), "deploy with recreate: "+id)
+				} else if err != nil {
 					return err
 				}
 			}

@@ -24,6 +24,7 @@ type nameCheck struct {
 	refusal error // why the create is not sent; nil when it may be
 	late    bool  // to be looked up only when the create's turn comes
 	taken   bool  // held by what is this stack's own
+	free    bool  // looked up, and held by nothing
 }
 
 // named are the creates whose names are to be looked up.
@@ -111,7 +112,7 @@ func (d *deployment) lookUp(ctx context.Context, batch []*nameCheck) {
 		d.unchecked(typ, err)
 	}
 	for i, n := range batch {
-		n.refusal, n.taken = nil, false
+		n.refusal, n.taken, n.free = nil, false, err == nil && holders[i] == nil
 		switch {
 		case unchecked:
 		case err != nil:

@@ -128,7 +128,7 @@ func (d *deployment) wayBack(ctx context.Context, l state.Leftover) string {
 	if journal, _ := d.place.ReadJournal(ctx); journal != nil && !l.Deleting && slices.ContainsFunc(journal.Segments, func(g *state.Segment) bool {
 		return slices.ContainsFunc(g.Operations, func(op *state.Operation) bool { return op.OldRetained && l.Row().Is(op.Previous) })
 	}) {
-		return advice + "roll that run back: `" + d.rollingBack() + "`"
+		advice += "roll that run back: `" + d.rollingBack() + "`. Where that is refused, "
 	}
 	recorded := ""
 	if row := d.asRead.Row(l.LogicalID); row != nil {

@@ -97,7 +97,7 @@ func (d *deployment) mayReplace(c *plan.Change, properties *value.Object, old *s
 		return true, nil
 	case !sameName:
 		refuse.Because = fmt.Sprintf("the new resource needs the %s that the old one still has", strings.Join(key, " and "))
-		refuse.Next = fmt.Sprintf("give it another %s, or take it out of the app for one deploy", key[len(key)-1])
+		refuse.Next = fmt.Sprintf("give it another %s, for example by another construct id for the whole network, or take it out of the app for one deploy", key[len(key)-1])
 	case name.Generated:
 		refuse.Next = fmt.Sprintf("declare another %s, or change the construct's id so that another name is made", name.Property)
 	default:
@@ -147,7 +147,7 @@ func (d *deployment) refuse(p *planned, record *state.Record) {
 			continue
 		}
 		known := &value.Object{}
-		for name, v := range c.Desired.All() {
+		for name, v := range d.foreseen(c).All() {
 			if text := value.JSON(v); plan.Unresolved(v) || strings.Contains(text, secret.Masked) || strings.Contains(text, "{{resolve:") {
 				v = "\x00" // like no name that is recorded
 			}
@@ -158,6 +158,18 @@ func (d *deployment) refuse(p *planned, record *state.Record) {
 			mark(c, refused)
 		}
 	}
+}
+
+// foreseen are the properties of a planned change, without those of its keys that follow another
+// resource: the plan has the values that these are about to lose.
+func (d *deployment) foreseen(c *plan.Change) *value.Object {
+	known := c.Desired.Clone()
+	for _, p := range c.Properties {
+		if (p.Propagated || p.Carried) && slices.Contains(slices.Concat(d.keys(c.Type)...), p.Path) {
+			known.Delete(p.Path)
+		}
+	}
+	return known
 }
 
 // certain tells of a change that it is a replacement, whatever the values come to
@@ -276,7 +288,10 @@ func (d *deployment) fail(c *plan.Change, physicalID string, err error) error {
 	defer d.mu.Unlock()
 	d.res.Failures = append(d.res.Failures, f)
 	d.res.Counts.Failed++
-	d.failure = cmp.Or(d.failure, err)
+	// What was only kept from another attempt is not the cause, which a nested stack tells late.
+	if d.failure == nil || is[*retry.InterruptedError](d.failure) && !is[*retry.InterruptedError](err) {
+		d.failure = err
+	}
 	if d.stopWork != nil {
 		d.stopWork()
 	}

@@ -3,9 +3,9 @@ package engine
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -62,12 +62,25 @@ func substituted(v any, old, id string) any {
 			v[i] = substituted(member, old, id)
 		}
 	case string:
-		if strings.Contains(v, old) && !strings.Contains(v, id) || v == old {
-			whole := regexp.MustCompile(`(^|[^\w-])` + regexp.QuoteMeta(old) + `($|[^\w-])`)
-			return whole.ReplaceAllString(v, "${1}"+strings.ReplaceAll(id, "$", "$$")+"${2}")
+		var b strings.Builder
+		for i := 0; i < len(v); {
+			n, text := 1, v[i:i+1]
+			for _, candidate := range []string{old, id} { // the new id may hold the old one
+				if len(candidate) > n && strings.HasPrefix(v[i:], candidate) && !inName(v, i-1) && !inName(v, i+len(candidate)) {
+					n, text = len(candidate), id
+				}
+			}
+			b.WriteString(text)
+			i += n
 		}
+		return b.String()
 	}
 	return v
+}
+
+// inName tells whether a text has, at an index, what could go on a name.
+func inName(text string, i int) bool {
+	return i >= 0 && i < len(text) && (text[i] == '-' || text[i] == '_' || unicode.In(rune(text[i]), unicode.Letter, unicode.Digit))
 }
 
 // following is an update whose previous row refers to what there is now, where an update can make it.
@@ -86,7 +99,7 @@ func (u *undoing) following(op *state.Operation) *state.Operation {
 // repoint updates what stays and refers to an id that did not come back, and names what it cannot.
 func (u *undoing) repoint(ctx context.Context, stop <-chan struct{}) {
 	rows := u.world.rows()
-	for _, id := range sortedKeys(rows) {
+	for _, id := range dependenciesFirst(rows) { // an update may give another id in its turn
 		row := u.world.row(id)
 		_, why := u.repointed(row.Properties, row.Dependencies)
 		if going := u.last[id]; why == "" || going != nil && going.op.ChangeType == state.OpCreate || slices.Contains(u.stuck, id) || slices.Contains(u.orphan, id) {
@@ -106,4 +119,20 @@ func (u *undoing) repoint(ctx context.Context, stop <-chan struct{}) {
 	if _, why := u.repointed(u.world.record.Outputs, sortedKeys(rows)); why != "" {
 		u.unaddressed("", "", "", "an output of the stack has "+why, "deploy the version of the app that you want, and the stacks that read its outputs")
 	}
+}
+
+func dependenciesFirst(rows map[string]*state.Resource) (order []string) {
+	seen := map[string]bool{}
+	var visit func(ids []string)
+	visit = func(ids []string) {
+		for _, id := range ids {
+			if rows[id] != nil && !seen[id] {
+				seen[id] = true
+				visit(rows[id].Dependencies)
+				order = append(order, id)
+			}
+		}
+	}
+	visit(sortedKeys(rows))
+	return order
 }

@@ -329,3 +329,19 @@ func TestUnresolvedOfNothing(t *testing.T) {
 		t.Error(said)
 	}
 }
+
+// A run that could not look a name up does not forget what a killed one made under it (P-35).
+func TestStrayOutlivesAFailedLookUp(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(oldTopic)
+	s.want(s.run().deploy(), result.Success)
+	s.declare(oldTopic, `"Jobs": {"Type": "AWS::SQS::Queue"}`)
+	s.dies("CreateQueue", s.run().deploy)
+	unseen := s.AddFault(sandbox.Fault{Action: "GetQueueUrl", Code: "InvalidAddress"})
+	s.want(s.run().deploy(), result.Failed)
+	s.RemoveFault(unseen)
+	if s.want(s.run().destroy(), result.Success); s.count("DeleteQueue") != 1 {
+		t.Error(&s.log)
+	}
+}

@@ -27,6 +27,9 @@ func (u *undoing) changes(ctx context.Context, stop <-chan struct{}, completed [
 		if op.ChangeType != state.OpCreate {
 			open = append(open, &attempt{op: op, due: true})
 		}
+		if undoneBefore(op, u.world.row(op.LogicalID)) {
+			u.before.Store(op.LogicalID, op.Previous)
+		}
 	}
 	for ; slices.ContainsFunc(open, func(a *attempt) bool { return a.due }); slices.Reverse(open) {
 		for _, a := range open {

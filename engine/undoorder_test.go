@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/org/cdkd-action/engine"
@@ -48,7 +49,7 @@ func TestRollbackToAnotherID(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startSlowOn(t, withMoto, "{}")
-			user := userOf(`{"Fn::Sub": "via/${It}"}`)
+			user := userOf(`{"Fn::Sub": "${It},${It}"}`)
 			s.declare(gateway, user, tt.more)
 			s.want(s.run().deploy(), result.Success)
 			s.declare(gateway, user, tt.more, queueAfter)
@@ -57,11 +58,35 @@ func TestRollbackToAnotherID(t *testing.T) {
 			for _, u := range st.Unaddressed {
 				named += u.LogicalID
 			}
-			if named != tt.named || st.RolledBack != (named == "") || s.parameter("User") != "via/"+*s.idOf("It") {
+			if named != tt.named || st.RolledBack != (named == "") || s.parameter("User") != *s.idOf("It")+","+*s.idOf("It") {
 				t.Error(&s.log)
 			}
 		})
 	}
+}
+
+// A stream that is switched on again has another ARN, which a second rollback leaves to its readers.
+func TestRollbackOfAStream(t *testing.T) {
+	t.Parallel()
+	const table = `"It": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST", "StreamSpecification": {"StreamViewType": %q},
+		"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
+	s := startSlowOn(t, withMoto, "{}")
+	s.tableReady.Store(true)
+	user := userOf(`{"Fn::GetAtt": ["It", "StreamArn"]}`)
+	s.declare(fmt.Sprintf(table, "KEYS_ONLY"), user)
+	s.want(s.run().deploy(), result.Success)
+	s.declare(fmt.Sprintf(table, "NEW_IMAGE"), user, oldTopicAs("Other", `"t"`), strings.Replace(queueAfter, "It", "Other", 1))
+	refused := s.AddFault(sandbox.Fault{Action: "DeleteTopic", Code: "InvalidParameter"})
+	s.failingBack()
+	s.RemoveFault(refused)
+	s.ClearLog()
+	s.want(s.run().rollback(), result.Success)
+	live := answered(dynamodb.NewFromConfig(s.Config()).DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: s.idOf("It")})).Table.LatestStreamArn
+	if s.parameter("User") != *live || s.count("PutParameter") > 0 {
+		t.Error(&s.log)
+	}
+	s.declare(fmt.Sprintf(table, "KEYS_ONLY"), user)
+	s.want(s.run().deploy(), result.NoChange)
 }
 
 func oldTopicAs(logicalID, name string) string {

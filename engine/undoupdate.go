@@ -50,7 +50,9 @@ func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Reso
 // failed, AWS may have either.
 func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Resource, unsure bool) error {
 	if !hasMasks(op.Previous) && value.Equal(row.Properties, op.Previous.Properties) {
-		u.change(func(r *state.Record) { r.Set(op.LogicalID, previous(op, row.PhysicalID, row.OwnerTag)) }) // only policies differ
+		back := previous(op, row.PhysicalID, row.OwnerTag) // only policies differ, or an earlier rollback came so far
+		back.Attributes, back.NoEchoAttributes = row.Attributes, row.NoEchoAttributes
+		u.change(func(r *state.Record) { r.Set(op.LogicalID, back) })
 		return nil
 	}
 	if u.begun(op.Previous) != nil { // there is nothing to go back to: its create may have failed on what it was sent with

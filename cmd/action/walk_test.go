@@ -285,10 +285,11 @@ var displaced = regexp.MustCompile(`(subnet-\w+), which is on record, is left in
 func (k *walk) finish(args []string) {
 	k.t.Helper()
 	said, ok := k.calmly(args)
-	for again := 0; !ok && again < 3; again++ {
+	for again, irreversible := 0, false; !ok && again < 3; again++ {
 		switch imports := remedies.FindAllStringSubmatch(said, -1); {
-		case strings.Contains(said, "roll that run back"):
-			k.calmly(rollBack)
+		case strings.Contains(said, "roll that run back") && !irreversible:
+			said, _ = k.calmly(rollBack)
+			irreversible = strings.Contains(said, "nothing was rolled back")
 		case imports != nil:
 			for _, r := range imports {
 				k.calmly([]string{"import", r[1], "--resource", r[2], "--app", "walk", "--yes", "--force"})

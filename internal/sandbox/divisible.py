@@ -133,6 +133,19 @@ def free_addresses():
     kind.delete_nat_gateway = wrapped
 
 
+def streams_again():
+    """moto takes a table whose stream was switched off for one that has a stream."""
+    kind = importlib.import_module("moto.dynamodb.models").DynamoDBBackend
+    original = kind.update_table_streams
+
+    def wrapped(self, table, specification):
+        if not (table.stream_specification or {}).get("StreamEnabled"):
+            table.latest_stream_label = None
+        return original(self, table, specification)
+
+    kind.update_table_streams = wrapped
+
+
 def backend_app(service):
     app = create_backend_app(service)
     for kind, *create in CREATES.get(service, ()):
@@ -140,6 +153,8 @@ def backend_app(service):
         like_aws(getattr(importlib.import_module(f"moto.{module}"), name), *create)
     if service == "cloudwatch":
         tag_dashboards()
+    if service == "dynamodb":
+        streams_again()
     if service == "ec2":
         one_route_table()
         free_addresses()

@@ -105,3 +105,25 @@ func TestCancelOfNestedStacks(t *testing.T) {
 		t.Errorf("locks were released at the depths %v", depths)
 	}
 }
+
+// What a nested stack could not move off stays, until a rollback can.
+func TestRollbackKeepsWhatAFailedNestedStackUses(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	declare := func(in, within string, more ...string) {
+		s.write("a.json", `{"Parameters": {"In": {"Type": "String"}}, "Resources": {`+userOf(`{"Ref": "In"}`)+within+`}}`)
+		s.declare(append(more, strings.Replace(nestedRow("A", "a.json"), `"Properties": {`, `"Properties": {"Parameters": {"In": `+in+`}, `, 1))...)
+	}
+	declare(`"before"`, "")
+	s.want(s.run().deploy(), result.Success)
+	declare(`{"Ref": "It"}`, `, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "User"}`, oldTopic)
+	refused := s.AddFault(sandbox.Fault{Action: "PutParameter", Mentions: "before", Code: "ValidationException"})
+	s.failingBack()
+	if s.want(s.run().rollback(), result.Partial); s.count("DeleteTopic") > 0 {
+		t.Fatal(&s.log)
+	}
+	s.RemoveFault(refused)
+	if s.want(s.run().rollback(), result.Success); s.count("DeleteTopic") != 1 {
+		t.Error(&s.log)
+	}
+}

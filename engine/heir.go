@@ -142,7 +142,7 @@ func (d *deployment) handOver(ctx context.Context, rows map[string]*state.Resour
 		d.mu.Lock()
 		made := d.hasMade(heir)
 		d.mu.Unlock()
-		if !made && d.mayHaveOverwritten(ctx, id, rows[id]) { // by a run that was killed, and noted nothing
+		if (!made || d.keepsSettings(rows[id])) && d.mayHaveOverwritten(ctx, id, rows[id]) {
 			if err := d.sendAgain(ctx, id, rows[id], claim{stack: d.t.Name, logicalID: heir, row: d.world.row(heir)}); err != nil {
 				d.unaddressed(id, rows[id].ResourceType, rows[id].PhysicalID, err.Error(), againLater)
 				continue

@@ -80,6 +80,12 @@ func (d *deployment) mayHaveOverwritten(ctx context.Context, logicalID string, r
 	return tried || d.unmaking || !hasMasks(row)
 }
 
+// keepsSettings tells whether a create that is answered with a row's resource leaves it the
+// settings that it does not name, as a bucket's does. That of a policy puts all there is.
+func (d *deployment) keepsSettings(row *state.Resource) bool {
+	return d.onTrial(row) && d.router.Driver(row.ResourceType).Resource().Lookup != nil
+}
+
 // giveBackElsewhere is giveBack for the rows of other stacks.
 func (d *deployment) giveBackElsewhere(ctx context.Context, logicalID string, row *state.Resource) error {
 	if !d.unmaking && len(d.nestedRows()) == 0 || !d.mayHaveOverwritten(ctx, logicalID, row) {
@@ -89,7 +95,7 @@ func (d *deployment) giveBackElsewhere(ctx context.Context, logicalID string, ro
 	if err != nil {
 		return err
 	}
-	if made := slices.DeleteFunc(slices.Clone(claims), func(c claim) bool { return !c.made }); len(made) > 0 && !d.unmaking {
+	if made := slices.DeleteFunc(slices.Clone(claims), func(c claim) bool { return !c.made }); len(made) > 0 && !d.unmaking && !d.keepsSettings(row) {
 		if row = unclaimed(row, made); row == nil {
 			return nil // they came later yet
 		}
@@ -154,6 +160,9 @@ func (d *deployment) sendAgain(ctx context.Context, logicalID string, going *sta
 		ev := Event{Action: plan.Update, LogicalID: logicalID, Type: kept.ResourceType, PhysicalID: kept.PhysicalID, Rollback: d.unmaking}
 		err = d.operation(ctx, ev, d.limit(kept.ResourceType), func(ctx context.Context) (string, error) {
 			_, err := d.provider(decision, retry.ForCreate(retry.Classifier{})).Update(ctx, req)
+			if err == nil {
+				err = d.keepParts(ctx, req)
+			}
 			return kept.PhysicalID, err
 		})
 	}
@@ -222,7 +231,7 @@ func (d *deployment) namesake(id string, entry state.Entry) string {
 		if c.Type != entry.Type() || c.Gone() || d.isNew(c) || c.LogicalID == state.Subject(id) || entry.Called == "" || d.called(c) != entry.Called {
 			continue
 		}
-		if d.onTrial(d.world.row(c.LogicalID)) && d.router.Driver(c.Type).Resource().Lookup != nil {
+		if d.keepsSettings(d.world.row(c.LogicalID)) {
 			return c.LogicalID
 		}
 	}

@@ -81,11 +81,12 @@ func (d *deployment) awaitReady(ctx context.Context, op *state.OpenOperation, ro
 	return nil
 }
 
-// awaitIdle comes before the delete of what an earlier run may have left AWS at work on.
+// awaitIdle comes before the delete of what an earlier run may have left AWS at work on,
+// and before a final snapshot, which is taken of nothing that is busy.
 func (d *deployment) awaitIdle(ctx context.Context, req *provider.Request, row *state.Resource) error {
 	id, driver := req.LogicalID, d.router.Driver(row.ResourceType)
-	begun := row.Begun != nil && d.asRead.Row(id).Is(row) || slices.Contains(d.found, id)
-	if driver == nil || row.ProvisionedBy == state.ByCloudControl || !begun && d.pending.settling[id] == nil && d.pending.uncertain[id] == nil {
+	mayBeBusy := row.Begun != nil && d.asRead.Row(id).Is(row) || slices.Contains(d.found, id) || req.FinalSnapshot != ""
+	if driver == nil || row.ProvisionedBy == state.ByCloudControl || !mayBeBusy && d.pending.settling[id] == nil && d.pending.uncertain[id] == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, d.limit(row.ResourceType))

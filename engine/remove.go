@@ -202,11 +202,11 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	if req.Properties, err = d.reveal(ctx, on); err != nil {
 		return "", err
 	}
-	if err := d.awaitIdle(ctx, req, row); err != nil {
-		return "", err
-	}
 	if snapshot {
 		req.FinalSnapshot = plan.FinalSnapshotName(row.ResourceType, row.PhysicalID, time.Now())
+	}
+	if err := d.awaitIdle(ctx, req, row); err != nil {
+		return "", err
 	}
 	if snapshot && awssdk.TakesSnapshotFirst(row.ResourceType) {
 		if err := d.takeSnapshot(ctx, req); err != nil {

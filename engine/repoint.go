@@ -2,7 +2,6 @@ package engine
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 	"unicode"
@@ -18,7 +17,7 @@ import (
 // shortestID is the length below which a handler's id is as likely any other text.
 const shortestID = 6
 
-// successions are the id and the ARNs that a resource has now that it is back, by those that it had.
+// successions are the id, the ARNs and the handler's data that a resource has now that it is back, by those that it had.
 func (u *undoing) successions(logicalID string) map[string]string {
 	before, back := u.before.Load(logicalID)
 	row := u.world.row(logicalID)
@@ -29,8 +28,11 @@ func (u *undoing) successions(logicalID string) map[string]string {
 	if was.PhysicalID != row.PhysicalID && len(was.PhysicalID) >= shortestID {
 		all[was.PhysicalID] = row.PhysicalID
 	}
+	identifies := func(text string) bool {
+		return !u.secretIn(text) && (strings.HasPrefix(text, "arn:") || isCustom(row.ResourceType) && len(text) >= shortestID)
+	}
 	for _, name := range was.Attributes.Keys() {
-		if old, now := was.Attributes.String(name), row.Attributes.String(name); old != now && strings.HasPrefix(old, "arn:") && strings.HasPrefix(now, "arn:") {
+		if old, now := was.Attributes.String(name), row.Attributes.String(name); old != now && identifies(old) && identifies(now) {
 			all[old] = now
 		}
 	}
@@ -43,7 +45,7 @@ func (u *undoing) repointed(values *value.Object, logicalIDs []string) (_ *value
 		successions := u.successions(id)
 		for _, old := range sortedKeys(successions) {
 			if next := substituted(values.Clone(), old, successions[old]).(*value.Object); !value.Equal(next, values) {
-				values, why = next, fmt.Sprintf("%s, which %s does not have any more: it came back with %s", old, id, successions[old])
+				values, why = next, "an id or attribute of "+id+", which came back with another" // a handler's data is not for the log
 			}
 		}
 	}
@@ -116,8 +118,13 @@ func (u *undoing) repoint(ctx context.Context, stop <-chan struct{}) {
 			u.report(op, u.revert(ctx, next, row, false))
 		}
 	}
-	if _, why := u.repointed(u.world.record.Outputs, sortedKeys(rows)); why != "" {
-		u.unaddressed("", "", "", "an output of the stack has "+why, "deploy the version of the app that you want, and the stacks that read its outputs")
+}
+
+// tellOutputs says when outputs, which are back by now, have such an id.
+func (u *undoing) tellOutputs() {
+	if _, why := u.repointed(u.world.record.Outputs, u.world.record.LogicalIDs()); why != "" {
+		u.skipped++
+		u.unaddressed("", "", "", "an output of stack "+u.t.Name+" has "+why, "deploy the version of the app that you want, and the stacks that read its outputs")
 	}
 }
 

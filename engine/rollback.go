@@ -42,7 +42,7 @@ func (d *deployment) journal(reason state.Reason) {
 func (d *deployment) undo(ctx context.Context) (stopped bool) {
 	defer d.begin()()
 	d.unmaking, d.due = true, nil
-	u := &undoing{deployment: d, own: true, run: d.runID}
+	u := &undoing{deployment: d, own: true, run: d.runID, stuck: d.stuckBelow}
 	if !d.initial && (u.deletes(d.completed) || slices.ContainsFunc(d.failed, halfMade)) {
 		u.forbidden = d.registry.Check(ctx)
 	}
@@ -50,6 +50,12 @@ func (d *deployment) undo(ctx context.Context) (stopped bool) {
 	failed := len(d.failed)
 	u.undoHalves(ctx)
 	left := u.operations(ctx, d.completed)
+	u.tellOutputs()
+	if p := d.t.parent; p != nil && len(u.stuck) > 0 {
+		p.mu.Lock()
+		p.stuckBelow = append(p.stuckBelow, d.t.parentLogicalID)
+		p.mu.Unlock()
+	}
 	d.count(func(n *result.Counts) { n.Deleted = deleted }) // what went with a nested stack is undone, not deleted
 	d.change(func(*state.Record) {})
 	if d.saved() != nil || !u.clean() || d.res.RollbackIncomplete {

@@ -360,6 +360,7 @@ func (u *undoing) undoSegment(ctx context.Context, journal *state.Journal, g *st
 			g.Restore(r)
 		}
 	})
+	u.tellOutputs()
 	if err := u.saved(); err != nil {
 		u.tellUnrecorded()
 		return cmp.Or(u.stopCause(), error(&RecordError{err}))

@@ -226,6 +226,9 @@ func (d *deployment) tell(let []state.OpenOperation, err error) {
 	if err != nil {
 		d.warn("%v", err)
 	}
+	let = slices.DeleteFunc(slices.Clone(let), func(op state.OpenOperation) bool {
+		return op.Stage == state.StageSettling && d.world.row(op.LogicalID) == nil // it was rolled back
+	})
 	for _, op := range let {
 		if err != nil {
 			for _, line := range (&state.Pending{Operations: []state.OpenOperation{op}}).Lines() {

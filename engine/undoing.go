@@ -30,6 +30,8 @@ type undoing struct {
 	going map[string]*state.Resource
 	// stuck are the logical ids of updates and replacements that failed to be undone.
 	stuck []string
+	// halfStuck are an earlier run's failed updates that did so: only they say what they refer to.
+	halfStuck []*state.Operation
 	// before are the rows that resources had which are back, by logical id: see repoint.
 	before sync.Map
 	// occupied says why these stay, by logical id: see spareOccupied.
@@ -303,7 +305,15 @@ var errNeeded = errors.New("it stays")
 // depends on it. CloudFormation does not clean up after such a rollback either.
 func (u *undoing) stillNeeded(logicalID string) error {
 	made := u.world.row(logicalID)
+	by := func(id string) error {
+		return &keptError{"have " + id + " put back", fmt.Errorf("%w as long as %s is as the deploy made it, which depends on it", errNeeded, id)}
+	}
 	for at, through := u, logicalID; at != nil; at, through = at.above, at.t.parentLogicalID {
+		for _, op := range at.halfStuck {
+			if made != nil && mentions(op.Properties, made) {
+				return by(op.LogicalID)
+			}
+		}
 		for _, id := range at.stuck {
 			user := at.world.row(id)
 			if user == nil || !slices.Contains(user.Dependencies, through) && !(at.own && slices.Contains(at.recorded[id], through)) {
@@ -311,7 +321,7 @@ func (u *undoing) stillNeeded(logicalID string) error {
 			}
 			// Of a nested stack only that stays: the rest may be what its users wait for.
 			if at == u || made != nil && mentions(user.Properties, made) {
-				return &keptError{"have " + id + " put back", fmt.Errorf("%w as long as %s is as the deploy made it, which depends on it", errNeeded, id)}
+				return by(id)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/rds"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
 	"github.com/org/cdkd-action/engine"
@@ -103,4 +104,41 @@ func TestRollbackOfAGeneratedSecret(t *testing.T) {
 	s.declare(fmt.Sprintf(secret, 30), userOf(`"v"`), queueAfter)
 	s.failing()
 	s.want(s.run().rollback(), result.Partial)
+}
+
+// A property that AWS keeps when it is left out gets its baseline's value back, or is named.
+func TestRollbackOfAnAddedProperty(t *testing.T) {
+	t.Parallel()
+	const database = `"It": {"Type": "AWS::RDS::DBInstance", "Properties": {%s"Engine": "postgres", "DBInstanceClass": "db.t3.micro",
+		"AllocatedStorage": "20", "MasterUsername": "u", "MasterUserPassword": "password1"}}`
+	for _, baseline := range []bool{true, false} {
+		s := startSlowOn(t, withMoto, "{}")
+		s.declare(fmt.Sprintf(database, ""))
+		if s.want(s.run().deploy(), result.Success); baseline {
+			s.refresh()
+		}
+		s.declare(fmt.Sprintf(database, `"StorageType": "gp3", `), userOf(`"v"`), queueAfter)
+		s.failingBack()
+		has := *answered(rds.NewFromConfig(s.Config()).DescribeDBInstances(t.Context(), &rds.DescribeDBInstancesInput{})).DBInstances[0].StorageType
+		if (has != "gp3") != baseline || strings.Contains(s.log.String(), "still has the deploy's StorageType") == baseline {
+			t.Errorf("with a baseline %t: %s\n%s", baseline, has, &s.log)
+		}
+	}
+}
+
+// An attribute of a user pool stays and is named, and both apps can be deployed afterwards.
+func TestRollbackOfAPoolsAttribute(t *testing.T) {
+	t.Parallel()
+	const pool, a, b = `"It": {"Type": "AWS::Cognito::UserPool", "Properties": {"Schema": [%s]}}`, `{"Name": "a", "AttributeDataType": "String"}`, `, {"Name": "b", "AttributeDataType": "String"}`
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(fmt.Sprintf(pool, a))
+	s.want(s.run().deploy(), result.Success)
+	s.declare(fmt.Sprintf(pool, a+b), userOf(`"v"`), queueAfter)
+	if s.failingBack(); !strings.Contains(s.log.String(), "these stay: b\n") {
+		t.Error(&s.log)
+	}
+	s.declare(fmt.Sprintf(pool, a))
+	s.want(s.run().deploy(), result.NoChange)
+	s.declare(fmt.Sprintf(pool, a+b))
+	s.want(s.run().deploy(), result.Success)
 }

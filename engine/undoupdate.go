@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -64,6 +65,9 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 		return err
 	}
 	req.Unsure, req.Rollback = unsure || u.halfDone(op.LogicalID) || u.pending.uncertain[op.LogicalID] != nil, true
+	req.Stays = func(what string) {
+		u.report(op, &skip{reason: what, remedy: "look whether it can stay so, or put it right by hand", back: true})
+	}
 	open := state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row,
 		Properties: op.Previous.Properties, ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy}
 	if unsure { // what stays open is the update that failed
@@ -79,6 +83,9 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 		updated, err = u.provider(decision, retry.ForCreate(retry.Classifier{})).Update(provider.Observing(ctx, &effect), req)
 		if err == nil {
 			err = u.keepParts(ctx, req)
+		}
+		if err == nil && !decision.Direct {
+			err = u.unset(ctx, u.provider(decision, retry.ForCreate(retry.Classifier{})), *req, op.Previous)
 		}
 		return updated.PhysicalID, err
 	})
@@ -102,9 +109,45 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 	})
 	u.before.Store(op.LogicalID, op.Previous)
 	if updated.Partial != "" {
-		u.report(op, &skip{reason: updated.Partial, remedy: "look at the resource, and put that right by hand", back: true})
+		req.Stays(updated.Partial)
 	}
 	return u.superseded(ctx, op, row)
+}
+
+// unset comes after an update back to a row that lacks properties which the deploy had added. Some
+// services keep what an update leaves out: that is sent what the row's baseline has, or else named.
+func (u *undoing) unset(ctx context.Context, p provider.Provider, req provider.Request, was *state.Resource) error {
+	added := slices.DeleteFunc(slices.Clone(req.Previous.Keys()), req.Properties.Has)
+	if len(added) == 0 {
+		return nil
+	}
+	live, err := u.readNow(ctx, req.LogicalID, was)
+	if letGo(err) {
+		return err
+	} else if err != nil {
+		u.observe(Event{Kind: Notice, LogicalID: req.LogicalID, Type: req.Type, Text: fmt.Sprintf("whether it still has the deploy's %s is not known: %v", strings.Join(added, ", "), err)})
+	}
+	sent, kept := req.Previous, []string(nil)
+	req.Previous, req.Properties = req.Properties.Clone(), req.Properties.Clone()
+	for _, name := range added {
+		switch has, had := live.Value(name), was.Observed.Value(name); {
+		case has == nil || plan.Readable(has) != plan.Readable(sent.Value(name)) || value.Equal(has, had):
+		case had == nil || u.secretIn(had):
+			u.warn("%s (%s) still has the deploy's %s, and what it had before is not recorded: look whether it can stay so", req.LogicalID, req.Type, name)
+		default:
+			kept = append(kept, name)
+			req.Previous.Set(name, has)
+			req.Properties.Set(name, had)
+		}
+	}
+	if kept == nil {
+		return nil
+	}
+	if _, err = p.Update(ctx, &req); err == nil || letGo(err) {
+		return err
+	}
+	req.Stays(fmt.Sprintf("it still has the deploy's %s: %v", strings.Join(kept, ", "), err))
+	return nil
 }
 
 // previous is the row before an operation, with the id and the ownership tag that the

@@ -159,3 +159,19 @@ func TestSettingThatIsNotTakenOff(t *testing.T) {
 		})
 	}
 }
+
+// A setting goes that the app drops while a named resource gets another logical id, or another stack.
+func TestSettingOfARenamedResource(t *testing.T) {
+	t.Parallel()
+	renamed := strings.NewReplacer(`"R"`, `"Renamed"`, `, "RetentionInDays": 1`, "").Replace(expiringLogs)
+	for _, app := range []string{renamed, nestedRow("A", "a.json")} {
+		s := startSlowOn(t, withMoto, "{}")
+		s.declare(expiringLogs)
+		s.want(s.run().deploy(), result.Success)
+		s.write("a.json", `{"Resources": {`+renamed+`}}`)
+		s.declare(app)
+		if s.want(s.run().deploy(), result.Success); s.logsExpire() {
+			t.Error(&s.log)
+		}
+	}
+}

@@ -164,6 +164,9 @@ var roles = []string{"Role", "RoleArn", "TaskRoleArn", "ExecutionRoleArn", "Serv
 func switched(c *plan.Change) (out []Rule) {
 	for _, p := range c.Properties {
 		to, known := p.New.(string)
+		if c.Type == "AWS::IAM::InstanceProfile" && p.Path == "Roles" { // it has one
+			p.Path, to, known = "Role", texts(p.New), true
+		}
 		switch {
 		case c.Action == plan.Create || p.Secret || p.NoEcho || p.Propagated || p.Carried:
 		case slices.Contains(roles, p.Path) && known:

@@ -173,6 +173,7 @@ func TestWhatBroadens(t *testing.T) {
 		"a method that is opened":           {changes{change("AWS::ApiGateway::Method", `{"AuthorizationType":"AWS_IAM"}`, `{"AuthorizationType":"NONE"}`)}, true},
 		"a route that is closed":            {changes{change("AWS::ApiGatewayV2::Route", `{"AuthorizationType":"NONE"}`, `{"AuthorizationType":"JWT"}`)}, false},
 		"a function with another role":      {changes{change("AWS::Lambda::Function", `{"Role":"a"}`, `{"Role":"admin"}`)}, true},
+		"a profile with another role":       {changes{change("AWS::IAM::InstanceProfile", `{"Roles":["a"]}`, `{"Roles":["admin"]}`)}, true},
 		"another endpoint":                  {changes{change("AWS::SNS::Subscription", `{"Protocol":"https","Endpoint":"a"}`, `{"Protocol":"https","Endpoint":"b"}`)}, true},
 		"another value of a condition":      {changes{change("AWS::IAM::Role", trust(`"main"`), trust(`"*"`))}, true},
 		"its values in another order":       {changes{change("AWS::IAM::Role", trust(`["a","b"]`), trust(`["b","a"]`))}, false},

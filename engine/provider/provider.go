@@ -62,6 +62,8 @@ type Request struct {
 	// Unsure says that Previous may not be what is in AWS, because an earlier
 	// update had no answer, and that AWS may still be at work on the resource.
 	Unsure bool
+	// Stays, when set, takes what the update of a rollback cannot take back, which then goes on with the rest.
+	Stays func(what string)
 	// Rollback says that the resource is brought back to what it was.
 	Rollback bool
 	// Attributes are the recorded ones, nil before a create.

@@ -171,7 +171,7 @@ func addAttributes(ctx context.Context, r *provider.Request) error {
 			added = append(added, a)
 		}
 	}
-	if r.Unsure || added != nil && !r.Previous.Has("Schema") { // a pool that was found again has those of its create
+	if r.Unsure || added != nil { // a pool that was found again has those of its create, and one that was rolled back those of that deploy
 		pool, err := describePool(ctx, r, r.PhysicalID)
 		if err != nil {
 			return err
@@ -179,7 +179,9 @@ func addAttributes(ctx context.Context, r *provider.Request) error {
 		added = slices.DeleteFunc(added, func(a any) bool { return hasAttribute(pool, a) })
 		maps.DeleteFunc(before, func(_ string, a any) bool { return !hasAttribute(pool, a) })
 	}
-	if len(before) > 0 {
+	if len(before) > 0 && r.Stays != nil {
+		r.Stays("Cognito removes no attribute of a pool, so these stay: " + strings.Join(slices.Sorted(maps.Keys(before)), ", "))
+	} else if len(before) > 0 {
 		return &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"Schema"}}
 	}
 	if len(added) == 0 {

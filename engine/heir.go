@@ -137,13 +137,16 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 
 // handOver drops the rows of a removal whose resources have an heir. It comes
 // last, so that a rollback before finds the rows and leaves the resources.
-func (d *deployment) handOver(ctx context.Context, rows map[string]*state.Resource, heirs map[string]string) {
+func (d *deployment) handOver(ctx context.Context, rows map[string]*state.Resource, heirs map[string]string) (stopped error) {
 	for id, heir := range heirs {
 		d.mu.Lock()
 		made := d.hasMade(heir)
 		d.mu.Unlock()
 		if (!made || d.keepsSettings(rows[id])) && d.mayHaveOverwritten(ctx, id, rows[id]) {
 			if err := d.sendAgain(ctx, id, rows[id], claim{stack: d.t.Name, logicalID: heir, row: d.world.row(heir)}); err != nil {
+				if stopped = d.stopCause(); stopped != nil {
+					return stopped
+				}
 				d.unaddressed(id, rows[id].ResourceType, rows[id].PhysicalID, err.Error(), againLater)
 				continue
 			}
@@ -155,6 +158,7 @@ func (d *deployment) handOver(ctx context.Context, rows map[string]*state.Resour
 			d.finish(id, state.OpUpdate)
 		}
 	}
+	return nil
 }
 
 // checkNames refuses a template in which two resources declare one name, where

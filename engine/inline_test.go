@@ -153,3 +153,17 @@ func TestPartThatIsNotPutAgain(t *testing.T) {
 		})
 	}
 }
+
+// A subscription stays that becomes a resource while its topic moves into a nested stack.
+func TestListThatMovesToANestedStack(t *testing.T) {
+	t.Parallel()
+	const sent = `"Protocol": "sqs", "Endpoint": "arn:aws:sqs:us-east-1:123456789012:q"`
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(strings.Replace(oldTopic, `"old"`, `"old", "Subscription": [{`+sent+`}]`, 1))
+	s.want(s.run().deploy(), result.Success)
+	s.write("a.json", `{"Resources": {`+oldTopic+`, "Sent": {"Type": "AWS::SNS::Subscription", "Properties": {"TopicArn": {"Ref": "It"}, `+sent+`}}}}`)
+	s.declare(nestedRow("A", "a.json"))
+	if s.want(s.run().deploy(), result.Success); s.count("Unsubscribe") > 0 {
+		t.Error(&s.log)
+	}
+}

@@ -132,9 +132,9 @@ func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 			fault = cmp.Or(fault, o.Err)
 		}
 	}
-	d.handOver(ctx, rows, heirs)
+	stopped := d.handOver(ctx, rows, heirs)
 	d.handOverElsewhere()
-	return fault
+	return cmp.Or(fault, stopped)
 }
 
 // An outgoing is what one phase deletes: rows by logical id, and nested stacks in

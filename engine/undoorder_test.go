@@ -106,7 +106,7 @@ func TestRollbackOfAGeneratedSecret(t *testing.T) {
 	s.want(s.run().rollback(), result.Partial)
 }
 
-// A property that AWS keeps when it is left out gets its baseline's value back, or is named.
+// A property that AWS keeps when it is left out is named, and not sent a value that may be stale.
 func TestRollbackOfAnAddedProperty(t *testing.T) {
 	t.Parallel()
 	const database = `"It": {"Type": "AWS::RDS::DBInstance", "Properties": {%s"Engine": "postgres", "DBInstanceClass": "db.t3.micro",
@@ -118,9 +118,10 @@ func TestRollbackOfAnAddedProperty(t *testing.T) {
 			s.refresh()
 		}
 		s.declare(fmt.Sprintf(database, `"StorageType": "gp3", `), userOf(`"v"`), queueAfter)
-		s.failingBack()
+		s.failing()
+		st := s.run().rollback()
 		has := *answered(rds.NewFromConfig(s.Config()).DescribeDBInstances(t.Context(), &rds.DescribeDBInstancesInput{})).DBInstances[0].StorageType
-		if (has != "gp3") != baseline || strings.Contains(s.log.String(), "still has the deploy's StorageType") == baseline {
+		if has != "gp3" || (st.Outcome == result.Partial) != baseline || !strings.Contains(s.log.String(), "still has the deploy's StorageType") {
 			t.Errorf("with a baseline %t: %s\n%s", baseline, has, &s.log)
 		}
 	}

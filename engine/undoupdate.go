@@ -85,7 +85,7 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 			err = u.keepParts(ctx, req)
 		}
 		if err == nil && !decision.Direct {
-			err = u.unset(ctx, u.provider(decision, retry.ForCreate(retry.Classifier{})), *req, op.Previous)
+			u.tellKept(ctx, req, op.Previous)
 		}
 		return updated.PhysicalID, err
 	})
@@ -114,40 +114,30 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 	return u.superseded(ctx, op, row)
 }
 
-// unset comes after an update back to a row that lacks properties which the deploy had added. Some
-// services keep what an update leaves out: that is sent what the row's baseline has, or else named.
-func (u *undoing) unset(ctx context.Context, p provider.Provider, req provider.Request, was *state.Resource) error {
+// tellKept comes after an update back to a row that lacks properties which the deploy had added,
+// and names those that AWS has kept. They are not sent the baseline's values: these may be months
+// old, and would scale down what has grown since.
+func (u *undoing) tellKept(ctx context.Context, req *provider.Request, was *state.Resource) {
 	added := slices.DeleteFunc(slices.Clone(req.Previous.Keys()), req.Properties.Has)
 	if len(added) == 0 {
-		return nil
+		return
 	}
 	live, err := u.readNow(ctx, req.LogicalID, was)
-	if letGo(err) {
-		return err
-	} else if err != nil {
+	if err != nil {
 		u.observe(Event{Kind: Notice, LogicalID: req.LogicalID, Type: req.Type, Text: fmt.Sprintf("whether it still has the deploy's %s is not known: %v", strings.Join(added, ", "), err)})
+		return
 	}
-	sent, kept := req.Previous, []string(nil)
-	req.Previous, req.Properties = req.Properties.Clone(), req.Properties.Clone()
-	for _, name := range added {
-		switch has, had := live.Value(name), was.Observed.Value(name); {
-		case has == nil || plan.Readable(has) != plan.Readable(sent.Value(name)) || value.Equal(has, had):
-		case had == nil || u.secretIn(had):
-			u.warn("%s (%s) still has the deploy's %s, and what it had before is not recorded: look whether it can stay so", req.LogicalID, req.Type, name)
-		default:
-			kept = append(kept, name)
-			req.Previous.Set(name, has)
-			req.Properties.Set(name, had)
-		}
+	kept := strings.Join(slices.DeleteFunc(added, func(name string) bool {
+		has := live.Value(name)
+		return has == nil || plan.Readable(has) != plan.Readable(req.Previous.Value(name)) || value.Equal(has, was.Observed.Value(name))
+	}), ", ")
+	switch {
+	case kept == "":
+	case was.Observed == nil:
+		u.warn("%s (%s) still has the deploy's %s; whether it had the same before is not recorded", req.LogicalID, req.Type, kept)
+	default:
+		req.Stays("it still has the deploy's " + kept + ", as AWS keeps what an update leaves out; drift tells what it had")
 	}
-	if kept == nil {
-		return nil
-	}
-	if _, err = p.Update(ctx, &req); err == nil || letGo(err) {
-		return err
-	}
-	req.Stays(fmt.Sprintf("it still has the deploy's %s: %v", strings.Join(kept, ", "), err))
-	return nil
 }
 
 // previous is the row before an operation, with the id and the ownership tag that the

@@ -175,3 +175,21 @@ func TestSettingOfARenamedResource(t *testing.T) {
 		}
 	}
 }
+
+// A cancel while it is taken off is one, and leaves that to the next run (S-441).
+func TestSettingOfARenamedResourceAfterACancel(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(expiringLogs)
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`"R"`, `"Renamed"`)
+	s.edit(`, "RetentionInDays": 1`, "")
+	held := s.AddFault(sandbox.Fault{Action: "DeleteRetentionPolicy", Hold: true, Drop: true})
+	r := s.run()
+	go func() { s.await("DeleteRetentionPolicy"); r.signals <- syscall.SIGINT }()
+	s.want(r.deploy(), result.Cancelled)
+	s.RemoveFault(held)
+	if s.want(s.run().deploy(), result.Success); s.logsExpire() {
+		t.Error(&s.log)
+	}
+}

@@ -96,7 +96,7 @@ func (d *deployment) mayClear(c *plan.Change) bool {
 }
 
 // comesBackAsItWas is false for a type with a key by whose id others refer to it, as to a subnet:
-// a rollback would make it under another id, and leave them without it. Only recreate, which
+// a rollback would make it under another id, which not all can follow. Only recreate, which
 // names the resource, has such an old copy deleted first.
 func (d *deployment) comesBackAsItWas(typ string) bool {
 	return d.keys(typ) == nil || slices.Contains(parts, typ)

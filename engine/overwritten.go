@@ -151,7 +151,7 @@ func (d *deployment) sendAgain(ctx context.Context, logicalID string, going *sta
 		setOrDelete(kept.Properties, on, both)
 	}
 	for _, in := range inlinings { // keepParts does not see whether the other stack has them as resources
-		if c.made && !d.unmaking && in.owner == going.ResourceType && written.Has(in.list) && !value.Equal(written.Value(in.list), kept.Properties.Value(in.list)) {
+		if c.stack != d.t.Name && !d.unmaking && in.owner == going.ResourceType && written.Has(in.list) && !value.Equal(written.Value(in.list), kept.Properties.Value(in.list)) {
 			setOrDelete(written, in.list, kept.Properties.Value(in.list))
 			d.warn("%s (%s) has moved to stack %s with all that its %s had: take off by hand what is not wanted there", logicalID, in.owner, c.stack, in.list)
 		}

@@ -136,7 +136,7 @@ func (u *undoing) tellKept(ctx context.Context, req *provider.Request, was *stat
 	case was.Observed == nil:
 		u.warn("%s (%s) still has the deploy's %s; whether it had the same before is not recorded", req.LogicalID, req.Type, kept)
 	default:
-		req.Stays("it still has the deploy's " + kept + ", as AWS keeps what an update leaves out; drift tells what it had")
+		req.Stays("it still has the deploy's " + kept + ", as AWS keeps what an update leaves out; drift tells what it had at the last deploy")
 	}
 }
 

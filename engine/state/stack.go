@@ -30,9 +30,8 @@ func (s *Store) Stack(name, region string) *Stack {
 
 // root is the place of the top-level stack that a nested stack hangs on.
 func (k *Stack) root() *Stack {
-	root := *k
-	root.Name, _, _ = strings.Cut(k.Name, "~")
-	return &root
+	top, _, _ := strings.Cut(k.Name, "~")
+	return &Stack{store: k.store, prefix: k.prefix, Name: top, Region: k.Region}
 }
 
 // Top is the name of the top-level stack that this one is or hangs on.
@@ -40,9 +39,7 @@ func (k *Stack) Top() string { return k.root().Name }
 
 // under is the place of the stack under another prefix of the bucket.
 func (k *Stack) under(prefix string) *Stack {
-	other := *k
-	other.prefix = prefix
-	return &other
+	return &Stack{store: k.store, prefix: prefix, Name: k.Name, Region: k.Region}
 }
 
 // The names of a stack's objects, below its folder.

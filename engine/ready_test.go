@@ -100,11 +100,37 @@ func TestRollbackOfAReplacementThatFailedLater(t *testing.T) {
 	s.want(s.run().deploy(), result.NoChange)
 }
 
+const busyDatabase = `"DB": {"Type": "AWS::RDS::DBInstance", "DeletionPolicy": "Snapshot", "Properties": {"Engine": "postgres", "DBInstanceClass": "db.t3.micro",
+	"AllocatedStorage": "20", "MasterUsername": "u", "MasterUserPassword": "password1"}}`
+
+// An update of what AWS is at work on, and no run has written down, waits; one that no wait helps fails.
+func TestBusyUnannounced(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[string]result.Outcome{"modifying": result.Success, "backing-up": result.Success, "stopped": result.Failed} {
+		t.Run(state, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			s.declare(busyDatabase)
+			s.want(s.run().deploy(), result.Success)
+			s.edit("micro", "large")
+			busy := s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">" + state + "<"}})
+			refused := s.AddFault(sandbox.Fault{Action: "ModifyDBInstance", Code: "InvalidDBInstanceState"})
+			s.hear = func(ev engine.Event) {
+				if ev.Kind == engine.ResourceAwaits && strings.Contains(ev.Text, state) {
+					s.RemoveFault(busy)
+					s.RemoveFault(refused)
+				}
+			}
+			if s.want(s.run().deploy(), want); s.count("ModifyDBInstance") != 2 {
+				t.Errorf("sent %d times\n%s", s.count("ModifyDBInstance"), &s.log)
+			}
+		})
+	}
+}
+
 // Nothing is sent to a resource while AWS is at work on what an earlier run began (P-19).
 func TestBusyWithAnEarlierRun(t *testing.T) {
 	t.Parallel()
-	const database = `"DB": {"Type": "AWS::RDS::DBInstance", "DeletionPolicy": "Snapshot", "Properties": {"Engine": "postgres", "DBInstanceClass": "db.t3.micro",
-		"AllocatedStorage": "20", "MasterUsername": "u", "MasterUserPassword": "password1"}}`
 	for name, tt := range map[string]struct {
 		state, call string
 		next        func(*slowRun) *result.Stack
@@ -116,7 +142,7 @@ func TestBusyWithAnEarlierRun(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startSlowOn(t, withMoto, "{}")
-			if s.declare(database); tt.state == "modifying" {
+			if s.declare(busyDatabase); tt.state == "modifying" {
 				s.want(s.run().deploy(), result.Success)
 				s.edit("micro", "large")
 			}

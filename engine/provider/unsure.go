@@ -93,6 +93,14 @@ func shows(read, declared any) bool {
 // refuse a change. In others, such as stopped, the change may be what is waited for.
 var busy = regexp.MustCompile(`(?i)^(creating|modifying|updating|upgrading|backing-up|configuring|rebooting|resetting|renaming|snapshotting|provisioning|starting|pending$)`)
 
+// busyCode matches the codes of these refusals, such as InvalidDBInstanceState.
+var busyCode = regexp.MustCompile(`^(Invalid\w+State|ResourceInUse)`)
+
+func refusedAsBusy(err error) bool {
+	api, ok := errors.AsType[smithy.APIError](err)
+	return ok && busyCode.MatchString(api.ErrorCode())
+}
+
 // AwaitIdle lets AWS finish what an earlier request began, whatever the wait mode.
 // What cannot be read, or takes too long, is left to the next call to tell.
 func (d *Driver) AwaitIdle(ctx context.Context, r *Request) error {

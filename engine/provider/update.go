@@ -8,8 +8,19 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Update brings the resource from r.Previous to r.Properties.
+// Update brings the resource from r.Previous to r.Properties. One that is refused because AWS
+// is at work on the resource, for a killed run or its nightly backup, is sent again when that is over.
 func (d *Driver) Update(ctx context.Context, r *Request) (Updated, error) {
+	out, err := d.update(ctx, r)
+	if r.Unsure || d.res.Wait == nil || !refusedAsBusy(err) {
+		return out, err
+	}
+	again := *r
+	again.Unsure = true // which waits; and calls before the refused one have had their effect
+	return d.update(ctx, &again)
+}
+
+func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 	if r.Unsure {
 		if err := d.AwaitIdle(ctx, r); err != nil {
 			return Updated{}, err

@@ -23,7 +23,14 @@ import (
 func (d *deployment) findEarlier(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved) (string, error) {
 	driver := d.router.Driver(c.Type)
 	if d.resent(c) {
-		id, looked, err := d.findOwned(ctx, req)
+		find := d.findOwned
+		if d.creates.open[c.LogicalID].SentOtherwise(d.settings(c)) { // its token would be refused
+			find = d.awaitOwned
+		}
+		id, looked, err := find(ctx, req)
+		if letGo(err) {
+			return "", err
+		}
 		if err != nil || !looked {
 			return "", nil // the token tells
 		}
@@ -270,7 +277,12 @@ func (d *deployment) settled(ctx context.Context, decision provider.Decision, re
 	if decision.Route.ProvisionedBy != state.BySDK {
 		return nil // Cloud Control has answered when it has
 	}
-	made, err := d.router.Driver(req.Type).Settle(ctx, req)
+	driver := d.router.Driver(req.Type)
+	var unput []string
+	if driver.Resource().Wait != nil {
+		unput = driver.PutApart(fixedProperties(d.router, req.Type, req.Properties))
+	}
+	made, err := driver.Settle(ctx, req, unput)
 	if errors.Is(err, provider.ErrDraining) || err != nil && ctx.Err() != nil {
 		err = &provider.PartialError{Made: *found, Err: &provider.SettlingError{Err: err}}
 	}

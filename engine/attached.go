@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // What is put on a resource goes with it: a bucket's policy with the bucket, a
@@ -156,5 +157,10 @@ func (d *deployment) putAgain(ctx context.Context, logicalID string, row, owner 
 		next.PhysicalID, next.Attributes = again.PhysicalID, merged(d.redact(again.Attributes), next.Attributes)
 		r.Set(logicalID, next)
 	})
+	if now := d.world.row(logicalID); !d.unmaking && now.PhysicalID == row.PhysicalID && !value.Equal(now.Attributes, row.Attributes) {
+		// A function has another URL by now. A rollback has to know which its readers had.
+		d.complete(&state.Operation{LogicalID: logicalID, ResourceType: row.ResourceType, ChangeType: state.OpUpdate,
+			PhysicalID: row.PhysicalID, Previous: row, Properties: row.Properties, ProvisionedBy: row.ProvisionedBy})
+	}
 	return nil
 }

@@ -309,6 +309,7 @@ func (d *deployment) makePlan(ctx context.Context, record *state.Record) error {
 	if err := d.identify(ctx, record); err != nil {
 		return err
 	}
+	d.noteUnready(record)
 	var err error
 	d.planned, err = d.plan(ctx, record.Clone())
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -69,6 +70,7 @@ type deployment struct {
 	unmadeResources  sync.Map            // of a top-level stack: the namedResources that rollbacks deleted in all of it
 	proved           sync.Map            // the namedResources that were found to be what earlier creates made
 	ceding           sync.Map            // rows of which other stacks are to count on nothing
+	snapshots        sync.Map            // the name of the first final snapshot that this run took, by logical id
 	putBackOn        sync.Map            // of a top-level stack: the attachments that are back
 	unmaking         bool                // what was created is undone: what is to be retained except on create goes
 	spared           map[string]bool     // of a destroy: rows that a policy keeps, which go only with the record
@@ -329,6 +331,7 @@ func (d *deployment) request(logicalID, typ string) *provider.Request {
 		Waiting: func(what, line string) {
 			d.observe(Event{Kind: ResourceAwaits, LogicalID: logicalID, Type: typ, Text: what})
 			if line != "" {
+				line = strings.TrimPrefix(strings.TrimPrefix(line, logicalID+" ("+typ+"): "), logicalID+": ") // the event says whose it is
 				d.observe(Event{Kind: ResourceWaiting, LogicalID: logicalID, Type: typ, Text: line})
 			}
 		},

@@ -127,7 +127,7 @@ func TestDestroySaysWhatKeepsWhatIsLeft(t *testing.T) {
 		"a bucket with objects":         {`{"Type": "AWS::S3::Bucket"}`, "s3", "DeleteBucket", "BucketNotEmpty", false, "empty the bucket"},
 		"something else uses it":        {`{"Type": "AWS::SQS::Queue"}`, "sqs", "DeleteQueue", "DeleteConflict", false, "something that is not the stack's uses it"},
 		"nobody can tell":               {`{"Type": "AWS::SQS::Queue"}`, "sqs", "DeleteQueue", "Whatever", false, "take away what keeps it"},
-		"it is protected":               {protectedTable, "dynamodb", "DeleteTable", "ValidationException", false, "as remove-protection does"},
+		"it is protected":               {protectedTable, "dynamodb", "DeleteTable", "ValidationException", false, "as the remove-protection of a destroy does"},
 		"it was protected, and is left": {protectedTable, "dynamodb", "DeleteTable", "ValidationException", true, "take away what keeps it"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -151,9 +151,20 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 	if err := d.assets.wait(publishing, resolved.Clear); err != nil {
 		return d.fail(c, "", err)
 	}
+	switch {
+	case c.Action == plan.Replace: // it may be replaced because it never gets ready
+		return d.replace(ctx, c, resolved, row)
+	case d.mends(c):
+		if err := d.update(ctx, c, resolved, row); err != nil {
+			return err
+		}
+		_, err := d.ready(ctx, c, resolved)
+		return err
+	}
 	if remade, err := d.ready(ctx, c, resolved); remade || err != nil {
 		return err
 	}
+	row = d.sentRow(d.world.row(c.LogicalID)) // as it is now that it is ready
 	switch {
 	case c.Action == plan.NoChange:
 		if next := d.world.row(c.LogicalID).Clone(); next != nil && next.Sources == nil && resolved.Sources != nil {
@@ -174,8 +185,6 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 		return nil
 	case c.Action == plan.Create:
 		return d.create(ctx, c, resolved, nil)
-	case c.Action == plan.Replace:
-		return d.replace(ctx, c, resolved, row)
 	}
 	err = d.update(ctx, c, resolved, row)
 	if c.Action == plan.MayReplace && errors.As(err, new(*provider.UnsupportedUpdateError)) {
@@ -333,8 +342,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	d.arrive(f, err)
 	d.over(c.LogicalID, c.Type, made.PhysicalID, err)
 	if settling, ok := errors.AsType[*provider.SettlingError](err); ok {
-		// All of it is there but what can only be put later.
-		d.record(c, unput(resolved, settling.Unput), nil, made)
+		d.recordSettling(c, resolved, made, settling.Unput)
 	}
 	if err != nil {
 		return d.failedCreate(ctx, c, resolved, made, old, err)

@@ -45,7 +45,7 @@ func (d *deployment) whyKept(row *state.Resource, err error) error {
 		return err
 	}
 	if !d.unprotect && protected(row.Properties) && d.unprotects(row.ResourceType) {
-		return &keptError{"it is recorded as protected from being deleted: switch that off, as remove-protection does before the delete", err}
+		return &keptError{"it is recorded as protected from being deleted: switch that off, as the remove-protection of a destroy does", err}
 	}
 	for _, h := range holders {
 		if provider.HasCode(err, h.codes...) {

@@ -35,6 +35,7 @@ type pending struct {
 	unresolved map[string]*UnresolvedError     // nothing may be done with these
 	settling   map[string]*state.OpenOperation // rows that are not ready yet
 	uncertain  map[string]*state.OpenOperation // updates that may have had their effect
+	answers    map[string]*state.Resource      // rows of handlers' secret answers, in clear; never stored
 	settled    []state.Event                   // for the history, once it is begun
 }
 

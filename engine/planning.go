@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -178,10 +179,12 @@ func (p *planned) recordNewLayer(router *provider.Router) {
 }
 
 func (d *deployment) newWorld(record *state.Record) *world {
+	clear := map[string]*state.Resource{}
+	maps.Copy(clear, d.pending.answers)
 	return &world{
 		Resolver: d.e.session(d.t.Region).reference, store: d.store, t: d.t, environment: d.environment(),
 		run: d.run, rehearsing: d.opt.DryRun, upstream: d.upstream(),
-		record: record, clear: map[string]*state.Resource{}, live: d.live, warn: d.warn, foreign: d.e.foreign,
+		record: record, clear: clear, live: d.live, warn: d.warn, foreign: d.e.foreign,
 		strictGetAtt: d.opt.StrictGetAtt, noCFN: d.opt.NoCloudFormationExports,
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A RemakeError says that a resource failed after it was made and is kept.
@@ -31,12 +32,40 @@ func (e *RemakeError) Remedy() string {
 	return fmt.Sprintf("look at %s, mend it or delete it by hand, and deploy again", e.PhysicalID)
 }
 
+// settles tells whether a resource is waited for when its create has answered.
+func (d *deployment) settles(typ, provisionedBy string) bool {
+	driver := d.router.Driver(typ)
+	return driver != nil && driver.Resource().Wait != nil && provisionedBy != state.ByCloudControl
+}
+
+// noteUnready has the rows waited for that nobody has seen settle, also where the run that made
+// them did not live to write its wait down.
+func (d *deployment) noteUnready(record *state.Record) {
+	for _, id := range record.LogicalIDs() {
+		row := record.Row(id)
+		if !row.Unready || d.pending.settling[id] != nil {
+			continue
+		}
+		if d.pending.settling == nil {
+			d.pending.settling = map[string]*state.OpenOperation{}
+		}
+		d.pending.settling[id] = &state.OpenOperation{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID,
+			ChangeType: state.OpCreate, Stage: state.StageSettling, ProvisionedBy: row.ProvisionedBy, StartedAt: record.LastModified}
+	}
+}
+
+// mends tells whether a change is an update that may be what a resource needs to get ready.
+func (d *deployment) mends(c *plan.Change) bool {
+	return d.pending.settling[c.LogicalID] != nil && c.Action == plan.Update && !c.MetadataOnly() &&
+		d.settles(c.Type, c.Route.ProvisionedBy) && d.router.Driver(c.Type).Resource().Wait.Mendable
+}
+
 // ready makes the wait that an earlier run let go of, before anything else is
 // done with the resource or with what depends on it. One that has failed since
 // is made again: then nothing is left to do with it.
 func (d *deployment) ready(ctx context.Context, c *plan.Change, resolved template.Resolved) (remade bool, err error) {
 	op, row := d.pending.settling[c.LogicalID], d.world.row(c.LogicalID)
-	if op == nil || row == nil {
+	if op == nil || row == nil || row.PhysicalID != op.PhysicalID {
 		return false, nil
 	}
 	err = d.awaitReady(ctx, op, row)
@@ -60,12 +89,23 @@ func (d *deployment) awaitReady(ctx context.Context, op *state.OpenOperation, ro
 	}
 	req := d.request(op.LogicalID, row.ResourceType)
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
+	var unput []string
+	if row.Unready && !hasMasks(row) {
+		unput = driver.PutApart(fixedProperties(d.router, row.ResourceType, row.Properties))
+	}
+	if unput != nil {
+		resolved, err := d.resolveRecorded(ctx, row.Properties)
+		if err != nil {
+			return fmt.Errorf("resolve the references in its recorded properties: %w", err)
+		}
+		req.Properties = resolved.Clear.(*value.Object)
+	}
 	d.name(req)
 	var made provider.Created
 	ev := Event{Action: action(*op), LogicalID: op.LogicalID, Type: row.ResourceType, PhysicalID: row.PhysicalID}
 	err := d.operation(ctx, ev, d.limit(row.ResourceType), func(ctx context.Context) (string, error) {
 		var err error
-		made, err = driver.Settle(ctx, req)
+		made, err = driver.Settle(ctx, req, unput)
 		return row.PhysicalID, err
 	})
 	if err != nil {
@@ -73,7 +113,7 @@ func (d *deployment) awaitReady(ctx context.Context, op *state.OpenOperation, ro
 	}
 	d.change(func(r *state.Record) {
 		next := row.Clone()
-		next.Attributes = merged(d.redact(made.Attributes), next.Attributes)
+		next.Attributes, next.Unready = merged(d.redact(made.Attributes), next.Attributes), false
 		r.Set(op.LogicalID, next)
 	})
 	d.finish(op.LogicalID, op.ChangeType)
@@ -85,7 +125,7 @@ func (d *deployment) awaitReady(ctx context.Context, op *state.OpenOperation, ro
 // and before a final snapshot, which is taken of nothing that is busy.
 func (d *deployment) awaitIdle(ctx context.Context, req *provider.Request, row *state.Resource) error {
 	id, driver := req.LogicalID, d.router.Driver(row.ResourceType)
-	mayBeBusy := row.Begun != nil && d.asRead.Row(id).Is(row) || slices.Contains(d.found, id) || req.FinalSnapshot != ""
+	mayBeBusy := (row.Begun != nil || row.Unready) && d.asRead.Row(id).Is(row) || slices.Contains(d.found, id) || req.FinalSnapshot != ""
 	if driver == nil || row.ProvisionedBy == state.ByCloudControl || !mayBeBusy && d.pending.settling[id] == nil && d.pending.uncertain[id] == nil {
 		return nil
 	}

@@ -77,11 +77,6 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 					return nil
 				}
 			}
-			if op := d.pending.settling[id]; op != nil && old == nil {
-				if err := d.awaitReady(ctx, op, row); err != nil && d.e.config.Window.Interrupted() && letGo(err) {
-					return d.fail(c, row.PhysicalID, err)
-				} // one that has failed can go
-			}
 			doomed := row
 			if old != nil {
 				doomed = d.spreadOn(governed(row, row.UpdateReplacePolicy))
@@ -208,7 +203,8 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	if err := d.awaitIdle(ctx, req, row); err != nil {
 		return "", err
 	}
-	if snapshot && awssdk.TakesSnapshotFirst(row.ResourceType) {
+	first := awssdk.TakesSnapshotFirst(row.ResourceType)
+	if snapshot && first {
 		if err := d.takeSnapshot(ctx, req); err != nil {
 			return "", err
 		}
@@ -232,6 +228,9 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	if errors.Is(err, errStays) {
 		err = nil
 	} else if err == nil {
+		if snapshot && !first && effect.Had() && !(row.ResourceType == "AWS::RDS::DBInstance" && row.Properties.Has("DBClusterIdentifier")) { // its cluster has the data
+			d.tellSnapshot(req, req.FinalSnapshot)
+		}
 		d.noteDeleted(id, row)
 		d.markDeleted(row)
 	} else if !errors.Is(err, errNotBegun) {

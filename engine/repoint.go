@@ -2,22 +2,24 @@ package engine
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"unicode"
 
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
 
 // Not everything comes back as what it was: a task definition that is registered again has
-// another revision, a stream that is switched on again another ARN. A rollback has no template to
+// another revision, a stream that is switched on again another ARN, a load balancer another DNS name. A rollback has no template to
 // evaluate, so what depends on such a resource is given the new id in the place of the old one.
 
-// shortestID is the length below which a handler's id is as likely any other text.
+// shortestID is the length below which an id or attribute is as likely any other text.
 const shortestID = 6
 
-// successions are the id, the ARNs and the handler's data that a resource has now that it is back, by those that it had.
+// successions are the id and the attributes that a resource has now that it is back, by those that it had.
 func (u *undoing) successions(logicalID string) map[string]string {
 	before, back := u.before.Load(logicalID)
 	row := u.world.row(logicalID)
@@ -28,9 +30,7 @@ func (u *undoing) successions(logicalID string) map[string]string {
 	if was.PhysicalID != row.PhysicalID && len(was.PhysicalID) >= shortestID {
 		all[was.PhysicalID] = row.PhysicalID
 	}
-	identifies := func(text string) bool {
-		return !u.secretIn(text) && (strings.HasPrefix(text, "arn:") || isCustom(row.ResourceType) && len(text) >= shortestID)
-	}
+	identifies := func(text string) bool { return len(text) >= shortestID && !u.secretIn(text) }
 	for _, name := range was.Attributes.Keys() {
 		if old, now := was.Attributes.String(name), row.Attributes.String(name); old != now && identifies(old) && identifies(now) {
 			all[old] = now
@@ -43,7 +43,8 @@ func (u *undoing) successions(logicalID string) map[string]string {
 func (u *undoing) repointed(values *value.Object, logicalIDs []string) (_ *value.Object, why string) {
 	for _, id := range logicalIDs {
 		successions := u.successions(id)
-		for _, old := range sortedKeys(successions) {
+		longestFirst := func(a, b string) int { return len(b) - len(a) } // a URL may hold the id, and more that has changed
+		for _, old := range slices.SortedStableFunc(slices.Values(sortedKeys(successions)), longestFirst) {
 			if next := substituted(values.Clone(), old, successions[old]).(*value.Object); !value.Equal(next, values) {
 				values, why = next, "an id or attribute of "+id+", which came back with another" // a handler's data is not for the log
 			}
@@ -87,9 +88,17 @@ func inName(text string, i int) bool {
 
 // following is an update whose previous row refers to what there is now, where an update can make it.
 func (u *undoing) following(op *state.Operation) *state.Operation {
+	next := u.onSuccessors(op)
+	if !value.Equal(fixedProperties(u.router, op.ResourceType, next.Previous.Properties), fixedProperties(u.router, op.ResourceType, op.Previous.Properties)) {
+		return op
+	}
+	return next
+}
+
+// onSuccessors is an operation whose previous row refers to what there is now; op itself where it does already.
+func (u *undoing) onSuccessors(op *state.Operation) *state.Operation {
 	properties, why := u.repointed(op.Previous.Properties, op.Previous.Dependencies)
-	if why == "" || op.ResourceType == nestedType ||
-		!value.Equal(fixedProperties(u.router, op.ResourceType, properties), fixedProperties(u.router, op.ResourceType, op.Previous.Properties)) {
+	if why == "" || op.ResourceType == nestedType {
 		return op
 	}
 	next := *op
@@ -109,15 +118,33 @@ func (u *undoing) repoint(ctx context.Context, stop <-chan struct{}) {
 		}
 		op := &state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Properties: row.Properties}
 		switch next := u.following(op); {
-		case next == op:
-			u.report(op, &skip{reason: "it refers to " + why})
 		case isClosed(stop):
 			u.report(op, errStopped)
+		case next == op:
+			u.report(op, u.remakePart(ctx, op, why))
 		default:
 			u.observe(Event{Kind: Notice, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID, Text: "it refers to " + why})
 			u.report(op, u.revert(ctx, next, row, false))
 		}
 	}
+}
+
+// remakePart makes again what went with the resource that it refers to, as a listener does with
+// its load balancer. What is still there is not replaced for that.
+func (u *undoing) remakePart(ctx context.Context, op *state.Operation, why string) error {
+	if _, err := u.readNow(ctx, op.LogicalID, op.Previous); !errors.Is(err, provider.ErrNotFound) || op.ResourceType == nestedType || hasMasks(op.Previous) {
+		return &skip{reason: "it refers to " + why + "; no update can change that, so it may not work"}
+	}
+	u.before.LoadOrStore(op.LogicalID, op.Previous)
+	u.goneLeftover(op.Previous)
+	u.vacate(op.LogicalID)
+	if err := u.revive(ctx, u.onSuccessors(op), nil); letGo(err) {
+		return err
+	} else if err != nil {
+		return &skip{reason: "it is gone with what it was part of, and was not made again: " + err.Error()}
+	}
+	u.tellEmpty(op)
+	return nil
 }
 
 // tellOutputs says when outputs, which are back by now, have such an id.

@@ -80,3 +80,14 @@ func (d *deployment) findOwned(ctx context.Context, req *provider.Request) (id s
 	}
 	return id, true, err
 }
+
+// awaitOwned is findOwned once the creates of the type have ended: one that is under way need not be listed yet.
+func (d *deployment) awaitOwned(ctx context.Context, req *provider.Request) (id string, looked bool, err error) {
+	if id, looked, err = d.findOwned(ctx, req); err != nil || !looked || id != "" {
+		return id, looked, err
+	}
+	if waited, err := d.cloudControl.AwaitCreates(ctx, req); err != nil || !waited {
+		return "", true, err
+	}
+	return d.findOwned(ctx, req)
+}

@@ -1,10 +1,13 @@
 package engine_test
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/iam"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
@@ -140,5 +143,28 @@ func TestDestroyOfAnOldCopy(t *testing.T) {
 				t.Errorf("%d deletes were shown and %d sent\n%s", shown, s.count("DeleteTopic"), &s.log)
 			}
 		})
+	}
+}
+
+// A renamed policy that was kept for what depends on it goes with the rollback that puts that back (S-115).
+func TestSecondRollbackOfARenamedPolicy(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	app := func(version string) []string {
+		return []string{fmt.Sprintf(aRole, ""), strings.Replace(userOf(`"`+version+`"`), `"Type"`, `"DependsOn": "It", "Type"`, 1),
+			`"It": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "` + version + `", "Roles": [{"Ref": "Role"}],
+				"PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}}}`}
+	}
+	s.declare(app("narrow")...)
+	s.want(s.run().deploy(), result.Success)
+	s.declare(append(app("widened"), queueAfter)...)
+	s.failing()
+	refused := s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+	s.want(s.run().rollback(), result.Partial)
+	s.RemoveFault(refused)
+	s.want(s.run().rollback(), result.Success)
+	has := answered(iam.NewFromConfig(s.Config()).ListRolePolicies(t.Context(), &iam.ListRolePoliciesInput{RoleName: s.idOf("Role")})).PolicyNames
+	if !slices.Equal(has, []string{"narrow"}) || strings.Contains(s.object(slowKey+"state.json"), "widened") {
+		t.Errorf("%v\n%s\n%s", has, s.object(slowKey+"state.json"), &s.log)
 	}
 }

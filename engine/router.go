@@ -93,11 +93,6 @@ func sent(resolved template.Resolved, decision provider.Decision) template.Resol
 	return resolved
 }
 
-// unput takes out what was not put yet, so that the next deploy finds it missing.
-func unput(resolved template.Resolved, properties []string) template.Resolved {
-	return sent(resolved, provider.Decision{Dropped: properties})
-}
-
 // at is the value that a path leads to, nil when it is not there.
 func at(v any, path secret.Path) any {
 	for _, step := range path {

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"slices"
+
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
@@ -8,7 +10,6 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
-	"slices"
 )
 
 // made records a resource the moment that it exists, with those of its
@@ -33,6 +34,7 @@ func (d *deployment) unfinish(row *state.Resource) {
 	if !isCustom(row.ResourceType) && row.ResourceType != nestedType && all.Len() > row.Properties.Len() {
 		row.Begun = all
 	}
+	row.Unready = d.settles(row.ResourceType, row.ProvisionedBy)
 }
 
 // begun is what the create of a row was sent with, if it has not come to its end; else nil.
@@ -95,6 +97,20 @@ func recordedPath(path secret.Path) []any {
 
 // record writes the row of a resource that was made or changed.
 func (d *deployment) record(c *plan.Change, resolved template.Resolved, old *state.Resource, made provider.Created) {
+	row := d.finishedRow(c, resolved, old, made)
+	d.change(func(r *state.Record) { keepingMarks(r, c.LogicalID, row) })
+}
+
+// recordSettling writes that of one whose wait was let go. It lacks what can only be put later, so that
+// the next deploy finds that missing; what no update can put comes with the wait.
+func (d *deployment) recordSettling(c *plan.Change, resolved template.Resolved, made provider.Created, later []string) {
+	later = slices.DeleteFunc(later, fixedProperties(d.router, c.Type, c.Desired).Has)
+	row := d.finishedRow(c, sent(resolved, provider.Decision{Dropped: later}), nil, made)
+	row.Unready = true
+	d.change(func(r *state.Record) { r.Set(c.LogicalID, row) })
+}
+
+func (d *deployment) finishedRow(c *plan.Change, resolved template.Resolved, old *state.Resource, made provider.Created) *state.Resource {
 	properties, leaves := resolved.Stored.(*value.Object), resolved.Masked
 	if made.Effective != nil {
 		if v, paths := d.e.config.Secrets.Redact(made.Effective, properties); paths == nil || d.place.MayMask(c.LogicalID) == nil {
@@ -118,7 +134,7 @@ func (d *deployment) record(c *plan.Change, resolved template.Resolved, old *sta
 		d.world.clear[c.LogicalID] = clear
 		d.world.mu.Unlock()
 	}
-	d.change(func(r *state.Record) { keepingMarks(r, c.LogicalID, row) })
+	return row
 }
 
 // withinPin fails a resource that has answered with a secret, if the version in which

@@ -94,7 +94,8 @@ func (d *deployment) letGoOf(op *state.OpenOperation, err error) bool {
 		}
 	case inHandler:
 		op.Stage, op.RequestID, op.ResponseKey, op.AnswerBy = state.StageAccepted, custom.RequestID, custom.ResponseKey, custom.AnswerBy.UnixMilli()
-	case is[*provider.SettlingError](err):
+	case is[*provider.SettlingError](err),
+		interrupted && letGo(err) && is[*provider.PartialError](err) && d.settles(op.ResourceType, op.ProvisionedBy): // between two attempts
 		op.Stage = state.StageSettling
 		if made, ok := errors.AsType[*provider.PartialError](err); ok {
 			op.PhysicalID = made.Made.PhysicalID

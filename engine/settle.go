@@ -36,6 +36,7 @@ type verdict struct {
 	failed   bool                 // the operation, for the history
 	warn     bool                 // what the text says is not as it should be
 	sent     *customresource.Sent // an answer that was taken
+	secret   *provider.Created    // that answer, where the record has only masks of it
 	open     *UnresolvedError     // nobody can tell
 }
 
@@ -235,7 +236,9 @@ func (s *settler) settleAll(ctx context.Context) error {
 	for i, v := range verdicts {
 		switch {
 		case errs[i] == nil:
-			v.op = ops[i]
+			if v.op = ops[i]; v.later == state.StageSettling && s.e.config.Window.Interrupted() && joined(nonNil(errs...)) != nil {
+				s.tell(ops[i:i+1], nil) // this run does not come to its wait
+			}
 			decided = append(decided, v)
 		case s.once && !s.e.config.Window.Interrupted() && (letGo(errs[i]) || errors.Is(errs[i], errOpen)):
 			errs[i] = nil

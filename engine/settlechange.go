@@ -77,6 +77,9 @@ func (s *settler) settleUpdate(ctx context.Context, op state.OpenOperation, row 
 		made: &state.Operation{LogicalID: op.LogicalID, ResourceType: op.ResourceType, ChangeType: state.OpUpdate,
 			PhysicalID: next.PhysicalID, Previous: row, Properties: op.Properties, ProvisionedBy: op.ProvisionedBy},
 	}
+	if made.Attributes != nil && next.NoEchoAttributes != nil {
+		v.secret = &made
+	}
 	if next.PhysicalID != row.PhysicalID { // its handler replaced it
 		v.text = fmt.Sprintf("its update succeeded, and made %s in its place", next.PhysicalID)
 		v.made.OldRetained, v.made.WasReplaced = true, new(false)

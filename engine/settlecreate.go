@@ -120,12 +120,14 @@ func (s *settler) adoptFinding(v *verdict, op state.OpenOperation, f finding, ol
 		// Only the first of the calls that make it was sent. The plan finds the
 		// rest missing, and puts it.
 		s.unfinish(next)
-		if driver := s.router.Driver(op.ResourceType); driver != nil && driver.Resource().Wait != nil {
-			v.later = state.StageSettling // nobody has waited for it
+		if next.Unready {
+			v.later = state.StageSettling
 		}
 	}
 	next.NoEchoLeaves = maskedLeaves(next.Properties, nil)
-	hide(next, f.made.NoEcho)
+	if hide(next, f.made.NoEcho); next.NoEchoAttributes != nil {
+		v.secret = &f.made
+	}
 	v.edit = func(r *state.Record) { r.Set(op.LogicalID, next) }
 	if !s.deployment.declared(op.LogicalID, next) { // under a declared name its tag has to prove it
 		s.proved.Store(namedResource{s.t.Name, op.LogicalID, next.PhysicalID}, true)

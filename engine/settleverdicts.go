@@ -119,9 +119,13 @@ func (v *verdict) amend(p *state.Pending) {
 func (s *settler) remember(verdicts []verdict) {
 	s.pending.unresolved, s.pending.settling = map[string]*UnresolvedError{}, map[string]*state.OpenOperation{}
 	s.pending.uncertain = map[string]*state.OpenOperation{}
+	s.pending.answers = map[string]*state.Resource{}
 	for _, v := range verdicts {
 		if v.made != nil {
 			v.op.PhysicalID = v.made.PhysicalID
+		}
+		if v.secret != nil {
+			s.pending.answers[v.op.LogicalID] = &state.Resource{PhysicalID: v.secret.PhysicalID, ResourceType: v.op.ResourceType, Properties: v.op.Properties, Attributes: v.secret.Attributes}
 		}
 		switch {
 		case v.open != nil:

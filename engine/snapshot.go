@@ -63,11 +63,21 @@ func (d *deployment) takeSnapshot(ctx context.Context, req *provider.Request) er
 	case err == nil:
 		d.observe(Event{Kind: Notice, LogicalID: req.LogicalID, Type: req.Type, PhysicalID: req.PhysicalID,
 			Text: fmt.Sprintf("its final snapshot is complete after %s", time.Since(start).Round(time.Second))})
+		d.tellSnapshot(req, id)
 		return nil
 	case d.e.config.Window.Interrupted() && letGo(err):
 		return errors.Join(errNotBegun, err)
 	}
 	return &SnapshotError{LogicalID: req.LogicalID, Type: req.Type, Err: err}
+}
+
+// tellSnapshot names a final snapshot, unless it is called after a secret: no mask would know that spelling.
+func (d *deployment) tellSnapshot(req *provider.Request, name string) {
+	if d.tellable(req.PhysicalID) == "" {
+		return
+	}
+	d.snapshots.LoadOrStore(req.LogicalID, name)
+	d.observe(Event{Kind: Notice, LogicalID: req.LogicalID, Type: req.Type, PhysicalID: req.PhysicalID, Text: "its data are in the snapshot " + name})
 }
 
 // lastRun is when the latest run before this one began that has left a history.

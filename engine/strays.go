@@ -414,13 +414,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	req := d.request(subject, typ)
 	req.Properties, req.OwnerTag = properties, entry.OwnerTag(d.ledger(ctx).Nonce(), id)
 	if driver == nil {
-		found.physicalID, found.looked, err = d.findOwned(ctx, req)
-		if err == nil && found.looked && found.physicalID == "" { // one that is under way need not be listed yet
-			var waited bool
-			if waited, err = d.cloudControl.AwaitCreates(ctx, req); waited && err == nil {
-				found.physicalID, found.looked, err = d.findOwned(ctx, req)
-			}
-		}
+		found.physicalID, found.looked, err = d.awaitOwned(ctx, req)
 		return found, err
 	}
 	res := driver.Resource()

@@ -15,7 +15,7 @@ func (u *undoing) revertFailed(ctx context.Context, g *state.Segment) (left []*s
 	for _, op := range slices.Backward(g.Failed) {
 		if !u.alsoFailed && !halfMade(op) && !cutShort(g, op) && (op.ResourceType != nestedType || op.ChangeType != state.OpUpdate) {
 			if open := u.pending.uncertain[op.LogicalID]; op.ChangeType == state.OpUpdate && open != nil && open.ChangeType == state.OpUpdate && !slices.Contains(u.orphan, op.LogicalID) {
-				u.reportFailed(op, &skip{reason: "revert-failed is not set", remedy: "deploy the version of the app that you want, which sends that again"})
+				u.reportFailed(op, &skip{reason: "this rollback, which takes it off the journal, was run without revert-failed", remedy: "deploy the version of the app that you want, which sends that again"})
 			}
 			left = append(left, op)
 			continue

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
@@ -280,15 +279,9 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 	case op.ResourceType == nestedType:
 		return u.revertNested(ctx, op)
 	case replaced && row.PhysicalID == op.Previous.PhysicalID && (!sameID || value.Equal(row.Properties, op.Previous.Properties)):
-		// What was left before the run is an old copy that it was answered with, and an earlier part of the journal takes back.
-		began := state.RunBegan(u.run)
-		l := u.leftBefore(rowOf(op.ResourceType, op.PhysicalID, op.Properties), began)
-		if l != nil && !began.IsZero() && !l.Is(row) && !plan.Keeps(l.UpdateReplacePolicy) && u.forbidden == nil {
-			return u.deleteOrPutOff(ctx, op, l)
-		}
-		return nil // undone already
-	case row.PhysicalID != op.PhysicalID && value.Equal(row.Properties, op.Previous.Properties):
-		return nil
+		return u.finishUndone(ctx, op, row)
+	case row.PhysicalID != op.PhysicalID && (value.Equal(row.Properties, op.Previous.Properties) || value.Equal(row.Properties, u.onSuccessors(op).Previous.Properties)):
+		return u.finishUndone(ctx, op, row)
 	case row.PhysicalID != op.PhysicalID:
 		return &skip{reason: fmt.Sprintf("the record names another resource by now, %s", row.PhysicalID)}
 	case replaced && u.forbidden != nil:

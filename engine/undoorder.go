@@ -3,9 +3,11 @@ package engine
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/loss"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -80,11 +82,25 @@ func (u *undoing) try(ctx context.Context, stop <-chan struct{}, completed []*st
 	u.before.Store(op.LogicalID, op.Previous)
 	if u.own || !before {
 		u.undone(op)
-		if (op.OldDeletedFirst || u.wasRemade(op.LogicalID)) && loss.Holds(op.Previous.ResourceType) {
-			u.warn("%s (%s) was deleted for its replacement: it is there again, without what it held", op.LogicalID, op.Previous.ResourceType)
+		if op.OldDeletedFirst || u.wasRemade(op.LogicalID) {
+			u.tellEmpty(op)
 		}
 	}
 	return true
+}
+
+// tellEmpty warns of what is back without its data, and says where these are.
+func (u *undoing) tellEmpty(op *state.Operation) {
+	if !loss.Holds(op.Previous.ResourceType) {
+		return
+	}
+	where := ""
+	if name, taken := u.snapshots.Load(op.LogicalID); taken && u.own {
+		where = fmt.Sprintf(". That is in the final snapshot %s; any later one is of a new copy", name)
+	} else if taken {
+		where = fmt.Sprintf(". The final snapshot %s is of its new copy: look for the one that the deploy took", name)
+	}
+	u.warn("%s (%s) was deleted for its replacement: it is there again, without what it held%s", op.LogicalID, op.Previous.ResourceType, where)
 }
 
 // mayHelp tells whether an attempt that failed may succeed now that a change is back. That of a
@@ -93,8 +109,9 @@ func (u *undoing) mayHelp(back *state.Operation, a *attempt) bool {
 	switch {
 	case a.op.ResourceType == nestedType || a.op.Previous == nil:
 		return false
-	case replaced(a.op) || a.op.OldDeletedFirst: // only what was not begun
-		return errors.Is(a.err, errNeeded) && u.stillNeeded(a.op.LogicalID) == nil
+	case replaced(a.op) || a.op.OldDeletedFirst: // only what was not begun, or was refused for an id that is gone
+		return errors.Is(a.err, errNeeded) && u.stillNeeded(a.op.LogicalID) == nil ||
+			slices.Contains(a.op.Previous.Dependencies, back.LogicalID) && u.onSuccessors(a.op) != a.op && !provider.Ambiguous(a.err)
 	}
 	needs := slices.Clone(a.op.Previous.Dependencies)
 	for i := 0; i < len(needs); i++ {

@@ -2,10 +2,14 @@ package engine_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
 	"github.com/aws/aws-sdk-go-v2/service/rds"
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 
@@ -142,4 +146,68 @@ func TestRollbackOfAPoolsAttribute(t *testing.T) {
 	s.want(s.run().deploy(), result.NoChange)
 	s.declare(fmt.Sprintf(pool, a+b))
 	s.want(s.run().deploy(), result.Success)
+}
+
+// A function that is made again has another URL, which its readers are given.
+func TestRollbackToAnotherURL(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	app := []string{fmt.Sprintf(aRole, ""), userOf(`{"Fn::GetAtt": ["URL", "FunctionUrl"]}`),
+		`"URL": {"Type": "AWS::Lambda::Url", "Properties": {"AuthType": "NONE", "TargetFunctionArn": {"Fn::GetAtt": ["It", "Arn"]}}}`,
+		`"It": {"Type": "AWS::Lambda::Function", "Properties": {"Runtime": "python3.12", "Handler": "index.h", "Code": {"ZipFile": "pass"}, "Role": {"Fn::GetAtt": ["Role", "Arn"]}}}`}
+	s.declare(app...)
+	s.want(s.run().deploy(), result.Success)
+	s.declare(append(app, queueAfter)...)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+	st := s.run().deployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: []string{"It"}}})
+	live := answered(lambda.NewFromConfig(s.Config()).GetFunctionUrlConfig(t.Context(), &lambda.GetFunctionUrlConfigInput{FunctionName: s.idOf("It")})).FunctionUrl
+	if !st.RolledBack || s.parameter("User") != *live {
+		t.Errorf("%s, want %s\n%s", s.parameter("User"), *live, &s.log)
+	}
+}
+
+// What went with a resource that was deleted for its replacement is made again in the one that comes back.
+func TestRollbackOfAPartOfWhatWentFirst(t *testing.T) {
+	t.Parallel()
+	for name, byCommand := range map[string]bool{"at once": false, "by the command": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			app := []string{`"It": {"Type": "AWS::ApiGatewayV2::Api", "Properties": {"Name": "a", "ProtocolType": "HTTP"}}`, userOf(`{"Ref": "Route"}`),
+				`"Route": {"Type": "AWS::ApiGatewayV2::Route", "Properties": {"ApiId": {"Ref": "It"}, "RouteKey": "GET /"}}`}
+			s.declare(app...)
+			s.want(s.run().deploy(), result.Success)
+			s.declare(append(app, queueAfter)...)
+			s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+			st := s.run().deployWith(engine.DeployOptions{NoRollback: byCommand, Replacements: engine.Replacements{Recreate: []string{"It"}}})
+			if byCommand {
+				st = s.run().rollback()
+			}
+			routes := answered(apigatewayv2.NewFromConfig(s.Config()).GetRoutes(t.Context(), &apigatewayv2.GetRoutesInput{ApiId: s.idOf("It")})).Items
+			if len(st.Unaddressed) > 0 || len(routes) != 1 || s.parameter("User") != *routes[0].RouteId {
+				t.Fatal(&s.log)
+			}
+			s.declare(app...)
+			s.want(s.run().deploy(), result.NoChange)
+		})
+	}
+}
+
+// A database that is back empty is named with the snapshot that has its data, which is not the latest.
+func TestRollbackNamesTheSnapshot(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	database := strings.Replace(busyDatabase, `"DB": {`, `"It": {"UpdateReplacePolicy": "Snapshot", `, 1)
+	s.declare(database)
+	s.want(s.run().deploy(), result.Success)
+	s.declare(strings.Replace(database, `"Engine"`, `"StorageEncrypted": true, "Engine"`, 1), userOf(`"v"`), queueAfter)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName", Delay: time.Second}) // names count seconds
+	st := s.run().deployWith(engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}})
+	var names []string
+	for _, snapshot := range answered(rds.NewFromConfig(s.Config()).DescribeDBSnapshots(t.Context(), &rds.DescribeDBSnapshotsInput{SnapshotType: new("manual")})).DBSnapshots {
+		names = append(names, *snapshot.DBSnapshotIdentifier)
+	}
+	if len(names) != 2 || !strings.Contains(strings.Join(st.Warnings, ""), "That is in the final snapshot "+slices.Min(names)) || !strings.Contains(s.log.String(), slices.Max(names)) {
+		t.Errorf("%v\n%s", names, &s.log)
+	}
 }

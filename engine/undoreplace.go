@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -31,7 +32,10 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 	case remains:
 		return u.takeBack(ctx, op, row)
 	}
-	return u.revive(ctx, op, row)
+	if op.OldRetained && !sameCopy(row, op.Previous) {
+		u.goneLeftover(op.Previous)
+	}
+	return u.revive(ctx, u.onSuccessors(op), row)
 }
 
 // takeBack undoes a replacement whose old copy still exists: the old one's row
@@ -60,13 +64,13 @@ func (u *undoing) letGo(ctx context.Context, op *state.Operation, row *state.Res
 
 // mayGo tells whether a new copy is to be deleted when back is recorded in its place.
 func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *state.Resource, sent authorship.Create) (bool, error) {
-	if sameCopy(back, row) || u.own && u.leftBefore(row, time.Time{}) != nil || u.heir(op.LogicalID, row, nil) != "" {
+	if sameCopy(back, row) || u.own && u.leftBefore("", row, time.Time{}) != nil || u.heir(op.LogicalID, row, nil) != "" {
 		return false, nil
 	}
 	if row.UpdateReplacePolicy == "Retain" {
 		return false, &skip{
 			reason: fmt.Sprintf("the old copy is recorded again; its new copy %s was kept, as its UpdateReplacePolicy says", row.PhysicalID),
-			remedy: "delete the new copy by hand if it is not wanted: no record names it any more",
+			remedy: "delete the new copy by hand if it is not wanted: no record names it any more, and it may be in the way of the same deploy",
 			back:   true,
 		}
 	}
@@ -88,16 +92,27 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 }
 
 // leftBefore is the row of a resource that an earlier run left to be deleted, at a time
-// or later; nil for any other.
-func (u *undoing) leftBefore(what *state.Resource, since time.Time) *state.Resource {
+// or later; nil for any other. A handler's id counts only under the logical id.
+func (u *undoing) leftBefore(logicalID string, what *state.Resource, since time.Time) *state.Resource {
 	u.deployment.mu.Lock()
 	defer u.deployment.mu.Unlock()
 	for _, l := range u.pending.earlier {
-		if row := l.Row(); row.Is(what) && !slices.ContainsFunc(u.freed, row.Is) && !isCustom(row.ResourceType) && l.Since >= since.UnixMilli() {
+		if row := l.Row(); row.Is(what) && !slices.ContainsFunc(u.freed, row.Is) && (!isCustom(row.ResourceType) || l.LogicalID == logicalID) && l.Since >= since.UnixMilli() {
 			return row
 		}
 	}
 	return nil
+}
+
+// finishUndone deletes the new copy of what an earlier rollback has brought back, if that had to leave it.
+// What was left before the run is an old copy that it was answered with, and an earlier part of the journal takes back.
+func (u *undoing) finishUndone(ctx context.Context, op *state.Operation, row *state.Resource) error {
+	began := state.RunBegan(u.run)
+	l := u.leftBefore(op.LogicalID, rowOf(op.ResourceType, op.PhysicalID, op.Properties), began)
+	if l == nil || began.IsZero() || l.Is(row) || plan.Keeps(l.UpdateReplacePolicy) || u.forbidden != nil {
+		return nil
+	}
+	return u.deleteOrPutOff(ctx, op, l)
 }
 
 // deleteOrPutOff deletes a new copy, unless something was made in it that is still to

@@ -52,7 +52,7 @@ func (u *undoing) back(ctx context.Context, op *state.Operation, row *state.Reso
 func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Resource, unsure bool) error {
 	if !hasMasks(op.Previous) && value.Equal(row.Properties, op.Previous.Properties) {
 		back := previous(op, row.PhysicalID, row.OwnerTag) // only policies differ, or an earlier rollback came so far
-		back.Attributes, back.NoEchoAttributes = row.Attributes, row.NoEchoAttributes
+		back.Attributes, back.NoEchoAttributes, back.Off = row.Attributes, row.NoEchoAttributes, row.Off
 		u.change(func(r *state.Record) { r.Set(op.LogicalID, back) })
 		return nil
 	}

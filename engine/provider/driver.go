@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -189,13 +190,35 @@ func (d *Driver) untaken(r *Request) []Satellite {
 	}}}
 }
 
+// PutApart names those of some properties that a create puts by calls of their own.
+func (d *Driver) PutApart(properties *value.Object) (names []string) {
+	for _, name := range propertiesOf(d.res.Satellites) {
+		if properties.Has(name) {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // Settle makes the wait that an earlier run let go of after it had made the
-// resource, and reads what can only then be read. What it returns has the
-// attributes known by then.
-func (d *Driver) Settle(ctx context.Context, r *Request) (Created, error) {
+// resource, and reads what can only then be read. Around it, it puts the properties
+// of unput, as that run would have: a certificate is not issued without its records.
+// What it returns has the attributes known by then.
+func (d *Driver) Settle(ctx context.Context, r *Request, unput []string) (Created, error) {
 	r = d.prepare(r)
+	r.Previous = nil // it is the rest of a create
 	made := Created{PhysicalID: r.PhysicalID, Attributes: r.Attributes}
-	unsettled, err := d.settle(ctx, r, false)
+	missing, _ := split(d.res.Satellites, func(s Satellite) bool {
+		return s.wanted(r) && slices.ContainsFunc(s.Properties, func(name string) bool { return slices.Contains(unput, name) })
+	})
+	settled, now := split(missing, func(s Satellite) bool { return s.Settled })
+	if err := puts(ctx, r, now); err != nil {
+		return made, d.gone(r, err)
+	}
+	unsettled, err := d.settle(ctx, r, len(settled) > 0)
+	if err == nil {
+		err = puts(ctx, r, settled)
+	}
 	if err != nil {
 		return made, d.gone(r, err)
 	}

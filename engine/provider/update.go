@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -59,6 +60,7 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 			return Updated{}, err
 		}
 	}
+	r.PhysicalID = cmp.Or(out.PhysicalID, r.PhysicalID)
 	return out, d.refresh(ctx, r, &out)
 }
 

@@ -26,6 +26,8 @@ type Waiter struct {
 	TimeoutWarns bool
 	// Beside says that a create's satellites do not change the state, so that the wait need not follow them.
 	Beside bool
+	// Mendable says that an update is taken before the resource has settled, and may be what it needs to.
+	Mendable bool
 	// Command tells how to look at the state by hand, for a wait not made.
 	Command func(r *Request) string
 }

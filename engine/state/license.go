@@ -115,6 +115,11 @@ func (e Entry) Withdrawn(settings *value.Object) (names []string) {
 	return names
 }
 
+// SentOtherwise tells whether an Intent for it had other Settings than these.
+func (e Entry) SentOtherwise(settings *value.Object) bool {
+	return e.withSettings(nil) != Entry{}.withSettings(settings)
+}
+
 func (e Entry) withSettings(more *value.Object) string {
 	return strings.Join(slices.Compact(slices.Sorted(slices.Values(append(strings.Fields(e.settings), marks(more)...)))), " ")
 }

@@ -70,6 +70,8 @@ type Resource struct {
 	// Begun are the properties of a create that has not come to its end, in the metadata. Properties
 	// are then only those that it settled for good; AWS may have any of the others.
 	Begun *value.Object
+	// Unready says that no run has seen the resource settle since it was made. It is there too.
+	Unready bool
 
 	// What deletes have done to a resource that is still recorded; in the metadata, too.
 	//
@@ -241,6 +243,7 @@ func (r *Resource) Clone() *Resource {
 func (r *Resource) Next() *Resource {
 	c := r.Clone()
 	c.Observed, c.NoEchoLeaves, c.NoEchoAttributes, c.Sources, c.Off, c.Begun = nil, nil, nil, nil, nil, nil
+	c.Unready = false
 	w := over(c.read)
 	for _, name := range []string{
 		"noEchoLeaves", "noEchoAttributeNames", "noEchoExactEchoLeaves",

@@ -85,7 +85,7 @@ func parseRow(where string, v any, problems *[]string, whole bool) *Resource {
 	}
 	marks := reader{o.Object("metadata"), where, new([]string)} // what is amiss there counts as not said
 	row.DeleteSent, row.Stripped, row.Off = marks.time(deleteSentKey), marks.flag(strippedKey), marks.texts(offKey)
-	row.Begun = marks.object(begunKey)
+	row.Begun, row.Unready = marks.object(begunKey), marks.flag(unreadyKey)
 	if whole && o.Value("resourceType") == nil {
 		in.bad("resourceType", "a string")
 	}
@@ -258,6 +258,7 @@ func (r *Resource) object() *value.Object {
 	metadata.flag(strippedKey, r.Stripped)
 	metadata.texts(offKey, r.Off)
 	metadata.object(begunKey, r.Begun)
+	metadata.flag(unreadyKey, r.Unready)
 	if had != nil || metadata.o.Len() > 0 {
 		w.o.Set("metadata", metadata.o)
 	}
@@ -272,4 +273,5 @@ const (
 	strippedKey   = "cdkd-action:stripped"
 	offKey        = "cdkd-action:off"
 	begunKey      = "cdkd-action:begun"
+	unreadyKey    = "cdkd-action:unready"
 )

@@ -121,7 +121,7 @@ func ecsService() provider.Resource {
 		Wait: &provider.Waiter{
 			From: provider.WaitFull, What: "the service to be steady and rolled out",
 			OK: []string{"steady"}, Failed: []string{"FAILED", "INACTIVE", "MISSING"},
-			First: 5 * time.Second,
+			First: 5 * time.Second, Mendable: true,
 			Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 				s, err := describeService(ctx, r, *serviceARN(r))
 				if s == nil || err != nil {

@@ -318,6 +318,9 @@ func (d *deployment) know(r reading) {
 
 // request is what every operation on one of the stack's resources starts from.
 func (d *deployment) request(logicalID, typ string) *provider.Request {
+	withoutName := func(text string) string { // the event says whose it is
+		return strings.TrimPrefix(strings.TrimPrefix(text, logicalID+" ("+typ+"): "), logicalID+": ")
+	}
 	return &provider.Request{
 		Session:   d.e.session(d.t.Region).provider,
 		Stack:     d.t.place(d.account, d.stackID),
@@ -326,13 +329,12 @@ func (d *deployment) request(logicalID, typ string) *provider.Request {
 		Wait:      d.opt.Wait,
 		Draining:  d.e.config.Window.Draining(),
 		Notice: func(text string) {
-			d.observe(Event{Kind: Notice, LogicalID: logicalID, Type: typ, Text: text})
+			d.observe(Event{Kind: Notice, LogicalID: logicalID, Type: typ, Text: withoutName(text)})
 		},
 		Waiting: func(what, line string) {
 			d.observe(Event{Kind: ResourceAwaits, LogicalID: logicalID, Type: typ, Text: what})
 			if line != "" {
-				line = strings.TrimPrefix(strings.TrimPrefix(line, logicalID+" ("+typ+"): "), logicalID+": ") // the event says whose it is
-				d.observe(Event{Kind: ResourceWaiting, LogicalID: logicalID, Type: typ, Text: line})
+				d.observe(Event{Kind: ResourceWaiting, LogicalID: logicalID, Type: typ, Text: withoutName(line)})
 			}
 		},
 		Untagged: func(denied error) {

@@ -19,7 +19,12 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-const sessionName = "cdkd-action"
+const (
+	sessionName = "cdkd-action"
+	// What every role allows, and the most that one gets which another role assumes.
+	// https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html
+	sessionLength = time.Hour
+)
 
 // assumeRole lets a configuration work as a role. The session is renewed before it
 // ends, for as long as the run takes.
@@ -30,10 +35,10 @@ func (s *step) assumeRole(ctx context.Context, cfg *aws.Config, roleARN string) 
 	var role aws.CredentialsProvider
 	if s.hasIDToken() {
 		role = stscreds.NewWebIdentityRoleProvider(sts.NewFromConfig(*cfg), roleARN, &idToken{ctx: ctx, s: s, roleARN: roleARN},
-			func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = sessionName })
+			func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName, o.Duration = sessionName, sessionLength })
 	} else {
 		role = stscreds.NewAssumeRoleProvider(sts.NewFromConfig(*cfg), roleARN,
-			func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName = sessionName })
+			func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName, o.Duration = sessionName, sessionLength })
 	}
 	cfg.Credentials = newSession(roleARN, role)
 }
@@ -52,8 +57,9 @@ type session struct {
 	cache *aws.CredentialsCache
 
 	mu   sync.Mutex
-	last aws.Credentials // as the cache gave them: they end renewAhead later than they say
-	next time.Time       // of an attempt
+	last aws.Credentials
+	got  time.Time // when they first were
+	next time.Time // of an attempt
 }
 
 func newSession(roleARN string, role aws.CredentialsProvider) *session {
@@ -71,7 +77,7 @@ func (s *session) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	s.mu.Lock()
 	last, next := s.last, s.next
 	s.mu.Unlock()
-	valid := time.Since(last.Expires) < renewAhead-renewPause
+	valid := time.Until(last.Expires) > renewPause
 	if valid {
 		if time.Now().Before(next) {
 			return last, nil
@@ -85,7 +91,10 @@ func (s *session) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	defer s.mu.Unlock()
 	switch {
 	case err == nil:
-		s.last = fresh
+		fresh.Expires = fresh.Expires.Add(renewAhead) // which the cache has taken off
+		if s.last = fresh; !fresh.Expires.Equal(last.Expires) {
+			s.got = time.Now()
+		}
 	case valid:
 		s.next = time.Now().Add(renewPause)
 		return last, nil
@@ -93,6 +102,17 @@ func (s *session) Retrieve(ctx context.Context) (aws.Credentials, error) {
 		err = &engine.RoleError{ARN: s.role, Err: err}
 	}
 	return fresh, err
+}
+
+// Renew has the next request begin a session, unless the last one is but a minute old. It is
+// for what dies with its session, as a signed URL does.
+func (s *session) Renew() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if time.Since(s.got) > time.Minute {
+		s.got = time.Now() // once for all that ask together
+		s.cache.Invalidate()
+	}
 }
 
 // hasIDToken tells whether the role is to be assumed with the job's own OIDC

@@ -132,6 +132,9 @@ func TestRoleSessionIsRenewed(t *testing.T) {
 					if err != nil {
 						t.Error(err)
 					}
+					if length := action.Get("DurationSeconds"); length != "3600" {
+						t.Errorf("a session of %q seconds is asked for", length)
+					}
 					if token := action.Get("WebIdentityToken"); token != "" && token != fmt.Sprint("token-", sessions) {
 						t.Errorf("session %d is asked for with %s", sessions, token)
 					}
@@ -150,6 +153,14 @@ func TestRoleSessionIsRenewed(t *testing.T) {
 					got, err := cfg.Credentials.Retrieve(t.Context())
 					if err != nil || got.AccessKeyID != at.want {
 						t.Fatalf("%v later it is %s (%v), want %s", at.after, got.AccessKeyID, err, at.want)
+					}
+				}
+				// A handler's URL is signed by a young session, which says when it really ends (T-609, P-3).
+				time.Sleep(40 * time.Minute)
+				for range 2 {
+					cfg.Credentials.(*session).Renew()
+					if got, err := cfg.Credentials.Retrieve(t.Context()); err != nil || got.AccessKeyID != "S4" || time.Until(got.Expires) != time.Hour {
+						t.Fatalf("it is %s for %v (%v), want S4 for an hour", got.AccessKeyID, time.Until(got.Expires), err)
 					}
 				}
 			})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/org/cdkd-action/engine/provider"
@@ -53,20 +54,30 @@ const maxLifetime = 7 * 24 * time.Hour
 // Open implements Responses.
 func (b Bucket) Open(ctx context.Context, key string, lifetime time.Duration) (string, time.Time, error) {
 	lifetime = min(lifetime, maxLifetime)
+	// The URL dies with the session that signs it, so that is to be a young one.
+	source := b.Client.Options().Credentials
+	if session, ok := source.(interface{ Renew() }); ok {
+		session.Renew()
+	}
 	if _, err := b.Client.PutObject(ctx, &s3.PutObjectInput{Bucket: &b.Name, Key: &key}); err != nil {
 		return "", time.Time{}, fmt.Errorf("put response object in bucket %s: %w", b.Name, err)
+	}
+	signing, err := source.Retrieve(ctx)
+	if err != nil {
+		return "", time.Time{}, fmt.Errorf("sign response URL in bucket %s: %w", b.Name, err)
 	}
 	// A checksum would be that of the empty object, and signed into the URL.
 	signer := s3.NewPresignClient(b.Client, s3.WithPresignClientFromClientOptions(func(o *s3.Options) {
 		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
+		o.Credentials = credentials.StaticCredentialsProvider{Value: signing}
 	}))
 	signed, err := signer.PresignPutObject(ctx, &s3.PutObjectInput{Bucket: &b.Name, Key: &key}, s3.WithPresignExpires(lifetime))
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("sign response URL in bucket %s: %w", b.Name, err)
 	}
 	until := time.Now().Add(lifetime)
-	if c, err := b.Client.Options().Credentials.Retrieve(ctx); err == nil && c.CanExpire && c.Expires.Before(until) {
-		until = c.Expires
+	if signing.CanExpire && signing.Expires.Before(until) {
+		until = signing.Expires
 	}
 	return signed.URL, until, nil
 }

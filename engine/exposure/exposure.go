@@ -128,7 +128,7 @@ func lifted(p *plan.Plan, c *plan.Change) (out []Rule) {
 }
 
 // followed are the rules that read a property which the plan changes in another
-// resource. What they will allow is known after the deploy.
+// resource, or an output of a nested stack. What they will allow is known after the deploy.
 func followed(p *plan.Plan, c *plan.Change) (out []Rule) {
 	if !slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Carried }) {
 		return nil
@@ -140,11 +140,18 @@ func followed(p *plan.Plan, c *plan.Change) (out []Rule) {
 		}
 	}
 	var changing []string
+	changes := func(logicalID, attribute string) { // it is read alone, or within a function, which reads as JSON
+		dotted := logicalID + "." + attribute
+		changing = append(changing, "${"+dotted+"}", value.JSON(dotted), value.JSON([]any{logicalID, attribute}))
+	}
 	for _, other := range p.Changes {
 		for _, property := range other.Properties {
-			// Alone, or within a function, which reads as JSON.
-			dotted := other.LogicalID + "." + property.Path
-			changing = append(changing, "${"+dotted+"}", value.JSON(dotted), value.JSON([]any{other.LogicalID, property.Path}))
+			changes(other.LogicalID, property.Path)
+		}
+	}
+	for _, child := range p.Children {
+		for _, output := range child.Outputs {
+			changes(strings.TrimPrefix(child.Stack, p.Stack+"~"), "Outputs."+output.Name)
 		}
 	}
 	for _, r := range rules(c, written) {
@@ -264,6 +271,7 @@ func rules(c *plan.Change, properties *value.Object) []Rule {
 		out[i].unshown += ", " + putOn(properties)
 	}
 	out = append(out, grant(properties)...)
+	out = append(out, granted(resourceType, identity, properties)...)
 	out = append(out, network(resourceType, properties)...)
 	return out
 }

@@ -188,6 +188,10 @@ func TestWhatBroadens(t *testing.T) {
 		"a bus for everybody":               {changes{change("AWS::Events::EventBusPolicy", "", `{"Statement":{"Effect":"Allow","Principal":"*"}}`)}, true},
 		"a layer for everybody":             {changes{change("AWS::Lambda::LayerVersionPermission", "", `{"Principal":"*","Action":"a"}`)}, true},
 		"a permission set":                  {changes{change("AWS::SSO::PermissionSet", "", `{"ManagedPolicies":["admin"]}`)}, true},
+		"access to a cluster":               {changes{change("AWS::EKS::AccessEntry", "", `{"PrincipalArn":"p"}`)}, true},
+		"the same with other tags":          {changes{change("AWS::EKS::AccessEntry", `{"PrincipalArn":"p"}`, `{"PrincipalArn":"p","Tags":[]}`)}, false},
+		"more that is shared":               {changes{change("AWS::RAM::ResourceShare", `{"Principals":["2"]}`, `{"Principals":["2"],"ResourceArns":["a"]}`)}, true},
+		"a user's password":                 {changes{change("AWS::IAM::User", `{}`, `{"LoginProfile":{}}`)}, true},
 		"a denial is deleted":               {changes{denial}, true},
 		"with its role":                     {changes{denial, {Type: "AWS::IAM::Role", Action: plan.Delete, PhysicalID: "r"}}, false},
 		"a peer that another resource says": {changes{fed, change("AWS::SSM::Parameter", `{"Value":"10.0.0.0/8"}`, `{"Value":"0.0.0.0/0"}`)}, true},
@@ -203,5 +207,19 @@ func TestAnotherTypeIsANewResource(t *testing.T) {
 	c.Action, c.Properties = plan.Replace, []plan.PropertyChange{{Path: "Type", Old: "AWS::SQS::Queue", New: c.Type, Replaces: true}}
 	if !Broadens(&plan.Plan{Changes: []*plan.Change{c}}) {
 		t.Error("a queue that becomes an administrator broadens nothing")
+	}
+}
+
+// A principal that a nested stack's output says may be anybody once that changes.
+func TestOutputOfANestedStack(t *testing.T) {
+	const policy = `{"Statement":[{"Effect":"Allow","Action":"a","Principal":%s}]}`
+	reader := &plan.Change{Type: "AWS::SQS::QueuePolicy", Action: plan.Update, Desired: object(parse(`{"PolicyDocument":` + fmt.Sprintf(policy, `"1"`) + `}`)),
+		Properties: []plan.PropertyChange{{Path: "PolicyDocument", Old: parse(fmt.Sprintf(policy, `"1"`)), HasOld: true,
+			New: parse(fmt.Sprintf(policy, `{"Fn::GetAtt":["Inner","Outputs.Who"]}`)), Carried: true}}}
+	for output, want := range map[string]bool{"Who": true, "Other": false} {
+		p := &plan.Plan{Stack: "S", Changes: []*plan.Change{reader}, Children: []*plan.Plan{{Stack: "S~Inner", Outputs: []plan.OutputChange{{Name: output}}}}}
+		if Broadens(p) != want {
+			t.Errorf("when %s changes: want %t of\n%s", output, want, text(Of(p)))
+		}
 	}
 }

@@ -143,3 +143,15 @@ func TestChangedWhileCloudControlWorks(t *testing.T) {
 		t.Error(&s.log)
 	}
 }
+
+// A throttled call of a create is sent again by itself, not with those that were answered (T-901).
+func TestThrottledPartOfACreate(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	const policy = `{"PolicyName": %q, "PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}}`
+	s.declare(fmt.Sprintf(aRole, fmt.Sprintf(`"Policies": [`+policy+`, `+policy+`], `, "quick", "throttled")))
+	s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Mentions: "throttled", Code: "Throttling", Count: 3}) // more than the SDK outlasts
+	if s.want(s.run().deploy(), result.Success); s.count("PutRolePolicy") != 5 {
+		t.Errorf("%d calls, want the three that were throttled and one of each", s.count("PutRolePolicy"))
+	}
+}

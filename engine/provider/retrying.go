@@ -67,10 +67,15 @@ func (w *retrying) task(r *Request) retry.Task {
 	return t
 }
 
+func (w *retrying) do(ctx context.Context, p retry.Policy, r *Request, op func(context.Context) error) error {
+	t := w.task(r)
+	return retry.Do(retry.InSteps(ctx, t), p, t, op)
+}
+
 func (w *retrying) Create(ctx context.Context, r *Request) (made Created, err error) {
 	var partial *PartialError
 	var last error
-	err = retry.Do(ctx, w.Policies.Create, w.task(r), func(ctx context.Context) error {
+	err = w.do(ctx, w.Policies.Create, r, func(ctx context.Context) error {
 		if partial == nil && Ambiguous(last) {
 			if id, err := w.find(ctx, r); err != nil {
 				return fmt.Errorf("%w; it is not sent again, since whether it was carried out could not be looked up: %v", last, err)
@@ -114,7 +119,7 @@ func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 }
 
 func (w *retrying) Update(ctx context.Context, r *Request) (out Updated, err error) {
-	err = retry.Do(ctx, w.Policies.Update, w.task(r), func(ctx context.Context) error {
+	err = w.do(ctx, w.Policies.Update, r, func(ctx context.Context) error {
 		var err error
 		out, err = w.p.Update(ctx, r)
 		return err
@@ -123,7 +128,7 @@ func (w *retrying) Update(ctx context.Context, r *Request) (out Updated, err err
 }
 
 func (w *retrying) Delete(ctx context.Context, r *Request) (out Deleted, err error) {
-	err = retry.Do(ctx, w.Policies.Delete, w.task(r), func(ctx context.Context) error {
+	err = w.do(ctx, w.Policies.Delete, r, func(ctx context.Context) error {
 		var err error
 		out, err = w.p.Delete(ctx, r)
 		return err

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -33,7 +34,7 @@ func puts(ctx context.Context, r *Request, satellites []Satellite) error {
 					serial.Lock()
 					defer serial.Unlock()
 				}
-				errs[i] = s.apply(ctx, r)
+				errs[i] = retry.Step(ctx, func(ctx context.Context) error { return s.apply(ctx, r) })
 			})
 		}
 		wg.Wait()
@@ -100,7 +101,7 @@ func Members(property string, key func(element any) string, add, remove Member) 
 			// First remove: a key may be all that two elements may not share.
 			for k, e := range old.All() {
 				if !wanted.Has(k) {
-					if err := Removed(r, remove(ctx, r, e)); err != nil {
+					if err := Removed(r, retry.Step(ctx, func(ctx context.Context) error { return remove(ctx, r, e) })); err != nil {
 						return err
 					}
 				}
@@ -109,7 +110,7 @@ func Members(property string, key func(element any) string, add, remove Member) 
 				if was, ok := old.Get(k); ok && value.Equal(was, e) {
 					continue
 				}
-				if err := add(ctx, r, e); err != nil && !isSo(r, err, "AlreadyExists") {
+				if err := retry.Step(ctx, func(ctx context.Context) error { return add(ctx, r, e) }); err != nil && !isSo(r, err, "AlreadyExists") {
 					return err
 				}
 			}

@@ -43,7 +43,7 @@ func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) e
 	var s sequence
 	for {
 		err := op(ctx)
-		if err == nil || ctx.Err() != nil {
+		if err == nil || ctx.Err() != nil || errors.As(err, new(*spentError)) {
 			return err
 		}
 		class := p.classOf(err)
@@ -68,6 +68,36 @@ func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) e
 		}
 	}
 }
+
+// An operation of many calls that began anew whenever one of them is throttled would use up
+// its attempts, and the service's allowance, on what it has done already.
+
+type taskKey struct{}
+
+// InSteps returns the context for an operation of the task whose calls are made by Step.
+func InSteps(ctx context.Context, t Task) context.Context {
+	return context.WithValue(ctx, taskKey{}, t)
+}
+
+// Step makes a part of an operation, again by itself for as long as it is throttled. No loop
+// around it tries again what it has given up. Outside of InSteps it is one attempt.
+func Step(ctx context.Context, step func(context.Context) error) error {
+	t, ok := ctx.Value(taskKey{}).(Task)
+	if !ok {
+		return step(ctx)
+	}
+	p := Policy{ThrottlesOnly: true}
+	err := Do(ctx, p, t, step)
+	if err != nil && p.classOf(err) == Throttle {
+		return &spentError{err}
+	}
+	return err
+}
+
+// A spentError is a failure whose attempts are used up.
+type spentError struct{ error }
+
+func (e *spentError) Unwrap() error { return e.error }
 
 func (p Policy) classOf(err error) Class {
 	class := p.Of(err)

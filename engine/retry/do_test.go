@@ -275,3 +275,26 @@ func TestSignals(t *testing.T) {
 		}
 	}
 }
+
+// A throttled step is repeated by itself, and what it gives up is not begun anew.
+func TestSteps(t *testing.T) {
+	for throttled, want := range map[int][2]int{3: {1, 4}, 100: {1, 1 + Generic.Retries}} {
+		synctest.Test(t, func(t *testing.T) {
+			var calls [2]int
+			err := Do(InSteps(t.Context(), Task{}), Policy{}, Task{}, func(ctx context.Context) error {
+				calls[0]++
+				return Step(ctx, func(ctx context.Context) error {
+					return Step(ctx, func(context.Context) error {
+						if calls[1]++; calls[1] <= throttled {
+							return awsError("Throttling", "", 400)
+						}
+						return nil
+					})
+				})
+			})
+			if calls != want || (err != nil && Classifier{}.Of(err) == Throttle) != (throttled == 100) {
+				t.Errorf("throttled %d times: %v calls, want %v: %v", throttled, calls, want, err)
+			}
+		})
+	}
+}

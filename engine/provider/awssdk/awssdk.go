@@ -79,7 +79,8 @@ func forEach[T any](ctx context.Context, list []T, do func(context.Context, T) e
 	var g errgroup.Group
 	g.SetLimit(callsAtOnce)
 	for _, e := range list {
-		g.Go(func() error { return routine.Try(func() error { return do(ctx, e) }) })
+		step := func(ctx context.Context) error { return do(ctx, e) }
+		g.Go(func() error { return routine.Try(func() error { return retry.Step(ctx, step) }) })
 	}
 	return g.Wait()
 }

@@ -29,6 +29,11 @@ func PendingText(op state.OpenOperation, now time.Time) string {
 // markPending shows in a plan that is not carried out what earlier runs left
 // open. AWS is asked nothing about it.
 func (d *deployment) markPending(p *state.Pending) {
+	for _, c := range d.Plan.Changes {
+		if row := d.world.row(c.LogicalID); row != nil && row.Unready {
+			c.Pending = "not seen ready yet"
+		}
+	}
 	if p == nil {
 		return
 	}

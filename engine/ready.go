@@ -90,13 +90,13 @@ func (d *deployment) awaitReady(ctx context.Context, op *state.OpenOperation, ro
 	req := d.request(op.LogicalID, row.ResourceType)
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
 	var unput []string
-	if row.Unready && !hasMasks(row) {
+	if row.Unready {
 		unput = driver.PutApart(fixedProperties(d.router, row.ResourceType, row.Properties))
 	}
-	if unput != nil {
-		resolved, err := d.resolveRecorded(ctx, row.Properties)
+	if unput != nil { // the row may have masks; the app has the same, or it would be replaced
+		resolved, err := d.scope.ResolvedProperties(ctx, op.LogicalID)
 		if err != nil {
-			return fmt.Errorf("resolve the references in its recorded properties: %w", err)
+			return err
 		}
 		req.Properties = resolved.Clear.(*value.Object)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/route53"
 
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -89,6 +90,24 @@ func TestCreateThatEndsBeforeItsWait(t *testing.T) {
 				t.Error("it is waited for again")
 			}
 		})
+	}
+}
+
+// So it does where the record has only a mask of what is to be put.
+func TestUnputThatIsMasked(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	dns := route53.NewFromConfig(s.Config())
+	zone := answered(dns.CreateHostedZone(t.Context(), &route53.CreateHostedZoneInput{Name: new("example.com"), CallerReference: new("r")})).HostedZone.Id
+	s.write("Slow.template.json", `{"Parameters": {"Zone": {"Type": "String", "NoEcho": true, "Default": "`+strings.TrimPrefix(*zone, "/hostedzone/")+`"}},
+		"Resources": {`+certificateOf("a.example.com")+`}}`)
+	opt := engine.DeployOptions{NoRollback: true, Wait: provider.WaitNone}
+	refused := s.AddFault(sandbox.Fault{Action: "ChangeResourceRecordSets", Code: "InvalidInput"})
+	s.want(s.run().deployWith(opt), result.Failed)
+	s.RemoveFault(refused)
+	st := s.run().deployWith(opt)
+	if records := answered(dns.ListResourceRecordSets(t.Context(), &route53.ListResourceRecordSetsInput{HostedZoneId: zone})); len(records.ResourceRecordSets) != 3 {
+		t.Errorf("%s %v\n%s", st.Outcome, st.Failures, &s.log)
 	}
 }
 

@@ -39,7 +39,7 @@ func (s *slow) cancelledWaiting(what string) *result.Stack {
 		}
 	}
 	defer func() { s.hear = nil }()
-	st := r.deploy()
+	st := r.deployWith(engine.DeployOptions{Wait: provider.WaitFull})
 	s.want(st, result.Cancelled)
 	return st
 }
@@ -129,6 +129,22 @@ func TestUnreadyThatGoes(t *testing.T) {
 			}
 			s.wantSettled()
 		})
+	}
+}
+
+// A service that never gets steady is sent the update that mends it before it is waited for.
+func TestUnreadyThatIsMended(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(`"Cluster": {"Type": "AWS::ECS::Cluster"}`,
+		`"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"ContainerDefinitions": [{"Name": "a", "Image": "a", "Memory": 128}]}}`,
+		`"It": {"Type": "AWS::ECS::Service", "Properties": {"Cluster": {"Ref": "Cluster"}, "TaskDefinition": {"Ref": "Task"}, "DesiredCount": 7}}`)
+	s.cancelledWaiting("steady")
+	s.edit(`"DesiredCount": 7`, `"DesiredCount": 0`)
+	s.ClearLog()
+	s.cancelledWaiting("steady")
+	if s.count("UpdateService") != 1 {
+		t.Error(&s.log)
 	}
 }
 

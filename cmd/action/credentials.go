@@ -58,7 +58,7 @@ type session struct {
 
 	mu   sync.Mutex
 	last aws.Credentials
-	got  time.Time // when they first were
+	got  time.Time // when these were new
 	next time.Time // of an attempt
 }
 
@@ -91,10 +91,7 @@ func (s *session) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	defer s.mu.Unlock()
 	switch {
 	case err == nil:
-		fresh.Expires = fresh.Expires.Add(renewAhead) // which the cache has taken off
-		if s.last = fresh; !fresh.Expires.Equal(last.Expires) {
-			s.got = time.Now()
-		}
+		fresh = s.keep(fresh)
 	case valid:
 		s.next = time.Now().Add(renewPause)
 		return last, nil
@@ -104,14 +101,30 @@ func (s *session) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	return fresh, err
 }
 
-// Renew has the next request begin a session, unless the last one is but a minute old. It is
-// for what dies with its session, as a signed URL does.
-func (s *session) Renew() {
+// keep notes what the cache gave, and returns it with the end that it really has. s.mu is held.
+func (s *session) keep(fresh aws.Credentials) aws.Credentials {
+	if fresh.Expires = fresh.Expires.Add(renewAhead); !fresh.Expires.Equal(s.last.Expires) {
+		s.got = time.Now()
+	}
+	s.last = fresh
+	return fresh
+}
+
+// Renew begins a session, unless the last one is but a minute old. It is for what dies with its
+// session, as a signed URL does. Where STS refuses or takes long, the last one stays in use.
+func (s *session) Renew(ctx context.Context) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	if time.Since(s.got) > time.Minute {
 		s.got = time.Now() // once for all that ask together
 		s.cache.Invalidate()
+	}
+	s.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, renewPause)
+	defer cancel()
+	if fresh, err := s.cache.Retrieve(ctx); err == nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.keep(fresh)
 	}
 }
 

@@ -123,7 +123,9 @@ func TestRoleSessionIsRenewed(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				sessions := 0
 				client := answers(func(r *http.Request) string {
-					sessions++
+					if sessions++; sessions == 4 {
+						time.Sleep(2 * time.Second) // longer than a request waits for it
+					}
 					body, err := io.ReadAll(r.Body)
 					if err != nil {
 						t.Error(err)
@@ -158,7 +160,7 @@ func TestRoleSessionIsRenewed(t *testing.T) {
 				// A handler's URL is signed by a young session, which says when it really ends (T-609, P-3).
 				time.Sleep(40 * time.Minute)
 				for range 2 {
-					cfg.Credentials.(*session).Renew()
+					cfg.Credentials.(*session).Renew(t.Context())
 					if got, err := cfg.Credentials.Retrieve(t.Context()); err != nil || got.AccessKeyID != "S4" || time.Until(got.Expires) != time.Hour {
 						t.Fatalf("it is %s for %v (%v), want S4 for an hour", got.AccessKeyID, time.Until(got.Expires), err)
 					}

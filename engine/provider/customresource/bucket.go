@@ -51,13 +51,16 @@ const maxResponse = 1 << 20
 // maxLifetime is the longest that a signature of S3 is valid.
 const maxLifetime = 7 * 24 * time.Hour
 
+// A renewable is a source of credentials that can begin a session before the last one ends.
+type renewable interface{ Renew(context.Context) }
+
 // Open implements Responses.
 func (b Bucket) Open(ctx context.Context, key string, lifetime time.Duration) (string, time.Time, error) {
 	lifetime = min(lifetime, maxLifetime)
 	// The URL dies with the session that signs it, so that is to be a young one.
 	source := b.Client.Options().Credentials
-	if session, ok := source.(interface{ Renew() }); ok {
-		session.Renew()
+	if session, ok := source.(renewable); ok {
+		session.Renew(ctx)
 	}
 	if _, err := b.Client.PutObject(ctx, &s3.PutObjectInput{Bucket: &b.Name, Key: &key}); err != nil {
 		return "", time.Time{}, fmt.Errorf("put response object in bucket %s: %w", b.Name, err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -78,6 +79,29 @@ func TestResponseURLFitsWhatHandlersSend(t *testing.T) { // (T-608, T-609)
 			if seconds := time.Until(until).Seconds(); fmt.Sprint(seconds) != want {
 				w.t.Errorf("until: want %ss, got %gs", want, seconds)
 			}
+		}
+	})
+}
+
+// renewed are credentials that end in a minute, until they are renewed.
+type renewed struct{ atomic.Bool }
+
+func (r *renewed) Renew(context.Context) { r.Store(true) }
+
+func (r *renewed) Retrieve(context.Context) (aws.Credentials, error) {
+	left := time.Minute
+	if r.Load() {
+		left = 2 * time.Hour
+	}
+	return aws.Credentials{AccessKeyID: "AKID", SecretAccessKey: "secret", CanExpire: true, Expires: time.Now().Add(left)}, nil
+}
+
+func TestSessionIsRenewedForTheURL(t *testing.T) { // (T-609)
+	bubble(t, func(w *world) {
+		w.session.Config.Credentials = &renewed{}
+		_, until, err := w.provider(0).Responses.Open(w.t.Context(), "key", time.Hour)
+		if err != nil || time.Until(until) != time.Hour {
+			w.t.Errorf("the URL lasts %s: %v", time.Until(until), err)
 		}
 	})
 }

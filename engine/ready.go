@@ -105,7 +105,9 @@ func (d *deployment) awaitReady(ctx context.Context, op *state.OpenOperation, ro
 	ev := Event{Action: action(*op), LogicalID: op.LogicalID, Type: row.ResourceType, PhysicalID: row.PhysicalID}
 	err := d.operation(ctx, ev, d.limit(row.ResourceType), func(ctx context.Context) (string, error) {
 		var err error
-		made, err = driver.Settle(ctx, req, unput)
+		made, err = retry.Read(ctx, retry.Task{Name: op.LogicalID, Draining: req.Draining}, func(ctx context.Context) (provider.Created, error) {
+			return driver.Settle(ctx, req, unput)
+		})
 		return row.PhysicalID, err
 	})
 	if err != nil {

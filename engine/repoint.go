@@ -13,8 +13,8 @@ import (
 )
 
 // Not everything comes back as what it was: a task definition that is registered again has
-// another revision, a stream that is switched on again another ARN, a load balancer another DNS name. A rollback has no template to
-// evaluate, so what depends on such a resource is given the new id in the place of the old one.
+// another revision, a stream that is switched on again another ARN, a load balancer another DNS name.
+// A rollback has no template to evaluate, so what depends on such a resource is given the new id in the place of the old one.
 
 // shortestID is the length below which an id or attribute is as likely any other text.
 const shortestID = 6

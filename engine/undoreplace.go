@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,7 +33,7 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 	case remains:
 		return u.takeBack(ctx, op, row)
 	}
-	if op.OldRetained && !sameCopy(row, op.Previous) {
+	if op.OldRetained && !sameCopy(row, op.Previous) && u.undeleted(op, cmp.Or(row, op.Previous)) { // so it was seen to be gone
 		u.goneLeftover(op.Previous)
 	}
 	return u.revive(ctx, u.onSuccessors(op), row)

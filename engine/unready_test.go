@@ -81,6 +81,7 @@ func TestCreateThatEndsBeforeItsWait(t *testing.T) {
 			if n := len(records.ResourceRecordSets); n != 3 || s.count("PutParameter") > 0 { // beside NS and SOA
 				t.Fatalf("%d records, and it was used %d times\n%s", n, s.count("PutParameter"), &s.log)
 			}
+			s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Code: "ThrottlingException", Count: 3}) // more than the SDK outlasts
 			s.issuing("")
 			s.want(s.run().deploy(), result.Success)
 			s.wantOnce("RequestCertificate")

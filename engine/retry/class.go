@@ -7,9 +7,10 @@
 // never with our own words or with names of the user's that stand in them.
 //
 // One loop counts attempts over all classes, so that nested loops and their
-// multiplied waits cannot come about; only a throttled Step counts by itself. What the schedules mean for a deploy is
-// a promise: about 47 seconds for anything that passes by itself, and a second
-// attempt within a quarter of a second for a role that IAM has not spread yet.
+// multiplied waits cannot come about; only a throttled Step counts by itself.
+// What the schedules mean for a deploy is a promise: about 47 seconds for
+// anything that passes by itself, and a second attempt within a quarter of a
+// second for a role that IAM has not spread yet.
 package retry
 
 import (

@@ -3,6 +3,7 @@ package sandbox
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	_ "embed"
 	"errors"
 	"fmt"
@@ -13,6 +14,9 @@ import (
 	"regexp"
 	"time"
 )
+
+// mirrored holds the SHA-256 of what was copied to moto's S3, by path.
+type mirrored map[string][sha256.Size]byte
 
 // MotoAvailable reports whether moto_server is installed.
 func MotoAvailable() bool {
@@ -94,18 +98,9 @@ func (s *Sandbox) mirror(c *call) error {
 		if !bytes.Contains(c.body, []byte(bucket)) {
 			continue
 		}
-		s.mu.Lock()
-		done := s.mirrored[bucket]
-		s.mu.Unlock()
-		if done {
-			continue
-		}
 		if err := s.mirrorPut(c.http.Context(), "/"+bucket, nil); err != nil {
 			return err
 		}
-		s.mu.Lock()
-		s.mirrored[bucket] = true
-		s.mu.Unlock()
 	}
 	return nil
 }
@@ -131,7 +126,18 @@ func (s *Sandbox) mirrorObject(ctx context.Context, bucket, key string, body []b
 	return s.mirrorPut(ctx, "/"+bucket+"/"+(&url.URL{Path: key}).EscapedPath(), body)
 }
 
+// mirrorPut makes a bucket or an object in moto's S3 unless that has it already:
+// moto closes an object that is put again under whoever reads it.
 func (s *Sandbox) mirrorPut(ctx context.Context, path string, body []byte) error {
+	s.mirroring.Lock()
+	defer s.mirroring.Unlock()
+	sum := sha256.Sum256(body)
+	s.mu.Lock()
+	done := s.mirrored[path] == sum
+	s.mu.Unlock()
+	if done {
+		return nil
+	}
 	// In us-east-1 a bucket may be made twice.
 	out, err := s.upstream.ask(ctx, http.MethodPut, path, "s3", "us-east-1", body)
 	if err == nil && out.status != http.StatusOK {
@@ -140,5 +146,8 @@ func (s *Sandbox) mirrorPut(ctx context.Context, path string, body []byte) error
 	if err != nil {
 		return fmt.Errorf("copy %s to moto's S3: %w", path, err)
 	}
+	s.mu.Lock()
+	s.mirrored[path] = sum
+	s.mu.Unlock()
 	return nil
 }

@@ -35,7 +35,7 @@ func (s *Sandbox) Reset(ctx context.Context) error {
 	s.S3 = s3.New(s3.Options{AccountID: s.account, Region: s.region, Stored: s.stored})
 	s.CloudControl, s.CloudFormation = s.newCloudControl(), s.newCloudFormation()
 	s.log, s.faults, s.latencies, s.handlers = nil, nil, nil, nil
-	s.functions, s.mirrored = map[functionKey]*function{}, map[string]bool{}
+	s.functions, s.mirrored = map[functionKey]*function{}, mirrored{}
 	clear(s.tokens)
 	return nil
 }

@@ -93,6 +93,7 @@ type Sandbox struct {
 	end             context.CancelFunc
 	closeOnce       sync.Once
 	background      sync.WaitGroup // event invocations
+	mirroring       sync.Mutex     // held while something is copied to moto
 
 	mu         sync.Mutex // guards what follows
 	closed     bool
@@ -106,7 +107,7 @@ type Sandbox struct {
 	handlers   []handler
 	functions  map[functionKey]*function
 	tokens     map[string]tokenUse
-	mirrored   map[string]bool
+	mirrored   mirrored
 	denied     []string // actions, in simulations
 }
 
@@ -132,7 +133,7 @@ func Start(ctx context.Context, o Options) (*Sandbox, error) {
 		began:   time.Now(),
 		account: o.AccountID, region: o.Region, types: o.Types, stored: o.Stored, runCode: o.RunCode, progress: o.ProgressDelay, kind: o.Upstream,
 		served: make(chan error, 1), changed: make(chan struct{}), open: map[net.Conn]int{},
-		functions: map[functionKey]*function{}, mirrored: map[string]bool{}, tokens: map[string]tokenUse{},
+		functions: map[functionKey]*function{}, mirrored: mirrored{}, tokens: map[string]tokenUse{},
 	}
 	s.life, s.end = context.WithCancel(context.Background())
 	s.CloudControl, s.CloudFormation = s.newCloudControl(), s.newCloudFormation()

@@ -19,7 +19,7 @@ type Snapshot struct {
 	control   *cloudcontrol.Server
 	moto      *upstream // that answers nobody any more; nil without an upstream
 	functions map[functionKey]*function
-	mirrored  map[string]bool
+	mirrored  mirrored
 	tokens    map[string]tokenUse
 }
 

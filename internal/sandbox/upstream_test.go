@@ -1,7 +1,10 @@
 package sandbox_test
 
 import (
+	"crypto/rand"
+	"fmt"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -148,5 +151,34 @@ func TestFunctionCodeFromS3(t *testing.T) {
 		if _, err := fn.CreateFunction(ctx, in); err != nil {
 			t.Errorf("function with a layer: %v", err)
 		}
+	})
+}
+
+// Functions that share an asset are made side by side, and moto closes an
+// object that is put again under whoever reads it.
+func TestFunctionsShareTheirCode(t *testing.T) {
+	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
+		ctx, cfg := t.Context(), once(s)
+		role, err := iam.NewFromConfig(cfg).CreateRole(ctx, &iam.CreateRoleInput{RoleName: aws.String("r"), AssumeRolePolicyDocument: aws.String(trust)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		noise := make([]byte, 1<<20)
+		rand.Read(noise)
+		s.S3.AddBucket("assets-1", "eu-west-1", "")
+		s.S3.PutObject("assets-1", "code.zip", zipped(t, map[string]string{"index.py": "", "noise": string(noise)}))
+		var creates sync.WaitGroup
+		for i := range 24 {
+			creates.Go(func() {
+				_, err := lambda.NewFromConfig(cfg).CreateFunction(ctx, &lambda.CreateFunctionInput{
+					FunctionName: aws.String(fmt.Sprint("f", i)), Role: role.Role.Arn, Runtime: lambdatypes.RuntimePython312, Handler: aws.String("index.handler"),
+					Code: &lambdatypes.FunctionCode{S3Bucket: aws.String("assets-1"), S3Key: aws.String("code.zip")},
+				})
+				if err != nil {
+					t.Error(err)
+				}
+			})
+		}
+		creates.Wait()
 	})
 }

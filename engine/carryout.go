@@ -110,6 +110,7 @@ func (d *deployment) succeed(before reading, differs bool, err error) error {
 	var wg routine.Group
 	d.whole = d.t.parent == nil
 	if err == nil {
+		d.countConcluded()
 		if d.t.parent != nil {
 			d.before = before.record
 			wg.Go(func() { d.keepForParent(ctx) })

@@ -226,7 +226,11 @@ func (d *deployment) deploy(ctx context.Context) (err error) {
 	if errors.Is(keep, errPutOff) {
 		return keep
 	}
-	d.observe(Event{Kind: StackPlanned, Plan: d.Plan})
+	planned := Event{Kind: StackPlanned, Plan: d.Plan}
+	if !d.Plan.Changed() && d.unfinished() {
+		planned.Text = "the app is as recorded; going on with what an earlier run left unfinished"
+	}
+	d.observe(planned)
 	d.res.Plan = d.Plan
 	d.expect()
 	if err := cmp.Or(keep, d.refuseUnresolved(), d.refusals()); err != nil {

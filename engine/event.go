@@ -14,7 +14,7 @@ type EventKind string
 const (
 	RunStarted     EventKind = "run-started" // Text is its id
 	StackStarted   EventKind = "stack-started"
-	StackPlanned   EventKind = "stack-planned"  // Plan is set
+	StackPlanned   EventKind = "stack-planned"  // Plan is set; Text, if set, says all of it
 	StackFinished  EventKind = "stack-finished" // Result is set
 	LockRequested  EventKind = "lock-requested" // before the request is sent
 	LockWaiting    EventKind = "lock-waiting"   // Text says who holds it

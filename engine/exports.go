@@ -196,6 +196,15 @@ func (d *deployment) goesFirst(c state.Consumer) bool {
 	return false
 }
 
+// goesAfter tells whether a consumer is deployed by this run when the stack is done.
+func (d *deployment) goesAfter(c state.Consumer) bool {
+	top := d.top()
+	name, _, _ := strings.Cut(c.Stack, "~")
+	return top.run != nil && slices.ContainsFunc(top.run.targets, func(t target) bool {
+		return t.Name == name && t.Region == c.Region && t.key() != top.t.key() && top.run.waitsFor(t.key(), top.t.key())
+	})
+}
+
 // importsOf lists what a template imports whatever its conditions.
 func importsOf(t *template.Template) (names []string) {
 	if t == nil {
@@ -280,7 +289,11 @@ func (d *deployment) overruled(inUse *ExportInUseError) error {
 	if !d.opt.GiveUpExports {
 		return inUse
 	}
-	text := "what other stacks import is not kept: " + inUse.uses() + "; deploy them next. With exports-in-use: refuse such a deploy is refused"
+	next := "deploy them next"
+	if !slices.ContainsFunc(inUse.Consumers, func(c state.Consumer) bool { return !d.goesAfter(c) }) {
+		next = "they come next in this run"
+	}
+	text := "what other stacks import is not kept: " + inUse.uses() + "; " + next + ". With exports-in-use: refuse such a deploy is refused"
 	if !slices.Contains(d.res.Warnings, text) { // the plan may have told it
 		d.warn("%s", text)
 	}

@@ -56,25 +56,25 @@ var between = []string{"Nothing", "Deployed", "RolledBack", "Destroyed", "Orphan
 
 var stages = []stage{
 	{"AcceptedCreate", "", gateway, "", "CreateResource", []string{
-		"no-change: gateway 1", "success: gateway 1", "failed: gateway 1", "failed: gateway 1", "failed: gateway 1"}},
+		"success: gateway 1", "success: gateway 1", "failed: gateway 1", "failed: gateway 1", "failed: gateway 1"}},
 	{"AcceptedNamedCreate", "", group, "", "CreateResource", []string{
-		"no-change: group one", "no-change: group one", "failed: group one", "failed: group one", "failed: group one"}},
+		"success: group one", "no-change: group one", "failed: group one", "failed: group one", "failed: group one"}},
 	{"SentCreate", "", gateway, "CreateResource", "CreateResource", []string{
-		"no-change: gateway 1", "success: gateway 1", "failed: gateway 1", "failed: gateway 1", "failed: gateway 1"}},
+		"success: gateway 1", "success: gateway 1", "failed: gateway 1", "failed: gateway 1", "failed: gateway 1"}},
 	{"SentTable", "", table, "CreateTable", "CreateTable", []string{
 		"success: table", "no-change: table", "failed: table", "failed: table", "failed: table"}},
 	{"SettlingTable", "", table, "", "DescribeTable", []string{
-		"no-change: table", "no-change: table", "success: table", "success: table", "failed: table"}},
+		"success: table", "success: table", "success: table", "success: table", "failed: table"}},
 	{"AskedHandler", "", thing, "", "Invoke", []string{
-		"no-change: thing-1", "success: theirs", "failed: thing-1", "failed: thing-1", "failed: thing-1"}},
+		"success: thing-1", "success: theirs", "failed: thing-1", "failed: thing-1", "failed: thing-1"}},
 	{"AcceptedUpdate", group, changed(group), "", "UpdateResource", []string{
-		"no-change: group two", "no-change: group two", "no-change: group two", "success: group two", "failed: group two"}},
+		"success: group two", "no-change: group two", "success: group two", "success: group two", "failed: group two"}},
 	{"SentUpdate", group, changed(group), "UpdateResource", "UpdateResource", []string{
 		"success: group two", "no-change: group two", "success: group two", "success: group two", "failed: group two"}},
 	{"AcceptedDelete", group, none, "", "DeleteResource", []string{
-		"no-change", "no-change", "no-change", "success", "success"}},
+		"success", "no-change", "success", "success", "success"}},
 	{"SentDelete", group, none, "DeleteResource", "DeleteResource", []string{
-		"no-change", "no-change", "no-change", "success", "success"}},
+		"success", "no-change", "success", "success", "success"}},
 	{"AcceptedReplacement", gateway, changed(gateway), "", "CreateResource", []string{
 		"success: gateway 2", "success: gateway 2", "success: gateway 2", "failed: gateway 2", "failed: gateway 1, gateway 2"}},
 	{"OldCopy", mailbox, changed(mailbox), "DeleteQueue", "DeleteQueue", []string{

@@ -21,9 +21,9 @@ func TestLeftOpenBeforeTheLockArrives(t *testing.T) {
 		want      result.Outcome
 		readFirst bool // before the other had the lock; that one then changes the record too
 	}{
-		"a deploy reads while the other holds the lock":  {(*slowRun).deploy, result.NoChange, false},
+		"a deploy reads while the other holds the lock":  {(*slowRun).deploy, result.Success, false},
 		"a destroy reads while the other holds the lock": {(*slowRun).destroy, result.Success, false},
-		"a deploy reads before":                          {(*slowRun).deploy, result.NoChange, true},
+		"a deploy reads before":                          {(*slowRun).deploy, result.Success, true},
 		"a rollback reads before":                        {(*slowRun).rollback, result.Success, true},
 		"a destroy reads before":                         {(*slowRun).destroy, result.Success, true},
 	} {

@@ -65,7 +65,7 @@ func TestOpenCreateInLedgerAndRegistry(t *testing.T) {
 		t.Errorf("it changed what is open to %s\nand the ledger to %s", s.object(slowPending), s.object(ledger))
 	}
 	s.finish()
-	s.want(s.run().deploy(), result.NoChange)
+	s.want(s.run().deploy(), result.Success)
 	s.wantOnce("CreateResource")
 	if strings.Contains(s.object(ledger), `"Group"`) {
 		t.Errorf("the ledger still has it: %s", s.object(ledger))

@@ -37,6 +37,7 @@ type pending struct {
 	uncertain  map[string]*state.OpenOperation // updates that may have had their effect
 	answers    map[string]*state.Resource      // rows of handlers' secret answers, in clear; never stored
 	settled    []state.Event                   // for the history, once it is begun
+	concluded  sync.Map                        // the change types of those that this run saw to their end
 }
 
 // unfinished tells whether a deploy has something to do that no plan shows.

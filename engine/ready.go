@@ -68,6 +68,7 @@ func (d *deployment) ready(ctx context.Context, c *plan.Change, resolved templat
 	if op == nil || row == nil || row.PhysicalID != op.PhysicalID {
 		return false, nil
 	}
+	d.pending.concluded.LoadOrStore(c.LogicalID, op.ChangeType)
 	err = d.awaitReady(ctx, op, row)
 	settled, failed := errors.AsType[*provider.SettleError](err)
 	switch {

@@ -439,7 +439,7 @@ func TestUpdateAndDeleteAfterTheSeal(t *testing.T) {
 	s.edit(`"one"`, `"two"`)
 	s.want(s.cancelled("UpdateResource", "GetResourceRequestStatus"), result.Cancelled)
 	s.finish()
-	s.want(s.run().deploy(), result.NoChange)
+	s.want(s.run().deploy(), result.Success)
 	s.wantOnce("UpdateResource")
 	s.wantSettled()
 	if !strings.Contains(s.object(slowKey+"state.json"), `"two"`) {
@@ -595,5 +595,5 @@ func TestApprovedAfterTheSeal(t *testing.T) {
 	s := startSlow(t, only("Group"))
 	s.cancelled("CreateResource")
 	s.finish()
-	s.want(s.run().deployWith(engine.DeployOptions{Approve: func(*result.Run) error { return nil }}), result.NoChange)
+	s.want(s.run().deployWith(engine.DeployOptions{Approve: func(*result.Run) error { return nil }}), result.Success)
 }

@@ -81,7 +81,7 @@ func TestSignalWhileAReadLags(t *testing.T) { // (P-25)
 	lag := s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException"})
 	s.want(s.cancelled("GetResource"), result.Cancelled)
 	s.RemoveFault(lag)
-	s.want(s.run().deploy(), result.NoChange)
+	s.want(s.run().deploy(), result.Success)
 	s.wantOnce("CreateResource")
 }
 

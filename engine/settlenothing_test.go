@@ -114,7 +114,7 @@ func TestAnotherMadeAfterADelete(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.age(3 * time.Minute)
-	s.want(s.run().deploy(), result.NoChange)
+	s.want(s.run().deploy(), result.Success)
 	s.wantOnce("DeleteQueue")
 	s.wantSettled()
 	if strings.Contains(s.object(slowKey+"state.json"), "AWS::SQS::Queue") {

@@ -123,6 +123,7 @@ func (s *settler) remember(verdicts []verdict) {
 	for _, v := range verdicts {
 		if v.made != nil {
 			v.op.PhysicalID = v.made.PhysicalID
+			s.pending.concluded.Store(v.op.LogicalID, v.made.ChangeType)
 		}
 		if v.secret != nil {
 			s.pending.answers[v.op.LogicalID] = &state.Resource{PhysicalID: v.secret.PhysicalID, ResourceType: v.op.ResourceType, Properties: v.op.Properties, Attributes: v.secret.Attributes}

@@ -86,7 +86,7 @@ func TestVoidBesideLive(t *testing.T) {
 		t.Errorf("%d entries are void, want the first run's\n%s", n, s.object(slowPending))
 	}
 	s.finish()
-	s.want(s.run().deploy(), result.NoChange)
+	s.want(s.run().deploy(), result.Success)
 	if n := s.count("CreateResource"); n != 1 {
 		t.Errorf("it was made %d times", n)
 	}
@@ -184,7 +184,7 @@ func TestAnswerThatIsNone(t *testing.T) {
 	s.mu.Unlock()
 	s.answer(succeeded)
 	s.Handle("handler", func(context.Context, map[string]any) (any, error) { panic("invoked again") })
-	s.want(s.run().deploy(), result.NoChange)
+	s.want(s.run().deploy(), result.Success)
 	s.wantSettled()
 }
 

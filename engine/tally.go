@@ -3,6 +3,7 @@ package engine
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -29,6 +30,32 @@ func (d *deployment) done(op *state.Operation, edit func(*result.Counts)) {
 		top.counted = map[string]bool{}
 	}
 	top.counted[d.t.Name+"/"+op.LogicalID] = true
+}
+
+// countConcluded counts what an earlier run let go and this one saw to its end, unless more was
+// done with it. That run did not count it, and a step that waits for a change must learn of it.
+func (d *deployment) countConcluded() {
+	top := d.top()
+	for id, change := range d.pending.concluded.Range {
+		top.mu.Lock()
+		counted := top.counted[d.t.Name+"/"+id.(string)]
+		top.mu.Unlock()
+		c := d.Plan.Change(id.(string))
+		d.count(func(n *result.Counts) {
+			if c != nil && (c.Action == plan.NoChange || !counted && !c.Gone()) {
+				n.Unchanged--
+			}
+			switch {
+			case counted, c != nil && c.Gone():
+			case change == state.OpCreate:
+				n.Created++
+			case change == state.OpUpdate:
+				n.Updated++
+			default:
+				n.Deleted++
+			}
+		})
+	}
 }
 
 // top is the deployment of the stack that a nested one is part of.

@@ -191,3 +191,24 @@ func TestThrottledPartOfACreate(t *testing.T) {
 		t.Errorf("%d calls, want the three that were throttled and one of each", s.count("PutRolePolicy"))
 	}
 }
+
+// The run that sees an operation to its end counts it, as the one that let it go did not: a
+// later step that waits for `changed` would else be skipped by both.
+func TestConcludedIsCounted(t *testing.T) {
+	t.Parallel()
+	without, _, _ := strings.Cut(slowTemplate, ",\n    \"Name\": {")
+	s := startSlow(t, without+"}}")
+	first := s.cancelled("Invoke", "GetResourceRequestStatus", "DescribeTable")
+	s.CloudControl.Finish()
+	s.answer(succeeded)
+	s.tableReady.Store(true)
+	st := s.run().deploy()
+	s.want(st, result.Success)
+	if want := (result.Counts{Created: 3, Unchanged: 2}); first.Counts.Created != 2 || st.Counts != want || !st.Changed {
+		t.Errorf("counted %+v and then %+v, changed: %v", first.Counts, st.Counts, st.Changed)
+	}
+	if !strings.Contains(s.log.String(), "going on with what an earlier run left unfinished") {
+		t.Errorf("the wait is not announced:\n%s", s.log.String())
+	}
+	s.want(s.run().deploy(), result.NoChange)
+}

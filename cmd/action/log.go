@@ -52,7 +52,7 @@ func (s *step) observe(ev engine.Event) {
 			s.bucketTold.Do(func() { log.Msg("the state is in bucket " + bucket); log = s.log.Info() })
 		}
 	case engine.StackPlanned:
-		line = report.Summary(ev.Plan)
+		line = cmp.Or(ev.Text, report.Summary(ev.Plan))
 	case engine.StackFinished:
 		line = fmt.Sprintf("%s in %s", ev.Result.Outcome, round(ev.Elapsed))
 		if ev.Elapsed == 0 {

@@ -115,7 +115,7 @@ func (e *NoBucketError) Error() string {
 
 // Remedy says what to do about it.
 func (e *NoBucketError) Remedy() string {
-	return "make it with bootstrap, or choose another one with the input state-bucket, " +
+	return "make it with bootstrap; or, where all stacks are of one account, choose another one with the input state-bucket, " +
 		"the variable CDKD_STATE_BUCKET, or context.cdkd.stateBucket in cdk.json"
 }
 

@@ -482,7 +482,7 @@ func (d *Driver) settle(ctx context.Context, r *Request, needed bool) (unsettled
 	case w == nil:
 		return "", nil
 	case needed || w.Applies(r.Wait):
-		return "", w.Wait(ctx, r)
+		return "", w.within(ctx).Wait(ctx, r)
 	case w.Command != nil:
 		return w.Command(r), nil
 	}

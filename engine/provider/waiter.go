@@ -2,11 +2,31 @@ package provider
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/org/cdkd-action/engine/retry"
 )
+
+// Invisible is the state of a resource that reads do not show, as they may not
+// right after its create.
+const Invisible = "not visible yet"
+
+// blindLimit is how long a wait goes on without seeing its resource, because
+// reads fail or do not show it.
+const blindLimit = 2 * time.Minute
+
+// Outage tells whether a read failed for a reason that says nothing about the
+// resource: no network, throttling, a server's error.
+func Outage(err error) bool {
+	_, network := errors.AsType[net.Error](err)
+	class := retry.Classifier{}.Of(err)
+	return network || class == retry.Throttle || class == retry.Server
+}
 
 // A Waiter polls until a resource has settled.
 type Waiter struct {
@@ -69,22 +89,31 @@ func (w *Waiter) leaving(state string) bool {
 }
 
 // Wait polls until the resource has settled, failed or ran out of time. It
-// returns ErrDraining as soon as r.Draining closes.
+// returns ErrDraining as soon as r.Draining closes. An Outage is outlasted for
+// two minutes; what stays Invisible as long is ErrNotFound.
 func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 	delay := or(w.First, time.Second)
 	limit := or(w.Timeout, 10*time.Minute)
 	growth := or(w.Growth, 1.5)
 	start := time.Now()
+	seen := start
 	beat := Heartbeat{Of: r.LogicalID, What: "waiting for " + w.What}
 	for {
 		state, detail, err := w.Read(ctx, r)
+		patient := time.Since(seen) < blindLimit
 		switch {
+		case err != nil && patient && ctx.Err() == nil && Outage(err):
+			state, detail = "unknown", err.Error()
 		case err != nil:
 			return fmt.Errorf("wait for %s: %w", w.What, err)
+		case state == Invisible && !patient:
+			return fmt.Errorf("wait for %s: %w", w.What, ErrNotFound)
 		case slices.Contains(w.OK, state):
 			return nil
 		case slices.Contains(w.Failed, state):
 			return &SettleError{What: w.What, State: state, Detail: detail}
+		case state != Invisible:
+			seen = time.Now()
 		}
 		left := limit - time.Since(start)
 		if left <= 0 {
@@ -104,6 +133,19 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 		}
 		delay = min(time.Duration(float64(delay)*growth), or(w.Cap, 10*time.Second))
 	}
+}
+
+// within is the waiter for a resource to be ready, with all the time that the operation has
+// where that is more than its own. One that only warns keeps its own, unless it was asked for.
+func (w *Waiter) within(ctx context.Context) *Waiter {
+	deadline, ok := ctx.Deadline()
+	if !ok || w.TimeoutWarns && w.From != WaitFull {
+		return w
+	}
+	const toTell = 30 * time.Second // the wait's own error says more than the context's
+	longer := *w
+	longer.Timeout = max(or(w.Timeout, 10*time.Minute), (time.Until(deadline) - toTell).Round(time.Second))
+	return &longer
 }
 
 // Sleep waits for d, or until the context ends or draining closes: then it

@@ -2,6 +2,8 @@ package provider
 
 import (
 	"context"
+	"errors"
+	"net"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -41,6 +43,42 @@ func TestWaitsTellWhatTheyAreFor(t *testing.T) {
 				}
 				if diff := cmp.Diff([][]string{tt.told, tt.noticed}, [][]string{told, noticed}); diff != "" {
 					t.Error(diff)
+				}
+			})
+		})
+	}
+}
+
+// A read that fails says nothing about the resource, which a rollback would delete (T-1023).
+func TestWaitThatSeesNothing(t *testing.T) {
+	down, refused := &net.OpError{Op: "dial", Err: errors.New("no route")}, errors.New("denied")
+	for name, tt := range map[string]struct {
+		state   string
+		err     error
+		lasts   time.Duration
+		timeout time.Duration // of the operation
+		want    error
+	}{
+		"a short outage":                {"", down, time.Minute, time.Hour, nil},
+		"a long one":                    {"", down, time.Hour, time.Hour, down},
+		"a refusal":                     {"", refused, time.Second, time.Hour, refused},
+		"reads lag":                     {Invisible, nil, time.Minute, time.Hour, nil},
+		"it is gone":                    {Invisible, nil, time.Hour, time.Hour, ErrNotFound},
+		"the operation's time (T-1102)": {"IN_PROGRESS", nil, 50 * time.Minute, time.Hour, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				ctx, cancel := context.WithTimeout(t.Context(), tt.timeout)
+				defer cancel()
+				start := time.Now()
+				w := &Waiter{OK: []string{"ready"}, Read: func(context.Context, *Request) (state, detail string, err error) {
+					if time.Since(start) < tt.lasts {
+						return tt.state, "", tt.err
+					}
+					return "ready", "", nil
+				}}
+				if err := w.within(ctx).Wait(ctx, &Request{}); !errors.Is(err, tt.want) || err != nil && time.Since(start) > 3*time.Minute {
+					t.Errorf("%v after %s, want %v", err, time.Since(start), tt.want)
 				}
 			})
 		})

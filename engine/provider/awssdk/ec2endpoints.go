@@ -95,7 +95,7 @@ func vpcEndpoint() provider.Resource {
 				}
 				e, err := describeEndpoint(ctx, r)
 				if err == provider.ErrNotFound {
-					return "not visible yet", "", nil
+					return provider.Invisible, "", nil
 				} else if err != nil {
 					return "", "", err
 				}

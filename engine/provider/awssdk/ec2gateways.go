@@ -238,7 +238,7 @@ func natGateway() provider.Resource {
 			Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
 				s, detail, err := state(ctx, r)
 				if provider.HasCode(err, natGone...) || err == provider.ErrNotFound {
-					return "not visible yet", "", nil
+					return provider.Invisible, "", nil
 				}
 				return s, detail, err
 			},

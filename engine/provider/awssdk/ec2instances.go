@@ -141,7 +141,7 @@ func instanceState(i *types.Instance) string {
 func runningWithProfile(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 	i, err := describeInstance(ctx, r)
 	if err == provider.ErrNotFound {
-		return "not visible yet", "", nil
+		return provider.Invisible, "", nil
 	} else if err != nil {
 		return "", "", err
 	}

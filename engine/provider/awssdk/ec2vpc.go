@@ -139,7 +139,7 @@ func settledVPC(ctx context.Context, r *provider.Request) (v *types.Vpc, err err
 		First: 2 * time.Second, Growth: 1, Timeout: 30 * time.Second, TimeoutWarns: true,
 		Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
 			if v, err = describeVPC(ctx, r); err == provider.ErrNotFound {
-				return "not visible yet", "", nil
+				return provider.Invisible, "", nil
 			} else if err != nil {
 				return "", "", err
 			}

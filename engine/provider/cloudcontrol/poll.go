@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -260,12 +259,7 @@ type outage struct {
 
 // goesOn counts a failed read, and tells whether to try again.
 func (o *outage) goesOn(err error) bool {
-	_, network := errors.AsType[net.Error](err)
-	switch (retry.Classifier{}).Of(err) {
-	case retry.Throttle, retry.Server:
-		network = true
-	}
-	if !network && !errors.Is(err, context.DeadlineExceeded) {
+	if !provider.Outage(err) && !errors.Is(err, context.DeadlineExceeded) {
 		return false
 	}
 	if o.failures == 0 {

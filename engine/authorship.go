@@ -238,6 +238,11 @@ func (d *deployment) ownsPlace(ctx context.Context, part *state.Resource, place 
 		if row != nil {
 			return at.owns(ctx, id, row)
 		}
+		for id, row := range at.newCopies.Range {
+			if _, row := placeIn(&state.Record{Resources: map[string]*state.Resource{id.(string): row.(*state.Resource)}}); row != nil {
+				return true, nil
+			}
+		}
 	}
 	if len(d.nestedRows()) == 0 {
 		return false, nil

@@ -20,11 +20,12 @@ import (
 const shortestID = 6
 
 // successions are the id and the attributes that a resource has now that it is back, by those that it had.
-func (u *undoing) successions(logicalID string) map[string]string {
+// vague are those it had that cannot be told from other text: a handler may answer with a region's name.
+func (u *undoing) successions(logicalID string) (all map[string]string, vague []string) {
 	before, back := u.before.Load(logicalID)
 	row := u.world.row(logicalID)
 	if !back || row == nil {
-		return nil
+		return nil, nil
 	}
 	was, all := before.(*state.Resource), map[string]string{}
 	if was.PhysicalID != row.PhysicalID && len(was.PhysicalID) >= shortestID {
@@ -32,17 +33,34 @@ func (u *undoing) successions(logicalID string) map[string]string {
 	}
 	identifies := func(text string) bool { return len(text) >= shortestID && !u.secretIn(text) }
 	for _, name := range was.Attributes.Keys() {
-		if old, now := was.Attributes.String(name), row.Attributes.String(name); old != now && identifies(old) && identifies(now) {
+		switch old, now := was.Attributes.String(name), row.Attributes.String(name); {
+		case old == now || !identifies(old) || !identifies(now) || old == was.PhysicalID && now == row.PhysicalID:
+		case isCustom(row.ResourceType) && !strings.HasPrefix(old, "arn:") && !strings.Contains(old, "://"):
+			vague = append(vague, old)
+		default:
 			all[old] = now
 		}
 	}
-	return all
+	return all, vague
+}
+
+// tellVague names a resource that has such a text of one that it depends on. It is not rewritten.
+func (u *undoing) tellVague(op *state.Operation) {
+	for _, id := range op.Previous.Dependencies {
+		_, vague := u.successions(id)
+		if slices.ContainsFunc(vague, func(old string) bool {
+			return !value.Equal(substituted(op.Properties.Clone(), old, ""), op.Properties)
+		}) {
+			u.report(op, &skip{reason: "the handler of " + id + " answers otherwise than before; if this reads that answer, it still has the earlier one", back: true})
+			return
+		}
+	}
 }
 
 // repointed are values with the successions of some resources. why tells of one; "": there is none in them.
 func (u *undoing) repointed(values *value.Object, logicalIDs []string) (_ *value.Object, why string) {
 	for _, id := range logicalIDs {
-		successions := u.successions(id)
+		successions, _ := u.successions(id)
 		longestFirst := func(a, b string) int { return len(b) - len(a) } // a URL may hold the id, and more that has changed
 		for _, old := range slices.SortedStableFunc(slices.Values(sortedKeys(successions)), longestFirst) {
 			if next := substituted(values.Clone(), old, successions[old]).(*value.Object); !value.Equal(next, values) {
@@ -104,6 +122,9 @@ func (u *undoing) onSuccessors(op *state.Operation) *state.Operation {
 	next := *op
 	next.Previous = op.Previous.Clone()
 	next.Previous.Properties = properties
+	if observed := op.Previous.Observed; observed != nil { // or drift would revert to the id that is gone
+		next.Previous.Observed, _ = u.repointed(observed, op.Previous.Dependencies)
+	}
 	return &next
 }
 
@@ -112,12 +133,14 @@ func (u *undoing) repoint(ctx context.Context, stop <-chan struct{}) {
 	rows := u.world.rows()
 	for _, id := range dependenciesFirst(rows) { // an update may give another id in its turn
 		row := u.world.row(id)
-		_, why := u.repointed(row.Properties, row.Dependencies)
-		if going := u.last[id]; why == "" || going != nil && going.op.ChangeType == state.OpCreate || slices.Contains(u.stuck, id) || slices.Contains(u.orphan, id) {
+		if going := u.last[id]; going != nil && going.op.ChangeType == state.OpCreate || slices.Contains(u.stuck, id) || slices.Contains(u.orphan, id) {
 			continue
 		}
 		op := &state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Properties: row.Properties}
+		u.tellVague(op)
+		_, why := u.repointed(row.Properties, row.Dependencies)
 		switch next := u.following(op); {
+		case why == "":
 		case isClosed(stop):
 			u.report(op, errStopped)
 		case next == op:

@@ -89,6 +89,7 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 			back:   true,
 		}
 	}
+	u.newCopies.Store(op.LogicalID, row)
 	return true, nil
 }
 

@@ -451,7 +451,7 @@ func TestUpdateAndDeleteAfterTheSeal(t *testing.T) {
 	s.write("Slow.template.json", `{"Resources": {"Other": {"Type": "AWS::SQS::Queue"}}}`)
 	s.want(s.cancelled("DeleteResource", "GetResourceRequestStatus"), result.Cancelled)
 	s.finish()
-	s.want(s.run().deploy(), result.NoChange)
+	s.want(s.run().deploy(), result.Success)
 	s.wantOnce("DeleteResource")
 	s.wantSettled()
 	if strings.Contains(s.object(slowKey+"state.json"), "WorkGroup") {

@@ -69,17 +69,16 @@ type deployment struct {
 	tied             map[string]leftover // old copies that go with what is gone from the template, by logical id
 	unmadeResources  sync.Map            // of a top-level stack: the namedResources that rollbacks deleted in all of it
 	proved           sync.Map            // the namedResources that were found to be what earlier creates made
-	// newCopies are rows that a rollback has proved to be its own and taken off the record, by logical id.
-	newCopies sync.Map
-	ceding    sync.Map        // rows of which other stacks are to count on nothing
-	snapshots sync.Map        // the name of the first final snapshot that this run took, by logical id
-	putBackOn sync.Map        // of a top-level stack: the attachments that are back
-	unmaking  bool            // what was created is undone: what is to be retained except on create goes
-	spared    map[string]bool // of a destroy: rows that a policy keeps, which go only with the record
-	unprotect bool            // switch deletion protection off first
-	purge     bool            // delete the histories when the stack is gone
-	gone      func()          // the record is; nil where nobody waits for that
-	agreed    *state.Record   // what somebody saw who agreed to its deletion; nil when nobody was asked
+	newCopies        sync.Map            // rows that a rollback has proved to be its own and taken off the record, by logical id
+	ceding           sync.Map            // rows of which other stacks are to count on nothing
+	snapshots        sync.Map            // the name of the first final snapshot that this run took, by logical id
+	putBackOn        sync.Map            // of a top-level stack: the attachments that are back
+	unmaking         bool                // what was created is undone: what is to be retained except on create goes
+	spared           map[string]bool     // of a destroy: rows that a policy keeps, which go only with the record
+	unprotect        bool                // switch deletion protection off first
+	purge            bool                // delete the histories when the stack is gone
+	gone             func()              // the record is; nil where nobody waits for that
+	agreed           *state.Record       // what somebody saw who agreed to its deletion; nil when nobody was asked
 
 	tolerant  func(error) // a diff's, of conditions that fail
 	agreement *agreement  // a rehearsal's, to be filled in

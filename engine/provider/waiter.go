@@ -96,24 +96,27 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 	limit := or(w.Timeout, 10*time.Minute)
 	growth := or(w.Growth, 1.5)
 	start := time.Now()
-	seen := start
+	answered, missed := start, start // the last read that did not fail; since when all have missed it
 	beat := Heartbeat{Of: r.LogicalID, What: "waiting for " + w.What}
 	for {
 		state, detail, err := w.Read(ctx, r)
-		patient := time.Since(seen) < blindLimit
+		if err == nil {
+			answered = time.Now()
+		}
+		if err != nil || state != Invisible {
+			missed = time.Now()
+		}
 		switch {
-		case err != nil && patient && ctx.Err() == nil && Outage(err):
+		case err != nil && time.Since(answered) < blindLimit && ctx.Err() == nil && Outage(err):
 			state, detail = "unknown", err.Error()
 		case err != nil:
 			return fmt.Errorf("wait for %s: %w", w.What, err)
-		case state == Invisible && !patient:
+		case state == Invisible && time.Since(missed) >= blindLimit:
 			return fmt.Errorf("wait for %s: %w", w.What, ErrNotFound)
 		case slices.Contains(w.OK, state):
 			return nil
 		case slices.Contains(w.Failed, state):
 			return &SettleError{What: w.What, State: state, Detail: detail}
-		case state != Invisible:
-			seen = time.Now()
 		}
 		left := limit - time.Since(start)
 		if left <= 0 {

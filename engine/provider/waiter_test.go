@@ -84,3 +84,22 @@ func TestWaitThatSeesNothing(t *testing.T) {
 		})
 	}
 }
+
+// The time of an outage is no evidence that a resource is gone, which would be made a second time.
+func TestOutageAndThenALaggingRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		w := &Waiter{OK: []string{"ready"}, Read: func(context.Context, *Request) (state, detail string, err error) {
+			switch since := time.Since(start); {
+			case since < 110*time.Second:
+				return "", "", &net.OpError{Op: "dial", Err: errors.New("no route")}
+			case since < 150*time.Second:
+				return Invisible, "", nil
+			}
+			return "ready", "", nil
+		}}
+		if err := w.Wait(t.Context(), &Request{}); err != nil {
+			t.Error(err)
+		}
+	})
+}

@@ -388,6 +388,27 @@ func TestRetriedCreateIsResumedNotRepeated(t *testing.T) {
 	}
 }
 
+// An update that is sent again after no clear answer may find its work done.
+func TestRetriedUpdateIsUnsure(t *testing.T) {
+	for first, want := range map[error][]bool{&statusError{500}: {false, true}, refusedWith("Throttling"): {false, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			var unsure []bool
+			box := (&service{}).box()
+			box.Update = func(_ context.Context, r *Request, _ Diff) (Updated, error) {
+				if unsure = append(unsure, r.Unsure); len(unsure) == 1 {
+					return Updated{}, first
+				}
+				return Updated{}, nil
+			}
+			r := driven(t, `{"Size":2}`, `{"Size":1}`)
+			r.PhysicalID = "box-1"
+			if _, err := Retrying(Drive(box, nil), policies()).Update(t.Context(), r); err != nil || !slices.Equal(unsure, want) {
+				t.Errorf("after %v: unsure %v, %v", first, unsure, err)
+			}
+		})
+	}
+}
+
 type statusError struct{ code int }
 
 func (e *statusError) Error() string       { return fmt.Sprint("status ", e.code) }

@@ -121,7 +121,11 @@ func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 func (w *retrying) Update(ctx context.Context, r *Request) (out Updated, err error) {
 	err = w.do(ctx, w.Policies.Update, r, func(ctx context.Context) error {
 		var err error
-		out, err = w.p.Update(ctx, r)
+		if out, err = w.p.Update(ctx, r); Ambiguous(err) { // it may have had its effect
+			again := *r
+			again.Unsure = true
+			r = &again
+		}
 		return err
 	})
 	return out, err

@@ -74,8 +74,7 @@ func (d *deployment) naming(part *state.Resource, typ string) []string {
 	if service(part.ResourceType) != service(typ) {
 		return nil
 	}
-	kind := typ[strings.LastIndex(typ, ":")+1:]
-	return slices.DeleteFunc(slices.Clone(d.goesWith(part.ResourceType)), func(property string) bool { return !strings.Contains(property, kind) })
+	return slices.DeleteFunc(slices.Clone(d.goesWith(part.ResourceType)), func(property string) bool { return !strings.Contains(property, noun(typ)) })
 }
 
 // namesIn are the values by which a row names a resource that it is put on.

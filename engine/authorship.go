@@ -222,7 +222,7 @@ func (d *deployment) ownsPlace(ctx context.Context, part *state.Resource, place 
 	placeIn := func(r *state.Record) (string, *state.Resource) {
 		for id, row := range r.Resources {
 			// A bare name may as well be that of a resource of another type.
-			if d.isPlace(row) && isNameOf(place, row) && (d.goesWith(part.ResourceType) == nil || strings.Contains(place, ":") || d.isOn(part, row)) {
+			if d.isPlace(row) && isNameOf(place, row) && (len(d.goesWith(part.ResourceType)) == 0 || strings.Contains(place, ":") || d.isOn(part, row)) {
 				return id, row
 			}
 		}

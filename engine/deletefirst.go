@@ -33,6 +33,13 @@ func (d *deployment) clearWay(ctx context.Context, c *plan.Change, old *state.Re
 	if err != nil {
 		return fmt.Errorf("the old %s has to go before the new one is made, and was not deleted: %w", old.PhysicalID, err)
 	}
+	d.noteCleared(c, old)
+	d.vacate(c.LogicalID)
+	return d.cascade(ctx, c.LogicalID, old.ResourceType)
+}
+
+// noteCleared notes the first half of a replacement: the old copy is gone.
+func (d *deployment) noteCleared(c *plan.Change, old *state.Resource) {
 	op := &state.Operation{LogicalID: c.LogicalID, ResourceType: c.Type, ChangeType: state.OpUpdate, Previous: old, OldDeletedFirst: true}
 	if old.ResourceType != c.Type {
 		op.PreviousType = old.ResourceType
@@ -40,19 +47,24 @@ func (d *deployment) clearWay(ctx context.Context, c *plan.Change, old *state.Re
 	d.complete(op)
 	d.mu.Lock()
 	if d.cleared == nil {
-		d.cleared = map[string]bool{}
+		d.cleared = map[string]*state.Resource{}
 	}
-	d.cleared[c.LogicalID] = true
+	d.cleared[c.LogicalID] = old
 	d.mu.Unlock()
 	d.goneLeftover(old)
-	d.vacate(c.LogicalID)
-	return nil
 }
 
 // vacate takes what was deleted off the record before another is made in its place: with the
 // row on record, what that create makes would be forgotten.
-func (d *deployment) vacate(logicalID string) {
-	d.change(func(r *state.Record) { r.Remove(logicalID) })
+func (d *deployment) vacate(logicalIDs ...string) {
+	if len(logicalIDs) == 0 {
+		return
+	}
+	d.change(func(r *state.Record) {
+		for _, id := range logicalIDs {
+			r.Remove(id)
+		}
+	})
 	saving, cancel := d.e.config.Window.Cleanup(30 * time.Second)
 	defer cancel()
 	_ = d.saver.Flush(saving) // who waits for the last save says what came of it
@@ -66,7 +78,10 @@ func (d *deployment) oldGoesFirst(c *plan.Change, old *state.Resource) bool {
 }
 
 // isCleared tells whether this run deleted the old copy of a resource first.
-func (d *deployment) isCleared(logicalID string) bool {
+func (d *deployment) isCleared(logicalID string) bool { return d.clearedRow(logicalID) != nil }
+
+// clearedRow is the row that such an old copy had.
+func (d *deployment) clearedRow(logicalID string) *state.Resource {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.cleared[logicalID]

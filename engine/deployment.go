@@ -108,7 +108,7 @@ type deployment struct {
 	failed     []*state.Operation
 	kept       []state.Kept
 	released   []string                   // rows let go of that were made by a token, not by a name
-	cleared    map[string]bool            // by logical id: the old copy was deleted before the new one was made
+	cleared    map[string]*state.Resource // by logical id: old copies that were gone before the new one was made
 	leftovers  []leftover                 // old copies of replaced resources
 	due        []*due                     // nested stacks in which something is to go
 	moved      map[string]*ElsewhereError // rows whose resources are other stacks' by now

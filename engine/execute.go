@@ -151,7 +151,9 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 	if err := d.assets.wait(publishing, resolved.Clear); err != nil {
 		return d.fail(c, "", err)
 	}
-	switch {
+	switch old := d.clearedRow(c.LogicalID); {
+	case old != nil: // it went with another
+		return d.createLost(ctx, *c, resolved, old)
 	case c.Action == plan.Replace: // it may be replaced because it never gets ready
 		return d.replace(ctx, c, resolved, row)
 	case d.mends(c):
@@ -184,6 +186,9 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 			func(n *result.Counts) { n.Updated++ })
 		return nil
 	case c.Action == plan.Create:
+		if err := d.cascade(ctx, c.LogicalID, c.Type); err != nil { // an earlier run may have deleted it first
+			return d.fail(c, "", err)
+		}
 		return d.create(ctx, c, resolved, nil)
 	}
 	err = d.update(ctx, c, resolved, row)

@@ -14,17 +14,20 @@ import (
 // What an earlier run made and did not wait for is work too.
 func (d *deployment) work() ([]graph.Task, graph.Edges) {
 	var tasks []graph.Task
-	changing := map[string]bool{}
+	changing, risked := map[string]bool{}, d.atRisk()
 	for _, c := range d.Changes {
-		if c.Gone() || c.Action == plan.NoChange && d.pending.settling[c.LogicalID] == nil {
+		if c.Gone() || c.Action == plan.NoChange && d.pending.settling[c.LogicalID] == nil && !risked[c.LogicalID] {
 			continue
 		}
 		changing[c.LogicalID] = true
 		tasks = append(tasks, graph.Task{ID: c.LogicalID, API: d.api(c.Type), Cost: cost(c), Run: func(ctx context.Context) error {
 			defer d.observe(Event{Kind: ResourceOver, LogicalID: c.LogicalID, Type: c.Type})
 			if c.Action == plan.NoChange {
-				_, err := d.ready(ctx, c, template.Resolved{})
-				return err
+				if !d.followsCleared(c.LogicalID) || c.Type == nestedType || d.world.row(c.LogicalID) != nil && hasMasks(d.world.row(c.LogicalID)) {
+					_, err := d.ready(ctx, c, template.Resolved{})
+					return err
+				}
+				d.count(func(n *result.Counts) { n.Unchanged-- }) // it is counted by what comes of it
 			}
 			if err := d.perform(ctx, c); err != nil {
 				return err

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -405,27 +406,37 @@ func (d *deployment) visit(ctx context.Context, r relative, do func(*deployment)
 	return b.flush()
 }
 
-// tellStrangers names what stacks outside the family have put on a resource that a delete
-// has taken it off. Their records are not this run's to change.
+// tellStrangers names what a delete has taken from other stacks, but for what the family's marks
+// stand for. Their records are not this run's to change.
 func (d *deployment) tellStrangers(ctx context.Context, logicalID string, whole *state.Resource) {
 	if !d.isPlace(whole) {
 		return
 	}
+	// What refers to an id that AWS makes up is replaced when that changes.
+	named := plan.PhysicalName(d.t.Name, logicalID, whole.ResourceType, whole.Properties).Value != "" || mentions(whole.Properties, whole)
 	all, err := d.recordedElsewhere(ctx)
 	if err != nil && !errors.Is(err, context.Canceled) {
 		d.warn("%s (%s): whether other stacks had put something on it, which went with its delete, is not known: %v", logicalID, whole.ResourceType, err)
 	}
 	for _, s := range all {
-		if s.Record == nil || strings.HasPrefix(s.Stack+"~", d.top().t.Name+"~") && s.Region == d.t.Region || s.Region != d.t.Region && !global(whole.ResourceType) {
+		related := strings.HasPrefix(s.Stack+"~", d.top().t.Name+"~") && s.Region == d.t.Region
+		if s.Record == nil || related && s.Stack == d.t.Name || s.Region != d.t.Region && !global(whole.ResourceType) {
 			continue
 		}
 		for _, id := range s.Record.LogicalIDs() {
 			part := s.Record.Row(id)
-			if !d.isOn(part, whole) || d.opt.recreation(target{Name: s.Stack}, id) != "" {
+			if d.opt.recreation(target{Name: s.Stack}, id) != "" {
+				continue
+			}
+			on, lost := d.isOn(part, whole), false
+			if !on && named && s.Region == d.t.Region && d.mayGoWith(part, whole.ResourceType) && mentions(part.Properties, whole) {
+				lost, _ = d.wentWith(ctx, s.Stack+":"+id, part, logicalID)
+			}
+			if !lost && (!on || related) {
 				continue
 			}
 			remedy := fmt.Sprintf("deploy that stack with recreate: %s:%s", s.Stack, id)
-			if !d.goneWith(part, whole) {
+			if on && !d.goneWith(part, whole) {
 				remedy = "drift of that stack tells what it lacks, and with revert puts it there again"
 			}
 			d.unaddressed(logicalID, whole.ResourceType, whole.PhysicalID,

@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -112,7 +113,9 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 	rows, heirs = map[string]*state.Resource{}, map[string]string{}
 	gone := strays
 	for _, c := range d.Changes {
-		if c.Gone() {
+		if c.Gone() && d.isCleared(c.LogicalID) { // it went with another
+			d.count(func(n *result.Counts) { n.Deleted++ })
+		} else if c.Gone() {
 			gone = append(gone, c.LogicalID)
 		}
 	}

@@ -29,12 +29,17 @@ func (d *deployment) readopt(ctx context.Context, record *state.Record, declared
 			kept = append(kept, o)
 			continue
 		}
+		what := fmt.Sprintf("%s (%s, %s), which a rollback left in AWS,", o.LogicalID, o.State.ResourceType, o.State.PhysicalID)
+		if freezes(o.State.ResourceType) {
+			notices = append(notices, what+" is not taken back: it holds what the failed deploy had")
+			kept = append(kept, o)
+			continue
+		}
 		if elsewhere == nil {
 			if elsewhere, err = d.store.Survey(ctx); err != nil {
 				return nil, nil, fmt.Errorf("look whether another stack names what a rollback left: %w", err)
 			}
 		}
-		what := fmt.Sprintf("%s (%s, %s), which a rollback left in AWS,", o.LogicalID, o.State.ResourceType, o.State.PhysicalID)
 		if other := d.namedBy(elsewhere, o.State); other != "" {
 			warnings = append(warnings, fmt.Sprintf("%s is not taken back: the record of stack %s names it, or cannot be read", what, other))
 			kept = append(kept, o)
@@ -53,6 +58,11 @@ func (d *deployment) readopt(ctx context.Context, record *state.Record, declared
 	}
 	record.Orphans = kept
 	return notices, warnings, nil
+}
+
+// freezes tells whether a resource of a type holds how another was when it was made, which its properties do not say.
+func freezes(typ string) bool {
+	return typ == "AWS::Lambda::Version" || typ == "AWS::ApiGateway::Deployment" || typ == "AWS::ApiGatewayV2::Deployment"
 }
 
 func declaring(declared []*template.Resource, o state.Orphan) *template.Resource {

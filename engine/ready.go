@@ -167,6 +167,9 @@ func (d *deployment) remake(ctx context.Context, c *plan.Change, resolved templa
 	d.complete(&state.Operation{LogicalID: c.LogicalID, ResourceType: row.ResourceType, ChangeType: state.OpDelete,
 		PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
 	d.finish(c.LogicalID, state.OpCreate)
+	if err := d.cascade(ctx, c.LogicalID, row.ResourceType); err != nil {
+		return d.fail(c, "", err)
+	}
 	again := *c
 	again.Action, again.PhysicalID = plan.Create, ""
 	if resolved.Clear == nil {

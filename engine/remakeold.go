@@ -11,6 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A rollback that makes an old copy again is as careful as a deploy with a create:
@@ -21,7 +23,7 @@ import (
 // if that is still there, is a leftover from then on.
 func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provider.Request, decision provider.Decision, policy retry.Policy) error {
 	row := u.world.row(op.LogicalID)
-	found, err := u.intendOld(ctx, req, row, decision)
+	found, err := u.intendOld(ctx, req, op.Previous, row, decision)
 	if err != nil {
 		return err
 	}
@@ -104,7 +106,7 @@ func (u *undoing) leaveBehind(ctx context.Context, l *state.Leftover) {
 
 // intendOld writes the create of an old copy down, and looks for what an earlier
 // rollback made by the same create: "" is nothing.
-func (u *undoing) intendOld(ctx context.Context, req *provider.Request, row *state.Resource, decision provider.Decision) (found string, err error) {
+func (u *undoing) intendOld(ctx context.Context, req *provider.Request, old, row *state.Resource, decision provider.Decision) (found string, err error) {
 	if decision.Direct {
 		req.Token = newToken()
 		return "", nil
@@ -118,8 +120,13 @@ func (u *undoing) intendOld(ctx context.Context, req *provider.Request, row *sta
 	if row != nil {
 		intent.Replaces = row.PhysicalID
 	}
-	earlier, err := u.intendAnother(ctx, req, intent)
 	driver := u.router.Driver(req.Type)
+	if driver != nil && decision.Route.ProvisionedBy == state.BySDK && byProperties(driver) {
+		if noted := u.sentWith(driver, template.Resolved{Stored: old.Properties}); noted != nil {
+			intent.Properties = value.JSON(noted) // a deploy that comes next has other ones
+		}
+	}
+	earlier, err := u.intendAnother(ctx, req, intent)
 	if err != nil || earlier == nil || driver == nil || decision.Route.ProvisionedBy != state.BySDK {
 		return "", err // Cloud Control tells by the token
 	}

@@ -2,10 +2,12 @@ package engine
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"slices"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
@@ -44,22 +46,39 @@ func (u *undoing) successions(logicalID string) (all map[string]string, vague []
 	return all, vague
 }
 
-// tellVague names a resource that has such a text of one that it depends on. It is not rewritten.
-func (u *undoing) tellVague(op *state.Operation) {
+// tellUnfollowed names a resource that may have what one that it depends on had, in a way that is not rewritten.
+func (u *undoing) tellUnfollowed(op *state.Operation) {
+	rest, _ := u.repointed(op.Properties, op.Previous.Dependencies)
 	for _, id := range op.Previous.Dependencies {
-		_, vague := u.successions(id)
-		if slices.ContainsFunc(vague, func(old string) bool {
-			return !value.Equal(substituted(op.Properties.Clone(), old, ""), op.Properties)
-		}) {
-			u.report(op, &skip{reason: "the handler of " + id + " answers otherwise than before; if this reads that answer, it still has the earlier one", back: true})
+		successions, vague := u.successions(id)
+		reason := ""
+		if slices.ContainsFunc(vague, func(old string) bool { return !value.Equal(substituted(rest.Clone(), old, ""), rest) }) {
+			reason = "the handler of " + id + " answers otherwise than before; if this reads that answer, it still has the earlier one"
+		} else if slices.ContainsFunc(sortedKeys(successions), func(old string) bool { return traces(rest, old, successions[old]) }) {
+			reason = id + " came back with another id or attribute, and this still has the earlier one inside a longer name"
+		}
+		if reason != "" {
+			u.report(op, &skip{reason: reason, back: true})
 			return
 		}
 	}
 }
 
+// traces tells whether a value has an id anywhere but in its successor.
+func traces(values *value.Object, old, id string) (found bool) {
+	rewritten(values.Clone(), func(text string) string {
+		found = found || strings.Contains(strings.ReplaceAll(text, id, ""), old)
+		return text
+	})
+	return found
+}
+
 // repointed are values with the successions of some resources. why tells of one; "": there is none in them.
 func (u *undoing) repointed(values *value.Object, logicalIDs []string) (_ *value.Object, why string) {
 	for _, id := range logicalIDs {
+		if next := u.renumbered(values, id); next != values {
+			values, why = next, "an attribute of "+id+", which came back with another"
+		}
 		successions, _ := u.successions(id)
 		longestFirst := func(a, b string) int { return len(b) - len(a) } // a URL may hold the id, and more that has changed
 		for _, old := range slices.SortedStableFunc(slices.Values(sortedKeys(successions)), longestFirst) {
@@ -71,23 +90,36 @@ func (u *undoing) repointed(values *value.Object, logicalIDs []string) (_ *value
 	return values, why
 }
 
+// renumbered are values with the new attributes of a resource in the properties that are named after
+// these, as an alias's FunctionVersion is: a number cannot be looked for. Without any it is values itself.
+func (u *undoing) renumbered(values *value.Object, logicalID string) *value.Object {
+	before, back := u.before.Load(logicalID)
+	row := u.world.row(logicalID)
+	if !back || row == nil || isCustom(row.ResourceType) {
+		return values
+	}
+	was, next := before.(*state.Resource), values
+	for _, name := range was.Attributes.Keys() {
+		old, now := was.Attributes.String(name), row.Attributes.String(name)
+		for _, property := range values.Keys() {
+			if old != now && old != "" && now != "" && len(old) < shortestID && strings.HasSuffix(property, name) && values.Value(property) == old {
+				next = next.Clone()
+				next.Set(property, now)
+			}
+		}
+	}
+	return next
+}
+
 // substituted changes a value to have an id wherever another stands whole.
 func substituted(v any, old, id string) any {
-	switch v := v.(type) {
-	case *value.Object:
-		for name, member := range v.All() {
-			v.Set(name, substituted(member, old, id))
-		}
-	case []any:
-		for i, member := range v {
-			v[i] = substituted(member, old, id)
-		}
-	case string:
+	return rewritten(v, func(v string) string {
 		var b strings.Builder
 		for i := 0; i < len(v); {
 			n, text := 1, v[i:i+1]
-			for _, candidate := range []string{old, id} { // the new id may hold the old one
-				if len(candidate) > n && strings.HasPrefix(v[i:], candidate) && !inName(v, i-1) && !inName(v, i+len(candidate)) {
+			begins := !inName(v, i-1) || i > 1 && v[i-2] == '\\' // or follows an escape of JSON
+			for _, candidate := range []string{old, id} {        // the new id may hold the old one
+				if len(candidate) > n && strings.HasPrefix(v[i:], candidate) && begins && !inName(v, i+len(candidate)) {
 					n, text = len(candidate), id
 				}
 			}
@@ -95,6 +127,27 @@ func substituted(v any, old, id string) any {
 			i += n
 		}
 		return b.String()
+	})
+}
+
+// rewritten changes the texts in a value, also those that it has in Base64, as user data.
+func rewritten(v any, edit func(string) string) any {
+	switch v := v.(type) {
+	case *value.Object:
+		for name, member := range v.All() {
+			v.Set(name, rewritten(member, edit))
+		}
+	case []any:
+		for i, member := range v {
+			v[i] = rewritten(member, edit)
+		}
+	case string:
+		if plain, err := base64.StdEncoding.DecodeString(v); err == nil && utf8.Valid(plain) {
+			if next := edit(string(plain)); next != string(plain) {
+				return base64.StdEncoding.EncodeToString([]byte(next))
+			}
+		}
+		return edit(v)
 	}
 	return v
 }
@@ -137,16 +190,18 @@ func (u *undoing) repoint(ctx context.Context, stop <-chan struct{}) {
 			continue
 		}
 		op := &state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Properties: row.Properties}
-		u.tellVague(op)
+		u.tellUnfollowed(op)
 		_, why := u.repointed(row.Properties, row.Dependencies)
 		switch next := u.following(op); {
 		case why == "":
+			u.report(op, u.remakeLost(ctx, op))
 		case isClosed(stop):
 			u.report(op, errStopped)
 		case next == op:
 			u.report(op, u.remakePart(ctx, op, why))
 		default:
 			u.observe(Event{Kind: Notice, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID, Text: "it refers to " + why})
+			u.noteUndoing(ctx, []*state.Operation{next})
 			u.report(op, u.revert(ctx, next, row, false))
 		}
 	}
@@ -158,6 +213,29 @@ func (u *undoing) remakePart(ctx context.Context, op *state.Operation, why strin
 	if _, err := u.readNow(ctx, op.LogicalID, op.Previous); !errors.Is(err, provider.ErrNotFound) || op.ResourceType == nestedType || hasMasks(op.Previous) {
 		return &skip{reason: "it refers to " + why + "; no update can change that, so it may not work"}
 	}
+	return u.remakeGone(ctx, op)
+}
+
+// remakeLost makes again what refers to no other id than before, and went with a resource that the rollback made again.
+func (u *undoing) remakeLost(ctx context.Context, op *state.Operation) error {
+	row := op.Previous
+	i := slices.IndexFunc(row.Dependencies, func(id string) bool {
+		whole := u.world.row(id)
+		return u.wasRemade(id) && whole != nil && !u.isOn(row, whole) && u.mayGoWith(row, whole.ResourceType)
+	})
+	if i < 0 || u.wasRemade(op.LogicalID) {
+		return nil
+	}
+	if went, err := u.wentWith(ctx, op.LogicalID, row, row.Dependencies[i]); !went {
+		return err
+	} else if hasMasks(row) {
+		u.vacate(op.LogicalID)
+		return errNoEcho
+	}
+	return u.remakeGone(ctx, op)
+}
+
+func (u *undoing) remakeGone(ctx context.Context, op *state.Operation) error {
 	u.before.LoadOrStore(op.LogicalID, op.Previous)
 	u.goneLeftover(op.Previous)
 	u.vacate(op.LogicalID)

@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"context"
+	"encoding/base64"
 	"fmt"
 	"strings"
 	"testing"
@@ -71,5 +72,26 @@ func TestRollbackOfAPartOfANewCopy(t *testing.T) {
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
 	if st := s.run().deployWith(engine.DeployOptions{}); !st.RolledBack || s.count("DeleteRolePolicy") < 2 {
 		t.Errorf("left: %v\n%s", st.Unaddressed, &s.log)
+	}
+}
+
+// An id is followed into Base64 and JSON. Inside a longer name it is not, and what has it is named.
+func TestRollbackFollowsAnIDIntoText(t *testing.T) {
+	t.Parallel()
+	const group = `"Net": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.0.0.0/16"}},
+		"It": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupName": "it", "GroupDescription": %q, "VpcId": {"Ref": "Net"}}}`
+	reader := func(logicalID, value string) string {
+		return strings.Replace(userOf(value), `"User"`, `"`+logicalID+`"`, 1)
+	}
+	readers := reader("Encoded", `{"Fn::Base64": {"Fn::Sub": "GROUP=${It}"}}`) + "," + reader("Escaped", `{"Fn::Sub": "one\\n${It}"}`) + "," + userOf(`{"Fn::Sub": "logs-${It}"}`)
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(fmt.Sprintf(group, "old"), readers)
+	s.want(s.run().deploy(), result.Success)
+	s.declare(fmt.Sprintf(group, "new"), readers, queueAfter)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+	st, id := s.run().deployWith(recreating("It")), *s.idOf("It")
+	if len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "User" ||
+		s.parameter("Encoded") != base64.StdEncoding.EncodeToString([]byte("GROUP="+id)) || s.parameter("Escaped") != `one\n`+id {
+		t.Errorf("the group is %s, the parameters have %s and %s, and named are %v\n%s", id, s.parameter("Encoded"), s.parameter("Escaped"), st.Unaddressed, &s.log)
 	}
 }

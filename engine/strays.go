@@ -163,7 +163,7 @@ func (d *deployment) strayInTheWay(ctx context.Context, c *plan.Change, req *pro
 		if row == nil || row.ResourceType != c.Type || row.PhysicalID == "" {
 			continue
 		}
-		if read, err := d.readNow(ctx, id, row); err == nil && d.collides(req, rowOf(c.Type, row.PhysicalID, read)) {
+		if read, err := d.readNow(ctx, id, row); err == nil && d.collides(req, rowOf(c.Type, row.PhysicalID, read)) || d.world.row(id) == nil && d.sameKey(c.Type, req.Properties, row.Properties) != nil {
 			req.OwnerTag = tag
 			return row.PhysicalID
 		}

@@ -11,7 +11,7 @@ import (
 func (d *deployment) complete(op *state.Operation) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.cleared[op.LogicalID] {
+	if d.cleared[op.LogicalID] != nil {
 		// The replacement began when its old copy was deleted.
 		op.OldDeletedFirst = true
 		d.completed = slices.DeleteFunc(d.completed, func(o *state.Operation) bool { return o.LogicalID == op.LogicalID && o.OldDeletedFirst })

@@ -20,6 +20,28 @@ import (
 type unwanted struct {
 	op  *state.Operation
 	row *state.Resource
+	// first is true of a new copy that goes before its old one is made again, which is still to come.
+	first bool
+}
+
+// clearFor deletes what the deploy made in a new copy that cannot wait until last.
+func (u *undoing) clearFor(ctx context.Context, logicalID string) {
+	if u.last == nil {
+		return
+	}
+	for _, op := range u.completed {
+		row := u.world.row(op.LogicalID)
+		if _, back := u.before.Load(op.LogicalID); op.OldDeletedFirst && !back && row != nil && row.PhysicalID == op.PhysicalID && u.last[op.LogicalID] == nil &&
+			!hasMasks(op.Previous) && !plan.Stateful(row.ResourceType) && !isCustom(row.ResourceType) && !slices.Contains(u.orphan, op.LogicalID) {
+			u.last[op.LogicalID] = &unwanted{op: op, row: row, first: true}
+		}
+	}
+	taken := u.takeDependents(logicalID)
+	maps.DeleteFunc(u.last, func(_ string, other *unwanted) bool { return other.first })
+	u.deployment.mu.Lock()
+	stop := u.stop
+	u.deployment.mu.Unlock()
+	u.deleteAll(ctx, stop, taken)
 }
 
 // takeDependents takes what depends on a resource out of what is deleted last.
@@ -36,12 +58,12 @@ func (u *undoing) takeDependents(logicalID string) map[string]*unwanted {
 }
 
 // deleteAll deletes what was made, each after what depends on it.
-func (u *undoing) deleteAll(ctx context.Context, stop <-chan struct{}, completed []*state.Operation, last map[string]*unwanted) {
+func (u *undoing) deleteAll(ctx context.Context, stop <-chan struct{}, last map[string]*unwanted) {
 	rows := map[string]*state.Resource{}
 	u.going = map[string]*state.Resource{}
 	var tasks []graph.Task
 	var order []string
-	for _, done := range completed {
+	for _, done := range u.completed {
 		id := done.LogicalID
 		if last[id] == nil || rows[id] != nil {
 			continue
@@ -52,6 +74,12 @@ func (u *undoing) deleteAll(ctx context.Context, stop <-chan struct{}, completed
 				continue // gone already
 			}
 			u.going[id] = row
+		} else if last[id].first {
+			undo = func(ctx context.Context, op *state.Operation, row *state.Resource) error {
+				u.noteAhead(ctx, []state.OpenOperation{deleting(id, row)})
+				_ = u.deleteFirst(ctx, op, row) // its own turn tries again, and tells
+				return nil
+			}
 		}
 		rows[id], order = row, append(order, id)
 		tasks = append(tasks, graph.Task{ID: id, API: u.api(row.ResourceType), Run: func(ctx context.Context) error {
@@ -68,6 +96,9 @@ func (u *undoing) deleteAll(ctx context.Context, stop <-chan struct{}, completed
 	opt.KeepGoing = true
 	outcomes := graph.Run(ctx, tasks, deletion(order, rows), opt)
 	for _, id := range order {
+		if last[id].first {
+			continue
+		}
 		switch outcomes[id].Status {
 		case graph.NotStarted:
 			u.report(last[id].op, errStopped)

@@ -25,6 +25,8 @@ type undoing struct {
 	alsoFailed bool
 	// last is what is deleted when all else is undone, by logical id.
 	last map[string]*unwanted
+	// completed are the operations that are being undone.
+	completed []*state.Operation
 	// going are the rows that undoing their creates takes off the record.
 	going map[string]*state.Resource
 	// stuck are the logical ids of updates and replacements that failed to be undone.
@@ -84,22 +86,22 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 	defer done()
 	u.spareOccupied(ctx, completed)
 	u.noteUndoing(ctx, completed)
-	u.last = map[string]*unwanted{}
+	u.completed, u.last = completed, map[string]*unwanted{}
 	for _, op := range completed {
 		if op.ChangeType == state.OpCreate {
-			u.last[op.LogicalID] = &unwanted{op, cmp.Or(u.world.row(op.LogicalID), &state.Resource{})}
+			u.last[op.LogicalID] = &unwanted{op: op, row: cmp.Or(u.world.row(op.LogicalID), &state.Resource{})}
 		}
 	}
 	if u.own {
 		u.putBack(ctx, stop, false)
 	}
-	back := u.changes(ctx, stop, completed)
+	back := u.changes(ctx, stop)
 	left = slices.DeleteFunc(slices.Clone(completed), func(op *state.Operation) bool { return op.ResourceType == nestedType && slices.Contains(back, op) })
 	if u.own {
 		u.putBack(ctx, stop, true)
 	}
 	u.repoint(ctx, stop)
-	u.deleteAll(ctx, stop, completed, u.last)
+	u.deleteAll(ctx, stop, u.last)
 	u.last = nil
 	u.mendAll(ctx, completed)
 	return slices.DeleteFunc(left, func(op *state.Operation) bool { return slices.Contains(u.foreign, op.LogicalID) })
@@ -284,6 +286,8 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return u.finishUndone(ctx, op, row)
 	case row.PhysicalID != op.PhysicalID:
 		return &skip{reason: fmt.Sprintf("the record names another resource by now, %s", row.PhysicalID)}
+	case op.OldDeletedFirst && u.asGood(op, row):
+		return u.revert(ctx, u.onSuccessors(op), row, false)
 	case replaced && u.forbidden != nil:
 		return &skip{reason: fmt.Sprintf("its new copy was kept: %v", u.forbidden)}
 	case replaced:

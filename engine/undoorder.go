@@ -23,19 +23,19 @@ type attempt struct {
 }
 
 // changes undoes updates, replacements and deletes, and returns those that are back.
-func (u *undoing) changes(ctx context.Context, stop <-chan struct{}, completed []*state.Operation) (back []*state.Operation) {
+func (u *undoing) changes(ctx context.Context, stop <-chan struct{}) (back []*state.Operation) {
 	var open []*attempt
-	for _, op := range slices.Backward(completed) {
+	for _, op := range undoOrder(u.completed) {
 		if op.ChangeType != state.OpCreate {
 			open = append(open, &attempt{op: op, due: true})
 		}
-		if undoneBefore(op, u.world.row(op.LogicalID)) {
+		if row := u.world.row(op.LogicalID); undoneBefore(op, row) || u.stays(op, row) { // so that nothing is given its old id meanwhile
 			u.before.Store(op.LogicalID, op.Previous)
 		}
 	}
 	for ; slices.ContainsFunc(open, func(a *attempt) bool { return a.due }); slices.Reverse(open) {
 		for _, a := range open {
-			if !a.due || !u.try(ctx, stop, completed, a) {
+			if !a.due || !u.try(ctx, stop, a) {
 				continue
 			}
 			back = append(back, a.op)
@@ -50,17 +50,42 @@ func (u *undoing) changes(ctx context.Context, stop <-chan struct{}, completed [
 	return back
 }
 
+// undoOrder has operations newest first, but what was deleted first after whatever was that it depended on:
+// it is made again in that.
+func undoOrder(completed []*state.Operation) (order []*state.Operation) {
+	rest := slices.Clone(completed)
+	slices.Reverse(rest)
+	for len(rest) > 0 {
+		i := max(0, slices.IndexFunc(rest, func(op *state.Operation) bool {
+			return !op.OldDeletedFirst || op.Previous == nil || !slices.ContainsFunc(rest, func(other *state.Operation) bool {
+				return other.OldDeletedFirst && slices.Contains(op.Previous.Dependencies, other.LogicalID)
+			})
+		}))
+		order = append(order, rest[i])
+		rest = slices.Delete(rest, i, i+1)
+	}
+	return order
+}
+
+// stays tells, in that order, that the new copy of what was deleted first will be kept in the place of the old one.
+func (u *undoing) stays(op *state.Operation, row *state.Resource) bool {
+	if !op.OldDeletedFirst || op.Previous == nil || row == nil || row.PhysicalID != op.PhysicalID || !u.asGood(op, row) {
+		return false
+	}
+	return !slices.ContainsFunc(u.completed, func(other *state.Operation) bool {
+		_, back := u.before.Load(other.LogicalID)
+		return !back && slices.Contains(op.Previous.Dependencies, other.LogicalID) && (other.OldDeletedFirst || replaced(other))
+	})
+}
+
 // try makes an attempt, and tells whether the change is back. A failure is left in it, unreported.
-func (u *undoing) try(ctx context.Context, stop <-chan struct{}, completed []*state.Operation, a *attempt) bool {
+func (u *undoing) try(ctx context.Context, stop <-chan struct{}, a *attempt) bool {
 	op := a.op
 	if a.due = false; isClosed(stop) {
 		a.err = errStopped
 		return false
 	}
 	before := undoneBefore(op, u.world.row(op.LogicalID))
-	if op.OldDeletedFirst && !before { // its new copy cannot wait until last
-		u.deleteAll(ctx, stop, completed, u.takeDependents(op.LogicalID))
-	}
 	again := a.err != nil
 	a.err = u.operation(ctx, op)
 	if s, skipped := errors.AsType[*skip](a.err); skipped {

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // unreplace undoes a replacement. row is its new copy, nil when there is none.
@@ -125,7 +126,7 @@ func (u *undoing) deleteOrPutOff(ctx context.Context, op *state.Operation, row *
 		used = used || slices.Contains(other.row.Dependencies, op.LogicalID)
 	}
 	if used && u.last != nil && u.last[op.LogicalID] == nil {
-		u.last[op.LogicalID] = &unwanted{op, row}
+		u.last[op.LogicalID] = &unwanted{op: op, row: row}
 		return nil
 	}
 	return u.deleteNew(ctx, op, row)
@@ -190,6 +191,27 @@ func (u *undoing) revive(ctx context.Context, op *state.Operation, row *state.Re
 			return err
 		}
 	}
+	if row.UpdateReplacePolicy != "Retain" {
+		u.clearFor(ctx, op.LogicalID)
+	}
+	if err := u.deleteFirst(ctx, op, row); err != nil {
+		return err
+	}
+	if err := remake(retry.ForRecreate(retry.Classifier{})); err != nil {
+		return fmt.Errorf("the new copy is gone already, and making the old one again failed: %w", err)
+	}
+	return nil
+}
+
+// asGood tells whether the new copy of what was deleted first is all that making the old one again would give.
+func (u *undoing) asGood(op *state.Operation, row *state.Resource) bool {
+	was := u.onSuccessors(op).Previous
+	return row.ResourceType == was.ResourceType && row.ProvisionedBy == was.ProvisionedBy && !row.Unready && row.Begun == nil &&
+		!hasMasks(was) && value.Equal(row.Properties, was.Properties)
+}
+
+// deleteFirst deletes a new copy that is in the way of its old one, and takes it off the record.
+func (u *undoing) deleteFirst(ctx context.Context, op *state.Operation, row *state.Resource) error {
 	if row.UpdateReplacePolicy == "Retain" {
 		return &skip{reason: "its new copy has the name and was kept, as its UpdateReplacePolicy says"}
 	}
@@ -208,9 +230,6 @@ func (u *undoing) revive(ctx context.Context, op *state.Operation, row *state.Re
 		return &skip{reason: skipped}
 	}
 	u.vacate(op.LogicalID)
-	if err := remake(retry.ForRecreate(retry.Classifier{})); err != nil {
-		return fmt.Errorf("the new copy is gone already, and making the old one again failed: %w", err)
-	}
 	return nil
 }
 

@@ -144,6 +144,9 @@ func (u *undoing) tellKept(ctx context.Context, req *provider.Request, was *stat
 // resource has now.
 func previous(op *state.Operation, physicalID, ownerTag string) *state.Resource {
 	row := op.Previous.Clone()
+	if row.PhysicalID != physicalID {
+		row.Observed = nil // that is another's baseline, with the names that AWS made up for it
+	}
 	row.PhysicalID, row.OwnerTag = physicalID, ownerTag
 	return row
 }

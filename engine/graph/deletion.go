@@ -25,7 +25,7 @@ func Deletion(order []string, rows map[string]Row) Edges {
 	waits := Edges{}
 	for _, id := range order {
 		for _, p := range rows[id].Dependencies {
-			if _, ok := rows[p]; ok && p != id && !reaches(waits, id, p) {
+			if _, ok := rows[p]; ok && p != id && !waits.Reaches(id, p) {
 				waits.Add(p, id)
 			}
 		}
@@ -38,7 +38,7 @@ func Deletion(order []string, rows map[string]Row) Edges {
 		for _, sooner := range deletedAfter[later] {
 			for _, p := range byType[later] {
 				for _, id := range byType[sooner] {
-					if !reaches(waits, id, p) {
+					if !waits.Reaches(id, p) {
 						waits.Add(p, id)
 					}
 				}
@@ -78,7 +78,7 @@ func addCompositeAlarms(byType map[string][]string, rows map[string]Row, waits E
 			named := m[1] + m[2] + m[3]
 			for _, a := range alarms {
 				name := rows[a].Properties.String("AlarmName")
-				if a != c && (named == rows[a].PhysicalID || named == name || arnNames(named, rows[a].PhysicalID)) && !reaches(waits, c, a) {
+				if a != c && (named == rows[a].PhysicalID || named == name || arnNames(named, rows[a].PhysicalID)) && !waits.Reaches(c, a) {
 					waits.Add(a, c)
 				}
 			}

@@ -76,7 +76,7 @@ func addHandlerRoutes(resources []Resource, waits, recorded Edges) {
 			continue
 		}
 		for _, r := range resources {
-			if r.custom() && reaches(recorded, r.LogicalID, route.LogicalID) {
+			if r.custom() && recorded.Reaches(r.LogicalID, route.LogicalID) {
 				waits.Add(r.LogicalID, route.LogicalID)
 			}
 		}
@@ -125,7 +125,7 @@ func addHandlerPolicies(resources []Resource, waits Edges) {
 					for _, role := range Mentioned(p.Properties.Value("Role")) {
 						found = append(found, policies[role]...)
 						for _, policy := range policies[role] {
-							if !reaches(waits, policy, r.LogicalID) {
+							if !waits.Reaches(policy, r.LogicalID) {
 								waits.Add(r.LogicalID, policy)
 							}
 						}
@@ -142,8 +142,8 @@ func addHandlerPolicies(resources []Resource, waits Edges) {
 	}
 }
 
-// reaches tells whether from waits, directly or not, for to.
-func reaches(e Edges, from, to string) bool {
+// Reaches tells whether from is to or waits for it, directly or not.
+func (e Edges) Reaches(from, to string) bool {
 	seen := map[string]bool{}
 	var visit func(id string) bool
 	visit = func(id string) bool {

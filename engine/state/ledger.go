@@ -179,7 +179,7 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 		d.sent[i.LogicalID] = old
 		return old.settings != was
 	}
-	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain, Undo: i.Undo}
+	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain, Undo: i.Undo, Properties: i.Properties}
 	e.planned, e.settings = strings.Join(marks(i.Planned), " "), e.withSettings(i.Settings)
 	for _, id := range i.LookAlikes {
 		e.older = strings.TrimSpace(e.older + " " + shortHash(id)) // some ids are secrets

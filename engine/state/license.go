@@ -39,6 +39,8 @@ type Intent struct {
 	// Planned are the properties by which that was looked for.
 	LookAlikes []string
 	Planned    *value.Object
+	// Properties are what Sending would note, where that is known before.
+	Properties string
 	// Settings are those of its properties that an update can take off again.
 	Settings *value.Object
 	// Retain says that what it makes is never to be deleted.

@@ -84,9 +84,10 @@ var versionActive = &provider.Waiter{
 // since its last version gives that version again.
 func lambdaVersion() provider.Resource {
 	return provider.Resource{
-		Type:   "AWS::Lambda::Version",
-		PutOn:  []string{"FunctionName"},
-		Inputs: []provider.Input{publishVersionInput},
+		Type:     "AWS::Lambda::Version",
+		PutOn:    []string{"FunctionName"},
+		GoesWith: []string{}, // it cannot be put again as it was: the next one has another number
+		Inputs:   []provider.Input{publishVersionInput},
 		Satellites: []provider.Satellite{
 			provisionedConcurrency(),
 			scalingOf(qualified),
@@ -164,19 +165,10 @@ func lambdaAlias() provider.Resource {
 			_, err := lambdaClient(r.Session).DeleteAlias(ctx, &lambda.DeleteAliasInput{FunctionName: function, Name: alias})
 			return err
 		},
-		Gone: lambdaGone,
-		// An alias of the name that points where ours does is as good as ours.
-		Find: func(ctx context.Context, r *provider.Request) (string, error) {
-			out, err := lambdaClient(r.Session).GetAlias(ctx, &lambda.GetAliasInput{
-				FunctionName: aws.String(text(r.Properties, "FunctionName")), Name: aws.String(text(r.Properties, "Name")),
-			})
-			if provider.HasCode(err, lambdaGone...) {
-				return "", nil
-			} else if err != nil || aws.ToString(out.FunctionVersion) != text(r.Properties, "FunctionVersion") {
-				return "", err
-			}
-			return aws.ToString(out.AliasArn), nil
-		},
+		Gone:   lambdaGone,
+		Unique: [][]string{{"FunctionName", "Name"}},
+		Parent: "FunctionName",
+		Find:   findAlias,
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil
@@ -184,6 +176,27 @@ func lambdaAlias() provider.Resource {
 			return value.NewObject("AliasArn", r.PhysicalID)
 		},
 	}
+}
+
+// findAlias takes an alias of the name for ours if it points at the same code: the run that
+// goes on with a killed one may have published that once more.
+func findAlias(ctx context.Context, r *provider.Request) (string, error) {
+	c, function, wanted := lambdaClient(r.Session), aws.String(text(r.Properties, "FunctionName")), text(r.Properties, "FunctionVersion")
+	alias, err := c.GetAlias(ctx, &lambda.GetAliasInput{FunctionName: function, Name: aws.String(text(r.Properties, "Name"))})
+	var code [2]string
+	for i := 0; i < len(code) && err == nil && aws.ToString(alias.FunctionVersion) != wanted; i++ {
+		var version *lambda.GetFunctionConfigurationOutput
+		in := &lambda.GetFunctionConfigurationInput{FunctionName: function, Qualifier: []*string{alias.FunctionVersion, &wanted}[i]}
+		if version, err = c.GetFunctionConfiguration(ctx, in); err == nil {
+			code[i] = aws.ToString(version.CodeSha256)
+		}
+	}
+	if provider.HasCode(err, lambdaGone...) {
+		return "", nil
+	} else if err != nil || code[0] != code[1] {
+		return "", err
+	}
+	return aws.ToString(alias.AliasArn), nil
 }
 
 var eventInvokeInput = provider.Bind[lambda.PutFunctionEventInvokeConfigInput]()

@@ -1,0 +1,197 @@
+package engine_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// released is a function as the CDK releases it: a version of each code, an alias on that, and a permission on the alias.
+func released(code int, more ...string) []string {
+	return append(more, fmt.Sprintf(aRole, ""), userOf(fmt.Sprintf(`{"Ref": "V%d"}`, code)), fmt.Sprintf(`
+	"Fn": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": "fn", "Runtime": "python3.13", "Handler": "index.handler", "Description": "code %[1]d",
+		"Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Code": {"ZipFile": "def handler(e, c): return %[1]d"}}},
+	"V%[1]d": {"Type": "AWS::Lambda::Version", "Properties": {"FunctionName": {"Ref": "Fn"}}},
+	"Live": {"Type": "AWS::Lambda::Alias", "Properties": {"FunctionName": {"Ref": "Fn"}, "Name": "live", "FunctionVersion": {"Fn::GetAtt": ["V%[1]d", "Version"]}}},
+	"Allowed": {"Type": "AWS::Lambda::Permission", "Properties": {"FunctionName": {"Ref": "Live"}, "Action": "lambda:InvokeFunction", "Principal": "sns.amazonaws.com"}}`, code))
+}
+
+const afterRelease = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": ["User", "Allowed"]}`
+
+// startReleased has the second release of the function deployed, whose version no new function's is.
+func startReleased(t *testing.T) *slow {
+	s := startSlowOn(t, withMoto, "{}")
+	for code := range 2 {
+		// The first version is retained: moto numbers them by how many there are.
+		s.declare(strings.Replace(strings.Join(released(code+1), ","), `"V1": {`, `"V1": {"DeletionPolicy": "Retain", `, 1))
+		s.want(s.run().deploy(), result.Success)
+	}
+	return s
+}
+
+func (s *slow) wantReleased(code int) {
+	s.t.Helper()
+	ctx, c := s.t.Context(), lambda.NewFromConfig(s.Config())
+	alias, err := c.GetAlias(ctx, &lambda.GetAliasInput{FunctionName: aws.String("fn"), Name: aws.String("live")})
+	if err != nil {
+		s.t.Fatalf("%v\n%s", err, &s.log)
+	}
+	version, err := c.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: aws.String("fn"), Qualifier: alias.FunctionVersion})
+	if err != nil || *version.Description != fmt.Sprint("code ", code) || !strings.HasSuffix(s.parameter("User"), ":fn:"+*alias.FunctionVersion) {
+		s.t.Fatalf("the alias is on version %s, the parameter has %s (%v)\n%s", *alias.FunctionVersion, s.parameter("User"), err, &s.log)
+	}
+	if _, err := c.GetPolicy(ctx, &lambda.GetPolicyInput{FunctionName: alias.AliasArn}); err != nil {
+		s.t.Fatalf("%v\n%s", err, &s.log)
+	}
+}
+
+func recreating(logicalID string) engine.DeployOptions {
+	return engine.DeployOptions{Replacements: engine.Replacements{Recreate: []string{logicalID}, LoseData: []string{"true"}}}
+}
+
+// What AWS deletes with a resource that is deleted first is made again, by the deploy or by its rollback.
+func TestCascade(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		code, want int
+		fault      sandbox.Fault
+		later      bool // by the rollback command
+	}{
+		"the same app":                 {code: 2, want: 2},
+		"another release":              {code: 3, want: 3},
+		"the new function is refused":  {code: 3, want: 2, fault: sandbox.Fault{Action: "CreateFunction", Mentions: "code 3"}},
+		"the alias is refused":         {code: 3, want: 2, fault: sandbox.Fault{Action: "CreateAlias", Count: 1}},
+		"what comes last is refused":   {code: 3, want: 2, fault: sandbox.Fault{Action: "CreateQueue"}},
+		"so it is, with the same app":  {code: 2, want: 2, fault: sandbox.Fault{Action: "CreateQueue"}},
+		"so it is, and rolled back on": {code: 3, want: 2, fault: sandbox.Fault{Action: "CreateQueue"}, later: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startReleased(t)
+			s.declare(released(tt.code, afterRelease)...)
+			opt, outcome := recreating("Fn"), result.Success
+			if tt.fault.Action != "" {
+				tt.fault.Status, tt.fault.Code, outcome = 400, "ValidationException", result.Failed
+				s.AddFault(tt.fault)
+			}
+			opt.NoRollback = tt.later
+			st := s.run().deployWith(opt)
+			if s.want(st, outcome); tt.later {
+				st = s.rollBack()
+			}
+			if len(st.Unaddressed) > 0 {
+				t.Errorf("left: %v\n%s", st.Unaddressed, &s.log)
+			}
+			s.wantReleased(tt.want)
+			if outcome == result.Failed {
+				s.declare(released(tt.want)...)
+			}
+			s.want(s.run().deploy(), result.NoChange)
+		})
+	}
+}
+
+// Wherever such a deploy or its rollback dies, the next deploy leaves nothing out.
+func TestCascadeKilledAtAnyRequest(t *testing.T) {
+	t.Parallel()
+	first, step := requestsToKill()
+	for n := first; ; n += step {
+		s := startReleased(t)
+		s.declare(released(3, afterRelease)...)
+		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+		revive := s.kill(n, true, every)
+		opt := recreating("Fn")
+		opt.Selection, opt.ResourceTimeout = deployAll(s.dir).Selection, time.Hour
+		s.run().e.Deploy(t.Context(), opt)
+		if !revive() {
+			if s.count("DeleteAlias") == 0 {
+				t.Errorf("the run that lived did not roll back\n%s", &s.log)
+			}
+			break
+		}
+		s.declare(released(3)...)
+		fmt.Fprintf(&s.log, "killed at request %d\n", n)
+		if st := s.run().deploy(); st.Outcome != result.Success && st.Outcome != result.NoChange {
+			t.Fatalf("%s\n%s", st.Outcome, &s.log)
+		}
+		s.wantReleased(3)
+	}
+}
+
+// The plan does not follow a name that is written out.
+func TestCascadeToWhatIsNotPlanned(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(`"It": {"Type": "AWS::IAM::User", "Properties": {"UserName": "someone"}}`,
+		`"Key": {"Type": "AWS::IAM::AccessKey", "DependsOn": "It", "Properties": {"UserName": "someone"}}`, userOf(`{"Ref": "Key"}`))
+	s.want(s.run().deploy(), result.Success)
+	dead := s.parameter("User")
+	st := s.run().deployWith(recreating("It"))
+	if s.want(st, result.Success); st.Counts.Updated != 3 || st.Counts.Unchanged != 0 || s.parameter("User") == dead || s.parameter("User") != *s.idOf("Key") {
+		t.Errorf("%+v; the key was %s, and the parameter has %s\n%s", st.Counts, dead, s.parameter("User"), &s.log)
+	}
+}
+
+// What cannot be asked about is named, and so is what another stack has lost.
+func TestCascadeThatIsNotMended(t *testing.T) {
+	t.Parallel()
+	const database = `"It": {"Type": "AWS::Glue::Database", "Properties": {"CatalogId": "123456789012", "DatabaseInput": {"Name": "db"}}}`
+	const table = `"Table": {"Type": "AWS::Glue::Table", "Properties": {"CatalogId": "123456789012", "DatabaseName": {"Ref": "It"}, "TableInput": {"Name": "t"}}}`
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(database, table)
+	s.want(s.run().deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "GetTable", Status: 400, Code: "AccessDeniedException"})
+	if st := s.run().deployWith(recreating("It")); st.Outcome != result.Partial || st.Unaddressed[0].LogicalID != "Table" {
+		t.Errorf("%s: %v\n%s", st.Outcome, st.Unaddressed, &s.log)
+	}
+
+	s = startSlowOn(t, withMoto, "{}")
+	s.write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+table+`}}`)
+	s.declare(database, `"Child": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "child.json"},
+		"Properties": {"TemplateURL": "https://example.com/child.json", "Parameters": {"It": {"Ref": "It"}}}}`)
+	s.want(s.run().deploy(), result.Success)
+	if st := s.run().deployWith(recreating("It")); st.Outcome != result.Partial || !strings.HasSuffix(st.Unaddressed[0].Remedy, "recreate: Slow~Child:Table") {
+		t.Fatalf("%s: %v\n%s", st.Outcome, st.Unaddressed, &s.log)
+	}
+	if s.want(s.run().deployWith(recreating("Slow~Child:Table")), result.Success); s.count("CreateTable") != 2 {
+		t.Error(&s.log)
+	}
+}
+
+// A name is one within its parent: a group of the same name in another pool is no other's.
+func TestReplacementOfANameInAnotherParent(t *testing.T) {
+	t.Parallel()
+	const pools = `"A": {"Type": "AWS::Cognito::UserPool"}, "B": {"Type": "AWS::Cognito::UserPool"},
+		"It": {"Type": "AWS::Cognito::UserPoolGroup", "Properties": {"GroupName": "admins", "UserPoolId": {"Ref": %q}}}`
+	s := startSlowOn(t, withMoto, "{}")
+	for _, pool := range []string{"A", "B"} {
+		s.declare(fmt.Sprintf(pools, pool))
+		s.want(s.run().deploy(), result.Success)
+	}
+	if s.count("CreateGroup") != 2 || s.count("DeleteGroup") != 1 {
+		t.Error(&s.log)
+	}
+}
+
+// A version that a rollback has retained has the failed deploy's code, whatever its logical id.
+func TestRetainedVersionIsNotTakenBack(t *testing.T) {
+	t.Parallel()
+	s := startReleased(t)
+	fixed := func(code int, more ...string) string {
+		return strings.NewReplacer(fmt.Sprintf(`"V%d"`, code), `"Fixed"`, `"AWS::Lambda::Version"`, `"AWS::Lambda::Version", "DeletionPolicy": "Retain"`).
+			Replace(strings.Join(released(code, more...), ","))
+	}
+	s.declare(fixed(3, afterRelease))
+	s.failingBack()
+	s.declare(fixed(4))
+	s.want(s.run().deploy(), result.Success)
+	s.wantReleased(4)
+}

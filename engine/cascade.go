@@ -115,7 +115,8 @@ func (d *deployment) dependents(logicalID string) []string {
 func (d *deployment) atRisk() map[string]bool {
 	risked := map[string]bool{}
 	for _, c := range d.Changes {
-		if c.Action == plan.NoChange || c.Gone() || c.Action != plan.Create && !d.mayClear(c) || len(d.dependents(c.LogicalID)) == 0 {
+		mayGo := c.Action == plan.Create || c.Action != plan.NoChange && d.mayClear(c) || d.pending.settling[c.LogicalID] != nil // see remake
+		if !mayGo || c.Gone() || len(d.dependents(c.LogicalID)) == 0 {
 			continue
 		}
 		for _, other := range d.Changes {

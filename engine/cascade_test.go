@@ -7,10 +7,12 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/kinesis"
 	"github.com/aws/aws-sdk-go-v2/service/lambda"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -137,6 +139,22 @@ func TestCascadeToWhatIsNotPlanned(t *testing.T) {
 	st := s.run().deployWith(recreating("It"))
 	if s.want(st, result.Success); st.Counts.Updated != 3 || st.Counts.Unchanged != 0 || s.parameter("User") == dead || s.parameter("User") != *s.idOf("Key") {
 		t.Errorf("%+v; the key was %s, and the parameter has %s\n%s", st.Counts, dead, s.parameter("User"), &s.log)
+	}
+}
+
+// So it is with what was never seen ready, and is gone: the plan has no change at all.
+func TestCascadeOfWhatWasSettling(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(`"It": {"Type": "AWS::Kinesis::Stream", "Properties": {"ShardCount": 1}}`,
+		`"Reader": {"Type": "AWS::Kinesis::StreamConsumer", "Properties": {"StreamARN": {"Fn::GetAtt": ["It", "Arn"]}, "ConsumerName": "reader"}}`)
+	s.want(s.run().deploy(), result.Success)
+	record := answered(value.ParseObject([]byte(s.object(slowKey + "state.json"))))
+	record.Object("resources").Object("It").Set("metadata", value.NewObject("cdkd-action:unready", true))
+	s.S3.PutObject(bucket, slowKey+"state.json", []byte(value.JSON(record)))
+	answered(kinesis.NewFromConfig(s.Config()).DeleteStream(t.Context(), &kinesis.DeleteStreamInput{StreamName: s.idOf("It"), EnforceConsumerDeletion: aws.Bool(true)}))
+	if s.want(s.run().deploy(), result.Success); s.count("RegisterStreamConsumer") != 2 {
+		t.Error(&s.log)
 	}
 }
 

@@ -156,10 +156,10 @@ func (d *deployment) putAgain(ctx context.Context, logicalID string, row, owner 
 		next.PhysicalID, next.Attributes = again.PhysicalID, merged(d.redact(again.Attributes), next.Attributes)
 		r.Set(logicalID, next)
 	})
-	if now := d.world.row(logicalID); !d.unmaking && now.PhysicalID == row.PhysicalID && !value.Equal(now.Attributes, row.Attributes) {
-		// A function has another URL by now. A rollback has to know which its readers had.
-		d.complete(&state.Operation{LogicalID: logicalID, ResourceType: row.ResourceType, ChangeType: state.OpUpdate,
-			PhysicalID: row.PhysicalID, Previous: row, Properties: row.Properties, ProvisionedBy: row.ProvisionedBy})
+	if now := d.world.row(logicalID); !d.unmaking && (now.PhysicalID != row.PhysicalID || !value.Equal(now.Attributes, row.Attributes)) {
+		// A function has another URL by now, a subscription another id. A rollback has to know which its readers had.
+		d.complete(&state.Operation{LogicalID: logicalID, ResourceType: row.ResourceType, ChangeType: state.OpUpdate, OldDeletedFirst: now.PhysicalID != row.PhysicalID,
+			PhysicalID: now.PhysicalID, Previous: row, Properties: row.Properties, ProvisionedBy: row.ProvisionedBy})
 	}
 	return nil
 }

@@ -42,8 +42,6 @@ func noun(typ string) string { return typ[strings.LastIndex(typ, ":")+1:] }
 
 // wentWith asks whether a row's resource is gone with another. The error is that of a run that is ending.
 func (d *deployment) wentWith(ctx context.Context, logicalID string, row *state.Resource, whole string) (bool, error) {
-	ctx, cancel := d.e.config.Window.Interruptible(ctx)
-	defer cancel()
 	_, err := d.readNow(ctx, logicalID, row)
 	switch {
 	case errors.Is(err, provider.ErrNotFound):
@@ -59,6 +57,8 @@ func (d *deployment) wentWith(ctx context.Context, logicalID string, row *state.
 // cascade takes what went with a resource off the record, and returns when that is saved.
 // It leaves alone what does not wait for the resource, and may be at work.
 func (d *deployment) cascade(ctx context.Context, logicalID, typ string) error {
+	ctx, cancel := d.e.config.Window.Interruptible(ctx)
+	defer cancel()
 	ids, gone := []string{logicalID}, map[string]*state.Resource{logicalID: {ResourceType: typ}}
 	asked := map[string]bool{}
 	for i := 0; i < len(ids); i++ {
@@ -85,6 +85,34 @@ func (d *deployment) cascade(ctx context.Context, logicalID, typ string) error {
 		}
 	}
 	d.vacate(ids[1:]...)
+	return nil
+}
+
+// cascadeBack is cascade for a rollback that is about to make a resource again. What it takes off the
+// record the journal brings back, also in a later rollback; for the rest there is remakeLost.
+func (u *undoing) cascadeBack(ctx context.Context, whole *state.Operation) error {
+	u.tellStrangers(ctx, whole.LogicalID, whole.Previous)
+	gone := map[string]string{whole.LogicalID: whole.Previous.ResourceType}
+	for _, op := range undoOrder(u.completed) {
+		row := u.world.row(op.LogicalID)
+		if _, back := u.before.Load(op.LogicalID); back || !op.OldDeletedFirst {
+			continue
+		} else if row == nil {
+			gone[op.LogicalID] = op.ResourceType
+			continue
+		}
+		if !slices.ContainsFunc(row.Dependencies, func(id string) bool { return gone[id] != "" && u.mayGoWith(row, gone[id]) }) {
+			continue
+		}
+		if went, err := u.wentWith(ctx, op.LogicalID, row, whole.LogicalID); err != nil {
+			return err
+		} else if went {
+			gone[op.LogicalID] = op.ResourceType
+			if u.vacate(op.LogicalID); slices.Contains(u.orphan, op.LogicalID) {
+				u.report(op, &skip{reason: "it was to be left as it is, and " + wentWith + whole.LogicalID})
+			}
+		}
+	}
 	return nil
 }
 

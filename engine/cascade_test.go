@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -158,29 +160,110 @@ func TestCascadeOfWhatWasSettling(t *testing.T) {
 	}
 }
 
-// What cannot be asked about is named, and so is what another stack has lost.
-func TestCascadeThatIsNotMended(t *testing.T) {
+const (
+	aDatabase = `"It": {"Type": "AWS::Glue::Database", "Properties": {"CatalogId": "123456789012", "DatabaseInput": {"Name": "db"}}}`
+	itsTable  = `"Table": {"Type": "AWS::Glue::Table", "Properties": {"CatalogId": "123456789012", "DatabaseName": {"Ref": "It"}, "TableInput": {"Name": "t"}}}`
+	// tableBelow is a nested stack that has the table.
+	tableBelow = `"Child": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "child.json"},
+		"Properties": {"TemplateURL": "https://example.com/child.json", "Parameters": {"It": {"Ref": "It"}}}}`
+)
+
+// The rollback's own delete cascades, too: also where it does not come to make the table again, no row says that it is there.
+func TestCascadeOfARollback(t *testing.T) {
 	t.Parallel()
-	const database = `"It": {"Type": "AWS::Glue::Database", "Properties": {"CatalogId": "123456789012", "DatabaseInput": {"Name": "db"}}}`
-	const table = `"Table": {"Type": "AWS::Glue::Table", "Properties": {"CatalogId": "123456789012", "DatabaseName": {"Ref": "It"}, "TableInput": {"Name": "t"}}}`
+	for name, rollBack := range map[string]func(*slow){
+		"it is cancelled": func(s *slow) {
+			held, r := s.AddFault(sandbox.Fault{Action: "CreateDatabase", Count: 1, Hold: true}), s.run()
+			var rolling routine.Group
+			rolling.Go(func() { r.rollback() })
+			s.awaitAll(3, "CreateDatabase")
+			r.signals <- os.Interrupt
+			<-r.window.Draining()
+			s.Release(held)
+			rolling.Wait()
+		},
+		"the table is to be left": func(s *slow) {
+			if st := s.rollbackOrphaning("Table"); len(st.Unaddressed) != 1 {
+				s.t.Errorf("named are %v\n%s", st.Unaddressed, &s.log)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			s.declare(aDatabase, itsTable)
+			s.want(s.run().deploy(), result.Success)
+			s.declare(strings.Replace(aDatabase, `"db"`, `"db", "Description": "new"`, 1), itsTable, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Table"}`)
+			s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+			opt := recreating("It")
+			opt.NoRollback = true
+			s.want(s.run().deployWith(opt), result.Failed)
+			rollBack(s)
+			s.declare(aDatabase, itsTable)
+			if s.want(s.run().deploy(), result.Success); s.count("CreateTable") != 3 {
+				t.Error(&s.log)
+			}
+		})
+	}
+}
+
+// What is put again with another id or attribute is followed by what reads it.
+func TestRollbackFollowsWhatIsPutAgain(t *testing.T) {
+	t.Parallel()
 	s := startSlowOn(t, withMoto, "{}")
-	s.declare(database, table)
+	app := append(released(1)[2:], fmt.Sprintf(aRole, ""), userOf(`{"Fn::GetAtt": ["URL", "FunctionUrl"]}`),
+		`"URL": {"Type": "AWS::Lambda::Url", "Properties": {"TargetFunctionArn": {"Fn::GetAtt": ["Fn", "Arn"]}, "AuthType": "AWS_IAM"}}`)
+	s.declare(app...)
+	s.want(s.run().deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "CreateFunction", Count: 1, Status: 400, Code: "ValidationException"})
+	s.want(s.run().deployWith(recreating("Fn")), result.Failed)
+	url := answered(lambda.NewFromConfig(s.Config()).GetFunctionUrlConfig(t.Context(), &lambda.GetFunctionUrlConfigInput{FunctionName: aws.String("fn")})).FunctionUrl
+	if s.parameter("User") != *url {
+		t.Errorf("the URL is %s, and the parameter has %s\n%s", *url, s.parameter("User"), &s.log)
+	}
+}
+
+// What cannot be asked about is named.
+func TestCascadeThatCannotBeSeen(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(aDatabase, itsTable)
 	s.want(s.run().deploy(), result.Success)
 	s.AddFault(sandbox.Fault{Action: "GetTable", Status: 400, Code: "AccessDeniedException"})
 	if st := s.run().deployWith(recreating("It")); st.Outcome != result.Partial || st.Unaddressed[0].LogicalID != "Table" {
 		t.Errorf("%s: %v\n%s", st.Outcome, st.Unaddressed, &s.log)
 	}
+}
 
-	s = startSlowOn(t, withMoto, "{}")
-	s.write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+table+`}}`)
-	s.declare(database, `"Child": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "child.json"},
-		"Properties": {"TemplateURL": "https://example.com/child.json", "Parameters": {"It": {"Ref": "It"}}}}`)
-	s.want(s.run().deploy(), result.Success)
-	if st := s.run().deployWith(recreating("It")); st.Outcome != result.Partial || !strings.HasSuffix(st.Unaddressed[0].Remedy, "recreate: Slow~Child:Table") {
-		t.Fatalf("%s: %v\n%s", st.Outcome, st.Unaddressed, &s.log)
-	}
-	if s.want(s.run().deployWith(recreating("Slow~Child:Table")), result.Success); s.count("CreateTable") != 2 {
-		t.Error(&s.log)
+// What a nested stack has lost is named by whichever run sees the delete to its end, and the remedy works.
+func TestCascadeIntoAnotherStack(t *testing.T) {
+	t.Parallel()
+	for name, lose := range map[string]func(*slow) *result.Stack{
+		"the deploy": func(s *slow) *result.Stack { return s.run().deployWith(recreating("It")) },
+		"the next one": func(s *slow) *result.Stack {
+			s.dies("DeleteDatabase", func() *result.Stack { return s.run().deployWith(recreating("It")) })
+			return s.run().deploy()
+		},
+		"the rollback of one that was to recreate it too": func(s *slow) *result.Stack {
+			s.AddFault(sandbox.Fault{Action: "CreateDatabase", Count: 1, Status: 400, Code: "ValidationException"})
+			opt := recreating("It")
+			opt.Recreate = append(opt.Recreate, "Slow~Child:Table")
+			return s.run().deployWith(opt)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			s.write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+itsTable+`}}`)
+			s.declare(aDatabase, tableBelow)
+			s.want(s.run().deploy(), result.Success)
+			if st := lose(s); len(st.Unaddressed) != 1 || !strings.HasSuffix(st.Unaddressed[0].Remedy, "recreate: Slow~Child:Table") {
+				t.Fatalf("%s: %v\n%s", st.Outcome, st.Unaddressed, &s.log)
+			}
+			if s.want(s.run().deployWith(recreating("Slow~Child:Table")), result.Success); s.count("CreateTable") != 2 {
+				t.Error(&s.log)
+			}
+		})
 	}
 }
 

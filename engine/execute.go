@@ -189,7 +189,11 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 		if err := d.cascade(ctx, c.LogicalID, c.Type); err != nil { // an earlier run may have deleted it first
 			return d.fail(c, "", err)
 		}
-		return d.create(ctx, c, resolved, nil)
+		err := d.create(ctx, c, resolved, nil)
+		if change, _ := d.pending.concluded.Load(c.LogicalID); err == nil && change == state.OpDelete { // that run did not see its delete end
+			d.tellStrangers(ctx, c.LogicalID, d.world.row(c.LogicalID))
+		}
+		return err
 	}
 	err = d.update(ctx, c, resolved, row)
 	if c.Action == plan.MayReplace && errors.As(err, new(*provider.UnsupportedUpdateError)) {

@@ -425,7 +425,7 @@ func (d *deployment) tellStrangers(ctx context.Context, logicalID string, whole 
 		}
 		for _, id := range s.Record.LogicalIDs() {
 			part := s.Record.Row(id)
-			if d.opt.recreation(target{Name: s.Stack}, id) != "" {
+			if d.opt.recreation(target{Name: s.Stack}, id) != "" && !d.unmaking {
 				continue
 			}
 			on, lost := d.isOn(part, whole), false
@@ -439,8 +439,10 @@ func (d *deployment) tellStrangers(ctx context.Context, logicalID string, whole 
 			if on && !d.goneWith(part, whole) {
 				remedy = "drift of that stack tells what it lacks, and with revert puts it there again"
 			}
-			d.unaddressed(logicalID, whole.ResourceType, whole.PhysicalID,
-				fmt.Sprintf("its delete took off what another stack had put on it: %s (%s) of stack %s in %s", id, part.ResourceType, s.Stack, s.Region), remedy)
+			if _, told := d.strangers.LoadOrStore([3]string{s.Stack, s.Region, id}, true); !told {
+				d.unaddressed(logicalID, whole.ResourceType, whole.PhysicalID,
+					fmt.Sprintf("its delete took off what another stack had put on it: %s (%s) of stack %s in %s", id, part.ResourceType, s.Stack, s.Region), remedy)
+			}
 		}
 	}
 }

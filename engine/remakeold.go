@@ -23,6 +23,11 @@ import (
 // if that is still there, is a leftover from then on.
 func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provider.Request, decision provider.Decision, policy retry.Policy) error {
 	row := u.world.row(op.LogicalID)
+	if row == nil {
+		if err := u.cascadeBack(ctx, op); err != nil {
+			return err
+		}
+	}
 	found, err := u.intendOld(ctx, req, op.Previous, row, decision)
 	if err != nil {
 		return err
@@ -80,9 +85,15 @@ func (u *undoing) remakeOld(ctx context.Context, op *state.Operation, req *provi
 		hide(old, made.NoEcho)
 		r.Set(op.LogicalID, old)
 	})
+	off := u.world.rows()
 	u.reattach(ctx, op.LogicalID, nil, func(id string, row *state.Resource, err error) {
 		u.unaddressed(id, row.ResourceType, row.PhysicalID, err.Error(), fmt.Sprintf("put it there by hand, or deploy with recreate: %s", id))
 	})
+	for id, part := range off {
+		if part.Off != nil { // a function has another URL now, which repoint gives to what reads it
+			u.before.LoadOrStore(id, part)
+		}
+	}
 	return err
 }
 

@@ -152,18 +152,19 @@ func (d *deployment) strayInTheWay(ctx context.Context, c *plan.Change, req *pro
 		if id == c.LogicalID || state.Subject(id) != c.LogicalID {
 			continue
 		}
-		row, tag := d.world.row(id), ""
+		row, tag, sentSo := d.world.row(id), "", false
 		if entry := d.creates.open[id]; row == nil && entry.Type() == c.Type {
 			stray, _ := d.findStray(ctx, id, entry) // the create's refusal tells
 			row, tag = rowOf(c.Type, stray.physicalID, stray.properties), entry.OwnerTag(d.creates.ledger.Nonce(), id)
 			row.ProvisionedBy = d.decisions[c.LogicalID].Route.ProvisionedBy
+			sentSo = stray.keyed && d.sameKey(c.Type, req.Properties, stray.properties) != nil // else these are only what the app has now
 		} else if d.router.Driver(c.Type) == nil {
 			continue // its own row would have it deleted: see heir
 		}
 		if row == nil || row.ResourceType != c.Type || row.PhysicalID == "" {
 			continue
 		}
-		if read, err := d.readNow(ctx, id, row); err == nil && d.collides(req, rowOf(c.Type, row.PhysicalID, read)) || d.world.row(id) == nil && d.sameKey(c.Type, req.Properties, row.Properties) != nil {
+		if read, err := d.readNow(ctx, id, row); sentSo || err == nil && d.collides(req, rowOf(c.Type, row.PhysicalID, read)) {
 			req.OwnerTag = tag
 			return row.PhysicalID
 		}

@@ -316,7 +316,9 @@ func (u *undoing) forgetCreates(ctx context.Context, operations []*state.Operati
 		row := d.world.row(op.LogicalID)
 		entry, _ := ledger.Sent(op.LogicalID)
 		takenBack := row != nil && replaced(op) && row.Is(op.Previous) && entry.Replaces(row.PhysicalID)
-		if entry.Base != "" && (op.ChangeType == state.OpCreate && row == nil || takenBack || d.wasRemade(op.LogicalID)) {
+		_, unanswered := ledger.Open()[op.LogicalID]
+		cleared := u.missing(op) && !unanswered && !entry.Undo // its new copy was on record, and is gone
+		if entry.Base != "" && (op.ChangeType == state.OpCreate && row == nil || cleared || takenBack || d.wasRemade(op.LogicalID)) {
 			ids = append(ids, op.LogicalID)
 		}
 	}

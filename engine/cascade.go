@@ -49,9 +49,13 @@ func (d *deployment) wentWith(ctx context.Context, logicalID string, row *state.
 	case err == nil, letGo(err):
 		return false, err
 	}
-	d.unaddressed(logicalID, row.ResourceType, row.PhysicalID, fmt.Sprintf("whether it went with the delete of %s is not known: %v", whole, err),
-		"look whether it is there; if not, deploy with recreate: "+logicalID)
+	d.notAsked(logicalID, row, whole, err)
 	return false, nil
+}
+
+func (d *deployment) notAsked(logicalID string, row *state.Resource, whole string, why error) {
+	d.unaddressed(logicalID, row.ResourceType, row.PhysicalID, fmt.Sprintf("whether it went with the delete of %s is not known: %v", whole, why),
+		"look whether it is there; if not, deploy with recreate: "+logicalID)
 }
 
 // cascade takes what went with a resource off the record, and returns when that is saved.
@@ -89,28 +93,58 @@ func (d *deployment) cascade(ctx context.Context, logicalID, typ string) error {
 }
 
 // cascadeBack is cascade for a rollback that is about to make a resource again. What it takes off the
-// record the journal brings back, also in a later rollback; for the rest there is remakeLost.
+// record the journal brings back, also in a later rollback; what that has nothing of, repoint does.
 func (u *undoing) cascadeBack(ctx context.Context, whole *state.Operation) error {
 	u.tellStrangers(ctx, whole.LogicalID, whole.Previous)
-	gone := map[string]string{whole.LogicalID: whole.Previous.ResourceType}
-	for _, op := range undoOrder(u.completed) {
-		row := u.world.row(op.LogicalID)
-		if _, back := u.before.Load(op.LogicalID); back || !op.OldDeletedFirst {
-			continue
-		} else if row == nil {
+	gone, ops := map[string]string{whole.LogicalID: whole.Previous.ResourceType}, map[string]*state.Operation{}
+	for _, op := range u.completed {
+		if ops[op.LogicalID] = op; u.world.row(op.LogicalID) == nil {
 			gone[op.LogicalID] = op.ResourceType
+		}
+	}
+	rows := u.world.rows()
+	for _, id := range dependenciesFirst(rows) {
+		row, op := rows[id], ops[id]
+		if op != nil && !op.OldDeletedFirst || op == nil && u.isOn(row, whole.Previous) ||
+			!slices.ContainsFunc(row.Dependencies, func(id string) bool { return gone[id] != "" && u.mayGoWith(row, gone[id]) }) {
 			continue
 		}
-		if !slices.ContainsFunc(row.Dependencies, func(id string) bool { return gone[id] != "" && u.mayGoWith(row, gone[id]) }) {
-			continue
-		}
-		if went, err := u.wentWith(ctx, op.LogicalID, row, whole.LogicalID); err != nil {
+		if went, err := u.wentWith(ctx, id, row, whole.LogicalID); err != nil {
 			return err
-		} else if went {
-			gone[op.LogicalID] = op.ResourceType
-			if u.vacate(op.LogicalID); slices.Contains(u.orphan, op.LogicalID) {
-				u.report(op, &skip{reason: "it was to be left as it is, and " + wentWith + whole.LogicalID})
-			}
+		} else if !went {
+			continue
+		}
+		gone[id] = row.ResourceType
+		_, back := u.before.Load(id)
+		if u.vacate(id); op == nil || back {
+			u.lost.Store(id, row)
+		} else if slices.Contains(u.orphan, id) {
+			u.report(op, &skip{reason: "it was to be left as it is, and " + wentWith + whole.LogicalID})
+		}
+	}
+	return nil
+}
+
+// missing tells whether an operation's resource was deleted first, and there is none in its place.
+func (u *undoing) missing(op *state.Operation) bool {
+	return op.OldDeletedFirst && u.world.row(op.LogicalID) == nil
+}
+
+var errNotBack = errors.New("is not back")
+
+// lacks is why an old copy is not made again: something that it depends on is missing, or is
+// a new copy that another rollback is to delete. A version made of that would have the new code.
+func (u *undoing) lacks(old *state.Resource) error {
+	for _, op := range u.completed {
+		if !op.OldDeletedFirst || !slices.Contains(old.Dependencies, op.LogicalID) {
+			continue
+		}
+		why := fmt.Errorf("%s, which it depends on, %w", op.LogicalID, errNotBack)
+		switch {
+		case u.missing(op) && (slices.Contains(u.orphan, op.LogicalID) || slices.Contains(u.givenUp, op.LogicalID)):
+			return &skip{reason: why.Error()}
+		case u.missing(op), slices.Contains(u.stuck, op.LogicalID):
+			return &keptError{"have " + op.LogicalID + " put back", why}
 		}
 	}
 	return nil

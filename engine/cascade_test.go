@@ -2,8 +2,12 @@ package engine_test
 
 import (
 	"fmt"
+	"io"
+	"net/http"
 	"os"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -127,6 +131,142 @@ func TestCascadeKilledAtAnyRequest(t *testing.T) {
 			t.Fatalf("%s\n%s", st.Outcome, &s.log)
 		}
 		s.wantReleased(3)
+	}
+}
+
+// Wherever the rollback of such a deploy is cancelled or refused, another one brings all back, and leaves
+// no doubt for the next deploy to warn of.
+func TestCascadeRolledBackFromAnyRequest(t *testing.T) {
+	t.Parallel()
+	app := func(code int, renamed ...string) string {
+		return strings.NewReplacer(renamed...).Replace(strings.Join(released(code, afterRelease), ","))
+	}
+	first, step := requestsToKill()
+	for name, app := range map[string]string{
+		"the same app":                 app(2),
+		"another release":              app(3),
+		"the alias has another id":     app(3, `"Live"`, `"Renamed"`),
+		"so it has, with the same app": app(2, `"Live"`, `"Renamed"`),
+		"the version keeps its id":     app(3, `"V3"`, `"V2"`),
+	} {
+		for _, way := range []struct{ later, cancelled bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
+			t.Run(fmt.Sprintf("%s %+v", name, way), func(t *testing.T) {
+				t.Parallel()
+				n := first
+				for rollBackDisturbed(t, app, n, way.later, way.cancelled) {
+					n += step
+				}
+			})
+		}
+	}
+}
+
+// rollBackDisturbed tells whether the rollback had an nth request to Lambda.
+func rollBackDisturbed(t *testing.T, app string, n int, later, cancelled bool) (reached bool) {
+	s := startReleased(t)
+	defer s.Close()
+	s.declare(app)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+	var sent atomic.Int64
+	r := s.run()
+	s.instead = func(req *http.Request) *http.Response {
+		if !strings.Contains(req.URL.Path, "/functions") || s.count("CreateQueue") == 0 || sent.Add(1) != int64(n) {
+			return nil
+		} else if cancelled {
+			r.signals <- os.Interrupt
+			<-r.window.Draining()
+			return nil
+		}
+		return &http.Response{StatusCode: http.StatusBadRequest, Header: http.Header{}, Request: req,
+			Body: io.NopCloser(strings.NewReader(`{"__type": "ValidationException", "message": "as the test wants it"}`))}
+	}
+	fmt.Fprintf(&s.log, "disturbed at request %d to Lambda\n", n)
+	opt := recreating("Fn")
+	opt.NoRollback = later
+	st := r.deployWith(opt)
+	if later {
+		r = s.run()
+		st = r.rollback()
+	}
+	reached = sent.Swap(int64(n)) >= int64(n)
+	if s.object(slowKey+"rollback-journal.json") != "" && !st.RolledBack {
+		s.rollBack()
+	}
+	s.wantReleased(2)
+	s.declare(released(2)...)
+	if st = s.run().deploy(); st.Outcome != result.NoChange || len(st.Warnings) > 0 {
+		t.Errorf("%s: %q\n%s", st.Outcome, st.Warnings, &s.log)
+	}
+	return reached
+}
+
+// What depends on a resource that is not back is not tried, and is named with that.
+func TestRollbackWithoutTheParent(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(aDatabase, itsTable)
+	s.want(s.run().deploy(), result.Success)
+	refused := s.AddFault(sandbox.Fault{Action: "CreateDatabase", Status: 400, Code: "ValidationException"})
+	st := s.run().deployWith(recreating("It"))
+	if s.count("CreateTable") != 1 || !slices.ContainsFunc(st.Unaddressed, func(u result.Unaddressed) bool { return strings.HasPrefix(u.Remedy, "have It put back") }) {
+		t.Errorf("%v\n%s", st.Unaddressed, &s.log)
+	}
+	s.RemoveFault(refused)
+	if s.want(s.rollBack(), result.Success); s.count("CreateTable") != 2 {
+		t.Error(&s.log)
+	}
+}
+
+// A deploy is cancelled before it knows what went, and its rollback makes the database again.
+func TestCascadeThatNoJournalHas(t *testing.T) {
+	t.Parallel()
+	for name, rollBack := range map[string]func(*slow){
+		"it is rolled back": func(s *slow) { s.want(s.rollBack(), result.Success) },
+		"it gets no further": func(s *slow) {
+			s.hear = func(ev engine.Event) {
+				if ev.Kind == engine.ResourceSucceeded {
+					s.AddFault(sandbox.Fault{Service: "glue", Code: "ValidationException"})
+				}
+			}
+			s.rollBack()
+			s.hear = nil
+			s.RemoveFault("")
+			s.ClearLog()
+			s.want(s.run().deploy(), result.Success)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			s.declare(aDatabase, itsTable)
+			s.want(s.run().deploy(), result.Success)
+			s.ClearLog()
+			r := s.run()
+			s.hear = func(ev engine.Event) {
+				if s.count("DeleteDatabase") == 1 && !r.window.Interrupted() {
+					r.signals <- os.Interrupt
+					<-r.window.Draining()
+				}
+			}
+			s.want(r.deployWith(recreating("It")), result.Cancelled)
+			if rollBack(s); s.count("CreateTable") != 1 {
+				t.Error(&s.log)
+			}
+		})
+	}
+}
+
+// A create that is written down as the signal comes is not sent, and no later run looks for it.
+func TestCreateThatWasOnlyWrittenDown(t *testing.T) {
+	t.Parallel()
+	s := startReleased(t)
+	s.declare(released(2, `"Next": {"Type": "AWS::Lambda::Alias", "Properties": {"FunctionName": "fn", "Name": "next", "FunctionVersion": "2"}}`)...)
+	s.AddFault(sandbox.Fault{Action: "GetAlias", Hold: true})
+	r := s.run()
+	go func() { s.await("GetAlias"); r.signals <- os.Interrupt }()
+	s.want(r.deploy(), result.Cancelled)
+	if ledger := s.object(slowKey + "create-tokens.json"); strings.Contains(ledger, `"Next"`) {
+		t.Errorf("%s\n%s", ledger, &s.log)
 	}
 }
 

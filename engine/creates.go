@@ -227,19 +227,22 @@ func (d *deployment) enter(ctx context.Context, intents []state.Intent) error {
 		return nil
 	}
 	tickets, err := d.creates.ledger.Intend(ctx, intents...)
-	if err != nil {
-		return err
-	}
 	d.creates.mu.Lock()
 	defer d.creates.mu.Unlock()
 	for i, intent := range intents {
+		if _, known := d.creates.fates[intent.LogicalID]; err != nil {
+			if !known { // the write may take effect all the same, and the create is not sent
+				d.creates.fates[intent.LogicalID] = state.FateNothing
+			}
+			continue
+		}
 		if intent.Name != "" {
 			tickets[i].Token = newToken() // the ticket's is the name
 		}
 		d.creates.tickets[intent.LogicalID] = tickets[i]
 		d.creates.fates[intent.LogicalID] = state.FateNothing // until it is sent
 	}
-	return nil
+	return err
 }
 
 // admit returns when a create may be sent, with what it is sent with.

@@ -3,7 +3,6 @@ package engine
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -415,7 +414,7 @@ func (d *deployment) tellStrangers(ctx context.Context, logicalID string, whole 
 	// What refers to an id that AWS makes up is replaced when that changes.
 	named := plan.PhysicalName(d.t.Name, logicalID, whole.ResourceType, whole.Properties).Value != "" || mentions(whole.Properties, whole)
 	all, err := d.recordedElsewhere(ctx)
-	if err != nil && !errors.Is(err, context.Canceled) {
+	if err != nil {
 		d.warn("%s (%s): whether other stacks had put something on it, which went with its delete, is not known: %v", logicalID, whole.ResourceType, err)
 	}
 	for _, s := range all {
@@ -430,7 +429,9 @@ func (d *deployment) tellStrangers(ctx context.Context, logicalID string, whole 
 			}
 			on, lost := d.isOn(part, whole), false
 			if !on && named && s.Region == d.t.Region && d.mayGoWith(part, whole.ResourceType) && mentions(part.Properties, whole) {
-				lost, _ = d.wentWith(ctx, s.Stack+":"+id, part, logicalID)
+				if lost, err = d.wentWith(ctx, s.Stack+":"+id, part, logicalID); err != nil {
+					d.notAsked(s.Stack+":"+id, part, logicalID, err)
+				}
 			}
 			if !lost && (!on || related) {
 				continue

@@ -113,7 +113,8 @@ func (i *importing) find(ctx context.Context, r *template.Resource) error {
 	case err != nil:
 		found.Outcome, row = ImportFailed, i.before.record.Row(r.LogicalID) // what could not be read stays as it is recorded
 	default:
-		found.PhysicalID = row.PhysicalID
+		was := i.before.record.Row(r.LogicalID)
+		found.PhysicalID, row.Unready = row.PhysicalID, was.Is(row) && was.Unready
 	}
 	if err != nil {
 		found.Reason = i.e.config.Secrets.Mask(err.Error())

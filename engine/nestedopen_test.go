@@ -4,7 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 // What a nested stack let go is gone on with although the one above it was killed
@@ -32,5 +34,39 @@ func TestNestedStackAfterAKill(t *testing.T) {
 		t.Errorf("still open:\n%s\n%s", body, s.log.String())
 	}
 	s.wantOnce("CreateTable")
+	s.want(s.run().deploy(), result.NoChange)
+}
+
+// A diff shows that the deploy goes on there, although the app is what the records say.
+func TestDiffOfANestedStackAfterAKill(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, `{"Resources": {`+strings.Replace(tableBelow, `, "Parameters": {"It": {"Ref": "It"}}`, "", 1)+`}}`)
+	app := func(v string) {
+		s.write("child.json", `{"Resources": {"Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "`+v+`"}}}}`)
+	}
+	app("one")
+	s.want(s.run().deploy(), result.Success)
+	app("two")
+	s.ClearLog()
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Count: 1, After: true, Hold: true})
+	s.want(s.cancelled("PutParameter"), result.Cancelled)
+	s.forget("pending.json")
+	app("one")
+	if run := answered(s.run().e.Diff(t.Context(), engine.DiffOptions{Selection: deployAll(s.dir).Selection})); !run.Stacks[0].Changed {
+		t.Error(&s.log)
+	}
+}
+
+// An import says whose a resource is, not that it is ready.
+func TestImportOfWhatIsSettling(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(`"It": {"Type": "AWS::RDS::DBInstance", "Properties": {"Engine": "postgres", "DBInstanceClass": "db.t3.micro", "AllocatedStorage": "20",
+		"MasterUsername": "u", "MasterUserPassword": "longpassword"}}`)
+	s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">creating<"}})
+	s.want(s.cancelled("CreateDBInstance", "DescribeDBInstances"), result.Cancelled)
+	s.RemoveFault("")
+	answered(s.run().e.Import(t.Context(), engine.ImportOptions{Selection: engine.Selection{Assembly: s.dir}, Force: true, Resources: map[string]string{"It": *s.idOf("It")}}))
+	s.want(s.run().deploy(), result.Success)
 	s.want(s.run().deploy(), result.NoChange)
 }

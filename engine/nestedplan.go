@@ -31,7 +31,7 @@ func (d *deployment) planNested(ctx context.Context, record *state.Record) error
 	var open []string
 	var openErr error
 	defer looking.Wait()
-	if !d.opt.DryRun && slices.ContainsFunc(d.Changes, func(c *plan.Change) bool { return c.Type == nestedType && record.Row(c.LogicalID) != nil }) {
+	if !d.beforehand() && slices.ContainsFunc(d.Changes, func(c *plan.Change) bool { return c.Type == nestedType && record.Row(c.LogicalID) != nil }) {
 		looking.Go(func() { open, openErr = d.place.OpenBelow(ctx) })
 	}
 	for again := true; again; {

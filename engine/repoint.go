@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"errors"
@@ -184,17 +185,23 @@ func (u *undoing) onSuccessors(op *state.Operation) *state.Operation {
 // repoint updates what stays and refers to an id that did not come back, and names what it cannot.
 func (u *undoing) repoint(ctx context.Context, stop <-chan struct{}) {
 	rows := u.world.rows()
+	for id, row := range u.lost.Range {
+		rows[id.(string)] = cmp.Or(rows[id.(string)], row.(*state.Resource))
+	}
 	for _, id := range dependenciesFirst(rows) { // an update may give another id in its turn
-		row := u.world.row(id)
+		row := cmp.Or(u.world.row(id), rows[id])
 		if going := u.last[id]; going != nil && going.op.ChangeType == state.OpCreate || slices.Contains(u.stuck, id) || slices.Contains(u.orphan, id) {
 			continue
 		}
 		op := &state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Properties: row.Properties}
+		if _, lost := u.lost.Load(id); lost && u.world.row(id) == nil {
+			u.report(op, u.remakeGone(ctx, op))
+			continue
+		}
 		u.tellUnfollowed(op)
 		_, why := u.repointed(row.Properties, row.Dependencies)
 		switch next := u.following(op); {
 		case why == "":
-			u.report(op, u.remakeLost(ctx, op))
 		case isClosed(stop):
 			u.report(op, errStopped)
 		case next == op:
@@ -213,32 +220,14 @@ func (u *undoing) remakePart(ctx context.Context, op *state.Operation, why strin
 	if _, err := u.readNow(ctx, op.LogicalID, op.Previous); !errors.Is(err, provider.ErrNotFound) || op.ResourceType == nestedType || hasMasks(op.Previous) {
 		return &skip{reason: "it refers to " + why + "; no update can change that, so it may not work"}
 	}
+	u.vacate(op.LogicalID)
 	return u.remakeGone(ctx, op)
 }
 
-// remakeLost makes again what refers to no other id than before, and went with a resource that the rollback made again.
-func (u *undoing) remakeLost(ctx context.Context, op *state.Operation) error {
-	row := op.Previous
-	i := slices.IndexFunc(row.Dependencies, func(id string) bool {
-		whole := u.world.row(id)
-		return u.wasRemade(id) && whole != nil && !u.isOn(row, whole) && u.mayGoWith(row, whole.ResourceType)
-	})
-	if i < 0 || u.wasRemade(op.LogicalID) {
-		return nil
-	}
-	if went, err := u.wentWith(ctx, op.LogicalID, row, row.Dependencies[i]); !went {
-		return err
-	} else if hasMasks(row) {
-		u.vacate(op.LogicalID)
-		return errNoEcho
-	}
-	return u.remakeGone(ctx, op)
-}
-
+// remakeGone makes again what went with another resource, and is off the record.
 func (u *undoing) remakeGone(ctx context.Context, op *state.Operation) error {
 	u.before.LoadOrStore(op.LogicalID, op.Previous)
 	u.goneLeftover(op.Previous)
-	u.vacate(op.LogicalID)
 	if err := u.revive(ctx, u.onSuccessors(op), nil); letGo(err) {
 		return err
 	} else if err != nil {

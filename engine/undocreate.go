@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -24,7 +25,26 @@ type unwanted struct {
 	first bool
 }
 
-// clearFor deletes what the deploy made in a new copy that cannot wait until last.
+// freeName deletes what the deploy created under another logical id with the name or key that an old
+// copy needs: that was free, as the old copy had gone with another resource.
+func (u *undoing) freeName(ctx context.Context, req *provider.Request, old *state.Resource) error {
+	for _, op := range u.completed {
+		id, row := op.LogicalID, u.world.row(op.LogicalID)
+		if op.ChangeType != state.OpCreate || id == req.LogicalID || row == nil || row.ResourceType != req.Type || isCustom(req.Type) ||
+			!row.Is(old) && !(u.collides(req, row) && samePlace(req.Type, req.Properties, row.Properties)) {
+			continue
+		}
+		if len(u.doomed(map[string]*state.Resource{id: row})) == 0 {
+			return &skip{reason: id + ", which the deploy made, has its name and is to stay", remedy: "deploy the app that has " + id}
+		}
+		if u.clearFor(ctx, id); u.world.row(id) != nil {
+			return &keptError{"have " + id + " deleted", fmt.Errorf("%s, which the deploy made, still has its name", id)}
+		}
+	}
+	return nil
+}
+
+// clearFor deletes what cannot wait until last: what the deploy made in a resource, and that too if it created it.
 func (u *undoing) clearFor(ctx context.Context, logicalID string) {
 	if u.last == nil {
 		return
@@ -37,6 +57,10 @@ func (u *undoing) clearFor(ctx context.Context, logicalID string) {
 		}
 	}
 	taken := u.takeDependents(logicalID)
+	if made := u.last[logicalID]; made != nil && made.op.ChangeType == state.OpCreate {
+		taken[logicalID] = made
+		delete(u.last, logicalID)
+	}
 	maps.DeleteFunc(u.last, func(_ string, other *unwanted) bool { return other.first })
 	u.deployment.mu.Lock()
 	stop := u.stop

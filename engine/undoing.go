@@ -31,10 +31,14 @@ type undoing struct {
 	going map[string]*state.Resource
 	// stuck are the logical ids of updates and replacements that failed to be undone.
 	stuck []string
+	// givenUp are those that no other rollback would bring back either.
+	givenUp []string
 	// halfStuck are an earlier run's failed updates that did so: only they say what they refer to.
 	halfStuck []*state.Operation
 	// before are the rows that resources had which are back, by logical id: see repoint.
 	before sync.Map
+	// lost are the rows of what went with a resource, and no operation brings back: see cascadeBack.
+	lost sync.Map
 	// occupied says why these stay, by logical id: see spareOccupied.
 	occupied map[string]*skip
 	// above is the rollback of the stack that this one is nested in, if any.

@@ -91,6 +91,7 @@ func (u *undoing) try(ctx context.Context, stop <-chan struct{}, a *attempt) boo
 	if s, skipped := errors.AsType[*skip](a.err); skipped {
 		u.report(op, a.err)
 		if a.err = nil; !s.back {
+			u.givenUp = add(u.givenUp, op.LogicalID)
 			return false
 		}
 	} else if a.err != nil {
@@ -135,7 +136,7 @@ func (u *undoing) mayHelp(back *state.Operation, a *attempt) bool {
 	case a.op.ResourceType == nestedType || a.op.Previous == nil:
 		return false
 	case replaced(a.op) || a.op.OldDeletedFirst: // only what was not begun, or was refused for an id that is gone
-		return errors.Is(a.err, errNeeded) && u.stillNeeded(a.op.LogicalID) == nil ||
+		return errors.Is(a.err, errNeeded) && u.stillNeeded(a.op.LogicalID) == nil || errors.Is(a.err, errNotBack) && u.lacks(a.op.Previous) == nil ||
 			slices.Contains(a.op.Previous.Dependencies, back.LogicalID) && u.onSuccessors(a.op) != a.op && !provider.Ambiguous(a.err)
 	}
 	needs := slices.Clone(a.op.Previous.Dependencies)

@@ -171,7 +171,7 @@ func governed(row *state.Resource, policy string) *state.Resource {
 // is nil when the new one was never made.
 func (u *undoing) revive(ctx context.Context, op *state.Operation, row *state.Resource) error {
 	req, decision, err := u.back(ctx, op, op.Previous)
-	if err != nil {
+	if err := cmp.Or(err, u.lacks(op.Previous)); err != nil {
 		return err
 	}
 	req.PhysicalID, req.Attributes, req.Previous = "", nil, nil
@@ -180,6 +180,9 @@ func (u *undoing) revive(ctx context.Context, op *state.Operation, row *state.Re
 		sent = u.createOf(ctx, op.LogicalID, row, state.RunBegan(u.run)) // the ledger says it no more once the old copy's create is written down
 	}
 	remake := func(policy retry.Policy) error { return u.remakeOld(ctx, op, req, decision, policy) }
+	if err := u.freeName(ctx, req, op.Previous); err != nil {
+		return err
+	}
 	if row == nil {
 		return remake(retry.ForRecreate(retry.Classifier{}))
 	}

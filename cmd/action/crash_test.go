@@ -40,7 +40,7 @@ func (p *part) Set(text string) error {
 }
 
 // A tally counts what became of disturbed runs.
-type tally struct{ tried, converged, refused, wrong, free atomic.Int64 }
+type tally struct{ tried, converged, refused, wrong, free, outlasted atomic.Int64 }
 
 func (c *tally) String() string {
 	return fmt.Sprintf("%d requests disturbed: %d converged, %d refused as they have to be, %d wrong",
@@ -298,12 +298,19 @@ func (w *crashWorld) disturb(s crashStory, d disturbance) bool {
 	ended, end := context.WithTimeout(w.t.Context(), 10*time.Minute)
 	defer end()
 	go func() { w.failed = cmd.Wait() != nil; end() }()
+	if d.ends > 0 {
+		if _, err := w.aws.Await(ended, 1, func(r sandbox.Request) bool { return r.Fault == f.ID }); err == nil {
+			defer time.AfterFunc(d.ends, func() { w.aws.RemoveFault(f.ID) }).Stop()
+		}
+	}
+	w.killed = false
 	if _, err := w.aws.Await(ended, 1, func(r sandbox.Request) bool {
 		// An invocation that failed may have reached its handler: its answer is
 		// waited for, up to an hour (T-645), which is cut short here.
-		waits := r.Action == "Invoke" && d.fault.Status >= 500
+		waits := r.Action == "Invoke" && (d.fault.Status >= 500 || d.ends > 0)
 		return r.Fault == "disturbed" && r.State != sandbox.Open && (d.kill || waits)
 	}); err == nil {
+		w.killed = true
 		if err := cmd.Process.Kill(); err != nil {
 			w.t.Fatal(err)
 		}

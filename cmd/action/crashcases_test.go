@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -16,6 +17,8 @@ type disturbance struct {
 	fault sandbox.Fault
 	kill  bool // the program is killed while the fault holds the request
 	lasts bool // whatever comes after it is disturbed too
+	// ends is how long after the first request that it has struck a lasting one is over; 0 is never.
+	ends time.Duration
 }
 
 var disturbances = []disturbance{

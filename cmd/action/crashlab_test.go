@@ -108,6 +108,7 @@ type crashWorld struct {
 	struck  sandbox.Request // the first request that was disturbed
 	said    *bytes.Buffer   // by the disturbed run
 	failed  bool            // the disturbed run
+	killed  bool            // the disturbed run
 	refused bool            // what may be another's was not taken
 }
 

@@ -43,7 +43,7 @@ func TestInterrupted(t *testing.T) {
 }
 
 // TestCutOff lets every request fail from one on, because there is no network
-// any more or because the credentials have expired. A run that fails has to say
+// any more, or none for five seconds, or because the credentials have expired. A run that fails has to say
 // what to do, and the next has to end as an undisturbed one (P-35). Without
 // -every-request that is from the first on, because a later one is waited for.
 func TestCutOff(t *testing.T) {
@@ -52,6 +52,7 @@ func TestCutOff(t *testing.T) {
 	}
 	for _, cut := range []disturbance{
 		{name: "no network", fault: sandbox.Fault{Drop: true}, lasts: true},
+		{name: "short outage", fault: sandbox.Fault{Drop: true}, lasts: true, ends: 5 * time.Second},
 		{name: "expired credentials", fault: sandbox.Fault{Status: http.StatusForbidden, Code: "ExpiredToken", Message: "The provided token has expired."}, lasts: true},
 	} {
 		t.Run(cut.name, func(t *testing.T) {
@@ -62,13 +63,16 @@ func TestCutOff(t *testing.T) {
 				if !w.disturb(story, d) {
 					return false, false
 				}
-				if said := w.said.String(); w.failed && !strings.Contains(said, "what to do: ") {
+				if !w.failed {
+					counts[i].outlasted.Add(1)
+				}
+				if said := w.said.String(); w.failed && !w.killed && !strings.Contains(said, "what to do: ") {
 					w.t.Errorf("nowhere is said what to do:\n%s", said)
 				}
 				return true, w.rerun(story, d, want)
 			})
 			for i := range counts {
-				t.Logf("%s: %s", crashStories[i].name, &counts[i])
+				t.Logf("%s: %s; %d succeeded all the same", crashStories[i].name, &counts[i], counts[i].outlasted.Load())
 			}
 		})
 	}

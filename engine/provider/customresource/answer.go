@@ -2,6 +2,7 @@ package customresource
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -51,8 +52,22 @@ func read(r *provider.Request, requestID string, o *value.Object) (*answer, erro
 	if o.String("Status") == "SUCCESS" {
 		return a, nil
 	}
-	return nil, &FailedError{LogicalID: r.LogicalID, Type: r.Type, Reason: or(o.String("Reason"), "Unknown reason"), PhysicalID: a.physicalID}
+	return nil, &FailedError{LogicalID: r.LogicalID, Type: r.Type, Reason: or(unsigned(o.String("Reason")), "Unknown reason"), PhysicalID: a.physicalID}
 }
+
+var signature = regexp.MustCompile(`(?i)(X-Amz-(?:Signature|Security-Token|Credential)=)[\w%/+=.~-]+`)
+
+// unsigned is what a handler said without what signs its ResponseURL, which many print:
+// with that, whoever reads the log could write to the state bucket.
+func unsigned(said string) string { return signature.ReplaceAllString(said, "${1}***") }
+
+const readItsLog = "the handler's log in CloudWatch tells more: correct the handler or the resource's properties, and run the same command again"
+
+// Remedy says what to do about it.
+func (*FailedError) Remedy() string { return readItsLog }
+
+// Remedy says what to do about it.
+func (*FunctionError) Remedy() string { return readItsLog }
 
 // A FailedError is a handler that answered FAILED.
 type FailedError struct {

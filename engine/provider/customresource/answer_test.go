@@ -1,6 +1,7 @@
 package customresource
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -199,4 +200,27 @@ func FuzzAnswer(f *testing.F) {
 			t.Errorf("taken, though it is of request %v", id)
 		}
 	})
+}
+
+// Handlers print their ResponseURL, as Python's cfnresponse does, or fail with it.
+func TestResponseURLIsNotRepeated(t *testing.T) {
+	for name, handle := range map[string]func(w *world, e *value.Object, url string) reply{
+		"in its reason": func(w *world, e *value.Object, url string) reply {
+			w.put(e, 0, fmt.Sprintf(`{"Status": "FAILED", "Reason": %q}`, url))
+			return reply{}
+		},
+		"in its log":   func(_ *world, _ *value.Object, url string) reply { return reply{failed: true, payload: "{}", log: url} },
+		"in its crash": func(_ *world, _ *value.Object, url string) reply { return reply{failed: true, payload: url} },
+	} {
+		t.Run(name, func(t *testing.T) {
+			bubble(t, func(w *world) {
+				w.handle = func(e *value.Object) reply { return handle(w, e, e.String("ResponseURL")) }
+				_, err := w.provider(0).Create(w.t.Context(), w.request(`{"ServiceToken": "`+token+`"}`))
+				_, signed, _ := strings.Cut(w.events[0].String("ResponseURL"), "X-Amz-Signature=")
+				if said := fmt.Sprint(err); strings.Contains(said, signed) || !strings.Contains(said, "X-Amz-Signature=***") {
+					w.t.Error(err)
+				}
+			})
+		})
+	}
 }

@@ -86,7 +86,7 @@ func invoke(ctx context.Context, r *provider.Request, function string, body []by
 	}
 	said := &invocation{payload: out.Payload, functionError: aws.ToString(out.FunctionError)}
 	if log, err := base64.StdEncoding.DecodeString(aws.ToString(out.LogResult)); err == nil {
-		said.log = string(log)
+		said.log = unsigned(string(log))
 	}
 	return said, nil
 }
@@ -151,7 +151,7 @@ func publish(ctx context.Context, r *provider.Request, topic string, body []byte
 func (i *invocation) budget(r *provider.Request, b budget) budget {
 	if i.functionError != "" {
 		b.limit, b.otherwise = 0, &outcome{err: &FunctionError{
-			LogicalID: r.LogicalID, Type: r.Type, Kind: i.functionError, Payload: cut(string(i.payload), 2000), Log: i.tail(),
+			LogicalID: r.LogicalID, Type: r.Type, Kind: i.functionError, Payload: cut(unsigned(string(i.payload)), 2000), Log: i.tail(),
 		}}
 		return b
 	}

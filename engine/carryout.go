@@ -193,6 +193,9 @@ func (d *deployment) fallBack(ctx context.Context, cause error) error {
 		wg.Wait()
 		d.tellUnrecorded()
 	case stays:
+		if d.opt.NoRollback && d.t.parent == nil && !d.retiring && len(d.completed) > 0 {
+			d.observe(Event{Kind: Notice, Text: "not rolled back, as asked: what was done stays. The next deploy goes on from there, and `" + d.rollingBack() + "` undoes it"})
+		}
 		d.settleLedgerAtEnd()
 		d.tellUnrecorded()
 	default:

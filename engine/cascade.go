@@ -141,7 +141,7 @@ func (u *undoing) lacks(old *state.Resource) error {
 		}
 		why := fmt.Errorf("%s, which it depends on, %w", op.LogicalID, errNotBack)
 		switch {
-		case u.missing(op) && (slices.Contains(u.orphan, op.LogicalID) || slices.Contains(u.givenUp, op.LogicalID)):
+		case u.missing(op) && (slices.Contains(u.orphan, op.LogicalID) || slices.Contains(u.gaveUp(), op.LogicalID)):
 			return &skip{reason: why.Error()}
 		case u.missing(op), slices.Contains(u.stuck, op.LogicalID):
 			return &keptError{"have " + op.LogicalID + " put back", why}

@@ -23,7 +23,7 @@ func Remedy(err error) string {
 	}
 	r, ok := errors.AsType[remedied](err)
 	switch {
-	case ok:
+	case ok && !(is[*state.RequestError](r) && credentialsRefused(err)):
 		return r.Remedy()
 	case credentialsRefused(err):
 		return "AWS does not accept the credentials (any more): renew them, and run the same command again"

@@ -89,3 +89,9 @@ func TestRoleWithoutANetwork(t *testing.T) {
 		t.Error(remedy)
 	}
 }
+
+func TestRemedyOfCredentialsThatS3Refuses(t *testing.T) {
+	if got := Remedy(&state.RequestError{Err: &smithy.GenericAPIError{Code: "ExpiredToken"}}); !strings.Contains(got, "renew them") {
+		t.Error(got)
+	}
+}

@@ -108,6 +108,7 @@ type deployment struct {
 	failed     []*state.Operation
 	kept       []state.Kept
 	released   []string                   // rows let go of that were made by a token, not by a name
+	unstored   sync.Map                   // by namedResource: see noteSent
 	strangers  sync.Map                   // rows of other stacks that tellStrangers has named
 	cleared    map[string]*state.Resource // by logical id: old copies that were gone before the new one was made
 	leftovers  []leftover                 // old copies of replaced resources

@@ -350,6 +350,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	}
 	d.arrive(f, err)
 	d.over(c.LogicalID, c.Type, made.PhysicalID, err)
+	d.noteSent(c.LogicalID, cmp.Or(made.PhysicalID, failedID(c.LogicalID, err)), resolved)
 	if settling, ok := errors.AsType[*provider.SettlingError](err); ok {
 		d.recordSettling(c, resolved, made, settling.Unput)
 	}

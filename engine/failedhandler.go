@@ -48,6 +48,10 @@ func (u *undoing) undoHalves(ctx context.Context) {
 	failed := slices.Clone(u.deployment.failed)
 	u.deployment.mu.Unlock()
 	failed = slices.DeleteFunc(failed, func(op *state.Operation) bool {
+		if u.inHandler(op) {
+			u.halfStuck = append(u.halfStuck, op)
+			u.report(op, &keptError{"deploy again, which takes the answer; or wait for the handler", errors.New("its handler may still be at work on it")})
+		}
 		if !halfMade(op) {
 			return false
 		}
@@ -58,6 +62,7 @@ func (u *undoing) undoHalves(ctx context.Context) {
 		if err != nil && !isCustom(op.ResourceType) {
 			u.report(op, fmt.Errorf("what its failed create left could not be deleted: %w", err))
 		} else if err != nil {
+			u.halfStuck = append(u.halfStuck, op) // its handler is to be asked again
 			u.unaddressed(op.LogicalID, op.ResourceType, op.PhysicalID, "what its failed create made could not be deleted: "+err.Error(),
 				"the next deploy tries again before it creates another; or look what its handler left, and delete it by hand")
 		}
@@ -66,6 +71,13 @@ func (u *undoing) undoHalves(ctx context.Context) {
 	u.deployment.mu.Lock()
 	defer u.deployment.mu.Unlock()
 	u.deployment.failed = failed
+}
+
+// inHandler tells whether an operation failed without its handler's answer, which may yet come.
+func (d *deployment) inHandler(op *state.Operation) bool {
+	d.pending.mu.Lock()
+	defer d.pending.mu.Unlock()
+	return slices.ContainsFunc(d.pending.let, func(open state.OpenOperation) bool { return open.LogicalID == op.LogicalID && open.ResponseKey != "" })
 }
 
 // deleteHalf deletes what a failed create made, unless that is what there was

@@ -161,3 +161,63 @@ func TestHandlerIsToldOneStackID(t *testing.T) {
 		}
 	}
 }
+
+// A handler that could not delete what its failed create made stays, to be asked again (T-648).
+func TestHandlerThatFailsItsDeleteStays(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, only("Thing"))
+	var mended atomic.Bool
+	s.Handle("handler", func(context.Context, map[string]any) (any, error) {
+		return map[string]any{"Status": map[bool]string{true: "SUCCESS", false: "FAILED"}[mended.Load()], "PhysicalResourceId": "half"}, nil
+	})
+	s.want(s.run().deployWith(engine.DeployOptions{}), result.Failed)
+	if s.want(s.rollBack(), result.Partial); s.count("DeleteFunction")+s.count("DeleteRole") > 0 {
+		t.Fatal(&s.log)
+	}
+	mended.Store(true)
+	if s.want(s.rollBack(), result.Success); s.count("Invoke") != 4 || s.count("DeleteRole") != 1 {
+		t.Error(&s.log)
+	}
+}
+
+// So does one that fails the delete of what it has made.
+func TestHandlerThatFailsARollbackStays(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, only("Thing"))
+	s.edit(`"Resources":{`, `"Resources":{"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Thing"},`)
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		return map[string]any{"Status": map[bool]string{true: "FAILED", false: "SUCCESS"}[event["RequestType"] == "Delete"], "PhysicalResourceId": "it"}, nil
+	})
+	if s.failingBack(); s.count("Invoke") != 2 || s.count("DeleteFunction")+s.count("DeleteRole") > 0 {
+		t.Error(&s.log)
+	}
+}
+
+// An answer that cannot be read is no failure of the handler: nothing is taken from under it, and the next run takes the answer (P-18, P-35).
+func TestAnswerThatCannotBeRead(t *testing.T) {
+	t.Parallel()
+	for _, request := range []string{"Create", "Update"} {
+		t.Run(request, func(t *testing.T) {
+			t.Parallel()
+			s := startSlow(t, only("Thing"))
+			s.edit(`"Size":3`, `"ServiceTimeout":3,"Size":3`)
+			s.Handle("handler", func(ctx context.Context, event map[string]any) (any, error) {
+				if event["RequestType"] == request {
+					s.AddFault(sandbox.Fault{Action: "GetObject", Mentions: "custom-resource-responses", Status: 403, Code: "AccessDenied"})
+				}
+				return nil, sandbox.Respond(ctx, event, nil)
+			})
+			if request == "Update" {
+				s.want(s.run().deploy(), result.Success)
+				s.edit(`"Size":3`, `"Size":4`)
+				s.ClearLog()
+			}
+			s.want(s.run().deployWith(engine.DeployOptions{}), result.Failed)
+			s.RemoveFault("")
+			s.want(s.run().deploy(), result.Success)
+			if s.wantOnce("Invoke"); s.count("DeleteFunction") > 0 {
+				t.Error(&s.log)
+			}
+		})
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/customresource"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -18,7 +19,7 @@ import (
 
 // halfUpdated notes an update that failed, a rollback's too, if it had an effect.
 func (d *deployment) halfUpdated(err error, had bool, f *flight, op *state.Operation) {
-	if errors.Is(err, errNotBegun) || op.ResourceType == nestedType || !took(had, err, op) || d.ending(err) != err {
+	if errors.Is(err, errNotBegun) || op.ResourceType == nestedType || !took(had, err, op) || d.ending(err) != err || is[*customresource.OpenError](err) {
 		return
 	}
 	d.noteHalf(unanswerable(f.op))
@@ -91,7 +92,9 @@ func (u *undoing) putBack(ctx context.Context, stop <-chan struct{}, handled boo
 		}
 		u.reportFailed(op, err)
 		if err != nil {
-			if !is[*skip](err) {
+			if is[*skip](err) {
+				u.giveUp(op.LogicalID)
+			} else {
 				u.stuck = append(u.stuck, op.LogicalID)
 			}
 			continue

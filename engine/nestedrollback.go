@@ -203,6 +203,9 @@ func (u *undoing) undoNested(ctx context.Context, logicalID string) (found bool,
 		return found, &NestedError{Stack: d.t.Name, Err: err}
 	}
 	u.skipped += below.skipped
+	if below.keepsUsers() {
+		u.givenUp = add(u.givenUp, logicalID)
+	}
 	if !d.open() { // nor is anything in it that its row was entered for
 		u.finish(logicalID, state.OpCreate)
 		u.finish(logicalID, state.OpUpdate)

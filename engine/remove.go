@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -15,7 +14,6 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/engine/value"
 )
 
 // remove deletes recorded resources, each after what depends on it, and drops
@@ -194,7 +192,7 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	}
 	req := d.request(id, row.ResourceType)
 	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
-	if req.Properties, err = d.reveal(ctx, on); err != nil {
+	if req.Properties, err = d.reveal(ctx, id, on); err != nil {
 		return "", err
 	}
 	if snapshot {
@@ -220,6 +218,9 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	err = d.operation(ctx, ev, d.limit(row.ResourceType), func(ctx context.Context) (string, error) {
 		unprotected = d.unprotect && d.removeProtection(ctx, decision, req)
 		deleted, err := d.provider(decision, policy).Delete(provider.Observing(ctx, &effect), req)
+		if deleted.Warning != "" {
+			d.warn("%s (%s) %s: %s", id, row.ResourceType, row.PhysicalID, deleted.Warning)
+		}
 		if skipped = deleted.Skipped; err == nil && skipped != "" {
 			err = errStays
 		}
@@ -245,17 +246,4 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 		d.warn("%s (%s): its delete may have done part of its work, which no rollback or deploy puts right; if it is to stay, drift tells what it lacks", id, row.ResourceType)
 	}
 	return skipped, d.whyKept(row, err)
-}
-
-// reveal gives a row's properties with the secrets in them resolved again,
-// where the delete may need them: a custom resource's handler is sent them.
-func (d *deployment) reveal(ctx context.Context, row *state.Resource) (*value.Object, error) {
-	if !isCustom(row.ResourceType) {
-		return row.Properties, nil
-	}
-	r, err := d.scope.ResolveRecorded(ctx, row.Properties)
-	if err != nil {
-		return nil, fmt.Errorf("resolve the references in the recorded properties: %w", err)
-	}
-	return r.Clear.(*value.Object), nil
 }

@@ -168,3 +168,14 @@ func TestSecondRollbackOfARenamedPolicy(t *testing.T) {
 		t.Errorf("%v\n%s\n%s", has, s.object(slowKey+"state.json"), &s.log)
 	}
 }
+
+func TestRollbackNamesATierThatStays(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	s.declare(oldTopic, userOf(`"v"`))
+	s.want(s.run().deploy(), result.Success)
+	s.declare(oldTopic, userOf(`"v", "Tier": "Advanced"`), queueAfter)
+	if s.failingBack(); !strings.Contains(s.log.String(), "it stays in the tier Advanced") {
+		t.Error(&s.log)
+	}
+}

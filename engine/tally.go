@@ -79,11 +79,13 @@ func (d *deployment) unaddressed(logicalID, typ, physicalID, reason, remedy stri
 }
 
 func (d *deployment) left(logicalID, typ, physicalID, reason, remedy string) {
+	left := result.Unaddressed{Stack: d.t.Name, LogicalID: logicalID, Type: typ, PhysicalID: physicalID, Reason: d.e.config.Secrets.Mask(reason), Remedy: remedy}
 	d.mu.Lock()
-	d.res.Unaddressed = append(d.res.Unaddressed, result.Unaddressed{
-		Stack: d.t.Name, LogicalID: logicalID, Type: typ, PhysicalID: physicalID,
-		Reason: d.e.config.Secrets.Mask(reason), Remedy: remedy,
-	})
+	if slices.Contains(d.res.Unaddressed, left) { // several runs are undone
+		d.mu.Unlock()
+		return
+	}
+	d.res.Unaddressed = append(d.res.Unaddressed, left)
 	d.res.Counts.Skipped++
 	d.mu.Unlock()
 	d.observe(Event{Kind: ResourceSkipped, LogicalID: logicalID, Type: typ, PhysicalID: physicalID, Text: reason})

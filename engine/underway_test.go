@@ -160,3 +160,19 @@ func TestFoundAgainWithItsAttributes(t *testing.T) { // (P-10, P-20)
 		t.Error(s.log.String())
 	}
 }
+
+// An update that still goes on is not shown by a read: the one that takes it back waits for it (P-21).
+func TestRevertWaitsForAKilledUpdateOfCloudControl(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, only("Group"))
+	s.finish()
+	s.want(s.run().deploy(), result.Success)
+	s.CloudControl.SetDelay(time.Hour)
+	s.edit(`"one"`, `"two"`)
+	s.AddFault(sandbox.Fault{Action: "UpdateResource", Count: 1, After: true, Hold: true})
+	s.want(s.cancelled("UpdateResource"), result.Cancelled)
+	s.edit(`"two"`, `"one"`)
+	if s.want(s.finishWhenListed(s.run().deploy), result.Success); s.described() != "group one\n" {
+		t.Errorf("%s\n%s", s.described(), &s.log)
+	}
+}

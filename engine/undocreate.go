@@ -154,6 +154,9 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 		return &skip{reason: fmt.Sprintf("it was kept: %v", u.forbidden)}
 	}
 	if err := cmp.Or(u.held(op.LogicalID), u.stillNeeded(op.LogicalID)); err != nil {
+		if is[*skip](err) {
+			u.giveUp(op.LogicalID)
+		}
 		return err
 	}
 	if why := u.occupied[op.LogicalID]; why != nil && !slices.Contains(u.orphan, op.LogicalID) {
@@ -232,7 +235,10 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	}
 	if skipped != "" && row.ResourceType == nestedType {
 		return errors.New(skipped) // they are named, and another rollback tries again
+	} else if skipped != "" && halfMade(op) && u.world.row(op.LogicalID) == nil { // only the journal names it
+		return &keptError{"correct its handler, or look what that left and have it forgotten with drop-failed: " + op.LogicalID, errors.New(skipped)}
 	} else if skipped != "" {
+		u.giveUp(op.LogicalID) // its handler is to be asked again
 		return &skip{reason: skipped}
 	}
 	u.change(func(r *state.Record) { r.Remove(op.LogicalID) })

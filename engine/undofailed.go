@@ -32,7 +32,7 @@ func (u *undoing) revertFailed(ctx context.Context, g *state.Segment) (left []*s
 		switch {
 		case err != nil && !is[*skip](err):
 			left = append(left, op)
-			if op.ChangeType == state.OpUpdate {
+			if op.ChangeType == state.OpUpdate || isCustom(op.ResourceType) {
 				u.halfStuck = append(u.halfStuck, op)
 			}
 		case err == nil && op.ChangeType == state.OpUpdate && op.ResourceType != nestedType:

@@ -91,7 +91,7 @@ func (u *undoing) try(ctx context.Context, stop <-chan struct{}, a *attempt) boo
 	if s, skipped := errors.AsType[*skip](a.err); skipped {
 		u.report(op, a.err)
 		if a.err = nil; !s.back {
-			u.givenUp = add(u.givenUp, op.LogicalID)
+			u.giveUp(op.LogicalID)
 			return false
 		}
 	} else if a.err != nil {

@@ -51,6 +51,7 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 		return updated.PhysicalID, err
 	})
 	d.arrive(f, err)
+	d.noteSent(c.LogicalID, updated.PhysicalID, resolved)
 	if err != nil {
 		if c.Action == plan.MayReplace && errors.As(err, new(*provider.UnsupportedUpdateError)) {
 			return err // the caller replaces it

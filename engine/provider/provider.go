@@ -158,6 +158,8 @@ type Updated struct {
 
 // Deleted is what became of a delete.
 type Deleted struct {
+	// Warning is what a person has to know although the resource counts as gone.
+	Warning string
 	// Skipped, when not "", says why the resource is still there on purpose.
 	Skipped string
 }

@@ -16,9 +16,9 @@ import (
 // right after its create.
 const Invisible = "not visible yet"
 
-// blindLimit is how long a wait goes on without seeing its resource, because
+// OutageLimit is how long a wait goes on without seeing its resource, because
 // reads fail or do not show it.
-const blindLimit = 2 * time.Minute
+const OutageLimit = 2 * time.Minute
 
 // Outage tells whether a read failed for a reason that says nothing about the
 // resource: no network, throttling, a server's error.
@@ -107,11 +107,11 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 			missed = time.Now()
 		}
 		switch {
-		case err != nil && time.Since(answered) < blindLimit && ctx.Err() == nil && Outage(err):
+		case err != nil && time.Since(answered) < OutageLimit && ctx.Err() == nil && Outage(err):
 			state, detail = "unknown", err.Error()
 		case err != nil:
 			return fmt.Errorf("wait for %s: %w", w.What, err)
-		case state == Invisible && time.Since(missed) >= blindLimit:
+		case state == Invisible && time.Since(missed) >= OutageLimit:
 			return fmt.Errorf("wait for %s: %w", w.What, ErrNotFound)
 		case slices.Contains(w.OK, state):
 			return nil

@@ -124,6 +124,9 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Up
 	want := desired(r, typ)
 	previous := r.Previous
 	if r.Unsure {
+		if err := p.awaitUpdates(ctx, r); err != nil {
+			return provider.Updated{}, err
+		}
 		live, err := lagging(ctx, r, func() (*value.Object, error) { return p.Read(ctx, r) })
 		if err != nil {
 			return provider.Updated{}, err

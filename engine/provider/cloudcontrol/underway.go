@@ -28,6 +28,15 @@ func (p *Provider) AwaitDelete(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
+// awaitUpdates is AwaitDelete for updates: until they end, a read does not show what they bring.
+func (p *Provider) awaitUpdates(ctx context.Context, r *provider.Request) error {
+	_, err := p.awaitRequests(ctx, r, types.OperationUpdate, Identifier(r))
+	if open, ok := errors.AsType[*OpenError](err); ok { // its token is not that of the update to come
+		return fmt.Errorf("wait for an earlier update of it: %w", open.Err)
+	}
+	return err
+}
+
 func (p *Provider) awaitRequests(ctx context.Context, r *provider.Request, op types.Operation, identifier string) (waited bool, err error) {
 	pages := cloudcontrol.NewListResourceRequestsPaginator(client(r), &cloudcontrol.ListResourceRequestsInput{
 		ResourceRequestStatusFilter: &types.ResourceRequestStatusFilter{

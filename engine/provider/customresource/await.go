@@ -76,13 +76,15 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 			failing = time.Time{}
 		case failing.IsZero():
 			failing = time.Now()
-		case time.Since(failing) >= time.Minute:
-			return p.settled(ctx, r, e, s, said, nil, fmt.Errorf("read the response of %s (%s): %w", r.LogicalID, r.Type, err))
+		case time.Since(failing) >= provider.OutageLimit, time.Since(failing) >= time.Minute && !provider.Outage(err):
+			end = time.Time{}
 		}
 		left := time.Until(end)
 		if left <= 0 {
 			if b.otherwise != nil {
 				return p.settled(ctx, r, e, s, said, b.otherwise.answer, b.otherwise.err)
+			} else if !failing.IsZero() { // it may be there, or come yet
+				return nil, p.open(r, e, s, fmt.Errorf("read the response: %w", err))
 			}
 			return p.settled(ctx, r, e, s, said, nil, &TimeoutError{
 				LogicalID: r.LogicalID, Type: r.Type, Request: e.requestType, After: b.limit, Unusable: unusable, Log: said.tail(),
@@ -167,7 +169,7 @@ func (p *Provider) open(r *provider.Request, e event, s Sent, err error) error {
 func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestType string, s Sent) (provider.Created, error) {
 	delay := 2 * time.Second
 	var unusable string
-	for {
+	for first := true; ; first = false {
 		body, err := p.Responses.Read(ctx, s.ResponseKey)
 		if err != nil && !errors.Is(err, ErrNoResponse) {
 			return provider.Created{}, p.open(r, event{requestType: requestType}, s, fmt.Errorf("read the response: %w", err))
@@ -189,6 +191,9 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestType 
 		left := time.Until(s.AnswerBy)
 		if left <= 0 {
 			return provider.Created{}, &TimeoutError{LogicalID: r.LogicalID, Type: r.Type, Request: requestType, Unusable: unusable}
+		} else if first {
+			notice(r, fmt.Sprintf("%s (%s): an earlier run may have invoked its handler, whose answer is waited for until %s; if its log shows that it never ran, state orphan with pending forgets that",
+				r.LogicalID, r.Type, s.AnswerBy.UTC().Format(time.TimeOnly+" UTC")))
 		}
 		if err := provider.Sleep(ctx, r.Draining, min(delay, left)); err != nil {
 			return provider.Created{}, p.open(r, event{requestType: requestType}, s, err)

@@ -117,8 +117,7 @@ func (p *Provider) Delete(ctx context.Context, r *provider.Request) (provider.De
 		return provider.Deleted{}, fmt.Errorf("delete %s (%s): its recorded ServiceToken is %s, not the ARN of a function or topic", r.LogicalID, r.Type, value.Kind(token))
 	}
 	if !isTopic(arn) && functionGone(ctx, r, arn) {
-		notice(r, fmt.Sprintf("%s (%s): its function %s does not exist any more; what it made is NOT deleted, and no longer recorded", r.LogicalID, r.Type, arn))
-		return provider.Deleted{}, nil
+		return provider.Deleted{Warning: fmt.Sprintf("its function %s does not exist any more; what it made is NOT deleted, and no longer recorded", arn)}, nil
 	}
 	_, err := p.ask(ctx, r, event{requestType: "Delete", physicalID: r.PhysicalID, properties: r.Properties})
 	var open *OpenError

@@ -164,8 +164,8 @@ func TestDelete(t *testing.T) { // (T-633)
 				if !strings.Contains(out.Skipped, c.skipped) || (out.Skipped == "") != (c.skipped == "") || len(out.Skipped) > 210 {
 					w.t.Errorf("skipped: want %q, got %q", c.skipped, out.Skipped)
 				}
-				if !strings.Contains(strings.Join(w.notices, "\n"), c.notice) {
-					w.t.Errorf("notice: want %q, got %q", c.notice, w.notices)
+				if !strings.Contains(out.Warning, c.notice) {
+					w.t.Errorf("warning: want %q, got %q", c.notice, out.Warning)
 				}
 			})
 		})
@@ -223,7 +223,7 @@ func TestUnreadableResponseFailsWithItsOwnError(t *testing.T) { // (T-620)
 		p := w.provider(0)
 		p.Responses = unreadable{p.Responses.(Bucket)}
 		_, err := p.Create(w.t.Context(), w.request(`{"ServiceToken":"`+token+`"}`))
-		if err == nil || !strings.Contains(err.Error(), "NoSuchBucket") || time.Since(w.start) > 2*time.Minute {
+		if !errors.As(err, new(*OpenError)) || !strings.Contains(err.Error(), "NoSuchBucket") || time.Since(w.start) > 2*time.Minute {
 			t.Errorf("want the read's own error soon after a minute, got %v after %s", err, time.Since(w.start))
 		}
 	})

@@ -94,31 +94,32 @@ type deployment struct {
 	pending    pending
 	unreverted []string // see keepsSecret
 
-	mu         sync.Mutex
-	freed      []*state.Resource // leftovers that went before their turn: what has their id now is another
-	stuckBelow []string          // logical ids of nested stacks whose own rollback could not put something back
-	remade     []string          // logical ids of old copies that a rollback made again
-	stop       <-chan struct{}   // closes when nothing is to be tried again; nil between phases
-	stopWork   func()            // closes it; nil where a failure does not
-	halted     <-chan struct{}   // see halting
-	halt       func()
-	failure    error // the first of a resource
-	completed  []*state.Operation
-	counted    map[string]bool // what of them the counts have, nested stacks' too: stack/logical id; the top stack's
-	failed     []*state.Operation
-	kept       []state.Kept
-	released   []string                   // rows let go of that were made by a token, not by a name
-	unstored   sync.Map                   // by namedResource: see noteSent
-	strangers  sync.Map                   // rows of other stacks that tellStrangers has named
-	cleared    map[string]*state.Resource // by logical id: old copies that were gone before the new one was made
-	leftovers  []leftover                 // old copies of replaced resources
-	due        []*due                     // nested stacks in which something is to go
-	moved      map[string]*ElsewhereError // rows whose resources are other stacks' by now
-	uncertain  []string                   // creates that failed without an answer: they may have made something
-	handedUp   map[string]*value.Object   // masked outputs of nested stacks, by the row's logical id; never stored
-	unlike     sync.Map                   // see tellUnlike: the logical id by the thing
-	holders    map[thing]*provider.Holder // what creates on trial were answered with, by physical id, as far as it was looked up
-	others     int                        // resources left because they may be somebody else's
+	mu          sync.Mutex
+	freed       []*state.Resource // leftovers that went before their turn: what has their id now is another
+	stuckBelow  []string          // logical ids of nested stacks whose own rollback could not put something back
+	remade      []string          // logical ids of old copies that a rollback made again
+	stop        <-chan struct{}   // closes when nothing is to be tried again; nil between phases
+	stopWork    func()            // closes it; nil where a failure does not
+	halted      <-chan struct{}   // see halting
+	halt        func()
+	failure     error // the first of a resource
+	completed   []*state.Operation
+	counted     map[string]bool // what of them the counts have, nested stacks' too: stack/logical id; the top stack's
+	failed      []*state.Operation
+	kept        []state.Kept
+	released    []string                   // rows let go of that were made by a token, not by a name
+	halvesAsked sync.Map                   // by namedResource, whether it is gone: see askHandlers
+	unstored    sync.Map                   // by namedResource: see noteSent
+	strangers   sync.Map                   // rows of other stacks that tellStrangers has named
+	cleared     map[string]*state.Resource // by logical id: old copies that were gone before the new one was made
+	leftovers   []leftover                 // old copies of replaced resources
+	due         []*due                     // nested stacks in which something is to go
+	moved       map[string]*ElsewhereError // rows whose resources are other stacks' by now
+	uncertain   []string                   // creates that failed without an answer: they may have made something
+	handedUp    map[string]*value.Object   // masked outputs of nested stacks, by the row's logical id; never stored
+	unlike      sync.Map                   // see tellUnlike: the logical id by the thing
+	holders     map[thing]*provider.Holder // what creates on trial were answered with, by physical id, as far as it was looked up
+	others      int                        // resources left because they may be somebody else's
 }
 
 func (d *deployment) observe(ev Event) {

@@ -48,8 +48,10 @@ func (u *undoing) undoHalves(ctx context.Context) {
 	failed := slices.Clone(u.deployment.failed)
 	u.deployment.mu.Unlock()
 	failed = slices.DeleteFunc(failed, func(op *state.Operation) bool {
-		if u.inHandler(op) {
-			u.halfStuck = append(u.halfStuck, op)
+		if slices.Contains(u.stuck, op.LogicalID) { // a nested stack: its row has not the parameters that it was given
+			u.halves = append(u.halves, half{Operation: op})
+		} else if u.inHandler(op) {
+			u.halves = append(u.halves, half{Operation: op})
 			u.report(op, &keptError{"deploy again, which takes the answer; or wait for the handler", errors.New("its handler may still be at work on it")})
 		}
 		if !halfMade(op) {
@@ -62,7 +64,7 @@ func (u *undoing) undoHalves(ctx context.Context) {
 		if err != nil && !isCustom(op.ResourceType) {
 			u.report(op, fmt.Errorf("what its failed create left could not be deleted: %w", err))
 		} else if err != nil {
-			u.halfStuck = append(u.halfStuck, op) // its handler is to be asked again
+			u.halves = append(u.halves, half{Operation: op}) // its handler is to be asked again
 			u.unaddressed(op.LogicalID, op.ResourceType, op.PhysicalID, "what its failed create made could not be deleted: "+err.Error(),
 				"the next deploy tries again before it creates another; or look what its handler left, and delete it by hand")
 		}

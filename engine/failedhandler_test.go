@@ -221,3 +221,18 @@ func TestAnswerThatCannotBeRead(t *testing.T) {
 		})
 	}
 }
+
+// The deploy that takes a failed custom resource out of the app asks its handler before that goes.
+func TestHandlerIsAskedBeforeItGoes(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, only("Thing"))
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		return map[string]any{"Status": map[bool]string{true: "FAILED", false: "SUCCESS"}[event["RequestType"] == "Create"], "PhysicalResourceId": "half"}, nil
+	})
+	s.want(s.run().deploy(), result.Failed)
+	s.declare(oldTopic)
+	st := s.run().deploy()
+	if s.want(st, result.Success); s.count("Invoke") != 2 || len(st.Warnings) > 0 {
+		t.Errorf("%q\n%s", st.Warnings, &s.log)
+	}
+}

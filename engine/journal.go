@@ -28,7 +28,11 @@ func (d *deployment) settleJournal(ctx context.Context) {
 	for _, g := range journal.Segments {
 		var failed []*state.Operation
 		for _, op := range g.Failed {
-			if d.abandoned(op) && !d.deleteAbandoned(ctx, op, state.RunBegan(g.RunID)) {
+			if !d.abandoned(op) {
+				continue
+			}
+			gone, asked := d.top().halvesAsked.Load(namedResource{d.t.Name, op.LogicalID, op.PhysicalID})
+			if asked && !gone.(bool) || !asked && !d.deleteAbandoned(ctx, op, state.RunBegan(g.RunID)) {
 				failed = append(failed, op)
 			}
 		}
@@ -42,6 +46,24 @@ func (d *deployment) settleJournal(ctx context.Context) {
 	journal.Segments = left
 	if err := d.writeJournal(journal); err != nil {
 		d.warn("%v", err)
+	}
+}
+
+// askHandlers does so for custom resources before a deploy deletes anything, which may be their handlers.
+func (d *deployment) askHandlers(ctx context.Context) {
+	if !d.presence.Journal {
+		return
+	}
+	journal, err := d.place.ReadJournal(ctx)
+	if err != nil || journal == nil {
+		return // which is said when it is settled
+	}
+	for _, g := range journal.Segments {
+		for _, op := range g.Failed {
+			if isCustom(op.ResourceType) && d.abandoned(op) {
+				d.top().halvesAsked.Store(namedResource{d.t.Name, op.LogicalID, op.PhysicalID}, d.deleteAbandoned(ctx, op, state.RunBegan(g.RunID)))
+			}
+		}
 	}
 }
 

@@ -119,8 +119,14 @@ func (u *undoing) revertNested(ctx context.Context, op *state.Operation) error {
 	if row := u.world.row(op.LogicalID); slices.Contains(u.unreverted, op.LogicalID) && origins(row) != origins(back) {
 		back.Sources = row.Sources
 	}
+	var left error
+	if row := u.world.row(op.LogicalID); slices.Contains(u.gaveUp(), op.LogicalID) && !value.Equal(row.Properties.Value("Parameters"), back.Properties.Value("Parameters")) {
+		back.Properties, back.Dependencies = row.Properties, add(back.Dependencies, row.Dependencies...) // they say what it uses
+		back.Sources, back.NoEchoLeaves = row.Sources, row.NoEchoLeaves
+		left = &skip{reason: "it keeps the deploy's parameters, for what could not be put back in it"}
+	}
 	u.change(func(r *state.Record) { keepingMarks(r, op.LogicalID, back) })
-	return nil
+	return left
 }
 
 // madeByRun tells whether all of a nested stack was made by the run that is

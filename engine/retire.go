@@ -120,6 +120,9 @@ func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 			g.order, g.rows[id], g.within[id] = append(g.order, id), b.row, b.deployment
 		}
 	}
+	if len(g.order) > 0 {
+		d.askHandlers(ctx)
+	}
 	outcomes := d.takeOut(ctx, g, opt)
 	d.tellUndeleted(g, outcomes)
 	var fault error // of the program

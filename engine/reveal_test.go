@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/service/sns"
+
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -79,24 +81,28 @@ func TestRollbackKeepsWhatASecretsHolderUses(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := startSlow(t, "{}")
-			before := []string{tt.user(s, `"old"`)}
-			if tt.copy {
-				before = []string{oldTopic, tt.user(s, `{"Ref": "It"}`)}
+			before := func() []string {
+				if tt.copy {
+					return []string{oldTopic, tt.user(s, `{"Ref": "It"}`)}
+				}
+				return []string{tt.user(s, `"old"`)}
 			}
 			opt := engine.DeployOptions{Parameters: map[string]string{"Hidden": "opensesame1"}, NoRollback: tt.later}
-			s.declareHidden(before...)
+			s.declareHidden(before()...)
 			s.want(s.run().deployWith(opt), result.Success)
 			s.declareHidden(newTopic, tt.user(s, `{"Ref": "It"}`), queueAfter)
 			s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
-			if s.want(s.run().deployWith(opt), result.Failed); tt.later {
-				s.want(s.rollBack(), result.Partial)
+			if s.want(s.run().deployWith(opt), result.Failed); !tt.later && s.count("DeleteTopic") > 0 {
+				t.Fatal(&s.log)
 			}
+			s.want(s.rollBack(), result.Partial)
 			if s.count("DeleteTopic") > 0 || !strings.Contains(s.log.String(), "it stays as long as User") {
 				t.Fatal(&s.log)
 			}
-			s.declareHidden(newTopic, tt.user(s, `{"Ref": "It"}`))
+			s.declareHidden(before()...)
 			s.want(s.run().deployWith(opt), result.Success)
-			if s.want(s.run().destroy(), result.Success); s.count("DeleteTopic") != s.count("CreateTopic") {
+			s.want(s.run().destroy(), result.Success)
+			if topics := answered(sns.NewFromConfig(s.Config()).ListTopics(t.Context(), &sns.ListTopicsInput{})).Topics; len(topics) > 0 {
 				t.Error(&s.log)
 			}
 		})
@@ -114,5 +120,37 @@ func TestRollbackOfTwoRunsNamesOnce(t *testing.T) {
 	}
 	if st := s.rollBack(); len(st.Unaddressed) != 1 || strings.Count(s.log.String(), "not rolled back, as asked") != 2 {
 		t.Errorf("%v\n%s", st.Unaddressed, &s.log)
+	}
+}
+
+// So it is with what a nested stack beside its own has made, and what is put on that.
+func TestRollbackKeepsWhatASiblingMadeForASecretsHolder(t *testing.T) {
+	t.Parallel()
+	t.Run("the parent fails", func(t *testing.T) { keepsWhatASiblingMade(t, false) })
+	t.Run("its own stack fails", func(t *testing.T) { keepsWhatASiblingMade(t, true) })
+}
+
+func keepsWhatASiblingMade(t *testing.T, failsWithin bool) {
+	s := startSlowOn(t, withMoto, "{}")
+	deploy := func(made, output string, more ...string) *result.Stack {
+		within := fmt.Sprintf(hiddenUser, `{"Ref": "It"}`)
+		if failsWithin && more != nil {
+			within, more = within+`, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "User"}`, nil
+		}
+		s.write("child.json", `{"Parameters": {"It": {"Type": "String"}, "Hidden": {"Type": "String", "NoEcho": true}}, "Resources": {`+within+`}}`)
+		s.write("maker.json", `{"Resources": {`+oldTopic+made+`}, "Outputs": {"It": {"Value": `+output+`}}}`)
+		s.declareHidden(append(more, nestedRow("It", "maker.json"),
+			strings.NewReplacer(`"Child"`, `"User"`, `{"Ref": "It"}`, `{"Fn::GetAtt": ["It", "Outputs.It"]}, "Hidden": {"Ref": "Hidden"}`).Replace(tableBelow))...)
+		return s.run().deployWith(engine.DeployOptions{Parameters: map[string]string{"Hidden": "opensesame1"}})
+	}
+	s.want(deploy("", `"none"`), result.Success)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+	s.want(deploy(","+fmt.Sprintf(aRole, "")+`, "Policy": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "p", "Roles": [{"Ref": "Role"}],
+		"PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}}}`, `{"Fn::GetAtt": ["Role", "Arn"]}`, queueAfter), result.Failed)
+	if s.want(s.rollBack(), result.Partial); s.count("DeleteRole")+s.count("DeleteRolePolicy") > 0 {
+		t.Fatal(&s.log)
+	}
+	if s.want(deploy("", `"none"`), result.Success); s.count("DeleteRole") != 1 {
+		t.Error(&s.log)
 	}
 }

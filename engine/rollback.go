@@ -51,7 +51,7 @@ func (d *deployment) undo(ctx context.Context) (stopped bool) {
 	u.undoHalves(ctx)
 	left := u.operations(ctx, d.completed)
 	u.tellOutputs()
-	if p := d.t.parent; p != nil && (len(u.stuck)+len(u.halfStuck) > 0 || u.keepsUsers()) {
+	if p := d.t.parent; p != nil && (len(u.stuck) > 0 || u.keepsUsers()) {
 		p.mu.Lock()
 		p.stuckBelow = append(p.stuckBelow, d.t.parentLogicalID)
 		p.mu.Unlock()

@@ -179,3 +179,30 @@ func TestRollbackNamesATierThatStays(t *testing.T) {
 		t.Error(&s.log)
 	}
 }
+
+// What is left as the deploy made it, or half so, keeps what it uses.
+func TestRollbackKeepsWhatIsUsedByWhatItLeaves(t *testing.T) {
+	t.Parallel()
+	for name, leave := range map[string]func(*slow) *result.Stack{
+		"an update that failed half way": func(s *slow) *result.Stack {
+			s.AddFault(sandbox.Fault{Action: "AddTagsToResource", Code: "ValidationException"})
+			s.failing()
+			return s.rollBack()
+		},
+		"what orphan names": func(s *slow) *result.Stack {
+			s.failing()
+			return s.rollbackOrphaning("User")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlow(t, "{}")
+			s.declare(userOf(`"v"`))
+			s.want(s.run().deploy(), result.Success)
+			s.declare(oldTopic, userOf(`{"Ref": "It"}, "Tags": {"a": "b"}`), queueAfter)
+			if s.want(leave(s), result.Partial); s.count("DeleteTopic") > 0 {
+				t.Error(&s.log)
+			}
+		})
+	}
+}

@@ -164,6 +164,21 @@ func TestFoundAgainWithItsAttributes(t *testing.T) { // (P-10, P-20)
 // An update that still goes on is not shown by a read: the one that takes it back waits for it (P-21).
 func TestRevertWaitsForAKilledUpdateOfCloudControl(t *testing.T) {
 	t.Parallel()
+	s := startReverted(t)
+	if s.want(s.finishWhenListed(s.run().deploy), result.Success); s.described() != "group one\n" {
+		t.Errorf("%s\n%s", s.described(), &s.log)
+	}
+}
+
+func TestRevertThatMayNotListUpdatesSaysSo(t *testing.T) {
+	t.Parallel()
+	s := startReverted(t)
+	s.AddFault(sandbox.Fault{Action: "ListResourceRequests", Status: 403, Code: "AccessDeniedException"})
+	s.want(s.run().deploy(), result.Partial)
+}
+
+// startReverted has an update under way whose token nobody knows, and the app before it.
+func startReverted(t *testing.T) *slow {
 	s := startSlow(t, only("Group"))
 	s.finish()
 	s.want(s.run().deploy(), result.Success)
@@ -172,7 +187,5 @@ func TestRevertWaitsForAKilledUpdateOfCloudControl(t *testing.T) {
 	s.AddFault(sandbox.Fault{Action: "UpdateResource", Count: 1, After: true, Hold: true})
 	s.want(s.cancelled("UpdateResource"), result.Cancelled)
 	s.edit(`"two"`, `"one"`)
-	if s.want(s.finishWhenListed(s.run().deploy), result.Success); s.described() != "group one\n" {
-		t.Errorf("%s\n%s", s.described(), &s.log)
-	}
+	return s
 }

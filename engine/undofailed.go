@@ -16,6 +16,7 @@ func (u *undoing) revertFailed(ctx context.Context, g *state.Segment) (left []*s
 		if !u.alsoFailed && !halfMade(op) && !cutShort(g, op) && (op.ResourceType != nestedType || op.ChangeType != state.OpUpdate) {
 			if open := u.pending.uncertain[op.LogicalID]; op.ChangeType == state.OpUpdate && open != nil && open.ChangeType == state.OpUpdate && !slices.Contains(u.orphan, op.LogicalID) {
 				u.reportFailed(op, &skip{reason: "this rollback, which takes it off the journal, was run without revert-failed", remedy: "deploy the version of the app that you want, which sends that again"})
+				u.halves = append(u.halves, half{op, true})
 			}
 			left = append(left, op)
 			continue
@@ -33,8 +34,10 @@ func (u *undoing) revertFailed(ctx context.Context, g *state.Segment) (left []*s
 		case err != nil && !is[*skip](err):
 			left = append(left, op)
 			if op.ChangeType == state.OpUpdate || isCustom(op.ResourceType) {
-				u.halfStuck = append(u.halfStuck, op)
+				u.halves = append(u.halves, half{Operation: op})
 			}
+		case op.ChangeType == state.OpUpdate && (err != nil || slices.Contains(u.gaveUp(), op.LogicalID)): // as a nested stack may be
+			u.halves = append(u.halves, half{op, true})
 		case err == nil && op.ChangeType == state.OpUpdate && op.ResourceType != nestedType:
 			u.finish(op.LogicalID, state.OpUpdate)
 		}

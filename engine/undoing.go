@@ -31,8 +31,8 @@ type undoing struct {
 	going map[string]*state.Resource
 	// stuck are the logical ids of updates and replacements that failed to be undone.
 	stuck []string
-	// halfStuck are failed updates and creates that did so: only they say what they refer to.
-	halfStuck []*state.Operation
+	// halves are the failed updates and creates that are not undone: no row says what they refer to.
+	halves []half
 	// before are the rows that resources had which are back, by logical id: see repoint.
 	before sync.Map
 	// lost are the rows of what went with a resource, and no operation brings back: see cascadeBack.
@@ -298,57 +298,4 @@ func (u *undoing) operation(ctx context.Context, op *state.Operation) error {
 		return u.unreplace(ctx, op, row)
 	}
 	return u.revert(ctx, u.following(op), row, false)
-}
-
-var errNeeded = errors.New("it stays")
-
-// giveUp notes that a resource stays as it is, whatever another rollback does.
-func (u *undoing) giveUp(logicalID string) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.givenUp = add(u.givenUp, logicalID)
-}
-
-func (u *undoing) gaveUp() []string {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	return slices.Clone(u.givenUp)
-}
-
-// keepsUsers tells whether something stays in the stack that may use what the one above it has made.
-func (u *undoing) keepsUsers() bool {
-	return slices.ContainsFunc(u.gaveUp(), func(id string) bool { return u.world.row(id) != nil })
-}
-
-// stillNeeded is why what the deploy made has to stay: something that could not be put back still
-// depends on it. CloudFormation does not clean up after such a rollback either. It is a *skip
-// where no other rollback would change that.
-func (u *undoing) stillNeeded(logicalID string) error {
-	made := u.world.row(logicalID)
-	by := func(id string) error {
-		return &keptError{"have " + id + " put back", fmt.Errorf("%w as long as %s is as the deploy made it, which depends on it", errNeeded, id)}
-	}
-	var forGood error
-	for at, through := u, logicalID; at != nil; at, through = at.above, at.t.parentLogicalID {
-		uses := func(id string) bool {
-			user := at.world.row(id)
-			if user == nil || !slices.Contains(user.Dependencies, through) && !(at.own && slices.Contains(at.recorded[id], through)) {
-				return false
-			}
-			// Of a nested stack only that stays: the rest may be what its users wait for.
-			return at == u || made != nil && mentions(user.Properties, made)
-		}
-		for _, op := range at.halfStuck {
-			if made != nil && mentions(op.Properties, made) {
-				return by(op.LogicalID)
-			}
-		}
-		if i := slices.IndexFunc(at.stuck, uses); i >= 0 {
-			return by(at.stuck[i])
-		}
-		if ids := at.gaveUp(); slices.ContainsFunc(ids, uses) {
-			forGood = &skip{reason: by(ids[slices.IndexFunc(ids, uses)]).Error()}
-		}
-	}
-	return forGood
 }

@@ -103,6 +103,7 @@ func (u *undoing) try(ctx context.Context, stop <-chan struct{}, a *attempt) boo
 		u.stuck = slices.DeleteFunc(u.stuck, func(id string) bool { return id == op.LogicalID })
 	}
 	if slices.Contains(u.orphan, op.LogicalID) {
+		u.giveUp(op.LogicalID)
 		return true
 	}
 	u.before.Store(op.LogicalID, op.Previous)

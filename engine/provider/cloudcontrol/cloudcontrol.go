@@ -123,9 +123,10 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Up
 	typ, _ := schema.Lookup(r.Type)
 	want := desired(r, typ)
 	previous := r.Previous
+	var unlisted error
 	if r.Unsure {
-		if err := p.awaitUpdates(ctx, r); err != nil {
-			return provider.Updated{}, err
+		if unlisted = p.awaitUpdates(ctx, r); unlisted != nil && !errors.Is(unlisted, errUnlisted) {
+			return provider.Updated{}, unlisted
 		}
 		live, err := lagging(ctx, r, func() (*value.Object, error) { return p.Read(ctx, r) })
 		if err != nil {
@@ -136,6 +137,9 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Up
 	diff := compare(typ, conform(previous, typ), want)
 	out := provider.Updated{Partial: diff.partial()}
 	if len(diff.ops) == 0 {
+		if unlisted != nil { // a patch would have been refused meanwhile
+			out.Partial = cmp.Or(out.Partial, fmt.Sprintf("an earlier update may yet change it, which drift tells: %v", unlisted))
+		}
 		return out, nil
 	}
 	keepingOwner := func(diff *difference) []any { // a patch replaces all tags

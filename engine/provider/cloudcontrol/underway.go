@@ -19,13 +19,25 @@ import (
 // AwaitCreates waits for the creates of the request's type that are under way, whoever sent
 // them, and tells whether there were any. Who may not list them sees none.
 func (p *Provider) AwaitCreates(ctx context.Context, r *provider.Request) (waited bool, err error) {
-	return p.awaitRequests(ctx, r, types.OperationCreate, "")
+	waited, err = p.awaitRequests(ctx, r, types.OperationCreate, "")
+	return waited, unlessUnlisted(r, err)
 }
 
 // AwaitDelete is AwaitCreates for a delete of the request's resource.
 func (p *Provider) AwaitDelete(ctx context.Context, r *provider.Request) error {
 	_, err := p.awaitRequests(ctx, r, types.OperationDelete, Identifier(r))
-	return err
+	return unlessUnlisted(r, err)
+}
+
+var errUnlisted = errors.New("whether Cloud Control still works on it is not known, without cloudformation:ListResourceRequests")
+
+// unlessUnlisted says errUnlisted, and passes other errors on.
+func unlessUnlisted(r *provider.Request, err error) error {
+	if !errors.Is(err, errUnlisted) {
+		return err
+	}
+	notice(r, fmt.Sprintf("%s (%s): %v", r.LogicalID, r.Type, err))
+	return nil
 }
 
 // awaitUpdates is AwaitDelete for updates: until they end, a read does not show what they bring.
@@ -48,8 +60,7 @@ func (p *Provider) awaitRequests(ctx context.Context, r *provider.Request, op ty
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if provider.AccessDenied(err) {
-			notice(r, fmt.Sprintf("%s (%s): whether Cloud Control still works on it is not known, without cloudformation:ListResourceRequests", r.LogicalID, r.Type))
-			return false, nil
+			return false, errUnlisted
 		} else if err != nil {
 			return false, fmt.Errorf("list the requests that Cloud Control works on: %w", err)
 		}

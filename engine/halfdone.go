@@ -92,9 +92,8 @@ func (u *undoing) putBack(ctx context.Context, stop <-chan struct{}, handled boo
 		}
 		u.reportFailed(op, err)
 		if err != nil {
-			if is[*skip](err) {
-				u.giveUp(op.LogicalID)
-			} else {
+			u.halves = append(u.halves, half{Operation: op, forGood: is[*skip](err)})
+			if !is[*skip](err) {
 				u.stuck = append(u.stuck, op.LogicalID)
 			}
 			continue

@@ -16,10 +16,19 @@ import (
 
 var errNeeded = errors.New("it stays")
 
-// A half is an operation that failed, may have had an effect, and is not undone.
+// A half is an operation whose effect may stay although no row has it: one that failed and is
+// not undone, or a replacement whose new copy is kept beside the old one.
 type half struct {
 	*state.Operation
-	forGood bool
+	forGood      bool
+	dependencies []string // where they are known
+}
+
+// keepCopy has a new copy that is needed for good keep what it uses in its turn.
+func (u *undoing) keepCopy(op *state.Operation, row *state.Resource) {
+	if is[*skip](u.stillNeeded(op.LogicalID)) {
+		u.halves = append(u.halves, half{Operation: op, forGood: true, dependencies: row.Dependencies})
+	}
 }
 
 // giveUp notes that a resource stays as it is, whatever another rollback does.
@@ -53,7 +62,7 @@ func (u *undoing) stillNeeded(logicalID string) (why error) {
 	}
 	for at, through := u, logicalID; at != nil; at, through = at.above, at.t.parentLogicalID {
 		for _, h := range at.halves {
-			if u.serves(logicalID, h.Properties) || at == u && u.own && slices.Contains(u.recorded[h.LogicalID], logicalID) {
+			if u.serves(logicalID, h.Properties) || at == u && (slices.Contains(h.dependencies, logicalID) || u.own && slices.Contains(u.recorded[h.LogicalID], logicalID)) {
 				by(h.LogicalID, h.forGood)
 			}
 		}

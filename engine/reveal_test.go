@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/aws/aws-sdk-go-v2/service/efs"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 
 	"github.com/org/cdkd-action/engine"
@@ -151,6 +152,50 @@ func keepsWhatASiblingMade(t *testing.T, failsWithin bool) {
 		t.Fatal(&s.log)
 	}
 	if s.want(deploy("", `"none"`), result.Success); s.count("DeleteRole") != 1 {
+		t.Error(&s.log)
+	}
+}
+
+// The old copy is recorded again although the new one has to stay, or the old app would get a third, empty one.
+func TestOldCopyComesBackBesideASecretsHolder(t *testing.T) {
+	t.Parallel()
+	for policy, left := range map[string]int{"Retain": 2, "Delete": 1} {
+		t.Run(policy, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			deploy := func(mode string, more ...string) *result.Stack {
+				s.declareHidden(append(more, fmt.Sprintf(hiddenUser, `{"Ref": "It"}`),
+					fmt.Sprintf(`"It": {"Type": "AWS::EFS::FileSystem", "UpdateReplacePolicy": %q, "Properties": {"PerformanceMode": %q}}`, policy, mode))...)
+				return s.run().deployWith(engine.DeployOptions{Parameters: map[string]string{"Hidden": "opensesame1"}, Replacements: engine.Replacements{LoseData: []string{"It"}}})
+			}
+			there := func() int {
+				return len(answered(efs.NewFromConfig(s.Config()).DescribeFileSystems(t.Context(), &efs.DescribeFileSystemsInput{})).FileSystems)
+			}
+			s.want(deploy("generalPurpose"), result.Success)
+			original := *s.idOf("It")
+			s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+			if s.want(deploy("maxIO", queueAfter), result.Failed); there() != 2 {
+				t.Fatal(&s.log)
+			}
+			if s.want(deploy("generalPurpose"), result.Success); there() != left || s.parameter("User") != original {
+				t.Errorf("the parameter has %s, want %s\n%s", s.parameter("User"), original, &s.log)
+			}
+		})
+	}
+}
+
+// So does one whose update failed half way, of which the row has the old values.
+func TestRollbackKeepsWhatAHalfUpdateTookFromANestedStack(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	deploy := func(made, output, more string) *result.Stack {
+		s.write("maker.json", `{"Resources": {`+oldTopic+made+`}, "Outputs": {"It": {"Value": `+output+`}}}`)
+		s.declareHidden(nestedRow("It", "maker.json"), fmt.Sprintf(hiddenUser, `{"Fn::GetAtt": ["It", "Outputs.It"]}`+more))
+		return s.run().deployWith(engine.DeployOptions{Parameters: map[string]string{"Hidden": "opensesame1"}})
+	}
+	s.want(deploy("", `"none"`, ""), result.Success)
+	s.AddFault(sandbox.Fault{Action: "AddTagsToResource", Code: "ValidationException"})
+	if s.want(deploy(`, "New": {"Type": "AWS::SNS::Topic"}`, `{"Ref": "New"}`, `, "Tags": {"a": "b"}`), result.Failed); s.count("DeleteTopic") > 0 {
 		t.Error(&s.log)
 	}
 }

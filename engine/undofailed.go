@@ -16,7 +16,7 @@ func (u *undoing) revertFailed(ctx context.Context, g *state.Segment) (left []*s
 		if !u.alsoFailed && !halfMade(op) && !cutShort(g, op) && (op.ResourceType != nestedType || op.ChangeType != state.OpUpdate) {
 			if open := u.pending.uncertain[op.LogicalID]; op.ChangeType == state.OpUpdate && open != nil && open.ChangeType == state.OpUpdate && !slices.Contains(u.orphan, op.LogicalID) {
 				u.reportFailed(op, &skip{reason: "this rollback, which takes it off the journal, was run without revert-failed", remedy: "deploy the version of the app that you want, which sends that again"})
-				u.halves = append(u.halves, half{op, true})
+				u.halves = append(u.halves, half{Operation: op, forGood: true})
 			}
 			left = append(left, op)
 			continue
@@ -37,7 +37,7 @@ func (u *undoing) revertFailed(ctx context.Context, g *state.Segment) (left []*s
 				u.halves = append(u.halves, half{Operation: op})
 			}
 		case op.ChangeType == state.OpUpdate && (err != nil || slices.Contains(u.gaveUp(), op.LogicalID)): // as a nested stack may be
-			u.halves = append(u.halves, half{op, true})
+			u.halves = append(u.halves, half{Operation: op, forGood: true})
 		case err == nil && op.ChangeType == state.OpUpdate && op.ResourceType != nestedType:
 			u.finish(op.LogicalID, state.OpUpdate)
 		}

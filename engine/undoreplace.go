@@ -29,7 +29,7 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 	case remains && row == nil:
 		u.change(func(r *state.Record) { r.Set(op.LogicalID, op.Previous.Clone()) })
 		return nil
-	case remains && u.stillNeeded(op.LogicalID) != nil: // an old copy that is gone may be what its users wait for
+	case remains && errors.Is(u.stillNeeded(op.LogicalID), errNeeded): // for another rollback; an old copy that is gone may be what its users wait for
 		return u.stillNeeded(op.LogicalID)
 	case remains:
 		return u.takeBack(ctx, op, row)
@@ -43,6 +43,7 @@ func (u *undoing) unreplace(ctx context.Context, op *state.Operation, row *state
 // takeBack undoes a replacement whose old copy still exists: the old one's row
 // comes back, the new one goes.
 func (u *undoing) takeBack(ctx context.Context, op *state.Operation, row *state.Resource) error {
+	u.keepCopy(op, row)
 	goes, err := u.mayGo(ctx, op, op.Previous, row, u.createOf(ctx, op.LogicalID, row, state.RunBegan(u.run)))
 	if goes {
 		u.leaveBehind(ctx, undoneCopy(op.LogicalID, row))
@@ -115,6 +116,7 @@ func (u *undoing) finishUndone(ctx context.Context, op *state.Operation, row *st
 	if l == nil || began.IsZero() || l.Is(row) || plan.Keeps(l.UpdateReplacePolicy) || u.forbidden != nil {
 		return nil
 	}
+	u.keepCopy(op, l)
 	return u.deleteOrPutOff(ctx, op, l)
 }
 

@@ -265,3 +265,19 @@ func TestCancelledUpdateOfTagsIsTakenBack(t *testing.T) {
 	s.want(s.run().deploy(), result.Success)
 	s.wantOnce("TagQueue")
 }
+
+// One lost answer fails neither the update nor the delete of a record (T-925).
+func TestRecordChangeWithoutAnAnswer(t *testing.T) {
+	t.Parallel()
+	for _, arrived := range []bool{false, true} {
+		s := startSlowOn(t, withMoto, "{}")
+		s.declare(aZone, `"It": {"Type": "AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "a.example.com.", "Type": "A", "TTL": "60", "ResourceRecords": ["192.0.2.1"]}}`)
+		s.want(s.run().deploy(), result.Success)
+		s.edit("192.0.2.1", "192.0.2.2")
+		for _, run := range []func() *result.Stack{s.run().deploy, s.run().destroy} {
+			lost := s.AddFault(sandbox.Fault{Action: "ChangeResourceRecordSets", Drop: true, After: arrived, Count: 1})
+			s.want(run(), result.Success)
+			s.RemoveFault(lost)
+		}
+	}
+}

@@ -212,3 +212,17 @@ func TestConcludedIsCounted(t *testing.T) {
 	}
 	s.want(s.run().deploy(), result.NoChange)
 }
+
+// A database that was stopped over night is as ready as it will get (P-19).
+func TestSettlingDatabaseThatIsNotCalledAvailable(t *testing.T) {
+	t.Parallel()
+	for _, state := range []string{"stopped", "storage-optimization"} {
+		s := startSlowOn(t, withMoto, "{}")
+		s.declare(busyDatabase)
+		creating := s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">creating<"}})
+		s.cancelledWaiting("to be available")
+		s.RemoveFault(creating)
+		s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">" + state + "<"}})
+		s.want(s.run().deployWith(engine.DeployOptions{TypeTimeouts: map[string]time.Duration{"AWS::RDS::DBInstance": 20 * time.Second}}), result.Success)
+	}
+}

@@ -142,10 +142,11 @@ func dbSubnetGroup(typ string) provider.Resource {
 }
 
 // available is the wait of a database, which the command makes by hand. An update
-// is under way only some seconds after it was asked for.
+// is under way only some seconds after it was asked for. One that somebody has stopped
+// since will not get any further, and one whose storage is optimized, for hours, is in service.
 func available(what, command string, status func(ctx context.Context, r *provider.Request) (string, error)) *provider.Waiter {
 	return &provider.Waiter{
-		From: provider.WaitDefault, What: what + " to be available", OK: []string{"available"},
+		From: provider.WaitDefault, What: what + " to be available", OK: []string{"available", "stopped", "storage-optimization"},
 		Failed: []string{"failed", "incompatible-network", "incompatible-parameters", "incompatible-restore", "inaccessible-encryption-credentials", "restore-error"},
 		First:  5 * time.Second, Cap: 15 * time.Second, Timeout: 30 * time.Minute,
 		Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {

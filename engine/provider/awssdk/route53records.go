@@ -56,14 +56,18 @@ func recordSet() provider.Resource {
 			}
 			return provider.Created{PhysicalID: recordID(zone, wanted)}, nil
 		},
-		Update: updateRecord,
+		// The SDK repeats no change of records. These two go by what is there, and may begin anew.
+		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
+			if updated, err := updateRecord(ctx, r, d); !provider.Ambiguous(err) {
+				return updated, err
+			}
+			return updateRecord(ctx, r, d)
+		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			zone, _, _ := strings.Cut(r.PhysicalID, "|")
-			live, err := liveRecord(ctx, r, zone, r.Properties)
-			if err != nil {
+			if err := deleteRecord(ctx, r); !provider.Ambiguous(err) {
 				return err
 			}
-			return changeRecords(ctx, r, zone, types.Change{Action: types.ChangeActionDelete, ResourceRecordSet: live})
+			return deleteRecord(ctx, r)
 		},
 		Gone: zoneGone,
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
@@ -145,6 +149,15 @@ func updateRecord(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 		return provider.Updated{}, err
 	}
 	return provider.Updated{PhysicalID: recordID(zone, wanted)}, nil
+}
+
+func deleteRecord(ctx context.Context, r *provider.Request) error {
+	zone, _, _ := strings.Cut(r.PhysicalID, "|")
+	live, err := liveRecord(ctx, r, zone, r.Properties)
+	if err != nil {
+		return err
+	}
+	return changeRecords(ctx, r, zone, types.Change{Action: types.ChangeActionDelete, ResourceRecordSet: live})
 }
 
 // liveRecord reads the set that the properties name: a delete must give all

@@ -73,6 +73,8 @@ type deployment struct {
 	ceding           sync.Map            // rows of which other stacks are to count on nothing
 	snapshots        sync.Map            // the name of the first final snapshot that this run took, by logical id
 	putBackOn        sync.Map            // of a top-level stack: the attachments that are back
+	undoings         sync.Map            // of a top-level stack: the latest *undoing of each stack's journal, by its name
+	orphaned         []user              // of a top-level stack: see keepOrphan
 	unmaking         bool                // what was created is undone: what is to be retained except on create goes
 	spared           map[string]bool     // of a destroy: rows that a policy keeps, which go only with the record
 	unprotect        bool                // switch deletion protection off first
@@ -108,7 +110,8 @@ type deployment struct {
 	failed      []*state.Operation
 	kept        []state.Kept
 	released    []string                   // rows let go of that were made by a token, not by a name
-	halvesAsked sync.Map                   // by namedResource, whether it is gone: see askHandlers
+	halvesAsked sync.Map                   // by namedResource, whether it is gone: see deleteOnce
+	halvesLeft  sync.Map                   // properties by logical id: see awaitedHandler
 	unstored    sync.Map                   // by namedResource: see noteSent
 	strangers   sync.Map                   // rows of other stacks that tellStrangers has named
 	cleared     map[string]*state.Resource // by logical id: old copies that were gone before the new one was made

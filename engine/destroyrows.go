@@ -126,11 +126,7 @@ func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[
 	for _, l := range d.leftovers {
 		last = add(last, l.row.Dependencies...)
 	}
-	for i := 0; i < len(last); i++ {
-		if row := rows[last[i]]; row != nil {
-			last = add(last, row.Dependencies...)
-		}
-	}
+	last = d.withDependencies(last)
 	stays := false
 	remove := func(late bool) error {
 		other := func(id string) bool { return slices.Contains(last, id) != late }

@@ -53,15 +53,21 @@ func (d *deployment) dropFailed(ctx context.Context, journal *state.Journal, pat
 	return nil
 }
 
-// withoutFailed takes failed operations off the newest segment, and refuses ids that it lacks.
+// withoutFailed takes failed operations off the newest segment, and refuses ids that it lacks. The failed
+// creates of a custom resource come off all segments: each of them would keep its handler.
 func (d *deployment) withoutFailed(journal *state.Journal, ids []string) error {
 	g := &state.Segment{}
 	if n := len(journal.Segments); n > 0 {
 		g = journal.Segments[n-1]
 	}
+	droppable := func(in *state.Segment, op *state.Operation) bool {
+		return in == g || halfMade(op) && isCustom(op.ResourceType)
+	}
 	var faults []error
 	for _, id := range ids {
-		if !slices.ContainsFunc(g.Failed, func(op *state.Operation) bool { return op.LogicalID == id }) {
+		if !slices.ContainsFunc(journal.Segments, func(in *state.Segment) bool {
+			return slices.ContainsFunc(in.Failed, func(op *state.Operation) bool { return op.LogicalID == id && droppable(in, op) })
+		}) {
 			faults = append(faults, &InputError{
 				What: fmt.Sprintf("drop-failed: no operation on %s is among those that failed in run %s, the latest in the journal of stack %s", id, g.RunID, d.t.Name),
 				Next: "look at rollback-journal.json beside the stack's record; what is in a nested stack is named Nested/Resource",
@@ -69,9 +75,12 @@ func (d *deployment) withoutFailed(journal *state.Journal, ids []string) error {
 			})
 		}
 	}
-	g.Failed = slices.DeleteFunc(g.Failed, func(op *state.Operation) bool { return slices.Contains(ids, op.LogicalID) })
-	if len(g.Operations) == 0 && len(g.Failed) == 0 && d.t.parent == nil { // a nested stack's says that the run made it
-		journal.Remove(g)
+	for _, in := range slices.Clone(journal.Segments) {
+		n := len(in.Failed)
+		in.Failed = slices.DeleteFunc(in.Failed, func(op *state.Operation) bool { return slices.Contains(ids, op.LogicalID) && droppable(in, op) })
+		if n > 0 && len(in.Operations)+len(in.Failed) == 0 && d.t.parent == nil { // a nested stack's says that the run made it
+			journal.Remove(in)
+		}
 	}
 	return joined(faults)
 }

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/provider/customresource"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // Only its handler knows what a custom resource's create made that failed. As
@@ -139,4 +141,26 @@ func (d *deployment) undoEarlierHalf(ctx context.Context, c *plan.Change) error 
 		}
 	}
 	return nil
+}
+
+// awaitedHandler is the failed create, not deleted yet, whose handler a resource is or serves; "" for none.
+// Without the handler that delete would count as done.
+func (d *deployment) awaitedHandler(logicalID string) string {
+	for id, properties := range d.halvesLeft.Range {
+		if d.serves(logicalID, properties.(*value.Object)) {
+			return id.(string)
+		}
+	}
+	return ""
+}
+
+// mendHandler is the remedy for a failed create that its handler does not delete.
+func (d *deployment) mendHandler(logicalID string) string {
+	stack := d.t.Name
+	if d.unmaking { // the journal above has the run too
+		stack = d.top().t.Name
+		logicalID = strings.ReplaceAll(strings.TrimPrefix(d.t.Name+"~", stack+"~"), "~", "/") + logicalID
+	}
+	return fmt.Sprintf("correct its handler, which is asked again; or look what that left, and have it forgotten: `cdkd-action rollback %s --stack-region %s --drop-failed %s`",
+		stack, d.t.Region, logicalID)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // settleJournal ends the journal after a deploy that succeeded, and before a
@@ -28,11 +29,7 @@ func (d *deployment) settleJournal(ctx context.Context) {
 	for _, g := range journal.Segments {
 		var failed []*state.Operation
 		for _, op := range g.Failed {
-			if !d.abandoned(op) {
-				continue
-			}
-			gone, asked := d.top().halvesAsked.Load(namedResource{d.t.Name, op.LogicalID, op.PhysicalID})
-			if asked && !gone.(bool) || !asked && !d.deleteAbandoned(ctx, op, state.RunBegan(g.RunID)) {
+			if d.abandoned(op) && !d.deleteOnce(ctx, g, op) {
 				failed = append(failed, op)
 			}
 		}
@@ -61,10 +58,21 @@ func (d *deployment) askHandlers(ctx context.Context) {
 	for _, g := range journal.Segments {
 		for _, op := range g.Failed {
 			if isCustom(op.ResourceType) && d.abandoned(op) {
-				d.top().halvesAsked.Store(namedResource{d.t.Name, op.LogicalID, op.PhysicalID}, d.deleteAbandoned(ctx, op, state.RunBegan(g.RunID)))
+				d.deleteOnce(ctx, g, op)
 			}
 		}
 	}
+}
+
+// deleteOnce tells whether what a failed create left is gone. A run tries that once, however often it is journaled.
+func (d *deployment) deleteOnce(ctx context.Context, g *state.Segment, op *state.Operation) bool {
+	key := namedResource{d.t.Name, op.LogicalID, op.PhysicalID + value.JSON(op.Properties)} // a handler may delete by these
+	gone, asked := d.top().halvesAsked.Load(key)
+	if !asked {
+		gone = d.deleteAbandoned(ctx, op, state.RunBegan(g.RunID))
+		d.top().halvesAsked.Store(key, gone)
+	}
+	return gone.(bool)
 }
 
 // abandoned tells whether a failed create left a resource that the record does
@@ -112,8 +120,12 @@ func (d *deployment) deleteAbandoned(ctx context.Context, op *state.Operation, b
 	if err != nil {
 		reason = err.Error()
 	}
-	d.unaddressed(op.LogicalID, op.ResourceType, op.PhysicalID, "an earlier create that failed left this, and it could not be deleted: "+reason,
-		"delete it by hand, or deploy again")
+	remedy := "delete it by hand, or deploy again"
+	if isCustom(op.ResourceType) {
+		d.halvesLeft.Store(op.LogicalID, op.Properties)
+		remedy = d.mendHandler(op.LogicalID)
+	}
+	d.unaddressed(op.LogicalID, op.ResourceType, op.PhysicalID, "an earlier create that failed left this, and it could not be deleted: "+reason, remedy)
 	return false
 }
 

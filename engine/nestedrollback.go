@@ -80,6 +80,7 @@ func (d *deployment) settleAlone(ctx context.Context) error {
 		return err
 	}
 	d.enroll()
+	d.saveFrom(ctx, r.etag, r.record, nil)
 	var wg routine.Group
 	if r.presence.OpenCreates { // it was kept for a rollback
 		wg.Go(func() {
@@ -90,6 +91,7 @@ func (d *deployment) settleAlone(ctx context.Context) error {
 	}
 	d.settleJournal(ctx)
 	wg.Wait()
+	d.seal()
 	return nil
 }
 
@@ -112,7 +114,7 @@ func (u *undoing) revertNested(ctx context.Context, op *state.Operation) error {
 		return err
 	}
 	if row := u.world.row(op.LogicalID); !found && (value.Equal(row.Properties, op.Properties) || !value.Equal(row.Properties, op.Previous.Properties)) {
-		return &skip{reason: fmt.Sprintf("nested stack %s~%s has nothing of the run in its journal: unless a rollback that was cut short has undone that, what was done in it is not known",
+		return &skip{reason: fmt.Sprintf("nested stack %s~%s is recorded as the deploy made it, and its journal has nothing left to undo: an earlier rollback has named what stays in it, or the journal was lost",
 			u.t.Name, op.LogicalID)}
 	}
 	back := op.Previous.Clone()
@@ -156,7 +158,7 @@ func (u *undoing) madeByRun(ctx context.Context, op *state.Operation) (bool, err
 		return false, err
 	case rows:
 		return false, &skip{
-			reason: fmt.Sprintf("nested stack %s has resources that its journal does not say this run made; they and its row were kept", child.t.Name),
+			reason: fmt.Sprintf("nested stack %s still has resources, of other runs or named here as kept, so it stays", child.t.Name),
 			remedy: "deploy the version of the app that you want; what is gone from it then goes from the stack",
 		}
 	case keeps:

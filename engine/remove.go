@@ -65,6 +65,10 @@ func (d *deployment) removals(order []string, rows map[string]*state.Resource, r
 				})
 				return nil
 			}
+			if half := d.awaitedHandler(id); half != "" && old == nil {
+				d.unaddressed(id, row.ResourceType, row.PhysicalID, "not deleted: the delete of what the failed create of "+half+" left needs it", "nothing: it goes when that does")
+				return errStays
+			}
 			if create, tried := d.sentCreate(ctx, id, row); tried && old == nil && !slices.Contains(d.found, id) { // no deploy with it has succeeded
 				doubt, err := d.tried(ctx, id, row, create)
 				if err != nil {

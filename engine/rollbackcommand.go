@@ -352,6 +352,7 @@ func (u *undoing) undoSegment(ctx context.Context, journal *state.Journal, g *st
 	u.world.record.OutputReads = add(u.world.record.OutputReads, before.OutputReads...)
 	u.world.mu.Unlock()
 	u.keepPolicies(journal, g)
+	u.inherit(journal, g)
 	g.Failed = u.revertFailed(ctx, g)
 	left := u.operations(ctx, g.Operations)
 	u.change(func(r *state.Record) {

@@ -109,10 +109,13 @@ func (u *undoing) deleteAll(ctx context.Context, stop <-chan struct{}, last map[
 		tasks = append(tasks, graph.Task{ID: id, API: u.api(row.ResourceType), Run: func(ctx context.Context) error {
 			err := undo(ctx, op, row)
 			u.report(op, err)
-			if errors.As(err, new(*skip)) {
-				return nil
+			if !is[*skip](err) {
+				return err
 			}
-			return err
+			if op.ChangeType == state.OpCreate {
+				u.giveUp(id)
+			}
+			return nil
 		}})
 	}
 	u.lookOver(ctx, u.doomed(u.going))
@@ -153,11 +156,12 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	if u.forbidden != nil {
 		return &skip{reason: fmt.Sprintf("it was kept: %v", u.forbidden)}
 	}
-	if err := cmp.Or(u.held(op.LogicalID), u.stillNeeded(op.LogicalID)); err != nil {
-		if is[*skip](err) {
-			u.giveUp(op.LogicalID)
-		}
-		return err
+	stays := u.held(op.LogicalID)
+	if stays == nil && !slices.Contains(u.orphan, op.LogicalID) {
+		stays = u.stillNeeded(op.LogicalID)
+	}
+	if stays != nil {
+		return stays
 	}
 	if why := u.occupied[op.LogicalID]; why != nil && !slices.Contains(u.orphan, op.LogicalID) {
 		return why
@@ -236,9 +240,8 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	if skipped != "" && row.ResourceType == nestedType {
 		return errors.New(skipped) // they are named, and another rollback tries again
 	} else if skipped != "" && halfMade(op) && u.world.row(op.LogicalID) == nil { // only the journal names it
-		return &keptError{"correct its handler, or look what that left and have it forgotten with drop-failed: " + op.LogicalID, errors.New(skipped)}
+		return &keptError{u.mendHandler(op.LogicalID), errors.New(skipped)}
 	} else if skipped != "" {
-		u.giveUp(op.LogicalID) // its handler is to be asked again
 		return &skip{reason: skipped}
 	}
 	u.change(func(r *state.Record) { r.Remove(op.LogicalID) })

@@ -38,7 +38,9 @@ func (u *undoing) revertFailed(ctx context.Context, g *state.Segment) (left []*s
 			}
 		case op.ChangeType == state.OpUpdate && (err != nil || slices.Contains(u.gaveUp(), op.LogicalID)): // as a nested stack may be
 			u.halves = append(u.halves, half{Operation: op, forGood: true})
-		case err == nil && op.ChangeType == state.OpUpdate && op.ResourceType != nestedType:
+		case err != nil && op.PhysicalID != "":
+			u.giveUp(op.LogicalID)
+		case op.ChangeType == state.OpUpdate && op.ResourceType != nestedType:
 			u.finish(op.LogicalID, state.OpUpdate)
 		}
 	}

@@ -107,17 +107,19 @@ func (u *undoing) operations(ctx context.Context, completed []*state.Operation) 
 	u.repoint(ctx, stop)
 	u.deleteAll(ctx, stop, u.last)
 	u.last = nil
-	u.mendAll(ctx, completed)
+	if !u.stopped {
+		u.tellMismatched(back)
+	}
+	u.mendAll(ctx)
 	return slices.DeleteFunc(left, func(op *state.Operation) bool { return slices.Contains(u.foreign, op.LogicalID) })
 }
 
 // mendAll puts right what deletes have taken off. What stays off counts as not undone.
-func (u *undoing) mendAll(ctx context.Context, completed []*state.Operation) {
+func (u *undoing) mendAll(ctx context.Context) {
 	stays := slices.DeleteFunc(u.unmended(), func(id string) bool {
 		// Not what another rollback has yet to delete, nor what had left the app before.
 		c := u.Plan.Change(id)
-		return u.own && c != nil && c.Gone() ||
-			slices.ContainsFunc(completed, func(op *state.Operation) bool { return op.LogicalID == id && op.ChangeType == state.OpCreate })
+		return u.own && c != nil && c.Gone() || u.created(id)
 	})
 	tell := func(id string, row *state.Resource, err error) {
 		u.report(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID, ChangeType: state.OpDelete, Previous: row}, err)

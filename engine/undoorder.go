@@ -140,11 +140,5 @@ func (u *undoing) mayHelp(back *state.Operation, a *attempt) bool {
 		return errors.Is(a.err, errNeeded) && u.stillNeeded(a.op.LogicalID) == nil || errors.Is(a.err, errNotBack) && u.lacks(a.op.Previous) == nil ||
 			slices.Contains(a.op.Previous.Dependencies, back.LogicalID) && u.onSuccessors(a.op) != a.op && !provider.Ambiguous(a.err)
 	}
-	needs := slices.Clone(a.op.Previous.Dependencies)
-	for i := 0; i < len(needs); i++ {
-		if row := u.world.row(needs[i]); row != nil {
-			needs = add(needs, row.Dependencies...)
-		}
-	}
-	return slices.Contains(needs, back.LogicalID)
+	return slices.Contains(u.withDependencies(a.op.Previous.Dependencies), back.LogicalID)
 }

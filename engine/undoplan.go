@@ -21,6 +21,7 @@ func (d *deployment) undoPlan(ctx context.Context, record *state.Record, journal
 			return
 		} else if orphan {
 			c.Action = plan.Retain
+			d.keepOrphan(op.LogicalID, row)
 		}
 		newer := p.Change(op.LogicalID)
 		if newer == nil {

@@ -6,8 +6,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/org/cdkd-action/engine/exposure"
+	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -76,7 +78,7 @@ var errNotPlanned = fmt.Errorf("what would be done could not be told")
 func (e *Engine) planAll(ctx context.Context, sel *selected, limit int, run *result.Run, opt DeployOptions, agreed map[string]*agreement) {
 	apart := *sel
 	apart.regardless = true
-	opt.DryRun = true
+	opt.DryRun, opt.rehearsed = true, &sync.Map{}
 	custodies := map[*portion]*custody{}
 	for _, p := range sel.portions {
 		custodies[p] = newCustody()
@@ -160,7 +162,7 @@ func unseen(now, agreed *plan.Plan) (all []string) {
 }
 
 // unseenRules names what a plan allows and the one that was agreed to did not show, of
-// resources of which that one could tell all.
+// resources of which that one could tell all; and so the updates after which data may be gone.
 func unseenRules(now, agreed *plan.Plan) (all []string) {
 	for _, r := range exposure.Beyond(now, agreed) {
 		c := r.Change
@@ -168,12 +170,19 @@ func unseenRules(now, agreed *plan.Plan) (all []string) {
 			all = add(all, fmt.Sprintf("%s (%s) of %s: it allows more", c.LogicalID, c.Type, now.Stack))
 		}
 	}
+	seen := loss.Of(agreed)
+	for _, l := range loss.Of(now) {
+		c := l.Change
+		if c.Action == plan.Update && !slices.ContainsFunc(seen, func(s loss.Loss) bool { return s.Change.LogicalID == c.LogicalID }) {
+			all = add(all, fmt.Sprintf("%s (%s) of %s: %s", c.LogicalID, c.Type, now.Stack, l.Why))
+		}
+	}
 	for _, child := range now.Children {
 		was := &plan.Plan{}
-		if i := slices.IndexFunc(agreed.Children, func(p *plan.Plan) bool { return p.Stack == child.Stack }); i >= 0 {
-			was = agreed.Children[i]
-		} else if row := agreed.Change(strings.TrimPrefix(child.Stack, now.Stack+"~")); row != nil && row.Untold {
+		if row := agreed.Change(strings.TrimPrefix(child.Stack, now.Stack+"~")); row != nil && row.Untold {
 			continue
+		} else if i := slices.IndexFunc(agreed.Children, func(p *plan.Plan) bool { return p.Stack == child.Stack }); i >= 0 {
+			was = agreed.Children[i]
 		}
 		all = append(all, unseenRules(child, was)...)
 	}

@@ -25,8 +25,6 @@ type custody struct {
 	alike      sync.Map    // *lookAlikes by type
 	unsurveyed atomic.Bool // the survey lacks a record
 
-	rehearsed sync.Map // plans that are not carried out, by the keys of their targets
-
 	reading  sync.Mutex
 	others   map[state.Ref]*state.Record // of stacks that are not live, as they were first read
 	surveyed []state.Surveyed            // the records of all stacks; nil: not read

@@ -52,6 +52,8 @@ type DeployOptions struct {
 	Approve func(rehearsal *result.Run) error
 	among   []Locked              // all stacks of the run
 	agreed  map[string]*agreement // by stack; nil when nobody was asked
+	// rehearsed are the plans that are not carried out, of all accounts, by the keys of their targets.
+	rehearsed *sync.Map
 
 	LockWait         time.Duration // beyond the ordinary attempts
 	ResourceTimeout  time.Duration
@@ -111,7 +113,7 @@ func (e *Engine) Deploy(ctx context.Context, opt DeployOptions) (*result.Run, er
 	for _, t := range sel.targets {
 		opt.among = append(opt.among, Locked{state.Ref{Stack: t.Name, Region: t.Region}, e.in(t.account).named})
 	}
-	opt.share = share(opt.Concurrency)
+	opt.share, opt.rehearsed = share(opt.Concurrency), &sync.Map{}
 	e.eachStack(sel, opt.StackConcurrency, run, func(t target, _ func()) *result.Stack {
 		p := sel.of(t)
 		d := &deployment{

@@ -124,7 +124,7 @@ func (d *deployment) rehearse(ctx context.Context) error {
 		return err
 	}
 	d.res.Plan, d.res.Changed = d.Plan, d.Plan.Changed()
-	d.custody.rehearsed.Store(d.t.key(), d.Plan)
+	d.opt.rehearsed.Store(d.t.key(), d.Plan)
 	d.expect()
 	if d.agreement != nil {
 		d.agreement.plan, d.agreement.etag = d.Plan, etag

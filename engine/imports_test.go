@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -181,5 +182,22 @@ func TestImportsThatCross(t *testing.T) {
 		if !strings.Contains(string(o.Body), `"`+name+`"`) {
 			t.Errorf("%s is not exported any more: %s", name, o.Body)
 		}
+	}
+}
+
+// S-148.
+func TestImportAfterAnIndexThatWasNotWritten(t *testing.T) {
+	t.Parallel()
+	e, cloud := newEngine(t)
+	for _, v := range []string{"old", "new"} {
+		opt := deployAll(appOf(t,
+			madeFor{id: "Net", name: "Net", resources: oldTopic + fmt.Sprintf(`}, "Outputs": {"It": {"Value": %q, "Export": {"Name": "it"}}`, v)},
+			madeFor{id: "Shop", name: "Shop", after: "Net", resources: userOf(`{"Fn::ImportValue": "it"}`)}))
+		opt.GiveUpExports = true
+		run := answered(e.Deploy(t.Context(), opt))
+		if got := recordOf(t, cloud, shopKey).Row("User").Properties.String("Value"); got != v {
+			t.Errorf("imported %q, want %q\n%+v\n%+v", got, v, run.Stacks[0], run.Stacks[1])
+		}
+		cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "exports.json", Status: 403, Code: "AccessDenied"})
 	}
 }

@@ -70,7 +70,9 @@ func (d *deployment) planNested(ctx context.Context, record *state.Record) error
 		switch b := below[c.LogicalID]; {
 		case b == nil:
 		case b.planned == nil:
-			c.Untold = true
+			if err := d.planUntold(ctx, c, record.Row(c.LogicalID)); err != nil {
+				return err
+			}
 		default:
 			d.Plan.AddChild(c.LogicalID, b.Plan)
 			d.below = append(d.below, b)

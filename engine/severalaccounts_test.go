@@ -395,3 +395,24 @@ func TestStacksOfOneNameAreNotMistaken(t *testing.T) {
 		t.Errorf("advised is %s", got)
 	}
 }
+
+// The plan that is approved follows an output into another account, and not into a stack of that name there.
+func TestPlanFollowsAnOutputAcrossAccounts(t *testing.T) {
+	t.Parallel()
+	e, _ := newOrganization(t)
+	puts := func(days string) string { return queueNamed("q") + `}, "Outputs": {"Days": {"Value": "` + days + `"}` }
+	reads := func(role string) string {
+		return `{"Fn::GetStackOutput": {"StackName": "Net", "OutputName": "Days"` + role + `}}`
+	}
+	opt := deployAll(appOf(t,
+		madeFor{id: "Ours", name: "Net", account: ours, resources: puts("1")},
+		madeFor{id: "Theirs", name: "Net", account: theirs, after: "Ours", resources: puts("365")},
+		madeFor{id: "Shop", name: "Shop", account: theirs, after: "Theirs",
+			resources: userOf(`{"Fn::Join": [" ", [` + reads(`, "RoleArn": "arn:aws:iam::`+ours+`:role/reader"`) + `, ` + reads("") + `]]}`)},
+	))
+	opt.DryRun = true
+	stacks := answered(e.Deploy(t.Context(), opt)).Stacks
+	if shop := stacks[slices.IndexFunc(stacks, func(s *result.Stack) bool { return s.Name == "Shop" })]; shop.Plan == nil || shop.Plan.Change("User").Desired.String("Value") != "1 365" {
+		t.Errorf("%+v", shop)
+	}
+}

@@ -19,13 +19,13 @@ func (d *deployment) upstream() (plans []*plan.Plan) {
 	if d.t.parent != nil {
 		return d.t.parent.upstream()
 	}
-	if d.run == nil || d.custody == nil {
+	if d.run == nil || d.opt.rehearsed == nil {
 		return nil
 	}
 	keys := slices.Clone(d.run.depends[d.t.key()])
 	for i := 0; i < len(keys); i++ {
 		keys = add(keys, d.run.depends[keys[i]]...)
-		if p, ok := d.custody.rehearsed.Load(keys[i]); ok {
+		if p, ok := d.opt.rehearsed.Load(keys[i]); ok {
 			plans = append(plans, p.(*plan.Plan))
 		}
 	}
@@ -33,9 +33,9 @@ func (d *deployment) upstream() (plans []*plan.Plan) {
 }
 
 // moved is what becomes of an output or export of another stack, nil when it stays.
-func (w *world) moved(stack, region, name string) *plan.OutputChange {
+func (w *world) moved(account, stack, region, name string) *plan.OutputChange {
 	for _, p := range w.upstream {
-		if o := p.Moved(stack, region, name); o != nil {
+		if o := p.Moved(stack, region, name); o != nil && p.Account == account {
 			return o
 		}
 	}
@@ -63,7 +63,7 @@ const parameterType = "AWS::SSM::Parameter"
 
 // Foreseen implements template.StoreWorld.
 func (w *world) Foreseen(name string) (text string, written bool, err error) {
-	c := writing(w.upstream, w.t.Region, name)
+	c := writing(w.upstream, w.environment.AccountID, w.t.Region, name)
 	if c == nil {
 		return "", false, nil
 	}
@@ -75,15 +75,15 @@ func (w *world) Foreseen(name string) (text string, written bool, err error) {
 }
 
 // writing is the change that writes to a parameter of the store, nil for none.
-func writing(plans []*plan.Plan, region, name string) *plan.Change {
+func writing(plans []*plan.Plan, account, region, name string) *plan.Change {
 	for _, p := range plans {
 		for _, c := range p.Changes {
-			if c.Type == parameterType && p.Region == region && c.Action != plan.NoChange && !c.Gone() &&
+			if c.Type == parameterType && p.Account == account && p.Region == region && c.Action != plan.NoChange && !c.Gone() &&
 				strings.TrimPrefix(cmp.Or(c.Desired.String("Name"), c.PhysicalID), "/") == strings.TrimPrefix(name, "/") {
 				return c
 			}
 		}
-		if c := writing(p.Children, region, name); c != nil {
+		if c := writing(p.Children, account, region, name); c != nil {
 			return c
 		}
 	}

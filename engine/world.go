@@ -11,6 +11,8 @@ import (
 
 	"github.com/aws/smithy-go"
 
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
 	"github.com/org/cdkd-action/engine/attribute"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
@@ -300,7 +302,7 @@ func (w *world) Import(ctx context.Context, name string) (any, error) {
 			w.values = map[state.Import]any{}
 		}
 		w.values[i] = e.Value
-		if o := w.moved(e.ProducerStack, e.ProducerRegion, name); o != nil && o.Action == plan.Update {
+		if o := w.moved(w.environment.AccountID, e.ProducerStack, e.ProducerRegion, name); o != nil && o.Action == plan.Update {
 			return foreseen(o)
 		}
 		return e.Value, nil
@@ -331,7 +333,11 @@ func (w *world) StackOutput(ctx context.Context, ref template.StackOutput) (any,
 	if region == "" {
 		region = w.t.Region
 	}
-	if o := w.moved(ref.StackName, region, ref.OutputName); o != nil && (ref.RoleARN == "" || strings.Contains(ref.RoleARN, "::"+w.environment.AccountID+":")) {
+	account := w.environment.AccountID
+	if role, err := arn.Parse(ref.RoleARN); err == nil {
+		account = role.AccountID
+	}
+	if o := w.moved(account, ref.StackName, region, ref.OutputName); o != nil {
 		return foreseen(o)
 	}
 	if ref.RoleARN != "" {

@@ -41,6 +41,9 @@ func reasons(c *plan.Change) (why []string) {
 	case c.Action == plan.Create:
 		return nil
 	}
+	for _, store := range c.AtStake {
+		why = append(why, fmt.Sprintf("its %s (%s) may hold data, and only the deploy can tell whether that stays", store.LogicalID, store.Type))
+	}
 	for _, a := range c.Attributes {
 		if Holds(c.Type) && plan.Keeps(a.Old) && !plan.Keeps(a.New) {
 			why = append(why, fmt.Sprintf("may hold data, and loses its %s %s", a.Name, a.Old))

@@ -100,6 +100,9 @@ type Change struct {
 	// Untold is set on a nested stack's row when it cannot be told before the deploy
 	// what becomes of the stack below.
 	Untold bool
+	// AtStake are the resources below such a row that hold data and may or may not stay, with
+	// their paths for logical ids. What is sure to go is in the child's plan.
+	AtStake []*Change `json:"-"`
 	// Retyped is the type that the existing resource has, where that is not Type.
 	Retyped string
 	// ChildChanged is set on a nested stack's row when the stack below differs,

@@ -28,6 +28,8 @@ type Exports struct {
 
 	mu     sync.Mutex // one at a time reads or writes
 	loaded *exportIndex
+	// behind are the stacks whose Update failed: the index is not believed about them.
+	behind map[string]bool
 }
 
 type exportIndex struct {
@@ -43,7 +45,7 @@ func (s *Store) Exports(region string) *Exports {
 	defer s.mu.Unlock()
 	x := s.exports[region]
 	if x == nil {
-		x = &Exports{store: s, region: region}
+		x = &Exports{store: s, region: region, behind: map[string]bool{}}
 		s.exports[region] = x
 	}
 	return x
@@ -70,7 +72,7 @@ func (x *Exports) lookup(ctx context.Context, importer, name string, mend bool) 
 			return e, false, x.doing("look up export "+name, err)
 		}
 	}
-	if e, found = export(x.loaded.entries, name); found && e.ProducerStack != importer {
+	if e, found = export(x.loaded.entries, name); found && e.ProducerStack != importer && !x.behind[e.ProducerStack] {
 		return e, true, nil
 	}
 	all, err := x.scan(ctx)
@@ -78,7 +80,7 @@ func (x *Exports) lookup(ctx context.Context, importer, name string, mend bool) 
 		return e, false, x.doing("look up export "+name, err)
 	}
 	e, found = export(without(all, importer), name)
-	if found && mend {
+	if found && mend && !x.behind[e.ProducerStack] {
 		x.patch(ctx, all, name, e)
 	}
 	return e, found, nil
@@ -152,8 +154,8 @@ func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
 		known = &index
 	}
 	err := x.change(ctx, known, nil, want.Len() > 0, func(entries *value.Object) bool { return replace(entries, stack, x.region, want) })
-	if err != nil {
-		return x.doing("update the exports of stack "+stack, err)
+	if x.behind[stack] = err != nil; err != nil {
+		return fmt.Errorf("%w; other runs may import what it exported before, until it is deployed or destroyed again", x.doing("update the exports of stack "+stack, err))
 	}
 	return nil
 }

@@ -1,0 +1,62 @@
+package engine_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/loss"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// Who approves a nested stack that cannot be planned sees what goes and what may, and approves its template.
+func TestApprovalOfAnUntoldStack(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	child := func(more string) {
+		s.write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Conditions": {"Is": {"Fn::Not": [{"Fn::Equals": [{"Ref": "It"}, ""]}]}},
+			"Resources": {"Maybe": {"Type": "AWS::SQS::Queue", "Condition": "Is"}`+more+`}}`)
+	}
+	child(`, "Dropped": {"Type": "AWS::SQS::Queue"}`)
+	s.declare(oldTopic, tableBelow)
+	s.want(s.run().deploy(), result.Success)
+	s.edit(`"old"`, `"new"`)
+	child(`, "Other": {"Type": "AWS::SNS::Topic"}`)
+	other := s.run().deployWith(engine.DeployOptions{DryRun: true}).Plan.Digest()
+	child("")
+	var p *plan.Plan
+	s.want(s.run().deployWith(engine.DeployOptions{Approve: func(run *result.Run) error {
+		p = run.Stacks[0].Plan
+		return nil
+	}}), result.Success)
+	s.wantOnce("DeleteQueue")
+	if lost := loss.Of(p); len(lost) != 1 || !strings.Contains(lost[0].Why, "its Maybe") {
+		t.Errorf("at stake: %v", lost)
+	}
+	if len(p.Children) != 1 || len(p.Children[0].Changes) != 1 || p.Children[0].Change("Dropped") == nil {
+		t.Errorf("below: %v", p.Children)
+	}
+	if p.Digest() == other {
+		t.Error("another template has the same digest")
+	}
+}
+
+// A retention that gets shorter after the approval was not approved.
+func TestLossThatNoApprovedPlanShowed(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, `{"Parameters": {"Days": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/days"}},
+		"Resources": {"Logs": {"Type": "AWS::Logs::LogGroup", "Properties": {"RetentionInDays": {"Ref": "Days"}}}}}`)
+	keep := func(days string) {
+		answered(ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/days"), Value: &days, Type: "String", Overwrite: new(true)}))
+	}
+	keep("365")
+	s.want(s.run().deploy(), result.Success)
+	s.want(s.run().deployWith(engine.DeployOptions{Approve: func(*result.Run) error {
+		keep("1")
+		return nil
+	}}), result.PlanChanged)
+	s.wantOnce("PutRetentionPolicy")
+}

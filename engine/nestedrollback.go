@@ -114,7 +114,7 @@ func (u *undoing) revertNested(ctx context.Context, op *state.Operation) error {
 		return err
 	}
 	if row := u.world.row(op.LogicalID); !found && (value.Equal(row.Properties, op.Properties) || !value.Equal(row.Properties, op.Previous.Properties)) {
-		return &skip{reason: fmt.Sprintf("nested stack %s~%s is recorded as the deploy made it, and its journal has nothing left to undo: an earlier rollback has named what stays in it, or the journal was lost",
+		return &skip{reason: fmt.Sprintf("nested stack %s~%s has nothing of the run in its journal: an earlier rollback has named what stays in it, or the journal was lost",
 			u.t.Name, op.LogicalID)}
 	}
 	back := op.Previous.Clone()

@@ -36,7 +36,7 @@ func (s *Surface) Annotate(run *result.Run) {
 		for _, u := range st.Unaddressed {
 			title, message := st.Name+" in "+st.Place()+" is left", u.Reason
 			if u.LogicalID != "" { // else it is the stack as a whole
-				title = fmt.Sprintf("%s: %s is left", st.Name, u.LogicalID)
+				title = fmt.Sprintf("%s: %s is left", st.Name, u.PathIn(st.Name))
 			}
 			if what := strings.TrimSpace(u.Type + " " + u.PhysicalID); what != "" {
 				message = what + ": " + message

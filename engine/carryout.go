@@ -167,7 +167,7 @@ func (d *deployment) fallBack(ctx context.Context, cause error) error {
 	d.change(func(*state.Record) {})
 	interrupted := errors.Is(cause, errInterrupted) || d.e.config.Window.Interrupted()
 	lost := !interrupted && d.mayBegin(ctx) != nil
-	saved := sync.OnceValue(d.saved)
+	saved, journaled := sync.OnceValue(d.saved), false
 	if !interrupted && !lost {
 		reason := state.RollbackStarted
 		if stays {
@@ -175,7 +175,7 @@ func (d *deployment) fallBack(ctx context.Context, cause error) error {
 			d.enterDue()
 		}
 		saved()
-		d.journal(reason)
+		journaled = d.journal(reason)
 		lost = d.takenOver() // which either write may be the first to tell
 	}
 	switch {
@@ -193,7 +193,7 @@ func (d *deployment) fallBack(ctx context.Context, cause error) error {
 		wg.Wait()
 		d.tellUnrecorded()
 	case stays:
-		if d.opt.NoRollback && d.t.parent == nil && !d.retiring && len(d.completed) > 0 {
+		if journaled && d.opt.NoRollback && d.t.parent == nil && !d.retiring && len(d.completed) > 0 {
 			d.observe(Event{Kind: Notice, Text: "not rolled back, as asked: what was done stays. The next deploy goes on from there, and `" + d.rollingBack() + "` undoes it"})
 		}
 		d.settleLedgerAtEnd()

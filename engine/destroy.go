@@ -382,12 +382,13 @@ func (d *deployment) destroy(ctx context.Context) error {
 		d.settleJournal(ctx)
 	}
 	d.tidyLock(ctx)
-	if len(d.adoptStrays(ctx, true)) > 0 {
+	strays, stopped := d.adoptStrays(ctx, true)
+	if len(strays) > 0 {
 		d.world.mu.Lock()
 		d.Plan.Changes = removal(d.t, d.world.record).Changes
 		d.world.mu.Unlock()
 	}
-	err = d.removeAll(ctx)
+	err = cmp.Or(d.removeAll(ctx), stopped)
 	d.finishHistory(err)
 	if d.purge && err == nil && len(d.res.Unaddressed) == 0 {
 		d.finishing.Wait()

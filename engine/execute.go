@@ -151,6 +151,7 @@ func (d *deployment) perform(ctx context.Context, c *plan.Change) error {
 	if err := d.assets.wait(publishing, resolved.Clear); err != nil {
 		return d.fail(c, "", err)
 	}
+	defer d.inTurn(c.Type, row, resolved.Stored.(*value.Object))()
 	switch old := d.clearedRow(c.LogicalID); {
 	case old != nil: // it went with another
 		return d.createLost(ctx, *c, resolved, old)
@@ -255,7 +256,7 @@ func (d *deployment) policies(logicalID string) (deletion, updateReplace string)
 func (d *deployment) create(ctx context.Context, c *plan.Change, resolved template.Resolved, old *state.Resource) error {
 	decision := d.decisions[c.LogicalID]
 	req := d.request(c.LogicalID, c.Type)
-	req.Properties, req.Masked = resolved.Clear.(*value.Object), resolved.Masked
+	req.Properties, req.Masked, req.Fresh = resolved.Clear.(*value.Object), resolved.Masked, d.fresh
 	d.name(req)
 	release, err := d.takeName(ctx, c, req.Properties)
 	if err != nil {
@@ -315,10 +316,14 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 			policy = retry.ForRecreate(retry.Classifier{})
 		}
 		p := d.provider(decision, policy)
+		var effect provider.Effect
 		if d.resent(c) {
-			made, err = d.createAgain(ctx, c, req, p)
+			made, err = d.createAgain(provider.Observing(ctx, &effect), c, req, p)
 		} else {
-			made, err = p.Create(ctx, req)
+			made, err = p.Create(provider.Observing(ctx, &effect), req)
+		}
+		if !isCustom(c.Type) && c.Type != nestedType && known.PhysicalID == "" && !retry.NameTaken(err) {
+			err = effect.Unsure(err)
 		}
 		if old != nil && retry.NameTaken(err) && made.PhysicalID == "" && d.mayClear(c) && !d.isCleared(c.LogicalID) && d.mayHold(old, req) {
 			made, err = d.createCleared(ctx, c, f, old, decision)
@@ -359,6 +364,18 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	}
 	d.created(c, resolved, old, made)
 	return d.reattachNow(ctx, c.LogicalID)
+}
+
+// fresh tells whether this run has made the resource of an id, in the stack or in one above it.
+func (d *deployment) fresh(physicalID string) bool {
+	if d.t.parent != nil && d.t.parent.fresh(physicalID) {
+		return true
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.ContainsFunc(d.completed, func(op *state.Operation) bool {
+		return op.PhysicalID == physicalID && (op.ChangeType == state.OpCreate || replaced(op))
+	})
 }
 
 // created records what a create made, in the place of old if there was one.

@@ -94,17 +94,73 @@ func lessShared(row *state.Resource, others []*state.Resource) (rest *state.Reso
 	return rest
 }
 
-// unshared is lessShared for the stack's rows that stay. by is one of those that share.
-func (d *deployment) unshared(logicalID string, row *state.Resource, going map[string]*state.Resource) (rest *state.Resource, by string) {
+// unshared is lessShared for the stack's rows that stay. by are those that share.
+func (d *deployment) unshared(logicalID string, row *state.Resource, going map[string]*state.Resource) (rest *state.Resource, by []string) {
 	d.world.mu.Lock()
 	defer d.world.mu.Unlock()
 	var others []*state.Resource
 	for id, other := range d.world.record.Resources {
 		if id != logicalID && going[id] == nil && shares(row, other) {
-			others, by = append(others, other), id
+			others, by = append(others, other), append(by, id)
 		}
 	}
+	slices.Sort(by)
 	return lessShared(row, others), by
+}
+
+// dropped is such a row as far as an update takes it off resources, nil where it does not.
+func dropped(typ, physicalID string, was, wanted *value.Object) *state.Resource {
+	if _, spreads := spread[typ]; !spreads {
+		return nil
+	}
+	return lessShared(rowOf(typ, physicalID, was), []*state.Resource{rowOf(typ, physicalID, wanted)})
+}
+
+// leaveShares keeps an update from taking off a resource what another row has put there too:
+// that row's is put again instead. Rows that go do not count.
+func (d *deployment) leaveShares(ctx context.Context, update *provider.Request, going map[string]*state.Resource) error {
+	off := dropped(update.Type, update.PhysicalID, update.Previous, update.Properties)
+	if off == nil {
+		return nil
+	}
+	claims, err := d.claims(ctx, update.LogicalID, off)
+	if err == nil && claims != nil {
+		err = d.giveBackElsewhere(ctx, update.LogicalID, off)
+	}
+	if err != nil {
+		return err
+	}
+	_, others := d.unshared(update.LogicalID, off, going)
+	for _, id := range slices.DeleteFunc(others, d.leaves) {
+		c := claim{stack: d.t.Name, logicalID: id, row: d.world.row(id)}
+		if err := d.sendAgain(ctx, update.LogicalID, off, c); err != nil {
+			return err
+		}
+		claims = append(claims, c)
+	}
+	update.Previous = update.Previous.Clone()
+	for _, on := range spread[update.Type].on {
+		if update.Previous.Has(on) {
+			update.Previous.Set(on, slices.DeleteFunc(slices.Clone(update.Previous.List(on)), func(target any) bool {
+				return sharesOn(off, off, on, target) && slices.ContainsFunc(claims, func(c claim) bool { return sharesOn(off, c.row, on, target) })
+			}))
+		}
+	}
+	return nil
+}
+
+// inTurn has such an update wait for the others of the stack's rows of these types, and those for it:
+// it goes by what they have recorded.
+func (d *deployment) inTurn(typ string, row *state.Resource, wanted *value.Object) (done func()) {
+	if _, spreads := spread[typ]; !spreads {
+		return func() {}
+	}
+	turn := d.spreading.RLocker()
+	if row != nil && dropped(typ, row.PhysicalID, row.Properties, wanted) != nil {
+		turn = &d.spreading
+	}
+	turn.Lock()
+	return turn.Unlock
 }
 
 // goneRows are the rows that the template does not have any more and the
@@ -126,8 +182,8 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 		heir := d.heir(id, rows[id], rows)
 		if rest, by := d.unshared(id, rows[id], rows); rest != nil {
 			rows[id], heir = rest, ""
-		} else if by != "" {
-			heir = by
+		} else if by != nil {
+			heir = by[0]
 		}
 		if heir != "" {
 			heirs[id] = heir
@@ -142,17 +198,12 @@ func (d *deployment) goneRows(strays []string) (order []string, rows map[string]
 // last, so that a rollback before finds the rows and leaves the resources.
 func (d *deployment) handOver(ctx context.Context, rows map[string]*state.Resource, heirs map[string]string) (stopped error) {
 	for id, heir := range heirs {
-		d.mu.Lock()
-		made := d.hasMade(heir)
-		d.mu.Unlock()
-		if (!made || d.keepsSettings(rows[id])) && d.mayHaveOverwritten(ctx, id, rows[id]) {
-			if err := d.sendAgain(ctx, id, rows[id], claim{stack: d.t.Name, logicalID: heir, row: d.world.row(heir)}); err != nil {
-				if stopped = d.stopCause(); stopped != nil {
-					return stopped
-				}
-				d.unaddressed(id, rows[id].ResourceType, rows[id].PhysicalID, err.Error(), againLater)
-				continue
+		if err := d.giveBackShares(ctx, id, rows); err != nil {
+			if stopped = d.stopCause(); stopped != nil {
+				return stopped
 			}
+			d.unaddressed(id, rows[id].ResourceType, rows[id].PhysicalID, err.Error(), againLater)
+			continue
 		}
 		d.observe(Event{Kind: Notice, LogicalID: id, Type: rows[id].ResourceType, PhysicalID: rows[id].PhysicalID,
 			Text: "not deleted: the same resource is " + heir + " now"})

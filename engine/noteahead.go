@@ -55,7 +55,7 @@ const slowUpdate = 2 * time.Second
 // that it is applied again after a kill even if the app was taken back meanwhile.
 // ended is called before the flight arrives.
 func (d *deployment) noteWhenSlow(ctx context.Context, f *flight) (ended func()) {
-	if f.op.ResourceType == nestedType || isCustom(f.op.ResourceType) || d.pending.uncertain[f.op.LogicalID] != nil {
+	if f.op.ResourceType == nestedType || isCustom(f.op.ResourceType) {
 		return func() {} // it is written down otherwise
 	}
 	done := make(chan struct{})

@@ -27,14 +27,21 @@ func (d *deployment) noteOverwritten() {
 		if op.ChangeType != state.OpCreate || row == nil {
 			continue
 		}
-		_, shared := d.unshared(op.LogicalID, row, nil)
-		if d.asRead.Row(shared) == nil {
-			shared = "" // it is as new
-		}
-		if id := cmp.Or(d.heir(op.LogicalID, row, nil), shared); id != "" {
-			d.overwritten(id, row)
+		for _, id := range d.sharers(op.LogicalID, row, nil) {
+			if d.asRead.Row(id) != nil { // else it is as new
+				d.overwritten(id, row)
+			}
 		}
 	}
+}
+
+// sharers are the logical ids of the other rows that have a row's resource, or a share of it, and do not go.
+func (d *deployment) sharers(logicalID string, row *state.Resource, going map[string]*state.Resource) []string {
+	_, ids := d.unshared(logicalID, row, going)
+	if heir := d.heir(logicalID, row, going); heir != "" {
+		return add(ids, heir)
+	}
+	return ids
 }
 
 // overwritten notes that a row's resource has the properties of another row.
@@ -50,11 +57,8 @@ func (d *deployment) overwritten(logicalID string, by *state.Resource) {
 }
 
 // giveBack brings a resource that a create wrote over back to what the row that
-// had it before says, if there is one that stays.
+// had it before says.
 func (u *undoing) giveBack(ctx context.Context, by *state.Resource, logicalID string) error {
-	if logicalID == "" {
-		return nil
-	}
 	row := u.world.row(logicalID)
 	u.overwritten(logicalID, by)
 	written := row.Clone()
@@ -65,6 +69,23 @@ func (u *undoing) giveBack(ctx context.Context, by *state.Resource, logicalID st
 	}
 	u.forgetHalf(logicalID)
 	u.finish(logicalID, state.OpUpdate)
+	return nil
+}
+
+// giveBackShares is giveBack for a row that a deploy takes off the record.
+func (d *deployment) giveBackShares(ctx context.Context, logicalID string, going map[string]*state.Resource) error {
+	row := d.spreadOn(d.world.row(logicalID))
+	for _, id := range d.sharers(logicalID, row, going) {
+		d.mu.Lock()
+		made := d.hasMade(id)
+		d.mu.Unlock()
+		if made && !d.keepsSettings(row) || !d.mayHaveOverwritten(ctx, logicalID, row) {
+			continue
+		}
+		if err := d.sendAgain(ctx, logicalID, row, claim{stack: d.t.Name, logicalID: id, row: d.world.row(id)}); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -212,6 +233,40 @@ func (d *deployment) giveBackSubnet(ctx context.Context, logicalID string, row *
 		return d.putAgain(ctx, id, other, subnet, state.Subject(logicalID)+" had taken its subnet")
 	}
 	return nil
+}
+
+// stageHeir is the deployment or stage that stays and names the same stage as a REST API's
+// deployment that goes, nil for none. Of several it is the one that was made last.
+func (d *deployment) stageHeir(ctx context.Context, row *state.Resource) (*provider.Request, error) {
+	if row.ResourceType != restDeploymentType || d.spared != nil {
+		return nil, nil
+	}
+	rows, heir, made := d.world.rows(), "", int64(-1)
+	for id, other := range rows {
+		if other.ResourceType != restDeploymentType && other.ResourceType != "AWS::ApiGateway::Stage" || other.Is(row) ||
+			!bothHave(row.Properties, other.Properties, []string{"RestApiId", "StageName"}) || d.leaves(id) {
+			continue
+		}
+		if entry, _ := d.ledger(ctx).Sent(id); entry.FirstSentAt > made {
+			heir, made = id, entry.FirstSentAt
+		}
+	}
+	if heir == "" {
+		return nil, nil
+	}
+	req, _, err := d.recordedRequest(ctx, heir, rows[heir], nil)
+	if errors.Is(err, errNoEcho) { // the stage serves it again all the same
+		req, err = d.request(heir, rows[heir].ResourceType), nil
+		req.Properties = value.NewObject("DeploymentId", rows[heir].Properties.Value("DeploymentId"))
+		req.Unsure = true
+		if d.unmaking {
+			d.unaddressed(heir, req.Type, rows[heir].PhysicalID, "its stage keeps the deploy's settings: "+errNoEcho.reason, errNoEcho.remedy)
+		}
+	} else if err != nil {
+		return nil, err
+	}
+	req.PhysicalID = rows[heir].PhysicalID
+	return req, err
 }
 
 // inPlaceOf returns the logical id of the row that has the very place for which a create was sent,

@@ -125,9 +125,14 @@ func (d *deployment) cameBack(ctx context.Context, req *provider.Request, p prov
 func (d *deployment) wayBack(ctx context.Context, l state.Leftover) string {
 	advice := fmt.Sprintf("that may be its own copy %s, which an earlier run did not get to delete. If it may go with all that it holds, "+
 		"deploy the app as it is recorded first, which deletes it. To have it back, ", l.PhysicalID)
-	if journal, _ := d.place.ReadJournal(ctx); journal != nil && !l.Deleting && slices.ContainsFunc(journal.Segments, func(g *state.Segment) bool {
-		return slices.ContainsFunc(g.Operations, func(op *state.Operation) bool { return op.OldRetained && l.Row().Is(op.Previous) })
-	}) {
+	var done []*state.Operation
+	if journal, _ := d.place.ReadJournal(ctx); journal != nil {
+		done = standing(journal.Segments)
+	}
+	if l.Undone && slices.ContainsFunc(done, func(op *state.Operation) bool { return op.LogicalID == l.LogicalID && op.PhysicalID == l.PhysicalID }) {
+		advice = fmt.Sprintf("that may be its own copy %s, which a rollback did not get to delete. If it may go with all that it holds, "+
+			"finish the rollback, `%s`, and deploy again. To have it back, ", l.PhysicalID, d.rollingBack())
+	} else if !l.Deleting && slices.ContainsFunc(done, func(op *state.Operation) bool { return op.OldRetained && l.Row().Is(op.Previous) }) {
 		advice += "roll that run back: `" + d.rollingBack() + "`. Where that is refused, "
 	}
 	recorded := ""

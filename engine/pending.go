@@ -131,7 +131,11 @@ func (d *deployment) dropDone(p *state.Pending, over []*flight) {
 	maps.Copy(done, d.pending.done)
 	d.pending.mu.Unlock()
 	for _, f := range over {
-		done[flightKey(f.op.LogicalID, f.op.ChangeType)] = true
+		if f.stays {
+			p.Enter(unanswerable(f.op))
+		} else {
+			done[flightKey(f.op.LogicalID, f.op.ChangeType)] = true
+		}
 	}
 	p.Operations = slices.DeleteFunc(p.Operations, func(op state.OpenOperation) bool {
 		return op.Malformed == "" && !op.Void && done[flightKey(op.LogicalID, op.ChangeType)]

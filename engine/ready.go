@@ -147,8 +147,8 @@ func (d *deployment) remake(ctx context.Context, c *plan.Change, resolved templa
 		switch {
 		case row.DeletionPolicy == "Retain":
 			return refuse("its DeletionPolicy keeps it")
-		case plan.Stateful(row.ResourceType):
-			return refuse("its data would be lost")
+		case plan.Stateful(row.ResourceType) && !d.opt.mayLoseData(d.t, c.LogicalID):
+			return refuse("its data would be lost, which force-stateful-recreation would allow")
 		}
 		if err := d.registry.Check(ctx); err != nil {
 			return d.fail(c, row.PhysicalID, err)

@@ -195,7 +195,10 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 		return "", nil
 	}
 	req := d.request(id, row.ResourceType)
-	req.PhysicalID, req.Attributes = row.PhysicalID, row.Attributes
+	req.PhysicalID, req.Attributes, req.Rollback = row.PhysicalID, row.Attributes, d.unmaking
+	if req.Heir, err = d.stageHeir(ctx, row); err != nil {
+		return "", err
+	}
 	if req.Properties, err = d.reveal(ctx, id, on); err != nil {
 		return "", err
 	}

@@ -102,9 +102,13 @@ func (d *deployment) retire(ctx context.Context, opt graph.Options) error {
 
 // removeGone deletes what is gone from the template.
 func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
-	order, rows, heirs := d.goneRows(d.agreedOf(d.adoptStrays(ctx, false)))
+	strays, err := d.adoptStrays(ctx, false)
+	if err != nil {
+		return err
+	}
+	order, rows, heirs := d.goneRows(d.agreedOf(strays))
 	order = slices.DeleteFunc(order, func(id string) bool {
-		err := d.giveBackSubnet(ctx, id, rows[id], rows)
+		err := cmp.Or(d.giveBackSubnet(ctx, id, rows[id], rows), d.giveBackShares(ctx, id, rows))
 		if err != nil {
 			d.unaddressed(id, rows[id].ResourceType, rows[id].PhysicalID, err.Error(), againLater)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -23,18 +24,20 @@ func (d *deployment) segment(reason state.Reason) *state.Segment {
 // journal writes this run's segment. Without it nothing can be rolled back
 // later, which is said loudly, and changes nothing else. A run that was taken over
 // writes none: it would have the work of who has the stack now undone with its own.
-func (d *deployment) journal(reason state.Reason) {
+func (d *deployment) journal(reason state.Reason) (written bool) {
 	d.journaling.Lock() // one after the other: the last one counts
 	defer d.journaling.Unlock()
 	if d.takenOver() {
-		return
+		return false
 	}
 	ctx, cancel := d.e.config.Window.Cleanup(journalLimit)
 	defer cancel()
 	d.journaled = true
-	if err := d.lock.AppendSegment(ctx, d.segment(reason)); err != nil && !errors.Is(err, state.ErrLost) {
+	err := d.lock.AppendSegment(ctx, d.segment(reason))
+	if err != nil && !errors.Is(err, state.ErrLost) {
 		d.warn("%v: what this run did cannot be rolled back later", err)
 	}
+	return err == nil
 }
 
 // undo rolls back what this run did and settles the journal. It tells whether a
@@ -90,10 +93,29 @@ func (d *deployment) undo(ctx context.Context) (stopped bool) {
 		d.warn("%v", err)
 	}
 	if !vacant {
+		d.tellEarlier(cleanup)
 		d.tellUncertain()
 		d.settleLedgerAtEnd()
 	}
 	return false
+}
+
+// tellEarlier warns that a deploy's own rollback has not gone back to the last one that succeeded.
+func (d *deployment) tellEarlier(ctx context.Context) {
+	if !d.presence.Journal || d.t.parent != nil {
+		return
+	}
+	journal, err := d.place.ReadJournal(ctx)
+	if err != nil || journal == nil {
+		return
+	}
+	var ids []string
+	for _, op := range standing(slices.DeleteFunc(journal.Segments, func(g *state.Segment) bool { return g.RunID == d.runID })) {
+		ids = add(ids, op.LogicalID)
+	}
+	if ids != nil {
+		d.warn("only this run was rolled back, not what earlier ones did that failed or were cancelled (%s): `%s` undoes that too", strings.Join(ids, ", "), d.rollingBack())
+	}
 }
 
 // tellUncertain names the creates of which a rollback cannot know whether they made something.

@@ -332,11 +332,33 @@ func (d *deployment) undoJournal(ctx context.Context, journal *state.Journal, op
 			d.res.Page = d.e.page(err)
 			return nil
 		}
+		if u.failed > 0 {
+			u.tellOlder(journal.Segments[:len(journal.Segments)-1])
+		}
 		if err != nil || u.failed > 0 {
 			return err // nil: the journal keeps what could not be undone
 		}
 	}
 	return nil
+}
+
+// tellOlder names what earlier runs did, whose turn has not come.
+func (u *undoing) tellOlder(segments []*state.Segment) {
+	for _, op := range standing(segments) {
+		if !slices.Contains(u.orphan, op.LogicalID) {
+			u.left(op.LogicalID, op.ResourceType, op.PhysicalID, "not rolled back: its "+lower(op.ChangeType)+" is an earlier run's, which is undone when the later ones are",
+				"nothing: the rollback that undoes the rest goes on to it")
+		}
+	}
+}
+
+// standing are the operations of segments that a rollback has to undo.
+func standing(segments []*state.Segment) (ops []*state.Operation) {
+	for _, g := range segments {
+		ops = append(ops, g.Operations...)
+		ops = append(ops, slices.DeleteFunc(slices.Clone(g.Failed), func(op *state.Operation) bool { return !halfMade(op) })...)
+	}
+	return ops
 }
 
 // undoSegment undoes one run's part of the journal and takes it out. One that

@@ -49,6 +49,7 @@ func (s *scrubbing) open(p *state.Pending) {
 	for i := range p.Operations {
 		op := &p.Operations[i]
 		op.Properties = s.operation("open ", op.LogicalID, op.Properties, op.Previous)
+		op.Sent = s.operation("open ", op.LogicalID, op.Sent, nil)
 	}
 	for _, l := range p.Leftovers {
 		s.operation("open ", l.LogicalID, nil, l.Previous)

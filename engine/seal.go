@@ -23,16 +23,16 @@ import (
 // A flight is an operation under way, as it is to be written down if the run
 // has to let it go.
 type flight struct {
-	op     state.OpenOperation
-	req    *provider.Request
-	sent   []customresource.Sent
-	noted  bool // written down already
-	unsure bool // it sends something else than op says, so its answer does not tell what came of that
+	op    state.OpenOperation
+	req   *provider.Request
+	sent  []customresource.Sent
+	noted bool // written down already
+	stays bool // it failed, and has taken the place of an update whose outcome is unknown
 }
 
 // entry is what is written down of it.
 func (f *flight) entry() state.OpenOperation {
-	if f.unsure {
+	if f.op.Sent != nil && f.op.RequestToken == "" && f.op.ResponseKey == "" {
 		return unanswerable(f.op)
 	}
 	return f.op
@@ -41,6 +41,7 @@ func (f *flight) entry() state.OpenOperation {
 // unanswerable is an operation without what its outcome could be asked for by.
 func unanswerable(op state.OpenOperation) state.OpenOperation {
 	op.Stage, op.RequestToken, op.ResponseKey, op.RequestID, op.AnswerBy = state.StageSent, "", "", "", 0
+	op.Sent = nil
 	return op
 }
 
@@ -72,6 +73,7 @@ func (d *deployment) arrive(f *flight, err error) {
 	case d.letGoOf(&f.op, err):
 		d.pending.let = append(d.pending.let, f.entry())
 	case f.noted:
+		f.stays = err != nil && f.op.ChangeType == state.OpUpdate && f.op.ResourceType != nestedType && d.pending.uncertain[f.op.LogicalID] != nil
 		d.pending.closing = append(d.pending.closing, f)
 	}
 }
@@ -177,6 +179,9 @@ func (d *deployment) seal() {
 		for _, op := range let {
 			op.SealedAt = now().UnixMilli()
 			p.Enter(op)
+			if op.Sent != nil { // it says the same, and how to ask
+				delete(half, op.LogicalID)
+			}
 		}
 		for _, id := range sortedKeys(half) {
 			p.Enter(half[id])

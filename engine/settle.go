@@ -51,7 +51,7 @@ type UnresolvedError struct {
 	Found                  string // the id of what it made, "" when that is not known
 	Recorded               string // the id of what it was to replace, "" for nothing
 	Disputed               string // the id of what it was to delete, where that may be somebody else's now
-	Unseen                 bool   // that could not be looked up
+	Unseen                 bool   // a lookup failed
 }
 
 func (e *UnresolvedError) Error() string {
@@ -70,14 +70,17 @@ func (e *UnresolvedError) Error() string {
 
 // Remedy says what to do about it.
 func (e *UnresolvedError) Remedy() string {
+	if e.Unseen {
+		return lookAgain + ".\nOr " + e.byHand()
+	}
+	return e.byHand()
+}
+
+func (e *UnresolvedError) byHand() string {
 	forget := forgetCommand(e.Stack, cmp.Or(e.LogicalID, AllPending))
 	if e.Disputed != "" {
-		look := fmt.Sprintf("look whose %s is. If it is somebody else's, give the resource another name in the app, and have it forgotten: cdkd-action state orphan %s --resource %s --yes\nIf it is this stack's, have only the operation forgotten: %s",
+		return fmt.Sprintf("look whose %s is. If it is somebody else's, give the resource another name in the app, and have it forgotten: cdkd-action state orphan %s --resource %s --yes\nIf it is this stack's, have only the operation forgotten: %s",
 			e.Disputed, e.Stack, e.LogicalID, forget)
-		if e.Unseen {
-			return lookAgain + ".\nOr " + look
-		}
-		return look
 	}
 	if e.Change != "create" {
 		return "look whether it exists, and delete it by hand if it does; then have the operation forgotten: " + forget
@@ -119,7 +122,7 @@ func lookOnce(req *provider.Request) {
 // settleOpen settles what earlier runs let go, with the lock held, and returns
 // the reading as it is then. Where nothing was let go it does nothing.
 func (d *deployment) settleOpen(ctx context.Context, r reading, cancel bool) (reading, error) {
-	if !r.presence.Pending {
+	if !r.presence.Pending && unattended(r.record, nil) == nil {
 		return r, nil
 	}
 	r, err := d.reread(ctx, r)
@@ -157,10 +160,7 @@ func (d *deployment) settleFound(ctx context.Context, r reading, cancel, once bo
 	if err != nil {
 		return r, err
 	}
-	found := file.Found()
-	if found == nil {
-		return r, nil
-	}
+	found := cmp.Or(file.Found(), &state.Pending{})
 	record := r.record
 	if record == nil {
 		record = state.NewRecord(d.t.Name, d.t.Region)
@@ -218,6 +218,9 @@ func (s *settler) settleAll(ctx context.Context) error {
 		}
 		s.observe(Event{Kind: Notice, Text: fmt.Sprintf("settling %s left open by %s%s", amount.Of(n, "operation"), s.found.By(), when)})
 	}
+	if err := s.disown(ctx); err != nil {
+		return err
+	}
 	verdicts, errs := make([]verdict, len(ops)), make([]error, len(ops))
 	var wg routine.Group
 	for i, op := range ops {
@@ -229,6 +232,10 @@ func (s *settler) settleAll(ctx context.Context) error {
 			})
 			defer beat()
 			verdicts[i], errs[i] = s.settleOne(ctx, op)
+			if s.cancel && provider.AccessDenied(errs[i]) && op.ChangeType == state.OpCreate { // the rest can go
+				verdicts[i], errs[i] = s.unresolvedBy(op, errs[i].Error()), nil
+				verdicts[i].open.Unseen = true
+			}
 		})
 	}
 	wg.Wait()

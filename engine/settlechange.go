@@ -21,10 +21,14 @@ import (
 // changed is applied again.
 func (s *settler) settleUpdate(ctx context.Context, op state.OpenOperation, row *state.Resource) (verdict, error) {
 	unknown := verdict{text: "what its update did is not known; it is applied again", later: state.StageSent}
-	if !op.PropertiesOmitted && value.Equal(row.Properties, op.Properties) {
+	asked := op
+	asked.Properties = cmp.Or(op.Sent, op.Properties)
+	// The record cannot tell of an update that changed only what is behind masks or references.
+	hidden := value.Equal(op.Properties, previousOf(&op)) && (hasMasks(row) || op.ResponseKey != "" || op.RequestToken != "")
+	if !op.PropertiesOmitted && !hidden && value.Equal(row.Properties, op.Properties) {
 		return verdict{text: "it is recorded", sent: sentOf(op)}, nil
 	}
-	req, err := s.requestOf(ctx, op)
+	req, err := s.requestOf(ctx, asked)
 	if err != nil || op.PropertiesOmitted {
 		return unknown, nil
 	}
@@ -61,7 +65,7 @@ func (s *settler) settleUpdate(ctx context.Context, op state.OpenOperation, row 
 		return v, nil
 	}
 	next := row.Next()
-	next.PhysicalID, next.Properties = made.PhysicalID, op.Properties
+	next.PhysicalID, next.Properties = made.PhysicalID, asked.Properties
 	next.DeletionPolicy, next.UpdateReplacePolicy = cmp.Or(op.DeletionPolicy, row.DeletionPolicy), cmp.Or(op.UpdateReplacePolicy, row.UpdateReplacePolicy)
 	if len(op.Dependencies) > 0 {
 		next.Dependencies = op.Dependencies
@@ -75,7 +79,7 @@ func (s *settler) settleUpdate(ctx context.Context, op state.OpenOperation, row 
 		text: "its update succeeded", sent: sentOf(op),
 		edit: func(r *state.Record) { r.Set(op.LogicalID, next) },
 		made: &state.Operation{LogicalID: op.LogicalID, ResourceType: op.ResourceType, ChangeType: state.OpUpdate,
-			PhysicalID: next.PhysicalID, Previous: row, Properties: op.Properties, ProvisionedBy: op.ProvisionedBy},
+			PhysicalID: next.PhysicalID, Previous: row, Properties: next.Properties, ProvisionedBy: op.ProvisionedBy},
 	}
 	if made.Attributes != nil && next.NoEchoAttributes != nil {
 		v.secret = &made

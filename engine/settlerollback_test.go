@@ -129,7 +129,7 @@ func TestRollbackOfANestedStackAfterTheSeal(t *testing.T) {
 	}
 }
 
-// An update that failed halfway stays open when putting it back is let go.
+// An update that failed halfway stays open when putting it back is let go, and fails.
 func TestPuttingBackThatWasLetGo(t *testing.T) {
 	t.Parallel()
 	s, set := halfway(t)
@@ -140,6 +140,7 @@ func TestPuttingBackThatWasLetGo(t *testing.T) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if asked++; asked == 1 {
+			s.events = append(s.events, event)
 			r.signals <- syscall.SIGINT
 			return nil, nil
 		}
@@ -149,6 +150,7 @@ func TestPuttingBackThatWasLetGo(t *testing.T) {
 	if _, err := r.e.Rollback(t.Context(), engine.RollbackOptions{Stack: "Slow", RevertFailed: true, ResourceTimeout: time.Hour}); err != nil {
 		t.Fatal(err)
 	}
+	s.answer(strings.Replace(succeeded, "SUCCESS", "FAILED", 1))
 	s.edit(`"Setting": "bad"`, `"Setting": "first"`)
 	s.want(s.run().deploy(), result.Success)
 	s.wantFirst(set)

@@ -126,7 +126,7 @@ func (s *settler) remember(verdicts []verdict) {
 			s.pending.concluded.Store(v.op.LogicalID, v.made.ChangeType)
 		}
 		if v.secret != nil {
-			s.pending.answers[v.op.LogicalID] = &state.Resource{PhysicalID: v.secret.PhysicalID, ResourceType: v.op.ResourceType, Properties: v.op.Properties, Attributes: v.secret.Attributes}
+			s.pending.answers[v.op.LogicalID] = &state.Resource{PhysicalID: v.secret.PhysicalID, ResourceType: v.op.ResourceType, Properties: cmp.Or(v.op.Sent, v.op.Properties), Attributes: v.secret.Attributes}
 		}
 		switch {
 		case v.open != nil:

@@ -29,6 +29,8 @@ func (s *settler) settleVoid(ctx context.Context, op state.OpenOperation, row *s
 	lookOnce(req)
 	made, err := s.lookUpCreate(ctx, op, req)
 	switch {
+	case errors.Is(err, provider.ErrDraining):
+		return s.unresolvedBy(op, "it is still under way"), nil
 	case err != nil:
 		return s.unresolvedBy(op, err.Error()), nil
 	case made == "":

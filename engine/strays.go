@@ -191,22 +191,26 @@ func (d *deployment) strays() []string {
 // as this stack's own: they go the way of everything that is gone from the
 // template. Where the stack is taken down, one that nobody can tell of keeps its
 // record: with that would go what it is found by.
-func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) []string {
+func (d *deployment) adoptStrays(ctx context.Context, takenDown bool) (found []string, stopped error) {
 	if takenDown && d.creates != nil && d.creates.ledger.Err() != nil {
 		err := d.creates.ledger.Err()
 		d.unaddressed("", "", "", "what earlier runs may have made that is not recorded cannot be told: "+err.Error(), Remedy(err))
 	}
 	expected := d.lookForStrays(ctx, d.strays(), takenDown)
-	if takenDown && expected != nil { // with the ledger goes what they would be found by
-		if d.awaitArrival(ctx, expected) == nil {
-			d.lookForStrays(ctx, expected, takenDown)
-			return d.found
+	if takenDown && expected != nil && d.stopCause() == nil && d.awaitArrival(ctx, expected) == nil { // with the ledger goes what they would be found by
+		if expected = d.lookForStrays(ctx, expected, takenDown); d.stopCause() == nil {
+			expected = nil
 		}
+	}
+	if expected == nil {
+		return d.found, nil
+	}
+	if takenDown {
 		for _, id := range expected {
 			d.unaddressed(id, d.creates.ledger.Open()[id].Type(), "", "an earlier run began to create it, and it may still arrive", "run the same command again")
 		}
 	}
-	return d.found
+	return d.found, d.stopCause()
 }
 
 // awaitArrival waits until what creates of an earlier run made would be seen.
@@ -227,6 +231,10 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 	for _, id := range add(wholes, ids...) { // parts after what they may be part of
 		entry := d.creates.ledger.Open()[id]
 		stray, err := d.findStray(ctx, id, entry)
+		if err != nil && d.stopCause() != nil {
+			expected = append(expected, id)
+			continue
+		}
 		physicalID := stray.physicalID
 		if stray.part != "" && referredTo(rowOf(entry.Type(), stray.part, stray.properties), d.toGo(takenDown), d.tiedRows()) != nil {
 			physicalID, stray.looked, err = stray.part, true, nil

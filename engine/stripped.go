@@ -195,6 +195,12 @@ func (d *deployment) goes(logicalID string) bool {
 	return !d.unmaking && c != nil && (c.Gone() || certain(c))
 }
 
+// leaves tells whether the deploy takes a logical id off the record.
+func (d *deployment) leaves(logicalID string) bool {
+	c := d.Plan.Change(logicalID)
+	return !d.unmaking && (c == nil || c.Gone())
+}
+
 // mend puts on resources again what deletes have taken off them. tell takes what cannot be.
 func (d *deployment) mend(ctx context.Context, ids []string, tell func(logicalID string, row *state.Resource, err error)) {
 	for _, id := range ids {

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -76,6 +77,56 @@ func (d *deployment) hasSuccessor(ctx context.Context, logicalID string, row *st
 		d.goneLeftover(row)
 	}
 	return is == authorship.Another, nil
+}
+
+// unattended are the logical ids of the tagged resources that an earlier run left AWS at work on.
+func unattended(record *state.Record, open []state.OpenOperation) (ids []string) {
+	if record == nil {
+		return nil
+	}
+	for id, row := range record.Resources {
+		if row.OwnerTag != "" && (row.Unready || slices.ContainsFunc(open, func(op state.OpenOperation) bool {
+			return op.LogicalID == id && op.ChangeType != state.OpDelete
+		})) {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
+// disown takes those off the record that have a successor: people clear up after a run that
+// was stopped. No delete of them is known, so it takes both a later time and a missing tag.
+func (s *settler) disown(ctx context.Context) error {
+	var wg routine.Group
+	for _, id := range unattended(s.asRead, s.found.Operations) {
+		wg.Go(func() {
+			s.slots <- struct{}{}
+			defer func() { <-s.slots }()
+			row := s.asRead.Row(id)
+			held, whose, err := s.successor(ctx, s.request(id, row.ResourceType), row, time.UnixMilli(s.asRead.LastModified))
+			if err != nil && !letGo(err) {
+				s.warn("%s (%s) is taken for this stack's: %v", id, row.ResourceType, err)
+			}
+			if whose != authorship.Another || held.Tags == nil {
+				return
+			}
+			s.warn("%s (%s) %s: %s; that one is left alone", id, row.ResourceType, row.PhysicalID, madeSince)
+			s.change(func(r *state.Record) {
+				r.Remove(id)
+				s.markParts(r, row)
+			})
+			s.mu.Lock()
+			s.followed = append(s.followed, row)
+			s.mu.Unlock()
+			if err := s.ledger(ctx).Drop(ctx, id); err != nil { // its create is over
+				s.warn("%v", err)
+			}
+		})
+	}
+	if wg.Wait(); s.followed == nil {
+		return nil
+	}
+	return s.flush()
 }
 
 // disputed says why a row is left alone, nil when it is not: after a delete without an

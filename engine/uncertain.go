@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -52,18 +53,24 @@ func (d *deployment) foreseeDoubts(open *state.Pending) {
 	}
 }
 
-// inDoubt are the properties that an update changed and no run has recorded since.
+// inDoubt are the properties that an update changed, or may have behind a mask, and no run has recorded since.
 func inDoubt(op *state.OpenOperation, row *state.Resource) (names []string) {
 	for name := range merged(op.Properties, previousOf(op)).All() {
 		sent, hasSent := op.Properties.Get(name)
 		before, had := previousOf(op).Get(name)
 		recorded, has := row.Properties.Get(name)
-		changed := hasSent != had || !value.Equal(sent, before)
+		changed := hasSent != had || !value.Equal(sent, before) || maskedLeaves(sent, nil) != nil && !replacing(op.ResourceType, name)
 		if changed && has == had && value.Equal(recorded, before) {
 			names = append(names, name)
 		}
 	}
 	return names
+}
+
+// replacing tells whether no update in place can be counted on to change a property.
+func replacing(typeName, property string) bool {
+	typ, known := schema.Lookup(typeName)
+	return known && typ.Replaces(property) != schema.InPlace
 }
 
 func previousOf(op *state.OpenOperation) *value.Object {

@@ -1,7 +1,6 @@
 package engine
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -166,12 +165,17 @@ func (u *undoing) uncreate(ctx context.Context, op *state.Operation, row *state.
 	if why := u.occupied[op.LogicalID]; why != nil && !slices.Contains(u.orphan, op.LogicalID) {
 		return why
 	}
-	if _, shared := u.unshared(op.LogicalID, row, u.going); shared != "" || u.heir(op.LogicalID, row, nil) != "" { // it was there before
-		err := u.giveBack(ctx, row, cmp.Or(u.heir(op.LogicalID, row, u.going), shared))
-		if err == nil || is[*skip](err) {
-			u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
+	if others := u.sharers(op.LogicalID, row, u.going); others != nil || u.heir(op.LogicalID, row, nil) != "" { // it was there before
+		var skipped error
+		for _, id := range others {
+			err := u.giveBack(ctx, row, id)
+			if err != nil && !is[*skip](err) {
+				return err
+			}
+			skipped = errors.Join(skipped, err)
 		}
-		return err
+		u.change(func(r *state.Record) { r.Remove(op.LogicalID) })
+		return skipped
 	}
 	if err := u.giveBackElsewhere(ctx, op.LogicalID, row); err != nil {
 		return err

@@ -64,6 +64,9 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 	if err := cmp.Or(u.disputed(op.LogicalID, row), err); err != nil {
 		return err
 	}
+	if err := u.leaveShares(ctx, req, u.going); err != nil {
+		return err
+	}
 	req.Unsure, req.Rollback = unsure || u.halfDone(op.LogicalID) || u.pending.uncertain[op.LogicalID] != nil, true
 	req.Stays = func(what string) {
 		u.report(op, &skip{reason: what, remedy: "look whether it can stay so, or put it right by hand", back: true})
@@ -71,10 +74,9 @@ func (u *undoing) revert(ctx context.Context, op *state.Operation, row *state.Re
 	open := state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row,
 		Properties: op.Previous.Properties, ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy}
 	if unsure { // what stays open is the update that failed
-		open.Previous, open.Properties = op.Previous, row.Properties
+		open.Previous, open.Properties, open.Sent = op.Previous, row.Properties, op.Previous.Properties
 	}
 	f := u.depart(req, open)
-	f.unsure = unsure
 	var updated provider.Updated
 	var effect provider.Effect
 	ev := Event{Action: plan.Update, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Rollback: true}

@@ -29,12 +29,17 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 		return d.fail(c, row.PhysicalID, err)
 	}
 	req.Previous = on.Properties
+	if err := d.leaveShares(ctx, req, nil); err != nil {
+		return d.fail(c, row.PhysicalID, err)
+	}
 
 	open := state.OpenOperation{ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Dependencies: d.recorded[c.LogicalID],
 		Properties: d.withDoubts(c.LogicalID, row, resolved.Stored.(*value.Object)), ProvisionedBy: decision.Route.ProvisionedBy}
 	open.DeletionPolicy, open.UpdateReplacePolicy = d.policies(c.LogicalID)
+	if !value.Equal(open.Properties, resolved.Stored) {
+		open.Sent = resolved.Stored.(*value.Object)
+	}
 	f := d.depart(req, open)
-	f.unsure = !value.Equal(open.Properties, resolved.Stored)
 	var updated provider.Updated
 	var effect provider.Effect
 	ev := Event{Action: plan.Update, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: row.PhysicalID}

@@ -246,7 +246,7 @@ func (p *page) trouble(s *result.Stack) {
 			if u.LogicalID == "" {
 				b.WriteString("- The stack")
 			} else {
-				fmt.Fprintf(&b, "- %s (%s)%s", code(u.LogicalID), code(u.Type), physical(u.PhysicalID))
+				fmt.Fprintf(&b, "- %s (%s)%s", code(u.PathIn(s.Name)), code(u.Type), physical(u.PhysicalID))
 			}
 			if u.Reason != "" {
 				b.WriteString(": " + prose(u.Reason))

@@ -58,7 +58,7 @@ func stackText(s *result.Stack) string {
 			b.WriteString(messageText(u.Reason, u.Remedy, name+": "))
 			continue
 		}
-		fmt.Fprintf(&b, "%s: left %s (%s) %s\n", name, oneLine(u.LogicalID), oneLine(u.Type), oneLine(u.PhysicalID))
+		fmt.Fprintf(&b, "%s: left %s (%s) %s\n", name, oneLine(u.PathIn(s.Name)), oneLine(u.Type), oneLine(u.PhysicalID))
 		b.WriteString(indented(messageText(u.Reason, u.Remedy, "")))
 	}
 	for _, o := range s.Pending {

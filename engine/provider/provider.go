@@ -64,8 +64,13 @@ type Request struct {
 	Unsure bool
 	// Stays, when set, takes what the update of a rollback cannot take back, which then goes on with the rest.
 	Stays func(what string)
-	// Rollback says that the resource is brought back to what it was.
+	// Rollback says that the resource is brought back to what it was, or that its create is undone.
 	Rollback bool
+	// Heir, when set, is for a Delete the resource that stays and gets back what this one took from it.
+	// It is Unsure where its settings are not known.
+	Heir *Request
+	// Fresh, when set, tells a Create whether this run has made the resource of an id.
+	Fresh func(physicalID string) bool
 	// Attributes are the recorded ones, nil before a create.
 	Attributes *value.Object
 

@@ -223,6 +223,14 @@ type Unaddressed struct {
 	Remedy     string `json:"remedy"`
 }
 
+// PathIn is the logical id as seen from a stack: Nested/Resource for one of a nested stack.
+func (u Unaddressed) PathIn(stack string) string {
+	if below, nested := strings.CutPrefix(u.Stack, stack+"~"); nested {
+		return strings.ReplaceAll(below, "~", "/") + "/" + u.LogicalID
+	}
+	return u.LogicalID
+}
+
 // Pending is an operation that this run, or one before it, had to let go.
 type Pending struct {
 	Stack      string `json:"stack"`

@@ -64,7 +64,9 @@ type OpenOperation struct {
 	// out, or there are none.
 	Properties        *value.Object
 	PropertiesOmitted bool
-	Previous          *Resource // the row before an update, delete or replacement
+	// Sent is what an update really sent, where Properties also has what an earlier one may have left.
+	Sent     *value.Object
+	Previous *Resource // the row before an update, delete or replacement
 
 	DeletionPolicy, UpdateReplacePolicy string
 	Dependencies                        []string

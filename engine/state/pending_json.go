@@ -54,7 +54,7 @@ func parseOpen(where string, v any) OpenOperation {
 		RequestToken: in.text("requestToken"), ClientToken: in.text("clientToken"), PhysicalID: in.text("physicalId"),
 		Name: in.text("name"), NameOrigin: in.text("nameOrigin"),
 		ResponseKey: in.text("responseKey"), RequestID: in.text("requestId"), AnswerBy: in.time("answerBy"),
-		Properties: in.object("properties"), PropertiesOmitted: in.flag("propertiesOmitted"),
+		Properties: in.object("properties"), PropertiesOmitted: in.flag("propertiesOmitted"), Sent: in.object("sent"),
 		DeletionPolicy: in.text("deletionPolicy"), UpdateReplacePolicy: in.text("updateReplacePolicy"),
 		Dependencies: in.texts("dependencies"), RoleARN: in.text("roleArn"), RunID: in.text("runId"), SealedAt: in.time("sealedAt"), Void: in.flag("void"), read: o,
 	}
@@ -170,7 +170,7 @@ func size(o *value.Object) int {
 }
 
 func (op *OpenOperation) omit() {
-	op.Properties, op.PropertiesOmitted = nil, true
+	op.Properties, op.Sent, op.PropertiesOmitted = nil, nil, true
 	op.Previous = op.Previous.bare()
 }
 
@@ -239,6 +239,7 @@ func (op *OpenOperation) value() any {
 	w.text("requestId", op.RequestID)
 	w.put("answerBy", value.Int(op.AnswerBy), op.AnswerBy > 0)
 	w.object("properties", op.Properties)
+	w.object("sent", op.Sent)
 	w.flag("propertiesOmitted", op.PropertiesOmitted)
 	previous(w, op.Previous)
 	w.text("deletionPolicy", op.DeletionPolicy)

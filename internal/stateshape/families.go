@@ -188,7 +188,7 @@ var pending = members(map[string]member{
 		"requestToken": opt(filled), "clientToken": opt(filled), "physicalId": opt(filled),
 		"name": opt(filled), "nameOrigin": opt(one("generated", "declared")),
 		"responseKey": opt(filled), "requestId": opt(filled), "answerBy": opt(millis),
-		"properties": opt(object), "propertiesOmitted": opt(boolean), "previous": opt(resource),
+		"properties": opt(object), "propertiesOmitted": opt(boolean), "sent": opt(object), "previous": opt(resource),
 		"deletionPolicy": opt(policy), "updateReplacePolicy": opt(policy), "dependencies": opt(list(filled)), "roleArn": opt(filled), "runId": opt(filled), "sealedAt": opt(millis), "void": opt(boolean),
 	}))),
 	"leftovers": must(list(members(map[string]member{

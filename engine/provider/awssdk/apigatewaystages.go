@@ -1,6 +1,7 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -82,8 +83,7 @@ func deploymentOf(r *provider.Request) *string {
 	return &id
 }
 
-// deleteRestDeployment deletes the stage that the deployment made, if it still
-// serves it, and the deployment.
+// deleteRestDeployment deletes the deployment, and first takes it off the stage that it names.
 func deleteRestDeployment(ctx context.Context, r *provider.Request) error {
 	c := restClient(r.Session)
 	if stage := text(r.Properties, "StageName"); stage != "" {
@@ -92,14 +92,30 @@ func deleteRestDeployment(ctx context.Context, r *provider.Request) error {
 			return err
 		}
 		if err == nil && aws.ToString(out.DeploymentId) == *deploymentOf(r) {
-			_, err := c.DeleteStage(ctx, &apigateway.DeleteStageInput{RestApiId: restAPIOf(r), StageName: &stage})
-			if unlessGone(err, restGone) != nil {
+			if err := leaveStage(ctx, r, stage); unlessGone(err, restGone) != nil {
 				return err
 			}
 		}
 	}
 	_, err := c.DeleteDeployment(ctx, &apigateway.DeleteDeploymentInput{RestApiId: restAPIOf(r), DeploymentId: deploymentOf(r)})
 	return err
+}
+
+// leaveStage gives a deployment's stage to its heir, and deletes one that has none.
+func leaveStage(ctx context.Context, r *provider.Request, stage string) error {
+	if r.Heir == nil {
+		_, err := restClient(r.Session).DeleteStage(ctx, &apigateway.DeleteStageInput{RestApiId: restAPIOf(r), StageName: &stage})
+		return err
+	}
+	old, wanted := stageDescribed(r.Properties), r.Heir.Properties
+	if r.Heir.Type == r.Type {
+		wanted = cmp.Or(stageDescribed(wanted), value.NewObject())
+		wanted.Set("DeploymentId", *deploymentOf(r.Heir))
+	}
+	if r.Heir.Unsure {
+		old = nil
+	}
+	return patchStage(ctx, r, stage, stagePatch(old, wanted))
 }
 
 // stageDescribed makes the properties of a stage of a deployment's

@@ -3,6 +3,7 @@ package awssdk
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -111,26 +112,38 @@ func putEgress(ctx context.Context, r *provider.Request) error {
 // createEgress makes a rule that takes the place of those that its group was made
 // with. CloudFormation does, and the CDK's allowAllOutbound: false counts on it:
 // https://github.com/aws/aws-cdk/issues/987. They go first: a rule that is found
-// again after a kill counts as done.
-func createEgress(ctx context.Context, r *provider.Request) ([]types.SecurityGroupRule, error) {
+// again after a kill counts as done. displaced are those that a group in service loses.
+func createEgress(ctx context.Context, r *provider.Request) (_ []types.SecurityGroupRule, displaced []any, _ error) {
 	group := ruleGroup(r)
 	live, err := outbound(ctx, r, group)
 	if errors.Is(err, provider.ErrNotFound) {
 		err = &smithy.GenericAPIError{Code: groupGone[0], Message: "The security group '" + group + "' does not exist"} // perhaps not yet
 	}
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	open := defaultEgress(live)
 	if err := egress.change(ctx, r, group, open, nil); err != nil {
-		return nil, err
+		return nil, nil, err
+	}
+	if open != nil && r.Fresh != nil && !r.Fresh(group) {
+		displaced = open
+		r.Notice("it takes the place of the rule that let everything out of " + group)
 	}
 	out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AuthorizeSecurityGroupEgress, createEgressInput)
-	if err != nil {
-		return nil, err
+	if err == nil {
+		return out.SecurityGroupRules, displaced, nil
 	}
-	return out.SecurityGroupRules, nil
+	if !provider.Ambiguous(err) {
+		if closed := egress.change(ctx, r, group, nil, displaced); closed != nil {
+			err = fmt.Errorf("%w; the rule that let everything out of %s is revoked, and was not put back: %v", err, group, closed)
+		}
+	}
+	return nil, nil, err
 }
+
+// displacedRules is the attribute that has those for a rollback.
+const displacedRules = "cdkd-action:displaced"
 
 // outbound reads a group's outbound rules, by their keys.
 func outbound(ctx context.Context, r *provider.Request, group string) (*value.Object, error) {

@@ -48,7 +48,7 @@ func groupRule(d direction) provider.Resource {
 		Inputs:  []provider.Input{input},
 		Updates: []provider.Input{describeRuleInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
-			rules, err := d.create(ctx, r)
+			rules, displaced, err := d.create(ctx, r)
 			if err != nil {
 				return provider.Created{}, err
 			}
@@ -56,6 +56,9 @@ func groupRule(d direction) provider.Resource {
 			for _, rule := range rules {
 				made.PhysicalID = aws.ToString(rule.SecurityGroupRuleId)
 				made.Attributes = value.NewObject("Id", made.PhysicalID)
+				if displaced != nil {
+					made.Attributes.Set(displacedRules, displaced)
+				}
 			}
 			if !d.outbound {
 				made.PhysicalID = ingressID(r)
@@ -66,6 +69,9 @@ func groupRule(d direction) provider.Resource {
 			return provider.Updated{}, d.describe(ctx, r, ruleGroup(r), []types.IpPermission{d.permission(r.Properties)})
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
+			if displaced := r.Attributes.List(displacedRules); r.Rollback && displaced != nil {
+				return d.change(ctx, r, ruleGroup(r), []any{r.Properties}, displaced)
+			}
 			if id := ruleID(r); id != "" {
 				return d.revokeByID(ctx, r, id)
 			}
@@ -131,15 +137,15 @@ func ingressID(r *provider.Request) string {
 	return strings.Join([]string{group, text(r.Properties, "IpProtocol"), port("FromPort"), port("ToPort")}, "|")
 }
 
-func (d direction) create(ctx context.Context, r *provider.Request) ([]types.SecurityGroupRule, error) {
+func (d direction) create(ctx context.Context, r *provider.Request) (_ []types.SecurityGroupRule, displaced []any, _ error) {
 	if d.outbound {
 		return createEgress(ctx, r)
 	}
 	out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AuthorizeSecurityGroupIngress, createIngressInput)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return out.SecurityGroupRules, nil
+	return out.SecurityGroupRules, nil, nil
 }
 
 func (d direction) revokeByID(ctx context.Context, r *provider.Request, id string) (err error) {

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -118,6 +119,10 @@ func (r *reach) from(file *ast.File, n ast.Node, local map[string][]ast.Node, se
 		case *ast.Ident:
 			for _, d := range local[n.Name] {
 				r.from(file, d, local, seen, found)
+			}
+			//lint:ignore SA1019 the parser's resolution is wrong only for the keys of literals, which are not followed
+			if n.Obj != nil && file.Scope.Lookup(n.Name) != n.Obj {
+				break // a variable or parameter that hides a name of the package
 			}
 			for _, d := range r.decls[n.Name] {
 				if f, ok := d.(*ast.FuncDecl); !ok || f.Recv == nil && !describes(f) {
@@ -356,6 +361,16 @@ func inTable(t *testing.T, typ string, seen Actions) {
 	}{{"deploy", seen.Deploy, known.Deploy}, {"plan", seen.Plan, known.Plan}, {"destroy", seen.Destroy, known.Destroy}} {
 		if more := less(c.seen, c.known); more != nil {
 			t.Errorf("%s: the table of actions lacks %v", c.what, more)
+		}
+	}
+}
+
+// Who may write policies may do anything.
+func TestOnlyIAMTypesWritePolicies(t *testing.T) {
+	writes := regexp.MustCompile(`iam:(Attach|Put)\w+`)
+	for typ, actions := range newReach(t).types() {
+		if action := writes.FindString(fmt.Sprint(actions)); action != "" && !strings.HasPrefix(typ, "AWS::IAM::") {
+			t.Errorf("%s is given %s", typ, action)
 		}
 	}
 }

@@ -58,16 +58,19 @@ func recordSet() provider.Resource {
 		},
 		// The SDK repeats no change of records. These two go by what is there, and may begin anew.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			if updated, err := updateRecord(ctx, r, d); !provider.Ambiguous(err) {
-				return updated, err
+			updated, first := updateRecord(ctx, r, d)
+			if !provider.Ambiguous(first) {
+				return updated, first
 			}
-			return updateRecord(ctx, r, d)
+			updated, err := updateRecord(ctx, r, d)
+			return updated, provider.After(first, err)
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			if err := deleteRecord(ctx, r); !provider.Ambiguous(err) {
-				return err
+			first := deleteRecord(ctx, r)
+			if !provider.Ambiguous(first) {
+				return first
 			}
-			return deleteRecord(ctx, r)
+			return provider.After(first, deleteRecord(ctx, r))
 		},
 		Gone: zoneGone,
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {

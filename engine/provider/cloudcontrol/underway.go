@@ -70,6 +70,9 @@ func (p *Provider) awaitRequests(ctx context.Context, r *provider.Request, op ty
 		if aws.ToString(e.TypeName) != r.Type || identifier != "" && aws.ToString(e.Identifier) != identifier {
 			continue
 		}
+		if identifier == "" {
+			notice(r, fmt.Sprintf("%s (%s): Cloud Control is at work on a create of this type, which may be an earlier run's: waiting for it", r.LogicalID, r.Type))
+		}
 		// It is only watched: it may be another's, and is not cancelled when it takes too long.
 		_, err := p.poll(ctx, r, &e, "", Limit(r.Type, op), false)
 		if errors.As(err, new(*OpenError)) || errors.As(err, new(*TimeoutError)) {

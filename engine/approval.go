@@ -58,6 +58,9 @@ func (e *Engine) agree(ctx context.Context, sel *selected, opt *DeployOptions, r
 	e.planAll(ctx, sel, opt.StackConcurrency, rehearsal, *opt, agreed)
 	if rehearsal.Outcome.ExitCode() != 0 {
 		run.Outcome, run.Reason, run.Stacks = rehearsal.Outcome, rehearsal.Reason, rehearsal.Stacks
+		for _, st := range run.Stacks {
+			st.Changed = false
+		}
 		return errNotPlanned
 	}
 	err := opt.Approve(rehearsal)

@@ -46,7 +46,7 @@ func (d *deployment) exportsAreFree(ctx context.Context) error {
 	}
 	for _, name := range names {
 		other, ok := taken[name]
-		if !ok {
+		if !ok || d.givesUp(other, name) {
 			continue
 		}
 		record, _, err := d.store.Stack(other, d.t.Region).Read(ctx)
@@ -58,6 +58,12 @@ func (d *deployment) exportsAreFree(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// givesUp tells whether a stack that comes earlier in a rehearsal drops an export.
+func (d *deployment) givesUp(stack, name string) bool {
+	o := d.world.moved(d.world.environment.AccountID, stack, d.t.Region, name)
+	return o != nil && o.Action == plan.Delete
 }
 
 // checkExportNames refuses stacks of one account, run and region, nested ones included, that

@@ -210,3 +210,14 @@ func TestMendedDeployAfterACancelledRollback(t *testing.T) {
 	s.want(deploy(s.run()), result.Success)
 	s.wantSettled()
 }
+
+// A key that a rollback kept is sent its policy again: the role that it names is another by now.
+func TestPolicyOfWhatIsTakenBack(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(thenQueue(fmt.Sprintf(aRole, ""), `"Key": {"Type": "AWS::KMS::Key", "DeletionPolicy": "Retain", "Properties": {"KeyPolicy": {"Statement": [
+		{"Effect": "Allow", "Principal": {"AWS": {"Fn::GetAtt": ["Role", "Arn"]}}, "Action": "kms:*", "Resource": "*"}]}}}`)...)
+	s.failingBack()
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("CreateKey", "PutKeyPolicy")
+}

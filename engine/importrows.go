@@ -393,7 +393,7 @@ func (i *importing) belongs(typ, id string) error {
 // ours makes sure that nothing else names a resource.
 func (i *importing) ours(logicalID string, what *state.Resource) error {
 	if other := i.namedBy(i.elsewhere, what); other != "" {
-		return fmt.Errorf("the record of stack %s names it, or cannot be read", other)
+		return fmt.Errorf("the record of stack %s names it, or cannot be read; to move it, take it off that record first, with orphan", other)
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()

@@ -58,7 +58,7 @@ func (d *deployment) plan(ctx context.Context, record *state.Record) (*planned, 
 	if record != nil {
 		orphans = len(record.Orphans)
 	}
-	if p.notices, p.warnings, err = d.readopt(ctx, record, p.scope.Resources()); err != nil {
+	if p.notices, p.warnings, err = d.readopt(ctx, record, p.scope.Resources(), p.doubtful); err != nil {
 		return nil, err
 	}
 	p.readopted = record != nil && len(record.Orphans) < orphans

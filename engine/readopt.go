@@ -4,20 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // readopt gives a stack back what a rollback let go of and the template still
 // declares: the same logical id and type, under a name that the template leaves
 // open. What AWS does not have any more is forgotten; what another stack names
 // by now is that stack's; what cannot be looked at waits for the next deploy.
-// The record is changed, and what was done is returned.
-func (d *deployment) readopt(ctx context.Context, record *state.Record, declared []*template.Resource) (notices, warnings []string, err error) {
+// The record is changed, doubtful gets what is to be sent again, and what was done is returned.
+func (d *deployment) readopt(ctx context.Context, record *state.Record, declared []*template.Resource, doubtful map[string][]string) (notices, warnings []string, err error) {
 	if record == nil || len(record.Orphans) == 0 {
 		return nil, nil, nil
 	}
@@ -54,10 +56,25 @@ func (d *deployment) readopt(ctx context.Context, record *state.Record, declared
 		default:
 			notices = append(notices, what+" is taken back")
 			record.Set(o.LogicalID, o.State)
+			doubtful[o.LogicalID] = add(doubtful[o.LogicalID], bound(o.State)...)
 		}
 	}
 	record.Orphans = kept
 	return notices, warnings, nil
+}
+
+var principalARN = regexp.MustCompile(`"Principal".*:(role|user)/`)
+
+// bound are the policies of a row that name a role or user. AWS ties them to that very one,
+// which the rollback may have deleted, and not to a successor with its ARN:
+// https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_principal.html
+func bound(row *state.Resource) (properties []string) {
+	for name, v := range row.Properties.All() {
+		if principalARN.MatchString(value.JSON(v)) && !replacing(row.ResourceType, name) {
+			properties = append(properties, name)
+		}
+	}
+	return properties
 }
 
 // freezes tells whether a resource of a type holds how another was when it was made, which its properties do not say.

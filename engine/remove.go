@@ -157,6 +157,12 @@ func (d *deployment) delete(ctx context.Context, id string, row *state.Resource,
 	if err := d.disputed(id, row); err != nil {
 		return "", err
 	}
+	if why, err := d.withheld(ctx, id, row); err != nil {
+		return "", err
+	} else if why != "" {
+		d.observe(Event{Kind: Notice, LogicalID: id, Type: row.ResourceType, PhysicalID: row.PhysicalID, Text: "forgotten without a Delete to its handler: " + why})
+		return "", nil
+	}
 	snapshot := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy) == "Snapshot" && !d.opt.SkipFinalSnapshot
 	if snapshot && !d.takesSnapshot(row) {
 		return "", &SnapshotError{LogicalID: id, Type: row.ResourceType}

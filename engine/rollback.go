@@ -111,7 +111,9 @@ func (d *deployment) tellEarlier(ctx context.Context) {
 	}
 	var ids []string
 	for _, op := range standing(slices.DeleteFunc(journal.Segments, func(g *state.Segment) bool { return g.RunID == d.runID })) {
-		ids = add(ids, op.LogicalID)
+		if d.stands(op) {
+			ids = add(ids, op.LogicalID)
+		}
 	}
 	if ids != nil {
 		d.warn("only this run was rolled back, not what earlier ones did that failed or were cancelled (%s): `%s` undoes that too", strings.Join(ids, ", "), d.rollingBack())

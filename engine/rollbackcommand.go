@@ -345,14 +345,20 @@ func (d *deployment) undoJournal(ctx context.Context, journal *state.Journal, op
 // tellOlder names what earlier runs did, whose turn has not come.
 func (u *undoing) tellOlder(segments []*state.Segment) {
 	for _, op := range standing(segments) {
-		if !slices.Contains(u.orphan, op.LogicalID) {
+		if u.stands(op) && !slices.Contains(u.orphan, op.LogicalID) {
 			u.left(op.LogicalID, op.ResourceType, op.PhysicalID, "not rolled back: its "+lower(op.ChangeType)+" is an earlier run's, which is undone when the later ones are",
 				"nothing: the rollback that undoes the rest goes on to it")
 		}
 	}
 }
 
-// standing are the operations of segments that a rollback has to undo.
+// stands tells whether no rollback has undone a journaled operation yet.
+func (d *deployment) stands(op *state.Operation) bool {
+	row := d.world.row(op.LogicalID)
+	return op.IDFromError || row != nil && !undoneBefore(op, row)
+}
+
+// standing are the operations of segments that a rollback looks at.
 func standing(segments []*state.Segment) (ops []*state.Operation) {
 	for _, g := range segments {
 		ops = append(ops, g.Operations...)

@@ -103,6 +103,8 @@ func (d *deployment) unsure(req *provider.Request, row *state.Resource) {
 	}
 	if op := d.pending.uncertain[req.LogicalID]; op != nil && req.Type != nestedType {
 		mayHave(op.Properties, d.planned.doubtful[req.LogicalID])
+	} else if names := d.planned.doubtful[req.LogicalID]; names != nil && d.begun(row) == nil { // see bound
+		mayHave(nil, names)
 	}
 }
 

@@ -60,3 +60,23 @@ func TestLossThatNoApprovedPlanShowed(t *testing.T) {
 	}}), result.PlanChanged)
 	s.wantOnce("PutRetentionPolicy")
 }
+
+// An export can move to a stack that comes later, with an approval as without.
+func TestApprovalOfAnExportThatMoves(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	const stack = `"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": `
+	s.write("manifest.json", `{"version": "48.0.0", "artifacts": {"A": {`+stack+`{"templateFile": "A.json"}}, "B": {`+stack+`{"templateFile": "B.json"}, "dependencies": ["A"]}}}`)
+	opt := deployAll(s.dir)
+	opt.Approve = func(*result.Run) error { return nil }
+	for _, tt := range []struct {
+		from, to string
+		want     result.Outcome
+	}{{"B", "A", result.Success}, {"A", "B", result.Success}, {"B", "A", result.Failed}} {
+		s.write(tt.from+".json", `{"Resources": {`+none+`}}`)
+		s.write(tt.to+".json", `{"Resources": {`+none+`}, "Outputs": {"O": {"Value": "v", "Export": {"Name": "it"}}}}`)
+		if run, _ := s.run().e.Deploy(t.Context(), opt); run.Outcome != tt.want || run.Changed() != (tt.want == result.Success) {
+			t.Fatalf("to %s: %s, changed: %t\n%s", tt.to, run.Outcome, run.Changed(), &s.log)
+		}
+	}
+}

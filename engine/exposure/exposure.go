@@ -263,8 +263,7 @@ func rules(c *plan.Change, properties *value.Object) []Rule {
 				out = append(out, statements(identity, object(p).Value("PolicyDocument"))...)
 			}
 		default:
-			out = append(out, statements(identity, v)...)
-			out = append(out, statements(identity, object(v).Value("PolicyDocument"))...)
+			out = append(out, documents(identity, v)...)
 		}
 	}
 	for i := range out {
@@ -273,6 +272,22 @@ func rules(c *plan.Change, properties *value.Object) []Rule {
 	out = append(out, grant(properties)...)
 	out = append(out, granted(resourceType, identity, properties)...)
 	out = append(out, network(resourceType, properties)...)
+	return out
+}
+
+// documents reads the policy documents in a value, however deep they are.
+func documents(identity string, v any) []Rule {
+	out := statements(identity, v)
+	if out != nil || plan.Intrinsic(v) {
+		return out
+	}
+	members, _ := v.([]any)
+	for _, member := range object(v).All() {
+		members = append(members, member)
+	}
+	for _, member := range members {
+		out = append(out, documents(identity, member)...)
+	}
 	return out
 }
 

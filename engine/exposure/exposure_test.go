@@ -183,6 +183,7 @@ func TestWhatBroadens(t *testing.T) {
 		"a group takes a user":              {changes{change("AWS::IAM::UserToGroupAddition", "", `{"GroupName":"admins","Users":["u"]}`)}, true},
 		"a policy on one more queue":        {changes{change("AWS::SQS::QueuePolicy", `{"Queues":["a"],`+open+`}`, `{"Queues":["a","b"],`+open+`}`)}, true},
 		"a table's policy":                  {changes{change("AWS::DynamoDB::Table", `{}`, `{"ResourcePolicy":{`+open+`}}`)}, true},
+		"a replica's policy":                {changes{change("AWS::DynamoDB::GlobalTable", `{"Replicas":[{}]}`, `{"Replicas":[{"ResourcePolicy":{`+open+`}}]}`)}, true},
 		"a joined document":                 {changes{change("AWS::Logs::ResourcePolicy", "", `{"PolicyDocument":{"Fn::Join":["",["{\"Statement\":[{\"Effect\":\"Allow\",\"Resource\":\"",{"Ref":"G"},"\"}]}"]]}}`)}, true},
 		"a document that cannot be read":    {changes{change("AWS::Logs::ResourcePolicy", "", `{"PolicyDocument":{"Fn::Sub":"{\"Statement\":${S}}"}}`)}, true},
 		"a bus for everybody":               {changes{change("AWS::Events::EventBusPolicy", "", `{"Statement":{"Effect":"Allow","Principal":"*"}}`)}, true},

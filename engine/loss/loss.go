@@ -45,7 +45,7 @@ func reasons(c *plan.Change) (why []string) {
 		why = append(why, fmt.Sprintf("its %s (%s) may hold data, and only the deploy can tell whether that stays", store.LogicalID, store.Type))
 	}
 	for _, a := range c.Attributes {
-		if Holds(c.Type) && plan.Keeps(a.Old) && !plan.Keeps(a.New) {
+		if Holds(c.Type) && (plan.Keeps(a.Old) || a.Old == "Snapshot") && !plan.Keeps(a.New) {
 			why = append(why, fmt.Sprintf("may hold data, and loses its %s %s", a.Name, a.Old))
 		}
 	}
@@ -53,8 +53,40 @@ func reasons(c *plan.Change) (why []string) {
 		if reason := shorter(c.Type, p); reason != "" {
 			why = append(why, reason)
 		}
+		if slices.Contains(replicated, c.Type+" "+p.Path) {
+			why = append(why, ofReplicas(c.Type, p)...)
+		}
 	}
 	return why
+}
+
+// replicated are lists of a store's copies, each with a Region and protections of its own.
+var replicated = []string{"AWS::DynamoDB::GlobalTable Replicas", "AWS::SecretsManager::Secret ReplicaRegions"}
+
+func ofReplicas(typ string, p plan.PropertyChange) (why []string) {
+	byRegion := func(v any) *value.Object {
+		all := value.NewObject()
+		replicas, _ := v.([]any)
+		for _, r := range replicas {
+			replica, _ := r.(*value.Object)
+			all.Set(plan.Readable(replica.Value("Region")), replica)
+		}
+		return all
+	}
+	old, new := byRegion(p.Old), byRegion(p.New)
+	for _, region := range old.Keys() {
+		if !new.Has(region) {
+			why = append(why, "may lose a replica")
+			continue
+		}
+		for name, v := range old.Object(region).All() {
+			if reason := shorter(typ, plan.PropertyChange{Path: name, Old: v, New: new.Object(region).Value(name)}); reason != "" {
+				why = append(why, "a replica "+reason)
+			}
+		}
+	}
+	slices.Sort(why)
+	return slices.Compact(why)
 }
 
 // others hold data, too, or are the only way to it. A replacement of theirs is
@@ -106,6 +138,8 @@ var others = []string{
 	"AWS::SageMaker::FeatureGroup",
 	"AWS::Timestream::InfluxDBInstance",
 	"AWS::Timestream::Table",
+	"Custom::AWSCDK-EKS-Cluster",
+	"Custom::DynamoDBReplica",
 }
 
 // Holds tells whether resources of a type hold data, or are the only way to it.
@@ -119,6 +153,9 @@ const forever = 1 << 52
 // reference.
 var times = map[string]float64{
 	"AWS::Logs::LogGroup RetentionInDays":                       forever,
+	"Custom::LogRetention RetentionInDays":                      forever,
+	"AWS::ElastiCache::CacheCluster SnapshotRetentionLimit":     0,
+	"AWS::Redshift::Cluster AutomatedSnapshotRetentionPeriod":   1,
 	"AWS::SQS::Queue MessageRetentionPeriod":                    345600,
 	"AWS::Kinesis::Stream RetentionPeriodHours":                 24,
 	"AWS::CloudTrail::EventDataStore RetentionPeriod":           2557,
@@ -140,7 +177,7 @@ var ends = []string{
 }
 
 // guards are properties that protect data while they are true.
-var guards = []string{"DeletionProtection", "DeletionProtectionEnabled"}
+var guards = []string{"DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination", "TerminationProtectionEnabled"}
 
 func shorter(typ string, p plan.PropertyChange) string {
 	name := typ + " " + p.Path
@@ -176,7 +213,7 @@ func length(v any, there bool, standard float64) float64 {
 
 func on(v any) bool {
 	text, _ := value.Text(v)
-	return strings.EqualFold(text, "true")
+	return strings.EqualFold(text, "true") || text == "ACTIVE" // a user pool's word
 }
 
 func versioned(v any) bool {

@@ -13,6 +13,12 @@ func TestOf(t *testing.T) {
 	changed := func(path string, old, new any) []plan.PropertyChange {
 		return []plan.PropertyChange{{Path: path, Old: old, HasOld: old != nil, New: new, HasNew: new != nil}}
 	}
+	replica := func(region string, protected bool) any {
+		return value.NewObject("Region", region, "DeletionProtectionEnabled", protected)
+	}
+	replicas := func(new []any) plan.Change {
+		return plan.Change{Type: "AWS::DynamoDB::GlobalTable", Action: plan.Update, Properties: changed("Replicas", []any{replica("a", true)}, new)}
+	}
 	days, seconds := value.Int[int], value.Int[int]
 	for name, c := range map[string]struct {
 		change plan.Change
@@ -35,6 +41,12 @@ func TestOf(t *testing.T) {
 		"a table without its policy":          {plan.Change{Type: "AWS::DynamoDB::Table", Action: plan.Update, Attributes: []plan.AttributeChange{{Name: "DeletionPolicy", Old: "Retain", New: "Delete"}}}, []string{"may hold data, and loses its DeletionPolicy Retain"}},
 		"a table without its protection":      {plan.Change{Type: "AWS::DynamoDB::Table", Action: plan.Update, Properties: changed("DeletionProtectionEnabled", true, nil)}, []string{"may hold data, and loses its DeletionProtectionEnabled"}},
 		"a table without its backups":         {plan.Change{Type: "AWS::DynamoDB::Table", Action: plan.Update, Properties: changed("PointInTimeRecoverySpecification", value.NewObject("PointInTimeRecoveryEnabled", true), nil)}, []string{"loses its point-in-time recovery, and the backups of that"}},
+		"a volume without its snapshot":       {plan.Change{Type: "AWS::EC2::Volume", Action: plan.Update, Attributes: []plan.AttributeChange{{Name: "DeletionPolicy", Old: "Snapshot", New: "Delete"}}}, []string{"may hold data, and loses its DeletionPolicy Snapshot"}},
+		"a pool without its protection":       {plan.Change{Type: "AWS::Cognito::UserPool", Action: plan.Update, Properties: changed("DeletionProtection", "ACTIVE", "INACTIVE")}, []string{"may hold data, and loses its DeletionProtection"}},
+		"a function's logs":                   {plan.Change{Type: "Custom::LogRetention", Action: plan.Update, Properties: changed("RetentionInDays", days(365), days(1))}, []string{"RetentionInDays may keep data for a shorter time"}},
+		"a new replica":                       {replicas([]any{replica("b", false), replica("a", true)}), nil},
+		"a replica that goes":                 {replicas([]any{replica("b", true)}), []string{"may lose a replica"}},
+		"a replica without its protection":    {replicas([]any{replica("a", false)}), []string{"a replica may hold data, and loses its DeletionProtectionEnabled"}},
 		"what a deploy will know":             {plan.Change{Type: "AWS::Kinesis::Stream", Action: plan.Update, Properties: []plan.PropertyChange{{Path: "RetentionPeriodHours", HasNew: true, New: value.NewObject("Ref", "P"), Unresolved: true}}}, []string{"RetentionPeriodHours may keep data for a shorter time"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -347,6 +347,12 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	if is[*routine.PanicError](err) {
 		made = known
 	}
+	if d.resent(c) && is[*UnresolvedError](err) { // it may have been under way when it was looked for
+		if id, _, _ := d.findOwned(ctx, req); another(id) {
+			d.arrive(f, nil)
+			return d.adopt(ctx, c, req, resolved, old, id, true)
+		}
+	}
 	if err != nil && made.PhysicalID == "" {
 		if id := d.findUnanswered(ctx, c, req, d.sentUntil(ctx, f.op, now()), err); another(id) {
 			d.arrive(f, nil)

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"slices"
@@ -229,4 +230,33 @@ func TestRecreateIsFinishedByTheSameCommand(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Nor where a handler answers with the first id again.
+func TestRollbackKeepsTheFirstCopyOfAHandler(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	makeFunction(t, s.Sandbox, "handler")
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		if event["RequestType"] == "Delete" && event["PhysicalResourceId"] == "a" {
+			t.Error("the first copy is deleted")
+		}
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": event["ResourceProperties"].(map[string]any)["Id"]}, nil
+	})
+	called := func(id string) string {
+		return strings.Replace(thing, `"ServiceToken"`, `"Id": "`+id+`", "ServiceToken"`, 1)
+	}
+	s.declare(called("a"))
+	s.want(s.run().deploy(), result.Success)
+	s.declare(thenQueue(called("b"))...)
+	s.failing()
+	s.declare(thenQueue(called("a"))...)
+	if s.failingBack(); !strings.Contains(s.object(slowPending), `"physicalId": "a"`) {
+		t.Errorf("it is forgotten\n%s", &s.log)
+	}
+	s.failing()
+	if s.want(s.rollBack(), result.Success); *s.idOf("X") != "a" {
+		t.Error(&s.log)
+	}
+	s.wantSettled()
 }

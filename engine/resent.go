@@ -21,9 +21,9 @@ func (d *deployment) resent(c *plan.Change) bool {
 }
 
 // createAgain sends it. The answer may be about a resource that was deleted
-// since: then another is made, with a token of its own. Where Cloud Control has
-// the request with other properties, since the app was changed, what it made was
-// not found by its tag; it may be there all the same, so no other is made.
+// since, or a failure whose cause is gone: then another is made, with a token of its own.
+// Where Cloud Control has the request with other properties, since the app was changed,
+// what it made may be there though no tag tells: another is made only if it has failed.
 func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provider.Request, p provider.Provider) (provider.Created, error) {
 	var answered provider.Created
 	again := *req
@@ -40,7 +40,26 @@ func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provi
 		}
 		return provider.Created{}, e
 	}
+	anew := func() (provider.Created, error) {
+		i := d.intent(c)
+		i.Keep = false
+		if err := d.enter(ctx, []state.Intent{i}); err != nil {
+			return provider.Created{}, err
+		}
+		if err := d.admit(ctx, c, req); err != nil {
+			return provider.Created{}, err
+		}
+		return p.Create(ctx, req)
+	}
+	if is[*cloudcontrol.FailedError](err) && cloudcontrol.RemnantOf(err) == "" && !letGo(err) && ctx.Err() == nil {
+		return anew()
+	}
 	if provider.HasCode(err, tokenConflict) {
+		if failed, err := d.cloudControl.FailedSince(ctx, req, time.UnixMilli(d.creates.open[c.LogicalID].FirstSentAt)); letGo(err) {
+			return provider.Created{}, errors.Join(errNotBegun, provider.ErrDraining) // the token in that error may be another's
+		} else if failed {
+			return anew()
+		}
 		return unresolved("Cloud Control has that request with other properties, and what it made is not found by its tag")
 	}
 	if err != nil {
@@ -51,15 +70,7 @@ func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provi
 	} else if err != nil {
 		return unresolved(err.Error())
 	} else if !there {
-		i := d.intent(c)
-		i.Keep = false
-		if err := d.enter(ctx, []state.Intent{i}); err != nil {
-			return provider.Created{}, err
-		}
-		if err := d.admit(ctx, c, req); err != nil {
-			return provider.Created{}, err
-		}
-		return p.Create(ctx, req)
+		return anew()
 	}
 	if req.Made != nil && answered.PhysicalID != "" {
 		req.Made(answered)

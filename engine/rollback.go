@@ -125,7 +125,7 @@ func (d *deployment) tellUncertain() {
 	for _, op := range d.failed {
 		if op.ChangeType == state.OpCreate && op.PhysicalID == "" && slices.Contains(d.uncertain, op.LogicalID) {
 			d.unaddressed(op.LogicalID, op.ResourceType, "", "its create had no clear answer, so it may exist although the rest was rolled back",
-				"nothing: the next deploy or destroy looks for it, and goes on with it or deletes it")
+				"deploy or destroy again: that looks for it, and goes on with it or deletes it")
 		}
 	}
 }

@@ -333,7 +333,7 @@ func (d *deployment) undoJournal(ctx context.Context, journal *state.Journal, op
 			return nil
 		}
 		if u.failed > 0 {
-			u.tellOlder(journal.Segments[:len(journal.Segments)-1])
+			u.tellOlder()
 		}
 		if err != nil || u.failed > 0 {
 			return err // nil: the journal keeps what could not be undone
@@ -343,8 +343,8 @@ func (d *deployment) undoJournal(ctx context.Context, journal *state.Journal, op
 }
 
 // tellOlder names what earlier runs did, whose turn has not come.
-func (u *undoing) tellOlder(segments []*state.Segment) {
-	for _, op := range standing(segments) {
+func (u *undoing) tellOlder() {
+	for _, op := range u.older {
 		if u.stands(op) && !slices.Contains(u.orphan, op.LogicalID) {
 			u.left(op.LogicalID, op.ResourceType, op.PhysicalID, "not rolled back: its "+lower(op.ChangeType)+" is an earlier run's, which is undone when the later ones are",
 				"nothing: the rollback that undoes the rest goes on to it")
@@ -379,6 +379,7 @@ func (u *undoing) undoSegment(ctx context.Context, journal *state.Journal, g *st
 	u.world.mu.Lock()
 	u.world.record.OutputReads = add(u.world.record.OutputReads, before.OutputReads...)
 	u.world.mu.Unlock()
+	u.older = standing(journal.Segments[:max(slices.Index(journal.Segments, g), 0)])
 	u.keepPolicies(journal, g)
 	u.inherit(journal, g)
 	g.Failed = u.revertFailed(ctx, g)

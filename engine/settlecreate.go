@@ -211,10 +211,12 @@ func (s *settler) find(ctx context.Context, op state.OpenOperation) (finding, er
 	if err != nil || f.unknown == "" {
 		return f, err
 	}
-	switch id, err := s.cloudControl.FindOwned(ctx, req); {
+	switch id, looked, err := s.awaitOwned(ctx, req); {
+	case letGo(err):
+		return finding{}, err
 	case id != "":
 		return finding{made: provider.Created{PhysicalID: id, OwnerTag: req.OwnerTag}, by: byTag}, nil
-	case err == nil && f.unsent && op.RequestToken == "" && // one that is under way need not be listed yet
+	case err == nil && looked && f.unsent && op.RequestToken == "" && // one that is under way need not be listed yet
 		now().Sub(time.UnixMilli(op.StartedAt)) > cloudcontrol.Limit(op.ResourceType, types.OperationCreate)+lateArrival:
 		return finding{text: "its create made nothing"}, nil
 	}

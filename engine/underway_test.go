@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
+	emulated "github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
 )
 
 // What a killed run sent may still be under way when the next one looks (P-16, P-22, P-35).
@@ -188,4 +189,28 @@ func startReverted(t *testing.T) *slow {
 	s.want(s.cancelled("UpdateResource"), result.Cancelled)
 	s.edit(`"two"`, `"one"`)
 	return s
+}
+
+// A killed run's create that has failed stands in nobody's way (P-14, P-15).
+func TestKilledCreateThatFailed(t *testing.T) {
+	t.Parallel()
+	for _, description := range []string{`"one"`, `"mended"`} {
+		s := startSlow(t, only("Group"))
+		s.CloudControl.Fail(emulated.Failure{Operation: "CREATE", Code: "InvalidRequest", Message: "quota"})
+		s.dies("CreateResource", s.run().deploy)
+		s.finish()
+		s.edit(`"one"`, description)
+		if s.want(s.run().deploy(), result.Success); len(s.groups()) != 1 {
+			t.Error(&s.log)
+		}
+	}
+}
+
+func TestDestroyWaitsForAnUnansweredCreateOfCloudControl(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, only("Group"))
+	s.cancelledAt("CreateResource", (*slowRun).deploy)
+	s.want(s.finishWhenListed(s.run().destroy), result.Success)
+	s.wantOnce("DeleteResource")
+	s.wantSettled()
 }

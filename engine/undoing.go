@@ -27,6 +27,8 @@ type undoing struct {
 	last map[string]*unwanted
 	// completed are the operations that are being undone.
 	completed []*state.Operation
+	// older are those of the runs before, which a rollback command comes to next.
+	older []*state.Operation
 	// going are the rows that undoing their creates takes off the record.
 	going map[string]*state.Resource
 	// stuck are the logical ids of updates and replacements that failed to be undone.

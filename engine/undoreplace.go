@@ -58,6 +58,9 @@ func (u *undoing) takeBack(ctx context.Context, op *state.Operation, row *state.
 // letGo deletes the new copy of a replacement that is undone, which no record names any
 // more and is written down as a leftover.
 func (u *undoing) letGo(ctx context.Context, op *state.Operation, row *state.Resource, sent authorship.Create) error {
+	if u.isOldCopy(op.LogicalID, row) {
+		return nil
+	}
 	if goes, err := u.mayGo(ctx, op, u.world.row(op.LogicalID), row, sent); !goes {
 		u.goneLeftover(row)
 		return err
@@ -67,7 +70,7 @@ func (u *undoing) letGo(ctx context.Context, op *state.Operation, row *state.Res
 
 // mayGo tells whether a new copy is to be deleted when back is recorded in its place.
 func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *state.Resource, sent authorship.Create) (bool, error) {
-	if sameCopy(back, row) || u.own && u.leftBefore("", row, time.Time{}) != nil || u.heir(op.LogicalID, row, nil) != "" {
+	if sameCopy(back, row) || u.isOldCopy(op.LogicalID, row) || u.heir(op.LogicalID, row, nil) != "" {
 		return false, nil
 	}
 	if row.UpdateReplacePolicy == "Retain" {
@@ -93,6 +96,13 @@ func (u *undoing) mayGo(ctx context.Context, op *state.Operation, back, row *sta
 	}
 	u.newCopies.Store(op.LogicalID, row)
 	return true, nil
+}
+
+// isOldCopy tells whether a replacement was answered with what an earlier run had replaced. That may still be in service.
+func (u *undoing) isOldCopy(logicalID string, row *state.Resource) bool {
+	return u.own && u.leftBefore(logicalID, row, time.Time{}) != nil || isCustom(row.ResourceType) && slices.ContainsFunc(u.older, func(op *state.Operation) bool {
+		return op.LogicalID == logicalID && op.OldRetained && row.Is(op.Previous)
+	})
 }
 
 // leftBefore is the row of a resource that an earlier run left to be deleted, at a time

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
@@ -50,24 +52,12 @@ func (p *Provider) awaitUpdates(ctx context.Context, r *provider.Request) error 
 }
 
 func (p *Provider) awaitRequests(ctx context.Context, r *provider.Request, op types.Operation, identifier string) (waited bool, err error) {
-	pages := cloudcontrol.NewListResourceRequestsPaginator(client(r), &cloudcontrol.ListResourceRequestsInput{
-		ResourceRequestStatusFilter: &types.ResourceRequestStatusFilter{
-			Operations:        []types.Operation{op},
-			OperationStatuses: []types.OperationStatus{types.OperationStatusPending, types.OperationStatusInProgress},
-		},
-	})
-	var open []types.ProgressEvent // all of them first: the list shrinks as they end
-	for pages.HasMorePages() {
-		page, err := pages.NextPage(ctx)
-		if provider.AccessDenied(err) {
-			return false, errUnlisted
-		} else if err != nil {
-			return false, fmt.Errorf("list the requests that Cloud Control works on: %w", err)
-		}
-		open = append(open, page.ResourceRequestStatusSummaries...)
+	open, err := requests(ctx, r, op, types.OperationStatusPending, types.OperationStatusInProgress) // all of them first: the list shrinks as they end
+	if err != nil {
+		return false, err
 	}
 	for _, e := range open {
-		if aws.ToString(e.TypeName) != r.Type || identifier != "" && aws.ToString(e.Identifier) != identifier {
+		if identifier != "" && aws.ToString(e.Identifier) != identifier {
 			continue
 		}
 		if identifier == "" {
@@ -81,4 +71,49 @@ func (p *Provider) awaitRequests(ctx context.Context, r *provider.Request, op ty
 		waited = true
 	}
 	return waited, nil
+}
+
+// requests lists those of the last seven days that are about the request's type, of any status unless some are named.
+func requests(ctx context.Context, r *provider.Request, op types.Operation, statuses ...types.OperationStatus) (all []types.ProgressEvent, _ error) {
+	pages := cloudcontrol.NewListResourceRequestsPaginator(client(r), &cloudcontrol.ListResourceRequestsInput{
+		ResourceRequestStatusFilter: &types.ResourceRequestStatusFilter{Operations: []types.Operation{op}, OperationStatuses: statuses},
+	})
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx)
+		if provider.AccessDenied(err) {
+			return nil, errUnlisted
+		} else if err != nil {
+			return nil, fmt.Errorf("list the requests that Cloud Control works on: %w", err)
+		}
+		all = append(all, page.ResourceRequestStatusSummaries...)
+	}
+	return slices.DeleteFunc(all, func(e types.ProgressEvent) bool { return aws.ToString(e.TypeName) != r.Type }), nil
+}
+
+// FailedSince tells whether a create that is known to have arrived, at a time or later, has failed and
+// left nothing. The list does not say which is whose: so one of the type must have failed,
+// and all that the others made must be known to be another create's.
+func (p *Provider) FailedSince(ctx context.Context, r *provider.Request, sent time.Time) (failed bool, _ error) {
+	if _, err := p.awaitRequests(ctx, r, types.OperationCreate, ""); err != nil {
+		return false, err
+	}
+	all, err := requests(ctx, r, types.OperationCreate)
+	for _, e := range all {
+		if e.EventTime != nil && e.EventTime.Before(sent.Add(-15*time.Minute)) { // AWS takes no request from a clock that is further off
+			continue
+		}
+		lost := e.OperationStatus == types.OperationStatusFailed
+		if failed = failed || lost; !lost && e.OperationStatus != types.OperationStatusSuccess {
+			return false, nil
+		}
+		made := failure(r, &e).Left()
+		if made == "" && lost || p.Recorded != nil && p.Recorded(r.Stack, r.Type, made) {
+			continue
+		}
+		owner, err := lagging(ctx, r, func() (string, error) { return p.Owner(ctx, r, made) })
+		if !errors.Is(err, provider.ErrNotFound) && (owner == "" || owner == r.OwnerTag) {
+			return false, err
+		}
+	}
+	return failed, err
 }

@@ -107,7 +107,7 @@ func (s *Surface) SetRun(run *result.Run, end Ending) error {
 	for _, o := range [][2]string{
 		{"outcome", string(end.Outcome)},
 		{"exit-code", strconv.Itoa(end.ExitCode)},
-		{"changed", strconv.FormatBool(run.Changed() && !heldBack(run))},
+		{"changed", strconv.FormatBool(run.Changed() && (run.Command != string(Deploy) || !run.HeldBack()))},
 		{"created", strconv.Itoa(c.Created)},
 		{"updated", strconv.Itoa(c.Updated)},
 		{"deleted", strconv.Itoa(c.Deleted)},
@@ -133,11 +133,6 @@ func (s *Surface) SetRun(run *result.Run, end Ending) error {
 		errs = append(errs, s.SetStack(names, st))
 	}
 	return errors.Join(errs...)
-}
-
-// heldBack tells whether a deploy was not begun, for want of somebody's agreement.
-func heldBack(run *result.Run) bool {
-	return run.Command == string(Deploy) && (run.Outcome == result.ApprovalRequired || run.Outcome == result.PlanChanged)
 }
 
 // SetStack writes the outputs of one stack, as soon as they are known.

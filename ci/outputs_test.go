@@ -166,3 +166,17 @@ func TestOutputsOfStacksLeaveRoom(t *testing.T) {
 		t.Error("outputs is there")
 	}
 }
+
+// A plan may change when other stacks are deployed already.
+func TestChangedOfAPlanThatChanged(t *testing.T) {
+	for created, want := range []string{"false", "true"} {
+		r := &result.Run{Command: "deploy", Outcome: result.PlanChanged, Stacks: []*result.Stack{{Changed: true, Counts: result.Counts{Created: created}}}}
+		s := newStep(t)
+		if err := s.SetRun(r, End(r, &Inputs{})); err != nil {
+			t.Fatal(err)
+		}
+		if got := readEntries(t, s.file(t, "GITHUB_OUTPUT"))["changed"]; got != want {
+			t.Errorf("%d created: changed is %s", created, got)
+		}
+	}
+}

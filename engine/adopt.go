@@ -63,6 +63,9 @@ func (d *deployment) findAsNoted(ctx context.Context, c *plan.Change, req *provi
 	asSent.Properties = unmasked(noted, req.Properties)
 	if !value.Equal(d.identity(driver, noted), d.identity(driver, resolved.Stored.(*value.Object))) {
 		// That is another resource, and goes last: unless it has the key that this one needs.
+		if driver.Resource().Idempotent {
+			return "", d.beginAnew(ctx, c, req)
+		}
 		id, err := driver.Find(ctx, req)
 		if made, _ := driver.Find(ctx, &asSent); err != nil || id != "" && id == made && !entry.Older(id) && rowOf(c.Type, id, asSent.Properties).Is(rowOf(c.Type, id, req.Properties)) {
 			return id, err

@@ -42,8 +42,9 @@ func (e *PlanChangedError) Remedy() string { return e.Next }
 // An agreement is what a stack's plan was when it was agreed to, and the record
 // that it came from.
 type agreement struct {
-	plan *plan.Plan
-	etag state.ETag
+	plan    *plan.Plan
+	etag    state.ETag
+	outside map[string]any
 }
 
 // agree plans all stacks without a lock, as a diff does, and has that approved
@@ -103,10 +104,13 @@ func (e *Engine) planAll(ctx context.Context, sel *selected, limit int, run *res
 // by what other stacks of the run have done since, which was agreed to with
 // them; but what that would destroy or allow nobody has seen.
 func (d *deployment) stillAgreed(etag state.ETag) error {
-	if d.opt.agreed == nil || d.t.parent != nil {
+	if d.opt.agreed == nil {
 		return nil
 	}
-	a := d.opt.agreed[d.t.key()]
+	a := d.opt.agreed[d.top().t.key()]
+	if d.t.parent != nil {
+		return d.sameOutside(a)
+	}
 	if d.pending.since != nil {
 		etag = *d.pending.since // to record what was open is no change by another run
 	}
@@ -121,6 +125,20 @@ func (d *deployment) stillAgreed(etag state.ETag) error {
 			What: fmt.Sprintf("what other stacks of the run did, or an earlier run left open, would destroy, make anew or open up resources of stack %s in %s that the approved plan keeps as they are; nothing of it was touched: %s",
 				d.t.Name, d.t.Region, strings.Join(unseen, ", ")),
 			Next: "run diff, review what would be done now, and deploy again",
+		}
+	}
+	return d.sameOutside(a)
+}
+
+// sameOutside refuses values from outside that are not those of the plan that was agreed to.
+func (d *deployment) sameOutside(a *agreement) error {
+	now := d.outside()
+	for _, what := range sortedKeys(now) {
+		if was, read := a.outside[what]; read && !value.Equal(was, now[what]) {
+			return &PlanChangedError{
+				What: fmt.Sprintf("%s has changed since the plan of stack %s in %s was approved; nothing of the stack was touched", what, d.t.Name, d.t.Region),
+				Next: "run diff, review what would be done now, and deploy again",
+			}
 		}
 	}
 	return nil

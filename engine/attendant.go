@@ -32,15 +32,15 @@ func (d *deployment) withheld(ctx context.Context, logicalID string, row *state.
 	if row.ResourceType == notificationsType {
 		return d.otherNotifications(ctx, logicalID, row, store)
 	}
-	if d.mayEmpty(ctx, store) {
-		return "", nil
+	if goes, err := d.mayEmpty(ctx, store); goes || err != nil {
+		return "", err
 	}
 	return store.PhysicalID + " is emptied only if it is deleted", nil
 }
 
 // mayEmpty tells whether a store is certain to go. In doubt it is not: a direct delete
 // empties it by itself, as its tag allows. That of Cloud Control does not.
-func (d *deployment) mayEmpty(ctx context.Context, store *state.Resource) bool {
+func (d *deployment) mayEmpty(ctx context.Context, store *state.Resource) (bool, error) {
 	id := d.heir("", store, nil)
 	row := d.world.row(id)
 	if row == nil { // a copy that a replacement left, or what was let go of
@@ -48,19 +48,19 @@ func (d *deployment) mayEmpty(ctx context.Context, store *state.Resource) bool {
 		defer d.pending.mu.Unlock()
 		return d.pending.file != nil && slices.ContainsFunc(d.pending.file.Current().Leftovers, func(l state.Leftover) bool {
 			return l.Row().Is(store) && l.ProvisionedBy == state.ByCloudControl && !plan.Keeps(l.Row().UpdateReplacePolicy)
-		})
+		}), nil
 	}
 	_, unproved := d.sentCreate(ctx, id, row)
 	if unproved || row.DeletionPolicy == "Retain" || d.heir(id, row, nil) != "" || d.disputed(id, row) != nil {
-		return false
+		return false, nil
 	}
 	if claims, err := d.claims(ctx, id, row); claims != nil || err != nil {
-		return false
+		return false, err
 	}
 	if c := d.Plan.Change(id); d.unmaking {
-		return row.ProvisionedBy == state.ByCloudControl && (c == nil || c.Action != plan.Retain)
+		return row.ProvisionedBy == state.ByCloudControl && (c == nil || c.Action != plan.Retain), nil
 	}
-	return d.goes(id) && (row.DeleteSent == 0 || row.ProvisionedBy == state.ByCloudControl)
+	return d.goes(id) && (row.DeleteSent == 0 || row.ProvisionedBy == state.ByCloudControl), nil
 }
 
 // otherNotifications is withheld for the one configuration that a bucket has, where another resource puts it too.

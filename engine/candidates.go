@@ -163,7 +163,7 @@ func (d *deployment) hasParent(req *provider.Request, property string) bool {
 	id, _ := req.Properties.Value(property).(string)
 	d.world.mu.Lock()
 	has := id != "" && slices.ContainsFunc(slices.Collect(maps.Values(d.world.record.Resources)), func(row *state.Resource) bool {
-		return service(row.ResourceType) == service(req.Type) && (row.PhysicalID == id || strings.HasSuffix(row.PhysicalID, "/"+id)) &&
+		return service(row.ResourceType) == service(req.Type) && (row.PhysicalID == id || row.Attributes.String("Arn") == id || strings.HasSuffix(row.PhysicalID, "/"+id)) &&
 			!row.Properties.Has("Body") && !row.Properties.Has("BodyS3Location")
 	})
 	d.world.mu.Unlock()

@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync"
 
@@ -193,8 +194,13 @@ func (d *deployment) fallBack(ctx context.Context, cause error) error {
 		wg.Wait()
 		d.tellUnrecorded()
 	case stays:
-		if journaled && d.opt.NoRollback && d.t.parent == nil && !d.retiring && len(d.completed) > 0 {
-			d.observe(Event{Kind: Notice, Text: "not rolled back, as asked: what was done stays. The next deploy goes on from there, and `" + d.rollingBack() + "` undoes it"})
+		halfway := slices.ContainsFunc(d.failed, func(op *state.Operation) bool { return d.halfDone(op.LogicalID) })
+		if journaled && d.opt.NoRollback && d.t.parent == nil && !d.retiring && (len(d.completed) > 0 || halfway) {
+			command := d.rollingBack()
+			if halfway {
+				command += " --revert-failed"
+			}
+			d.observe(Event{Kind: Notice, Text: "not rolled back, as asked: what was done stays. The next deploy goes on from there, and `" + command + "` undoes it"})
 		}
 		d.settleLedgerAtEnd()
 		d.tellUnrecorded()

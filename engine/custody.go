@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // A resource with a declared name may move from one stack to another, a nested one
@@ -22,6 +23,7 @@ type custody struct {
 	live map[state.Ref]member // as far as the run has come
 	held map[thing]*hold
 
+	turns      sync.Map    // *sync.RWMutex by type or security group: see inTurn
 	alike      sync.Map    // *lookAlikes by type
 	unsurveyed atomic.Bool // the survey lacks a record
 
@@ -139,4 +141,26 @@ func (c *custody) stacks() (all []member) {
 	}
 	slices.SortFunc(all, func(a, b member) int { return strings.Compare(a.t.Name, b.t.Name) })
 	return all
+}
+
+// inTurn has an operation run alone that goes by what others of its kind have done: an update that takes
+// a policy off resources, and the create of an outbound rule that may displace that of a group in service.
+func (d *deployment) inTurn(typ string, row *state.Resource, wanted *value.Object) (done func()) {
+	key, alone := "", true
+	if _, spreads := spread[typ]; spreads {
+		key, alone = typ, row != nil && dropped(typ, row.PhysicalID, row.Properties, wanted) != nil
+	} else if typ == "AWS::EC2::SecurityGroupEgress" && row == nil && !d.fresh(wanted.String("GroupId")) {
+		key = wanted.String("GroupId")
+	}
+	if key == "" || d.custody == nil {
+		return func() {}
+	}
+	known, _ := d.custody.turns.LoadOrStore(key, new(sync.RWMutex))
+	turn := known.(*sync.RWMutex)
+	if alone {
+		turn.Lock()
+		return turn.Unlock
+	}
+	turn.RLock()
+	return turn.RUnlock
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // clearWay deletes the old copy of what is replaced before the new one is made.
@@ -29,6 +30,9 @@ func (d *deployment) clearWay(ctx context.Context, c *plan.Change, old *state.Re
 	}
 	if row := d.world.row(c.LogicalID); err == nil || row != nil && row.Stripped {
 		d.tellStrangers(ctx, c.LogicalID, old)
+	}
+	if provider.HasCode(err, "ResourceInUse", "DependencyViolation") {
+		err = &keptError{"it is in use, perhaps by this stack: give it another name or construct id, so that the new one is made beside it", err}
 	}
 	if err != nil {
 		return fmt.Errorf("the old %s has to go before the new one is made, and was not deleted: %w", old.PhysicalID, err)
@@ -124,6 +128,9 @@ func (d *deployment) mayHold(old *state.Resource, req *provider.Request) bool {
 	switch {
 	case d.keys(req.Type) != nil:
 		return d.collides(req, old) || hasMasks(old)
+	case req.Type == "AWS::Route53::RecordSet":
+		domain := func(of *value.Object) string { return strings.TrimSuffix(of.String("Name"), ".") }
+		return strings.EqualFold(domain(old.Properties), domain(req.Properties))
 	case req.Name == "" || d.tellable(had) == "":
 		return true
 	}

@@ -70,7 +70,7 @@ type deployment struct {
 	unmadeResources  sync.Map            // of a top-level stack: the namedResources that rollbacks deleted in all of it
 	proved           sync.Map            // the namedResources that were found to be what earlier creates made
 	newCopies        sync.Map            // rows that a rollback has proved to be its own and taken off the record, by logical id
-	spreading        sync.RWMutex        // see inTurn
+	retired          bool                // all that was to go from a nested stack is gone
 	ceding           sync.Map            // rows of which other stacks are to count on nothing
 	snapshots        sync.Map            // the name of the first final snapshot that this run took, by logical id
 	putBackOn        sync.Map            // of a top-level stack: the attachments that are back

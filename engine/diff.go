@@ -127,7 +127,7 @@ func (d *deployment) rehearse(ctx context.Context) error {
 	d.opt.rehearsed.Store(d.t.key(), d.Plan)
 	d.expect()
 	if d.agreement != nil {
-		d.agreement.plan, d.agreement.etag = d.Plan, etag
+		*d.agreement = agreement{d.Plan, etag, d.outside()}
 	}
 	if wg.Wait(); formed != nil {
 		d.warn("a deploy is refused: %s", told(formed))

@@ -318,7 +318,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		p := d.provider(decision, policy)
 		var effect provider.Effect
 		if d.resent(c) {
-			made, err = d.createAgain(provider.Observing(ctx, &effect), c, req, p)
+			made, err = d.createAgain(provider.Observing(ctx, &effect), c, f, p)
 		} else {
 			made, err = p.Create(provider.Observing(ctx, &effect), req)
 		}

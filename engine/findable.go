@@ -3,7 +3,7 @@ package engine
 import "cmp"
 
 // What an unanswered create made is found by a tag, a natural key or a name,
-// as the type's description has it. These types have none of them.
+// as the type's description has it. These types have none of them, or need none to go on.
 
 // resendable are those whose create may be sent again, with the reason: it makes
 // nothing twice.

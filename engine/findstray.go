@@ -111,7 +111,7 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 	case keyed && res.Find != nil && !slices.Contains(unowned, typ):
 		err = d.findByKey(ctx, driver, req, entry, &found)
 		return found, err
-	case res.Candidates == nil && !res.Tags.AtCreate || slices.Contains(unowned, typ), res.Candidates != nil && slices.Contains(parts, typ) && !keyed:
+	case res.Candidates == nil && res.Lookup == nil && !res.Tags.AtCreate || slices.Contains(unowned, typ), res.Candidates != nil && slices.Contains(parts, typ) && !keyed:
 		return found, nil
 	case res.Name != "" && (unsure(res.Name) || req.Name == "" && !properties.Has(res.Name)):
 		return found, nil
@@ -128,6 +128,8 @@ func (d *deployment) findStray(ctx context.Context, id string, entry state.Entry
 		held, lookupErr := driver.Lookup(ctx, req)
 		if err, found.taken = lookupErr, held != nil; held != nil && held.Tags[provider.OwnerTagKey] == req.OwnerTag {
 			found.physicalID = held.PhysicalID
+		} else if held != nil && !res.Tags.AtCreate && !d.accountsFor(rowOf(typ, held.PhysicalID, properties)) { // its tag may have been still to come
+			return found, &doubtError{[]provider.Candidate{{PhysicalID: held.PhysicalID}}}
 		}
 	default:
 		return found, nil

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/apigateway"
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
@@ -220,4 +221,37 @@ func TestPolicyOfWhatIsTakenBack(t *testing.T) {
 	s.failingBack()
 	s.want(s.run().deploy(), result.Success)
 	s.wantOnce("CreateKey", "PutKeyPolicy")
+}
+
+// A record is not deleted for a name that another has.
+func TestRecordThatWantsATakenName(t *testing.T) {
+	t.Parallel()
+	record := func(id, name string) string {
+		return `"` + id + `": {"Type": "AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "` + name + `.example.com.", "Type": "A", "TTL": "60", "ResourceRecords": ["10.0.0.1"]}}`
+	}
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(aZone, record("A", "a"), record("B", "b"))
+	s.want(s.run().deploy(), result.Success)
+	s.declare(aZone, record("A", "b"), record("B", "b"))
+	s.ClearLog()
+	s.want(s.run().deployWith(engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}}), result.Failed)
+	s.wantOnce("ChangeResourceRecordSets")
+}
+
+// Two stacks that take their policies off a queue at once do not leave it to each other.
+func TestPolicyThatTwoStacksDrop(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	s.declare(queueA, queueB)
+	s.want(s.run().deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Delay: 300 * time.Millisecond})
+	for _, on := range []string{*s.idOf("A") + `", "` + *s.idOf("B"), *s.idOf("A")} {
+		s.write("inner.json", `{"Resources": {"P": {"Type": "AWS::SQS::QueuePolicy", "Properties": {"Queues": ["`+on+`"], "PolicyDocument": `+allowing+`}}}}`)
+		s.declare(queueA, queueB, nestedRow("One", "inner.json"), nestedRow("Two", "inner.json"))
+		s.want(s.run().deploy(), result.Success)
+	}
+	out := answered(sqs.NewFromConfig(s.Config()).GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{QueueUrl: s.idOf("B"), AttributeNames: []types.QueueAttributeName{"All"}}))
+	if out.Attributes["Policy"] != "" {
+		t.Error(&s.log)
+	}
 }

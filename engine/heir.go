@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/plan"
@@ -124,19 +125,24 @@ func (d *deployment) leaveShares(ctx context.Context, update *provider.Request, 
 		return nil
 	}
 	claims, err := d.claims(ctx, update.LogicalID, off)
-	if err == nil && claims != nil {
-		err = d.giveBackElsewhere(ctx, update.LogicalID, off)
-	}
 	if err != nil {
 		return err
 	}
 	_, others := d.unshared(update.LogicalID, off, going)
 	for _, id := range slices.DeleteFunc(others, d.leaves) {
-		c := claim{stack: d.t.Name, logicalID: id, row: d.world.row(id)}
+		claims = append(claims, claim{stack: d.t.Name, logicalID: id, row: d.world.row(id)})
+	}
+	for _, c := range claims {
+		inRun := !d.unmaking && d.custody != nil && slices.ContainsFunc(d.custody.stacks(), func(m member) bool { return m.t.Name == c.stack })
+		if !inRun && !strings.HasPrefix(c.stack+"~", d.top().t.Name+"~") { // it may have been deployed since
+			if c.row, err = d.settledRow(ctx, c); err != nil {
+				d.tellOverwritten(update.LogicalID, c, off, err)
+				continue
+			}
+		}
 		if err := d.sendAgain(ctx, update.LogicalID, off, c); err != nil {
 			return err
 		}
-		claims = append(claims, c)
 	}
 	update.Previous = update.Previous.Clone()
 	for _, on := range spread[update.Type].on {
@@ -147,20 +153,6 @@ func (d *deployment) leaveShares(ctx context.Context, update *provider.Request, 
 		}
 	}
 	return nil
-}
-
-// inTurn has such an update wait for the others of the stack's rows of these types, and those for it:
-// it goes by what they have recorded.
-func (d *deployment) inTurn(typ string, row *state.Resource, wanted *value.Object) (done func()) {
-	if _, spreads := spread[typ]; !spreads {
-		return func() {}
-	}
-	turn := d.spreading.RLocker()
-	if row != nil && dropped(typ, row.PhysicalID, row.Properties, wanted) != nil {
-		turn = &d.spreading
-	}
-	turn.Lock()
-	return turn.Unlock
 }
 
 // goneRows are the rows that the template does not have any more and the

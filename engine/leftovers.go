@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -92,18 +93,22 @@ func inUse(record *state.Record, l state.Leftover) bool {
 // cleanUp deletes the old copies of what was replaced, those that earlier runs
 // left and those of nested stacks included.
 func (d *deployment) cleanUp(ctx context.Context, opt graph.Options) error {
-	left := d.leftovers
-	d.leftovers = nil
-	earlier, err := d.earlierLeftovers(ctx)
+	left, err := d.earlierLeftovers(ctx)
 	if err != nil {
 		return err
 	}
-	left = append(left, earlier...)
 	for _, b := range d.due {
 		if b.hasOld() {
 			left = append(left, leftover{logicalID: b.t.parentLogicalID, row: b.row, within: b.deployment})
 		}
 	}
+	return d.deleteCopies(ctx, left, opt)
+}
+
+// deleteCopies deletes this run's old copies, and others.
+func (d *deployment) deleteCopies(ctx context.Context, others []leftover, opt graph.Options) error {
+	left := append(d.leftovers, others...)
+	d.leftovers = nil
 	if stopped := d.stopCause(); len(left) == 0 && errors.Is(stopped, errInterrupted) {
 		return nil // the signal found all of the work begun
 	}
@@ -117,6 +122,8 @@ func (d *deployment) cleanUp(ctx context.Context, opt graph.Options) error {
 				d.retained(l.logicalID, l.row)
 			case l.within == nil && (!l.earlier && d.newIsOld(l) || d.heir(l.logicalID, l.row, nil) != ""):
 				// the new copy is the old one
+			case l.within == nil && d.usedByTied(l.logicalID):
+				d.leftovers = append(d.leftovers, l) // for removeUnused
 			case taken:
 				rest = append(rest, l)
 			default:
@@ -145,6 +152,7 @@ func putOffUsed(order []string, batch map[string]leftover, rest []leftover) ([]s
 
 // putOffTied takes those old copies out of a batch that what is gone from the template uses,
 // or that use it, or that a stray may be in, and what they use in turn: they go with that, in one order.
+// Who uses what is not known across nested stacks: there all go in that order, each stack as a whole.
 func (d *deployment) putOffTied(order []string, batch map[string]leftover) []string {
 	if d.spared != nil || d.tied != nil { // a destroy has its own order
 		return order
@@ -161,20 +169,17 @@ func (d *deployment) putOffTied(order []string, batch map[string]leftover) []str
 			}
 		}
 	}
-	var perhaps []string
-	for _, b := range d.due {
-		if b.hasGone() {
-			perhaps = add(perhaps, b.row.Dependencies...)
-		}
+	if len(d.due) > 0 && d.hasGone() {
+		tied = add(tied, order...)
+		maps.DeleteFunc(batch, func(_ string, l leftover) bool { return l.within != nil })
 	}
 	for _, stray := range d.strays() {
 		for _, id := range order {
 			if typ, old := d.creates.ledger.Open()[stray].Type(), batch[id].row.ResourceType; typ != old && service(typ) == service(old) {
-				perhaps = add(perhaps, id)
+				tied = add(tied, id)
 			}
 		}
 	}
-	tied = add(tied, slices.DeleteFunc(perhaps, func(id string) bool { return usesNested(id, batch) })...)
 	for i := 0; i < len(tied); i++ {
 		id := tied[i]
 		if l, ok := batch[id]; ok && l.within == nil && d.Plan.Change(id) != nil && !d.Plan.Change(id).Gone() {
@@ -185,17 +190,9 @@ func (d *deployment) putOffTied(order []string, batch map[string]leftover) []str
 	return slices.DeleteFunc(order, func(id string) bool { _, left := batch[id]; return !left })
 }
 
-// usesNested tells whether an old copy depends on a nested stack that has old copies in the same
-// batch. These are not put off, and it has to go before them.
-func usesNested(id string, batch map[string]leftover) bool {
-	for used, i := []string{id}, 0; i < len(used); i++ {
-		if l, ok := batch[used[i]]; ok && l.within != nil {
-			return true
-		} else if ok {
-			used = add(used, l.row.Dependencies...)
-		}
-	}
-	return false
+// usedByTied tells whether an old copy that is put off may use a further copy of a logical id.
+func (d *deployment) usedByTied(logicalID string) bool {
+	return d.tied[logicalID].row != nil && slices.ContainsFunc(sortedKeys(d.tied), func(id string) bool { return slices.Contains(d.tied[id].row.Dependencies, logicalID) })
 }
 
 // tiedRows are the old copies that putOffTied has put off, by logical id.

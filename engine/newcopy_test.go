@@ -260,3 +260,61 @@ func TestRollbackKeepsTheFirstCopyOfAHandler(t *testing.T) {
 	}
 	s.wantSettled()
 }
+
+// An old copy in a nested stack outlasts what used it and leaves the stack above (T-339).
+func TestOldCopyOfANestedStackGoesAfterItsUser(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	inner := `{"Resources": {` + oldTopic + `}, "Outputs": {"It": {"Value": {"Ref": "It"}}}}`
+	s.write("inner.json", inner)
+	s.declare(nestedRow("Inner", "inner.json"), userOf(`{"Fn::GetAtt": ["Inner", "Outputs.It"]}`))
+	s.want(s.run().deploy(), result.Success)
+	s.write("inner.json", strings.Replace(inner, `"old"`, `"new"`, 1))
+	s.declare(nestedRow("Inner", "inner.json"))
+	s.want(s.run().deploy(), result.Success)
+	deletes := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" && r.Action != "DeleteParameter" })
+	if s.wantSettled(); len(deletes) != 2 || deletes[1].Action != "DeleteTopic" {
+		t.Error(&s.log)
+	}
+}
+
+// What is to go from a nested stack keeps what it uses above, however many runs that takes (T-339).
+func TestNestedUserKeepsWhatItUses(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	s.write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+userOf(`{"Ref": "It"}`)+`}}`)
+	s.declare(oldTopic, tableBelow)
+	s.want(s.run().deploy(), result.Success)
+	s.write("child.json", `{"Resources": {`+none+`}}`)
+	s.declare(thenQueue(nestedRow("Child", "child.json"))...)
+	s.failing()
+	refused := s.AddFault(sandbox.Fault{Action: "DeleteParameter", Code: "ValidationException"})
+	for range 2 {
+		if s.want(s.run().deploy(), result.Partial); s.count("DeleteTopic") > 0 {
+			t.Fatal(&s.log)
+		}
+	}
+	s.RemoveFault(refused)
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("DeleteTopic")
+}
+
+// Of two old copies, neither goes before what used the first.
+func TestSecondOldCopyGoesAfterItsUser(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	app := func(topic, user string, more ...string) {
+		s.declare(append(more, strings.Replace(oldTopic, "old", topic, 1), `"User": {"Type": "AWS::SQS::Queue", "DependsOn": "It", "Properties": {"QueueName": "`+user+`"}}`)...)
+	}
+	const dropped = `"Dropped": {"Type": "AWS::CloudFormation::WaitConditionHandle", "DependsOn": "User"}`
+	app("one", "one", dropped)
+	s.want(s.run().deploy(), result.Success)
+	app("two", "two", dropped)
+	s.failing()
+	app("three", "two")
+	s.want(s.run().deploy(), result.Success)
+	deletes := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" && r.Action != "DeleteQueue" })
+	if s.wantSettled(); len(deletes) != 3 || deletes[0].Action != "DeleteQueue" {
+		t.Error(&s.log)
+	}
+}

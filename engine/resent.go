@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
@@ -24,7 +25,8 @@ func (d *deployment) resent(c *plan.Change) bool {
 // since, or a failure whose cause is gone: then another is made, with a token of its own.
 // Where Cloud Control has the request with other properties, since the app was changed,
 // what it made may be there though no tag tells: another is made only if it has failed.
-func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provider.Request, p provider.Provider) (provider.Created, error) {
+func (d *deployment) createAgain(ctx context.Context, c *plan.Change, f *flight, p provider.Provider) (provider.Created, error) {
+	req := f.req
 	var answered provider.Created
 	again := *req
 	again.Resent = true
@@ -49,9 +51,17 @@ func (d *deployment) createAgain(ctx context.Context, c *plan.Change, req *provi
 		if err := d.admit(ctx, c, req); err != nil {
 			return provider.Created{}, err
 		}
+		d.pending.mu.Lock()
+		f.op.ClientToken = req.Token
+		d.pending.mu.Unlock()
 		return p.Create(ctx, req)
 	}
-	if is[*cloudcontrol.FailedError](err) && cloudcontrol.RemnantOf(err) == "" && !letGo(err) && ctx.Err() == nil {
+	if failed, ok := errors.AsType[*cloudcontrol.FailedError](err); ok && failed.Remnant == "" && !letGo(err) && ctx.Err() == nil {
+		if created.PhysicalID = failed.Left(); created.PhysicalID != "" && !d.accountsFor(rowOf(c.Type, created.PhysicalID, req.Properties)) {
+			if _, unread := d.cloudControl.Owner(ctx, req, created.PhysicalID); !errors.Is(unread, provider.ErrNotFound) {
+				return unresolved(fmt.Sprintf("%v; nothing proves that it made %s, or that it did not", err, created.PhysicalID))
+			}
+		}
 		return anew()
 	}
 	if provider.HasCode(err, tokenConflict) {

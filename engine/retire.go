@@ -50,6 +50,19 @@ func (n *nested) putOff(d *deployment, row *state.Resource) {
 	p.due = append(p.due, &due{deployment: d, row: row})
 }
 
+// dependencies are those to record of a resource. A nested stack keeps its earlier ones until what
+// is to go from it has gone, which another run may have to see to.
+func (d *deployment) dependencies(logicalID string) []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	for _, b := range d.due {
+		if b.t.parentLogicalID == logicalID && !b.retired {
+			return add(slices.Clone(d.recorded[logicalID]), b.row.Dependencies...)
+		}
+	}
+	return d.recorded[logicalID]
+}
+
 // enterDue notes, at the end of a run, the nested stacks in which something is
 // still open.
 func (d *deployment) enterDue() {
@@ -94,14 +107,24 @@ func (d *deployment) retire(ctx context.Context, opt graph.Options) error {
 		}
 	}
 	defer d.enterDue()
+	return d.removeUnused(ctx, opt)
+}
+
+// removeUnused deletes both kinds.
+func (d *deployment) removeUnused(ctx context.Context, opt graph.Options) error {
 	if err := d.cleanUp(ctx, opt); err != nil {
 		return err
 	}
-	return d.removeGone(ctx, opt)
+	if err := d.removeGone(ctx, opt); err != nil || d.leftovers == nil {
+		return err
+	}
+	d.tied = map[string]leftover{} // they have had their turn
+	return d.deleteCopies(ctx, nil, opt)
 }
 
 // removeGone deletes what is gone from the template.
 func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
+	withGone := d.hasGone() // else cleanUp has seen to the nested stacks
 	strays, err := d.adoptStrays(ctx, false)
 	if err != nil {
 		return err
@@ -119,7 +142,7 @@ func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 		g.order, g.rows[id] = append(g.order, id), d.tied[id].row
 	}
 	for _, b := range d.due {
-		if b.hasGone() {
+		if withGone && (b.hasGone() || b.hasOld()) {
 			id := b.t.parentLogicalID
 			g.order, g.rows[id], g.within[id] = append(g.order, id), b.row, b.deployment
 		}
@@ -178,14 +201,17 @@ func (d *deployment) takeOut(ctx context.Context, g outgoing, opt graph.Options)
 			continue
 		}
 		tasks = append(tasks, graph.Task{ID: id, API: service(nestedType), Cost: slowTypes[nestedType], Run: func(ctx context.Context) error {
-			phase := b.removeGone
+			phase := b.removeUnused
 			if g.onlyOld {
 				phase = b.cleanUp
 			}
 			err := b.resume(ctx, phase)
+			b.retired = err == nil && len(b.res.Unaddressed) <= b.others
 			(&nested{parent: d}).adopt(b)
 			if err != nil {
 				return d.ending(&NestedError{Stack: b.t.Name, Err: err})
+			} else if !b.retired {
+				return errStays
 			}
 			return nil
 		}})

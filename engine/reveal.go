@@ -24,6 +24,9 @@ func (d *deployment) noteSent(logicalID, physicalID string, sent template.Resolv
 
 // reveal gives the properties that the delete of a row is sent with.
 func (d *deployment) reveal(ctx context.Context, logicalID string, row *state.Resource) (*value.Object, error) {
+	if driver := d.router.Driver(row.ResourceType); driver != nil && driver.Resource().Find != nil && byProperties(driver) && d.begun(row) != nil {
+		return row.Begun, nil // its key may be among what an update can change, as a record's type is
+	}
 	if !isCustom(row.ResourceType) {
 		return row.Properties, nil
 	}

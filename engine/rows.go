@@ -119,7 +119,7 @@ func (d *deployment) finishedRow(c *plan.Change, resolved template.Resolved, old
 	}
 	attributes := withoutEchoes(d.redact(made.Attributes), resolved)
 	row := d.row(c, old, made.PhysicalID, properties, leaves, attributes)
-	row.Sources = resolved.Sources
+	row.Sources, row.Dependencies = resolved.Sources, d.dependencies(c.LogicalID)
 	if old == nil {
 		row.OwnerTag = made.OwnerTag
 	}

@@ -154,7 +154,7 @@ func (d *deployment) forerunner(c *plan.Change, noted *value.Object) (state.Entr
 // not what the deploy is about.
 func (d *deployment) older(ctx context.Context, c *plan.Change) (planned *value.Object, ids []string) {
 	driver := d.foundByProperties(c)
-	if driver == nil || resendable[c.Type] != "" {
+	if driver == nil || resendable[c.Type] != "" && driver.Resource().Find == nil {
 		return nil, nil
 	}
 	if identity := d.identity(driver, c.Desired); identity.Len() == 0 || plan.Unresolved(identity) {
@@ -202,7 +202,7 @@ func (d *deployment) older(ctx context.Context, c *plan.Change) (planned *value.
 
 // findByKey looks for a stray by the natural key that it was sent with. It is the stack's to delete
 // where its type names a parent, and that is the stack's. Others may stand for what is declared
-// in another way by now, as a rule does that has moved into its group: they are doubted.
+// in another way by now: they are doubted.
 func (d *deployment) findByKey(ctx context.Context, driver *provider.Driver, req *provider.Request, entry state.Entry, found *traced) error {
 	id, err := d.findMade(ctx, driver, req, d.sendingOf(ctx, entry))
 	if id == "" || err != nil {

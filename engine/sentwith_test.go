@@ -14,6 +14,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	s3types "github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
@@ -70,7 +71,7 @@ func TestNaturalKeyOfAnEarlierApp(t *testing.T) {
 	}
 }
 
-// One that cannot be looked for is named by what it was sent with (P-17, P-35).
+// So is a subscription, which is otherwise just sent again (P-15, P-35).
 func TestSubscriptionOfAnEarlierApp(t *testing.T) {
 	t.Parallel()
 	s := startSlowOn(t, withMoto, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "R": {"Type": "AWS::SNS::Subscription",
@@ -78,7 +79,7 @@ func TestSubscriptionOfAnEarlierApp(t *testing.T) {
 	s.cancelledAt("Subscribe", (*slowRun).deploy)
 	s.edit("first", "second")
 	s.log.Reset()
-	if s.want(s.run().deploy(), result.Success); !strings.Contains(s.log.String(), "123456789012:first") {
+	if s.want(s.run().deploy(), result.Success); s.count("Unsubscribe") != 1 {
 		t.Error(&s.log)
 	}
 }
@@ -252,4 +253,71 @@ func TestRESTDeploymentOfAKilledRun(t *testing.T) {
 		t.Errorf("there are %d\n%s", len(all), &s.log)
 	}
 	s.want(s.run().deploy(), result.NoChange)
+}
+
+// What an unanswered create put on a resource of the stack goes when the commit is taken back (P-15, P-35).
+func TestPartOfAnAppThatIsTakenBack(t *testing.T) {
+	t.Parallel()
+	function := fmt.Sprintf(aRole, "") + `, "It": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]},
+		"Runtime": "nodejs22.x", "Handler": "index.handler", "Code": {"ZipFile": "exports.handler = async () => {}"}}}`
+	for create, tt := range map[string]struct{ whole, part, delete string }{
+		"ChangeResourceRecordSets": {aZone, `"AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "a.example.com.", "Type": "A", "TTL": "60", "ResourceRecords": ["10.0.0.1"]}`, "ChangeResourceRecordSets"},
+		"AuthorizeSecurityGroupIngress": {`"It": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"}}`,
+			`"AWS::EC2::SecurityGroupIngress", "Properties": {"GroupId": {"Ref": "It"}, "IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "0.0.0.0/0"}`, "RevokeSecurityGroupIngress"},
+		"Subscribe":               {oldTopic + "," + queueA, `"AWS::SNS::Subscription", "Properties": {"TopicArn": {"Ref": "It"}, "Protocol": "sqs", "Endpoint": {"Fn::GetAtt": ["A", "Arn"]}}`, "Unsubscribe"},
+		"AddPermission":           {function, `"AWS::Lambda::Permission", "Properties": {"FunctionName": {"Fn::GetAtt": ["It", "Arn"]}, "Action": "lambda:InvokeFunction", "Principal": "*"}`, "RemovePermission"},
+		"CreateFunctionUrlConfig": {function, `"AWS::Lambda::Url", "Properties": {"TargetFunctionArn": {"Fn::GetAtt": ["It", "Arn"]}, "AuthType": "NONE"}`, "DeleteFunctionUrlConfig"},
+	} {
+		for end, stop := range map[string]func(*slow){
+			"cancelled": func(s *slow) { s.cancelledAt(create, (*slowRun).deploy) },
+			"killed":    func(s *slow) { s.dies(create, s.run().deploy, "@properties") },
+		} {
+			t.Run(create+"/"+end, func(t *testing.T) {
+				t.Parallel()
+				s := startSlowOn(t, withMoto, "{}")
+				s.declare(tt.whole)
+				s.want(s.run().deploy(), result.Success)
+				s.declare(tt.whole, `"Part": {"Type": `+tt.part+`}`)
+				stop(s)
+				s.declare(tt.whole)
+				before := s.count(tt.delete)
+				if s.want(s.run().deploy(), result.Success); s.count(tt.delete) != before+1 {
+					t.Error(&s.log)
+				}
+			})
+		}
+	}
+}
+
+// A policy that cannot be looked for goes with its bucket (P-28).
+func TestDestroyAfterAnUnansweredPolicy(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	s.declare(`"B": {"Type": "AWS::S3::Bucket"}`, `"P": {"Type": "AWS::S3::BucketPolicy", "Properties": {"Bucket": {"Ref": "B"}, "PolicyDocument": `+allowing+`}}`)
+	s.cancelledAt("PutBucketPolicy", (*slowRun).deploy)
+	s.want(s.run().destroy(), result.Success)
+}
+
+// What had a declared name just before a create without an answer is not deleted for it (P-35).
+func TestHolderFromJustBefore(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	answered(sqs.NewFromConfig(s.Config()).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: new("b")}))
+	s.declare(queueB0)
+	s.cancelledAt("CreateQueue", (*slowRun).deploy)
+	s.declare(none)
+	if s.run().deploy(); s.count("DeleteQueue") > 0 {
+		t.Error(&s.log)
+	}
+}
+
+// A bucket whose name the app declared is looked for like any other (P-15).
+func TestNamedBucketOfAKilledRun(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	s.declare(`"B": {"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "things"}}`)
+	s.dies("CreateBucket", s.run().deploy)
+	s.declare(none)
+	s.want(s.run().deploy(), result.Success)
+	s.wantOnce("DeleteBucket")
 }

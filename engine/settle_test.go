@@ -527,7 +527,7 @@ func TestEveryTypeCanBeSettled(t *testing.T) {
 	for _, r := range awssdk.Resources() {
 		_, again := engine.Resendable[r.Type]
 		_, refused := engine.Unfindable[r.Type]
-		found := r.Find != nil || r.Holder != nil || r.Lookup != nil || r.Candidates != nil && !again
+		found := r.Find != nil && !r.Idempotent || r.Holder != nil || r.Lookup != nil || r.Candidates != nil && !again
 		if n := map[bool]int{true: 1}; n[found]+n[again]+n[refused] != 1 {
 			t.Errorf("%s: found %t, sent again %t, refused %t; want one of them", r.Type, found, again, refused)
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -63,6 +64,9 @@ func (s *settler) settleCreate(ctx context.Context, op state.OpenOperation, row 
 	case f.unknown != "" && row == nil && s.inPlaceOf(op.ResourceType, op.Properties, nil) != "":
 		v.text = "its place is the stack's own, and is written again" // by its create, or as a stray's: the ledger keeps it
 		return v, nil
+	case f.unknown != "" && s.cancel && s.goesAlong(rowOf(op.ResourceType, "", op.Properties)):
+		v.text = "if it was made, it goes with what it is part of" // the ledger keeps it until then
+		return v, nil
 	case f.unknown != "":
 		v := s.unresolvedBy(op, f.unknown)
 		v.open.Found = f.made.PhysicalID
@@ -83,6 +87,13 @@ func (s *settler) settleCreate(ctx context.Context, op state.OpenOperation, row 
 	}
 	s.adoptFinding(&v, op, f, row)
 	return v, nil
+}
+
+// goesAlong tells whether a resource is part of one that the destroy deletes.
+func (s *settler) goesAlong(part *state.Resource) bool {
+	going := s.toGo(true)
+	return slices.Contains(parts, part.ResourceType) && (referredTo(part, going) != nil ||
+		slices.ContainsFunc(sortedKeys(going), func(id string) bool { return s.goneWith(part, going[id]) }))
 }
 
 // supersede has what a create made be deleted: another has its row.

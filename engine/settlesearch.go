@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/org/cdkd-action/engine/authorship"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -21,9 +22,10 @@ func (s *settler) search(ctx context.Context, op state.OpenOperation, req *provi
 	named := entry.ByName() || driver.Resource().Lookup != nil && op.Name != ""
 	again := s.declared(op.LogicalID, op.ResourceType) && !s.cancel
 	switch res := driver.Resource(); {
-	case named, res.Find != nil:
+	case named:
 	case again && resendable[op.ResourceType] != "" && res.Candidates == nil:
 		return finding{text: "its create is sent again: " + resendable[op.ResourceType], again: true}, nil
+	case res.Find != nil:
 	case res.Candidates == nil:
 		return finding{unknown: notFindable(op.ResourceType)}, nil
 	case s.once:
@@ -115,6 +117,10 @@ func (s *settler) searchName(ctx context.Context, op state.OpenOperation, req *p
 	})
 	if verdict.Proof == "" {
 		return "", nil
+	}
+	sent := authorship.Create{Sent: time.UnixMilli(op.StartedAt), Tag: req.OwnerTag, Untagged: s.e.config.NoOwnerTag || req.OwnerTag == ""}
+	if verdict.Proof == state.ProvedByIntent && op.NameOrigin == "declared" && authorship.Doubt(sent, held) != "" { // it is looked for to be deleted
+		return "", &doubtError{[]provider.Candidate{{PhysicalID: held.PhysicalID}}}
 	}
 	return held.PhysicalID, nil
 }

@@ -248,7 +248,7 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 			if err != nil {
 				what = fmt.Sprintf("%s: %v", what, err)
 			}
-			remedy := "look, delete it by hand if it does, and have it forgotten: " + forgetCommand(d.t.Name, id)
+			remedy := "look, delete it by hand if it does and that run made it, and have it forgotten: " + forgetCommand(d.t.Name, id)
 			if takenDown && !slices.Contains(parts, entry.Type()) {
 				d.unaddressed(id, entry.Type(), "", what, remedy)
 			} else {

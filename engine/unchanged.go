@@ -18,7 +18,7 @@ func (d *deployment) recordDependencies(anyway bool) (changed bool) {
 	}
 	stale := map[string]*state.Resource{}
 	for _, c := range d.Changes {
-		row, now := d.world.row(c.LogicalID), d.recorded[c.LogicalID]
+		row, now := d.world.row(c.LogicalID), d.dependencies(c.LogicalID)
 		if row != nil && !c.Gone() && (lacks(row.Dependencies, now) || lacks(now, row.Dependencies)) {
 			stale[c.LogicalID], changed = row, changed || anyway || lacks(row.Dependencies, now)
 		}
@@ -28,7 +28,7 @@ func (d *deployment) recordDependencies(anyway bool) (changed bool) {
 	}
 	for id, row := range stale {
 		next := row.Clone()
-		next.Dependencies = d.recorded[id]
+		next.Dependencies = d.dependencies(id)
 		d.world.mu.Lock()
 		d.world.record.Set(id, next)
 		d.world.mu.Unlock()

@@ -214,3 +214,19 @@ func TestDestroyWaitsForAnUnansweredCreateOfCloudControl(t *testing.T) {
 	s.wantOnce("DeleteResource")
 	s.wantSettled()
 }
+
+// The create that is sent in its place is written down with its own token (P-3, P-35).
+func TestCreateAnewThatIsCancelled(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, only("Group"))
+	s.CloudControl.Fail(emulated.Failure{Operation: "CREATE", Code: "InvalidRequest", Message: "quota"})
+	s.dies("CreateResource", s.run().deploy)
+	s.finish()
+	s.AddFault(sandbox.Fault{Action: "CreateResource", Nth: 2, Count: 1, After: true, Hold: true})
+	r, done := s.run(), make(chan *result.Stack, 1)
+	go func() { done <- r.deploy() }()
+	s.awaitAll(3, "CreateResource")
+	r.signals <- syscall.SIGINT
+	s.want(<-done, result.Cancelled)
+	s.want(s.run().deploy(), result.Success)
+}

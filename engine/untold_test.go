@@ -80,3 +80,39 @@ func TestApprovalOfAnExportThatMoves(t *testing.T) {
 		}
 	}
 }
+
+// What somebody puts in the parameter store after the approval was not approved.
+func TestParameterThatChangesAfterTheApproval(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, `{"Parameters": {"It": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/it"}}, "Resources": {`+userOf(`{"Ref": "It"}`)+`}}`)
+	put := func(v string) error {
+		_, err := ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/it"), Value: &v, Type: "String", Overwrite: new(true)})
+		return err
+	}
+	answered(0, put("reviewed"))
+	for _, want := range []result.Outcome{result.PlanChanged, result.Success} {
+		s.want(s.run().deployWith(engine.DeployOptions{Approve: func(*result.Run) error { return put("other") }}), want)
+	}
+}
+
+// Nor is it where a nested stack reads it, which does so when its turn has come.
+func TestParameterThatChangesBeforeANestedStack(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	s.write("inner.json", `{"Parameters": {"It": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/it"}}, "Resources": {`+userOf(`{"Ref": "It"}`)+`}}`)
+	s.declare(nestedRow("Inner", "inner.json"))
+	put := func(v string) {
+		answered(ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/it"), Value: &v, Type: "String", Overwrite: new(true)}))
+	}
+	put("reviewed")
+	s.hear = func(ev engine.Event) {
+		if ev.Kind == engine.ResourceStarted && ev.LogicalID == "Inner" {
+			put("other")
+		}
+	}
+	opt := engine.DeployOptions{Approve: func(*result.Run) error { return nil }}
+	if st := s.run().deployWith(opt); !st.RolledBack || !strings.Contains(s.log.String(), "/it has changed") {
+		t.Error(st.Outcome, &s.log)
+	}
+	s.want(s.run().deployWith(opt), result.Success)
+}

@@ -2,7 +2,9 @@ package engine
 
 import (
 	"cmp"
+	"context"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -93,4 +95,48 @@ func writing(plans []*plan.Plan, account, region, name string) *plan.Change {
 // provisional tells whether a property may have another value than the plan shows.
 func provisional(p plan.PropertyChange) bool {
 	return p.Unresolved || p.Stale || p.Propagated || p.Carried
+}
+
+// SSMParameters implements template.World.
+func (w *world) SSMParameters(ctx context.Context, names []string) (map[string]string, error) {
+	texts, err := w.Resolver.SSMParameters(ctx, names)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.stored == nil {
+		w.stored = map[string]string{}
+	}
+	maps.Copy(w.stored, texts)
+	return texts, err
+}
+
+// outside are the values that a plan has read and no stack before it was to write, by what to call them.
+func (d *deployment) outside() map[string]any {
+	all := map[string]any{}
+	if d.planned == nil {
+		return all
+	}
+	for _, b := range d.below {
+		maps.Copy(all, b.outside())
+	}
+	d.world.mu.Lock()
+	defer d.world.mu.Unlock()
+	for name, text := range d.world.stored {
+		if !d.mayBeWrittenAbove(name) {
+			all["SSM parameter "+name] = text
+		}
+	}
+	for i, v := range d.world.values {
+		if d.run == nil || !slices.ContainsFunc(d.run.targets, func(t target) bool { return strings.HasPrefix(i.SourceStack+"~", t.Name+"~") }) {
+			all["export "+i.ExportName] = v
+		}
+	}
+	return all
+}
+
+// mayBeWrittenAbove tells whether the stacks around a nested one may write a parameter before
+// its turn: as a resource, or by a handler that it depends on.
+func (d *deployment) mayBeWrittenAbove(name string) bool {
+	p := d.t.parent
+	return p != nil && (writing([]*plan.Plan{p.Plan}, p.Plan.Account, p.t.Region, name) != nil || p.mayBeWrittenAbove(name) ||
+		slices.ContainsFunc(p.recorded[d.t.parentLogicalID], func(id string) bool { return p.Plan.Change(id) != nil && isCustom(p.Plan.Change(id).Type) }))
 }

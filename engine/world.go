@@ -49,6 +49,7 @@ type world struct {
 	imports []state.Import
 	values  map[state.Import]any // what they were
 	reads   []state.OutputRead
+	stored  map[string]string // what was read from the parameter store, by name
 }
 
 func (w *world) row(logicalID string) *state.Resource {

@@ -12,8 +12,7 @@ import (
 
 // planned tells whether a run only says what would be done.
 func planned(run *result.Run) bool {
-	return run.Command == "diff" || run.Command == "check" || run.DryRun ||
-		run.Outcome == result.ApprovalRequired || run.Outcome == result.PlanChanged
+	return run.Command == "diff" || run.Command == "check" || run.DryRun || run.HeldBack()
 }
 
 // Title says in one line of plain text what will happen, or what did.

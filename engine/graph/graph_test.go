@@ -372,3 +372,22 @@ func TestAHandlerRunsWithItsRoutes(t *testing.T) {
 		t.Error(d, err)
 	}
 }
+
+func TestLongestChainOfAnyRunGoesFirst(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opt, start := Options{Share: NewShare(0, 2)}, time.Now()
+		var tasks []Task
+		chain := Edges{}
+		for i := range 8 {
+			tasks = append(tasks, Task{ID: fmt.Sprint(i), API: "sqs", Run: func(context.Context) error { time.Sleep(time.Second); return nil }})
+			chain.Add(fmt.Sprint(i+1), fmt.Sprint(i))
+		}
+		var wg sync.WaitGroup
+		wg.Go(func() { Run(t.Context(), tasks, nil, opt) })
+		synctest.Wait()
+		Run(t.Context(), tasks, chain, opt)
+		if wg.Wait(); time.Since(start) != 9*time.Second {
+			t.Errorf("took %v, want the chain and one turn before it", time.Since(start))
+		}
+	})
+}

@@ -71,6 +71,11 @@ func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string
 			// One resource's fault must not keep the others from being recorded.
 			go func() { results <- ended{t.ID, routine.Try(func() error { return t.Run(ctx) })} }()
 		}
+		if stopped || opt.Limit > 0 && running >= opt.Limit {
+			opt.Share.queue(s, nil)
+		} else {
+			opt.Share.queue(s, s.ready)
+		}
 		if running == 0 && (stopped || len(s.ready) == 0 || opt.Share == nil) {
 			return s.outcomes
 		}
@@ -78,8 +83,9 @@ func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string
 		case <-freed:
 		case e := <-results:
 			running--
-			opt.Share.give(s.tasks[e.id])
 			s.end(e)
+			opt.Share.queue(s, s.ready) // before the place is free for others
+			opt.Share.give(s.tasks[e.id])
 			if e.err != nil && !opt.KeepGoing {
 				stopped = true
 			}
@@ -172,7 +178,7 @@ func (s *schedule) sort() {
 
 // next takes the first ready task that may start.
 func (s *schedule) next(share *Share) (t Task, ok bool) {
-	i := slices.IndexFunc(s.ready, func(id string) bool { return share.take(s.tasks[id]) })
+	i := slices.IndexFunc(s.ready, func(id string) bool { return share.take(s, s.tasks[id]) })
 	if i < 0 {
 		return Task{}, false
 	}

@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"maps"
 	"sync"
 	"time"
 )
@@ -15,6 +16,7 @@ type Share struct {
 	calling map[string]int // tasks under way, by API
 	freed   chan struct{}  // closed when a task ends, or more may start
 	narrow  map[string]*narrowing
+	queued  map[*schedule]map[string]time.Duration // the longest chain with which each run waits, by API
 }
 
 // A narrowing is a lower limit of an API that has throttled.
@@ -50,11 +52,32 @@ func (s *Share) Throttled(api string) {
 // NewShare shares tasks out: limit at once, and each of them that call the same API; 0
 // is no limit.
 func NewShare(limit, each int) *Share {
-	return &Share{limit: limit, each: each, calling: map[string]int{}, narrow: map[string]*narrowing{}, freed: make(chan struct{})}
+	return &Share{limit: limit, each: each, calling: map[string]int{}, narrow: map[string]*narrowing{}, queued: map[*schedule]map[string]time.Duration{}, freed: make(chan struct{})}
 }
 
-// take tells whether a task may start, and counts it if so.
-func (s *Share) take(t Task) bool {
+// queue notes the tasks with which a run waits, so that other runs let a longer chain go first.
+func (s *Share) queue(run *schedule, ids []string) {
+	if s == nil {
+		return
+	}
+	longest := map[string]time.Duration{}
+	for _, id := range ids {
+		api := run.tasks[id].API
+		longest[api] = max(longest[api], run.chain[id])
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if maps.Equal(s.queued[run], longest) {
+		return
+	}
+	if s.queued[run] = longest; len(ids) == 0 {
+		delete(s.queued, run)
+	}
+	s.wake()
+}
+
+// take tells whether a task of a run may start, and counts it if so.
+func (s *Share) take(run *schedule, t Task) bool {
 	if s == nil || t.API == "" {
 		return true
 	}
@@ -65,6 +88,11 @@ func (s *Share) take(t Task) bool {
 	}
 	if n := s.narrow[t.API]; n != nil && s.calling[t.API] >= n.limit {
 		return false
+	}
+	for other, longest := range s.queued {
+		if other != run && longest[t.API] > run.chain[t.ID] {
+			return false
+		}
 	}
 	s.running++
 	s.calling[t.API]++

@@ -99,7 +99,7 @@ func TestShareNarrows(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, task := NewShare(0, 10), Task{API: "a"}
 		takes := func() (n int) {
-			for s.take(task) {
+			for s.take(nil, task) {
 				n++
 			}
 			for range n {
@@ -108,13 +108,13 @@ func TestShareNarrows(t *testing.T) {
 			return n
 		}
 		for range 8 {
-			s.take(task)
+			s.take(nil, task)
 		}
 		s.Throttled("a")
 		for range 8 {
 			s.give(task)
 		}
-		if n := takes(); n != 4 || !s.take(Task{API: "b"}) {
+		if n := takes(); n != 4 || !s.take(nil, Task{API: "b"}) {
 			t.Errorf("%d at once, want 4, and others as before", n)
 		}
 		time.Sleep(calm - time.Second)

@@ -38,6 +38,8 @@ func reasons(c *plan.Change) (why []string) {
 		if Holds(c.OldType()) {
 			return []string{fmt.Sprintf("may hold data: %s", c.Action)}
 		}
+	case c.Action == plan.Create && c.Type == "Custom::LogRetention" && c.Desired.Has("RetentionInDays") && c.Desired.String("LogGroupName") != "":
+		return []string{"RetentionInDays may keep data for a shorter time"} // the group may be there already
 	case c.Action == plan.Create:
 		return nil
 	}
@@ -156,6 +158,7 @@ var times = map[string]float64{
 	"Custom::LogRetention RetentionInDays":                      forever,
 	"AWS::ElastiCache::CacheCluster SnapshotRetentionLimit":     0,
 	"AWS::Redshift::Cluster AutomatedSnapshotRetentionPeriod":   1,
+	"AWS::Events::Archive RetentionDays":                        forever,
 	"AWS::SQS::Queue MessageRetentionPeriod":                    345600,
 	"AWS::Kinesis::Stream RetentionPeriodHours":                 24,
 	"AWS::CloudTrail::EventDataStore RetentionPeriod":           2557,
@@ -173,6 +176,7 @@ var ends = []string{
 	"AWS::DynamoDB::Table TimeToLiveSpecification",
 	"AWS::DynamoDB::GlobalTable TimeToLiveSpecification",
 	"AWS::ECR::Repository LifecyclePolicy",
+	"AWS::Backup::BackupPlan BackupPlan",
 	"AWS::Timestream::Table RetentionProperties",
 }
 
@@ -193,7 +197,10 @@ func shorter(typ string, p plan.PropertyChange) string {
 	if on(p.Old) && !on(p.New) && slices.Contains(guards, p.Path) {
 		return fmt.Sprintf("may hold data, and loses its %s", p.Path)
 	}
-	if p.Path == "PointInTimeRecoverySpecification" && recovers(p.Old) && !recovers(p.New) {
+	if p.Path == "PointInTimeRecoverySpecification" && recovery(p.New) < recovery(p.Old) {
+		if recovery(p.New) > 0 {
+			return "can be recovered for fewer days"
+		}
 		return "loses its point-in-time recovery, and the backups of that"
 	}
 	if name == "AWS::S3::Bucket VersioningConfiguration" && versioned(p.Old) && !versioned(p.New) {
@@ -205,7 +212,7 @@ func shorter(typ string, p plan.PropertyChange) string {
 func length(v any, there bool, standard float64) float64 {
 	text, _ := value.Text(v)
 	n, err := strconv.ParseFloat(text, 64)
-	if !there || err != nil {
+	if !there || err != nil || n == 0 && standard == forever {
 		return standard
 	}
 	return n
@@ -221,7 +228,11 @@ func versioned(v any) bool {
 	return o.String("Status") == "Enabled"
 }
 
-func recovers(v any) bool {
+// recovery is how many days back a table can be recovered.
+func recovery(v any) float64 {
 	o, _ := v.(*value.Object)
-	return on(o.Value("PointInTimeRecoveryEnabled"))
+	if !on(o.Value("PointInTimeRecoveryEnabled")) {
+		return 0
+	}
+	return length(o.Value("RecoveryPeriodInDays"), true, 35)
 }

@@ -93,6 +93,8 @@ type Resource struct {
 	// beside Find, where what a killed run made in it may be deleted when the app has it no more.
 	Candidates func(ctx context.Context, r *Request, since time.Time) ([]Candidate, error)
 	Parent     string
+	// Idempotent says, beside Find, that a create may be sent again without a look: it is answered with what is there.
+	Idempotent bool
 	// KnownBy are the properties that Candidates goes by: with others it is another resource.
 	// A dot leads into an object, and = to the default. nil: those that no update can change.
 	KnownBy []string

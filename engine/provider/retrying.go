@@ -46,6 +46,7 @@ type (
 	}
 	finder interface {
 		Find(ctx context.Context, r *Request) (physicalID string, err error)
+		Resource() Resource
 	}
 )
 
@@ -108,7 +109,7 @@ func (w *retrying) create(ctx context.Context, r *Request, partial *PartialError
 // find looks for what an unanswered create made.
 func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 	f, ok := w.p.(finder)
-	if !ok {
+	if !ok || f.Resource().Idempotent {
 		return "", nil
 	}
 	id, err := f.Find(ctx, r)

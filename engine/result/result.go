@@ -130,6 +130,12 @@ func (r *Run) Changed() bool {
 	return slices.ContainsFunc(r.Stacks, func(s *Stack) bool { return s.Changed })
 }
 
+// HeldBack tells whether no stack was begun, for want of somebody's agreement.
+func (r *Run) HeldBack() bool {
+	c := r.Counts()
+	return r.Outcome == ApprovalRequired || r.Outcome == PlanChanged && c.Created+c.Updated+c.Deleted == 0
+}
+
 // A Stack is what became of one stack.
 type Stack struct {
 	Name, Region string

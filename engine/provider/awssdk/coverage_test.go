@@ -86,7 +86,7 @@ func TestUnansweredCreates(t *testing.T) {
 	for _, r := range Resources() {
 		_, again := repeatable[r.Type]
 		_, known := lost[r.Type]
-		found := r.Find != nil || r.Holder != nil || r.Candidates != nil && !again
+		found := r.Find != nil && !r.Idempotent || r.Holder != nil || r.Candidates != nil && !again
 		if n := count(found, again, known); n != 1 {
 			t.Errorf("%s: Find %t, repeatable %t, known to be lost %t: want one of them", r.Type, found, again, known)
 		}

@@ -39,12 +39,13 @@ var (
 // alike: it is looked for by all that it says. An outbound one is known by its
 // rule id.
 func groupRule(d direction) provider.Resource {
-	typ, input := "AWS::EC2::SecurityGroupIngress", provider.Input(createIngressInput)
+	typ, input, parent := "AWS::EC2::SecurityGroupIngress", provider.Input(createIngressInput), "GroupId"
 	if d.outbound {
-		typ, input = "AWS::EC2::SecurityGroupEgress", createEgressInput
+		typ, input, parent = "AWS::EC2::SecurityGroupEgress", createEgressInput, "" // it may be the one that its group was made with
 	}
 	return provider.Resource{
 		Type:    typ,
+		Parent:  parent,
 		Inputs:  []provider.Input{input},
 		Updates: []provider.Input{describeRuleInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
@@ -70,6 +71,7 @@ func groupRule(d direction) provider.Resource {
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			if displaced := r.Attributes.List(displacedRules); r.Rollback && displaced != nil {
+				r.Notice(ruleGroup(r) + " lets everything out again, as before the deploy")
 				return d.change(ctx, r, ruleGroup(r), []any{r.Properties}, displaced)
 			}
 			if id := ruleID(r); id != "" {

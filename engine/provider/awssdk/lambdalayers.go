@@ -104,6 +104,7 @@ func functionURL() provider.Resource {
 	}
 	return provider.Resource{
 		Type:     "AWS::Lambda::Url",
+		Parent:   "TargetFunctionArn",
 		GoesWith: []string{"TargetFunctionArn"},
 		Inputs:   []provider.Input{createURLInput},
 		Updates:  []provider.Input{updateURLInput},

@@ -42,6 +42,7 @@ func statementID(r *provider.Request) string {
 func permission() provider.Resource {
 	return provider.Resource{
 		Type:     "AWS::Lambda::Permission",
+		Parent:   "FunctionName",
 		GoesWith: []string{"FunctionName"},
 		Inputs:   []provider.Input{addPermissionInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {

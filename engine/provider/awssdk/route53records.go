@@ -72,7 +72,8 @@ func recordSet() provider.Resource {
 			}
 			return provider.After(first, deleteRecord(ctx, r))
 		},
-		Gone: zoneGone,
+		Gone:   zoneGone,
+		Parent: "HostedZoneId",
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			zone, err := recordZone(ctx, r)
 			if err != nil {

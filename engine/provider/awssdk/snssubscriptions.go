@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -49,7 +50,11 @@ func subscription() provider.Resource {
 		return out.Attributes, nil
 	}
 	return provider.Resource{
-		Type:    "AWS::SNS::Subscription",
+		Type:   "AWS::SNS::Subscription",
+		Parent: "TopicArn", Idempotent: true,
+		Find: func(ctx context.Context, r *provider.Request) (string, error) {
+			return findSubscription(ctx, r, there(r))
+		},
 		PutOn:   []string{"TopicArn"},
 		Leads:   []string{"Endpoint"},
 		Inputs:  []provider.Input{subscribeInput},
@@ -233,4 +238,28 @@ func defaultTopicPolicy(topic string) string {
 			"Resource", topic,
 			"Condition", value.NewObject("StringEquals", value.NewObject("AWS:SourceOwner", account)),
 		)}))
+}
+
+// findSubscription goes by topic, protocol and endpoint.
+func findSubscription(ctx context.Context, r *provider.Request, there func(*sns.Options)) (string, error) {
+	pages := sns.NewListSubscriptionsByTopicPaginator(snsClient(r.Session), &sns.ListSubscriptionsByTopicInput{TopicArn: aws.String(text(r.Properties, "TopicArn"))})
+	for pages.HasMorePages() {
+		page, err := pages.NextPage(ctx, there)
+		if err != nil {
+			return "", unlessGone(err, []string{"NotFound"})
+		}
+		for _, s := range page.Subscriptions {
+			switch endpoint := aws.ToString(s.Endpoint); {
+			case aws.ToString(s.Protocol) != text(r.Properties, "Protocol"):
+			case strings.Contains(endpoint, "****") && strings.Contains(text(r.Properties, "Endpoint"), "@"):
+				return "", errors.New("SNS does not show all of an endpoint that has a password")
+			case endpoint != text(r.Properties, "Endpoint"):
+			case !strings.HasPrefix(aws.ToString(s.SubscriptionArn), "arn:"):
+				return "", errors.New("it awaits confirmation, and SNS does not tell its id until then")
+			default:
+				return *s.SubscriptionArn, nil
+			}
+		}
+	}
+	return "", nil
 }

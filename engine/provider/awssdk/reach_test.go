@@ -120,7 +120,6 @@ func (r *reach) from(file *ast.File, n ast.Node, local map[string][]ast.Node, se
 			for _, d := range local[n.Name] {
 				r.from(file, d, local, seen, found)
 			}
-			//lint:ignore SA1019 the parser's resolution is wrong only for the keys of literals, which are not followed
 			if n.Obj != nil && file.Scope.Lookup(n.Name) != n.Obj {
 				break // a variable or parameter that hides a name of the package
 			}

@@ -122,7 +122,7 @@ func (d *deployment) deleteCopies(ctx context.Context, others []leftover, opt gr
 				d.retained(l.logicalID, l.row)
 			case l.within == nil && (!l.earlier && d.newIsOld(l) || d.heir(l.logicalID, l.row, nil) != ""):
 				// the new copy is the old one
-			case l.within == nil && d.usedByTied(l.logicalID):
+			case l.within == nil && d.goesLast(l):
 				d.leftovers = append(d.leftovers, l) // for removeUnused
 			case taken:
 				rest = append(rest, l)
@@ -190,9 +190,26 @@ func (d *deployment) putOffTied(order []string, batch map[string]leftover) []str
 	return slices.DeleteFunc(order, func(id string) bool { _, left := batch[id]; return !left })
 }
 
-// usedByTied tells whether an old copy that is put off may use a further copy of a logical id.
-func (d *deployment) usedByTied(logicalID string) bool {
-	return d.tied[logicalID].row != nil && slices.ContainsFunc(sortedKeys(d.tied), func(id string) bool { return slices.Contains(d.tied[id].row.Dependencies, logicalID) })
+// goesLast tells whether an old copy has to outlast what is gone from the template, and cannot
+// go with that: there its logical id is another copy's, or a row's.
+func (d *deployment) goesLast(l leftover) bool {
+	if d.tied[l.logicalID].row == nil {
+		return d.spared == nil && d.leaves(l.logicalID) && d.hasGone() && d.namedByOutgoing(l)
+	}
+	return d.namedByOutgoing(l) || slices.ContainsFunc(sortedKeys(d.tied), func(id string) bool { return slices.Contains(d.tied[id].row.Dependencies, l.logicalID) })
+}
+
+// namedByOutgoing tells whether something that is still to go, from the stack or one nested in it, names an old copy.
+func (d *deployment) namedByOutgoing(l leftover) bool {
+	names := func(row *state.Resource) bool { return mentions(row.Properties, l.row) }
+	for id, row := range d.world.rows() {
+		if c := d.Plan.Change(id); c != nil && c.Action == plan.Delete && id != l.logicalID && names(row) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(d.leftovers, func(o leftover) bool { return names(o.row) }) ||
+		slices.ContainsFunc(d.pending.earlier, func(o state.Leftover) bool { return names(o.Row()) }) ||
+		slices.ContainsFunc(d.due, func(b *due) bool { return b.namedByOutgoing(l) })
 }
 
 // tiedRows are the old copies that putOffTied has put off, by logical id.

@@ -318,3 +318,32 @@ func TestSecondOldCopyGoesAfterItsUser(t *testing.T) {
 		t.Error(&s.log)
 	}
 }
+
+// A user that had not moved goes before the old copy, whatever the next app has of the two.
+func TestOldCopyOfAnAppThatChangesAgain(t *testing.T) {
+	t.Parallel()
+	topic := func(name string) string { return strings.Replace(oldTopic, "old", name, 1) }
+	for name, tt := range map[string]struct {
+		user string
+		next []string
+	}{
+		"both are dropped":           {userOf(`{"Ref": "It"}`), []string{none}},
+		"the nested user is dropped": {tableBelow, []string{topic("third"), tableBelow}},
+	} {
+		s := startSlow(t, "{}")
+		const child = `{"Parameters": {"It": {"Type": "String"}}, "Resources": {%s}}`
+		s.write("child.json", fmt.Sprintf(child, userOf(`{"Ref": "It"}`)))
+		s.declare(oldTopic, tt.user)
+		s.want(s.run().deploy(), result.Success)
+		s.declare(topic("second"), tt.user)
+		s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+		s.want(s.run().deploy(), result.Failed)
+		s.write("child.json", fmt.Sprintf(child, none))
+		s.declare(tt.next...)
+		s.want(s.run().deploy(), result.Success)
+		deletes := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" && r.Action != "DeleteParameter" })
+		if s.wantSettled(); len(deletes) != 3 || deletes[0].Action != "DeleteParameter" {
+			t.Errorf("%s\n%s", name, &s.log)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
@@ -33,9 +34,10 @@ func TestBaselineIsReadBesideTheDeploy(t *testing.T) {
 		}
 		deployed <- err
 	}()
-	if _, err := aws.Await(t.Context(), 1, finished("ListQueueTags")); err != nil {
-		t.Fatal(err)
+	for _, read := range []string{"ListQueueTags", "GetQueueAttributes"} {
+		answered(aws.Await(t.Context(), 1, finished(read)))
 	}
+	aws.AddFault(sandbox.Fault{Action: "PutParameter", Delay: time.Second}) // for the answers to be taken: nothing waits for that
 	aws.Release(making)
 	if err := <-deployed; err != nil {
 		t.Fatal(err)

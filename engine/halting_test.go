@@ -94,6 +94,7 @@ func TestLossByAnotherType(t *testing.T) {
 func TestCancelOfNestedStacks(t *testing.T) {
 	t.Parallel()
 	s := startNesting(t, `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`)
+	s.CloudControl.SetDelay(10 * time.Minute) // or it may be done before the signal
 	s.want(s.cancelled("CreateResource"), result.Cancelled)
 	var depths []int
 	for _, r := range s.Log() {

@@ -50,6 +50,10 @@ var notInlined = []string{
 	"-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l",
 	"-gcflags=github.com/org/cdkd-action/engine=-l",
 	"-gcflags=github.com/org/cdkd-action/engine/provider/...=-l",
+	"-gcflags=github.com/org/cdkd-action/engine/state=-l",
+	"-gcflags=github.com/org/cdkd-action/engine/asset=-l",
+	"-gcflags=github.com/org/cdkd-action/engine/assembly=-l",
+	"-gcflags=github.com/org/cdkd-action/engine/drift=-l",
 	"-gcflags=github.com/org/cdkd-action/ci/...=-l",
 	"-gcflags=github.com/org/cdkd-action/cmd/...=-l",
 }

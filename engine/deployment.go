@@ -63,25 +63,25 @@ type deployment struct {
 	early            routine.Group // the journal is written before all that it is to say is known
 	hands            bool          // the stack from CloudFormation, or to it
 	handover         *state.HandoverFile
-	whole            bool                // the deploy is done: nothing of it will be undone
-	retiring         bool                // the deploy is done but for what goes: nothing is undone any more
-	before           *state.Record       // as it was when a nested stack's deploy began
-	tied             map[string]leftover // old copies that go with what is gone from the template, by logical id
-	unmadeResources  sync.Map            // of a top-level stack: the namedResources that rollbacks deleted in all of it
-	proved           sync.Map            // the namedResources that were found to be what earlier creates made
-	newCopies        sync.Map            // rows that a rollback has proved to be its own and taken off the record, by logical id
-	retired          bool                // all that was to go from a nested stack is gone
-	ceding           sync.Map            // rows of which other stacks are to count on nothing
-	snapshots        sync.Map            // the name of the first final snapshot that this run took, by logical id
-	putBackOn        sync.Map            // of a top-level stack: the attachments that are back
-	undoings         sync.Map            // of a top-level stack: the latest *undoing of each stack's journal, by its name
-	orphaned         []user              // of a top-level stack: see keepOrphan
-	unmaking         bool                // what was created is undone: what is to be retained except on create goes
-	spared           map[string]bool     // of a destroy: rows that a policy keeps, which go only with the record
-	unprotect        bool                // switch deletion protection off first
-	purge            bool                // delete the histories when the stack is gone
-	gone             func()              // the record is; nil where nobody waits for that
-	agreed           *state.Record       // what somebody saw who agreed to its deletion; nil when nobody was asked
+	whole            bool            // the deploy is done: nothing of it will be undone
+	retiring         bool            // the deploy is done but for what goes: nothing is undone any more
+	before           *state.Record   // as it was when a nested stack's deploy began
+	tied             []outgoing      // old copies that go with what is gone from the template
+	unmadeResources  sync.Map        // of a top-level stack: the namedResources that rollbacks deleted in all of it
+	proved           sync.Map        // the namedResources that were found to be what earlier creates made
+	newCopies        sync.Map        // rows that a rollback has proved to be its own and taken off the record, by logical id
+	retired          bool            // all that was to go from a nested stack is gone
+	ceding           sync.Map        // rows of which other stacks are to count on nothing
+	snapshots        sync.Map        // the name of the first final snapshot that this run took, by logical id
+	putBackOn        sync.Map        // of a top-level stack: the attachments that are back
+	undoings         sync.Map        // of a top-level stack: the latest *undoing of each stack's journal, by its name
+	orphaned         []user          // of a top-level stack: see keepOrphan
+	unmaking         bool            // what was created is undone: what is to be retained except on create goes
+	spared           map[string]bool // of a destroy: rows that a policy keeps, which go only with the record
+	unprotect        bool            // switch deletion protection off first
+	purge            bool            // delete the histories when the stack is gone
+	gone             func()          // the record is; nil where nobody waits for that
+	agreed           *state.Record   // what somebody saw who agreed to its deletion; nil when nobody was asked
 
 	tolerant  func(error) // a diff's, of conditions that fail
 	agreement *agreement  // a rehearsal's, to be filled in

@@ -116,8 +116,8 @@ func (d *deployment) lookForRemains(ctx context.Context) func() *state.Remains {
 	}
 }
 
-// removeInTurn deletes the rows, which may still use old copies; then those; and last the
-// rows that old copies were made in.
+// removeInTurn deletes the rows, which may still use old copies; then those, in one
+// order with the rows that they were made in.
 func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[string]*state.Resource) (err error) {
 	if d.leftovers, err = d.earlierLeftovers(ctx); err != nil { // while the rows tell their policies
 		return err
@@ -128,39 +128,50 @@ func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[
 	}
 	last = d.withDependencies(last)
 	stays := false
-	remove := func(late bool) error {
+	remove := func(late bool, old []outgoing) error {
 		other := func(id string) bool { return slices.Contains(last, id) != late }
-		some := maps.Clone(rows)
-		maps.DeleteFunc(some, func(id string, _ *state.Resource) bool { return other(id) })
+		all := append(old, outgoingRows(slices.DeleteFunc(slices.Clone(order), other), rows)...)
 		stop, done := d.stopping(false)
-		opt := d.pace(stop)
-		opt.KeepGoing, d.retiring = true, false
-		outcomes := d.remove(ctx, slices.DeleteFunc(slices.Clone(order), other), some, opt, retry.ForDestroy(retry.Classifier{Deleting: true}))
+		outcomes := map[string]graph.Outcome{}
+		for i, outcome := range d.remove(ctx, all, d.pace(stop), retry.ForDestroy(retry.Classifier{Deleting: true})) {
+			if o := all[i]; o.old == nil {
+				outcomes[o.logicalID] = outcome
+			} else if outcome.Status != graph.Succeeded {
+				d.tellUndeleted(o, outcome)
+				stays = true
+			}
+		}
 		done()
 		d.handOverElsewhere()
-		stays = d.heldUp(outcomes, some)
+		if stopped := d.stopCause(); stays && stopped != nil {
+			return stopped
+		}
+		stays = d.heldUp(outcomes, rows, stays)
 		return d.settle(outcomes)
 	}
-	if err := remove(false); err != nil || stays {
+	if err := remove(false, nil); err != nil || stays {
 		for _, l := range d.leftovers {
 			d.unaddressed(l.logicalID, l.row.ResourceType, l.row.PhysicalID, "the old copy of a replaced resource was not deleted: what may use it is still there", againLater)
 		}
 		return err
 	}
-	named := len(d.res.Unaddressed)
-	if err := d.cleanUp(ctx, d.pace(d.e.config.Window.Draining())); err != nil || len(last) == 0 || len(d.res.Unaddressed) > named {
-		return err // an old copy that stays keeps what it needs
+	if err := remove(true, d.oldCopies()); err != nil {
+		return err
 	}
-	return remove(true)
+	if stopped := d.stopCause(); !errors.Is(stopped, errInterrupted) { // a signal found all of the work begun
+		return stopped
+	}
+	return nil
 }
 
-// heldUp tells whether deletes were skipped. These, and those that had to wait for them, are
+// heldUp tells whether deletes were skipped, as that of an old copy may have been. These, and those that had to wait for them, are
 // taken out of the outcomes, unless something else went wrong.
-func (d *deployment) heldUp(outcomes map[string]graph.Outcome, rows map[string]*state.Resource) bool {
+func (d *deployment) heldUp(outcomes map[string]graph.Outcome, rows map[string]*state.Resource, stays bool) bool {
 	n := len(outcomes)
 	maps.DeleteFunc(outcomes, func(_ string, o graph.Outcome) bool { return errors.Is(o.Err, errStays) })
-	if len(outcomes) == n || slices.ContainsFunc(slices.Collect(maps.Values(outcomes)), func(o graph.Outcome) bool { return o.Status == graph.Failed }) {
-		return len(outcomes) < n
+	stays = stays || len(outcomes) < n
+	if !stays || slices.ContainsFunc(slices.Collect(maps.Values(outcomes)), func(o graph.Outcome) bool { return o.Status == graph.Failed }) {
+		return stays
 	}
 	for _, id := range sortedKeys(outcomes) {
 		if outcomes[id].Status == graph.Skipped {

@@ -29,11 +29,13 @@ func (d *deployment) halfUpdated(err error, had bool, f *flight, op *state.Opera
 // not look whether the resource is gone: the record still names it, and the next run
 // looks. An old copy is written down already.
 func (d *deployment) halfDeleted(err error, had bool, f *flight) {
+	row := d.world.row(f.op.LogicalID)
 	if err == nil {
-		d.forgetHalf(f.op.LogicalID)
+		if row == nil || row.DeleteSent == 0 || row.Is(subjectOf(f.op)) { // else another copy went, and the row's delete is still in doubt
+			d.forgetHalf(f.op.LogicalID)
+		}
 		return
 	}
-	row := d.world.row(f.op.LogicalID)
 	if errors.Is(err, errNotBegun) || f.op.ResourceType == nestedType || isCustom(f.op.ResourceType) ||
 		!had && !provider.Ambiguous(err) || d.ending(err) != err || !row.Is(subjectOf(f.op)) {
 		return

@@ -3,13 +3,10 @@ package engine
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
-	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
@@ -24,9 +21,8 @@ type leftover struct {
 	logicalID string
 	row       *state.Resource
 	retain    bool
-	earlier   bool        // an earlier run left it: whose it is now has to be asked
-	since     time.Time   // when that run did
-	within    *deployment // it is those of a nested stack
+	earlier   bool      // an earlier run left it: whose it is now has to be asked
+	since     time.Time // when that run did
 }
 
 // noteOld writes down that a resource is an old copy from the moment on that the
@@ -90,135 +86,48 @@ func inUse(record *state.Record, l state.Leftover) bool {
 	return false
 }
 
-// cleanUp deletes the old copies of what was replaced, those that earlier runs
-// left and those of nested stacks included.
-func (d *deployment) cleanUp(ctx context.Context, opt graph.Options) error {
-	left, err := d.earlierLeftovers(ctx)
-	if err != nil {
-		return err
-	}
-	for _, b := range d.due {
-		if b.hasOld() {
-			left = append(left, leftover{logicalID: b.t.parentLogicalID, row: b.row, within: b.deployment})
+// oldCopies takes the leftovers whose turn has come, and returns those that are to be deleted.
+func (d *deployment) oldCopies() (old []outgoing) {
+	for _, l := range d.leftovers {
+		switch {
+		case l.retain:
+			d.retained(l.logicalID, l.row)
+		case !l.earlier && d.newIsOld(l), d.heir(l.logicalID, l.row, nil) != "":
+			// the new copy is the old one
+		default:
+			old = append(old, outgoing{logicalID: l.logicalID, row: l.row, old: &l})
 		}
 	}
-	return d.deleteCopies(ctx, left, opt)
-}
-
-// deleteCopies deletes this run's old copies, and others.
-func (d *deployment) deleteCopies(ctx context.Context, others []leftover, opt graph.Options) error {
-	left := append(d.leftovers, others...)
 	d.leftovers = nil
-	if stopped := d.stopCause(); len(left) == 0 && errors.Is(stopped, errInterrupted) {
-		return nil // the signal found all of the work begun
-	}
-	for len(left) > 0 {
-		// One of each logical id at a time: so they are told apart.
-		batch, rest := map[string]leftover{}, []leftover(nil)
-		var order []string
-		for _, l := range left {
-			switch _, taken := batch[l.logicalID]; {
-			case l.retain:
-				d.retained(l.logicalID, l.row)
-			case l.within == nil && (!l.earlier && d.newIsOld(l) || d.heir(l.logicalID, l.row, nil) != ""):
-				// the new copy is the old one
-			case l.within == nil && d.goesLast(l):
-				d.leftovers = append(d.leftovers, l) // for removeUnused
-			case taken:
-				rest = append(rest, l)
-			default:
-				batch[l.logicalID] = l
-				order = append(order, l.logicalID)
-			}
-		}
-		order, left = putOffUsed(d.putOffTied(order, batch), batch, rest)
-		d.deleteOld(ctx, order, batch, opt)
-	}
-	return d.stopCause()
+	return old
 }
 
-// putOffUsed moves those old copies from a batch to the rest that one of the rest may use.
-func putOffUsed(order []string, batch map[string]leftover, rest []leftover) ([]string, []leftover) {
-	for i := 0; i < len(rest); i++ {
-		for _, id := range rest[i].row.Dependencies {
-			if l, ok := batch[id]; ok && len(batch) > 1 { // copies of different times may use each other
-				rest = append(rest, l)
-				delete(batch, id)
-			}
-		}
+// untie parts the old copies that can go by themselves from those that have to go in one
+// order with the rest: they use or are used by what is gone from the template, also through
+// others, or a stray may be in them. Who uses what is not known across nested stacks.
+func (d *deployment) untie(old []outgoing) (free, tied []outgoing) {
+	if len(d.due) > 0 {
+		return nil, old
 	}
-	return slices.DeleteFunc(order, func(id string) bool { _, left := batch[id]; return !left }), rest
-}
-
-// putOffTied takes those old copies out of a batch that what is gone from the template uses,
-// or that use it, or that a stray may be in, and what they use in turn: they go with that, in one order.
-// Who uses what is not known across nested stacks: there all go in that order, each stack as a whole.
-func (d *deployment) putOffTied(order []string, batch map[string]leftover) []string {
-	if d.spared != nil || d.tied != nil { // a destroy has its own order
-		return order
-	}
-	d.tied = map[string]leftover{}
-	var tied []string
+	var gone []outgoing
 	for _, c := range d.Changes {
 		if row := d.world.row(c.LogicalID); row != nil && c.Action == plan.Delete {
-			tied = add(tied, row.Dependencies...)
-			for _, id := range order {
-				if slices.Contains(batch[id].row.Dependencies, c.LogicalID) {
-					tied = add(tied, id)
-				}
-			}
+			gone = append(gone, outgoing{logicalID: c.LogicalID, row: row})
 		}
 	}
-	if len(d.due) > 0 && d.hasGone() {
-		tied = add(tied, order...)
-		maps.DeleteFunc(batch, func(_ string, l leftover) bool { return l.within != nil })
+	strays := d.strays()
+	isTied := func(o outgoing) bool {
+		linked := func(other outgoing) bool { return o.mayUse(other) || other.mayUse(o) }
+		return slices.ContainsFunc(gone, linked) || slices.ContainsFunc(tied, linked) || slices.ContainsFunc(strays, func(id string) bool {
+			typ := d.creates.ledger.Open()[id].Type()
+			return typ != o.row.ResourceType && service(typ) == service(o.row.ResourceType)
+		})
 	}
-	for _, stray := range d.strays() {
-		for _, id := range order {
-			if typ, old := d.creates.ledger.Open()[stray].Type(), batch[id].row.ResourceType; typ != old && service(typ) == service(old) {
-				tied = add(tied, id)
-			}
-		}
+	for i := slices.IndexFunc(old, isTied); i >= 0; i = slices.IndexFunc(old, isTied) {
+		tied = append(tied, old[i])
+		old = slices.Delete(old, i, i+1)
 	}
-	for i := 0; i < len(tied); i++ {
-		id := tied[i]
-		if l, ok := batch[id]; ok && l.within == nil && d.Plan.Change(id) != nil && !d.Plan.Change(id).Gone() {
-			d.tied[id], tied = l, add(tied, l.row.Dependencies...)
-			delete(batch, id)
-		}
-	}
-	return slices.DeleteFunc(order, func(id string) bool { _, left := batch[id]; return !left })
-}
-
-// goesLast tells whether an old copy has to outlast what is gone from the template, and cannot
-// go with that: there its logical id is another copy's, or a row's.
-func (d *deployment) goesLast(l leftover) bool {
-	if d.tied[l.logicalID].row == nil {
-		return d.spared == nil && d.leaves(l.logicalID) && d.hasGone() && d.namedByOutgoing(l)
-	}
-	return d.namedByOutgoing(l) || slices.ContainsFunc(sortedKeys(d.tied), func(id string) bool { return slices.Contains(d.tied[id].row.Dependencies, l.logicalID) })
-}
-
-// namedByOutgoing tells whether something that is still to go, from the stack or one nested in it, names an old copy.
-func (d *deployment) namedByOutgoing(l leftover) bool {
-	names := func(row *state.Resource) bool { return mentions(row.Properties, l.row) }
-	for id, row := range d.world.rows() {
-		if c := d.Plan.Change(id); c != nil && c.Action == plan.Delete && id != l.logicalID && names(row) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(d.leftovers, func(o leftover) bool { return names(o.row) }) ||
-		slices.ContainsFunc(d.pending.earlier, func(o state.Leftover) bool { return names(o.Row()) }) ||
-		slices.ContainsFunc(d.due, func(b *due) bool { return b.namedByOutgoing(l) })
-}
-
-// tiedRows are the old copies that putOffTied has put off, by logical id.
-func (d *deployment) tiedRows() map[string]*state.Resource {
-	rows := map[string]*state.Resource{}
-	for id, l := range d.tied {
-		rows[id] = l.row
-	}
-	return rows
+	return old, tied
 }
 
 func (d *deployment) newIsOld(l leftover) bool {
@@ -230,18 +139,6 @@ func (d *deployment) newIsOld(l leftover) bool {
 // types may describe. a may be nil.
 func sameCopy(a, b *state.Resource) bool {
 	return a != nil && b.Is(&state.Resource{ResourceType: b.ResourceType, PhysicalID: a.PhysicalID, Properties: a.Properties, Attributes: a.Attributes})
-}
-
-// deleteOld deletes old copies.
-func (d *deployment) deleteOld(ctx context.Context, order []string, batch map[string]leftover, opt graph.Options) {
-	g := outgoing{order: order, rows: map[string]*state.Resource{}, within: map[string]*deployment{}, old: batch, onlyOld: true}
-	for id, l := range batch {
-		g.rows[id] = l.row
-		if l.within != nil {
-			g.within[id] = l.within
-		}
-	}
-	d.tellUndeleted(g, d.takeOut(ctx, g, opt))
 }
 
 // goneLeftover notes that an old copy is deleted, so that it is not written down

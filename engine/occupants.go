@@ -51,7 +51,7 @@ func (d *deployment) occupants(ctx context.Context, entries map[string]state.Ent
 	for before := -1; before < len(found); {
 		before = len(found)
 		for id, row := range strays {
-			row.Dependencies = add(referredTo(read[id], around, strays), uses[id]...)
+			row.Dependencies = add(referredTo(read[id], around, outgoingRows(sortedKeys(strays), strays)...), uses[id]...)
 			if slices.ContainsFunc(row.Dependencies, func(other string) bool { return going[other] != nil || found[other] != nil }) {
 				found[id] = row
 			}

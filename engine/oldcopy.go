@@ -146,27 +146,21 @@ func (d *deployment) undeleted(op *state.Operation, row *state.Resource) bool {
 	})
 }
 
-// notingDelete has the delete of an old copy written down first, where an earlier run left
+// noteDeleting has the delete of an old copy written down first, where an earlier run left
 // it and has it in its journal as being there; none is sent to a successor. A handler's
 // delete is written down by itself.
-func (d *deployment) notingDelete(old leftover, remove func(context.Context) error) func(context.Context) error {
-	if !old.earlier || isCustom(old.row.ResourceType) {
-		return remove
+func (d *deployment) noteDeleting(ctx context.Context, old *leftover) (gone bool, err error) {
+	if old == nil || !old.earlier || isCustom(old.row.ResourceType) {
+		return false, nil
 	}
-	return func(ctx context.Context) error {
-		if gone, err := d.hasSuccessor(ctx, old.logicalID, old.row, old.since); gone || err != nil {
-			return err
-		}
-		err := d.changePending(ctx, func(p *state.Pending) {
-			for i, l := range p.Leftovers {
-				if l.Malformed == "" && old.row.Is(l.Row()) {
-					p.Leftovers[i].Deleting = true
-				}
+	if gone, err := d.hasSuccessor(ctx, old.logicalID, old.row, old.since); gone || err != nil {
+		return gone, err
+	}
+	return false, d.changePending(ctx, func(p *state.Pending) {
+		for i, l := range p.Leftovers {
+			if l.Malformed == "" && old.row.Is(l.Row()) {
+				p.Leftovers[i].Deleting = true
 			}
-		})
-		if err != nil {
-			return err
 		}
-		return remove(ctx)
-	}
+	})
 }

@@ -40,14 +40,13 @@ func (d *deployment) makeRoom(ctx context.Context, c *plan.Change, req *provider
 	if all, err := d.store.Survey(ctx); err != nil || d.namedBy(all, row) != "" {
 		return false, err
 	}
-	err = d.notingDelete(leftover{logicalID: c.LogicalID, row: row, earlier: true, since: time.UnixMilli(d.creates.old[i].Since)}, func(ctx context.Context) error {
-		skipped, err := d.delete(ctx, c.LogicalID, governed(row, row.UpdateReplacePolicy), retry.ForDelete(retry.Classifier{}), false)
-		made = true
-		if skipped != "" {
+	gone, err := d.noteDeleting(ctx, &leftover{logicalID: c.LogicalID, row: row, earlier: true, since: time.UnixMilli(d.creates.old[i].Since)})
+	if made = !gone && err == nil; made {
+		var skipped string
+		if skipped, err = d.delete(ctx, c.LogicalID, governed(row, row.UpdateReplacePolicy), retry.ForDelete(retry.Classifier{}), false); skipped != "" {
 			err = errors.Join(err, errors.New(skipped))
 		}
-		return err
-	})(ctx)
+	}
 	if err != nil {
 		return false, fmt.Errorf("its copy %s, which an earlier run left, has to go first, and was not deleted: %w", row.PhysicalID, err)
 	}

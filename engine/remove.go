@@ -16,12 +16,6 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// remove deletes recorded resources, each after what depends on it, and drops
-// their rows.
-func (d *deployment) remove(ctx context.Context, order []string, rows map[string]*state.Resource, opt graph.Options, policy retry.Policy) map[string]graph.Outcome {
-	return graph.Run(ctx, d.removals(order, rows, policy, nil), deletion(order, rows), opt)
-}
-
 func deletion(order []string, rows map[string]*state.Resource) graph.Edges {
 	known := map[string]graph.Row{}
 	for id, row := range rows {
@@ -34,99 +28,92 @@ func deletion(order []string, rows map[string]*state.Resource) graph.Edges {
 // failure, but what the resource needs stays too: a handler, say, to be asked again.
 var errStays = errors.New("it stays")
 
-// removals makes the tasks that delete rows, or, where old has them, old copies
-// of replaced resources, which have no row of their own any more.
-func (d *deployment) removals(order []string, rows map[string]*state.Resource, retries retry.Policy, old map[string]leftover) []graph.Task {
-	var tasks []graph.Task
-	for _, id := range order {
-		row := rows[id]
-		tasks = append(tasks, graph.Task{ID: id, API: d.api(row.ResourceType), Cost: slowTypes[row.ResourceType], Run: func(ctx context.Context) error {
-			defer d.observe(Event{Kind: ResourceOver, LogicalID: id, Type: row.ResourceType})
-			if old == nil && d.disputed(id, row) != nil {
-				return nil // it was named when that was found
-			}
-			c := &plan.Change{LogicalID: id, Type: row.ResourceType, Action: plan.Delete}
-			if old == nil {
-				if err := d.giveBackElsewhere(ctx, id, row); err != nil && d.retiring {
-					return d.ending(err)
-				} else if err != nil {
-					return d.fail(c, row.PhysicalID, err)
-				}
-			}
-			policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
-			if old == nil && plan.Keeps(policy) && !(d.unmaking && policy == "RetainExceptOnCreate") {
-				d.retained(id, row)
-				d.change(func(r *state.Record) {
-					if d.spared != nil {
-						d.spared[id] = true
-					} else {
-						r.Remove(id)
-					}
-				})
-				return nil
-			}
-			if half := d.awaitedHandler(id); half != "" && old == nil {
-				d.unaddressed(id, row.ResourceType, row.PhysicalID, "not deleted: the delete of what the failed create of "+half+" left needs it", "nothing: it goes when that does")
-				return errStays
-			}
-			if create, tried := d.sentCreate(ctx, id, row); tried && old == nil && !slices.Contains(d.found, id) { // no deploy with it has succeeded
-				doubt, err := d.tried(ctx, id, row, create)
-				if err != nil {
-					return d.fail(c, row.PhysicalID, err)
-				}
-				if doubt != "" && !d.isElsewhere(ctx, id, row) {
-					d.leave(id, row, doubt, state.ResourceSkipped, state.OpDelete)
-					return nil
-				}
-			}
-			doomed := row
-			if old != nil {
-				doomed = d.spreadOn(governed(row, row.UpdateReplacePolicy))
-			}
-			skipped, err := d.delete(ctx, id, doomed, retries, false)
-			elsewhere, moved := errors.AsType[*ElsewhereError](err)
-			switch {
-			case moved && old != nil:
-				d.goneLeftover(row)
-				d.givenAway(id, row, elsewhere)
-			case moved:
-				d.giveAway(id, elsewhere)
-			case err != nil:
-				if old == nil {
-					if !is[*SnapshotError](err) { // AWS was asked
-						d.half(err, &state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpDelete,
-							PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
-					}
-					if !d.retiring {
-						return d.fail(c, row.PhysicalID, err)
-					}
-				}
-				return d.ending(err) // the deploy is done by now
-			case skipped != "":
-				remedy := "the next deploy or destroy tries again"
-				if old == nil && isCustom(row.ResourceType) {
-					remedy += "; or " + d.leaving(id)
-				} else if old != nil {
-					remedy += "; or leave it in AWS: " + forgetCommand(d.t.Name, id)
-				}
-				d.unaddressed(id, row.ResourceType, row.PhysicalID, skipped, remedy)
-				return errStays
-			case old != nil:
-				d.goneLeftover(row)
-				d.oldGone(id, row)
-				if old[id].earlier { // of this run's own it is part of the replacement
-					d.count(func(n *result.Counts) { n.Deleted++ })
-				}
-			default:
-				d.complete(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpDelete,
-					PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
-				d.change(func(r *state.Record) { r.Remove(id) })
-				d.count(func(n *result.Counts) { n.Deleted++ })
-			}
-			return nil
-		}})
+// removeOne deletes a resource and drops its row, or, with old, the old copy of a
+// replaced one, which has no row of its own any more.
+func (d *deployment) removeOne(ctx context.Context, id string, row *state.Resource, old *leftover, retries retry.Policy) error {
+	defer d.observe(Event{Kind: ResourceOver, LogicalID: id, Type: row.ResourceType})
+	if old == nil && d.disputed(id, row) != nil {
+		return nil // it was named when that was found
 	}
-	return tasks
+	c := &plan.Change{LogicalID: id, Type: row.ResourceType, Action: plan.Delete}
+	if old == nil {
+		if err := d.giveBackElsewhere(ctx, id, row); err != nil && d.retiring {
+			return d.ending(err)
+		} else if err != nil {
+			return d.fail(c, row.PhysicalID, err)
+		}
+	}
+	policy := plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)
+	if old == nil && plan.Keeps(policy) && !(d.unmaking && policy == "RetainExceptOnCreate") {
+		d.retained(id, row)
+		d.change(func(r *state.Record) {
+			if d.spared != nil {
+				d.spared[id] = true
+			} else {
+				r.Remove(id)
+			}
+		})
+		return nil
+	}
+	if half := d.awaitedHandler(id); half != "" && old == nil {
+		d.unaddressed(id, row.ResourceType, row.PhysicalID, "not deleted: the delete of what the failed create of "+half+" left needs it", "nothing: it goes when that does")
+		return errStays
+	}
+	if create, tried := d.sentCreate(ctx, id, row); tried && old == nil && !slices.Contains(d.found, id) { // no deploy with it has succeeded
+		doubt, err := d.tried(ctx, id, row, create)
+		if err != nil {
+			return d.fail(c, row.PhysicalID, err)
+		}
+		if doubt != "" && !d.isElsewhere(ctx, id, row) {
+			d.leave(id, row, doubt, state.ResourceSkipped, state.OpDelete)
+			return nil
+		}
+	}
+	doomed := row
+	if old != nil {
+		doomed, retries = d.spreadOn(governed(row, row.UpdateReplacePolicy)), retry.ForDelete(retry.Classifier{})
+	}
+	skipped, err := d.delete(ctx, id, doomed, retries, false)
+	elsewhere, moved := errors.AsType[*ElsewhereError](err)
+	switch {
+	case moved && old != nil:
+		d.goneLeftover(row)
+		d.givenAway(id, row, elsewhere)
+	case moved:
+		d.giveAway(id, elsewhere)
+	case err != nil:
+		if old == nil {
+			if !is[*SnapshotError](err) { // AWS was asked
+				d.half(err, &state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpDelete,
+					PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
+			}
+			if !d.retiring {
+				return d.fail(c, row.PhysicalID, err)
+			}
+		}
+		return d.ending(err) // the deploy is done by now
+	case skipped != "":
+		remedy := "the next deploy or destroy tries again"
+		if old == nil && isCustom(row.ResourceType) {
+			remedy += "; or " + d.leaving(id)
+		} else if old != nil {
+			remedy += "; or leave it in AWS: " + forgetCommand(d.t.Name, id)
+		}
+		d.unaddressed(id, row.ResourceType, row.PhysicalID, skipped, remedy)
+		return errStays
+	case old != nil:
+		d.goneLeftover(row)
+		d.oldGone(id, row)
+		if old.earlier { // of this run's own it is part of the replacement
+			d.count(func(n *result.Counts) { n.Deleted++ })
+		}
+	default:
+		d.complete(&state.Operation{LogicalID: id, ResourceType: row.ResourceType, ChangeType: state.OpDelete,
+			PhysicalID: row.PhysicalID, Previous: row, ProvisionedBy: row.ProvisionedBy})
+		d.change(func(r *state.Record) { r.Remove(id) })
+		d.count(func(n *result.Counts) { n.Deleted++ })
+	}
+	return nil
 }
 
 // oldGone notes that a rollback of this run would have to make an old copy

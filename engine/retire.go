@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/graph"
@@ -112,19 +111,25 @@ func (d *deployment) retire(ctx context.Context, opt graph.Options) error {
 
 // removeUnused deletes both kinds.
 func (d *deployment) removeUnused(ctx context.Context, opt graph.Options) error {
-	if err := d.cleanUp(ctx, opt); err != nil {
+	earlier, err := d.earlierLeftovers(ctx)
+	if err != nil {
 		return err
 	}
-	if err := d.removeGone(ctx, opt); err != nil || d.leftovers == nil {
-		return err
+	d.leftovers = append(d.leftovers, earlier...)
+	var free []outgoing
+	free, d.tied = d.untie(d.oldCopies())
+	d.takeOut(ctx, free, opt)
+	if stopped := d.stopCause(); stopped != nil && (len(free)+len(d.tied) > 0 || d.hasOld() || !errors.Is(stopped, errInterrupted)) { // a signal may have found all of the work begun
+		for _, o := range slices.Concat(d.tied, d.dueNested()) {
+			d.tellUndeleted(o, graph.Outcome{Status: graph.NotStarted})
+		}
+		return stopped
 	}
-	d.tied = map[string]leftover{} // they have had their turn
-	return d.deleteCopies(ctx, nil, opt)
+	return d.removeGone(ctx, opt)
 }
 
-// removeGone deletes what is gone from the template.
+// removeGone deletes what is gone from the template, and what goes with that.
 func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
-	withGone := d.hasGone() // else cleanUp has seen to the nested stacks
 	strays, err := d.adoptStrays(ctx, false)
 	if err != nil {
 		return err
@@ -137,25 +142,14 @@ func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 		}
 		return err != nil
 	})
-	g := outgoing{order: order, rows: maps.Clone(rows), within: map[string]*deployment{}, old: d.tied}
-	for _, id := range sortedKeys(d.tied) {
-		g.order, g.rows[id] = append(g.order, id), d.tied[id].row
-	}
-	for _, b := range d.due {
-		if withGone && (b.hasGone() || b.hasOld()) {
-			id := b.t.parentLogicalID
-			g.order, g.rows[id], g.within[id] = append(g.order, id), b.row, b.deployment
-		}
-	}
-	if len(g.order) > 0 {
+	all := slices.Concat(outgoingRows(order, rows), d.tied, d.dueNested())
+	if len(all) > 0 {
 		d.askHandlers(ctx)
 	}
-	outcomes := d.takeOut(ctx, g, opt)
-	d.tellUndeleted(g, outcomes)
-	var fault error // of the program
-	for _, id := range g.order {
-		o := outcomes[id]
-		if stopped := d.stopCause(); stopped != nil && o.Status != graph.Succeeded {
+	d.noteDeletes(ctx, order, rows) // old copies are written down already
+	var fault error                 // of the program
+	for _, o := range d.takeOut(ctx, all, opt) {
+		if stopped := d.stopCause(); stopped != nil && (o.Status != graph.Succeeded || !errors.Is(stopped, errInterrupted)) {
 			return stopped
 		}
 		if is[*routine.PanicError](o.Err) {
@@ -167,98 +161,44 @@ func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 	return cmp.Or(fault, stopped)
 }
 
-// An outgoing is what one phase deletes: rows by logical id, and nested stacks in
-// which it is done as well.
-type outgoing struct {
-	order   []string
-	rows    map[string]*state.Resource
-	within  map[string]*deployment
-	old     map[string]leftover // those of the rows that are old copies
-	onlyOld bool                // it is the phase of these, in nested stacks too
-}
-
-func (g outgoing) isOld(id string) bool { return g.old[id].row != nil }
-
-// takeOut deletes, each after what depends on it. One that will not go does not
-// keep the others.
-func (d *deployment) takeOut(ctx context.Context, g outgoing, opt graph.Options) map[string]graph.Outcome {
-	if len(g.order) == 0 {
+// takeOut deletes what a deploy has put out of use, and reports what did not go. The
+// deploy is done by now: that does not undo it.
+func (d *deployment) takeOut(ctx context.Context, all []outgoing, opt graph.Options) []graph.Outcome {
+	if len(all) == 0 {
 		return nil
 	}
 	d.retiring = true
-	own := slices.DeleteFunc(slices.Clone(g.order), func(id string) bool { return g.within[id] != nil })
-	gone := slices.DeleteFunc(slices.Clone(own), g.isOld)
-	old := slices.DeleteFunc(own, func(id string) bool { return !g.isOld(id) })
-	d.noteDeletes(ctx, gone, g.rows) // old copies are written down already
-	retries := retry.ForDelete(retry.Classifier{})
-	tasks := append(d.removals(gone, g.rows, retries, nil), d.removals(old, g.rows, retries, g.old)...)
-	for i, task := range tasks {
-		tasks[i].Run = d.notingDelete(g.old[task.ID], task.Run)
+	outcomes := d.remove(ctx, all, opt, retry.ForDelete(retry.Classifier{}))
+	for i, o := range all {
+		d.tellUndeleted(o, outcomes[i])
 	}
-	for _, id := range g.order {
-		b := g.within[id]
-		if b == nil {
-			continue
-		}
-		tasks = append(tasks, graph.Task{ID: id, API: service(nestedType), Cost: slowTypes[nestedType], Run: func(ctx context.Context) error {
-			phase := b.removeUnused
-			if g.onlyOld {
-				phase = b.cleanUp
-			}
-			err := b.resume(ctx, phase)
-			b.retired = err == nil && len(b.res.Unaddressed) <= b.others
-			(&nested{parent: d}).adopt(b)
-			if err != nil {
-				return d.ending(&NestedError{Stack: b.t.Name, Err: err})
-			} else if !b.retired {
-				return errStays
-			}
-			return nil
-		}})
-	}
-	opt.KeepGoing = true
-	return graph.Run(ctx, tasks, deletion(g.order, g.rows), opt)
+	return outcomes
 }
 
-// tellUndeleted reports what did not go. The deploy is done by now: that does not
-// undo it.
-func (d *deployment) tellUndeleted(g outgoing, outcomes map[string]graph.Outcome) {
-	for _, id := range g.order {
-		o, row := outcomes[id], g.rows[id]
-		var reason string
-		switch {
-		case g.within[id] != nil:
-			reason = "what is to go from it was not deleted"
-		case g.isOld(id):
-			reason = "the old copy of a replaced resource was not deleted"
-		default:
-			reason = "it is gone from the template and was not deleted"
-		}
-		switch {
-		case o.Status == graph.Succeeded, errors.Is(o.Err, errStays):
-			continue
-		case o.Status == graph.Skipped:
-			reason += ": something that depends on it is still there"
-		case o.Status == graph.NotStarted || errors.Is(o.Err, errLetGo):
-			if !g.isOld(id) {
-				continue // it is recorded, and the run says that it ended early
-			}
-			reason += ": the run ended before"
-		default:
-			d.e.explain(o.Err)
-			reason += ": " + o.Err.Error()
-		}
-		remedy := againLater
-		if first := Remedy(o.Err); first != "" {
-			remedy = first + "; " + againLater
-		}
-		d.unaddressed(id, row.ResourceType, row.PhysicalID, reason, remedy)
+// dueNested are the nested stacks in which something is to go.
+func (d *deployment) dueNested() (all []outgoing) {
+	for _, b := range d.due {
+		all = append(all, outgoing{logicalID: b.t.parentLogicalID, row: b.row, within: b.deployment})
 	}
+	return all
+}
+
+// retireNested deletes what is to go from a nested stack.
+func (d *deployment) retireNested(ctx context.Context, b *deployment) error {
+	err := b.resume(ctx)
+	b.retired = err == nil && len(b.res.Unaddressed) <= b.others
+	(&nested{parent: d}).adopt(b)
+	if err != nil {
+		return d.ending(&NestedError{Stack: b.t.Name, Err: err})
+	} else if !b.retired {
+		return errStays
+	}
+	return nil
 }
 
 // resume goes on with a nested stack whose deploy put off what is to go, under its
 // lock again.
-func (d *deployment) resume(ctx context.Context, phase func(context.Context, graph.Options) error) error {
+func (d *deployment) resume(ctx context.Context) error {
 	reads, cancel := d.e.config.Window.Interruptible(ctx)
 	defer cancel()
 	defer d.release()
@@ -279,7 +219,7 @@ func (d *deployment) resume(ctx context.Context, phase func(context.Context, gra
 	d.openSaver(ctx, etag, written)
 	d.kept = nil
 	stop, done := d.stopping(false)
-	err := phase(ctx, d.pace(stop))
+	err := d.removeUnused(ctx, d.pace(stop))
 	done()
 	d.enterDue()
 	d.conclude(ctx)

@@ -236,7 +236,7 @@ func (d *deployment) lookForStrays(ctx context.Context, ids []string, takenDown 
 			continue
 		}
 		physicalID := stray.physicalID
-		if stray.part != "" && referredTo(rowOf(entry.Type(), stray.part, stray.properties), d.toGo(takenDown), d.tiedRows()) != nil {
+		if stray.part != "" && referredTo(rowOf(entry.Type(), stray.part, stray.properties), d.toGo(takenDown), d.tied...) != nil {
 			physicalID, stray.looked, err = stray.part, true, nil
 		}
 		recorded := physicalID != "" && d.accountsFor(rowOf(entry.Type(), physicalID, stray.properties))
@@ -297,15 +297,13 @@ func refersTo(typ, text string, row *state.Resource) bool {
 	return text != "" && service(row.ResourceType) == service(typ) && (row.PhysicalID == text || strings.HasSuffix(text, "/"+row.PhysicalID))
 }
 
-// referredTo are the logical ids of the rows of other types that the properties of a stray seem to name.
-func referredTo(stray *state.Resource, among ...map[string]*state.Resource) (ids []string) {
-	for _, rows := range among {
-		for _, id := range sortedKeys(rows) {
-			if rows[id].ResourceType != stray.ResourceType && slices.ContainsFunc(stray.Properties.Keys(), func(property string) bool {
-				return refersTo(stray.ResourceType, stray.Properties.String(property), rows[id])
-			}) {
-				ids = add(ids, id)
-			}
+// referredTo are the logical ids of the rows and old copies of other types that the properties of a stray seem to name.
+func referredTo(stray *state.Resource, rows map[string]*state.Resource, old ...outgoing) (ids []string) {
+	for _, o := range append(outgoingRows(sortedKeys(rows), rows), old...) {
+		if o.row.ResourceType != stray.ResourceType && slices.ContainsFunc(stray.Properties.Keys(), func(property string) bool {
+			return refersTo(stray.ResourceType, stray.Properties.String(property), o.row)
+		}) {
+			ids = add(ids, o.logicalID)
 		}
 	}
 	return ids
@@ -319,7 +317,7 @@ func (d *deployment) orderStrays() {
 	d.change(func(r *state.Record) {
 		for _, id := range d.found {
 			row := r.Row(id).Clone()
-			for _, other := range referredTo(row, r.Resources, d.tiedRows()) {
+			for _, other := range referredTo(row, r.Resources, d.tied...) {
 				if o := r.Row(other); o == nil || !slices.Contains(o.Dependencies, id) {
 					row.Dependencies = add(row.Dependencies, other)
 				}

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -83,4 +84,38 @@ func TestKeyThatFollowsAReplacement(t *testing.T) {
 	s.edit("/16", "/17")
 	s.edit(`/24"`, `/24", "AvailabilityZone": "us-east-1c"`)
 	s.want(s.run().deploy(), result.Success)
+}
+
+// A gateway that a run has attached without learning of it does not stop the next deploy, of whichever app.
+func TestUnansweredAttachment(t *testing.T) {
+	t.Parallel()
+	const attach = "AttachInternetGateway"
+	deploy := func(r *slowRun) *result.Stack { return r.deployWith(oldFirst) }
+	for name, stop := range map[string]func(*slow){
+		"cancelled": func(s *slow) { s.cancelledAt(attach, deploy) },
+		"killed": func(s *slow) {
+			s.dies(attach, func() *result.Stack { return deploy(s.run()) }, `\"InternetGatewayId\":\"igw`)
+		},
+	} {
+		for _, reverted := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", reverted: ", reverted), func(t *testing.T) {
+				t.Parallel()
+				s := startSlowOn(t, withMoto, "{}")
+				s.declare(aVPC, aSubnet, routing)
+				s.want(s.run().deploy(), result.Success)
+				s.edit("/16", "/17")
+				s.ClearLog()
+				if stop(s); reverted {
+					s.edit("/17", "/16")
+				}
+				s.ClearLog()
+				s.want(deploy(s.run()), result.Success)
+				out := answered(ec2.NewFromConfig(s.Config()).DescribeInternetGateways(t.Context(), &ec2.DescribeInternetGatewaysInput{InternetGatewayIds: []string{*s.idOf("Gateway")}}))
+				if *out.InternetGateways[0].Attachments[0].VpcId != *s.idOf("Vpc") || !reverted && s.count("DetachInternetGateway") > 0 {
+					t.Error(&s.log)
+				}
+				s.wantVPCs(1)
+			})
+		}
+	}
 }

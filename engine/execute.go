@@ -282,6 +282,18 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 	if another(id) {
 		return d.adopt(ctx, c, req, resolved, old, id, true)
 	}
+	if stray, wanted := d.strayAttachment(ctx, req); wanted {
+		return d.adopt(ctx, c, req, resolved, old, stray.PhysicalID, true)
+	} else if stray != nil && old == nil { // it is the old copy
+		old = stray
+		if _, err = d.mayReplace(c, req.Properties, old); err == nil {
+			err = d.clearWay(ctx, c, old)
+		}
+		if err != nil {
+			d.over(c.LogicalID, c.Type, "", errNotBegun)
+			return d.fail(c, "", err)
+		}
+	}
 	if err := d.takeOffHolder(ctx, c, req, old); err != nil {
 		return d.fail(c, "", err)
 	}

@@ -236,3 +236,23 @@ func TestHandlerIsAskedBeforeItGoes(t *testing.T) {
 		t.Errorf("%q\n%s", st.Warnings, &s.log)
 	}
 }
+
+// The rollback of a nested stack that fails leaves no answer to wait for that cannot come.
+func TestHandlerThatANestedRollbackCannotInvoke(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	makeFunction(t, s.Sandbox, "handler")
+	s.Handle("handler", func(context.Context, map[string]any) (any, error) {
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "a"}, nil
+	})
+	s.write("a.json", `{"Resources": {`+thing+`}}`)
+	s.declare(nestedRow("A", "a.json"))
+	s.want(s.run().deploy(), result.Success)
+	s.write("a.json", `{"Resources": {`+strings.Replace(thing, `"ServiceToken"`, `"More": 1, "ServiceToken"`, 1)+`}}`)
+	s.declare(thenQueue(nestedRow("A", "a.json"))...)
+	s.AddFault(sandbox.Fault{Action: "Invoke", Nth: 2, Count: 1, Code: "InvalidParameterValueException"})
+	if s.failingBack(); strings.Contains(s.object("cdkd/Slow~A/us-east-1/pending.json"), "responseKey") {
+		t.Fatal(&s.log)
+	}
+	s.want(s.rollBack(), result.Success)
+}

@@ -266,5 +266,6 @@ func (u *undoing) fromJournal(ctx context.Context) (found bool, err error) {
 		return true, err
 	}
 	d.saveFrom(ctx, r.etag, r.record, nil)
+	defer d.seal() // also where it is not undone whole
 	return true, u.undoSegment(ctx, journal, g)
 }

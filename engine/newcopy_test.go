@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/sns"
 	"github.com/aws/aws-sdk-go-v2/service/sns/types"
 
@@ -345,5 +347,22 @@ func TestOldCopyOfAnAppThatChangesAgain(t *testing.T) {
 		if s.wantSettled(); len(deletes) != 3 || deletes[0].Action != "DeleteParameter" {
 			t.Errorf("%s\n%s", name, &s.log)
 		}
+	}
+}
+
+// A rollback says that a killed run's replacement stays, also when it undoes a later run.
+func TestRollbackNamesAReplacementWithoutAJournal(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	s.declare(oldTopic)
+	s.want(s.run().deploy(), result.Success)
+	topic := strings.Replace(oldTopic, "old", "new", 1)
+	s.declare(thenQueue(topic)...)
+	s.failing()
+	answered(s3.NewFromConfig(s.Config()).DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: aws.String(bucket), Key: aws.String(slowKey + "rollback-journal.json")}))
+	s.declare(thenQueue(topic, userOf(`"x"`))...)
+	s.failing()
+	if s.want(s.rollBack(), result.Success); !strings.Contains(s.log.String(), "is not rolled back (It)") {
+		t.Error(&s.log)
 	}
 }

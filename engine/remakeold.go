@@ -138,6 +138,9 @@ func (u *undoing) intendOld(ctx context.Context, req *provider.Request, old, row
 		}
 	}
 	earlier, err := u.intendAnother(ctx, req, intent)
+	if stray, wanted := u.strayAttachment(ctx, req); wanted {
+		return stray.PhysicalID, err
+	}
 	if err != nil || earlier == nil || driver == nil || decision.Route.ProvisionedBy != state.BySDK {
 		return "", err // Cloud Control tells by the token
 	}

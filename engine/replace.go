@@ -91,7 +91,7 @@ func (d *deployment) mayReplace(c *plan.Change, properties *value.Object, old *s
 	sameName := name.Value != "" && !name.Shared && name.Value == plan.PhysicalName(d.t.Name, c.LogicalID, c.Type, old.Properties).Value &&
 		samePlace(c.Type, properties, old.Properties)
 	refuse.Because = fmt.Sprintf("the new resource would have the name of the old one, %s", name.Value)
-	switch key := d.sameKey(c.Type, properties, old.Properties); {
+	switch key := d.sameKey(c.Type, properties, cmp.Or(d.begun(old), old.Properties)); {
 	case !sameName && key == nil:
 		return false, nil
 	case d.mayClear(c):

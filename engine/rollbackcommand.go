@@ -240,10 +240,24 @@ func (d *deployment) rollBack(ctx context.Context, opt RollbackOptions) (err err
 	d.emitSettled()
 	if err = d.undoJournal(ctx, journal, opt); err == nil {
 		d.tellStrays(reads, journaled)
+		d.tellStillReplaced()
 	}
 	d.seal()
 	d.finishHistory(err)
 	return err
+}
+
+// tellStillReplaced warns, after a rollback that left nothing, of unfinished replacements that no journal had.
+func (d *deployment) tellStillReplaced() {
+	var ids []string
+	for _, l := range d.pending.earlier {
+		if l.Reason == state.LeftReplaced && !l.Undone && !d.taken(l) && !slices.ContainsFunc(d.pending.gone, l.Row().Is) && d.accountsFor(l.Row()) {
+			ids = add(ids, l.LogicalID)
+		}
+	}
+	if ids != nil && len(d.res.Unaddressed) == 0 {
+		d.warn("what an earlier run has replaced that left no journal is not rolled back (%s): the old copies stay until a deploy succeeds", strings.Join(ids, ", "))
+	}
 }
 
 // rollable refuses what cannot be rolled back.

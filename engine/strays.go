@@ -172,6 +172,24 @@ func (d *deployment) strayInTheWay(ctx context.Context, c *plan.Change, req *pro
 	return ""
 }
 
+// strayAttachment is what an unanswered create of the same logical id has attached the stack's own
+// gateway to, nil for nothing. While it is there, the gateway can be attached to nothing else.
+func (d *deployment) strayAttachment(ctx context.Context, req *provider.Request) (row *state.Resource, wanted bool) {
+	if req.Type != "AWS::EC2::VPCGatewayAttachment" {
+		return nil, false
+	}
+	for id, entry := range d.ledger(ctx).Open() {
+		key := d.sameKey(req.Type, req.Properties, notedIn(entry))
+		if state.Subject(id) != req.LogicalID || entry.Type() != req.Type || key == nil || !d.hasParent(req, key[0]) {
+			continue
+		}
+		if stray, _ := d.findStray(ctx, id, entry); stray.part != "" { // else the create's refusal tells
+			return d.strayRow(id, entry, stray.part, stray.properties), value.Equal(stray.properties, req.Properties)
+		}
+	}
+	return nil, false
+}
+
 // strays are the logical ids of creates that an earlier run wrote down, that no
 // row answers, and that this run does not make either.
 func (d *deployment) strays() []string {

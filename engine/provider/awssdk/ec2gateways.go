@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"time"
 
@@ -88,6 +89,11 @@ func gatewayAttachment() provider.Resource {
 		Create:    attachGateway,
 		// A VPC has one gateway of a kind: the old one goes first.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
+			if r.PhysicalID == attachmentID(r) { // its create was not recorded to its end
+				if _, err := readAttachment(ctx, r); !errors.Is(err, provider.ErrNotFound) {
+					return provider.Updated{Attributes: attachmentAttributes(r)}, err
+				}
+			}
 			if err := detachGateway(ctx, r); err != nil && !provider.HasCode(err, attachmentGone...) {
 				return provider.Updated{}, err
 			}
@@ -125,11 +131,17 @@ func attachmentID(r *provider.Request) string {
 
 func isVPN(gateway string) bool { return strings.HasPrefix(gateway, "vgw-") }
 
+func attachmentAttributes(r *provider.Request) *value.Object {
+	if r.Properties.Has("VpnGatewayId") {
+		return value.NewObject("AttachmentType", "VGW")
+	}
+	return value.NewObject("AttachmentType", "IGW")
+}
+
 func attachGateway(ctx context.Context, r *provider.Request) (provider.Created, error) {
-	made := provider.Created{PhysicalID: attachmentID(r), Attributes: value.NewObject("AttachmentType", "IGW")}
+	made := provider.Created{PhysicalID: attachmentID(r), Attributes: attachmentAttributes(r)}
 	var err error
 	if r.Properties.Has("VpnGatewayId") {
-		made.Attributes.Set("AttachmentType", "VGW")
 		_, err = provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AttachVpnGateway, attachVPNGateway)
 	} else {
 		_, err = provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AttachInternetGateway, attachInternetGateway)

@@ -119,3 +119,23 @@ func TestUnansweredAttachment(t *testing.T) {
 		}
 	}
 }
+
+// Who reverts the app after an unfinished replacement is told how to keep the network that is in service.
+func TestRefusalLeadsBackToTheOldCopy(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(aVPC, aSubnet, routing)
+	s.want(s.run().deploy(), result.Success)
+	first := *s.idOf("Vpc")
+	s.edit("/16", "/17")
+	s.want(s.run().deploy(), result.Failed)
+	s.edit("/17", "/16")
+	st := s.run().deployWith(engine.DeployOptions{})
+	if s.want(st, result.Failed); !strings.Contains(st.Failures[0].Remedy, "still uses "+first) {
+		t.Errorf("%+v", st.Failures)
+	}
+	s.want(s.rollBack(), result.Success)
+	if s.want(s.run().deploy(), result.NoChange); *s.idOf("Vpc") != first {
+		t.Error(&s.log)
+	}
+}

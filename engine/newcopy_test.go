@@ -366,3 +366,23 @@ func TestRollbackNamesAReplacementWithoutAJournal(t *testing.T) {
 		t.Error(&s.log)
 	}
 }
+
+// The token of a create that a killed rollback has undone is not sent again.
+func TestMendedAppAfterAKilledRollback(t *testing.T) {
+	t.Parallel()
+	group := func(name, description string) string {
+		return `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "` + name + `", "Description": "` + description + `"}}`
+	}
+	for _, before := range []string{none, group("old", "")} {
+		s := startSlow(t, "{}")
+		s.finish()
+		s.declare(before)
+		s.want(s.run().deploy(), result.Success)
+		s.declare(thenQueue(group("new", "broken"))...)
+		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+		s.dies("DeleteResource", func() *result.Stack { return s.run().deployWith(engine.DeployOptions{}) })
+		s.declare(group("new", "mended"))
+		s.want(s.run().deploy(), result.Success)
+		s.wantSettled()
+	}
+}

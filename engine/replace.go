@@ -111,7 +111,21 @@ func (d *deployment) mayReplace(c *plan.Change, properties *value.Object, old *s
 		}
 		refuse.Next += "; or " + how + ", to have the old resource deleted first"
 	}
+	refuse.Next = d.backToOldCopy(c.LogicalID, old) + refuse.Next
 	return false, refuse
+}
+
+// backToOldCopy is what to say first of a resource that has not followed an unfinished replacement, "" of any
+// other. The app may have been reverted, and a deploy would then make a third copy and delete the first.
+func (d *deployment) backToOldCopy(logicalID string, row *state.Resource) string {
+	for _, l := range d.pending.earlier {
+		if recorded := d.asRead.Row(l.LogicalID); recorded != nil && l.Reason == state.LeftReplaced && !l.Undone && !l.Deleting &&
+			slices.Contains(row.Dependencies, l.LogicalID) && mentions(row.Properties, l.Row()) {
+			return fmt.Sprintf("%s still uses %s, which an unfinished run has replaced, and which the next deploy that succeeds deletes. To keep that one, roll back: `%s`. "+
+				"Where there is no journal, %s\nTo go on instead: ", logicalID, l.PhysicalID, d.rollingBack(), state.ImportAdvice(d.t.Name, l.LogicalID, l.PhysicalID, recorded.PhysicalID))
+		}
+	}
+	return ""
 }
 
 // leavesSnapshot tells whether the data of a resource that is replaced is kept in

@@ -139,7 +139,7 @@ func noJournal(ctx context.Context, store *state.Store, stack string) error {
 		return notRecorded(stack, store)
 	}
 	return &InputError{
-		What: fmt.Sprintf("stack %s has no journal: no deploy of it failed or was interrupted since the last that succeeded", stack),
+		What: fmt.Sprintf("stack %s has no journal: no deploy of it failed or was interrupted since the last that succeeded, unless it was killed", stack),
 		Next: "deploy the version of the app that you want",
 		Page: guide.NothingToRollBack,
 	}

@@ -31,6 +31,7 @@ type verdict struct {
 	leftover *state.Leftover      // what is to be deleted
 	gone     *state.Leftover      // what is deleted now
 	made     *state.Operation     // what the journal is to say was done
+	unmakes  bool                 // it is the delete of what its own run had made
 	nothing  bool                 // it had no effect
 	later    string               // a stage that it stays open at
 	failed   bool                 // the operation, for the history

@@ -181,7 +181,7 @@ func (d *deployment) emitSettled() {
 func (s *settler) dropIntents(ctx context.Context, verdicts []verdict) {
 	var over []string
 	for _, v := range verdicts {
-		if v.op.ChangeType == state.OpCreate && v.open == nil && (v.made != nil || v.nothing && v.later == "") {
+		if v.op.ChangeType == state.OpCreate && v.open == nil && (v.made != nil || v.nothing && v.later == "") || s.spent(ctx, v) {
 			over = append(over, v.op.LogicalID)
 		}
 	}
@@ -191,6 +191,16 @@ func (s *settler) dropIntents(ctx context.Context, verdicts []verdict) {
 	if err := s.ledger(ctx).Drop(ctx, over...); err != nil {
 		s.warn("%v", err)
 	}
+}
+
+// spent tells whether a rollback has deleted what the ledger's create made, and was killed before it took
+// that out. Cloud Control would answer its token with what is gone, or refuse it.
+func (s *settler) spent(ctx context.Context, v verdict) bool {
+	if !v.unmakes || v.open != nil || v.later != "" || v.op.ProvisionedBy != state.ByCloudControl || !s.presence.Ledger {
+		return false
+	}
+	entry, _ := s.ledger(ctx).Sent(v.op.LogicalID)
+	return !entry.Undo && entry.FirstSentAt <= v.op.StartedAt && (v.gone != nil || !s.accountsFor(subjectOf(v.op)))
 }
 
 // amendJournal moves what turned out to be done to the operations of the run
@@ -205,8 +215,14 @@ func (s *settler) amendJournal(ctx context.Context, verdicts []verdict) error {
 	}
 	changed := false
 	for _, g := range journal.Segments {
-		for _, v := range verdicts {
-			if v.made == nil && !v.nothing || g.RunID != cmp.Or(v.op.RunID, s.found.RunID) {
+		for i, v := range verdicts {
+			if g.RunID != cmp.Or(v.op.RunID, s.found.RunID) {
+				continue
+			}
+			verdicts[i].unmakes = v.op.ChangeType == state.OpDelete && slices.ContainsFunc(g.Operations, func(o *state.Operation) bool {
+				return o.LogicalID == v.op.LogicalID && o.PhysicalID == v.op.PhysicalID && (o.ChangeType == state.OpCreate || replaced(o) || o.OldDeletedFirst)
+			})
+			if v.made == nil && !v.nothing {
 				continue
 			}
 			g.Failed = slices.DeleteFunc(g.Failed, func(op *state.Operation) bool {

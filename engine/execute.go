@@ -41,6 +41,16 @@ func (d *deployment) execute(ctx context.Context) error {
 	d.mendNow(ctx)
 	tasks, after := d.work()
 	d.readBackBeside(ctx, tasks, after)
+	halted, _ := d.top().halting()
+	for i, task := range tasks {
+		tasks[i].Run = func(ctx context.Context) error {
+			err := task.Run(ctx)
+			if isClosed(halted) {
+				<-stop // it follows a moment later, in which the task's dependents would start
+			}
+			return err
+		}
+	}
 	if err := d.settle(graph.Run(ctx, tasks, after, opt)); err != nil {
 		return err
 	}

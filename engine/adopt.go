@@ -236,6 +236,26 @@ func (d *deployment) surplus(c *plan.Change, row *state.Resource, read *value.Ob
 	return surplus
 }
 
+// outgrown tells whether what an earlier create made is to give way to another: no update
+// makes it what the app has now, the two can stand side by side, no data is lost with it, and
+// it will be found as a stray.
+func (d *deployment) outgrown(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, id string) bool {
+	entry := d.creates.open[c.LogicalID]
+	if _, policy := d.policies(c.LogicalID); entry.Type() != c.Type || plan.Stateful(c.Type) || policy != "" && policy != "Delete" {
+		return false
+	}
+	row := d.madeRow(c, resolved, provider.Created{PhysicalID: id})
+	read, err := d.readNow(ctx, c.LogicalID, row)
+	if err != nil {
+		return false // adopt reads again
+	}
+	if row, otherwise := d.madeOtherwise(ctx, c, resolved, row, read); otherwise == nil || d.collides(req, row) {
+		return false
+	}
+	stray, err := d.findStray(ctx, c.LogicalID, entry)
+	return err == nil && stray.physicalID == id
+}
+
 // madeOtherwise fails a resource that was found again and was made with other properties
 // than the app has by now, where no update can change these. The row that it returns says what it has.
 func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved template.Resolved, wanted *state.Resource, read *value.Object) (*state.Resource, error) {

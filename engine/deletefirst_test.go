@@ -10,6 +10,7 @@ import (
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
 )
 
 var oldFirst = engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}}
@@ -102,6 +103,8 @@ func TestUnansweredAttachment(t *testing.T) {
 				t.Parallel()
 				s := startSlowOn(t, withMoto, "{}")
 				s.declare(aVPC, aSubnet, routing)
+				// Else it may be made and not yet noted. In moto it then outlives its subnet, and holds its table.
+				s.edit(`"Association": {`, `"Association": {"DependsOn": "Attachment",`)
 				s.want(s.run().deploy(), result.Success)
 				s.edit("/16", "/17")
 				s.ClearLog()
@@ -138,4 +141,21 @@ func TestRefusalLeadsBackToTheOldCopy(t *testing.T) {
 	if s.want(s.run().deploy(), result.NoChange); *s.idOf("Vpc") != first {
 		t.Error(&s.log)
 	}
+}
+
+// The plan of a replacement has the ids of the old copies, its create those of the new ones (P-15).
+func TestUnnotedCreateInANewCopy(t *testing.T) {
+	t.Parallel()
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(aVPC, aSubnet, routing)
+	s.want(s.run().deploy(), result.Success)
+	s.edit("/16", "/17")
+	s.ClearLog()
+	unnoted := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `SubnetId\":\"subnet`, Status: 400, Code: "Gone"})
+	s.edit(`"Attachment": {`, `"Attachment": {"DependsOn": "Association",`)
+	s.dies("AssociateRouteTable", func() *result.Stack { return s.run().deployWith(oldFirst) })
+	s.RemoveFault(unnoted)
+	s.want(s.run().deployWith(oldFirst), result.Success)
+	s.wantOnce("AssociateRouteTable")
+	s.wantVPCs(1)
 }

@@ -103,7 +103,7 @@ type deployment struct {
 	remade      []string          // logical ids of old copies that a rollback made again
 	stop        <-chan struct{}   // closes when nothing is to be tried again; nil between phases
 	stopWork    func()            // closes it; nil where a failure does not
-	halted      <-chan struct{}   // see halting
+	going       context.Context   // see halting
 	halt        func()
 	failure     error // the first of a resource
 	completed   []*state.Operation
@@ -156,12 +156,13 @@ func (d *deployment) warnOnce(kind, format string, args ...any) {
 // or, where one failure ends the phase, a resource failed. done must be called
 // when that is of no interest any more.
 func (d *deployment) stopping(atFailure bool) (stop <-chan struct{}, done func()) {
-	closed, quit := make(chan struct{}), make(chan struct{})
-	var failed <-chan struct{}
+	going, quit := context.Background(), make(chan struct{})
 	var stopWork func()
 	if atFailure {
-		failed, stopWork = d.top().halting()
+		going, stopWork = d.top().halting()
 	}
+	going, end := context.WithCancel(going) // ended with the failure itself, not a moment later
+	closed := going.Done()
 	d.mu.Lock()
 	d.stop, d.stopWork = closed, stopWork
 	d.mu.Unlock()
@@ -170,7 +171,7 @@ func (d *deployment) stopping(atFailure bool) (stop <-chan struct{}, done func()
 		select {
 		case <-quit:
 			return
-		case <-failed:
+		case <-closed:
 		case <-d.e.config.Window.Draining():
 			if atFailure { // should the run be killed, this is what can be rolled back
 				d.early.Go(func() { d.journal(state.Interrupted) })
@@ -179,9 +180,9 @@ func (d *deployment) stopping(atFailure bool) (stop <-chan struct{}, done func()
 		case <-d.saver.Conflict():
 			d.warn("the record was changed by another process, so nothing new is started")
 		}
-		close(closed)
+		end()
 	})
-	if isClosed(d.e.config.Window.Draining()) || isClosed(failed) {
+	if isClosed(d.e.config.Window.Draining()) {
 		<-closed // before anything can start
 	}
 	return closed, func() {
@@ -193,16 +194,15 @@ func (d *deployment) stopping(atFailure bool) (stop <-chan struct{}, done func()
 	}
 }
 
-// halting returns the channel that a failure closes in a top-level stack or in any that is
+// halting returns the context that a failure ends in a top-level stack or in any that is
 // nested in it, and the function that does: they are one deploy.
-func (d *deployment) halting() (halted <-chan struct{}, halt func()) {
+func (d *deployment) halting() (going context.Context, halt func()) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.halted == nil {
-		halted := make(chan struct{})
-		d.halted, d.halt = halted, sync.OnceFunc(func() { close(halted) })
+	if d.going == nil {
+		d.going, d.halt = context.WithCancel(context.Background())
 	}
-	return d.halted, d.halt
+	return d.going, d.halt
 }
 
 // errHalted ends a nested stack in which nothing has failed.
@@ -231,6 +231,14 @@ func (d *deployment) mayBegin(ctx context.Context) error {
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", errNotBegun, err)
+	}
+	return nil
+}
+
+// ousted is stopCause where all of the work was begun, so that a signal has stopped none.
+func (d *deployment) ousted() error {
+	if stopped := d.stopCause(); !errors.Is(stopped, errInterrupted) {
+		return stopped
 	}
 	return nil
 }

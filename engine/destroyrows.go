@@ -158,10 +158,7 @@ func (d *deployment) removeInTurn(ctx context.Context, order []string, rows map[
 	if err := remove(true, d.oldCopies()); err != nil {
 		return err
 	}
-	if stopped := d.stopCause(); !errors.Is(stopped, errInterrupted) { // a signal found all of the work begun
-		return stopped
-	}
-	return nil
+	return d.ousted()
 }
 
 // heldUp tells whether deletes were skipped, as that of an old copy may have been. These, and those that had to wait for them, are

@@ -41,16 +41,6 @@ func (d *deployment) execute(ctx context.Context) error {
 	d.mendNow(ctx)
 	tasks, after := d.work()
 	d.readBackBeside(ctx, tasks, after)
-	halted, _ := d.top().halting()
-	for i, task := range tasks {
-		tasks[i].Run = func(ctx context.Context) error {
-			err := task.Run(ctx)
-			if isClosed(halted) {
-				<-stop // it follows a moment later, in which the task's dependents would start
-			}
-			return err
-		}
-	}
 	if err := d.settle(graph.Run(ctx, tasks, after, opt)); err != nil {
 		return err
 	}
@@ -65,10 +55,7 @@ func (d *deployment) execute(ctx context.Context) error {
 		}
 		return err
 	}
-	if stopped := d.stopCause(); !errors.Is(stopped, errInterrupted) { // else the signal found all of the work begun
-		return stopped
-	}
-	return nil
+	return d.ousted()
 }
 
 // settle turns the outcomes of a phase into an error: that of the resource that
@@ -97,7 +84,7 @@ func (d *deployment) settle(outcomes map[string]graph.Outcome) error {
 		return stopped
 	}
 	if first = cmp.Or(d.failure, first); first == nil {
-		if halted, _ := d.top().halting(); isClosed(halted) {
+		if going, _ := d.top().halting(); going.Err() != nil {
 			return errHalted
 		}
 		first = fmt.Errorf("nothing failed, and these wait for each other: %s", strings.Join(waiting, ", "))
@@ -280,7 +267,7 @@ func (d *deployment) create(ctx context.Context, c *plan.Change, resolved templa
 		return id != "" && !sameCopy(old, rowOf(c.Type, id, resolved.Stored.(*value.Object)))
 	} // the old one may have the same key
 	id, err := d.findEarlier(ctx, c, req, resolved)
-	if another(id) && d.deletedSince(ctx, req, id) {
+	if another(id) && (d.deletedSince(ctx, req, id) || d.outgrown(ctx, c, req, resolved, id)) {
 		id, err = "", d.beginAnew(ctx, c, req)
 	}
 	if err != nil {

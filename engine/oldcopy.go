@@ -146,10 +146,10 @@ func (d *deployment) undeleted(op *state.Operation, row *state.Resource) bool {
 	})
 }
 
-// noteDeleting has the delete of an old copy written down first, where an earlier run left
+// markOldCopyGoing has the delete of an old copy written down first, where an earlier run left
 // it and has it in its journal as being there; none is sent to a successor. A handler's
 // delete is written down by itself.
-func (d *deployment) noteDeleting(ctx context.Context, old *leftover) (gone bool, err error) {
+func (d *deployment) markOldCopyGoing(ctx context.Context, old *leftover) (gone bool, err error) {
 	if old == nil || !old.earlier || isCustom(old.row.ResourceType) {
 		return false, nil
 	}

@@ -54,7 +54,7 @@ func (d *deployment) remove(ctx context.Context, all []outgoing, opt graph.Optio
 			if d.stopCause() != nil {
 				return errors.Join(errLetGo, errNotBegun)
 			}
-			if gone, err := d.noteDeleting(ctx, o.old); gone || err != nil {
+			if gone, err := d.markOldCopyGoing(ctx, o.old); gone || err != nil {
 				return err
 			}
 			return d.removeOne(ctx, o.logicalID, o.row, o.old, retries)

@@ -40,7 +40,7 @@ func (d *deployment) makeRoom(ctx context.Context, c *plan.Change, req *provider
 	if all, err := d.store.Survey(ctx); err != nil || d.namedBy(all, row) != "" {
 		return false, err
 	}
-	gone, err := d.noteDeleting(ctx, &leftover{logicalID: c.LogicalID, row: row, earlier: true, since: time.UnixMilli(d.creates.old[i].Since)})
+	gone, err := d.markOldCopyGoing(ctx, &leftover{logicalID: c.LogicalID, row: row, earlier: true, since: time.UnixMilli(d.creates.old[i].Since)})
 	if made = !gone && err == nil; made {
 		var skipped string
 		if skipped, err = d.delete(ctx, c.LogicalID, governed(row, row.UpdateReplacePolicy), retry.ForDelete(retry.Classifier{}), false); skipped != "" {

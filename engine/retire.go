@@ -3,7 +3,6 @@ package engine
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/graph"
@@ -119,7 +118,7 @@ func (d *deployment) removeUnused(ctx context.Context, opt graph.Options) error 
 	var free []outgoing
 	free, d.tied = d.untie(d.oldCopies())
 	d.takeOut(ctx, free, opt)
-	if stopped := d.stopCause(); stopped != nil && (len(free)+len(d.tied) > 0 || d.hasOld() || !errors.Is(stopped, errInterrupted)) { // a signal may have found all of the work begun
+	if stopped := d.stopCause(); stopped != nil && (len(free)+len(d.tied) > 0 || d.hasOld() || d.ousted() != nil) {
 		for _, o := range slices.Concat(d.tied, d.dueNested()) {
 			d.tellUndeleted(o, graph.Outcome{Status: graph.NotStarted})
 		}
@@ -149,7 +148,7 @@ func (d *deployment) removeGone(ctx context.Context, opt graph.Options) error {
 	d.noteDeletes(ctx, order, rows) // old copies are written down already
 	var fault error                 // of the program
 	for _, o := range d.takeOut(ctx, all, opt) {
-		if stopped := d.stopCause(); stopped != nil && (o.Status != graph.Succeeded || !errors.Is(stopped, errInterrupted)) {
+		if stopped := d.stopCause(); stopped != nil && (o.Status != graph.Succeeded || d.ousted() != nil) {
 			return stopped
 		}
 		if is[*routine.PanicError](o.Err) {

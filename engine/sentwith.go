@@ -149,7 +149,8 @@ func (d *deployment) forerunner(c *plan.Change, noted *value.Object) (state.Entr
 }
 
 // older looks for what would be taken for a planned create's result, and is nobody's that is known;
-// planned is what it looked by, less secrets. Nothing is asked where the create is part of nothing,
+// planned is what it looked by, less secrets and the ids of what is to be replaced.
+// Nothing is asked where the create is part of nothing,
 // or its identity is of something that the deploy makes. A read that fails finds nothing, and is
 // not what the deploy is about.
 func (d *deployment) older(ctx context.Context, c *plan.Change) (planned *value.Object, ids []string) {
@@ -166,7 +167,8 @@ func (d *deployment) older(ctx context.Context, c *plan.Change) (planned *value.
 		if plan.Unresolved(v) {
 			continue
 		}
-		if req.Properties.Set(name, v); !d.secretIn(v) && !refersToSecret(value.JSON(v)) {
+		moves := slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Path == name && p.Propagated })
+		if req.Properties.Set(name, v); !moves && !d.secretIn(v) && !refersToSecret(value.JSON(v)) {
 			planned.Set(name, v)
 		}
 	}

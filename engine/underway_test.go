@@ -114,10 +114,6 @@ func TestFoundAgainWithAnotherName(t *testing.T) { // (P-20, P-35)
 	s.killed("CreateResource")
 	s.groups() // by which it is made
 	s.edit(`"group"`, `"another"`)
-	st := s.run().deploy() // without a rollback
-	if s.want(st, result.Failed); !strings.Contains(st.Failures[0].Message, "made it with another Name") {
-		t.Errorf("%+v", st.Failures)
-	}
 	s.want(s.run().deploy(), result.Success)
 	if got := s.groups(); len(got) != 1 || got[0] != "another" {
 		t.Errorf("there are %v", got)

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
@@ -37,8 +38,17 @@ func (d *deployment) findEarlier(ctx context.Context, c *plan.Change, req *provi
 		return id, nil
 	}
 	entry := d.creates.open[c.LogicalID]
-	byName := d.creates.names[c.LogicalID] != nil // its create takes the name back by itself
-	if driver == nil || byName || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
+	if name := d.creates.names[c.LogicalID]; name != nil { // its create takes the name back by itself, if it can
+		if !name.taken || entry.Type() != c.Type || req.OwnerTag == "" {
+			return "", nil
+		}
+		held, err := driver.Lookup(ctx, req)
+		if err != nil || held == nil || held.Tags[provider.OwnerTagKey] != req.OwnerTag || d.misfit(ctx, c, resolved, held.PhysicalID) == nil {
+			return "", err
+		}
+		return held.PhysicalID, nil
+	}
+	if driver == nil || d.decisions[c.LogicalID].Route.ProvisionedBy != state.BySDK {
 		return "", nil
 	}
 	if entry.Type() != c.Type {
@@ -208,6 +218,9 @@ func (d *deployment) adopt(ctx context.Context, c *plan.Change, req *provider.Re
 		updated, err = d.provider(decision, retry.ForCreate(retry.Classifier{})).Update(ctx, &update)
 		return id, err
 	})
+	if refused, ok := errors.AsType[*provider.UnsupportedUpdateError](err); ok && earlier && refused.Err == nil {
+		err = madeWith(refused.Properties)
+	}
 	d.arrive(f, err)
 	d.over(c.LogicalID, c.Type, id, err)
 	made := provider.Created{PhysicalID: id, OwnerTag: tag, Attributes: updated.Attributes, Effective: updated.Effective, Unsettled: cmp.Or(updated.Unsettled, found.Unsettled)}
@@ -244,16 +257,22 @@ func (d *deployment) outgrown(ctx context.Context, c *plan.Change, req *provider
 	if _, policy := d.policies(c.LogicalID); entry.Type() != c.Type || plan.Stateful(c.Type) || policy != "" && policy != "Delete" {
 		return false
 	}
-	row := d.madeRow(c, resolved, provider.Created{PhysicalID: id})
-	read, err := d.readNow(ctx, c.LogicalID, row)
-	if err != nil {
-		return false // adopt reads again
-	}
-	if row, otherwise := d.madeOtherwise(ctx, c, resolved, row, read); otherwise == nil || d.collides(req, row) {
+	if row := d.misfit(ctx, c, resolved, id); row == nil || d.collides(req, row) {
 		return false
 	}
 	stray, err := d.findStray(ctx, c.LogicalID, entry)
 	return err == nil && stray.physicalID == id
+}
+
+// misfit is the row of a resource that madeOtherwise fails; nil for any other, and for one that cannot be read.
+func (d *deployment) misfit(ctx context.Context, c *plan.Change, resolved template.Resolved, id string) *state.Resource {
+	row := d.madeRow(c, resolved, provider.Created{PhysicalID: id})
+	if read, err := d.readNow(ctx, c.LogicalID, row); err == nil {
+		if row, otherwise := d.madeOtherwise(ctx, c, resolved, row, read); otherwise != nil {
+			return row
+		}
+	}
+	return nil
 }
 
 // madeOtherwise fails a resource that was found again and was made with other properties
@@ -280,18 +299,30 @@ func (d *deployment) madeOtherwise(ctx context.Context, c *plan.Change, resolved
 	to, err := d.decide(ctx, c, row, resolved)
 	fixed := unchangeable(d.router, c.Type, row.Properties)
 	if other == nil || err != nil || to.Action != plan.Replace && !slices.ContainsFunc(other, func(name string) bool { return slices.Contains(fixed, name) }) {
-		return wanted, nil
+		row.Properties = wanted.Properties.Clone()
+		for _, name := range other {
+			if typ, known := d.router.Schema(c.Type); known && typ.Replaces(name) == schema.MayReplace {
+				row.Properties.Delete(name) // so that the update tries
+			}
+		}
+		return row, nil
 	}
-	return row, &keptError{"deploy again: it is made anew where the rollback has deleted it, and else planned to be replaced",
+	return row, madeWith(other)
+}
+
+// madeWith is the failure of a resource that has other values of some properties for good.
+func madeWith(other []string) error {
+	return &keptError{"deploy again: it is made anew where the rollback has deleted it, and else planned to be replaced",
 		fmt.Errorf("an earlier run made it with another %s than the app has now, which cannot be changed", strings.Join(other, " and "))}
 }
 
 // spells tells whether what AWS says may be another spelling of a text: an ARN for a name or
-// an alias, a name for a number, or the same in another case.
+// an alias, a name for a number, a whole version for its first part, or the same in another case.
 func spells(read, written any) bool {
 	a, isText := read.(string)
 	b, _ := value.Text(written)
-	return isText && (value.IsNumber(a) != value.IsNumber(b) || strings.EqualFold(a, b) || strings.HasPrefix(a, "arn:") != strings.HasPrefix(b, "arn:") || strings.Contains(b, "alias/"))
+	return isText && (value.IsNumber(a) != value.IsNumber(b) || strings.EqualFold(a, b) || value.IsNumber(b) && strings.HasPrefix(a, b+".") ||
+		strings.HasPrefix(a, "arn:") != strings.HasPrefix(b, "arn:") || strings.Contains(b, "alias/"))
 }
 
 // settled waits until a resource that was found has settled, as its create would

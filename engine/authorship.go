@@ -32,9 +32,18 @@ func (d *deployment) sentCreate(ctx context.Context, logicalID string, row *stat
 	if !d.onTrial(row) {
 		return authorship.Create{}, false
 	}
-	entry, tag := d.ledger(ctx).Sent(logicalID)
-	if entry.Type() != row.ResourceType {
+	return d.createIn(d.ledger(ctx), logicalID, row)
+}
+
+// createIn is sentCreate by a ledger that is open. Its entry may be of a create that was to take
+// the row's place, and has not.
+func (d *deployment) createIn(ledger *state.Ledger, logicalID string, row *state.Resource) (authorship.Create, bool) {
+	entry, tag := ledger.Sent(logicalID)
+	switch {
+	case entry.Type() != row.ResourceType, entry.Clears(row.PhysicalID) && (tag == "" || row.OwnerTag != tag):
 		return authorship.Create{}, false
+	case row.OwnerTag != "" && tag != "" && row.OwnerTag != tag:
+		return authorship.Create{Tag: row.OwnerTag}, true
 	}
 	return authorship.Create{Sent: time.UnixMilli(entry.FirstSentAt), Tag: tag, Untagged: d.e.config.NoOwnerTag || tag == ""}, true
 }

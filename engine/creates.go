@@ -187,6 +187,11 @@ func (d *deployment) intent(c *plan.Change) state.Intent {
 		// The same token again, so that what an earlier run may have made is found.
 		i.Keep = d.creates.open[c.LogicalID].Type() == c.Type
 	}
+	if row := d.world.row(c.LogicalID); row != nil && i.Replaces == "" && d.onTrial(row) {
+		if _, tried := d.createIn(d.creates.ledger, c.LogicalID, row); !tried {
+			i.Clears = row.PhysicalID
+		}
+	}
 	return i
 }
 

@@ -159,3 +159,25 @@ func TestUnnotedCreateInANewCopy(t *testing.T) {
 	s.wantOnce("AssociateRouteTable")
 	s.wantVPCs(1)
 }
+
+// What was to be made anew, and was not come to, is the stack's own as before.
+func TestUnbegunRecreation(t *testing.T) {
+	t.Parallel()
+	const topic, queue = `"Topic": {"Type": "AWS::SNS::Topic"}`, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Topic"}`
+	for name, before := range map[string]func(*slow){
+		"of a deploy that succeeded": func(s *slow) { s.declare(topic); s.want(s.run().deploy(), result.Success) },
+		"of one that failed":         func(s *slow) { s.declare(topic, queue); s.failing() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startSlow(t, "{}")
+			before(s)
+			s.AddFault(sandbox.Fault{Action: "DeleteTopic", Count: 1, Code: "InvalidParameter"})
+			s.want(s.run().deployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: []string{"Topic"}}}), result.Failed)
+			s.declare(`"Jobs": {"Type": "AWS::SQS::Queue"}`)
+			s.ClearLog()
+			s.want(s.run().deploy(), result.Success)
+			s.wantOnce("DeleteTopic")
+		})
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -53,10 +54,15 @@ const slowUpdate = 2 * time.Second
 
 // noteWhenSlow writes an update down that is still under way after slowUpdate, so
 // that it is applied again after a kill even if the app was taken back meanwhile.
+// One that may point its resource at a new one is written down before: that app would have the new one deleted.
 // ended is called before the flight arrives.
 func (d *deployment) noteWhenSlow(ctx context.Context, f *flight) (ended func()) {
 	if f.op.ResourceType == nestedType || isCustom(f.op.ResourceType) {
 		return func() {} // it is written down otherwise
+	}
+	if d.usesFresh(f.op.LogicalID) {
+		d.noteUpdate(ctx, f)
+		return func() {}
 	}
 	done := make(chan struct{})
 	var wg routine.Group
@@ -68,23 +74,35 @@ func (d *deployment) noteWhenSlow(ctx context.Context, f *flight) (ended func())
 			return
 		case <-time.After(slowUpdate):
 		}
-		ctx, cancel := d.e.config.Window.Interruptible(ctx)
-		defer cancel()
-		if d.mayBegin(ctx) != nil {
-			return
-		}
-		d.pending.mu.Lock()
-		f.noted = true
-		op := f.op
-		d.pending.mu.Unlock()
-		if err := d.changePending(ctx, func(p *state.Pending) { p.Enter(op) }); err != nil && !letGo(err) {
-			d.warn("%v: should this run be killed, the next one does not know of the update of %s", err, op.LogicalID)
-		}
+		d.noteUpdate(ctx, f)
 	})
 	return func() {
 		close(done)
 		wg.Wait()
 	}
+}
+
+func (d *deployment) noteUpdate(ctx context.Context, f *flight) {
+	ctx, cancel := d.e.config.Window.Interruptible(ctx)
+	defer cancel()
+	if d.mayBegin(ctx) != nil {
+		return
+	}
+	d.pending.mu.Lock()
+	f.noted = true
+	op := f.op
+	d.pending.mu.Unlock()
+	if err := d.changePending(ctx, func(p *state.Pending) { p.Enter(op) }); err != nil && !letGo(err) {
+		d.warn("%v: should this run be killed, the next one does not know of the update of %s", err, op.LogicalID)
+	}
+}
+
+// usesFresh tells whether a resource, or a stack that it is in, depends on one that this run has made.
+func (d *deployment) usesFresh(logicalID string) bool {
+	return d.t.parent != nil && d.t.parent.usesFresh(d.t.parentLogicalID) || slices.ContainsFunc(d.recorded[logicalID], func(id string) bool {
+		row := d.world.row(id)
+		return row != nil && (d.fresh(row.PhysicalID) || row.ResourceType == nestedType && d.Plan.Change(id).Action != plan.NoChange)
+	})
 }
 
 // noteDeletes is noteAhead for rows that are to go.

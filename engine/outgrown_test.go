@@ -13,10 +13,16 @@ import (
 
 // A run is killed in a create, and the next app has that resource with what no update gives (P-20, P-35).
 
+const (
+	aTask    = `"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"Family": "web", "ContainerDefinitions": [{"Name": "web", "Image": "web:1", "Memory": 128}]}}`
+	aService = `"Cluster": {"Type": "AWS::ECS::Cluster"}, "Service": {"Type": "AWS::ECS::Service",
+		"Properties": {"ServiceName": "web", "Cluster": {"Ref": "Cluster"}, "TaskDefinition": {"Ref": "Task"}, "DesiredCount": 0, "LaunchType": "EC2"}}`
+)
+
 func TestOutgrownTaskDefinition(t *testing.T) {
 	t.Parallel()
-	s := startSlowOn(t, withMoto, `{"Resources": {"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"Family": "outgrown",
-		"ContainerDefinitions": [{"Name": "web", "Image": "web:1", "Memory": 128}]}}}}`)
+	s := startSlowOn(t, withMoto, "{}")
+	s.declare(aTask)
 	s.dies("RegisterTaskDefinition", s.run().deploy)
 	s.edit("web:1", "web:2")
 	s.ClearLog()
@@ -57,17 +63,53 @@ func TestOutgrownSubnet(t *testing.T) {
 }
 
 // No second one can be made beside it.
-func TestOutgrownWithItsAddresses(t *testing.T) {
+func TestOutgrownAndInTheWay(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		create, property, was, is string
+		resources                 []string
+	}{
+		{"CreateSubnet", "AvailabilityZone", "us-east-1a", "us-east-1b", []string{aVPC, strings.Replace(aSubnet, `"CidrBlock"`, `"AvailabilityZone": "us-east-1a", "CidrBlock"`, 1)}},
+		{"CreateTargetGroup", "Port", "8081", "8082", []string{aVPC, `"Targets": {"Type": "AWS::ElasticLoadBalancingV2::TargetGroup",
+			"Properties": {"VpcId": {"Ref": "Vpc"}, "Port": 8081, "Protocol": "HTTP"}}`}},
+		{"CreateService", "LaunchType", "EC2", "FARGATE", []string{aTask, aService}},
+	} {
+		t.Run(tt.property, func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			s.declare(tt.resources...)
+			s.dies(tt.create, s.run().deploy)
+			s.edit(tt.was, tt.is)
+			st := s.run().deployWith(engine.DeployOptions{})
+			if s.want(st, result.Failed); !strings.Contains(st.Failures[0].Message, "made it with another "+tt.property) {
+				t.Errorf("%+v", st.Failures)
+			}
+			s.want(s.run().deploy(), result.Success)
+			if s.count(tt.create) != 2 {
+				t.Error(&s.log)
+			}
+		})
+	}
+}
+
+// The service is taken off the definition that is deleted, though the record never had it there (P-21).
+func TestRevertAfterAnUnsavedMove(t *testing.T) {
 	t.Parallel()
 	s := startSlowOn(t, withMoto, "{}")
-	s.declare(aVPC, strings.Replace(aSubnet, `"CidrBlock"`, `"AvailabilityZone": "us-east-1a", "CidrBlock"`, 1))
-	s.killed("CreateSubnet")
-	s.edit("us-east-1a", "us-east-1b")
-	st := s.run().deployWith(engine.DeployOptions{})
-	if s.want(st, result.Failed); !strings.Contains(st.Failures[0].Message, "made it with another AvailabilityZone") {
-		t.Errorf("%+v", st.Failures)
-	}
+	s.declare(aTask, aService)
 	s.want(s.run().deploy(), result.Success)
+	s.edit("web:1", "web:2")
+	unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Status: 400, Code: "Gone"})
+	s.dies("UpdateService", s.run().deploy)
+	s.RemoveFault(unsaved)
+	s.edit("web:2", "web:1")
+	s.want(s.run().deploy(), result.Success)
+	got := answered(ecs.NewFromConfig(s.Config()).DescribeServices(t.Context(), &ecs.DescribeServicesInput{Cluster: s.idOf("Cluster"), Services: []string{"web"}}))
+	if *got.Services[0].TaskDefinition != *s.idOf("Task") {
+		t.Error(&s.log)
+	}
+	s.wantOnce("DeregisterTaskDefinition")
+	s.wantSettled()
 }
 
 // All of a network is made in the place of another, and none of it is saved.

@@ -170,6 +170,7 @@ func TestKilledWhileItLooksAtWhatWasFound(t *testing.T) {
 	s.edit("10.7.0.0", "10.8.0.0")
 	s.ClearLog()
 	s.AddFault(sandbox.Fault{Action: "DescribeVpcs", Delay: 300 * time.Millisecond}) // time for a save
+	s.AddFault(sandbox.Fault{Action: "CreateVpc", Code: "VpcLimitExceeded"})         // so that none has them
 	s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "10.8.0.0", Code: "Unwanted"})
 	s.want(s.run().deploy(), result.Failed)
 	if slices.ContainsFunc(s.Log(), func(r sandbox.Request) bool { return r.Fault != "" && strings.HasSuffix(r.Resource, "/state.json") }) {

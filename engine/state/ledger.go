@@ -184,6 +184,9 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	for _, id := range i.LookAlikes {
 		e.older = strings.TrimSpace(e.older + " " + shortHash(id)) // some ids are secrets
 	}
+	if i.Clears != "" {
+		e.clears = shortHash(i.Clears)
+	}
 	if e.Token == "" {
 		e.Token = randomHex(16)
 		if bare {

@@ -20,6 +20,7 @@ const (
 	undoKey     = "@undo"
 	sentKey     = "@properties"
 	olderKey    = "@older"
+	clearsKey   = "@clears"
 	plannedKey  = "@planned"
 	settingsKey = "@settings"
 )
@@ -34,6 +35,7 @@ type Entry struct {
 	Retain, Undo bool   // as in Intent
 	Properties   string // what it was sent with, a JSON object; "" if not known, or not needed to find its result
 	older        string // hashes of Intent.LookAlikes
+	clears       string // hash of Intent.Clears
 	planned      string // marks of Intent.Planned, until there are Properties
 	settings     string // marks of Intent.Settings
 
@@ -90,7 +92,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 	sent := in.object("sent")
 	for key, v := range sent.All() {
 		e, ok := parseEntry(v)
-		if !ok || slices.Contains([]string{calledKey, retainKey, undoKey, sentKey, olderKey, plannedKey, settingsKey}, key[max(strings.LastIndexByte(key, '@'), 0):]) {
+		if !ok || slices.Contains([]string{calledKey, retainKey, undoKey, sentKey, olderKey, clearsKey, plannedKey, settingsKey}, key[max(strings.LastIndexByte(key, '@'), 0):]) {
 			continue
 		}
 		beside := func(ending string) string {
@@ -100,6 +102,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 			return "" // also of an entry that was written anew since
 		}
 		e.Called, e.Retain, e.Undo = beside(calledKey), beside(retainKey) != "", beside(undoKey) != ""
+		e.clears = beside(clearsKey)
 		e.Properties, e.older, e.planned, e.settings = beside(sentKey), beside(olderKey), beside(plannedKey), beside(settingsKey)
 		d.sent[key] = e
 	}
@@ -155,6 +158,7 @@ func (d *ledgerDoc) marshal() ([]byte, error) {
 		beside(retainKey, e.Token, e.Retain)
 		beside(undoKey, e.Token, e.Undo)
 		beside(sentKey, e.Properties, e.Properties != "")
+		beside(clearsKey, e.clears, e.clears != "")
 		beside(olderKey, e.older, e.older != "")
 		beside(plannedKey, e.planned, e.planned != "")
 		beside(settingsKey, e.settings, e.settings != "")

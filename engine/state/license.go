@@ -35,6 +35,8 @@ type Intent struct {
 	// Replaces is the physical id of the old copy, when this is the create half
 	// of a replacement.
 	Replaces string
+	// Clears is that of an old copy that is deleted first, and is the stack's own beyond doubt.
+	Clears string
 	// LookAlikes are the physical ids of what looks like its result, and is there before it is sent.
 	// Planned are the properties by which that was looked for.
 	LookAlikes []string
@@ -88,6 +90,9 @@ func (e Entry) Answers(i Intent) bool {
 	renamed := e.Called != "" && i.Called != "" && e.Called != i.Called
 	return e.Base == i.base() && e.Undo == i.Undo && (i.Name == "" || e.Token == i.Name) && !renamed
 }
+
+// Clears tells whether an id is that of Intent.Clears.
+func (e Entry) Clears(physicalID string) bool { return e.clears == shortHash(physicalID) }
 
 // Older tells whether a resource was there before the create was written down.
 func (e Entry) Older(physicalID string) bool { return strings.Contains(e.older, shortHash(physicalID)) }

@@ -3,10 +3,12 @@ package engine
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -54,15 +56,10 @@ const slowUpdate = 2 * time.Second
 
 // noteWhenSlow writes an update down that is still under way after slowUpdate, so
 // that it is applied again after a kill even if the app was taken back meanwhile.
-// One that may point its resource at a new one is written down before: that app would have the new one deleted.
 // ended is called before the flight arrives.
 func (d *deployment) noteWhenSlow(ctx context.Context, f *flight) (ended func()) {
-	if f.op.ResourceType == nestedType || isCustom(f.op.ResourceType) {
+	if f.op.ResourceType == nestedType || isCustom(f.op.ResourceType) || f.noted {
 		return func() {} // it is written down otherwise
-	}
-	if d.usesFresh(f.op.LogicalID) {
-		d.noteUpdate(ctx, f)
-		return func() {}
 	}
 	done := make(chan struct{})
 	var wg routine.Group
@@ -80,6 +77,18 @@ func (d *deployment) noteWhenSlow(ctx context.Context, f *flight) (ended func())
 		close(done)
 		wg.Wait()
 	}
+}
+
+// noteMove writes an update down before it is sent if it may point its resource at a new one: an
+// app that is taken back would have that deleted. After an error it is not to be sent.
+func (d *deployment) noteMove(ctx context.Context, f *flight) error {
+	if f.op.ResourceType == nestedType || isCustom(f.op.ResourceType) || !d.usesFresh(f.op.LogicalID) {
+		return nil
+	}
+	if d.noteUpdate(ctx, f); d.e.config.Window.Interrupted() {
+		return fmt.Errorf("%w: %w", errNotBegun, provider.ErrDraining)
+	}
+	return d.mayBegin(ctx)
 }
 
 func (d *deployment) noteUpdate(ctx context.Context, f *flight) {

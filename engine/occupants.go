@@ -131,15 +131,10 @@ func (d *deployment) claimOccupants(ctx context.Context) {
 	}
 }
 
-// spareOccupied keeps what still has occupants, and what that needs. Only a network is looked into:
-// elsewhere a delete takes them along, or is refused at once.
+// spareOccupied keeps what an open update may use, what still has occupants, and what these need.
+// Only a network is looked into: elsewhere a delete takes them along, or is refused at once.
 func (u *undoing) spareOccupied(ctx context.Context, completed []*state.Operation) {
 	made := u.madeBy(completed)
-	network := maps.Clone(made)
-	maps.DeleteFunc(network, func(_ string, row *state.Resource) bool { return service(row.ResourceType) != service("AWS::EC2::VPC") })
-	if len(network) == 0 {
-		return
-	}
 	u.occupied = map[string]*skip{}
 	var spare func(user *state.Resource, why *skip)
 	spare = func(user *state.Resource, why *skip) {
@@ -149,6 +144,19 @@ func (u *undoing) spareOccupied(ctx context.Context, completed []*state.Operatio
 				spare(made[id], why)
 			}
 		}
+	}
+	for _, id := range sortedKeys(u.pending.uncertain) {
+		op := u.pending.uncertain[id]
+		if !u.own || op.ChangeType != state.OpUpdate || u.halfDone(id) || slices.ContainsFunc(completed, func(op *state.Operation) bool { return op.LogicalID == id }) {
+			continue // it is put back
+		}
+		used := slices.DeleteFunc(slices.Clone(op.Dependencies), func(id string) bool { return made[id] == nil || !mentions(op.Properties, made[id]) })
+		spare(&state.Resource{Dependencies: used}, &skip{reason: "it stays for " + id + ", which an earlier run may have pointed at it"})
+	}
+	network := maps.Clone(made)
+	maps.DeleteFunc(network, func(_ string, row *state.Resource) bool { return service(row.ResourceType) != service("AWS::EC2::VPC") })
+	if len(network) == 0 {
+		return
 	}
 	found := u.occupants(ctx, u.openCreates(ctx), network)
 	for _, id := range sortedKeys(found) {

@@ -1,13 +1,16 @@
 package engine_test
 
 import (
+	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/ecs"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -95,20 +98,58 @@ func TestOutgrownAndInTheWay(t *testing.T) {
 // The service is taken off the definition that is deleted, though the record never had it there (P-21).
 func TestRevertAfterAnUnsavedMove(t *testing.T) {
 	t.Parallel()
-	s := startSlowOn(t, withMoto, "{}")
-	s.declare(aTask, aService)
+	for _, failure := range []bool{false, true} {
+		t.Run(fmt.Sprint("a failure in between: ", failure), func(t *testing.T) {
+			t.Parallel()
+			s := startSlowOn(t, withMoto, "{}")
+			s.declare(aTask, aService)
+			s.want(s.run().deploy(), result.Success)
+			s.edit("web:1", "web:2")
+			unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Status: 400, Code: "Gone"})
+			s.dies("UpdateService", s.run().deploy)
+			s.RemoveFault(unsaved)
+			if failure {
+				s.AddFault(sandbox.Fault{Action: "UpdateService", Count: 1, Code: "InvalidParameterException"})
+				st := s.run().deployWith(engine.DeployOptions{})
+				if s.want(st, result.Failed); s.count("DeregisterTaskDefinition") > 0 || len(st.Unaddressed) != 1 || !strings.Contains(st.Unaddressed[0].Reason, "stays for Service") {
+					t.Fatalf("%+v\n%s", st.Unaddressed, &s.log)
+				}
+			}
+			s.edit("web:2", "web:1")
+			s.want(s.run().deploy(), result.Success)
+			got := answered(ecs.NewFromConfig(s.Config()).DescribeServices(t.Context(), &ecs.DescribeServicesInput{Cluster: s.idOf("Cluster"), Services: []string{"web"}}))
+			if *got.Services[0].TaskDefinition != *s.idOf("Task") || s.count("RegisterTaskDefinition") != s.count("DeregisterTaskDefinition")+1 {
+				t.Error(&s.log)
+			}
+			s.wantSettled()
+		})
+	}
+}
+
+func TestSignalWhileAMoveIsWrittenDown(t *testing.T) {
+	t.Parallel()
+	s := startSlow(t, "{}")
+	s.declare(`"Jobs": {"Type": "AWS::SQS::Queue"}`)
 	s.want(s.run().deploy(), result.Success)
-	s.edit("web:1", "web:2")
-	unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Status: 400, Code: "Gone"})
-	s.dies("UpdateService", s.run().deploy)
-	s.RemoveFault(unsaved)
-	s.edit("web:2", "web:1")
-	s.want(s.run().deploy(), result.Success)
-	got := answered(ecs.NewFromConfig(s.Config()).DescribeServices(t.Context(), &ecs.DescribeServicesInput{Cluster: s.idOf("Cluster"), Services: []string{"web"}}))
-	if *got.Services[0].TaskDefinition != *s.idOf("Task") {
+	s.declare(`"Topic": {"Type": "AWS::SNS::Topic"}`, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Topic", "Properties": {"DelaySeconds": 5}}`)
+	s.ClearLog()
+	held := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/pending.json", Count: 1, Hold: true})
+	s.hear = func(ev engine.Event) {
+		if ev.Kind == engine.ResourceOver && ev.LogicalID == "Jobs" {
+			s.Release(held)
+		}
+	}
+	r := s.run()
+	var wg routine.Group
+	wg.Go(func() {
+		s.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.State == sandbox.Held })
+		r.signals <- syscall.SIGINT
+	})
+	s.want(r.deploy(), result.Cancelled)
+	if wg.Wait(); s.count("SetQueueAttributes") > 0 {
 		t.Error(&s.log)
 	}
-	s.wantOnce("DeregisterTaskDefinition")
+	s.want(s.run().deploy(), result.Success)
 	s.wantSettled()
 }
 

@@ -44,8 +44,11 @@ func (d *deployment) update(ctx context.Context, c *plan.Change, resolved templa
 	var effect provider.Effect
 	ev := Event{Action: plan.Update, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: row.PhysicalID}
 	err = d.operation(ctx, ev, d.limit(c.Type), func(ctx context.Context) (string, error) {
+		err := d.noteMove(ctx, f)
+		if err != nil {
+			return "", err
+		}
 		defer d.noteWhenSlow(ctx, f)()
-		var err error
 		p := d.provider(d.lasting(decision, c.LogicalID, row), retry.ForCreate(retry.Classifier{}))
 		if updated, err = p.Update(provider.Observing(ctx, &effect), req); err != nil && d.begun(row) != nil {
 			updated, err = d.finishPlainly(provider.Observing(ctx, &effect), p, *req, d.previously(row, resolved, c.Properties), err)

@@ -241,6 +241,9 @@ func (d *deployment) deploy(ctx context.Context) (err error) {
 	if err := d.setAside(reads); err != nil {
 		return err
 	}
+	if err := d.awaitRow(reads); err != nil {
+		return err
+	}
 	d.initial = before.record == nil
 	if d.t.parent == nil {
 		if d.Plan.Changed() || d.initial {

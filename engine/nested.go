@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -44,6 +45,31 @@ func (n *nested) Create(ctx context.Context, r *provider.Request) (provider.Crea
 		return made, &provider.PartialError{Made: made, Err: err}
 	}
 	return made, nil
+}
+
+// awaitRow waits until a nested stack's row is saved in its parent's record: after a kill nothing
+// else leads to what it has made. That save began before the stack took its lock.
+func (d *deployment) awaitRow(ctx context.Context) error {
+	if d.t.parent == nil {
+		return nil
+	}
+	saver := d.t.parent.saver
+	hasRow := func(r *state.Record) bool { return r.Row(d.t.parentLogicalID) != nil }
+	if hasRow(saver.Written()) {
+		return nil
+	}
+	ctx, enough := context.WithCancel(ctx) // later saves are not waited for
+	var wg routine.Group
+	defer wg.Wait()
+	defer enough()
+	wg.Go(func() {
+		_ = saver.Wrote(ctx, hasRow) // Flush tells why not
+		enough()
+	})
+	if err := saver.Flush(ctx); !hasRow(saver.Written()) {
+		return err
+	}
+	return nil
 }
 
 // nestedID is the physical id of a nested stack's row.

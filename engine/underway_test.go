@@ -226,3 +226,20 @@ func TestCreateAnewThatIsCancelled(t *testing.T) {
 	s.want(<-done, result.Cancelled)
 	s.want(s.run().deploy(), result.Success)
 }
+
+// A nested stack is found by its row alone (P-35).
+func TestNestedStackWaitsForItsRow(t *testing.T) {
+	t.Parallel()
+	for _, parent := range []string{"Slow", "Inner"} {
+		t.Run(parent, func(t *testing.T) {
+			t.Parallel()
+			s := startNesting(t, `"Topic": {"Type": "AWS::SNS::Topic"}`)
+			unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: parent + "/us-east-1/state.json", Delay: 200 * time.Millisecond, Status: 403, Code: "AccessDenied"})
+			if s.want(s.run().deploy(), result.Failed); s.count("CreateTopic") > 0 {
+				t.Error(&s.log)
+			}
+			s.RemoveFault(unsaved)
+			s.want(s.run().deploy(), result.Success)
+		})
+	}
+}

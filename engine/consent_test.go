@@ -27,6 +27,9 @@ func newEngine(t *testing.T) (*engine.Engine, *sandbox.Sandbox) {
 
 func newEngineOn(t *testing.T, options sandbox.Options) (*engine.Engine, *sandbox.Sandbox) {
 	t.Helper()
+	if options.Upstream == sandbox.Moto && !sandbox.MotoAvailable() {
+		t.Skip("moto_server is not installed")
+	}
 	aws, err := startSandbox(t, options)
 	if err != nil {
 		t.Fatal(err)

@@ -262,7 +262,8 @@ func (w *crashWorld) undisturbed(s crashStory) calmEnd {
 	}
 	end := calmEnd{log: w.aws.Log()}
 	w.must(s.after)
-	end.made, end.kept = made(w.t, w.aws.Sandbox), w.kept()
+	end.made = made(w.t, w.aws.Sandbox)
+	end.kept = w.kept(end.made)
 	if s.name == "destroy" && !slices.Equal(end.made, before) {
 		w.t.Fatalf("before: %v\nafter: %v", before, end.made)
 	}
@@ -361,7 +362,8 @@ func (w *crashWorld) rerun(s crashStory, d disturbance, want calmEnd) bool {
 		w.t.Errorf("%s: %v\n%s", strings.Join(s.after, " "), err, out)
 		return false
 	}
-	there, kept := made(w.t, w.aws.Sandbox), w.kept()
+	there := made(w.t, w.aws.Sandbox)
+	kept := w.kept(there)
 	if got, want := sorts(there), sorts(want.made); !slices.Equal(got, want) {
 		w.t.Errorf("made:\n%s\nwant:\n%s\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"), out)
 	}
@@ -463,7 +465,7 @@ func (w *crashWorld) edit(key string, change func(map[string]any)) {
 // resources that a killed run could not clear away: of a record its resources
 // and outputs, of a retained list what it retains (S-249), of other objects
 // only that they are there.
-func (w *crashWorld) kept() map[string]string {
+func (w *crashWorld) kept(resources []string) map[string]string {
 	w.t.Helper()
 	ids := map[string]bool{}
 	kept := map[string]string{}
@@ -482,7 +484,7 @@ func (w *crashWorld) kept() map[string]string {
 			kept[o.Key] = ""
 		}
 	}
-	for _, line := range made(w.t, w.aws.Sandbox) {
+	for _, line := range resources {
 		kind, id, _ := strings.Cut(line, " ")
 		if kind != "statement" && !ids[id] && len(ids) > 0 {
 			w.t.Errorf("no record names %s", line)

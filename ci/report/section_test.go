@@ -36,6 +36,7 @@ func TestSectionsAreReadBack(t *testing.T) {
 
 func FuzzSections(f *testing.F) {
 	f.Add("body", "<!-- section abc -->\n")
+	f.Add("", "0")
 	f.Fuzz(func(t *testing.T, body, around string) {
 		body = strings.ReplaceAll(body, "\r", "")
 		if strings.Contains(around, "<!-- section") {
@@ -43,6 +44,9 @@ func FuzzSections(f *testing.F) {
 			return
 		}
 		s := leg("a", body)
+		if body == "" { // a section without a body shows its title
+			body = s.heading()
+		}
 		got := Sections(around + "\n" + compose([]Section{s}, "abc") + around)
 		if len(got) != 1 || got[0].Body != body {
 			t.Errorf("%q became %+v", body, got)

@@ -143,8 +143,9 @@ func (k *Stack) ReadJournal(ctx context.Context) (*Journal, error) {
 	return j, nil
 }
 
-// ReadUndoable is ReadJournal without what a deploy has built on since that
-// succeeded, by the index of runs, and could not remove the journal.
+// ReadUndoable is ReadJournal without the changes that precede a successful deploy in the
+// run index. Either that deploy could not delete the journal, or a run that had lost its
+// lock wrote it afterwards.
 func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
 	j, err := k.ReadJournal(ctx)
 	if j == nil {
@@ -157,13 +158,34 @@ func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	committed := false
-	for _, run := range runs.index.Runs {
-		if committed = committed || run.Command == "deploy" && run.Result == Succeeded; committed {
-			j.Segments = slices.DeleteFunc(j.Segments, func(g *Segment) bool { return g.RunID == run.RunID && len(g.Operations) > 0 })
+	j.Segments = slices.DeleteFunc(j.Segments, func(g *Segment) bool {
+		// A successful deploy leaves the failed creates that it could not clean up.
+		if len(g.Operations) == 0 && !slices.ContainsFunc(g.Failed, func(op *Operation) bool { return op.ChangeType != OpCreate }) {
+			return false
 		}
-	}
+		deploy := runs.index.deployAfter(g)
+		if deploy != "" {
+			k.store.warnOnce("stale "+g.RunID, fmt.Sprintf("run %s of stack %s is not rolled back, because deploy %s succeeded after it", g.RunID, k.Name, deploy))
+		}
+		return deploy != ""
+	})
 	return j, nil
+}
+
+// deployAfter returns the ID of the last successful deploy if it followed a segment, or "".
+// A run that lost its lock enters the index late or never, but it dated its segment before
+// its last lock check.
+func (index *runIndex) deployAfter(g *Segment) string {
+	i := slices.IndexFunc(index.Runs, func(r RunSummary) bool { return r.Command == "deploy" && r.Result == Succeeded })
+	if i < 0 {
+		return ""
+	}
+	finished, err := time.Parse(time.RFC3339, index.Runs[i].FinishedAt)
+	if err == nil && g.Timestamp > 0 && g.Timestamp < finished.UnixMilli() ||
+		slices.ContainsFunc(index.Runs[i:], func(r RunSummary) bool { return r.RunID == g.RunID }) {
+		return index.Runs[i].RunID
+	}
+	return ""
 }
 
 // WriteJournal writes the journal, or deletes it when no segment is left. The

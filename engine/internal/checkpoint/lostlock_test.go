@@ -96,3 +96,29 @@ func TestDisplacedWhileTheJournalIsRead(t *testing.T) {
 		t.Error(s.Output.String())
 	}
 }
+
+func TestRollbackIgnoresAJournalWrittenAfterATakeover(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, displacedTemplate)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException", Count: 1})
+	held := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "rollback-journal.json", Hold: true, Count: 1})
+	done := make(chan *result.Stack, 1)
+	go func() { done <- s.Process().Deploy() }()
+	enginetest.Must(s.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.State == sandbox.Held }))
+	s.DeleteObjects("lock.json")
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Release(held)
+	<-done
+
+	s.Process().TryRollback()
+	if s.CountRequests("DeleteTopic") > 0 || !strings.Contains(s.Output.String(), "succeeded after it") {
+		t.Fatal(&s.Output)
+	}
+
+	s.Edit(`"Topic": {`, `"Added": {"Type": "AWS::SNS::Topic"}, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Added"}, "Topic": {`)
+	s.FailDeploy()
+	s.Want(s.Process().Rollback(), result.Success)
+	if n := s.CountRequests("DeleteTopic"); n != 1 {
+		t.Errorf("deleted %d topics, want only that of the later deploy\n%s", n, &s.Output)
+	}
+}

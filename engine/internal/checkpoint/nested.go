@@ -13,14 +13,26 @@ import (
 
 // AwaitParentRow waits until a nested stack's row is saved in its parent's state.
 // After a kill, nothing else leads to the nested stack's resources or orders their deletion.
+//
+// The instances that the row depends on must be saved too. Otherwise the next deploy would
+// recover them as its own creates, and its rollback would delete them while they are in use.
 func (s *Stack) AwaitParentRow(ctx context.Context) error {
 	if s.Parent == nil {
 		return nil
 	}
 	row := s.Parent.Inventory.Row(s.Target.ParentLogicalID)
+	var used []inventory.Key
+	for _, id := range s.Parent.Inventory.WithDependencies(row.Dependencies) {
+		if in, ok := s.Parent.Inventory.Current(id); ok {
+			used = append(used, in.Key)
+		}
+	}
 	hasRow := func(r *state.Record) bool {
+		unsaved := func(k inventory.Key) bool {
+			return r.Row(k.LogicalID) == nil || r.Row(k.LogicalID).PhysicalID != k.PhysicalID
+		}
 		saved := r.Row(s.Target.ParentLogicalID)
-		return saved != nil && slices.Equal(saved.Dependencies, row.Dependencies)
+		return saved != nil && slices.Equal(saved.Dependencies, row.Dependencies) && !slices.ContainsFunc(used, unsaved)
 	}
 	if hasRow(s.Parent.State.Written()) {
 		return nil

@@ -64,7 +64,7 @@ func (s *Stack) Command(ctx context.Context, opt Options) error {
 	}
 
 	in := scope{orphan: opt.Orphan, revertFailed: opt.RevertFailed}
-	p, err := s.plan(reads, record, journal, in)
+	p, err := s.plan(reads, record, journal, in, nil)
 	s.prover.SetDesired(&app.Desired{Plan: p})
 	if err != nil || !s.confirm(p, journal, opt) {
 		return err

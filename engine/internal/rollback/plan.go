@@ -15,8 +15,8 @@ import (
 )
 
 // plan returns what the rollback would do to the stack and its nested stacks. It refuses a
-// rollback that is not safe.
-func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.Journal, in scope) (*plan.Plan, error) {
+// rollback that is not safe. outside are the pending updates of other stacks that may use its outputs.
+func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.Journal, in scope, outside []user) (*plan.Plan, error) {
 	p := &plan.Plan{Stack: s.stack.Target.Name, Region: s.stack.Target.Region}
 	var nested []string
 	runs := map[string][]string{} // that changed each nested stack, newest first
@@ -50,17 +50,32 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 			}
 		}
 	}
+	updates, err := s.unjournaledUpdates(ctx, record, journal, in, func(id string) bool {
+		c := p.Change(id)
+		return (c == nil || !c.Gone()) && slices.ContainsFunc(record.Row(id).Dependencies, func(used string) bool { return mayRemove(p.Change(used)) })
+	})
+	if err != nil {
+		return nil, err
+	}
+	usersOf := func(id string) []user {
+		return append(slices.DeleteFunc(slices.Clone(updates), func(u user) bool { return !slices.Contains(u.dependencies, id) }), outside...)
+	}
 	for _, id := range nested {
 		if c := p.Change(id); c != nil && c.Action == plan.Retain || in.excludes(id) {
 			continue // it stays, with all of its resources
 		}
-		if child, err := s.nested(id).planNested(ctx, runs[id], in.within(id)); err != nil {
+		if child, err := s.nested(id).planNested(ctx, runs[id], in.within(id), usersOf(id)); err != nil {
 			return nil, err
 		} else if child != nil {
 			p.AddChild(id, child)
 		}
 	}
-	return p, s.checkReversible(ctx, p, record, journal, in)
+	return p, s.checkReversible(ctx, p, record, journal, in, usersOf)
+}
+
+// mayRemove reports whether a change, which may be nil, can delete a resource.
+func mayRemove(c *plan.Change) bool {
+	return c != nil && (c.Action == plan.Delete || c.Action == plan.Replace || c.Type == restype.NestedStack)
 }
 
 // addOlder merges a change with that of a newer operation on the same resource. The oldest
@@ -81,7 +96,26 @@ func addOlder(p *plan.Plan, c *plan.Change) {
 
 // planNested plans the rollback of some runs in an unlocked nested stack. It returns nil if
 // the journal has none of them.
-func (s *Stack) planNested(ctx context.Context, runIDs []string, in scope) (*plan.Plan, error) {
+func (s *Stack) planNested(ctx context.Context, runIDs []string, in scope, outside []user) (*plan.Plan, error) {
+	selected, err := s.readSegments(ctx, runIDs)
+	if err != nil || selected.Segments == nil {
+		return nil, err
+	}
+	record, err := s.readUnlocked(ctx)
+	if record == nil || err != nil {
+		return nil, err
+	}
+	if err := s.cloud.Identify(ctx, record); err != nil {
+		return nil, err
+	}
+	if err := checkOrphans(selected, in.orphan); err != nil {
+		return nil, &run.NestedError{Stack: s.stack.Target.Name, Err: err}
+	}
+	return s.plan(ctx, record, selected, in, outside)
+}
+
+// readSegments returns the journal reduced to some runs, which are given newest first.
+func (s *Stack) readSegments(ctx context.Context, runIDs []string) (*state.Journal, error) {
 	journal, err := s.stack.Objects.ReadJournal(ctx)
 	if err != nil {
 		return nil, err
@@ -92,25 +126,27 @@ func (s *Stack) planNested(ctx context.Context, runIDs []string, in scope) (*pla
 			selected.Segments = append(selected.Segments, segment)
 		}
 	}
-	if selected.Segments == nil {
-		return nil, nil
-	}
+	return selected, nil
+}
+
+// readUnlocked returns a nested stack's state, or nil, and adds its deposed instances and
+// pending updates to the inventory without settling them.
+func (s *Stack) readUnlocked(ctx context.Context) (*state.Record, error) {
 	record, _, err := s.stack.Objects.Read(ctx)
 	if record == nil || err != nil {
 		return nil, err
 	}
-	if err := s.cloud.Identify(ctx, record); err != nil {
-		return nil, err
-	}
 	pending, err := s.stack.Objects.ReadPending(ctx)
-	if err != nil {
-		return nil, err
+	if pending == nil || err != nil {
+		return record, err
 	}
 	s.inv.Apply(inventory.Inherited{Instances: inventory.DeposedIn(pending)})
-	if err := checkOrphans(selected, in.orphan); err != nil {
-		return nil, &run.NestedError{Stack: s.stack.Target.Name, Err: err}
+	for _, op := range pending.Operations {
+		if op.ChangeType == state.OpUpdate && op.Malformed == "" && !op.Void {
+			s.inv.Apply(inventory.InDoubt{Op: op})
+		}
 	}
-	return s.plan(ctx, record, selected, in)
+	return record, nil
 }
 
 // changeUndoing returns the change that undoes an operation on a row.

@@ -26,7 +26,8 @@ import (
 // undone: a replacement that has to stay needs its dependencies and its readers.
 
 // checkReversible refuses a plan that would lose data, or delete a resource that stays in use.
-func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state.Record, journal *state.Journal, in scope) error {
+// usersOf returns the unjournaled updates in the family that depend on a logical ID.
+func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state.Record, journal *state.Journal, in scope, usersOf func(string) []user) error {
 	var errs []error
 	refuse := func(op *state.Operation, format string, args ...any) {
 		errs = append(errs, &run.InputError{
@@ -45,7 +46,7 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 			}
 			createdFirst := staterow.Replaced(op) && !op.OldDeletedFirst
 			if c := p.Change(op.LogicalID); c != nil && row.PhysicalID == op.PhysicalID && (createdFirst || op.ChangeType == state.OpCreate && c.Action == plan.Delete) {
-				if user := s.unjournaledUser(op, record, journal, p, in); user != "" {
+				if user := s.unjournaledUser(op, record, journal, p, in, usersOf(op.LogicalID)); user != "" {
 					refuse(op, "%s would still use it, because that change is not in the rollback journal (the run may have been killed)", user)
 				}
 			}
@@ -86,17 +87,62 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 // of an operation although its row does not show it, because a killed run left the row behind AWS.
 func (s *Stack) mayUseUnjournaled(logicalID string, op *state.Operation, record *state.Record, journal *state.Journal) bool {
 	row := s.inv.WithPendingUses(logicalID, record.Row(logicalID))
-	lists := func(segment *state.Segment) bool {
-		return slices.ContainsFunc(slices.Concat(segment.Operations, segment.Failed), func(o *state.Operation) bool { return o.LogicalID == logicalID })
-	}
-	if !slices.Contains(row.Dependencies, op.LogicalID) || slices.ContainsFunc(journal.Segments, lists) {
+	if !slices.Contains(row.Dependencies, op.LogicalID) || lists(journal, logicalID) {
 		return false
 	}
 	if row.ResourceType == restype.NestedStack { // its dependencies are saved ahead, its parameters last
 		return op.Previous == nil || !row.Properties.Has("TemplateURL")
 	}
-	pending := s.inv.InDoubt(logicalID)
-	return refersToResult(row.Begun, op, record) || pending != nil && refersToResult(pending.Properties, op, record)
+	return refersToResult(row.Begun, op, record)
+}
+
+func lists(journal *state.Journal, logicalID string) bool {
+	concerns := func(op *state.Operation) bool { return op.LogicalID == logicalID }
+	return slices.ContainsFunc(journal.Segments, func(segment *state.Segment) bool {
+		return slices.ContainsFunc(segment.Operations, concerns) || slices.ContainsFunc(segment.Failed, concerns)
+	})
+}
+
+// unjournaledUpdates returns the pending updates that the rollback would not revert, in the
+// stack and in the nested stacks that descend selects. Those of a nested stack have its dependencies.
+func (s *Stack) unjournaledUpdates(ctx context.Context, record *state.Record, journal *state.Journal, in scope, descend func(logicalID string) bool) (users []user, _ error) {
+	for _, id := range record.LogicalIDs() {
+		row := s.inv.WithPendingUses(id, record.Row(id))
+		if in.excludes(id) {
+			continue
+		}
+		if op := s.inv.InDoubt(id); op != nil && !lists(journal, id) {
+			users = append(users, user{logicalID: id, properties: op.Properties, dependencies: row.Dependencies})
+		}
+		if row.ResourceType != restype.NestedStack || !descend(id) {
+			continue
+		}
+		below, err := s.nested(id).readUnjournaledUpdates(ctx, journal, in.within(id))
+		if err != nil {
+			return nil, err
+		}
+		for _, u := range below {
+			users = append(users, user{logicalID: id + "/" + u.logicalID, properties: u.properties, dependencies: row.Dependencies})
+		}
+	}
+	return users, nil
+}
+
+// readUnjournaledUpdates is unjournaledUpdates for an unlocked nested stack and all below it.
+func (s *Stack) readUnjournaledUpdates(ctx context.Context, parent *state.Journal, in scope) ([]user, error) {
+	record, err := s.readUnlocked(ctx)
+	if record == nil || err != nil {
+		return nil, err
+	}
+	var runIDs []string
+	for _, segment := range slices.Backward(parent.Segments) {
+		runIDs = append(runIDs, segment.RunID)
+	}
+	journal, err := s.readSegments(ctx, runIDs)
+	if err != nil {
+		return nil, err
+	}
+	return s.unjournaledUpdates(ctx, record, journal, in, func(string) bool { return true })
 }
 
 func refersToResult(properties *value.Object, op *state.Operation, record *state.Record) bool {
@@ -105,7 +151,12 @@ func refersToResult(properties *value.Object, op *state.Operation, record *state
 
 // unjournaledUser returns a resource that refers to the result of an operation and is not
 // rolled back, or "".
-func (s *Stack) unjournaledUser(op *state.Operation, record *state.Record, journal *state.Journal, p *plan.Plan, in scope) string {
+func (s *Stack) unjournaledUser(op *state.Operation, record *state.Record, journal *state.Journal, p *plan.Plan, in scope, updates []user) string {
+	for _, u := range updates {
+		if refersToResult(u.properties, op, record) {
+			return u.logicalID
+		}
+	}
 	for _, id := range record.LogicalIDs() {
 		row := record.Row(id)
 		uses := slices.Contains(row.Dependencies, op.LogicalID) && refersToResult(row.Properties, op, record)

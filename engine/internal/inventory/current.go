@@ -44,6 +44,8 @@ func (t Created) apply(v *Inventory) {
 		// A provider may report a provisional ID before the final one.
 		if !replaced && !v.provenance(t.LogicalID, old.PhysicalID).created {
 			v.violate(t.LogicalID, "the create of %s displaced %s, which is no longer tracked", t.Row.PhysicalID, old.PhysicalID)
+		} else if replaced {
+			v.verifyDeposed(t.LogicalID, old)
 		}
 	}
 	v.provenance(t.LogicalID, t.Row.PhysicalID).created = true

@@ -68,11 +68,18 @@ func listDeposed(v *Inventory, source func(*deposedInstance) *Instance) (all []I
 type DeposedStored struct{ Instances []Instance }
 
 func (t DeposedStored) apply(v *Inventory) {
+	var before []*deposedInstance
 	for _, d := range v.deposed.all {
+		if d.stored != nil {
+			before = append(before, d)
+		}
 		d.stored = nil
 	}
 	for _, in := range t.Instances {
 		v.deposed.entry(in).stored = &in
+	}
+	for _, d := range before {
+		v.verifyStillTracked(d)
 	}
 }
 
@@ -155,6 +162,8 @@ type Restored struct {
 }
 
 func (t Restored) apply(v *Inventory) {
+	v.verifyDeposed(t.LogicalID, v.current.record.Row(t.LogicalID))
+	v.verifyRestorable(t.LogicalID, t.Row)
 	displaced := Depose(t.LogicalID, v.current.record.Row(t.LogicalID), t.Policy)
 	v.deposed.entry(displaced).replaced = &displaced
 	v.current.set(t.LogicalID, t.Row)

@@ -2,7 +2,6 @@ package inventory
 
 import (
 	"cmp"
-	"fmt"
 	"sync"
 
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -64,20 +63,6 @@ func (v *Inventory) Commit(save func(*state.Record) error, transitions ...Transi
 		t.apply(v)
 	}
 	return save(v.current.record)
-}
-
-// Verify returns the first invariant that a transition violated, or nil.
-func (v *Inventory) Verify() error {
-	v.mu.RLock()
-	defer v.mu.RUnlock()
-	return v.violation
-}
-
-func (v *Inventory) violate(logicalID, format string, args ...any) {
-	if v.violation == nil {
-		v.violation = fmt.Errorf("internal error: inconsistent state for %s in stack %s: %s",
-			logicalID, v.current.record.StackName, fmt.Sprintf(format, args...))
-	}
 }
 
 // Current returns the current instance of a logical ID.

@@ -24,7 +24,6 @@ func TestVerify(t *testing.T) {
 		valid      bool
 		current    string
 	}{
-		"replacement":                   {Created{"Vpc", vpc("vpc-2"), vpc("vpc-1")}, true, "vpc-2"},
 		"create displaces an instance":  {Created{"Vpc", vpc("vpc-2"), nil}, false, "vpc-2"},
 		"removal by key":                {Removed{"Vpc", "vpc-1"}, true, ""},
 		"removal of an absent row":      {Removed{"Other", "vpc-1"}, true, "vpc-1"},
@@ -43,6 +42,33 @@ func TestVerify(t *testing.T) {
 				t.Errorf("Names(vpc-1) = %t, want %t", got, want)
 			}
 		})
+	}
+}
+
+func TestVerifyAcrossObjects(t *testing.T) {
+	old, other := vpc("vpc-1"), vpc("vpc-2")
+	olds, others := []Instance{Depose("Vpc", old, "")}, []Instance{Depose("Vpc", other, "")}
+	stored, created, restored := DeposedStored{olds}, Created{"Vpc", other, old}, Restored{LogicalID: "Vpc", Row: other}
+	replaced := Replaced{Op: &state.Operation{LogicalID: "Vpc"}, Old: old}
+	for name, tc := range map[string]struct {
+		transitions []Transition
+		valid       bool
+	}{
+		"replacement":                     {[]Transition{stored, created, replaced, stored}, true},
+		"delete-first replacement":        {[]Transition{DeletedFirst{"Vpc", old.ResourceType, old}, created}, true},
+		"replacement without write-ahead": {[]Transition{created}, false},
+		"entry dropped after the delete":  {[]Transition{stored, created, replaced, Disposed{"Vpc", old, true}, DeposedStored{}}, true},
+		"entry dropped after a rollback":  {[]Transition{stored, created, replaced, Recorded{"Vpc", old}, DeposedStored{}}, true},
+		"entry dropped too early":         {[]Transition{stored, created, replaced, DeposedStored{}}, false},
+		"earlier run's entry discarded":   {[]Transition{DeposedStored{others}, DeposedStored{}}, true},
+		"current, deposed and shared":     {[]Transition{stored, Inherited{olds}, Recorded{"Renamed", old}}, true},
+		"restore":                         {[]Transition{Inherited{others}, stored, restored}, true},
+		"restore without write-ahead":     {[]Transition{Inherited{others}, restored}, false},
+		"restore of an unknown instance":  {[]Transition{stored, restored}, false},
+	} {
+		if err := withVPC(tc.transitions...).Verify(); (err == nil) != tc.valid {
+			t.Errorf("%s: Verify() = %v, want valid: %t", name, err, tc.valid)
+		}
 	}
 }
 

@@ -181,12 +181,20 @@ func (a *account) save() []byte {
 	return txtar.Format(archive)
 }
 
-var unixMillis = regexp.MustCompile(`": ?\d{13}\b`)
+var (
+	unixMillis = regexp.MustCompile(`": ?\d{13}\b`)
+	isoTime    = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z`)
+)
 
 // backdated moves an object's timestamps ten years back. The engine compares them with the
 // clock, and the result must not depend on when the bucket was recorded.
 func backdated(object []byte) []byte {
 	const decade = 10 * 365 * 24 * time.Hour
+	object = isoTime.ReplaceAllFunc(object, func(match []byte) []byte {
+		const layout = "2006-01-02T15:04:05.000Z"
+		at, _ := time.Parse(layout, string(match)) // the pattern has this layout
+		return at.Add(-decade).AppendFormat(nil, layout)
+	})
 	return unixMillis.ReplaceAllFunc(object, func(match []byte) []byte {
 		millis, _ := strconv.ParseInt(strings.TrimLeft(string(match), `": `), 10, 64) // 13 digits
 		return fmt.Appendf(nil, `": %d`, millis-decade.Milliseconds())

@@ -137,7 +137,7 @@ func (k *walk) take() {
 	if k.dice.IntN(4) > 0 {
 		k.vary(false)
 		k.finish(deployWalk)
-		k.kept() // which wants a record to name all that there is
+		k.kept(made(k.t, k.aws.Sandbox)) // which wants a record to name all that there is
 		k.finish([]string{"diff", "--app", "walk", "--fail"})
 		k.wantNoDrift()
 	}

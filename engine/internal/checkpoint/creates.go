@@ -100,6 +100,18 @@ func (l *Ledger) End(logicalID, typ, physicalID string, err error) {
 	l.setFate(logicalID, fate)
 }
 
+// Retire saves state and then drops the entry of a create that it accounts for, so that
+// another create of the logical ID gets a new token.
+func (l *Ledger) Retire(ctx context.Context, logicalID string) error {
+	if err := l.stack.State.FlushOrFail(); err != nil {
+		return err
+	}
+	l.mu.Lock()
+	delete(l.tickets, logicalID)
+	l.mu.Unlock()
+	return l.Drop(ctx, logicalID)
+}
+
 // definiteFailure reports whether Cloud Control, CloudFormation or a handler said
 // that a create failed. Anything that it left behind is in the journal.
 func definiteFailure(err error) bool {

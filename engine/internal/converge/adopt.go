@@ -2,6 +2,7 @@ package converge
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -25,13 +26,20 @@ func (g *Template) adopt(ctx context.Context, s step.Adopt) error {
 	if s.Earlier {
 		live, err := g.loop.cloud.Read(ctx, s.Change.LogicalID, s.Row)
 		if err == nil {
-			s.Row, s.Mismatch = g.compareImmutable(ctx, s.Definition, s.Row, live)
+			var mismatch bool
+			if s.Row, mismatch = g.compareImmutable(ctx, s.Definition, s.Row, live); mismatch {
+				return g.replaceRecovered(ctx, s)
+			}
 			s.Surplus = g.surplus(s.Change, s.Row, live)
 		} else if run.Cancelled(err) {
 			return g.report.Fail(s.Change, "", err)
 		}
 	}
-	return g.created(ctx, s.Change, g.loop.repairer.Apply(ctx, s))
+	out := g.loop.repairer.Apply(ctx, s)
+	if errors.Is(out.Err, step.ErrImmutable) {
+		return g.replaceRecovered(ctx, s)
+	}
+	return g.created(ctx, s.Change, out)
 }
 
 // surplus returns the undeclared properties of a resource that was found by its properties,
@@ -71,16 +79,16 @@ func (g *Template) obsolete(ctx context.Context, s step.Create, physicalID strin
 func (g *Template) mismatchedRow(ctx context.Context, def step.Definition, physicalID string) *state.Resource {
 	row := g.loop.executor.IncompleteRow(def, provider.Created{PhysicalID: physicalID})
 	if live, err := g.loop.cloud.Read(ctx, def.Change.LogicalID, row); err == nil {
-		if actual, mismatch := g.compareImmutable(ctx, def, row, live); mismatch != nil {
+		if actual, mismatch := g.compareImmutable(ctx, def, row, live); mismatch {
 			return actual
 		}
 	}
 	return nil
 }
 
-// compareImmutable returns the row to record for a recovered resource, and an error if the
+// compareImmutable returns the row to record for a recovered resource, and whether the
 // resource differs from the template in properties that no update can change.
-func (g *Template) compareImmutable(ctx context.Context, def step.Definition, wanted *state.Resource, live *value.Object) (*state.Resource, error) {
+func (g *Template) compareImmutable(ctx context.Context, def step.Definition, wanted *state.Resource, live *value.Object) (*state.Resource, bool) {
 	c, router := def.Change, g.loop.cloud.Router()
 	row := wanted.Clone()
 	row.Properties = wanted.Properties.Clone()
@@ -102,7 +110,7 @@ func (g *Template) compareImmutable(ctx context.Context, def step.Definition, wa
 	fixed := restype.Unchangeable(router, c.Type, row.Properties)
 	isFixed := func(name string) bool { return slices.Contains(fixed, name) }
 	if different != nil && err == nil && (change.Action == plan.Replace || slices.ContainsFunc(different, isFixed)) {
-		return row, step.ImmutableMismatch(different)
+		return row, true
 	}
 	row.Properties = wanted.Properties.Clone()
 	for _, name := range different {
@@ -110,7 +118,7 @@ func (g *Template) compareImmutable(ctx context.Context, def step.Definition, wa
 			row.Properties.Delete(name) // so that the update tries to set it
 		}
 	}
-	return row, nil
+	return row, false
 }
 
 // mayBeEquivalent reports whether AWS may have normalized a declared value: an ARN for a

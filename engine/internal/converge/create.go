@@ -60,11 +60,15 @@ func (g *Template) create(ctx context.Context, def step.Definition, old *state.R
 	if err := g.removeConflicts(ctx, &s, attachment); err != nil {
 		return g.report.Fail(c, "", err)
 	}
-	out := l.repairer.Apply(ctx, s)
+	return g.send(ctx, s)
+}
+
+func (g *Template) send(ctx context.Context, s step.Create) error {
+	out := g.loop.repairer.Apply(ctx, s)
 	if out.Found != nil {
 		return g.adopt(ctx, *out.Found)
 	}
-	return g.created(ctx, c, out)
+	return g.created(ctx, s.Change, out)
 }
 
 func (g *Template) created(ctx context.Context, c *plan.Change, out step.Outcome) error {

@@ -66,36 +66,6 @@ func TestOutgrownSubnet(t *testing.T) {
 	}
 }
 
-// No second one can be made beside it.
-func TestOutgrownAndInTheWay(t *testing.T) {
-	t.Parallel()
-	for _, tt := range []struct {
-		create, property, was, is string
-		resources                 []string
-	}{
-		{"CreateSubnet", "AvailabilityZone", "us-east-1a", "us-east-1b", []string{enginetest.VPC, strings.Replace(enginetest.Subnet, `"CidrBlock"`, `"AvailabilityZone": "us-east-1a", "CidrBlock"`, 1)}},
-		{"CreateTargetGroup", "Port", "8081", "8082", []string{enginetest.VPC, `"Targets": {"Type": "AWS::ElasticLoadBalancingV2::TargetGroup",
-			"Properties": {"VpcId": {"Ref": "Vpc"}, "Port": 8081, "Protocol": "HTTP"}}`}},
-		{"CreateService", "LaunchType", "EC2", "FARGATE", []string{aTask, aService}},
-	} {
-		t.Run(tt.property, func(t *testing.T) {
-			t.Parallel()
-			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
-			s.Declare(tt.resources...)
-			s.KillAfter(tt.create, s.Process().Deploy)
-			s.Edit(tt.was, tt.is)
-			st := s.Process().DeployWith(engine.DeployOptions{})
-			if s.Want(st, result.Failed); !strings.Contains(st.Failures[0].Message, "created it with a different "+tt.property) {
-				t.Errorf("%+v", st.Failures)
-			}
-			s.Want(s.Process().Deploy(), result.Success)
-			if s.CountRequests(tt.create) != 2 {
-				t.Error(&s.Output)
-			}
-		})
-	}
-}
-
 // The service is taken off the definition that is deleted, though the record never had it there (P-21).
 func TestRevertAfterAnUnsavedMove(t *testing.T) {
 	t.Parallel()

@@ -22,7 +22,7 @@ func (d *deployer) abandon(cause error) error {
 // fail saves what a failed or interrupted deploy did, and rolls it back if allowed.
 func (d *deployer) fail(ctx context.Context, cause error) error {
 	s, cp := d.stack, d.stack.checkpoint
-	if d.initial() && !cp.Inventory.Touched() {
+	if d.initial() && !cp.Inventory.Touched() && len(cp.Inventory.Confirmed()) == 0 {
 		return d.abandon(cause)
 	}
 	keep := s.session.run.Options.NoRollback || d.goal.Committed() || run.Is[*OutputsError](cause)

@@ -6,8 +6,9 @@ import (
 
 // createState tracks the creates under one ledger key.
 type createState struct {
-	earlier state.Entry // an earlier run's create that no row accounts for
-	fate    *state.Fate // nil until this run plans a create or settles the earlier one
+	earlier state.Entry     // an earlier run's create that no row accounts for
+	fate    *state.Fate     // nil until this run plans a create or settles the earlier one
+	result  *state.Resource // see Confirmed
 }
 
 // LedgerOpened sets the Unconfirmed instances of earlier runs, by ledger key.
@@ -42,6 +43,27 @@ func (v *Inventory) HasEarlierCreate(key string) bool { return v.EarlierCreate(k
 // EarlierCreates returns the unconfirmed creates of earlier runs by ledger key.
 func (v *Inventory) EarlierCreates() map[string]state.Entry {
 	return collect(v, func(r *resource) state.Entry { return r.create.earlier })
+}
+
+// Confirmed makes the result of an earlier run's create current, as if that run had saved
+// it. Replaces, which may be nil, is the instance that the create deposed.
+type Confirmed Created
+
+func (t Confirmed) apply(v *Inventory) {
+	if t.Replaces != nil {
+		if d := v.deposed.entry(CurrentOf(t.LogicalID, t.Replaces)); d.stored != nil {
+			d.inherited = new(*d.stored)
+			d.inherited.Inherited = true
+		}
+	}
+	Created(t).apply(v)
+	r := v.resource(t.LogicalID)
+	r.create, r.plaintext = createState{fate: new(state.FateOver), result: t.Row}, nil
+}
+
+// Confirmed returns the Confirmed rows by logical ID, including those replaced since.
+func (v *Inventory) Confirmed() map[string]*state.Resource {
+	return collect(v, func(r *resource) *state.Resource { return r.create.result })
 }
 
 // CreateEnded sets the fate that a create has if the run ends now.

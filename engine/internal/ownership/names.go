@@ -150,6 +150,22 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 	return r.FirstFree(start, taken)
 }
 
+// ChooseAgain chooses the generated name of a change whose current instance was unknown to the plan.
+func (n *Names) ChooseAgain(ctx context.Context, c *plan.Change) {
+	r := n.Namer(c.LogicalID, c.Type, c.Desired)
+	if name := r.Name(""); !name.Generated || name.Shared {
+		return
+	}
+	suffix := n.chooseSuffix(c, r, state.Entry{}, n.ReadRetained(ctx))
+	n.mu.Lock()
+	n.suffixes[c.LogicalID] = suffix
+	n.mu.Unlock()
+	if check := n.checks.byID[c.LogicalID]; check != nil {
+		n.Set(check.request)
+		check.deferred = true
+	}
+}
+
 // ReadRetained returns the retained resources if they can affect a name. If the list is
 // unreadable, a create that collides with one of them fails.
 func (n *Names) ReadRetained(ctx context.Context) []state.Kept {

@@ -63,7 +63,7 @@ func (r *Repairer) Stack() *checkpoint.Stack { return r.stack }
 
 // Apply applies a step and protects the other resources that it affects.
 func (r *Repairer) Apply(ctx context.Context, s step.Step) step.Outcome {
-	if adopt, ok := s.(step.Adopt); ok && adopt.Earlier && adopt.Mismatch == nil {
+	if adopt, ok := s.(step.Adopt); ok && adopt.Earlier {
 		if err := withdrawalOf(r, adopt.Create).reset(ctx, adopt.Found); err != nil {
 			return step.Outcome{Err: err}
 		}

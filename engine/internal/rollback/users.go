@@ -141,6 +141,13 @@ func (g *goal) findOccupied(ctx context.Context) {
 		})
 		keep(used, &run.SkipError{Reason: "kept because " + id + " may refer to it after an earlier run"})
 	}
+	confirmed := g.inv.Confirmed() // no operation of this run created them, so they stay
+	for _, id := range run.SortedKeys(confirmed) {
+		used := slices.DeleteFunc(slices.Clone(confirmed[id].Dependencies), func(other string) bool {
+			return rows[other] == nil || !g.inv.HasEarlierCreate(other)
+		})
+		keep(used, &run.SkipError{Reason: "kept because " + id + " may refer to it after an earlier run"})
+	}
 	network := maps.Clone(rows)
 	maps.DeleteFunc(network, func(_ string, row *state.Resource) bool { return !restype.MayBeNetwork(row.ResourceType) })
 	if len(network) == 0 {

@@ -118,10 +118,10 @@ func TestFoundAgainWithWhatTheAppHasDroppedAndNoUpdateChanges(t *testing.T) {
 	s.KillAfter("CreateRole", s.Process().Deploy)
 	s.Edit(`"Path": "/one/", `, "")
 	st := s.Process().DeployWith(engine.DeployOptions{})
-	if s.Want(st, result.Failed); !strings.Contains(st.Failures[0].Message, "with a different Path") {
+	if s.Want(st, result.Success); st.Counts.Replaced != 1 || s.CountRequests("DeleteRole") != 1 {
 		t.Error(&s.Output)
 	}
-	s.Want(s.Process().Deploy(), result.Success)
+	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
 // A subnet that a killed or failed run has given another route table gets its own back (P-35).

@@ -17,7 +17,6 @@ import (
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/guide"
-	steps "github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -113,7 +112,6 @@ func (w *world) remedy(retry *step, f result.Failure) bool {
 		w.cloud.remove(foreign)
 	case kind == guide.ReplacementRefused && f.LogicalID != "" && !slices.Contains(retry.recreate, id):
 		retry.recreate = append(retry.recreate, id)
-	case f.Remedy == engine.Remedy(steps.ImmutableMismatch(nil)): // deploy again
 	case foreign != nil && (kind == guide.LeftOver || kind == guide.OperationUnresolved) && strings.Contains(f.Message+f.Remedy, foreign.id) && w.bucket.tracks(foreign):
 		w.violate(foreignTouched, foreign, "%s was adopted", foreign.id)
 	case kind == guide.LeftOver:

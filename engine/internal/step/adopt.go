@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -19,11 +17,10 @@ import (
 // stack's: it records the resource and updates it to match the template.
 type Adopt struct {
 	Create
-	Found    provider.Created
-	Row      *state.Resource // recorded before the update
-	Earlier  bool            // another run sent the create
-	Surplus  *value.Object   // undeclared properties for the update to remove
-	Mismatch error           // why no update can help; the step records the resource and fails
+	Found   provider.Created
+	Row     *state.Resource // recorded before the update
+	Earlier bool            // another run sent the create
+	Surplus *value.Object   // undeclared properties for the update to remove
 }
 
 // PrepareAdopt returns the step that adopts a resource as the result of a create.
@@ -36,19 +33,15 @@ func (x *Executor) PrepareAdopt(s Create, physicalID string, earlier bool) Adopt
 	return Adopt{Create: s, Found: found, Row: x.IncompleteRow(s.Definition, found), Earlier: earlier}
 }
 
-// ImmutableMismatch is the failure of an adopted resource whose immutable properties differ.
-func ImmutableMismatch(properties []string) error {
-	return &run.RemedyError{
-		Err:  fmt.Errorf("an earlier run created it with a different %s, which cannot be updated in place", strings.Join(properties, " and ")),
-		Next: "deploy again: the resource is recreated if the rollback deleted it, and planned for replacement otherwise",
-	}
-}
+// ErrImmutable reports that an earlier run created the resource of an Adopt with properties
+// that its provider cannot update. The resource is in state, but the create has not ended.
+var ErrImmutable = errors.New("an earlier run created it with other immutable properties")
 
 func (s Adopt) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
 	s.record(x, s.Row)
-	created, err := s.Found, s.Mismatch
-	if err == nil {
-		created, err = s.update(ctx, x)
+	created, err := s.update(ctx, x)
+	if refused, ok := errors.AsType[*provider.UnsupportedUpdateError](err); ok && s.Earlier && refused.Err == nil {
+		return outcome(created.PhysicalID, ErrImmutable)
 	}
 	x.stack.Ledger.End(s.Change.LogicalID, s.Change.Type, created.PhysicalID, err)
 	return s.finish(ctx, x, created, err)
@@ -73,9 +66,6 @@ func (s Adopt) update(ctx context.Context, x *Executor) (provider.Created, error
 		}
 		return id, err
 	})
-	if refused, ok := errors.AsType[*provider.UnsupportedUpdateError](err); ok && s.Earlier && refused.Err == nil {
-		err = ImmutableMismatch(refused.Properties)
-	}
 	pending.End(err)
 	return provider.Created{
 		PhysicalID: id, OwnerTag: s.Found.OwnerTag, Effective: updated.Effective,

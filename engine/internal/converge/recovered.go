@@ -1,0 +1,62 @@
+package converge
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/internal/step"
+	"github.com/org/cdkd-action/engine/plan"
+)
+
+// replaceRecovered handles the result of an earlier create that no update can bring to the
+// template. It saves the row as the earlier run would have, and decides the change again, so
+// the usual policies and refusals apply. A rollback returns to that row.
+func (g *Template) replaceRecovered(ctx context.Context, s step.Adopt) error {
+	l, id, row := g.loop, s.Change.LogicalID, s.Row
+	l.notice(inventory.CurrentOf(id, row), "recovered: "+step.ErrImmutable.Error())
+	if g.inv.DeletedFirst(id) != nil {
+		if err := g.deleteRecovered(ctx, s); err != nil {
+			return g.report.Fail(s.Change, row.PhysicalID, err)
+		}
+		return g.send(ctx, s.Create)
+	}
+	l.stack.Commit(inventory.Confirmed{LogicalID: id, Row: row, Replaces: s.Replaces})
+	if err := l.stack.Ledger.Retire(ctx, id); err != nil {
+		return g.report.Fail(s.Change, row.PhysicalID, err)
+	}
+	c, err := g.plan.Replan(ctx, s.Change, row, s.Resolved)
+	if err == nil && g.needsApproval(c) {
+		err = &run.PlanChangedError{
+			What: "an earlier run created it with other immutable properties; it may hold data, and no approved plan replaces it",
+			Next: "the resource is now in state: run diff, review the replacement and deploy again",
+		}
+	}
+	if err != nil {
+		return g.report.Fail(c, row.PhysicalID, err)
+	}
+	l.prover.Names.ChooseAgain(ctx, c)
+	return g.perform(ctx, l.executor.Define(c, s.Resolved), stable)
+}
+
+// needsApproval reports whether replacing a recovered resource exceeds an approved plan.
+func (g *Template) needsApproval(c *plan.Change) bool {
+	return g.host.NeedsApproval() && plan.Stateful(c.Type)
+}
+
+// deleteRecovered clears the way for a replacement that has already deleted its old instance.
+// A rollback must return to that instance, so the recovered one cannot take its place.
+func (g *Template) deleteRecovered(ctx context.Context, s step.Adopt) error {
+	l, c := g.loop, s.Change
+	if plan.Keeps(s.UpdateReplacePolicy) || g.needsApproval(c) || plan.Stateful(c.Type) && !l.stack.Target.MayLoseData(c.LogicalID) {
+		return &run.RemedyError{Err: step.ErrImmutable, Next: "import " + s.Row.PhysicalID + " to keep it, or delete it manually"}
+	}
+	deletion := step.Delete{Cause: step.Deploy, Instance: step.Untracked, LogicalID: c.LogicalID, Row: staterow.WithPolicy(s.Row, s.UpdateReplacePolicy)}
+	if err := l.repairer.Apply(ctx, deletion).Failure(); err != nil {
+		return fmt.Errorf("could not delete %s before creating its replacement: %w", s.Row.PhysicalID, err)
+	}
+	l.stack.Vacate(c.LogicalID)
+	return l.prover.Intents.RenewToken(ctx, c, s.Request)
+}

@@ -230,5 +230,8 @@ func headline(sections []Section) string {
 	if text := wouldDo(n, moves); text != "" {
 		return "This would " + text + " in " + amount.Of(stacks, "stack")
 	}
+	if slices.ContainsFunc(sections, func(s Section) bool { return s.Changed }) {
+		return "This would change outputs or resume pending operations in " + amount.Of(stacks, "stack")
+	}
 	return "No changes in " + amount.Of(stacks, "stack")
 }

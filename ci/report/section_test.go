@@ -57,6 +57,8 @@ func FuzzSections(f *testing.F) {
 func TestComposeSaysWhatAllJobsSay(t *testing.T) {
 	failed, done, none := leg("b", "x\n"), leg("c", "x\n"), leg("d", "x\n")
 	failed.Outcome, done.Planned, none.Counts = result.Failed, false, nil
+	uncounted := none
+	none.Changed = false
 	tests := []struct {
 		name     string
 		sections []Section
@@ -65,6 +67,7 @@ func TestComposeSaysWhatAllJobsSay(t *testing.T) {
 		{"one job needs no headline", []Section{leg("a", "x\n")}, ""},
 		{"plans are added up", []Section{leg("a", "x\n"), leg("b", "x\n")}, "## This would delete 2 resources and create 4 in 2 stacks"},
 		{"nothing changes", []Section{none, none}, "## No changes in 2 stacks"},
+		{"no resource changes", []Section{none, uncounted}, "## This would change outputs or resume pending operations in 2 stacks"},
 		{"one failed", []Section{leg("a", "x\n"), failed}, "## 1 of 2 jobs did not succeed"},
 		{"they did something", []Section{leg("a", "x\n"), done}, "## 2 jobs are done"},
 	}

@@ -18,7 +18,7 @@ func Text(run *result.Run) string {
 	var b strings.Builder
 	if planned(run) {
 		for i, s := range run.Stacks {
-			if s.Plan != nil {
+			if s.Plan != nil && !onlyResumes(s) {
 				s.Plan.Stack += run.Apart(s)
 				b.WriteString(planText(s.Plan) + exposureText(all.Stacks[i].Plan))
 			}

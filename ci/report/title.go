@@ -134,6 +134,11 @@ func whereChanged(run *result.Run, all string, name func(string) string) string 
 	return fmt.Sprintf("%d of %s", len(changed), all)
 }
 
+// onlyResumes reports whether a stack's planned work consists of pending operations.
+func onlyResumes(s *result.Stack) bool {
+	return s.Plan != nil && !s.Plan.Changed() && len(s.Pending) > 0
+}
+
 func wouldChange(run *result.Run, subject string) string {
 	text := wouldDo(PlannedCounts(run), len(movesOf(run)))
 	switch templates := fromTemplates(run); {
@@ -145,6 +150,8 @@ func wouldChange(run *result.Run, subject string) string {
 		return "Compared with the base branch, no resources change in " + subject
 	case templates:
 		return "No changes in " + subject + " compared with the base branch"
+	case slices.ContainsFunc(run.Stacks, onlyResumes):
+		return "This would resume pending operations in " + subject
 	case run.Changed():
 		return "This would change only outputs of " + subject
 	}

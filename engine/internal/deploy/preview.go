@@ -105,7 +105,12 @@ func (v *preview) planStack(ctx context.Context, s *stack) error {
 	}
 	p.MarkPending(other.pending)
 	p.WarnOfRefusals()
-	s.report.Observe(run.Event{Kind: run.StackPlanned, Plan: p.Plan})
+	planned := run.Event{Kind: run.StackPlanned, Plan: p.Plan}
+	if !p.Plan.Changed() && len(s.report.Snapshot().Pending) > 0 && v.purpose != forApproval {
+		s.setPlan(p.Plan, true)
+		planned.Text = "no changes in the app; a deploy resumes pending operations"
+	}
+	s.report.Observe(planned)
 	// An error that was tolerated to show the rest of the plan may still fail every deploy.
 	if len(s.report.Snapshot().Warnings) > 0 {
 		if err := cmp.Or(run.Join(s.target.TemplateErrors(ctx)), p.CheckBound(ctx)); err != nil {

@@ -174,13 +174,20 @@ func (l *Ledger) Intend(ctx context.Context, intents ...Intent) ([]Ticket, error
 // enter puts an intent into the document, unless it keeps what is there.
 func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	if old, ok := d.sent[i.LogicalID]; ok && i.Keep && old.Answers(i) {
-		was := old.settings
-		old.settings = old.withSettings(i.Settings)
-		d.sent[i.LogicalID] = old
-		return old.settings != was
+		kept := old
+		kept.settings = old.withSettings(i.Settings)
+		if old.members != "" { // otherwise the earlier members may be unknown
+			kept.members = union(old.members, i.Members)
+		}
+		if old.Parent != i.Parent {
+			kept.Parent = ""
+		}
+		d.sent[i.LogicalID] = kept
+		return kept != old
 	}
 	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain, Undo: i.Undo, Properties: i.Properties}
 	e.planned, e.settings = strings.Join(marks(i.Planned), " "), e.withSettings(i.Settings)
+	e.members, e.Parent = union("", i.Members), i.Parent
 	for _, id := range i.LookAlikes {
 		e.older = strings.TrimSpace(e.older + " " + shortHash(id)) // some ids are secrets
 	}

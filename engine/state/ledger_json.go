@@ -38,6 +38,8 @@ type Entry struct {
 	clears       string // hash of Intent.Clears
 	planned      string // marks of Intent.Planned, until there are Properties
 	settings     string // marks of Intent.Settings
+	members      string // Intent.Members, separated by spaces
+	Parent       string // as in Intent
 
 	read *value.Object
 }
@@ -103,7 +105,8 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 		}
 		e.Called, e.Retain, e.Undo = beside(calledKey), beside(retainKey) != "", beside(undoKey) != ""
 		e.clears = beside(clearsKey)
-		e.Properties, e.older, e.planned, e.settings = beside(sentKey), beside(olderKey), beside(plannedKey), beside(settingsKey)
+		e.Properties, e.older, e.planned = beside(sentKey), beside(olderKey), beside(plannedKey)
+		e.unpackSettings(beside(settingsKey))
 		d.sent[key] = e
 	}
 	if d.abandonedAt = in.time("abandonedAt"); o.Has("abandonedAt") && d.abandonedAt <= 0 {
@@ -161,7 +164,8 @@ func (d *ledgerDoc) marshal() ([]byte, error) {
 		beside(clearsKey, e.clears, e.clears != "")
 		beside(olderKey, e.older, e.older != "")
 		beside(plannedKey, e.planned, e.planned != "")
-		beside(settingsKey, e.settings, e.settings != "")
+		settings := e.packSettings()
+		beside(settingsKey, settings, settings != "")
 	}
 	w.o.Set("sent", sent)
 	w.put("stateRecorded", true, d.recorded)
@@ -176,4 +180,36 @@ func (e Entry) object() *value.Object {
 	w.o.Set("firstSentAt", value.Int(e.FirstSentAt))
 	w.put("failedAt", value.Int(e.FailedAt), e.FailedAt > 0)
 	return w.o
+}
+
+// Members and the parent are stored among the settings, because earlier releases would read
+// another key as a create. They take these for immutable properties that no resource has.
+const (
+	memberPrefix = "member!="
+	parentPrefix = "parent!="
+)
+
+func (e Entry) packSettings() string {
+	var words []string
+	for _, member := range e.Members() {
+		words = append(words, memberPrefix+member)
+	}
+	if e.Parent != "" {
+		words = append(words, parentPrefix+e.Parent)
+	}
+	return union(e.settings, words)
+}
+
+func (e *Entry) unpackSettings(packed string) {
+	var settings, members []string
+	for word := range strings.FieldsSeq(packed) {
+		if member, ok := strings.CutPrefix(word, memberPrefix); ok {
+			members = append(members, member)
+		} else if parent, ok := strings.CutPrefix(word, parentPrefix); ok {
+			e.Parent = parent
+		} else {
+			settings = append(settings, word)
+		}
+	}
+	e.settings, e.members = strings.Join(settings, " "), strings.Join(members, " ")
 }

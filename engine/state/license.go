@@ -45,6 +45,10 @@ type Intent struct {
 	Properties string
 	// Settings are those of its properties that an update can take off again.
 	Settings *value.Object
+	// Members identify the members of its lists. They contain no spaces.
+	Members []string
+	// Parent is the logical ID of the resource whose delete also deletes this one, or "".
+	Parent string
 	// Retain says that what it makes is never to be deleted.
 	Retain bool
 	// Undo says that a rollback makes an old copy again: that is no create of a deploy.
@@ -128,7 +132,15 @@ func (e Entry) SentOtherwise(settings *value.Object) bool {
 }
 
 func (e Entry) withSettings(more *value.Object) string {
-	return strings.Join(slices.Compact(slices.Sorted(slices.Values(append(strings.Fields(e.settings), marks(more)...)))), " ")
+	return union(e.settings, marks(more))
+}
+
+// Members returns the Members of all the Intents for the entry.
+func (e Entry) Members() []string { return strings.Fields(e.members) }
+
+// union adds words to a sorted, space-separated set.
+func union(set string, words []string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(append(strings.Fields(set), words...)))), " ")
 }
 
 // HasOlder tells whether any was.

@@ -153,7 +153,7 @@ func (in *Intents) Describe(c *plan.Change) state.Intent {
 
 func (in *Intents) intent(ctx context.Context, c *plan.Change) state.Intent {
 	i := in.Describe(c)
-	i.Settings = in.Settings(c)
+	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c)
 	if i.Name != "" {
 		// An earlier run's entry may be the only proof for the holder of the name.
 		i.Keep = !in.names.isFree(c.LogicalID)
@@ -234,7 +234,7 @@ func (in *Intents) Restart(ctx context.Context, c *plan.Change, req *provider.Re
 		return err
 	}
 	i := in.Describe(c)
-	i.Settings = in.Settings(c)
+	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c)
 	i.Planned, i.LookAlikes = in.finder.preexisting(ctx, c)
 	return in.readmit(ctx, c, req, i)
 }

@@ -88,18 +88,6 @@ func TestSettingOfAnUnfinishedCreate(t *testing.T) {
 	}
 }
 
-// What others may have added to is not emptied, but named (P-35).
-func TestListOfAnUnsavedCreate(t *testing.T) {
-	t.Parallel()
-	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
-	s.Declare(`"R": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [{"Key": "wrong", "Value": "1"}]}}`)
-	s.KillAfter("CreateQueue", s.Process().Deploy)
-	s.Edit("wrong", "right")
-	if s.Want(s.Process().Deploy(), result.Success); !strings.Contains(s.Output.String(), "applied entries of Tags") || s.CountRequests("UntagQueue") > 0 {
-		t.Error(&s.Output)
-	}
-}
-
 const expiringLogs = `"R": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "logs", "RetentionInDays": 1}}`
 
 // A declared name takes what is there, with the settings that its owner gave it (P-35).

@@ -31,23 +31,33 @@ type withdrawal struct {
 	r        *Repairer
 	create   step.Create
 	settings []string // lists end in ownership.ListMark
+	dropped  ownership.DroppedMembers
 }
 
 func withdrawalOf(r *Repairer, s step.Create) withdrawal {
-	return withdrawal{r, s, needingReset(earlierSettings(r.prover, s.Change), s.Request.Properties)}
+	earlier := resumedCreate(r.prover, s.Change)
+	settings := needingReset(earlier.Withdrawn(r.prover.Intents.Settings(s.Change)), s.Request.Properties)
+	dropped := ownership.DroppedSince(earlier, s.Request.Properties)
+	for _, name := range run.SortedKeys(dropped) {
+		if dropped.Any(name) { // a parameter or stack tag can change a list without changing the template
+			settings = slices.DeleteFunc(settings, func(setting string) bool { return setting == name })
+			settings = run.AppendUnique(settings, name+ownership.ListMark)
+		}
+	}
+	return withdrawal{r, s, settings, dropped}
 }
 
-// earlierSettings returns the settings of the resumed create that this one does not repeat.
-func earlierSettings(p *ownership.Prover, c *plan.Change) []string {
+// resumedCreate returns the entry of the earlier create that a change resumes, or the zero Entry.
+func resumedCreate(p *ownership.Prover, c *plan.Change) state.Entry {
 	earlier := p.Stack.Inventory.EarlierCreate(c.LogicalID)
 	if earlier.Type() != c.Type {
-		return nil
+		return state.Entry{}
 	}
 	// The ledger is loaded, so this sends no request.
 	if now, _ := p.Stack.Ledger.Sent(context.Background(), c.LogicalID); now.Token != earlier.Token {
-		return nil
+		return state.Entry{}
 	}
-	return earlier.Withdrawn(p.Intents.Settings(c))
+	return earlier
 }
 
 // needingReset returns the settings that only an update can remove. The create overwrites
@@ -58,7 +68,7 @@ func needingReset(settings []string, properties *value.Object) []string {
 
 // WithdrawnImmutable returns the immutable properties that only the resumed create had.
 func (r *Repairer) WithdrawnImmutable(c *plan.Change) (properties []string) {
-	for _, setting := range earlierSettings(r.prover, c) {
+	for _, setting := range resumedCreate(r.prover, c).Withdrawn(r.prover.Intents.Settings(c)) {
 		if name, immutable := strings.CutSuffix(setting, ownership.FixedMark); immutable {
 			properties = append(properties, name)
 		}
@@ -123,7 +133,9 @@ func (w withdrawal) reset(ctx context.Context, resource provider.Created) error 
 	r, c := w.r, w.create.Change
 	ctx, cancel := context.WithTimeout(ctx, r.cloud.Timeout(c.Type))
 	defer cancel()
-	live, err := r.cloud.Read(ctx, c.LogicalID, w.row(resource))
+	row := w.row(resource)
+	row.Properties = w.dropped.ReadHint()
+	live, err := r.cloud.Read(ctx, c.LogicalID, row)
 	if err != nil {
 		r.report.Observe(run.Event{Kind: run.Detail, LogicalID: c.LogicalID, Type: c.Type, Text: "read the settings applied by an earlier create: " + err.Error()})
 	}
@@ -152,7 +164,8 @@ func (w withdrawal) reset(ctx context.Context, resource provider.Created) error 
 }
 
 // addTo adds the settings that can safely be removed to an update's previous properties.
-// Others may have added to the lists of a resource that they can name, and tagged any resource.
+// Others may have added to the lists of a resource that they can name, and tagged any resource,
+// so those lose only the members that the ledger identifies.
 func (w withdrawal) addTo(previous, live *value.Object) (removed, kept []string) {
 	named := restype.IDHoldsName(w.r.router, w.create.Change.Type, w.create.Request.NameProperty)
 	for _, setting := range w.settings {
@@ -163,8 +176,12 @@ func (w withdrawal) addTo(previous, live *value.Object) (removed, kept []string)
 		case !isList && w.create.ProvisionedBy() == state.BySDK:
 			previous.Set(name, true) // reads can be incomplete, and most removals need no value
 		default:
-			kept = run.AppendUnique(kept, name)
-			continue
+			if !w.dropped.Complete(name) || w.dropped.Any(name) && !live.Has(name) {
+				kept = run.AppendUnique(kept, name)
+			}
+			if !w.dropped.AddTo(previous, live, name) {
+				continue
+			}
 		}
 		removed = run.AppendUnique(removed, name)
 	}

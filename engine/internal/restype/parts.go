@@ -71,6 +71,20 @@ func OwnerProperties(router *provider.Router, typ string) []string {
 	return driver.Resource().PutOn
 }
 
+// ParentProperty returns the property that names the resource whose delete also deletes one
+// of this type, or "".
+func ParentProperty(router *provider.Router, typ string) string {
+	switch driver := router.Driver(typ); {
+	case typ == "AWS::ElasticLoadBalancingV2::Listener":
+		return "LoadBalancerArn"
+	case typ == "AWS::ElasticLoadBalancingV2::ListenerRule":
+		return "ListenerArn"
+	case driver != nil && IsPart(typ):
+		return driver.Resource().Parent
+	}
+	return ""
+}
+
 // A Spread describes a type that attaches one item to several resources.
 type Spread struct {
 	Key     string   // property that identifies the item; "" if a target holds only one

@@ -3,6 +3,7 @@ package settle
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/ownership"
@@ -85,7 +86,8 @@ func (u *Unconfirmed) recoverAll(ctx context.Context, keys []string, policy reco
 	entries := u.stack.Ledger.Tracked()
 	for _, parts := range []bool{false, true} { // a part may belong to a recovered resource
 		for _, key := range keys {
-			if restype.IsPart(entries[key].Type()) == parts && u.recoverOne(ctx, key, entries[key], policy) {
+			entry := entries[key]
+			if isPart := restype.IsPart(entry.Type()) || entry.Parent != ""; isPart == parts && u.recoverOne(ctx, key, entry, policy) {
 				awaited = append(awaited, key)
 			}
 		}
@@ -106,6 +108,9 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 	mayHaveOverwritten := v.Status == ownership.Unknown || v.Status == ownership.Foreign || tracked && v.Proof == ownership.ByName
 	switch {
 	case err == nil && mayHaveOverwritten && policy.reclaim(key, entry):
+	case v.Status == ownership.Unknown && u.parentGone(ctx, entry, nil):
+		u.stack.Inventory.Apply(inventory.CreateEnded{LogicalID: key, Fate: state.FateOver})
+	case v.Status == ownership.Unknown && u.parentGone(ctx, entry, append(instancesOf(policy.doomed()), policy.deposed...)): // the entry stays in case that delete fails
 	case v.Status == ownership.Unknown:
 		problem := fmt.Sprintf("an earlier run started creating %s (%s) but saved no ID; cannot determine whether it exists", state.Subject(key), v.Description)
 		if err != nil {
@@ -123,4 +128,30 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 		return v.Status == ownership.Absent && !restype.IsPart(entry.Type()) && !u.stack.Pending.UnansweredCreates()[key]
 	}
 	return false
+}
+
+// parentGone reports whether a create's parent has no instance other than the doomed ones.
+// Any result of the create is deleted along with those.
+func (u *Unconfirmed) parentGone(ctx context.Context, entry state.Entry, doomed []inventory.Instance, visited ...string) bool {
+	if entry.Parent == "" || slices.Contains(visited, entry.Parent) { // reused logical IDs can form a cycle
+		return false
+	}
+	v := u.stack.Inventory
+	if slices.ContainsFunc(v.Header().Orphans, func(o state.Orphan) bool { return o.LogicalID == entry.Parent }) {
+		return false
+	}
+	for _, in := range append(instancesOf(v.Rows()), v.Deposed()...) {
+		if state.Subject(in.LogicalID) == entry.Parent && !slices.ContainsFunc(doomed, in.Same) {
+			return false
+		}
+	}
+	for key, parent := range u.stack.Ledger.Tracked() {
+		if fate, _ := v.Fate(key); state.Subject(key) != entry.Parent || fate == state.FateOver {
+			continue
+		}
+		if found, _ := u.find(ctx, key, parent); found.Status != ownership.Absent && !u.parentGone(ctx, parent, doomed, append(visited, entry.Parent)...) {
+			return false
+		}
+	}
+	return true
 }

@@ -1,0 +1,21 @@
+package ownership
+
+import (
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/plan"
+)
+
+// parent returns the Parent of a change's intent. A parent that a policy retains does not
+// count, because it can exist without being in state.
+func (in *Intents) parent(c *plan.Change) string {
+	desired := in.desired.get()
+	r := desired.Resource(c.LogicalID)
+	if r == nil {
+		return ""
+	}
+	parent := desired.Resource(r.Properties.Object(restype.ParentProperty(in.cloud.Router(), c.Type)).String("Ref"))
+	if parent == nil || restype.Service(parent.Type) != restype.Service(c.Type) || plan.Keeps(parent.DeletionPolicy) || plan.Keeps(parent.UpdateReplacePolicy) {
+		return ""
+	}
+	return parent.LogicalID
+}

@@ -290,3 +290,15 @@ func with(o *value.Object, steps []string, v any) *value.Object {
 	c.Set(steps[0], v)
 	return c
 }
+
+func (m *mapping) sendsToken() bool { return len(m.token) > 0 }
+
+// SendsToken reports whether a binding of the type's create has the [Token] option.
+func (d *Driver) SendsToken() bool {
+	for _, input := range d.res.Inputs {
+		if m, ok := input.(interface{ sendsToken() bool }); ok && m.sendsToken() {
+			return true
+		}
+	}
+	return false
+}

@@ -175,7 +175,7 @@ func (l *Ledger) Intend(ctx context.Context, intents ...Intent) ([]Ticket, error
 func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	if old, ok := d.sent[i.LogicalID]; ok && i.Keep && old.Answers(i) {
 		kept := old
-		kept.settings = old.withSettings(i.Settings)
+		kept.settings, kept.Repeated = old.withSettings(i.Settings), i.Repeated
 		if old.members != "" { // otherwise the earlier members may be unknown
 			kept.members = union(old.members, i.Members)
 		}
@@ -187,7 +187,7 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	}
 	e := Entry{Base: i.base(), Token: i.Name, FirstSentAt: time.Now().UnixMilli(), Called: i.Called, Retain: i.Retain, Undo: i.Undo, Properties: i.Properties}
 	e.planned, e.settings = strings.Join(marks(i.Planned), " "), e.withSettings(i.Settings)
-	e.members, e.Parent = union("", i.Members), i.Parent
+	e.members, e.Parent, e.Repeated = union("", i.Members), i.Parent, i.Repeated
 	for _, id := range i.LookAlikes {
 		e.older = strings.TrimSpace(e.older + " " + shortHash(id)) // some ids are secrets
 	}
@@ -260,6 +260,10 @@ func (d *ledgerDoc) setAside(logicalIDs []string) (changed bool) {
 	for _, id := range logicalIDs {
 		if e, ok := d.sent[id]; ok {
 			delete(d.sent, id)
+			if other, taken := d.sent[Aside(id, e)]; taken && e.ByName() && other.FirstSentAt != e.FirstSentAt {
+				// An earlier create of the same name has a different ownership tag.
+				d.sent[id+"@"+shortHash(fmt.Sprint(other.Token, " ", other.FirstSentAt))] = other
+			}
 			d.sent[Aside(id, e)], d.fresh[Aside(id, e)] = e, d.fresh[id]
 			changed = true
 		}

@@ -25,6 +25,9 @@ const (
 	settingsKey = "@settings"
 )
 
+// repeatedMark stores Entry.Repeated among the settings, because the format allows no new member.
+const repeatedMark = "repeated!=true"
+
 // An Entry is one create that a ledger vouches for: it was about to be sent.
 type Entry struct {
 	Base         string // what is made, from Intent
@@ -33,6 +36,7 @@ type Entry struct {
 	FailedAt     int64  // when it came back without saying what it did, or its killed run ended at the latest; 0: not known
 	Called       string // the name it is made under where Token is none, "" if not known
 	Retain, Undo bool   // as in Intent
+	Repeated     bool   // as in Intent
 	Properties   string // what it was sent with, a JSON object; "" if not known, or not needed to find its result
 	older        string // hashes of Intent.LookAlikes
 	clears       string // hash of Intent.Clears
@@ -197,6 +201,9 @@ func (e Entry) packSettings() string {
 	if e.Parent != "" {
 		words = append(words, parentPrefix+e.Parent)
 	}
+	if e.Repeated {
+		words = append(words, repeatedMark)
+	}
 	return union(e.settings, words)
 }
 
@@ -207,6 +214,8 @@ func (e *Entry) unpackSettings(packed string) {
 			members = append(members, member)
 		} else if parent, ok := strings.CutPrefix(word, parentPrefix); ok {
 			e.Parent = parent
+		} else if word == repeatedMark {
+			e.Repeated = true
 		} else {
 			settings = append(settings, word)
 		}

@@ -58,6 +58,8 @@ type Intent struct {
 	// entry licensed, or the create is sent once more with the same token. The
 	// entry stays as it is, so that it still proves what it did.
 	Keep bool
+	// Repeated means that an earlier request may produce, or has produced, the same resource.
+	Repeated bool
 }
 
 func (i Intent) base() string {

@@ -222,10 +222,12 @@ func (k *Stack) abandonAt(ctx context.Context, at time.Time) error {
 	ledger := newSeries(ctx, k.store, k.key(ledgerName), d, etag)
 	defer ledger.end(ctx)
 	err = ledger.change(ctx, func(d *ledgerDoc) (changed bool) {
-		if d.adopts() {
-			return d.end(at)
-		}
+		adopts := d.adopts()
+		changed = adopts && d.end(at)
 		for id, e := range d.sent {
+			if adopts && (e.ByName() || e.FailedAt == 0) {
+				continue // other entries have an older end, but this run may have sent them again
+			}
 			if e.FirstSentAt <= at.UnixMilli() && e.FailedAt < at.UnixMilli() {
 				e.FailedAt = at.UnixMilli()
 				d.sent[id], changed = e, true

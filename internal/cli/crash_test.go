@@ -411,6 +411,9 @@ var remedies = regexp.MustCompile(`cdkd-action import (\S+) --resource (\S+=\S+)
 // be half an hour later, because by the lock as aged here it was before.
 func (w *crashWorld) age() {
 	for _, o := range w.aws.S3.Objects(stateBucket) {
+		if strings.HasSuffix(o.Key, "/create-tokens.json") {
+			w.edit(o.Key, endArrivalWindows)
+		}
 		folder, held := strings.CutSuffix(o.Key, "lock.json")
 		if !held {
 			continue
@@ -425,6 +428,22 @@ func (w *crashWorld) age() {
 			ledger["abandonedAt"] = expires - (28 * time.Minute).Milliseconds()
 		})
 		w.overdue(folder)
+	}
+}
+
+var foundByTag = regexp.MustCompile(`^(create|replace):AWS::(EC2|KMS|SSM|DynamoDB|IAM::Role|Lambda::Function)`)
+
+// endArrivalWindows keeps the next run from waiting for a ledger's creates. It backdates
+// only types that are found by tag alone: the proof for others depends on the time.
+func endArrivalWindows(ledger map[string]any) {
+	sent, _ := ledger["sent"].(map[string]any)
+	past := time.Now().Add(-3 * time.Minute).UnixMilli()
+	for _, v := range sent {
+		entry := v.(map[string]any)
+		entry["token"] = strings.ReplaceAll(entry["token"].(string), "repeated!=true", "")
+		if foundByTag.MatchString(entry["base"].(string)) {
+			entry["firstSentAt"], entry["failedAt"] = past, past
+		}
 	}
 }
 

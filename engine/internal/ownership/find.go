@@ -125,10 +125,15 @@ func (f *Finder) findPendingByName(ctx context.Context, driver *provider.Driver,
 	switch create := createSentAt(f.stack, op.StartedAt, a.Request.OwnerTag); {
 	case proof == "":
 		return Verdict{Status: Foreign}, nil
-	case proof == state.ProvedByIntent && op.NameOrigin == "declared" && authorship.Doubt(create, held) != "":
+	case proof == state.ProvedByIntent && (op.NameOrigin == "declared" || lacksTag(driver, held)) && authorship.Doubt(create, held) != "":
 		return Verdict{}, unproven(held.PhysicalID) // too weak for the delete that would follow
 	}
 	return verdictOf(held.PhysicalID, ByName, nil)
+}
+
+// lacksTag reports whether a resource has no ownership tag although a create would have set one.
+func lacksTag(driver *provider.Driver, held *provider.Holder) bool {
+	return driver.Resource().Tags.AtCreate && held.Tags != nil && held.Tags[provider.OwnerTagKey] == ""
 }
 
 // Tagged returns the Cloud Control resource with a create's ownership tag, or "".

@@ -154,9 +154,10 @@ func (in *Intents) Describe(c *plan.Change) state.Intent {
 func (in *Intents) intent(ctx context.Context, c *plan.Change) state.Intent {
 	i := in.Describe(c)
 	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c)
+	i.Repeated = in.finder.repeats(ctx, c)
 	if i.Name != "" {
-		// An earlier run's entry may be the only proof for the holder of the name.
-		i.Keep = !in.names.isFree(c.LogicalID)
+		// An earlier run's entry may be the only proof for the present or future holder of the name.
+		i.Keep = !in.names.isFree(c.LogicalID) || i.Repeated
 	} else {
 		// Reusing the token finds what an earlier run may have created.
 		i.Keep = in.stack.Inventory.EarlierCreate(c.LogicalID).Type() == c.Type

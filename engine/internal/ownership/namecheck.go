@@ -52,6 +52,13 @@ func (n *Names) Revise(ctx context.Context, retained []state.Kept) {
 	}
 }
 
+// Recheck repeats the lookups after a wait.
+func (n *Names) Recheck(ctx context.Context) {
+	if len(n.checks.byID) > 0 {
+		n.startChecks(ctx, n.suffixes)
+	}
+}
+
 // Checked reports whether a create's name is looked up before it is sent.
 func (n *Names) Checked(logicalID string) bool { return n.checks.byID[logicalID] != nil }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
@@ -26,6 +27,8 @@ type Peers struct {
 	leases   map[resourceKey]*lease
 	turns    map[string]*iosync.Mutex // by type or security group; see Claims.Serialize
 	listings map[string]*listing      // by type
+
+	deletableAt map[resourceKey]time.Time // see Finder.AwaitDeletable
 }
 
 // NewPeers returns the Peers of a run. The arguments are the app's stacks that the run
@@ -39,6 +42,8 @@ func NewPeers(selected, unselected []*app.Target) *Peers {
 		leases:     map[resourceKey]*lease{},
 		turns:      map[string]*iosync.Mutex{},
 		listings:   map[string]*listing{},
+
+		deletableAt: map[resourceKey]time.Time{},
 	}
 }
 

@@ -83,20 +83,11 @@ func (p *Prover) findAsSent(ctx context.Context, c *plan.Change, req *provider.R
 		}
 		return "", p.Intents.Restart(ctx, c, req)
 	}
-	id, err := f.BeforeResend(ctx, &asSent, entry)
-	if id != "" || err != nil || driver.Resource().Candidates == nil || restype.ResendReason(c.Type) != "" || p.Stack.Ledger.UntilVisible(ctx, entry) <= 0 {
-		return id, err
-	}
-	// The request was sent, and AWS would not reject a second one.
-	if err := f.AwaitVisible(ctx, c.LogicalID); err != nil {
-		return "", err
-	}
 	return f.BeforeResend(ctx, &asSent, entry)
 }
 
-// BeforeResend returns the resource that a ledger entry's SDK create produced, or "" if
-// it can be sent again. If that is undecidable, the error is a *run.UnresolvedError.
-func (f *Finder) BeforeResend(ctx context.Context, req *provider.Request, entry state.Entry) (string, error) {
+// resultOf is one search of BeforeResend.
+func (f *Finder) resultOf(ctx context.Context, req *provider.Request, entry state.Entry) (string, error) {
 	driver, resendable := f.cloud.Router().Driver(req.Type), restype.ResendReason(req.Type) != ""
 	if resendable && driver.Resource().Candidates == nil {
 		return "", nil

@@ -14,6 +14,8 @@ const (
 	// LateArrival is how long after a run has ended its last requests may still
 	// arrive, or their results be missing from reads.
 	LateArrival = 2 * time.Minute
+	// SearchInterval is the time between searches for a result that is not visible yet.
+	SearchInterval = 5 * time.Second
 )
 
 var durations = map[string]time.Duration{

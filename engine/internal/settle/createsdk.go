@@ -25,6 +25,11 @@ func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *p
 	}
 	a := r.attempt(ctx, op, req)
 	a.Entry = r.stack.Ledger.Open(ctx)[op.LogicalID]
+	if r.mode != Inspect {
+		if err := r.prover.Finder.AwaitRepeated(ctx, op.LogicalID, a.Entry); err != nil {
+			return createResult{}, err
+		}
+	}
 	res, wanted := driver.Resource(), r.stillWanted(op)
 	switch reason := restype.ResendReason(op.ResourceType); {
 	case a.Named(driver) && wanted: // the create either reclaims the name or is refused
@@ -52,9 +57,6 @@ func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *p
 	return r.search(ctx, driver, a)
 }
 
-// searchInterval is the time between searches for a result that is not visible yet.
-const searchInterval = 5 * time.Second
-
 // search polls for a create's result until it would have become visible.
 func (r *resolver) search(ctx context.Context, driver *provider.Driver, a ownership.Attempt) (createResult, error) {
 	op, req := *a.Operation, a.Request
@@ -75,7 +77,7 @@ func (r *resolver) search(ctx context.Context, driver *provider.Driver, a owners
 		if first {
 			r.observe(run.Notice, op, "its create was sent, but the resource is not visible yet; checking again at intervals until "+time.Now().Add(wait).UTC().Format(time.TimeOnly+" UTC"))
 		}
-		if err := provider.Sleep(ctx, r.stack.Run.Env.Config.Window.Draining(), min(wait, searchInterval)); err != nil {
+		if err := provider.Sleep(ctx, r.stack.Run.Env.Config.Window.Draining(), min(wait, restype.SearchInterval)); err != nil {
 			return createResult{}, err
 		}
 	}

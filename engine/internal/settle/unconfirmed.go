@@ -1,6 +1,7 @@
 package settle
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -50,9 +51,13 @@ func (u *Unconfirmed) Keys() []string {
 
 // SetAside gives an earlier create a key of its own if its logical ID now stands for
 // something else: another type, another name, or the instance that it was to replace.
+// It first waits for creates that more than one run may have sent.
 func (u *Unconfirmed) SetAside(ctx context.Context) error {
 	if !u.stack.Ledger.Tracking() {
 		return nil
+	}
+	if err := u.awaitRepeated(ctx); err != nil {
+		return err
 	}
 	pending, intents := u.stack.Pending.UnansweredCreates(), u.prover.Intents
 	var keys []string
@@ -69,6 +74,20 @@ func (u *Unconfirmed) SetAside(ctx context.Context) error {
 		return nil
 	}
 	return u.stack.Ledger.Displace(ctx, keys...)
+}
+
+func (u *Unconfirmed) awaitRepeated(ctx context.Context) error {
+	entries, repeated := u.stack.Inventory.EarlierCreates(), false
+	for _, key := range run.SortedKeys(entries) {
+		if err := u.prover.Finder.AwaitRepeated(ctx, key, entries[key]); err != nil {
+			return cmp.Or(u.stack.StopCause(), err)
+		}
+		repeated = repeated || entries[key].Repeated
+	}
+	if repeated {
+		u.prover.Names.Recheck(ctx) // a late create may have taken a name
+	}
+	return nil
 }
 
 // mayBeOutdated reports whether a create's result must be deleted rather than adopted,

@@ -35,7 +35,6 @@ type resource struct {
 	busyUntil time.Time
 	status    string // until busyUntil
 	foreign   bool   // the stack did not create it
-	raced     bool   // foreign, and created after the engine had looked up the name
 
 	creator, lastWriter *process
 	lastUpdate          properties

@@ -98,6 +98,7 @@ func queueContract(ctx context.Context, config aws.Config, tr *transcript) {
 	url := must(create("40", "a")).QueueUrl
 	tr.values("same queue", *must(create("40", "a")).QueueUrl == *url)
 	tr.outcome(create("50", "b"))
+	tr.outcome(create("40", "b"))
 	tr.outcome(c.TagQueue(ctx, &sqs.TagQueueInput{QueueUrl: url, Tags: properties{"team": "x"}}))
 	tr.values(must(c.ListQueueTags(ctx, &sqs.ListQueueTagsInput{QueueUrl: url})).Tags)
 	get := &sqs.GetQueueAttributesInput{QueueUrl: url, AttributeNames: []sqstypes.QueueAttributeName{"All"}}

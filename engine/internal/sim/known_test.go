@@ -3,6 +3,7 @@ package sim
 import (
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -16,19 +17,9 @@ var knownFailures = []struct {
 	{"killed-update-not-reverted", func(v *violation) bool {
 		return v.is(wrongProperty) && v.resource.lastWriter.killed()
 	}},
-	{"late-create-sent-again", func(v *violation) bool {
-		p := v.resource.creator
-		return v.is(createdTwice, noWriteAhead) && p.suffered(killLate, change) ||
-			v.is(createdTwice) && p.suffered(cancelLate, change) && slices.ContainsFunc(v.processes, func(first *process) bool {
-				return first.suffered(killLate, change) && first.struck.String() == p.struck.String()
-			}) || // both were late, and the killed run's arrived first
-			v.is(forgotten) && v.resource.typ == queueType && slices.ContainsFunc(v.processes, func(second *process) bool {
-				return p.suffered(killLate, change) && second.suffered(cancelLate, change) && second.struck.String() == p.struck.String()
-			}) || // both were late, and the queue has the tag of the first
-			v.is(noWriteAhead) && v.resource.typ == queueType && p.suffered(cancelLate, change) // the late create was itself the second
-	}},
-	{"foreign-queue-after-lookup", func(v *violation) bool {
-		return v.is(foreignTouched) && v.resource.typ == queueType && v.resource.raced
+	{"foreign-queue-of-a-pending-create", func(v *violation) bool {
+		return v.is(foreignTouched) && v.resource.typ == queueType && strings.HasSuffix(v.detail, "was adopted") && v.bucket.current(&v.resource) == nil &&
+			strings.Contains(v.processes[len(v.processes)-1].failure().Message, "but ownership is unverified")
 	}},
 }
 
@@ -43,10 +34,6 @@ func knownFailure(v *violation) string {
 }
 
 func (v *violation) is(checks ...check) bool { return slices.Contains(checks, v.check) }
-
-func (p *process) suffered(kind faultKind, class callClass) bool {
-	return p.struck != nil && p.fault.kind == kind && p.struck.class == class
-}
 
 // TestKnownFailures keeps fixed bugs off the list. It tries several timings, so that
 // an unrelated change in the order of requests does not look like a fix.

@@ -186,6 +186,10 @@ func (c *cloud) serveQueues(input any) (any, error) {
 				return nil, badRequest("QueueAlreadyExists", "A queue already exists with the same name and a different value for attribute %s", name)
 			}
 		}
+		// Not in the API reference; see https://github.com/Bogdanp/dramatiq_sqs/pull/13.
+		if len(in.Tags) > 0 && !maps.Equal(in.Tags, r.tags) {
+			return nil, badRequest("QueueAlreadyExists", "A queue already exists with the same name and different tags")
+		}
 		return &sqs.CreateQueueOutput{QueueUrl: &r.id}, nil
 	case *sqs.GetQueueUrlInput:
 		return c.with(queueType, queueURL(*in.QueueName), func(r *resource) (any, error) { return &sqs.GetQueueUrlOutput{QueueUrl: &r.id}, nil })

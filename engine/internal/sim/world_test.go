@@ -265,7 +265,6 @@ func (w *world) createForeign() {
 		}
 		named := typ == queueType || typ == streamType || typ == parameterType
 		if named && w.cloud.visible(typ, r.id) == nil && w.bucket.current(r) == nil {
-			r.raced = w.bucket.tracks(r) || w.processes[len(w.processes)-1].sent["GetQueueUrl "+generated] > 0
 			w.cloud.create(r)
 			return
 		}

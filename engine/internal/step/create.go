@@ -87,6 +87,7 @@ func (s Create) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	}
 	pending.End(err)
 	x.stack.Ledger.End(c.LogicalID, c.Type, created.PhysicalID, err)
+	x.prover.Finder.NoteCreated(ctx, req, created.PhysicalID)
 	x.cloud.RememberSent(c.LogicalID, cmp.Or(created.PhysicalID, staterow.FailedCreateID(c.LogicalID, err)), s.Resolved)
 	if stabilizing, ok := errors.AsType[*provider.SettlingError](err); ok {
 		s.record(x, s.stabilizingRow(x, created, stabilizing.Unput))

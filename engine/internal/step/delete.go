@@ -95,6 +95,9 @@ func (s Delete) delete(ctx context.Context, x *Executor, effects SideEffects) (s
 	if err := x.inventory.Disputed(id, row); err != nil {
 		return "", err
 	}
+	if err := x.prover.Finder.AwaitDeletable(ctx, id, row); err != nil {
+		return "", errors.Join(run.ErrNotStarted, err)
+	}
 	if reason, err := effects.WithholdDelete(ctx, id, row); err != nil {
 		return "", err
 	} else if reason != "" {

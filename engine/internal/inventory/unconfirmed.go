@@ -66,6 +66,11 @@ func (v *Inventory) Confirmed() map[string]*state.Resource {
 	return collect(v, func(r *resource) *state.Resource { return r.create.result })
 }
 
+// WasConfirmed reports whether a row's resource was Confirmed.
+func (v *Inventory) WasConfirmed(logicalID string, row *state.Resource) bool {
+	return lookup(v, logicalID, func(r *resource) *state.Resource { return r.create.result }).Is(row)
+}
+
 // CreateEnded sets the fate that a create has if the run ends now.
 type CreateEnded struct {
 	LogicalID string

@@ -180,7 +180,7 @@ func (s Delete) awaitIdle(ctx context.Context, x *Executor, req *provider.Reques
 	id, row := s.LogicalID, s.Row
 	driver := x.router.Driver(row.ResourceType)
 	mayBeBusy := (row.Begun != nil || row.Unready) && x.stack.AsRead().Row(id).Is(row) || req.FinalSnapshot != "" ||
-		x.inventory.WasRecovered(id) || x.inventory.Confirmed()[id].Is(row) || x.inventory.Stabilizing(id) != nil || x.inventory.InDoubt(id) != nil
+		x.inventory.WasRecovered(id) || x.inventory.WasConfirmed(id, row) || x.inventory.Stabilizing(id) != nil || x.inventory.InDoubt(id) != nil
 	if driver == nil || row.ProvisionedBy == state.ByCloudControl || !mayBeBusy {
 		return nil
 	}

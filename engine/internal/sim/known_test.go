@@ -3,7 +3,6 @@ package sim
 import (
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 )
 
@@ -16,10 +15,6 @@ var knownFailures = []struct {
 }{
 	{"killed-update-not-reverted", func(v *violation) bool {
 		return v.is(wrongProperty) && v.resource.lastWriter.killed()
-	}},
-	{"foreign-queue-of-a-pending-create", func(v *violation) bool {
-		return v.is(foreignTouched) && v.resource.typ == queueType && strings.HasSuffix(v.detail, "was adopted") && v.bucket.current(&v.resource) == nil &&
-			strings.Contains(v.processes[len(v.processes)-1].failure().Message, "but ownership is unverified")
 	}},
 }
 

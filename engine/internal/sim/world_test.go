@@ -107,7 +107,8 @@ func (w *world) remedy(retry *step, f result.Failure) bool {
 	id := path.Base(f.LogicalID)
 	foreign := w.cloud.first(func(r *resource) bool { return r.foreign && r.typ == f.Type })
 	switch kind := kindOf(f); {
-	case foreign != nil && (kind == guide.NameHeld || kind == guide.AlreadyExists):
+	case foreign != nil && (kind == guide.NameHeld || kind == guide.AlreadyExists),
+		foreign != nil && w.bucket.current(foreign) == nil && strings.Contains(f.Message, foreign.id) && strings.Contains(f.Message, "but ownership is unverified"):
 		w.tracef("  its owner deletes %s", foreign.id)
 		w.cloud.remove(foreign)
 	case kind == guide.ReplacementRefused && f.LogicalID != "" && !slices.Contains(retry.recreate, id):

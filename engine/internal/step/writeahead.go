@@ -35,6 +35,8 @@ import (
 // The exceptions:
 //
 //	any other Update  written only after slowUpdate, or when the run is cancelled
+//	Create            its entry is written with the plan; the properties that identify an
+//	                  untagged result are added while the call is in progress
 //	RevertDrift       written only when the run is cancelled; it sends what state has
 //	Reapply, Reattach not written; they send what state has
 //	ExposeAttributes  not written; it only adds outputs to a CloudFormation stack

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // createNew creates a resource that has no row.
@@ -154,12 +155,15 @@ func (g *Template) freeName(ctx context.Context, c *plan.Change, req *provider.R
 	return !gone, nil
 }
 
-// referenced reports whether an output or another logical ID refers to the instance.
+// referenced reports whether an output or another logical ID may refer to the instance,
+// including through an unfinished create or update.
 func (g *Template) referenced(in inventory.Instance) bool {
+	mentions := func(values *value.Object) bool { return values != nil && staterow.Mentions(values, in.Row) }
+	pending := g.inv.AllInDoubt()
 	for id, row := range g.inv.All() {
-		if id != in.LogicalID && staterow.Mentions(row.Properties, in.Row) {
+		if id != in.LogicalID && (mentions(row.Properties) || mentions(row.Begun) || pending[id] != nil && mentions(pending[id].Properties)) {
 			return true
 		}
 	}
-	return staterow.Mentions(g.inv.Header().Outputs, in.Row)
+	return mentions(g.inv.Header().Outputs)
 }

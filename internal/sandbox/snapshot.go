@@ -39,11 +39,14 @@ func (s *Sandbox) Snapshot(ctx context.Context) (*Snapshot, error) {
 		functions: maps.Clone(s.functions), mirrored: maps.Clone(s.mirrored), tokens: maps.Clone(s.tokens),
 	}
 	s.mu.Unlock()
-	if s.upstream != nil {
-		if s.upstream, err = kept.moto.divide(ctx); err != nil {
-			s.upstream = kept.moto
+	if kept.moto != nil {
+		fresh, err := kept.moto.divide(ctx)
+		if err != nil {
 			return nil, err
 		}
+		s.mu.Lock() // every request takes it before reading the upstream
+		s.upstream = fresh
+		s.mu.Unlock()
 	}
 	return kept, nil
 }

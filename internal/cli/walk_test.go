@@ -250,14 +250,17 @@ func (k *walk) step(args []string) {
 	k.check(cmd.Start())
 	ended, end := context.WithTimeout(k.t.Context(), 8*time.Minute)
 	defer end()
-	go func() { cmd.Wait(); end() }()
+	exited := make(chan struct{})
+	go func() { cmd.Wait(); close(exited); end() }()
 	struck := func(r sandbox.Request) bool { return r.Fault == f.ID && (!f.Hold || r.State != sandbox.Open) }
 	if _, err := k.aws.Await(ended, 1, struck); err == nil && signal != nil {
 		k.killed = k.killed || signal == syscall.SIGKILL
 		cmd.Process.Signal(signal)
 	}
 	if <-ended.Done(); ended.Err() == context.DeadlineExceeded {
-		k.t.Fatalf("%s is still running", args[0])
+		cmd.Process.Kill()
+		<-exited
+		k.t.Fatalf("%s is still running:\n%s", args[0], out)
 	}
 	k.aws.RemoveFault("")
 	k.quiet(others)

@@ -411,8 +411,9 @@ var remedies = regexp.MustCompile(`cdkd-action import (\S+) --resource (\S+=\S+)
 // be half an hour later, because by the lock as aged here it was before.
 func (w *crashWorld) age() {
 	for _, o := range w.aws.S3.Objects(stateBucket) {
-		if strings.HasSuffix(o.Key, "/create-tokens.json") {
-			w.edit(o.Key, endArrivalWindows)
+		if folder, ok := strings.CutSuffix(o.Key, "create-tokens.json"); ok {
+			journaled := w.journaledCreates(folder)
+			w.edit(o.Key, func(ledger map[string]any) { endArrivalWindows(ledger, journaled) })
 		}
 		folder, held := strings.CutSuffix(o.Key, "lock.json")
 		if !held {
@@ -435,16 +436,46 @@ var foundByTag = regexp.MustCompile(`^(create|replace):AWS::(EC2|KMS|SSM|DynamoD
 
 // endArrivalWindows keeps the next run from waiting for a ledger's creates. It backdates
 // only types that are found by tag alone: the proof for others depends on the time.
-func endArrivalWindows(ledger map[string]any) {
+// A create that follows a journaled one keeps its time, which is how a rollback tells them apart.
+func endArrivalWindows(ledger map[string]any, journaled map[string]int64) {
 	sent, _ := ledger["sent"].(map[string]any)
 	past := time.Now().Add(-3 * time.Minute).UnixMilli()
-	for _, v := range sent {
+	for id, v := range sent {
 		entry := v.(map[string]any)
 		entry["token"] = strings.ReplaceAll(entry["token"].(string), "repeated!=true", "")
+		if at, _ := entry["firstSentAt"].(json.Number).Int64(); journaled[id] > 0 && at > journaled[id] {
+			continue
+		}
 		if foundByTag.MatchString(entry["base"].(string)) {
 			entry["firstSentAt"], entry["failedAt"] = past, past
 		}
 	}
+}
+
+// journaledCreates returns the time of the oldest segment that creates each logical ID.
+func (w *crashWorld) journaledCreates(folder string) map[string]int64 {
+	object, ok := w.aws.S3.Object(stateBucket, folder+"rollback-journal.json")
+	if !ok {
+		return nil
+	}
+	var journal struct {
+		Segments []struct {
+			Timestamp  int64
+			Operations []struct{ LogicalID, ChangeType string }
+		}
+	}
+	if err := json.Unmarshal(object.Body, &journal); err != nil {
+		w.t.Fatal(err)
+	}
+	times := map[string]int64{}
+	for _, segment := range slices.Backward(journal.Segments) {
+		for _, op := range segment.Operations {
+			if op.ChangeType == "CREATE" {
+				times[op.LogicalID] = segment.Timestamp
+			}
+		}
+	}
+	return times
 }
 
 // overdue cuts short what is waited for of handlers that may not have been asked.

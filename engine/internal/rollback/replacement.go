@@ -143,7 +143,11 @@ func (g *goal) removeReplacement(ctx context.Context, op *state.Operation, row *
 		g.unwanted[op.LogicalID] = u
 		return nil
 	}
-	return u.remove(ctx, g)
+	err := u.remove(ctx, g)
+	if isSkip(err) { // it stays until a deploy or destroy deletes it
+		g.progress.keepEffect(op, true, row.Dependencies...)
+	}
+	return err
 }
 
 // revertRestored undoes the update of an original that a killed deploy restored.

@@ -440,7 +440,8 @@ var foundByTag = regexp.MustCompile(`^(create|replace):AWS::(EC2|KMS|SSM|DynamoD
 func endArrivalWindows(ledger map[string]any, journaled map[string]int64) {
 	sent, _ := ledger["sent"].(map[string]any)
 	past := time.Now().Add(-3 * time.Minute).UnixMilli()
-	for id, v := range sent {
+	for key, v := range sent {
+		id, _, _ := strings.Cut(key, "@") // details such as ID@called apply only if they have their entry's time
 		entry := v.(map[string]any)
 		entry["token"] = strings.ReplaceAll(entry["token"].(string), "repeated!=true", "")
 		if at, _ := entry["firstSentAt"].(json.Number).Int64(); journaled[id] > 0 && at > journaled[id] {

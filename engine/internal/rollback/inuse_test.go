@@ -198,21 +198,29 @@ func TestRollbackKeepsWhatIsUsedByWhatItLeaves(t *testing.T) {
 
 func TestUndeletedReplacementKeepsItsDependencies(t *testing.T) {
 	t.Parallel()
-	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
-	const network = `"It": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.%[1]d.0.0/16"}},
+	for name, added := range map[string]string{
+		"on its own":           queueAfter,
+		"after a new resource": `"Note": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "User"}}}, ` + strings.Replace(queueAfter, `"User"`, `"Note"`, 1),
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			const network = `"It": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.%[1]d.0.0/16"}},
 		"User": {"Type": "AWS::EC2::Subnet", "Properties": {"VpcId": {"Ref": "It"}, "CidrBlock": "10.%[1]d.0.0/24"}}`
-	s.Declare(fmt.Sprintf(network, 1))
-	s.Want(s.Process().Deploy(), result.Success)
-	s.Declare(fmt.Sprintf(network, 2), queueAfter)
-	s.AddFault(sandbox.Fault{Action: "DeleteSubnet", Status: 403, Code: "UnauthorizedOperation"})
-	s.AddFault(sandbox.Fault{Action: "DeleteVpc", Status: 403, Code: "UnauthorizedOperation"}) // a blocked delete would wait
-	s.FailAndRollBack()
-	if s.CountRequests("DeleteVpc") > 0 {
-		t.Fatalf("the rollback tried to delete a VPC that still has a subnet:\n%s", &s.Output)
-	}
-	s.RemoveFault("")
-	s.Declare(fmt.Sprintf(network, 1))
-	if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("DeleteVpc") != 1 {
-		t.Errorf("the next deploy did not delete the new VPC:\n%s", &s.Output)
+			s.Declare(fmt.Sprintf(network, 1))
+			s.Want(s.Process().Deploy(), result.Success)
+			s.Declare(fmt.Sprintf(network, 2), added)
+			s.AddFault(sandbox.Fault{Action: "DeleteSubnet", Status: 403, Code: "UnauthorizedOperation"})
+			s.AddFault(sandbox.Fault{Action: "DeleteVpc", Status: 403, Code: "UnauthorizedOperation"}) // a blocked delete would wait
+			s.FailAndRollBack()
+			if s.CountRequests("DeleteVpc") > 0 {
+				t.Fatalf("the rollback tried to delete a VPC that still has a subnet:\n%s", &s.Output)
+			}
+			s.RemoveFault("")
+			s.Declare(fmt.Sprintf(network, 1))
+			if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("DeleteVpc") != 1 {
+				t.Errorf("the next deploy did not delete the new VPC:\n%s", &s.Output)
+			}
+		})
 	}
 }

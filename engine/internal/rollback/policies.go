@@ -204,10 +204,10 @@ type deposedPolicy struct {
 
 func (p deposedPolicy) Decide(_ context.Context, in inventory.Instance) (converge.Decision, error) {
 	if why := p.goal.occupied[in.LogicalID]; why != nil {
-		return leave, leftBehind(in, why, why.Next)
+		return leave, p.leftBehind(in, why, why.Next)
 	}
 	if why := p.goal.stillNeeded(in.LogicalID); why != nil {
-		return leave, leftBehind(in, why, run.Remedy(why))
+		return leave, p.leftBehind(in, why, run.Remedy(why))
 	}
 	return deleteAs(in.Row), nil
 }
@@ -217,7 +217,7 @@ func (p deposedPolicy) Deleted(in inventory.Instance, out step.Outcome) error {
 		p.goal.prover.Claims.ReportTransfer(in.LogicalID, in.Row, owner)
 		p.goal.inv.Apply(inventory.Disposed{LogicalID: in.LogicalID, Row: in.Row})
 	} else if err := out.Failure(); err != nil {
-		return leftBehind(in, err, "the next successful deploy or destroy deletes it")
+		return p.leftBehind(in, err, "the next successful deploy or destroy deletes it")
 	}
 	return nil
 }
@@ -227,7 +227,9 @@ func (p deposedPolicy) Ended(_ inventory.Instance, err error) error {
 	return nil
 }
 
-func leftBehind(in inventory.Instance, why error, remedy string) error {
+// leftBehind keeps the replacement and its dependencies until a deploy or destroy deletes them.
+func (p deposedPolicy) leftBehind(in inventory.Instance, why error, remedy string) error {
+	p.goal.progress.keepEffect(p.op, true, in.Row.Dependencies...)
 	return &run.SkipError{Reason: fmt.Sprintf("its replacement %s was left behind: %v", in.Row.PhysicalID, why), Next: remedy, Restored: true}
 }
 

@@ -29,9 +29,9 @@ func isSkip(err error) bool { return run.Is[*run.SkipError](err) }
 type progress struct {
 	owner *Stack
 
-	// These change only outside a batch of removals.
-	stuck   []string // updates and replacements that a later rollback may still undo
-	effects []user   // of failed operations and kept replacements, which no row describes
+	// stuck lists the updates and replacements that a later rollback may still undo.
+	// It changes only outside a batch of removals.
+	stuck []string
 
 	mu        sync.Mutex
 	failed    int
@@ -39,6 +39,7 @@ type progress struct {
 	stopped   bool     // before every operation was attempted
 	permanent []string // resources that no later rollback would restore either
 	disowned  []string // resources that may have another owner: no journal may list them
+	effects   []user   // of failed operations and kept replacements, which no row describes
 }
 
 func (p *progress) clean() bool { return p.failed == 0 && p.skipped == 0 }
@@ -69,12 +70,20 @@ func (p *progress) markDisowned(logicalID string) {
 
 // keepEffect records that the effect of an operation may remain although no row has it.
 func (p *progress) keepEffect(op *state.Operation, permanent bool, dependencies ...string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.effects = append(p.effects, user{logicalID: op.LogicalID, permanent: permanent, properties: op.Properties, dependencies: dependencies})
+}
+
+func (p *progress) keptEffects() []user {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Clone(p.effects)
 }
 
 // hasUsers reports whether something remains that may use new resources of the parent stack.
 func (p *progress) hasUsers() bool {
-	return len(p.effects) > 0 || slices.ContainsFunc(p.permanentIDs(), func(id string) bool { return p.owner.inv.Row(id) != nil })
+	return len(p.keptEffects()) > 0 || slices.ContainsFunc(p.permanentIDs(), func(id string) bool { return p.owner.inv.Row(id) != nil })
 }
 
 // inherit takes over what remained when the following segment was undone, because that may
@@ -96,7 +105,7 @@ func (p *progress) inherit(journal *state.Journal, segment *state.Segment) {
 		})
 	}
 	p.permanent = slices.DeleteFunc(later.permanentIDs(), decidedAgain)
-	p.effects = slices.DeleteFunc(later.effects, func(u user) bool { return decidedAgain(u.logicalID) })
+	p.effects = slices.DeleteFunc(later.keptEffects(), func(u user) bool { return decidedAgain(u.logicalID) })
 }
 
 // merge adds the progress of a nested stack whose rollback ended with err, and returns its failure.

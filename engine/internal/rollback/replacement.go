@@ -143,11 +143,7 @@ func (g *goal) removeReplacement(ctx context.Context, op *state.Operation, row *
 		g.unwanted[op.LogicalID] = u
 		return nil
 	}
-	err := u.remove(ctx, g)
-	if isSkip(err) { // it stays until a deploy or destroy deletes it
-		g.progress.keepEffect(op, true, row.Dependencies...)
-	}
-	return err
+	return u.remove(ctx, g)
 }
 
 // revertRestored undoes the update of an original that a killed deploy restored.

@@ -54,7 +54,7 @@ func (g *goal) keepDependencies(op *state.Operation, replacement *state.Resource
 func (g *goal) users() (users []user) {
 	for at, child := g, ""; at != nil; at, child = at.parent, at.stack.Target.ParentLogicalID {
 		planned := at.prover.Desired().Dependencies // empty without a template
-		for _, u := range at.progress.effects {
+		for _, u := range at.progress.keptEffects() {
 			if u.dependencies = slices.Concat(u.dependencies, planned[u.logicalID]); at != g {
 				u.dependencies = nil
 			}

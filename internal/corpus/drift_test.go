@@ -67,4 +67,7 @@ var notAsDeclared = map[string]string{
 	// moto does not tell it of an instance that was made with it.
 	"cdkd-ec2-instance":      "DisableApiTermination",
 	"cdkd-remove-protection": "DisableApiTermination",
+
+	// moto does not store this queue attribute.
+	"sc-aws-apigatewayv2websocket-sqs-wssqs-custom-route": "RedriveAllowPolicy",
 }

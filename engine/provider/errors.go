@@ -3,6 +3,7 @@ package provider
 import (
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -88,4 +89,20 @@ func (r *Request) notice(text string) {
 	if r.Notice != nil {
 		r.Notice(text)
 	}
+}
+
+// AccessDenied tells a refusal for want of a permission. Some services answer
+// it with status 400.
+func AccessDenied(err error) bool {
+	answer, ok := errors.AsType[interface {
+		error
+		HTTPStatusCode() int
+	}](err)
+	return ok && answer.HTTPStatusCode() == http.StatusForbidden ||
+		HasCode(err, "AccessDenied", "AccessDeniedException", "UnauthorizedOperation", "AuthorizationError", "AuthorizationErrorException")
+}
+
+// tagDenied tells a refusal of tagging from one of the call itself.
+func tagDenied(err error) bool {
+	return AccessDenied(err) && strings.Contains(strings.ToLower(err.Error()), "tag")
 }

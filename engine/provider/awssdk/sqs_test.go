@@ -120,6 +120,18 @@ func TestQueueEncryption(t *testing.T) {
 	}
 }
 
+// moto does not store this attribute. The CreateQueue reference defines it as JSON in a string.
+func TestCreateQueueSendsRedriveAllowPolicy(t *testing.T) {
+	const policy = `{"redrivePermission":"byQueue","sourceQueueArns":["arn:aws:sqs:eu-west-1:123456789012:Orders"]}`
+	in, err := createQueueInput.Input(&provider.Request{Properties: object(t, `{"QueueName": "Failed", "RedriveAllowPolicy": `+policy+`}`)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(map[string]string{"RedriveAllowPolicy": policy}, in.Attributes); diff != "" {
+		t.Errorf("attributes (-want +got):\n%s", diff)
+	}
+}
+
 func TestQueuePolicy(t *testing.T) {
 	s := emulated(t)
 	c := sqs.NewFromConfig(s.Config)

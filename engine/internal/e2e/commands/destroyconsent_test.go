@@ -1,0 +1,105 @@
+package commands_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// A yes covers what was shown: what appeared since is not deleted (S-172). A
+// record without resources is not asked about, and has grown when it has some
+// (S-171).
+func TestConsentCoversWhatWasSeen(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		shown, then []string
+		asked       bool
+		want        string // the new row; "": all is deleted
+	}{
+		"nothing changed":                       {shown: []string{"A"}, then: []string{"A"}, asked: true},
+		"a row went":                            {shown: []string{"A", "B"}, then: []string{"A"}, asked: true},
+		"a row came":                            {shown: []string{"A"}, then: []string{"A", "New"}, asked: true, want: "New is new"},
+		"an empty record goes without question": {},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, aws := enginetest.NewEngine(t)
+			aws.S3.PutObject(enginetest.Bucket, enginetest.ShopKey+"state.json", enginetest.ShopRecord(tt.shown...))
+			asked := false
+			run, _ := e.StateDestroy(t.Context(), engine.RecordSelection{Stacks: []string{"Shop"}}, engine.DestroyOptions{
+				ResourceTimeout: time.Minute,
+				Consent: func(string, *plan.Plan) bool {
+					asked = true
+					aws.S3.PutObject(enginetest.Bucket, enginetest.ShopKey+"state.json", enginetest.ShopRecord(tt.then...))
+					return true
+				},
+			})
+			if asked != tt.asked {
+				t.Errorf("asked: %t, want %t", asked, tt.asked)
+			}
+			_, left := aws.S3.Object(enginetest.Bucket, enginetest.ShopKey+"state.json")
+			switch message := run.Stacks[0].Message; {
+			case tt.want == "" && (left || run.Outcome != result.Success):
+				t.Errorf("ended %s (%s), record left: %t; want it gone: %v", run.Outcome, message, left, run.Stacks[0].Unaddressed)
+			case tt.want != "" && (!left || run.Outcome != result.Failed || !strings.Contains(message, tt.want)):
+				t.Errorf("ended %s (%s), record left: %t; want it refused with %q", run.Outcome, message, left, tt.want)
+			}
+			if _, locked := aws.S3.Object(enginetest.Bucket, enginetest.ShopKey+"lock.json"); locked {
+				t.Error("the lock is left")
+			}
+		})
+	}
+}
+
+// While a question stands somebody may begin to work on the stack: what they
+// hold, and what they wrote, is not removed (S-310, S-172).
+func TestOrphanLooksAgainAfterTheQuestion(t *testing.T) {
+	t.Parallel()
+	const lock = `{"owner": "bob@laptop:1", "timestamp": 4000000000000, "expiresAt": 4000001800000, "operation": "deploy"}`
+	for name, tt := range map[string]struct {
+		meanwhile func(*sandbox.Sandbox)
+		opt       engine.OrphanOptions
+		refused   func(error) bool
+	}{
+		"locked": {
+			func(aws *sandbox.Sandbox) {
+				aws.S3.PutObject(enginetest.Bucket, enginetest.ShopKey+"lock.json", []byte(lock))
+			}, engine.OrphanOptions{},
+			func(err error) bool { return errors.As(err, new(*state.HeldError)) },
+		},
+		"deployed": {
+			func(aws *sandbox.Sandbox) {
+				aws.S3.PutObject(enginetest.Bucket, enginetest.ShopKey+"state.json", enginetest.ShopRecord("A", "B"))
+			}, engine.OrphanOptions{},
+			func(err error) bool { return errors.As(err, new(*state.ConflictError)) },
+		},
+		"the row was replaced": {
+			func(aws *sandbox.Sandbox) {
+				aws.S3.PutObject(enginetest.Bucket, enginetest.ShopKey+"state.json", []byte(strings.ReplaceAll(string(enginetest.ShopRecord("A")), "/shop/A", "/shop/A2")))
+			},
+			engine.OrphanOptions{Resources: []string{"A"}},
+			func(err error) bool { return errors.As(err, new(*state.ConflictError)) },
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, aws := enginetest.NewEngine(t)
+			aws.S3.PutObject(enginetest.Bucket, enginetest.ShopKey+"state.json", enginetest.ShopRecord("A"))
+			tt.opt.Stacks = []string{"Shop"}
+			tt.opt.Consent = func([]engine.Orphaned) bool { tt.meanwhile(aws); return true }
+			done, err := e.StateOrphan(t.Context(), tt.opt)
+			if !tt.refused(err) || len(done) > 0 {
+				t.Errorf("done %v, error %v; want it refused", done, err)
+			}
+			if _, there := aws.S3.Object(enginetest.Bucket, enginetest.ShopKey+"state.json"); !there {
+				t.Error("the record is gone")
+			}
+		})
+	}
+}

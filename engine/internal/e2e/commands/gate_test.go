@@ -1,0 +1,60 @@
+package commands_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/result"
+)
+
+func TestRefusalStopsMovesAndTheirStacks(t *testing.T) {
+	first := revision{"A": declare("Q"), "B": "", "C": declare("T")}
+	r := newRefactoring(t, first)
+	run := r.deploy(revision{"A": "", "B": declare("Q"), "C<A": rekeyed, "D": declare("S")}, mapping{"A.Q": "B.Q"}, 1)
+	r.wantSaid(run, "B not started: the plan of stack C")
+	r.wantSaid(run, "force-stateful-recreation")
+	if r.sent("CreateTopic") != 1 {
+		t.Error("the unrelated stack was not deployed")
+	}
+	if r.deploy(first, nil, 0).Changed() {
+		t.Error("the revert has changes")
+	}
+}
+
+func TestRefusalStopsAllStacks(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("S"), "B": declare("T")})
+	r.stopAll = true
+	defer r.freeze()()
+	for _, app := range []revision{{"A": "", "B<A": rekeyed, "New": declare("Q")}, {"A": "", "B": rekeyed}} {
+		run := r.deploy(app, nil, 1)
+		r.wantSaid(run, "A not started: the plan of stack B")
+		r.wantSaid(run, "force-stateful-recreation")
+
+		opt := r.options(app, nil)
+		opt.Approve = func(*result.Run) error { t.Error("approval was requested for a refused plan"); return nil }
+		run, _ = r.Engine().Deploy(t.Context(), opt)
+		r.wantSaid(run, "force-stateful-recreation")
+	}
+}
+
+func TestCostOfStoppingAllStacks(t *testing.T) {
+	app := revision{"A": declare("S"), "B<A": declare("Q")}
+	r := newRefactoring(t, app)
+	readsOfB := func() (n int) {
+		before := len(r.AWS.Log())
+		r.deploy(app, nil, 0)
+		for _, request := range r.AWS.Log()[before:] {
+			if request.Action == "GetObject" && strings.HasSuffix(request.Resource, "/B/us-east-1/state.json") {
+				n++
+			}
+		}
+		return n
+	}
+	usual := readsOfB()
+	r.stopAll = true
+	unchanged := readsOfB()
+	app["A"] = declare("S", "S2")
+	if changed := readsOfB(); unchanged != usual || changed != usual+1 {
+		t.Errorf("B's state is read %d times without changes and %d times with a change in A, want %d and %d", unchanged, changed, usual, usual+1)
+	}
+}

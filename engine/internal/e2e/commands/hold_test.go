@@ -1,0 +1,253 @@
+package commands_test
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func wantQueues(t *testing.T, cloud *sandbox.Sandbox, want string) {
+	t.Helper()
+	var names []string
+	for _, url := range enginetest.Must(sqs.NewFromConfig(cloud.Config()).ListQueues(t.Context(), nil)).QueueUrls {
+		names = append(names, path.Base(url))
+	}
+	if slices.Sort(names); strings.Join(names, " ") != want {
+		t.Fatalf("the queues are %q, want %q", names, want)
+	}
+}
+
+func stackNamed(run *result.Run, name string) *result.Stack {
+	return run.Stacks[slices.IndexFunc(run.Stacks, func(s *result.Stack) bool { return s.Name == name })]
+}
+
+func failConsumerOnce(cloud *sandbox.Sandbox) {
+	cloud.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException", Count: 1})
+}
+
+func sharing(queue string) enginetest.Stacks {
+	return enginetest.Stacks{"Data": sharedQueue("Q", queue), "Web": enginetest.UserOf(readURL)}
+}
+
+func TestProducerKeepsWhatConsumersUse(t *testing.T) {
+	t.Parallel()
+	type stacks = enginetest.Stacks
+	const bystander = `"T": {"Type": "AWS::SNS::Topic"}`
+	nested := enginetest.NestedStack("Inner", "Data~Inner.json") + `}, "Outputs": {"Url": {"Value": {"Fn::GetAtt": ["Inner", "Outputs.Url"]}}`
+	exporting := func(name string) string {
+		return strings.Replace(sharedQueue("Q", name), `"Value"`, `"Export": {"Name": "shared"}, "Value"`, 1)
+	}
+	replaced := stacks{"Data": sharedQueue("Q", "new")}
+	for name, tt := range map[string]struct {
+		before, edit stacks // on top of sharing("old")
+		left         string
+		deleted      int
+	}{
+		"replaced":                   {nil, replaced, "new", 0},
+		"under another logical ID":   {nil, stacks{"Data": sharedQueue("R", "new")}, "new", 1},
+		"removed with its reference": {nil, stacks{"Data": bystander, "Web": enginetest.UserOf(`"none"`)}, "", 1},
+		"exported":                   {stacks{"Data": exporting("old"), "Web": enginetest.UserOf(`{"Fn::ImportValue": "shared"}`)}, stacks{"Data": exporting("new")}, "new", 0},
+		"replaced in a nested stack": {stacks{"Data": nested, "Data~Inner": sharedQueue("Q", "old")}, stacks{"Data~Inner": sharedQueue("Q", "new")}, "new", 0},
+		"removed in a nested stack":  {stacks{"Data": nested, "Data~Inner": sharedQueue("Q", "old")}, stacks{"Data~Inner": sharedQueue("R", "new")}, "new", 1},
+		"read by a nested stack":     {stacks{"Web": enginetest.NestedStack("Inner", "Web~Inner.json"), "Web~Inner": enginetest.UserOf(readURL)}, replaced, "new", 0},
+		"passed on by a third stack": {stacks{
+			"Mid": bystander + `}, "Outputs": {"Url": {"Value": ` + readURL + `}`, "Web": enginetest.UserOf(strings.Replace(readURL, "Data", "Mid", 1)),
+		}, replaced, "new", 0},
+	} {
+		for _, failures := range []int{0, 2} {
+			t.Run(fmt.Sprintf("%s, %d failures", name, failures), func(t *testing.T) {
+				t.Parallel()
+				v, app := enginetest.NewMultiStack(t), sharing("old")
+				maps.Copy(app, tt.before)
+				wantRun(t, v.Deploy(app), result.Success)
+				maps.Copy(app, tt.edit)
+				v.Write(app)
+				opt := enginetest.DeployAll(v.Dir)
+				opt.GiveUpExports, opt.Approve = true, func(*result.Run) error { return nil }
+				deploy := func() *result.Run { return enginetest.Must(v.Engine().Deploy(t.Context(), opt)) }
+				for range failures {
+					failConsumerOnce(v.AWS)
+					run := deploy()
+					wantRun(t, run, result.Failed)
+					if data := stackNamed(run, "Data"); data.Outcome != result.Partial || !strings.Contains(fmt.Sprint(data.Unaddressed), "deploy Data together with stack Web") {
+						t.Errorf("%s %s %v", data.Outcome, data.Message, data.Unaddressed)
+					}
+					wantRun(t, v.Deploy(app, "Data"), result.Partial)
+					wantQueues(t, v.AWS, strings.TrimSpace(tt.left+" old"))
+				}
+				v.AWS.ClearLog()
+				run := deploy()
+				wantRun(t, run, result.Success)
+				wantQueues(t, v.AWS, tt.left)
+				at := func(action string) int {
+					return slices.IndexFunc(v.AWS.Log(), func(r sandbox.Request) bool { return r.Action == action })
+				}
+				if at("DeleteQueue") < at("PutParameter") {
+					t.Error("the queue was deleted before its consumer was updated")
+				}
+				if data := stackNamed(run, "Data"); len(data.Pending) > 0 || failures == 0 && data.Counts.Deleted != tt.deleted {
+					t.Errorf("%+v, pending: %v", data.Counts, data.Pending)
+				}
+				wantRun(t, deploy(), result.NoChange)
+			})
+		}
+	}
+}
+
+func TestWaysOutOfAHold(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		do   func(*enginetest.MultiStack) *result.Run
+		left string
+	}{
+		"separate deploys": {func(v *enginetest.MultiStack) *result.Run {
+			v.Deploy(sharing("new"), "Web")
+			return v.Deploy(sharing("new"), "Data")
+		}, "new"},
+		"the consumer is destroyed": {func(v *enginetest.MultiStack) *result.Run {
+			enginetest.Must(v.Engine().Destroy(v.T.Context(), destroyOptions(v.Dir, "Web")))
+			return v.Deploy(sharing("new"), "Data")
+		}, "new"},
+		"a revert": {func(v *enginetest.MultiStack) *result.Run { return v.Deploy(sharing("old")) }, "old"},
+		"a destroy": {func(v *enginetest.MultiStack) *result.Run {
+			return enginetest.Must(v.Engine().Destroy(v.T.Context(), destroyOptions(v.Dir, "*")))
+		}, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			v := enginetest.NewMultiStack(t)
+			v.Deploy(sharing("old"))
+			failConsumerOnce(v.AWS)
+			wantRun(t, v.Deploy(sharing("new")), result.Failed)
+			v.AWS.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "Unexpected"})
+			wantRun(t, tt.do(v), result.Success)
+			wantQueues(t, v.AWS, tt.left)
+		})
+	}
+}
+
+func TestHeldCleanupYieldsToANewerDeploy(t *testing.T) {
+	t.Parallel()
+	v := enginetest.NewMultiStack(t)
+	v.Deploy(sharing("old"))
+	v.Write(sharing("new"))
+	config := enginetest.ConfigOn(t, v.AWS)
+	config.Observe = func(ev engine.Event) {
+		if ev.Kind == engine.StackStarted && ev.Stack == "Web" { // Data is unlocked by now
+			v.Deploy(enginetest.Stacks{"Data": `"Later": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "later"}}, ` + sharedQueue("Q", "new")})
+		}
+	}
+	wantRun(t, enginetest.Must(engine.New(config).Deploy(t.Context(), enginetest.DeployAll(v.Dir))), result.Partial)
+	wantQueues(t, v.AWS, "later new old")
+}
+
+func TestHeldCleanupOnlyDeletes(t *testing.T) {
+	t.Parallel()
+	v := enginetest.NewMultiStack(t)
+	app := func(queue string) enginetest.Stacks {
+		stacks := sharing(queue)
+		stacks["Data"] = `"T": {"Type": "AWS::SNS::Topic"}, "S": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Ref": "Word"}}}, ` +
+			stacks["Data"] + `}, "Parameters": {"Word": {"Type": "String", "NoEcho": true}`
+		return stacks
+	}
+	var opt engine.DeployOptions
+	for queue, recreate := range [][]string{nil, {"T"}} {
+		v.Write(app(fmt.Sprint("q", queue)))
+		opt = enginetest.DeployAll(v.Dir)
+		opt.Parameters, opt.Recreate = map[string]string{"Word": "password"}, recreate
+		wantRun(t, enginetest.Must(v.Engine().Deploy(t.Context(), opt)), result.Success)
+	}
+	wantQueues(t, v.AWS, "q1")
+	for _, r := range slices.Backward(v.AWS.Log()) {
+		if r.Action == "PutParameter" {
+			break
+		} else if r.Service == "sns" {
+			t.Errorf("the cleanup sent %s", r.Action)
+		}
+	}
+}
+
+func TestHoldAcrossAccounts(t *testing.T) {
+	t.Parallel()
+	e, o := newOrganization(t)
+	deploy := func(queue string) *result.Run {
+		return enginetest.Must(e.Deploy(t.Context(), enginetest.DeployAll(appOf(t,
+			madeFor{id: "Api", name: "Api", account: ours, resources: enginetest.UserOf(readURLOf(theirs, "Data"))},
+			madeFor{id: "Data", name: "Data", account: theirs, resources: sharedQueue("Q", queue)},
+		))))
+	}
+	deploy("old")
+	failConsumerOnce(o.ours)
+	wantRun(t, deploy("new"), result.Failed)
+	wantQueues(t, o.theirs, "new old")
+	wantRun(t, deploy("new"), result.Success)
+	wantQueues(t, o.theirs, "new")
+}
+
+func TestNoHoldIfAConsumerNeedsTheName(t *testing.T) {
+	t.Parallel()
+	const named = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/moving", "Type": "String", "Value": "v"}}, `
+	v := enginetest.NewMultiStack(t)
+	before, after := sharing("old"), sharing("new")
+	before["Data"], after["Web"] = named+before["Data"], named+after["Web"]
+	wantRun(t, v.Deploy(before), result.Success)
+	if wantRun(t, v.Deploy(after), result.Success); v.CountEvents("P of stack Web needs the name of P") != 1 {
+		t.Error("no warning")
+	}
+}
+
+func TestDeleteFirstWarnsOfConsumers(t *testing.T) {
+	t.Parallel()
+	v := enginetest.NewMultiStack(t)
+	v.Deploy(sharing("old"))
+	run := enginetest.Must(v.Engine().Diff(t.Context(), engine.DiffOptions{
+		Selection: enginetest.DeployAll(v.Dir).Selection, Replacements: enginetest.RecreateOptions("Q").Replacements,
+	}))
+	if got := fmt.Sprint(stackNamed(run, "Data").Warnings); !strings.Contains(got, "Q is deleted before its replacement is created, while stack Web in us-east-1 still uses it") {
+		t.Error(got)
+	}
+}
+
+func TestHoldOfAResourceThatLeftItsConsumer(t *testing.T) {
+	t.Parallel()
+	v := enginetest.NewMultiStack(t)
+	v.Deploy(enginetest.Stacks{"Web": enginetest.UserOf(`{"Ref": "Q"}`) + "," + sharedQueue("Q", "old")})
+	v.Write(sharing("new"))
+	opt := enginetest.DeployAll(v.Dir)
+	opt.Moves = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Web.Q": "Data.Q"}}]}`)))
+	failConsumerOnce(v.AWS)
+	wantRun(t, enginetest.Must(v.Engine().Deploy(t.Context(), opt)), result.Failed)
+	wantQueues(t, v.AWS, "new old")
+	wantRun(t, enginetest.Must(v.Engine().Deploy(t.Context(), opt)), result.Success)
+	wantQueues(t, v.AWS, "new")
+}
+
+func TestMoveOfAnExportedResourceFollowsTheRemedy(t *testing.T) {
+	t.Parallel()
+	v := enginetest.NewMultiStack(t)
+	exported := strings.Replace(sharedQueue("Q", "old"), `"Value"`, `"Export": {"Name": "shared"}, "Value"`, 1)
+	wantRun(t, v.Deploy(enginetest.Stacks{"Data": exported, "Web<Data": enginetest.UserOf(`{"Fn::ImportValue": "shared"}`)}), result.Success)
+	v.Write(enginetest.Stacks{"Data": `"T": {"Type": "AWS::SNS::Topic"}`, "Web<Data": enginetest.UserOf(`{"Ref": "Q"}`) + "," + sharedQueue("Q", "old")})
+	opt := enginetest.DeployAll(v.Dir)
+	opt.Moves, opt.GiveUpExports = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Data.Q": "Web.Q"}}]}`))), false
+	if run, _ := v.Engine().Deploy(t.Context(), opt); !strings.Contains(stackNamed(run, "Data").Remedy, "exports-in-use: warn") {
+		t.Fatal(stackNamed(run, "Data"))
+	}
+	v.AWS.ClearLog()
+	opt.GiveUpExports = true
+	wantRun(t, enginetest.Must(v.Engine().Deploy(t.Context(), opt)), result.Success)
+	if got := enginetest.NamesOf(v.AWS.Log(), "DeleteQueue"); got != nil {
+		t.Errorf("deleted %v", got)
+	}
+	wantQueues(t, v.AWS, "old")
+}

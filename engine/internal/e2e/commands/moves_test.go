@@ -1,0 +1,406 @@
+package commands_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+type (
+	revision = enginetest.Stacks
+	mapping  map[string]string
+)
+
+// declare returns resources whose type depends on the first letter of their logical ID:
+// table, queue, or otherwise topic.
+func declare(ids ...string) string {
+	var all []string
+	for _, id := range ids {
+		body := `"AWS::SNS::Topic"`
+		switch id[0] {
+		case 'T':
+			body = `"AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST",
+				"KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]}`
+		case 'Q':
+			body = `"AWS::SQS::Queue"`
+		}
+		all = append(all, fmt.Sprintf(`%q: {"Type": %s}`, id, body))
+	}
+	return strings.Join(all, ",")
+}
+
+// rekeyed declares table T with another key, so that its replacement is refused.
+var rekeyed = strings.ReplaceAll(declare("T"), `"id"`, `"other"`)
+
+// A refactoring deploys successive revisions of an app.
+type refactoring struct {
+	*enginetest.MultiStack
+	deletions []string
+	stopAll   bool
+}
+
+func newRefactoring(t *testing.T, first revision) *refactoring {
+	t.Parallel()
+	r := &refactoring{MultiStack: enginetest.NewMultiStack(t)}
+	r.deploy(first, nil, 0)
+	return r
+}
+
+func (r *refactoring) options(app revision, m mapping) engine.DeployOptions {
+	r.Write(app)
+	opt, resources := enginetest.DeployAll(r.Dir), mapping{}
+	maps.Copy(resources, m)
+	file := fmt.Appendf(nil, `{"environments": [{"resources": %s, "delete": %s}]}`, enginetest.Must(json.Marshal(resources)), enginetest.Must(json.Marshal(r.deletions)))
+	opt.Moves, opt.StopAllOnRefusal = enginetest.Must(engine.ParseMoves(file)), r.stopAll
+	return opt
+}
+
+func (r *refactoring) deploy(app revision, m mapping, exitCode int) *result.Run {
+	r.T.Helper()
+	run, _ := r.Engine().Deploy(r.T.Context(), r.options(app, m))
+	if run.Outcome.ExitCode() != exitCode {
+		r.T.Fatalf("deploy ended with %s, want exit code %d: %s", run.Outcome, exitCode, said(run))
+	}
+	return run
+}
+
+func (r *refactoring) diff(app revision, m mapping) *result.Run { return r.diffWith(r.options(app, m)) }
+
+func (r *refactoring) diffWith(opt engine.DeployOptions) *result.Run {
+	run, _ := r.Engine().Diff(r.T.Context(), engine.DiffOptions{Selection: opt.Selection, Moves: opt.Moves, StackConcurrency: 2})
+	return run
+}
+
+func (r *refactoring) sent(actions ...string) (n int) {
+	for _, action := range actions {
+		n += len(enginetest.NamesOf(r.AWS.Log(), action))
+	}
+	return n
+}
+
+// freeze returns a check that no resource has been created or deleted since.
+func (r *refactoring) freeze() func() {
+	actions := strings.Fields("CreateTable DeleteTable CreateQueue DeleteQueue CreateTopic DeleteTopic")
+	before := r.sent(actions...)
+	return func() {
+		r.T.Helper()
+		if n := r.sent(actions...); n != before || n == 0 {
+			r.T.Errorf("%d creates and deletes, want %d", n, before)
+		}
+	}
+}
+
+func (r *refactoring) wantSuggested(run *result.Run, want mapping) {
+	r.T.Helper()
+	got := mapping{}
+	for _, m := range run.PossibleMoves {
+		got[strings.Trim(fmt.Sprint(m.From), "[]")] = strings.Trim(fmt.Sprint(m.To), "[]")
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		r.T.Fatalf("%s suggests (-want +got):\n%s%s", run.Command, diff, said(run))
+	}
+}
+
+func (r *refactoring) wantSaid(run *result.Run, text string) {
+	r.T.Helper()
+	if !strings.Contains(said(run), text) {
+		r.T.Errorf("%s does not say %s: %s", run.Command, text, said(run))
+	}
+}
+
+func said(run *result.Run) string {
+	text := fmt.Sprintln(run.Message, run.Remedy)
+	for _, s := range run.Stacks {
+		text += fmt.Sprintln(s.Name, s.Message, s.Failures, s.Warnings)
+	}
+	return text
+}
+
+func TestRevertPrintsTheWholeReverseMapping(t *testing.T) {
+	nested := enginetest.NestedStack("N", "B~N.json")
+	type commit struct {
+		app   revision
+		moves mapping
+	}
+	for name, c := range map[string]struct {
+		first   revision
+		commits []commit
+		back    mapping
+	}{
+		"topic": {revision{"A": declare("S")}, []commit{{revision{"A": declare("S2")}, mapping{"A.S": "A.S2"}}}, mapping{"A.S2": "A.S"}},
+		"two moves": {revision{"A": declare("T", "Q", "S"), "B": ""}, []commit{
+			{revision{"A": "", "B": declare("T", "Q", "S")}, mapping{"A.T": "B.T", "A.Q": "B.Q", "A.S": "B.S"}},
+			{revision{"A": "", "B": declare("T2", "Q", "S")}, mapping{"B.T": "B.T2"}},
+		}, mapping{"B.T2": "A.T", "B.Q": "A.Q", "B.S": "A.S"}},
+		"through stacks that left the app": {revision{"A": declare("Q", "S")}, []commit{
+			{revision{"A": "", "B": declare("Q", "S")}, mapping{"A.Q": "B.Q", "A.S": "B.S"}},
+			{revision{"A": "", "C": declare("Q", "S")}, mapping{"B.Q": "C.Q", "B.S": "C.S"}},
+		}, mapping{"C.Q": "A.Q", "C.S": "A.S"}},
+		"into a new nested stack": {revision{"A": declare("T"), "B": ""}, []commit{
+			{revision{"A": "", "B": nested, "B~N": declare("T")}, mapping{"A.T": "B~N.T"}},
+		}, mapping{"B~N.T": "A.T"}},
+		"out of a deleted nested stack": {revision{"B": nested, "B~N": declare("T")}, []commit{
+			{revision{"B": declare("T")}, mapping{"B~N.T": "B.T"}},
+		}, mapping{"B.T": "B~N.T"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRefactoring(t, c.first)
+			defer r.freeze()()
+			file := mapping{}
+			for _, commit := range c.commits {
+				run := r.diff(commit.app, file)
+				if r.wantSuggested(run, commit.moves); run.Outcome != result.Success {
+					t.Fatalf("applied entries fail the plan: %s", said(run))
+				}
+				maps.Copy(file, commit.moves)
+				r.deploy(commit.app, file, 0)
+			}
+			r.wantSuggested(r.diff(c.first, nil), c.back)
+			r.wantSuggested(r.deploy(c.first, file, 1), c.back)
+			refused := r.deploy(c.first, nil, 1)
+			r.wantSuggested(refused, c.back)
+			for from, to := range c.back {
+				r.wantSaid(refused, fmt.Sprintf("%q: %q", from, to))
+			}
+			r.deploy(c.first, c.back, 0)
+			if run := r.deploy(c.first, c.back, 0); run.Changed() {
+				t.Error("the next deploy has changes")
+			}
+		})
+	}
+}
+
+func TestRollbackKeepsWhatMovedIntoANewNestedStack(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("T")})
+	defer r.freeze()()
+	parent := enginetest.NestedStack("N", "A~N.json") + `, "P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["N", "Outputs.Name"]}}}`
+	const outputs = `}, "Outputs": {"Name": {"Value": {"Ref": "T"}}`
+	moves := mapping{"A.T": "A~N.T"}
+	for _, app := range []revision{
+		{"A": parent, "A~N": declare("T") + enginetest.FailingResource("T") + outputs},
+		{"A": parent + enginetest.FailingResource("P"), "A~N": declare("T") + outputs},
+	} {
+		run := r.deploy(app, moves, 1)
+		if r.wantSaid(run, "BOOM"); run.Stacks[0].RollbackIncomplete {
+			t.Errorf("incomplete rollback: %+v", run.Stacks[0].Unaddressed)
+		}
+	}
+	r.deploy(revision{"A": parent, "A~N": declare("T") + outputs}, moves, 0)
+}
+
+func TestRemovalAfterTheOldLocationWasReused(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("Q")})
+	const reused = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "second"}}`
+	r.deploy(revision{"A": declare("Q2")}, mapping{"A.Q": "A.Q2"}, 0)
+	r.deploy(revision{"A": declare("Q2") + "," + reused}, nil, 0)
+	r.wantSaid(r.deploy(revision{"A": reused}, nil, 1), `add "A.Q2" to the mapping file's "delete" list`)
+	r.deletions = []string{"A.Q2"}
+	r.deploy(revision{"A": reused}, nil, 0)
+}
+
+func TestDeleteList(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("Q")})
+	r.deletions = []string{"*.Q"}
+	r.wantSaid(r.deploy(revision{"A": declare("Q")}, nil, 1), "A.Q, which the app still declares")
+	r.deletions = []string{"A.Q2"}
+	r.deploy(revision{"A": ""}, mapping{"A.Q": "A.Q2"}, 0) // this environment skipped the rename
+}
+
+func TestRejectedMappingShowsThePlanAndAllEntries(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("T", "S")})
+	defer r.freeze()()
+	app, right := revision{"A": declare("T2", "S2")}, mapping{"A.T": "A.T2", "A.S": "A.S2"}
+	for _, wrong := range []mapping{{"A.T2": "A.T"}, {"A.T": "A.Typo"}} {
+		run := r.diff(app, wrong)
+		if r.wantSuggested(run, right); run.Outcome != result.Failed || run.Stacks[0].Plan == nil {
+			t.Errorf("got %s, want a failure with a plan", run.Outcome)
+		}
+		r.wantSuggested(r.deploy(app, wrong, 1), right)
+	}
+	r.deploy(app, right, 0)
+}
+
+func TestNoMoveIsSuggestedBetweenRegions(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("Q")})
+	opt := r.options(revision{"A": "", "B<A": declare("Q")}, nil)
+	name := filepath.Join(r.Dir, "manifest.json")
+	manifest := strings.Replace(string(enginetest.Must(os.ReadFile(name))), `unknown-region", "dependencies": ["A"]`, `eu-west-1"`, 1)
+	if err := os.WriteFile(name, []byte(manifest), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	run := r.diffWith(opt)
+	if r.wantSuggested(run, mapping{}); run.Outcome != result.Success {
+		t.Error(said(run))
+	}
+}
+
+func TestRenamedStack(t *testing.T) {
+	export := func(stack string) string {
+		return declare("T", "S") + `}, "Outputs": {"O": {"Value": {"Ref": "T"}, "Export": {"Name": "` + stack + `"}}`
+	}
+	use := func(stack string) string { return enginetest.UserOf(`{"Fn::ImportValue": "` + stack + `"}`) }
+	for name, apps := range map[string][]revision{
+		"known to a sibling":  {{"Data": declare("T", "S"), "Api": declare("Q")}, {"Storage": declare("T", "S"), "Api": declare("Q")}},
+		"known to a consumer": {{"Data": export("Data")}, {"Api": use("Data")}, {"Storage": export("Storage"), "Api<Storage": use("Storage")}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, renamed := newRefactoring(t, apps[0]), apps[len(apps)-1]
+			r.deploy(apps[len(apps)-2], nil, 0)
+			defer r.freeze()()
+			run, moves := r.diff(renamed, nil), mapping{"Data.T": "Storage.T", "Data.S": "Storage.S"}
+			r.wantSaid(run, "stack Data is no longer in the app")
+			r.wantSuggested(run, moves)
+			if run := r.deploy(renamed, moves, 0); strings.Contains(said(run), "no longer in the app") {
+				t.Errorf("the empty stack is reported: %s", said(run))
+			}
+		})
+	}
+}
+
+func TestMoveOutOfAnUnselectedStackWarns(t *testing.T) {
+	r := newRefactoring(t, revision{"Data": declare("T", "Q")})
+	opt := r.options(revision{"Data": declare("S"), "New": declare("T", "Q")}, mapping{"Data.T": "New.T"})
+	opt.All, opt.Patterns = false, []string{"New"}
+	r.wantSaid(r.diffWith(opt), "stack Data is not selected, and no longer declares Q.")
+}
+
+func TestConsentInTheMappingSyntaxIsExplained(t *testing.T) {
+	r := newRefactoring(t, revision{"Data": declare("T")})
+	opt := r.options(revision{"Data": rekeyed}, nil)
+	opt.ProtectData, opt.LoseData = true, []string{"Data.T"}
+	run, _ := r.Engine().Deploy(t.Context(), opt)
+	r.wantSaid(run, "Stack:LogicalID")
+}
+
+// The topics stand for resources whose logical IDs the CDK derives from the stack's name.
+func TestRenameOfAnOnlyStack(t *testing.T) {
+	nested := func(stack string) revision {
+		return revision{stack: enginetest.NestedStack("N", stack+"~N.json"), stack + "~N": declare("Q", "T")}
+	}
+	for name, c := range map[string]struct {
+		before, after revision
+		first, rest   mapping
+	}{
+		"flat": {revision{"Data": declare("Q", "T", "SData")}, revision{"Storage": declare("Q", "T", "SStorage")},
+			mapping{"Data.Q": "Storage.Q"}, mapping{"Data.T": "Storage.T", "Data.SData": "Storage.SStorage"}},
+		"nested": {nested("Prod-Data"), nested("Prod-Storage"),
+			mapping{"Prod-Data~N.Q": "Prod-Storage~N.Q"}, mapping{"Prod-Data~N.T": "Prod-Storage~N.T"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRefactoring(t, c.before)
+			defer r.freeze()()
+			run := r.diff(c.after, nil)
+			r.wantSuggested(run, mapping{})
+			for from, to := range c.first {
+				r.wantSaid(run, fmt.Sprintf("If it was renamed, add %q: %q", from, to))
+			}
+			r.wantSuggested(r.diff(c.after, c.first), c.rest)
+			maps.Copy(c.rest, c.first)
+			r.deploy(c.after, c.rest, 0)
+			r.deploy(c.before, nil, 1) // a revert is refused
+		})
+	}
+}
+
+func TestNewStacksThatAreNotRenames(t *testing.T) {
+	r := newRefactoring(t, revision{"ShopDev": declare("Q"), "Blog": declare("Q", "T"), "Alice": declare("Q2"), "Bob": declare("Q2"), "pr-7": declare("Q3")})
+	for _, app := range []revision{
+		{"ShopProd": declare("Q")},
+		{"Blog-pr-12": declare("Q", "T")},
+		{"Wiki": declare("Q")},
+		{"Carol": declare("Q2")},
+		{"Main": declare("Q3")},
+		{"Blog": declare("Q", "T"), "Blog2": declare("Q", "T")},
+	} {
+		if text := said(r.diff(app, nil)); strings.Contains(text, "is new") {
+			t.Error(text)
+		}
+	}
+}
+
+func TestRemovedStackIsReportedAndKept(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("S"), "B<A": declare("Q")})
+	defer r.freeze()()
+	r.wantSaid(r.deploy(revision{"A": declare("S")}, nil, 0), "cdkd-action state destroy B --stack-region us-east-1")
+	selection := engine.Selection{Assembly: r.Dir}
+	selection.Patterns = []string{"B"}
+	run, _ := r.Engine().Destroy(t.Context(), engine.DestroyOptions{Selection: selection})
+	r.wantSaid(run, "state destroy")
+}
+
+// Without the mapping, the old stack would delete the queue before the new one takes it over.
+func TestRemedyOfATakenNameKeepsTheResource(t *testing.T) {
+	const queue = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "orders"}}`
+	r := newRefactoring(t, revision{"A": queue})
+	defer r.freeze()()
+	r.wantSaid(r.deploy(revision{"A": queue, "B<A": queue}, nil, 1), "remove Q from stack A and add the mapping entries")
+	moved, moves := revision{"A": "", "B<A": queue}, mapping{"A.Q": "B.Q"}
+	r.wantSuggested(r.diff(moved, nil), moves)
+	r.deploy(moved, moves, 0)
+}
+
+func TestNameInAStackThatLeftTheApp(t *testing.T) {
+	for name, resource := range map[string]string{
+		"create fails":        strings.Replace(declare("T"), `"BillingMode"`, `"TableName": "orders", "BillingMode"`, 1),
+		"create would return": `"T": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "orders"}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRefactoring(t, revision{"Old": resource})
+			r.wantSaid(r.deploy(revision{"New": resource}, nil, 1), `add "Old.T": "New.T" to the mapping file`)
+			defer r.freeze()()
+			r.deploy(revision{"New": resource}, mapping{"Old.T": "New.T"}, 0)
+		})
+	}
+}
+
+func TestGeneratedNameOfAMovedResource(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("S")})
+	r.deploy(revision{"A": declare("S2")}, mapping{"A.S": "A.S2"}, 0)
+	run := r.deploy(revision{"A": declare("S", "S2")}, nil, 1)
+	r.wantSaid(run, `already manages the resource named "A-S" as S2`)
+	r.wantSaid(run, "give S another name")
+	r.deploy(revision{"A": declare("S2") + `, "S": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "other"}}`}, nil, 0)
+}
+
+func TestOtherEnvironmentsHaveNotLeftTheApp(t *testing.T) {
+	r := newRefactoring(t, revision{"Shared": declare("S"), "Prod<Shared": declare("Q")})
+	for _, app := range []revision{
+		{"OtherApp": declare("Q")},
+		{"Shared": declare("S"), "Dev<Shared": declare("Q")},
+		{"Shared": declare("S", "S2"), "Preview-12": declare("Q")},
+		{"Shared": declare("S"), "Prod": declare("Q", "Q2")},
+	} {
+		for _, run := range []*result.Run{r.diff(app, nil), r.deploy(app, nil, 0)} {
+			if r.wantSuggested(run, mapping{}); strings.Contains(said(run), "no longer in the app") {
+				t.Error(said(run))
+			}
+		}
+	}
+}
+
+func TestNamedTableMovedWithoutMapping(t *testing.T) {
+	named := func(id, name string) string {
+		return strings.Replace(declare(id), `"BillingMode"`, `"TableName": "`+name+`", "BillingMode"`, 1)
+	}
+	r := newRefactoring(t, revision{"A": named("T", "orders")})
+	moved := revision{"A": "", "B": named("T", "orders")}
+	for to, app := range map[string]revision{"A.T2": {"A": named("T2", "orders")}, "B.T": moved} {
+		run := r.deploy(app, nil, 1)
+		r.wantSaid(run, `add "A.T": "`+to+`"`)
+		r.wantSuggested(run, mapping{"A.T": to})
+	}
+	if r.deploy(moved, mapping{"A.T": "B.T"}, 0); r.sent("DeleteTable") > 0 {
+		t.Error("the table was deleted")
+	}
+	r.deploy(revision{"A": "", "B": named("T2", "other")}, nil, 0)
+}

@@ -1,0 +1,437 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/kinesis"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/tier"
+)
+
+// released is a function as the CDK releases it: a version of each code, an alias on that, and a permission on the alias.
+func released(code int, more ...string) []string {
+	return append(more, fmt.Sprintf(enginetest.Role, ""), enginetest.UserOf(fmt.Sprintf(`{"Ref": "V%d"}`, code)), fmt.Sprintf(`
+	"Fn": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": "fn", "Runtime": "python3.13", "Handler": "index.handler", "Description": "code %[1]d",
+		"Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Code": {"ZipFile": "def handler(e, c): return %[1]d"}}},
+	"V%[1]d": {"Type": "AWS::Lambda::Version", "Properties": {"FunctionName": {"Ref": "Fn"}}},
+	"Live": {"Type": "AWS::Lambda::Alias", "Properties": {"FunctionName": {"Ref": "Fn"}, "Name": "live", "FunctionVersion": {"Fn::GetAtt": ["V%[1]d", "Version"]}}},
+	"Allowed": {"Type": "AWS::Lambda::Permission", "Properties": {"FunctionName": {"Ref": "Live"}, "Action": "lambda:InvokeFunction", "Principal": "sns.amazonaws.com"}}`, code))
+}
+
+const afterRelease = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": ["User", "Allowed"]}`
+
+// startReleased has the second release of the function deployed, whose version no new function's is.
+func startReleased(t *testing.T) *enginetest.Stack {
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	for code := range 2 {
+		// The first version is retained: moto numbers them by how many there are.
+		s.Declare(strings.Replace(strings.Join(released(code+1), ","), `"V1": {`, `"V1": {"DeletionPolicy": "Retain", `, 1))
+		s.Want(s.Process().Deploy(), result.Success)
+	}
+	return s
+}
+
+func wantReleased(s *enginetest.Stack, code int) {
+	s.T.Helper()
+	ctx, c := s.T.Context(), lambda.NewFromConfig(s.Config())
+	alias, err := c.GetAlias(ctx, &lambda.GetAliasInput{FunctionName: aws.String("fn"), Name: aws.String("live")})
+	if err != nil {
+		s.T.Fatalf("%v\n%s", err, &s.Output)
+	}
+	version, err := c.GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: aws.String("fn"), Qualifier: alias.FunctionVersion})
+	if err != nil || *version.Description != fmt.Sprint("code ", code) || !strings.HasSuffix(s.Parameter("User"), ":fn:"+*alias.FunctionVersion) {
+		s.T.Fatalf("the alias is on version %s, the parameter has %s (%v)\n%s", *alias.FunctionVersion, s.Parameter("User"), err, &s.Output)
+	}
+	if _, err := c.GetPolicy(ctx, &lambda.GetPolicyInput{FunctionName: alias.AliasArn}); err != nil {
+		s.T.Fatalf("%v\n%s", err, &s.Output)
+	}
+}
+
+// What AWS deletes with a resource that is deleted first is made again, by the deploy or by its rollback.
+func TestCascade(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		code, want int
+		fault      sandbox.Fault
+		later      bool // by the rollback command
+	}{
+		"the same app":                 {code: 2, want: 2},
+		"another release":              {code: 3, want: 3},
+		"the new function is refused":  {code: 3, want: 2, fault: sandbox.Fault{Action: "CreateFunction", Mentions: "code 3"}},
+		"the alias is refused":         {code: 3, want: 2, fault: sandbox.Fault{Action: "CreateAlias", Count: 1}},
+		"what comes last is refused":   {code: 3, want: 2, fault: sandbox.Fault{Action: "CreateQueue"}},
+		"so it is, with the same app":  {code: 2, want: 2, fault: sandbox.Fault{Action: "CreateQueue"}},
+		"so it is, and rolled back on": {code: 3, want: 2, fault: sandbox.Fault{Action: "CreateQueue"}, later: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startReleased(t)
+			s.Declare(released(tt.code, afterRelease)...)
+			opt, outcome := enginetest.RecreateOptions("Fn"), result.Success
+			if tt.fault.Action != "" {
+				tt.fault.Status, tt.fault.Code, outcome = 400, "ValidationException", result.Failed
+				s.AddFault(tt.fault)
+			}
+			opt.NoRollback = tt.later
+			st := s.Process().DeployWith(opt)
+			if s.Want(st, outcome); tt.later {
+				st = s.Rollback()
+			}
+			if len(st.Unaddressed) > 0 {
+				t.Errorf("left: %v\n%s", st.Unaddressed, &s.Output)
+			}
+			wantReleased(s, tt.want)
+			if outcome == result.Failed {
+				s.Declare(released(tt.want)...)
+			}
+			s.Want(s.Process().Deploy(), result.NoChange)
+		})
+	}
+}
+
+// Wherever such a deploy or its rollback dies, the next deploy leaves nothing out.
+func TestCascadeKilledAtAnyRequest(t *testing.T) {
+	tier.Require(t, tier.Full)
+	t.Parallel()
+	first, step := enginetest.RequestsToKill()
+	for n := first; ; n += step {
+		s := startReleased(t)
+		s.Declare(released(3, afterRelease)...)
+		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+		revive := s.KillAt(n, true, enginetest.AnyRequest)
+		opt := enginetest.RecreateOptions("Fn")
+		opt.Selection, opt.ResourceTimeout = enginetest.DeployAll(s.Dir).Selection, time.Hour
+		s.Process().Engine.Deploy(t.Context(), opt)
+		if !revive() {
+			if s.CountRequests("DeleteAlias") == 0 {
+				t.Errorf("the run that lived did not roll back\n%s", &s.Output)
+			}
+			break
+		}
+		s.Declare(released(3)...)
+		fmt.Fprintf(&s.Output, "killed at request %d\n", n)
+		if st := s.Process().Deploy(); st.Outcome != result.Success && st.Outcome != result.NoChange {
+			t.Fatalf("%s\n%s", st.Outcome, &s.Output)
+		}
+		wantReleased(s, 3)
+	}
+}
+
+// Wherever the rollback of such a deploy is cancelled or refused, another one brings all back, and leaves
+// no doubt for the next deploy to warn of.
+func TestCascadeRolledBackFromAnyRequest(t *testing.T) {
+	tier.Require(t, tier.Full)
+	t.Parallel()
+	app := func(code int, renamed ...string) string {
+		return strings.NewReplacer(renamed...).Replace(strings.Join(released(code, afterRelease), ","))
+	}
+	first, step := enginetest.RequestsToKill()
+	for name, app := range map[string]string{
+		"the same app":                 app(2),
+		"another release":              app(3),
+		"the alias has another id":     app(3, `"Live"`, `"Renamed"`),
+		"so it has, with the same app": app(2, `"Live"`, `"Renamed"`),
+		"the version keeps its id":     app(3, `"V3"`, `"V2"`),
+	} {
+		for _, way := range []struct{ later, cancelled bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
+			t.Run(fmt.Sprintf("%s %+v", name, way), func(t *testing.T) {
+				t.Parallel()
+				n := first
+				for rollBackDisturbed(t, app, n, way.later, way.cancelled) {
+					n += step
+				}
+			})
+		}
+	}
+}
+
+// rollBackDisturbed tells whether the rollback had an nth request to Lambda.
+func rollBackDisturbed(t *testing.T, app string, n int, later, cancelled bool) (reached bool) {
+	s := startReleased(t)
+	defer s.Close()
+	s.Declare(app)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+	var sent atomic.Int64
+	r := s.Process()
+	s.Intercept = func(req *http.Request) *http.Response {
+		if !strings.Contains(req.URL.Path, "/functions") || s.CountRequests("CreateQueue") == 0 || sent.Add(1) != int64(n) {
+			return nil
+		} else if cancelled {
+			r.Signals <- os.Interrupt
+			<-r.Window.Draining()
+			return nil
+		}
+		return &http.Response{StatusCode: http.StatusBadRequest, Header: http.Header{}, Request: req,
+			Body: io.NopCloser(strings.NewReader(`{"__type": "ValidationException", "message": "as the test wants it"}`))}
+	}
+	fmt.Fprintf(&s.Output, "disturbed at request %d to Lambda\n", n)
+	opt := enginetest.RecreateOptions("Fn")
+	opt.NoRollback = later
+	st := r.DeployWith(opt)
+	if later {
+		r = s.Process()
+		st = r.Rollback()
+	}
+	reached = sent.Swap(int64(n)) >= int64(n)
+	if s.Object(enginetest.SlowKey+"rollback-journal.json") != "" && !st.RolledBack {
+		s.Rollback()
+	}
+	wantReleased(s, 2)
+	s.Declare(released(2)...)
+	if st = s.Process().Deploy(); st.Outcome != result.NoChange || len(st.Warnings) > 0 {
+		t.Errorf("%s: %q\n%s", st.Outcome, st.Warnings, &s.Output)
+	}
+	return reached
+}
+
+// What depends on a resource that is not back is not tried, and is named with that.
+func TestRollbackWithoutTheParent(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(aDatabase, itsTable)
+	s.Want(s.Process().Deploy(), result.Success)
+	refused := s.AddFault(sandbox.Fault{Action: "CreateDatabase", Status: 400, Code: "ValidationException"})
+	st := s.Process().DeployWith(enginetest.RecreateOptions("It"))
+	if s.CountRequests("CreateTable") != 1 || !slices.ContainsFunc(st.Unaddressed, func(u result.Unaddressed) bool { return strings.HasPrefix(u.Remedy, "restore It") }) {
+		t.Errorf("%v\n%s", st.Unaddressed, &s.Output)
+	}
+	s.RemoveFault(refused)
+	if s.Want(s.Rollback(), result.Success); s.CountRequests("CreateTable") != 2 {
+		t.Error(&s.Output)
+	}
+}
+
+// A deploy is cancelled before it knows what went, and its rollback makes the database again.
+func TestCascadeThatNoJournalHas(t *testing.T) {
+	t.Parallel()
+	for name, rollBack := range map[string]func(*enginetest.Stack){
+		"it is rolled back": func(s *enginetest.Stack) { s.Want(s.Rollback(), result.Success) },
+		"it gets no further": func(s *enginetest.Stack) {
+			s.OnEvent = func(ev engine.Event) {
+				if ev.Kind == engine.ResourceSucceeded {
+					s.AddFault(sandbox.Fault{Service: "glue", Code: "ValidationException"})
+				}
+			}
+			s.Rollback()
+			s.OnEvent = nil
+			s.RemoveFault("")
+			s.ClearLog()
+			s.Want(s.Process().Deploy(), result.Success)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(aDatabase, itsTable)
+			s.Want(s.Process().Deploy(), result.Success)
+			s.ClearLog()
+			r := s.Process()
+			s.OnEvent = func(ev engine.Event) {
+				if s.CountRequests("DeleteDatabase") == 1 && !r.Window.Interrupted() {
+					r.Signals <- os.Interrupt
+					<-r.Window.Draining()
+				}
+			}
+			s.Want(r.DeployWith(enginetest.RecreateOptions("It")), result.Cancelled)
+			if rollBack(s); s.CountRequests("CreateTable") != 1 {
+				t.Error(&s.Output)
+			}
+		})
+	}
+}
+
+// A create that is written down as the signal comes is not sent, and no later run looks for it.
+func TestCreateThatWasOnlyWrittenDown(t *testing.T) {
+	t.Parallel()
+	s := startReleased(t)
+	s.Declare(released(2, `"Next": {"Type": "AWS::Lambda::Alias", "Properties": {"FunctionName": "fn", "Name": "next", "FunctionVersion": "2"}}`)...)
+	s.AddFault(sandbox.Fault{Action: "GetAlias", Hold: true})
+	r := s.Process()
+	go func() { s.AwaitRequest("GetAlias"); r.Signals <- os.Interrupt }()
+	s.Want(r.Deploy(), result.Cancelled)
+	if ledger := s.Object(enginetest.SlowKey + "create-tokens.json"); strings.Contains(ledger, `"Next"`) {
+		t.Errorf("%s\n%s", ledger, &s.Output)
+	}
+}
+
+// The plan does not follow a name that is written out.
+func TestCascadeToWhatIsNotPlanned(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(`"It": {"Type": "AWS::IAM::User", "Properties": {"UserName": "someone"}}`,
+		`"Key": {"Type": "AWS::IAM::AccessKey", "DependsOn": "It", "Properties": {"UserName": "someone"}}`, enginetest.UserOf(`{"Ref": "Key"}`))
+	s.Want(s.Process().Deploy(), result.Success)
+	dead := s.Parameter("User")
+	st := s.Process().DeployWith(enginetest.RecreateOptions("It"))
+	if s.Want(st, result.Success); st.Counts.Updated != 3 || st.Counts.Unchanged != 0 || s.Parameter("User") == dead || s.Parameter("User") != *s.IDOf("Key") {
+		t.Errorf("%+v; the key was %s, and the parameter has %s\n%s", st.Counts, dead, s.Parameter("User"), &s.Output)
+	}
+}
+
+// So it is with what was never seen ready, and is gone: the plan has no change at all.
+func TestCascadeOfWhatWasSettling(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(`"It": {"Type": "AWS::Kinesis::Stream", "Properties": {"ShardCount": 1}}`,
+		`"Reader": {"Type": "AWS::Kinesis::StreamConsumer", "Properties": {"StreamARN": {"Fn::GetAtt": ["It", "Arn"]}, "ConsumerName": "reader"}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	record := enginetest.Must(value.ParseObject([]byte(s.Object(enginetest.SlowKey + "state.json"))))
+	record.Object("resources").Object("It").Set("metadata", value.NewObject("cdkd-action:unready", true))
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"state.json", []byte(value.JSON(record)))
+	enginetest.Must(kinesis.NewFromConfig(s.Config()).DeleteStream(t.Context(), &kinesis.DeleteStreamInput{StreamName: s.IDOf("It"), EnforceConsumerDeletion: aws.Bool(true)}))
+	if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("RegisterStreamConsumer") != 2 {
+		t.Error(&s.Output)
+	}
+}
+
+const (
+	aDatabase = `"It": {"Type": "AWS::Glue::Database", "Properties": {"CatalogId": "123456789012", "DatabaseInput": {"Name": "db"}}}`
+	itsTable  = `"Table": {"Type": "AWS::Glue::Table", "Properties": {"CatalogId": "123456789012", "DatabaseName": {"Ref": "It"}, "TableInput": {"Name": "t"}}}`
+)
+
+// The rollback's own delete cascades, too: also where it does not come to make the table again, no row says that it is there.
+func TestCascadeOfARollback(t *testing.T) {
+	t.Parallel()
+	for name, rollBack := range map[string]func(*enginetest.Stack){
+		"it is cancelled": func(s *enginetest.Stack) {
+			held, r := s.AddFault(sandbox.Fault{Action: "CreateDatabase", Count: 1, Hold: true}), s.Process()
+			var rolling routine.Group
+			rolling.Go(func() { r.Rollback() })
+			s.AwaitRequests(3, "CreateDatabase")
+			r.Signals <- os.Interrupt
+			<-r.Window.Draining()
+			s.Release(held)
+			rolling.Wait()
+		},
+		"the table is to be left": func(s *enginetest.Stack) {
+			if st := s.RollbackOrphaning("Table"); len(st.Unaddressed) != 1 {
+				s.T.Errorf("named are %v\n%s", st.Unaddressed, &s.Output)
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(aDatabase, itsTable)
+			s.Want(s.Process().Deploy(), result.Success)
+			s.Declare(strings.Replace(aDatabase, `"db"`, `"db", "Description": "new"`, 1), itsTable, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Table"}`)
+			s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+			opt := enginetest.RecreateOptions("It")
+			opt.NoRollback = true
+			s.Want(s.Process().DeployWith(opt), result.Failed)
+			rollBack(s)
+			s.Declare(aDatabase, itsTable)
+			if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("CreateTable") != 3 {
+				t.Error(&s.Output)
+			}
+		})
+	}
+}
+
+// What is put again with another id or attribute is followed by what reads it.
+func TestRollbackFollowsWhatIsPutAgain(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	app := append(released(1)[2:], fmt.Sprintf(enginetest.Role, ""), enginetest.UserOf(`{"Fn::GetAtt": ["URL", "FunctionUrl"]}`),
+		`"URL": {"Type": "AWS::Lambda::Url", "Properties": {"TargetFunctionArn": {"Fn::GetAtt": ["Fn", "Arn"]}, "AuthType": "AWS_IAM"}}`)
+	s.Declare(app...)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "CreateFunction", Count: 1, Status: 400, Code: "ValidationException"})
+	s.Want(s.Process().DeployWith(enginetest.RecreateOptions("Fn")), result.Failed)
+	url := enginetest.Must(lambda.NewFromConfig(s.Config()).GetFunctionUrlConfig(t.Context(), &lambda.GetFunctionUrlConfigInput{FunctionName: aws.String("fn")})).FunctionUrl
+	if s.Parameter("User") != *url {
+		t.Errorf("the URL is %s, and the parameter has %s\n%s", *url, s.Parameter("User"), &s.Output)
+	}
+}
+
+// What cannot be asked about is named.
+func TestCascadeThatCannotBeSeen(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(aDatabase, itsTable)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "GetTable", Status: 400, Code: "AccessDeniedException"})
+	if st := s.Process().DeployWith(enginetest.RecreateOptions("It")); st.Outcome != result.Partial || st.Unaddressed[0].LogicalID != "Table" {
+		t.Errorf("%s: %v\n%s", st.Outcome, st.Unaddressed, &s.Output)
+	}
+}
+
+// What a nested stack has lost is named by whichever run sees the delete to its end, and the remedy works.
+func TestCascadeIntoAnotherStack(t *testing.T) {
+	t.Parallel()
+	for name, lose := range map[string]func(*enginetest.Stack) *result.Stack{
+		"the deploy": func(s *enginetest.Stack) *result.Stack {
+			return s.Process().DeployWith(enginetest.RecreateOptions("It"))
+		},
+		"the next one": func(s *enginetest.Stack) *result.Stack {
+			s.KillAfter("DeleteDatabase", func() *result.Stack { return s.Process().DeployWith(enginetest.RecreateOptions("It")) })
+			return s.Process().Deploy()
+		},
+		"the rollback of one that was to recreate it too": func(s *enginetest.Stack) *result.Stack {
+			s.AddFault(sandbox.Fault{Action: "CreateDatabase", Count: 1, Status: 400, Code: "ValidationException"})
+			opt := enginetest.RecreateOptions("It")
+			opt.Recreate = append(opt.Recreate, "Slow~Child:Table")
+			return s.Process().DeployWith(opt)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+itsTable+`}}`)
+			s.Declare(aDatabase, enginetest.NestedGlueTable)
+			s.Want(s.Process().Deploy(), result.Success)
+			if st := lose(s); len(st.Unaddressed) != 1 || !strings.HasSuffix(st.Unaddressed[0].Remedy, "recreate: Slow~Child:Table") {
+				t.Fatalf("%s: %v\n%s", st.Outcome, st.Unaddressed, &s.Output)
+			}
+			if s.Want(s.Process().DeployWith(enginetest.RecreateOptions("Slow~Child:Table")), result.Success); s.CountRequests("CreateTable") != 2 {
+				t.Error(&s.Output)
+			}
+		})
+	}
+}
+
+// A name is one within its parent: a group of the same name in another pool is no other's.
+func TestReplacementOfANameInAnotherParent(t *testing.T) {
+	t.Parallel()
+	const pools = `"A": {"Type": "AWS::Cognito::UserPool"}, "B": {"Type": "AWS::Cognito::UserPool"},
+		"It": {"Type": "AWS::Cognito::UserPoolGroup", "Properties": {"GroupName": "admins", "UserPoolId": {"Ref": %q}}}`
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	for _, pool := range []string{"A", "B"} {
+		s.Declare(fmt.Sprintf(pools, pool))
+		s.Want(s.Process().Deploy(), result.Success)
+	}
+	if s.CountRequests("CreateGroup") != 2 || s.CountRequests("DeleteGroup") != 1 {
+		t.Error(&s.Output)
+	}
+}
+
+// A version that a rollback has retained has the failed deploy's code, whatever its logical id.
+func TestRetainedVersionIsNotTakenBack(t *testing.T) {
+	t.Parallel()
+	s := startReleased(t)
+	fixed := func(code int, more ...string) string {
+		return strings.NewReplacer(fmt.Sprintf(`"V%d"`, code), `"Fixed"`, `"AWS::Lambda::Version"`, `"AWS::Lambda::Version", "DeletionPolicy": "Retain"`).
+			Replace(strings.Join(released(code, more...), ","))
+	}
+	s.Declare(fixed(3, afterRelease))
+	s.FailAndRollBack()
+	s.Declare(fixed(4))
+	s.Want(s.Process().Deploy(), result.Success)
+	wantReleased(s, 4)
+}

@@ -1,0 +1,94 @@
+package lifecycle_test
+
+import (
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// A first deploy of a stack that CloudFormation has is refused before anything is
+// touched, where its creates could be answered with CloudFormation's resources
+// (S-200, S-263).
+func TestFirstDeployOfAStackOfCloudFormation(t *testing.T) {
+	t.Parallel()
+	const declared = `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "formed"}}}}`
+	for name, tt := range map[string]struct {
+		before  func(*enginetest.Migration)
+		refused bool
+	}{
+		"it has the stack": {func(*enginetest.Migration) {}, true},
+		"it has no more than the shell of it": {func(f *enginetest.Migration) {
+			f.AWS.CloudFormation.SetStatus("us-east-1", "Formed", "ROLLBACK_COMPLETE")
+		}, false},
+		"it may not be asked": {func(f *enginetest.Migration) {
+			f.AWS.AddFault(sandbox.Fault{Service: "cloudformation", Action: "DescribeStacks", Status: 403, Code: "AccessDenied"})
+		}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := enginetest.DeployMigration(t, declared)
+			if x, err := f.Export(); err != nil || !x.Done {
+				t.Fatalf("export: %v", err)
+			}
+			tt.before(f)
+			diff, err := f.Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(f.Dir).Selection})
+			if err != nil || strings.Contains(strings.Join(diff.Stacks[0].Warnings, " "), "--migrate-from-cloudformation") != tt.refused {
+				t.Errorf("the diff before: %v, %+v", err, diff.Stacks)
+			}
+			f.AWS.ClearLog()
+			run, err := f.Engine.Deploy(t.Context(), enginetest.DeployAll(f.Dir))
+			if err != nil {
+				t.Fatal(err)
+			}
+			s, asked := run.Stacks[0], false
+			for _, r := range f.AWS.Log() {
+				asked = asked || r.Action == "DescribeStacks"
+				if tt.refused && r.Service == "sqs" {
+					t.Errorf("%s was sent", r.Action)
+				}
+			}
+			if !asked {
+				t.Error("CloudFormation was not asked")
+			}
+			if !tt.refused {
+				if s.Outcome != result.Success || len(s.Warnings) > 0 {
+					t.Errorf("%+v", s)
+				}
+				return
+			}
+			if s.Outcome != result.Failed || s.Reason != result.ReasonRegistry || !strings.Contains(s.Message, "stack Formed in us-east-1 was not deployed: it is managed by CloudFormation (UPDATE_COMPLETE)") ||
+				!strings.Contains(s.Remedy, "cdkd-action import Formed --migrate-from-cloudformation") {
+				t.Errorf("%s %s: %s; %s", s.Outcome, s.Reason, s.Message, s.Remedy)
+			}
+			if keys := f.Keys(); keys != nil {
+				t.Errorf("left: %q", keys)
+			}
+			if i, err := f.Import(); err != nil || !i.Retired {
+				t.Fatalf("as the message says: %v", err)
+			}
+			f.WantUnchanged()
+		})
+	}
+}
+
+// An import says what CloudFormation goes on to own, and a migration which parameters
+// a deploy would set back (S-315).
+func TestImportWarnsOfWhatCloudFormationHas(t *testing.T) {
+	t.Parallel()
+	f := enginetest.DeployMigration(t, `{"Parameters": {"Stage": {"Type": "String", "Default": "test"}}, "Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`)
+	if _, err := f.Export(func(o *engine.ExportOptions) { o.Parameters = map[string]string{"Stage": "production"} }); err != nil {
+		t.Fatal(err)
+	}
+	for migrate, want := range map[bool]string{false: "will have two owners", true: "parameter Stage differs from its Default"} {
+		var said atomic.Bool
+		config := enginetest.ConfigOn(t, f.AWS)
+		config.Observe = func(ev engine.Event) { said.CompareAndSwap(false, strings.Contains(ev.Text, want)) }
+		if _, err := engine.New(config).Import(t.Context(), engine.ImportOptions{Selection: f.Selection(), DryRun: true, FromCloudFormation: migrate}); err != nil || !said.Load() {
+			t.Errorf("%q was not said: %v", want, err)
+		}
+	}
+}

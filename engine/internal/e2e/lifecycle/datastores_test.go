@@ -1,0 +1,322 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+const (
+	failingTopic = `"Bad": {"Type": "AWS::SNS::Topic", "DependsOn": "R"}`
+	namedQueue   = `"R": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "old"}}`
+	teamSchema   = `{"Name": "team", "AttributeDataType": "String", "Mutable": true}`
+	userPool     = `"R": {"Type": "AWS::Cognito::UserPool", "Properties": {"Schema": [` + teamSchema + `]}}`
+)
+
+var (
+	protected = engine.DeployOptions{Replacements: engine.Replacements{ProtectData: true}}
+	forced    = engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{ProtectData: true, LoseData: []string{"true"}}}
+)
+
+// startStores returns a stack in which no topic can be created.
+func startStores(t *testing.T, options sandbox.Options) *enginetest.Stack {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, options, "{}")
+	s.Finish()
+	s.AddFault(sandbox.Fault{Action: "CreateTopic", Status: 400, Code: "InvalidParameter"})
+	return s
+}
+
+// atEachDepth runs a test with resources in the top-level stack, and in a nested one.
+func atEachDepth(t *testing.T, test func(t *testing.T, s *enginetest.Stack, declare func(...string))) {
+	t.Run("top level", func(t *testing.T) {
+		s := startStores(t, sandbox.Options{})
+		test(t, s, s.Declare)
+	})
+	t.Run("nested", func(t *testing.T) {
+		s := startStores(t, sandbox.Options{})
+		s.Declare(enginetest.NestedStack("Child", "child.json"))
+		test(t, s, func(resources ...string) { s.Write("child.json", `{"Resources": {`+strings.Join(resources, ",")+`}}`) })
+	})
+}
+
+func dryRun(s *enginetest.Stack, opt engine.DeployOptions) *result.Stack {
+	opt.DryRun = true
+	return s.Process().DeployWith(opt)
+}
+
+func innermost(p *plan.Plan) *plan.Plan {
+	for len(p.Children) > 0 {
+		p = p.Children[0]
+	}
+	return p
+}
+
+func wantRequests(s *enginetest.Stack, action string, want int) {
+	s.T.Helper()
+	if got := s.CountRequests(action); got != want {
+		s.T.Fatalf("%s was sent %d times, want %d\n%s", action, got, want, &s.Output)
+	}
+}
+
+// withPrintedConsent returns options with the mapping file that the plan's comment offers last.
+func withPrintedConsent(s *enginetest.Stack) engine.DeployOptions {
+	s.T.Helper()
+	comment := report.Markdown(&result.Run{Command: "diff", Stacks: []*result.Stack{dryRun(s, protected)}})
+	blocks := strings.Split(comment, "```json")
+	file, _, _ := strings.Cut(blocks[len(blocks)-1], "```")
+	moves, err := engine.ParseMoves([]byte(file))
+	if err != nil {
+		s.T.Fatalf("%v\n%s", err, comment)
+	}
+	opt := protected
+	opt.Moves = moves
+	return opt
+}
+
+func TestRemovalNeedsConsent(t *testing.T) {
+	t.Parallel()
+	for name, remove := range map[string]func(*enginetest.Stack, func(...string)){
+		"resource":       func(_ *enginetest.Stack, declare func(...string)) { declare(enginetest.UserOf(`"x"`)) },
+		"with its stack": func(s *enginetest.Stack, _ func(...string)) { s.Declare(enginetest.UserOf(`"x"`)) },
+		"by a condition": func(s *enginetest.Stack, _ func(...string)) {
+			s.Edit(`{"Type"`, `{"Condition": "Never", "Type"`)
+			s.Edit(`{"Resources": {`, `{"Conditions": {"Never": {"Fn::Equals": ["a", "b"]}}, "Resources": {`+enginetest.UserOf(`"x"`)+",")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atEachDepth(t, func(t *testing.T, s *enginetest.Stack, declare func(...string)) {
+				declare(namedQueue)
+				s.Want(s.Process().Deploy(), result.Success)
+				remove(s, declare)
+				if w := dryRun(s, engine.DeployOptions{}).Warnings; len(w) != 1 || !strings.Contains(w[0], "deletes it and its data") {
+					t.Errorf("warnings without protection: %q", w)
+				}
+				s.Want(s.Process().DeployWith(protected), result.Failed)
+				wantRequests(s, "PutParameter", 0)
+				wantRequests(s, "DeleteQueue", 0)
+				consent := withPrintedConsent(s)
+				s.Want(s.Process().DeployWith(consent), result.Success)
+				s.Want(s.Process().DeployWith(consent), result.NoChange)
+				wantRequests(s, "DeleteQueue", 1)
+			})
+		})
+	}
+}
+
+func TestPlanListsADeposedStore(t *testing.T) {
+	t.Parallel()
+	atEachDepth(t, func(t *testing.T, s *enginetest.Stack, declare func(...string)) {
+		renamed := strings.Replace(namedQueue, "old", "new", 1)
+		declare(namedQueue)
+		s.Want(s.Process().Deploy(), result.Success)
+		declare(renamed, failingTopic)
+		s.Want(s.Process().DeployWith(protected), result.Failed)
+		wantRequests(s, "CreateQueue", 1)
+		s.Want(s.Process().DeployWith(forced), result.Failed)
+		declare(renamed)
+		st := dryRun(s, protected)
+		s.Want(st, result.Success)
+		run := &result.Run{Command: "diff", Stacks: []*result.Stack{st}}
+		if text := report.Text(run); report.Destructive(run) != 1 || !strings.Contains(text, "1 to delete") || !strings.Contains(text, "/old, left by") {
+			t.Error(text)
+		}
+		s.Want(s.Process().DeployWith(protected), result.Success)
+		wantRequests(s, "DeleteQueue", 1)
+		s.Want(dryRun(s, protected), result.NoChange)
+	})
+}
+
+func TestDeletionPolicyKeepsADeposedStore(t *testing.T) {
+	t.Parallel()
+	for name, remove := range map[string]func(*enginetest.Process) *result.Stack{"destroy": (*enginetest.Process).Destroy, "deploy": (*enginetest.Process).Deploy} {
+		t.Run(name, func(t *testing.T) {
+			atEachDepth(t, func(t *testing.T, s *enginetest.Stack, declare func(...string)) {
+				retained := strings.Replace(namedQueue, `"Type"`, `"DeletionPolicy": "Retain", "Type"`, 1)
+				declare(retained)
+				s.Want(s.Process().Deploy(), result.Success)
+				declare(strings.Replace(retained, "old", "new", 1), failingTopic)
+				s.Want(s.Process().DeployWith(forced), result.Failed)
+				s.Declare(enginetest.NoResource)
+				if n := innermost(dryRun(s, protected).Plan).Counts(); n[plan.Retain] != 2 {
+					t.Errorf("planned %v", n)
+				}
+				s.Want(remove(s.Process()), result.Success)
+				wantRequests(s, "DeleteQueue", 0)
+			})
+		})
+	}
+}
+
+func TestRevertRestoresWhereAnUpdateWouldDo(t *testing.T) {
+	s := startStores(t, enginetest.WithMoto)
+	user := enginetest.UserOf(`{"Ref": "R"}`)
+	s.Declare(userPool, user)
+	s.Want(s.Process().Deploy(), result.Success)
+	original := *s.IDOf("R")
+	failing := strings.Replace(failingTopic, `"R"`, `"User"`, 1)
+	s.Declare(`"R": {"Type": "AWS::Cognito::UserPool"}`, user, failing)
+	s.Want(s.Process().DeployWith(forced), result.Failed)
+
+	s.Declare(userPool, user, failing)
+	if p := dryRun(s, protected).Plan; p.Change("R").Restores != original || p.Change("User").Action != plan.Update || p.Cleanup != nil {
+		t.Error(report.PlanText(p))
+	}
+	s.Want(s.Process().Deploy(), result.Failed)
+	// A further update must not bring back the displaced pool.
+	s.Declare(strings.Replace(userPool, `"Schema"`, `"UserPoolTags": {"a": "b"}, "Schema"`, 1), user)
+	s.Want(s.Process().Deploy(), result.Success)
+	if *s.IDOf("R") != original || s.Parameter("User") != original {
+		t.Error(&s.Output)
+	}
+	wantRequests(s, "DeleteUserPool", 0)
+	s.WantSettled()
+}
+
+func TestRevertRestoresAcrossProviders(t *testing.T) {
+	s := startStores(t, enginetest.WithMoto)
+	s.Declare(renamedTable("Delete"))
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(strings.Replace(renamedTable("Delete"), `"old"`, `"new", "ImportSourceSpecification": {"InputFormat": "CSV", "S3BucketSource": {"S3Bucket": "seed"}}`, 1), failingTopic)
+	s.Want(s.Process().DeployWith(forced), result.Failed)
+	s.Declare(strings.Replace(renamedTable("Delete"), `"old"`, `"old", "Tags": [{"Key": "a", "Value": "b"}]`, 1))
+	s.Want(s.Process().DeployWith(protected), result.Success)
+	if row := s.SavedState().Row("R"); row.PhysicalID != "old" || row.ProvisionedBy != "sdk" {
+		t.Errorf("%+v", row)
+	}
+	s.WantOnce("CreateTable", "CreateResource")
+	wantRequests(s, "DeleteTable", 0)
+	s.Want(s.Process().Deploy(), result.NoChange)
+}
+
+func TestRollbackKeepsARecoveredStore(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct{ resource, noun string }{
+		"table":         {renamedTable("Delete"), "Table"},
+		"named queue":   {namedQueue, "Queue"},
+		"unnamed queue": {`"R": {"Type": "AWS::SQS::Queue"}`, "Queue"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			atEachDepth(t, func(t *testing.T, s *enginetest.Stack, declare func(...string)) {
+				declare(tt.resource)
+				s.KillAfter("Create"+tt.noun, s.Process().Deploy)
+				declare(tt.resource, failingTopic)
+				s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+				s.Process().TryRollback()
+				wantRequests(s, "CreateTopic", 1)
+				wantRequests(s, "Delete"+tt.noun, 0)
+				s.ClearLog()
+				declare(tt.resource)
+				if st := s.Process().Deploy(); st.Outcome.ExitCode() != 0 {
+					t.Error(&s.Output)
+				}
+				wantRequests(s, "Create"+tt.noun, 0)
+			})
+		})
+	}
+}
+
+func TestRollbackKeepsAnUnsavedStoreAndWhatItUses(t *testing.T) {
+	s := startStores(t, sandbox.Options{})
+	s.Declare(namedQueue)
+	denied := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Status: 403, Code: "AccessDenied"})
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.RemoveFault(denied)
+	wantRequests(s, "CreateQueue", 1)
+	s.Declare(strings.Replace(namedQueue, `"old"`, `"old", "Tags": [{"Key": "peer", "Value": {"Ref": "Peer"}}]`, 1), `"Peer": {"Type": "AWS::SQS::Queue"}`, failingTopic)
+	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+	wantRequests(s, "CreateTopic", 1)
+	wantRequests(s, "DeleteQueue", 0)
+}
+
+func TestRecoveredStoreThatLeftTheApp(t *testing.T) {
+	t.Parallel()
+	atEachDepth(t, func(t *testing.T, s *enginetest.Stack, declare func(...string)) {
+		declare(namedQueue)
+		s.KillAfter("CreateQueue", s.Process().Deploy)
+		declare(enginetest.NoResource)
+		if p := innermost(dryRun(s, protected).Plan); len(p.Cleanup) != 1 || p.Cleanup[0].Needs != plan.ConsentToDelete {
+			t.Error(report.PlanText(p))
+		}
+		if st := s.Process().DeployWith(protected); st.Outcome.ExitCode() == 0 {
+			t.Error(&s.Output)
+		}
+		wantRequests(s, "DeleteQueue", 0)
+		s.Want(s.Process().DeployWith(withPrintedConsent(s)), result.Success)
+		wantRequests(s, "DeleteQueue", 1)
+	})
+}
+
+func TestRunWithoutItsLockDeletesNoStore(t *testing.T) {
+	t.Parallel()
+	for name, remove := range map[string]func(*enginetest.Process) *result.Stack{"destroy": (*enginetest.Process).Destroy, "deploy": (*enginetest.Process).Deploy} {
+		t.Run(name, func(t *testing.T) {
+			atEachDepth(t, func(t *testing.T, s *enginetest.Stack, declare func(...string)) {
+				declare(namedQueue, enginetest.UserOf(`{"Ref": "R"}`))
+				s.Want(s.Process().Deploy(), result.Success)
+				declare(enginetest.NoResource)
+				stalled, done := s.AddFault(sandbox.Fault{Action: "DeleteParameter", Hold: true}), make(chan *result.Stack)
+				go func() { done <- remove(s.Process()) }()
+				s.AwaitRequest("DeleteParameter")
+				s.DeleteObjects("lock.json")
+				s.Release(stalled)
+				if st := <-done; st.Outcome.ExitCode() == 0 {
+					t.Error(&s.Output)
+				}
+				wantRequests(s, "DeleteQueue", 0)
+			})
+		})
+	}
+}
+
+func TestChangeThatCloudFormationRejects(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		typ, properties, old, new string
+		always                    bool
+	}{
+		"pool attribute": {"Cognito::UserPool", `"Schema": [` + teamSchema + `]`, "team", "unit", false},
+		"local index": {"DynamoDB::Table", `"BillingMode": "PAY_PER_REQUEST", "KeySchema": [{"AttributeName": "a", "KeyType": "HASH"}, {"AttributeName": "b", "KeyType": "RANGE"}],
+			"AttributeDefinitions": [{"AttributeName": "a", "AttributeType": "S"}, {"AttributeName": "b", "AttributeType": "S"}, {"AttributeName": "c", "AttributeType": "S"}],
+			"LocalSecondaryIndexes": [{"IndexName": "first", "Projection": {"ProjectionType": "ALL"},
+				"KeySchema": [{"AttributeName": "a", "KeyType": "HASH"}, {"AttributeName": "c", "KeyType": "RANGE"}]}]`, "first", "second", false},
+		"volume encryption": {"EC2::Volume", `"AvailabilityZone": "us-east-1a", "Size": 1, "Encrypted": false`, "false", "true", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startStores(t, enginetest.WithMoto)
+			s.Declare(fmt.Sprintf(`"R": {"Type": "AWS::%s", "UpdateReplacePolicy": "Retain", "Properties": {%s}}`, tt.typ, tt.properties))
+			s.Want(s.Process().Deploy(), result.Success)
+			original := *s.IDOf("R")
+			s.Edit(tt.old, tt.new)
+			st := dryRun(s, engine.DeployOptions{})
+			warns := slices.ContainsFunc(st.Warnings, func(w string) bool { return strings.Contains(w, "cannot be changed") })
+			if refused := st.Plan.Change("R").Refused != ""; refused != tt.always || !warns {
+				t.Errorf("without protection: refused %t, warnings %q", refused, st.Warnings)
+			}
+			st = s.Process().DeployWith(protected)
+			if s.Want(st, result.Failed); st.Plan.Change("R").Needs != plan.ConsentToReplace || *s.IDOf("R") != original {
+				t.Error(&s.Output)
+			}
+			s.Want(s.Process().DeployWith(forced), result.Success)
+			s.Want(s.Process().DeployWith(forced), result.NoChange)
+		})
+	}
+}
+
+func TestEditedPoolAttributeIsRefusedInThePlan(t *testing.T) {
+	s := startStores(t, enginetest.WithMoto)
+	s.Declare(userPool)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit("true", "false")
+	if p := dryRun(s, forced).Plan; !strings.Contains(p.Change("R").Refused, "team") {
+		t.Error(report.PlanText(p))
+	}
+}

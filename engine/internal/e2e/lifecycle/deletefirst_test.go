@@ -1,0 +1,185 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+var oldFirst = engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}}
+
+const twoACLs = `"A": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}}, "B": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}},
+	"On": {"Type": "AWS::EC2::SubnetNetworkAclAssociation", "Properties": {"SubnetId": {"Ref": "Subnet"}, "NetworkAclId": {"Ref": "A"}}}`
+
+// A replacement that needs what its old copy has is refused with advice, and made by following it (T-834).
+func TestReplacementNeedsWhatTheOldCopyHas(t *testing.T) {
+	t.Parallel()
+	for key, tt := range map[string]struct {
+		recreate, more, from, to string
+		done                     func(*enginetest.Stack, *ec2.Client) bool
+	}{
+		"SubnetId": {"", twoACLs, `{"Ref": "A"}`, `{"Ref": "B"}`, func(s *enginetest.Stack, c *ec2.Client) bool {
+			return len(enginetest.Must(c.DescribeNetworkAcls(s.T.Context(), &ec2.DescribeNetworkAclsInput{NetworkAclIds: []string{*s.IDOf("B")}})).NetworkAcls[0].Associations) == 1
+		}},
+		"InternetGatewayId": {"", enginetest.Routing, "/16", "/17", func(s *enginetest.Stack, c *ec2.Client) bool {
+			gateways := enginetest.Must(c.DescribeInternetGateways(s.T.Context(), &ec2.DescribeInternetGatewaysInput{InternetGatewayIds: []string{*s.IDOf("Gateway")}}))
+			return *gateways.InternetGateways[0].Attachments[0].VpcId == *s.IDOf("Vpc")
+		}},
+		"CidrBlock": {"Subnet", enginetest.Routing, `/24"`, `/24", "AvailabilityZone": "us-east-1c"`, func(s *enginetest.Stack, c *ec2.Client) bool {
+			return *enginetest.Must(c.DescribeSubnets(s.T.Context(), &ec2.DescribeSubnetsInput{SubnetIds: []string{*s.IDOf("Subnet")}})).Subnets[0].AvailabilityZone == "us-east-1c"
+		}},
+		"AllocationId": {"Nat", `"Address": {"Type": "AWS::EC2::EIP", "Properties": {"Domain": "vpc"}},
+			"Nat": {"Type": "AWS::EC2::NatGateway", "Properties": {"SubnetId": {"Ref": "Subnet"}, "AllocationId": {"Fn::GetAtt": ["Address", "AllocationId"]}}}`,
+			"10.7.1.", "10.7.2.", func(s *enginetest.Stack, c *ec2.Client) bool {
+				return *enginetest.Must(c.DescribeNatGateways(s.T.Context(), &ec2.DescribeNatGatewaysInput{NatGatewayIds: []string{*s.IDOf("Nat")}})).NatGateways[0].SubnetId == *s.IDOf("Subnet")
+			}},
+	} {
+		t.Run(key, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(enginetest.VPC, enginetest.Subnet, tt.more)
+			s.Want(s.Process().Deploy(), result.Success)
+			s.Edit(tt.from, tt.to)
+			refused, advice, followed := engine.DeployOptions{}, "set replace", oldFirst
+			if tt.recreate != "" {
+				refused, advice, followed.Replacements = oldFirst, "in recreate", engine.Replacements{Recreate: []string{tt.recreate}}
+			}
+			st := s.Process().DeployWith(refused)
+			if s.Want(st, result.Failed); st.RollbackIncomplete || !strings.Contains(st.Failures[0].Message, key) || !strings.Contains(st.Failures[0].Remedy, advice) {
+				t.Fatalf("%+v\n%s", st.Failures, &s.Output)
+			}
+			if s.Want(s.Process().DeployWith(followed), result.Success); !tt.done(s, ec2.NewFromConfig(s.Config())) {
+				t.Error(&s.Output)
+			}
+			s.WantVPCs(1)
+		})
+	}
+}
+
+// An old copy is not deleted to free a name that somebody else has (T-832).
+func TestOldCopyIsNotDeletedInVain(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	enginetest.Must(iam.NewFromConfig(s.Config()).CreateUser(t.Context(), &iam.CreateUserInput{UserName: new("theirs")}))
+	s.Declare(`"User": {"Type": "AWS::IAM::User", "Properties": {"UserName": "ours"}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit("ours", "theirs")
+	if s.Want(s.Process().DeployWith(oldFirst), result.Failed); s.CountRequests("DeleteUser") > 0 {
+		t.Error(&s.Output)
+	}
+}
+
+// A subnet keeps its addresses in a VPC that is new.
+func TestKeyThatFollowsAReplacement(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(enginetest.VPC, enginetest.Subnet)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit("/16", "/17")
+	s.Edit(`/24"`, `/24", "AvailabilityZone": "us-east-1c"`)
+	s.Want(s.Process().Deploy(), result.Success)
+}
+
+// A gateway that a run has attached without learning of it does not stop the next deploy, of whichever app.
+func TestUnansweredAttachment(t *testing.T) {
+	t.Parallel()
+	const attach = "AttachInternetGateway"
+	deploy := func(r *enginetest.Process) *result.Stack { return r.DeployWith(oldFirst) }
+	for name, stop := range map[string]func(*enginetest.Stack){
+		"cancelled": func(s *enginetest.Stack) { s.CancelAt(attach, deploy) },
+		"killed": func(s *enginetest.Stack) {
+			s.KillAfter(attach, func() *result.Stack { return deploy(s.Process()) }, `\"InternetGatewayId\":\"igw`)
+		},
+	} {
+		for _, reverted := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", reverted: ", reverted), func(t *testing.T) {
+				t.Parallel()
+				s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+				s.Declare(enginetest.VPC, enginetest.Subnet, enginetest.Routing)
+				// Else it may be made and not yet noted. In moto it then outlives its subnet, and holds its table.
+				s.Edit(`"Association": {`, `"Association": {"DependsOn": "Attachment",`)
+				s.Want(s.Process().Deploy(), result.Success)
+				s.Edit("/16", "/17")
+				s.ClearLog()
+				if stop(s); reverted {
+					s.Edit("/17", "/16")
+				}
+				s.ClearLog()
+				s.Want(deploy(s.Process()), result.Success)
+				out := enginetest.Must(ec2.NewFromConfig(s.Config()).DescribeInternetGateways(t.Context(), &ec2.DescribeInternetGatewaysInput{InternetGatewayIds: []string{*s.IDOf("Gateway")}}))
+				if *out.InternetGateways[0].Attachments[0].VpcId != *s.IDOf("Vpc") || !reverted && s.CountRequests("DetachInternetGateway") > 0 {
+					t.Error(&s.Output)
+				}
+				s.WantVPCs(1)
+			})
+		}
+	}
+}
+
+// A deploy of a third version after an unfinished replacement explains how to keep the network in service.
+func TestRefusalLeadsBackToTheOldCopy(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(enginetest.VPC, enginetest.Subnet, enginetest.Routing)
+	s.Want(s.Process().Deploy(), result.Success)
+	first := *s.IDOf("Vpc")
+	s.Edit("/16", "/17")
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.Edit("/17", "/18")
+	st := s.Process().DeployWith(engine.DeployOptions{})
+	if s.Want(st, result.Failed); !strings.Contains(st.Failures[0].Remedy, "still uses "+first) {
+		t.Errorf("%+v", st.Failures)
+	}
+	s.Want(s.Rollback(), result.Success)
+	s.Edit("/18", "/16")
+	if s.Want(s.Process().Deploy(), result.NoChange); *s.IDOf("Vpc") != first {
+		t.Error(&s.Output)
+	}
+}
+
+// The plan of a replacement has the ids of the old copies, its create those of the new ones (P-15).
+func TestUnnotedCreateInANewCopy(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(enginetest.VPC, enginetest.Subnet, enginetest.Routing)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit("/16", "/17")
+	s.ClearLog()
+	unnoted := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `SubnetId\":\"subnet`, Status: 400, Code: "Gone"})
+	s.Edit(`"Attachment": {`, `"Attachment": {"DependsOn": "Association",`)
+	s.KillAfter("AssociateRouteTable", func() *result.Stack { return s.Process().DeployWith(oldFirst) })
+	s.RemoveFault(unnoted)
+	s.Want(s.Process().DeployWith(oldFirst), result.Success)
+	s.WantOnce("AssociateRouteTable")
+	s.WantVPCs(1)
+}
+
+// What was to be made anew, and was not come to, is the stack's own as before.
+func TestUnbegunRecreation(t *testing.T) {
+	t.Parallel()
+	const topic, queue = `"Topic": {"Type": "AWS::SNS::Topic"}`, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Topic"}`
+	for name, before := range map[string]func(*enginetest.Stack){
+		"of a deploy that succeeded": func(s *enginetest.Stack) { s.Declare(topic); s.Want(s.Process().Deploy(), result.Success) },
+		"of one that failed":         func(s *enginetest.Stack) { s.Declare(topic, queue); s.FailDeploy() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStack(t, "{}")
+			before(s)
+			s.AddFault(sandbox.Fault{Action: "DeleteTopic", Count: 1, Code: "InvalidParameter"})
+			s.Want(s.Process().DeployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: []string{"Topic"}}}), result.Failed)
+			s.Declare(`"Jobs": {"Type": "AWS::SQS::Queue"}`)
+			s.ClearLog()
+			s.Want(s.Process().Deploy(), result.Success)
+			s.WantOnce("DeleteTopic")
+		})
+	}
+}

@@ -1,0 +1,103 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// declareChain declares topics a, b, … of which each uses the one before, with a version at the end of
+// their names. Where places has an n, the topic is in a nested stack of its own.
+func declareChain(s *enginetest.Stack, places string, version int) {
+	var resources []string
+	uses := `"none"`
+	for i, place := range places {
+		id := string(rune('a' + i))
+		topic := func(uses string) string {
+			return fmt.Sprintf(`%q: {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "%s%d", "DisplayName": %s}}`, id, id, version, uses)
+		}
+		ref := `{"Ref": "` + id + `"}`
+		if place != 'n' {
+			resources, uses = append(resources, topic(uses)), ref
+			continue
+		}
+		s.Write(id+".json", `{"Parameters": {"In": {"Type": "String"}}, "Resources": {`+topic(`{"Ref": "In"}`)+`}, "Outputs": {"Out": {"Value": `+ref+`}}}`)
+		resources = append(resources, strings.Replace(enginetest.NestedStack(id, id+".json"), `"Properties": {`, `"Properties": {"Parameters": {"In": `+uses+`}, `, 1))
+		uses = `{"Fn::GetAtt": ["` + id + `", "Outputs.Out"]}`
+	}
+	s.Declare(append(resources, fmt.Sprintf(`"Last%d": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [{"Key": "uses", "Value": %s}]}}`, version, uses))...)
+}
+
+// However many copies unfinished replacements have left, each goes after its user, and stays while that does (T-339).
+func TestCopiesOfAChainGoInOrder(t *testing.T) {
+	t.Parallel()
+	for _, places := range []string{"----", "-n-n", "n-n-"} {
+		for _, next := range []string{"replaced", "dropped", "destroyed"} {
+			t.Run(places+" "+next, func(t *testing.T) {
+				t.Parallel()
+				s := enginetest.StartStack(t, "{}")
+				declareChain(s, places, 0)
+				s.Want(s.Process().Deploy(), result.Success)
+				for version := 1; version <= 2; version++ {
+					declareChain(s, places, version)
+					s.FailDeploy()
+				}
+				run := func() *result.Stack { return s.Process().DeployWith(engine.DeployOptions{}) }
+				switch next {
+				case "replaced":
+					declareChain(s, places, 3)
+				case "dropped":
+					s.Declare(enginetest.NoResource)
+				default:
+					run = func() *result.Stack { return s.Process().Destroy() }
+				}
+				refused := s.AddFault(sandbox.Fault{Action: "DeleteTopic", Mentions: ":c0", Code: "InvalidParameter"})
+				s.Want(run(), result.Partial)
+				s.RemoveFault(refused)
+				s.Want(run(), result.Success)
+				s.WantSettled()
+
+				deletes := map[string]sandbox.Request{} // the last of each
+				for _, r := range slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" }) {
+					deletes[r.Resource[len(r.Resource)-2:]] = r
+				}
+				for name, r := range deletes {
+					if user := string(name[0]+1) + name[1:]; r.Start.Before(deletes[user].End) {
+						t.Errorf("%s went before %s", name, user)
+					}
+				}
+				if len(deletes) != 3*len(places) || t.Failed() {
+					t.Errorf("%d were deleted\n%s", len(deletes), &s.Output)
+				}
+			})
+		}
+	}
+}
+
+// The delete of a second copy does not begin after a signal: it would take the place of the first in what is written down.
+func TestCopyThatWaitsIsNotDeletedAfterASignal(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Finish()
+	group := func(name string) string {
+		return `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "` + name + `"}}`
+	}
+	for _, name := range []string{"one", "two", "three"} {
+		s.Declare(enginetest.ThenQueue(group(name))...)
+		s.FailDeploy()
+	}
+	s.CloudControl.SetDelay(time.Hour)
+	s.ClearLog()
+	s.Want(s.CancelAfter("DeleteResource", "GetResourceRequestStatus"), result.Cancelled)
+	s.WantOnce("DeleteResource")
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantSettled()
+}

@@ -1,0 +1,231 @@
+package lifecycle_test
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/eventbridge"
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/tier"
+)
+
+// What a delete took off a resource that is there after all is put on it again (P-22, P-35).
+func TestStrippedRoleIsPutRight(t *testing.T) {
+	t.Parallel()
+	denied := sandbox.Fault{Action: "DeleteRole", Status: 403, Code: "AccessDenied"}
+	t.Run("by the rollback of a replacement", func(t *testing.T) {
+		s := enginetest.StartRole(t)
+		s.AddFault(denied)
+		if st := s.Process().ReplaceRole(); !st.RolledBack {
+			t.Error(s.Output.String())
+		}
+		s.WantPolicies(2)
+	})
+	t.Run("or named by it", func(t *testing.T) {
+		s := enginetest.StartRole(t)
+		s.AddFault(denied)
+		put := s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Code: "ValidationError"})
+		if st := s.Process().ReplaceRole(); st.RolledBack || len(st.Unaddressed) != 1 {
+			t.Errorf("%+v", st)
+		}
+		s.RemoveFault(put)
+		s.Want(s.Process().Rollback(), result.Success)
+		s.WantPolicies(2)
+	})
+	t.Run("but not by the rollback of another deploy, when it has left the app", func(t *testing.T) {
+		s := enginetest.StartRole(t)
+		s.AddFault(denied)
+		s.Write("Slow.template.json", enginetest.NoRoleTemplate)
+		s.Want(s.Process().Deploy(), result.Partial)
+		s.Edit(`"Other"`, `"Bad": {"Type": "AWS::SQS::Queue"}, "Other"`)
+		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+		s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+		s.WantPolicies(0)
+	})
+	for name, begin := range map[string]func(*enginetest.Stack){
+		"after a refused delete": func(s *enginetest.Stack) {
+			s.Write("Slow.template.json", enginetest.NoRoleTemplate)
+			s.AddFault(denied)
+			s.Want(s.Process().Deploy(), result.Partial)
+		},
+		"after a kill": func(s *enginetest.Stack) {
+			s.AddFault(denied)
+			s.KillAfter("DeleteRolePolicy", s.Process().ReplaceRole)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := enginetest.StartRole(t)
+			begin(s)
+			s.Write("Slow.template.json", enginetest.RoleTemplate)
+			s.Want(s.Process().Deploy(), result.Success)
+			s.WantPolicies(2)
+			s.Want(s.Process().Deploy(), result.NoChange)
+		})
+	}
+}
+
+// A new copy that is found while settling is the other half of its replacement (P-20, P-26).
+func TestCancelledBetweenDeleteAndAnswer(t *testing.T) {
+	t.Parallel()
+	tier.Require(t, tier.Integration)
+	s := enginetest.StartStack(t, enginetest.RoleTemplate)
+	_, s.Sandbox = enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	s.Want(s.Process().Deploy(), result.Success)
+	for _, next := range []func(*enginetest.Process) *result.Stack{(*enginetest.Process).Rollback, (*enginetest.Process).ReplaceRole} {
+		s.CancelAt("CreateRole", (*enginetest.Process).ReplaceRole)
+		s.Want(next(s.Process()), result.Success)
+		s.WantPolicies(2)
+	}
+
+	// Nothing is taken off the role that somebody makes in the place of one that was deleted.
+	c := iam.NewFromConfig(s.Config())
+	plant := func() {
+		enginetest.Must(c.CreateRole(t.Context(), &iam.CreateRoleInput{RoleName: new("r"), AssumeRolePolicyDocument: new(enginetest.TrustPolicy)}))
+		enginetest.Must(c.PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{RoleName: new("r"), PolicyName: new("put"), PolicyDocument: new(enginetest.AllowPolicy)}))
+	}
+	s.Write("Slow.template.json", enginetest.RoleTemplate)
+	failing := s.AddFault(sandbox.Fault{Action: "CreateRole", Code: "ValidationError"})
+	s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{DeleteFirst: true}}), result.Failed)
+	s.RemoveFault(failing)
+	plant()
+	s.Want(s.Process().Destroy(), result.Success)
+	s.WantPolicies(1)
+}
+
+// What has the name of a resource whose delete was refused may be another by the next attempt (P-35).
+func TestSuccessorOfWhatWouldNotGo(t *testing.T) {
+	t.Parallel()
+	tt := enginetest.ReusedNames["Cloud Control, timed"]
+	s := enginetest.StartReusedName(t, tt.Declared)
+	s.AddFault(sandbox.Fault{Action: tt.Delete, Count: 1, Status: 403, Code: "AccessDeniedException"})
+	s.Want(s.Process().Destroy(), result.Partial)
+	tt.Recreate(s)
+	s.ClearLog()
+	if s.Want(s.Process().Destroy(), result.Success); s.CountRequests(tt.Delete) > 0 {
+		t.Error(s.Output.String())
+	}
+}
+
+// Attachments come back whichever side declares them, and so does what a delete of several
+// calls had taken off (P-22, P-35).
+func TestAttachmentsComeBack(t *testing.T) {
+	t.Parallel()
+	tier.Require(t, tier.Integration)
+	s := enginetest.StartStack(t, `{"Resources": {
+		"M": {"Type": "AWS::IAM::ManagedPolicy", "Properties": {"PolicyDocument": `+enginetest.AllowPolicy+`}},
+		"G": {"Type": "AWS::IAM::Group", "Properties": {"GroupName": "g", "ManagedPolicyArns": [{"Ref": "M"}]}},
+		"U": {"Type": "AWS::IAM::User", "Properties": {"UserName": "u", "Groups": [{"Ref": "G"}], "LoginProfile": {"Password": "{{resolve:secretsmanager:first}}"}}},
+		"V": {"Type": "AWS::IAM::User", "Properties": {"UserName": "v"}},
+		"Joins": {"Type": "AWS::IAM::UserToGroupAddition", "Properties": {"GroupName": {"Ref": "G"}, "Users": [{"Ref": "V"}]}},
+		"P": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "p", "Groups": [{"Ref": "G"}], "Users": [{"Ref": "U"}], "PolicyDocument": `+enginetest.AllowPolicy+`}},
+		"Rule": {"Type": "AWS::Events::Rule", "Properties": {"Name": "rule", "ScheduleExpression": "rate(1 hour)",
+			"Targets": [{"Id": "t", "Arn": "arn:aws:sns:us-east-1:123456789012:t"}]}}}}`)
+	_, s.Sandbox = enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	enginetest.Must(secretsmanager.NewFromConfig(s.Config()).CreateSecret(t.Context(), &secretsmanager.CreateSecretInput{Name: new("first"), SecretString: new("Hunter2-hunter2")}))
+	s.Want(s.Process().Deploy(), result.Success)
+	c, g := iam.NewFromConfig(s.Config()), new("g")
+	for _, step := range [][2]string{{"M"}, {"G"}, {"V"}, {"M", "DeletePolicy"}, {"G", "DeleteGroup"}, {"V", "DeleteUser"}, {"P", "DeleteUserPolicy"}, {"Rule", "DeleteRule"}} {
+		refusal, outcome := s.AddFault(sandbox.Fault{Action: cmp.Or(step[1], "none"), Delay: 200 * time.Millisecond, Status: 403, Code: "AccessDenied"}), result.Success
+		if step[1] != "" {
+			outcome = result.Failed
+		}
+		s.Want(s.Process().DeployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: step[:1]}}), outcome)
+		s.RemoveFault(refusal)
+		got := [...]int{
+			len(enginetest.Must(c.ListAttachedGroupPolicies(t.Context(), &iam.ListAttachedGroupPoliciesInput{GroupName: g})).AttachedPolicies),
+			len(enginetest.Must(c.GetGroup(t.Context(), &iam.GetGroupInput{GroupName: g})).Users),
+			len(enginetest.Must(c.ListGroupPolicies(t.Context(), &iam.ListGroupPoliciesInput{GroupName: g})).PolicyNames),
+			len(enginetest.Must(eventbridge.NewFromConfig(s.Config()).ListTargetsByRule(t.Context(), &eventbridge.ListTargetsByRuleInput{Rule: new("rule")})).Targets),
+		}
+		if got != [...]int{1, 2, 1, 1} {
+			t.Fatalf("after %q there are %v attachments, members, policies and targets\n%s", step, got, s.Output.String())
+		}
+	}
+	if s.CountRequests("UpdateLoginProfile") > 0 {
+		t.Error("a password was set again")
+	}
+}
+
+// What is put on a resource is told by the name of a property, which has to hold that of a type.
+func TestPlacesAreNamedByTheirTypes(t *testing.T) {
+	t.Parallel()
+	all := awssdk.Resources()
+	for _, part := range all {
+		service := part.Type[:strings.LastIndex(part.Type, ":")+1]
+		for _, property := range slices.Concat(part.GoesWith, part.PutOn) {
+			if !slices.ContainsFunc(all, func(whole provider.Resource) bool {
+				kind, ok := strings.CutPrefix(whole.Type, service)
+				return ok && strings.Contains(property, kind)
+			}) {
+				t.Errorf("%s: %s names no type of its service, so that nothing would be put again by it", part.Type, property)
+			}
+		}
+	}
+}
+
+// What was sent with a NoEcho value cannot be sent again from the record (P-22).
+func TestAttachmentWithNoEchoIsNamed(t *testing.T) {
+	t.Parallel()
+	const hidden = "arn:aws:s3:::hunter2-hunter2"
+	s := enginetest.StartStack(t, `{"Parameters": {"Hidden": {"Type": "String", "NoEcho": true, "Default": "`+hidden+`"}}, "Resources": {`+
+		sharedRole+`, `+strings.Replace(policyOn(`{"Ref": "R"}`), `"*"`, `{"Ref": "Hidden"}`, 1)+`}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "DeleteRole", Status: 403, Code: "AccessDenied"})
+	s.ClearLog()
+	st := s.Process().DeployWith(engine.DeployOptions{Parameters: map[string]string{"Hidden": hidden}, Replacements: engine.Replacements{Recreate: []string{"R"}}})
+	if st.RolledBack || len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "P" || s.CountRequests("PutRolePolicy") > 0 {
+		t.Errorf("%+v\n%s", st, s.Output.String())
+	}
+}
+
+// A create that a later deploy finishes is not taken apart by that deploy's rollback (P-20, P-26).
+func TestRollbackOfAFinishedCreate(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role",
+		"Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+enginetest.TrustPolicy+`, "Policies": [{"PolicyName": "own", "PolicyDocument": `+enginetest.AllowPolicy+`}]}}}}`)
+	refused := s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Code: "ValidationError"})
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.RemoveFault(refused)
+	s.Edit(`"R": {`, `"Bad": {"Type": "AWS::SNS::Topic", "DependsOn": "R"}, "R": {`)
+	s.AddFault(sandbox.Fault{Action: "CreateTopic", Code: "ValidationError"})
+	s.ClearLog()
+	if st := s.Process().DeployWith(engine.DeployOptions{}); !st.RolledBack || s.CountRequests("UpdateAssumeRolePolicy") != 1 {
+		t.Error(s.Output.String())
+	}
+	s.WantPolicies(1)
+}
+
+// What a cancelled create is found to have made goes with the rollback, whatever its type can tell (P-26).
+func TestRollbackOfAFoundCreate(t *testing.T) {
+	t.Parallel()
+	tier.Require(t, tier.Integration)
+	s := enginetest.StartStack(t, enginetest.NoRoleTemplate)
+	_, s.Sandbox = enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	s.CancelAt("CreateTopic", (*enginetest.Process).Deploy)
+	s.Want(s.Process().Rollback(), result.Success)
+	s.WantOnce("DeleteTopic")
+}
+
+// The value for which a create failed does not keep the mended app from being deployed (P-20).
+func TestCreateIsFinishedWithoutWhatItFailedOn(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role", "Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+enginetest.TrustPolicy+`, "ManagedPolicyArns": ["malformed"]}}}}`)
+	s.AddFault(sandbox.Fault{Service: "iam", Action: "AttachRolePolicy", Code: "InvalidInput"})
+	s.AddFault(sandbox.Fault{Service: "iam", Action: "DetachRolePolicy", Code: "InvalidInput"})
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.Edit(`, "ManagedPolicyArns": ["malformed"]`, "")
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("DetachRolePolicy")
+	s.Want(s.Process().Deploy(), result.NoChange)
+}

@@ -1,0 +1,248 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/apigateway"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// waysBack deploy an app that fails at its end, and come back to the one before.
+var waysBack = map[string]func(s *enginetest.Stack, before []string){
+	"its own rollback": func(s *enginetest.Stack, _ []string) { s.FailAndRollBack() },
+	"the command": func(s *enginetest.Stack, _ []string) {
+		s.FailDeploy()
+		s.Want(s.Rollback(), result.Success)
+	},
+	"the old app": func(s *enginetest.Stack, before []string) {
+		s.FailDeploy()
+		s.DeleteObjects("pending.json") // as after a kill
+		s.Declare(before...)
+		s.Process().Deploy()
+	},
+}
+
+// However policies are merged, split or moved, each queue has that of the app (S-115, P-35).
+func TestPoliciesChangePlaces(t *testing.T) {
+	t.Parallel()
+	app := func(policies string) (resources []string) { // a letter for the policy of each queue
+		on := map[rune][]string{}
+		for i, p := range policies {
+			resources = append(resources, fmt.Sprintf(`"Q%d": {"Type": "AWS::SQS::Queue"}`, i))
+			on[p] = append(on[p], fmt.Sprintf(`{"Ref": "Q%d"}`, i))
+		}
+		delete(on, '-')
+		for p, queues := range on {
+			resources = append(resources, fmt.Sprintf(`"%c": {"Type": "AWS::SQS::QueuePolicy", "Properties": {"Queues": [%s],
+				"PolicyDocument": {"Statement": [{"Sid": "Of%[1]c", "Effect": "Allow", "Principal": "*", "Action": "sqs:SendMessage"}]}}}`, p, strings.Join(queues, ",")))
+		}
+		return resources
+	}
+	want := func(s *enginetest.Stack, policies string) {
+		s.T.Helper()
+		got := ""
+		for i := range policies {
+			out := enginetest.Must(sqs.NewFromConfig(s.Config()).GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{
+				QueueUrl: s.IDOf(fmt.Sprint("Q", i)), AttributeNames: []types.QueueAttributeName{"All"}}))
+			got += regexp.MustCompile(`Of.`).FindString(out.Attributes["Policy"] + "Of-")[2:]
+		}
+		if got != policies {
+			s.T.Fatalf("the queues have %s, want %s\n%s", got, policies, &s.Output)
+		}
+	}
+	for _, tt := range [][2]string{{"AB", "AA"}, {"AB", "CC"}, {"AB-", "CCC"}, {"AA", "AB"}, {"AA", "BA"}, {"AA", "BC"}, {"AB", "BA"}, {"AAB", "ABB"}} {
+		for way, back := range waysBack {
+			t.Run(tt[0]+" to "+tt[1]+"/"+way, func(t *testing.T) {
+				t.Parallel()
+				s := enginetest.StartStack(t, "{}")
+				s.Declare(app(tt[0])...)
+				s.Want(s.Process().Deploy(), result.Success)
+				s.Declare(enginetest.ThenQueue(app(tt[1])...)...)
+				back(s, app(tt[0]))
+				want(s, tt[0])
+				s.Declare(app(tt[1])...)
+				s.Want(s.Process().Deploy(), result.Success)
+				want(s, tt[1])
+			})
+		}
+	}
+}
+
+// A stage serves the deployment again that it served before (S-115).
+func TestStageOfADeploymentThatIsTakenBack(t *testing.T) {
+	t.Parallel()
+	app := func(id string) []string {
+		return []string{`"Api": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "api"}}`,
+			`"Get": {"Type": "AWS::ApiGateway::Method", "Properties": {"RestApiId": {"Ref": "Api"}, "ResourceId": {"Fn::GetAtt": ["Api", "RootResourceId"]},
+				"HttpMethod": "GET", "AuthorizationType": "NONE", "Integration": {"Type": "MOCK"}}}`,
+			`"` + id + `": {"Type": "AWS::ApiGateway::Deployment", "DependsOn": "Get", "Properties": {"RestApiId": {"Ref": "Api"}, "StageName": "prod",
+				"StageDescription": {"Variables": {"of": "` + id + `"}}}}`}
+	}
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.AddFault(sandbox.Fault{Action: "DeleteDeployment", Status: 404, Code: "NotFoundException"}) // moto refuses while the stage exists, whatever that serves
+	s.Declare(app("Old")...)
+	s.Want(s.Process().Deploy(), result.Success)
+	for way, back := range waysBack {
+		s.Declare(enginetest.ThenQueue(app("New")...)...)
+		back(s, app("Old"))
+		stage, err := apigateway.NewFromConfig(s.Config()).GetStage(t.Context(), &apigateway.GetStageInput{RestApiId: s.IDOf("Api"), StageName: new("prod")})
+		if err != nil || *stage.DeploymentId != *s.IDOf("Old") || stage.Variables["of"] != "Old" {
+			t.Fatalf("%s: %+v, %v\n%s", way, stage, err, &s.Output)
+		}
+	}
+	s.Want(s.Process().Destroy(), result.Success)
+	s.WantOnce("DeleteStage")
+}
+
+// A group that let everything out does so again, and no other (S-115).
+func TestDefaultEgressComesBack(t *testing.T) {
+	t.Parallel()
+	const (
+		group = `"G": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"}}`
+		rule  = `"Out": {"Type": "AWS::EC2::SecurityGroupEgress", "Properties": {"GroupId": {"Fn::GetAtt": ["G", "GroupId"]}, "IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"}}`
+	)
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	want := func(when, protocols string) {
+		t.Helper()
+		got := ""
+		for _, p := range securityGroup(s).IpPermissionsEgress {
+			got += *p.IpProtocol
+		}
+		if got != protocols {
+			t.Fatalf("%s it lets out %q, want %q\n%s", when, got, protocols, &s.Output)
+		}
+	}
+	s.Declare(group)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(enginetest.ThenQueue(group, rule)...)
+	for _, way := range []string{"its own rollback", "the command"} {
+		waysBack[way](s, nil)
+		want("after "+way, "-1")
+	}
+	s.AddFault(sandbox.Fault{Action: "AuthorizeSecurityGroupEgress", Count: 1, Code: "InvalidParameterValue"})
+	s.FailAndRollBack()
+	want("when the rule is refused", "-1")
+
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(group)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(enginetest.ThenQueue(group, rule)...)
+	s.FailAndRollBack()
+	want("having been closed", "")
+}
+
+// The refusal of a second try says nothing of the first, whose answer was lost (P-21, P-35).
+func TestRefusalAfterALostAnswer(t *testing.T) {
+	t.Parallel()
+	lose := func(s *enginetest.Stack, action string) {
+		s.AddFault(sandbox.Fault{Action: action, Count: 1, After: true, Status: 500, Code: "InternalFailure"})
+		s.AddFault(sandbox.Fault{Action: action, Nth: 2, Count: 1, Code: "ValidationException"})
+	}
+	t.Run("of an update", func(t *testing.T) {
+		s := enginetest.StartStack(t, "{}")
+		s.Declare(enginetest.UserOf(`"old"`))
+		s.Want(s.Process().Deploy(), result.Success)
+		s.Declare(enginetest.UserOf(`"new"`))
+		lose(s, "PutParameter")
+		if s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed); s.Parameter("User") != "old" {
+			t.Error(&s.Output)
+		}
+	})
+	t.Run("of a create", func(t *testing.T) {
+		s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"It": {"Type": "AWS::SNS::Topic"}}}`)
+		lose(s, "CreateTopic")
+		s.Process().DeployWith(engine.DeployOptions{})
+		s.Want(s.Process().Destroy(), result.Success)
+		s.WantOnce("DeleteTopic")
+	})
+}
+
+// A rollback that does not come to an earlier run names what that did (S-112, S-135).
+func TestEarlierRunsAreNamed(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(enginetest.ThenQueue(enginetest.OldTopic)...)
+	s.FailDeploy()
+	s.Declare(enginetest.ThenQueue(enginetest.OldTopic, enginetest.UserOf(`"v"`))...)
+	if s.FailAndRollBack(); !strings.Contains(s.Output.String(), "failed or cancelled runs (It)") {
+		t.Error(&s.Output)
+	}
+	s.FailDeploy()
+	s.AddFault(sandbox.Fault{Action: "DeleteParameter", Code: "ValidationException"})
+	if left := s.Rollback().Unaddressed; len(left) != 2 || left[1].LogicalID != "It" {
+		t.Errorf("%+v", left)
+	}
+}
+
+// A new copy that a cancelled rollback left in the way goes when that is finished, as the message says.
+func TestMendedDeployAfterACancelledRollback(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, sandbox.Options{}, "{}")
+	const group = `"It": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "%s"}}`
+	s.Declare(fmt.Sprintf(group, "old"))
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(enginetest.ThenQueue(fmt.Sprintf(group, "new"), enginetest.UserOf(`{"Ref": "It"}`), `"Topic": {"Type": "AWS::SNS::Topic", "DependsOn": "User"}`)...)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Count: 1, Code: "InvalidAttributeName"})
+	deploy := func(r *enginetest.Process) *result.Stack { return r.DeployWith(engine.DeployOptions{}) }
+	s.CancelAt("DeleteTopic", deploy)
+	if st := deploy(s.Process()); !strings.Contains(fmt.Sprint(st.Failures), "finish the rollback") {
+		t.Fatalf("%+v\n%s", st.Failures, &s.Output)
+	}
+	s.Want(s.Rollback(), result.Success)
+	s.Want(deploy(s.Process()), result.Success)
+	s.WantSettled()
+}
+
+// A key that a rollback kept is sent its policy again: the role that it names is another by now.
+func TestPolicyOfWhatIsTakenBack(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(enginetest.ThenQueue(fmt.Sprintf(enginetest.Role, ""), `"Key": {"Type": "AWS::KMS::Key", "DeletionPolicy": "Retain", "Properties": {"KeyPolicy": {"Statement": [
+		{"Effect": "Allow", "Principal": {"AWS": {"Fn::GetAtt": ["Role", "Arn"]}}, "Action": "kms:*", "Resource": "*"}]}}}`)...)
+	s.FailAndRollBack()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("CreateKey", "PutKeyPolicy")
+}
+
+// A record is not deleted for a name that another has.
+func TestRecordThatWantsATakenName(t *testing.T) {
+	t.Parallel()
+	record := func(id, name string) string {
+		return `"` + id + `": {"Type": "AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "` + name + `.example.com.", "Type": "A", "TTL": "60", "ResourceRecords": ["10.0.0.1"]}}`
+	}
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(enginetest.HostedZone, record("A", "a"), record("B", "b"))
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(enginetest.HostedZone, record("A", "b"), record("B", "b"))
+	s.ClearLog()
+	s.Want(s.Process().DeployWith(engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}}), result.Failed)
+	s.WantOnce("ChangeResourceRecordSets")
+}
+
+// Two stacks that take their policies off a queue at once do not leave it to each other.
+func TestPolicyThatTwoStacksDrop(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(enginetest.QueueA, enginetest.QueueB)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Delay: 300 * time.Millisecond})
+	for _, on := range []string{*s.IDOf("A") + `", "` + *s.IDOf("B"), *s.IDOf("A")} {
+		s.Write("inner.json", `{"Resources": {"P": {"Type": "AWS::SQS::QueuePolicy", "Properties": {"Queues": ["`+on+`"], "PolicyDocument": `+enginetest.AllowPolicy+`}}}}`)
+		s.Declare(enginetest.QueueA, enginetest.QueueB, enginetest.NestedStack("One", "inner.json"), enginetest.NestedStack("Two", "inner.json"))
+		s.Want(s.Process().Deploy(), result.Success)
+	}
+	out := enginetest.Must(sqs.NewFromConfig(s.Config()).GetQueueAttributes(t.Context(), &sqs.GetQueueAttributesInput{QueueUrl: s.IDOf("B"), AttributeNames: []types.QueueAttributeName{"All"}}))
+	if out.Attributes["Policy"] != "" {
+		t.Error(&s.Output)
+	}
+}

@@ -1,0 +1,244 @@
+package lifecycle_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// What a custom resource's create made before it failed its handler is told to
+// delete, by the rollback or before it is asked to create again, and never once
+// another is there (T-648, P-18, S-109).
+func TestHandlerThatFailsItsCreate(t *testing.T) {
+	t.Parallel()
+	failed := map[string]any{"Status": "FAILED", "Reason": "no", "PhysicalResourceId": "half"}
+	deleted := map[string]any{"Status": "SUCCESS"}
+	for name, tt := range map[string]struct {
+		create     any // what it says to the first
+		delete     any
+		noRollback bool
+		first      string // what it is asked by the deploy that fails
+		left       bool   // something of the stack is recorded then
+		second     string // and by the next one
+	}{
+		"the rollback has it deleted":           {failed, deleted, false, "Create <nil>, Delete half", false, "Create <nil>"},
+		"no id was given: it made nothing":      {map[string]any{"Status": "FAILED", "Reason": "no"}, deleted, false, "Create <nil>", false, "Create <nil>"},
+		"it crashed: by its logical id":         {fmt.Errorf("crashed"), deleted, false, "Create <nil>, Delete Thing", false, "Create <nil>"},
+		"its delete fails: before the next":     {failed, map[string]any{"Status": "FAILED", "Reason": "later"}, false, "Create <nil>, Delete half", true, "Delete half, Create <nil>"},
+		"there is no rollback: before the next": {failed, deleted, true, "Create <nil>", true, "Delete half, Create <nil>"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := enginetest.StartStack(t, strings.Replace(enginetest.Only("Thing"), `"Size"`, `"Length"`, 1))
+			var asked []string
+			create, del := tt.create, tt.delete
+			s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+				s.Mu.Lock()
+				defer s.Mu.Unlock()
+				asked = append(asked, fmt.Sprint(event["RequestType"], " ", event["PhysicalResourceId"]))
+				if event["RequestType"] == "Delete" {
+					return del, nil
+				}
+				if err, crash := create.(error); crash {
+					return nil, err
+				}
+				return create, nil
+			})
+			st := s.Process().DeployWith(engine.DeployOptions{NoRollback: tt.noRollback})
+			s.Want(st, result.Failed)
+			if got := strings.Join(asked, ", "); got != tt.first {
+				t.Errorf("it was asked %s, want %s\n%s", got, tt.first, s.Output.String())
+			}
+			if left := s.Object(enginetest.SlowKey+"state.json")+s.Object(enginetest.SlowKey+"rollback-journal.json") != ""; left != tt.left {
+				t.Errorf("left: %t\n%s\n%s", left, s.Object(enginetest.SlowKey+"state.json"), s.Object(enginetest.SlowKey+"rollback-journal.json"))
+			}
+			if unaddressed := len(st.Unaddressed) > 0; unaddressed != (tt.left && !tt.noRollback) {
+				t.Errorf("unaddressed: %+v", st.Unaddressed)
+			}
+			asked, create, del = nil, map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "whole"}, deleted
+			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Success)
+			if got := strings.Join(asked, ", "); got != tt.second {
+				t.Errorf("the next time it was asked %s, want %s\n%s", got, tt.second, s.Output.String())
+			}
+			s.WantSettled()
+			if body := s.Object(enginetest.SlowKey + "rollback-journal.json"); body != "" {
+				t.Errorf("the journal is left:\n%s", body)
+			}
+			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.NoChange)
+		})
+	}
+}
+
+// How often a denied handler is invoked again is what the variable says: not at all
+// when it is 0 (T-641, T-644).
+func TestDeniedHandlerIsNotInvokedAgain(t *testing.T) {
+	t.Parallel()
+	_, cloud := enginetest.NewEngine(t)
+	config := enginetest.ConfigOn(t, cloud)
+	config.HandlerRetries = "0"
+	var creates atomic.Int32
+	cloud.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		if event["RequestType"] == "Create" {
+			creates.Add(1)
+		}
+		return map[string]any{"Status": "FAILED", "Reason": "not authorized to perform: s3:PutObject"}, nil
+	})
+	enginetest.CreateFunction(t, cloud, "handler")
+	dir := t.TempDir()
+	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"T": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler"}}`})
+	run, err := engine.New(config).Deploy(t.Context(), enginetest.DeployAll(dir))
+	if err != nil || run.Outcome != result.Failed || creates.Load() != 1 {
+		t.Errorf("%v, %+v, %d creates", err, run.Stacks[0], creates.Load())
+	}
+}
+
+// A run that is cut off while it looks at a handler that it was to invoke leaves
+// nothing open: the next one asks it at once (T-611, T-645, P-18).
+func TestCutOffBeforeTheHandler(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Thing"))
+	var creates atomic.Int32
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		creates.Add(1)
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing-1"}, nil
+	})
+	fault := s.AddFault(sandbox.Fault{Action: "GetFunctionConfiguration", Hold: true})
+	s.Want(s.CancelAfter("GetFunctionConfiguration"), result.Cancelled)
+	s.RemoveFault(fault)
+	if left := s.Object(enginetest.SlowPending); creates.Load() != 0 || left != "" {
+		t.Errorf("it was asked %d times, and this is open: %s", creates.Load(), left)
+	}
+	s.Want(s.Process().Deploy(), result.Success)
+	if creates.Load() != 1 {
+		t.Errorf("it was asked %d times", creates.Load())
+	}
+	s.WantSettled()
+}
+
+// A handler is told the stack's own id in every event: of a deploy, of its rollback
+// and of a destroy (T-605, T-248).
+func TestHandlerIsToldOneStackID(t *testing.T) {
+	t.Parallel()
+	_, cloud := enginetest.NewEngine(t)
+	asked := make(chan string, 10)
+	cloud.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		asked <- fmt.Sprint(event["RequestType"], " ", event["StackId"] == event["ResourceProperties"].(map[string]any)["Stack"])
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing"}, nil
+	})
+	enginetest.CreateFunction(t, cloud, "handler")
+	const thing = `"A": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler", "Stack": {"Ref": "AWS::StackId"}, "N": %d}}`
+	f := &enginetest.QueueStack{T: t, AWS: cloud, Dir: t.TempDir()}
+	f.Deploy(result.Success, fmt.Sprintf(thing, 1))
+	f.Deploy(result.Failed, fmt.Sprintf(thing, 2), enginetest.QueueB, enginetest.BreakingParameter)
+	if _, err := f.Engine().Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(f.Dir).Selection, ResourceTimeout: time.Minute}); err != nil {
+		t.Fatal(err)
+	}
+	close(asked)
+	for _, want := range []string{"Create true", "Update true", "Update true", "Delete true"} {
+		if got := <-asked; got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+}
+
+// A handler that could not delete what its failed create made stays, to be asked again (T-648).
+func TestHandlerThatFailsItsDeleteStays(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Thing"))
+	var mended atomic.Bool
+	s.Handle("handler", func(context.Context, map[string]any) (any, error) {
+		return map[string]any{"Status": map[bool]string{true: "SUCCESS", false: "FAILED"}[mended.Load()], "PhysicalResourceId": "half"}, nil
+	})
+	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+	if s.Want(s.Rollback(), result.Partial); s.CountRequests("DeleteFunction")+s.CountRequests("DeleteRole") > 0 {
+		t.Fatal(&s.Output)
+	}
+	mended.Store(true)
+	if s.Want(s.Rollback(), result.Success); s.CountRequests("Invoke") != 4 || s.CountRequests("DeleteRole") != 1 {
+		t.Error(&s.Output)
+	}
+}
+
+// So does one that fails the delete of what it has made.
+func TestHandlerThatFailsARollbackStays(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Thing"))
+	s.Edit(`"Resources":{`, `"Resources":{"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Thing"},`)
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		return map[string]any{"Status": map[bool]string{true: "FAILED", false: "SUCCESS"}[event["RequestType"] == "Delete"], "PhysicalResourceId": "it"}, nil
+	})
+	if s.FailAndRollBack(); s.CountRequests("Invoke") != 2 || s.CountRequests("DeleteFunction")+s.CountRequests("DeleteRole") > 0 {
+		t.Error(&s.Output)
+	}
+}
+
+// An answer that cannot be read is no failure of the handler: nothing is taken from under it, and the next run takes the answer (P-18, P-35).
+func TestAnswerThatCannotBeRead(t *testing.T) {
+	t.Parallel()
+	for _, request := range []string{"Create", "Update"} {
+		t.Run(request, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStack(t, enginetest.Only("Thing"))
+			s.Edit(`"Size":3`, `"ServiceTimeout":3,"Size":3`)
+			s.Handle("handler", func(ctx context.Context, event map[string]any) (any, error) {
+				if event["RequestType"] == request {
+					s.AddFault(sandbox.Fault{Action: "GetObject", Mentions: "custom-resource-responses", Status: 403, Code: "AccessDenied"})
+				}
+				return nil, sandbox.Respond(ctx, event, nil)
+			})
+			if request == "Update" {
+				s.Want(s.Process().Deploy(), result.Success)
+				s.Edit(`"Size":3`, `"Size":4`)
+				s.ClearLog()
+			}
+			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+			s.RemoveFault("")
+			s.Want(s.Process().Deploy(), result.Success)
+			if s.WantOnce("Invoke"); s.CountRequests("DeleteFunction") > 0 {
+				t.Error(&s.Output)
+			}
+		})
+	}
+}
+
+// The deploy that takes a failed custom resource out of the app asks its handler before that goes.
+func TestHandlerIsAskedBeforeItGoes(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Thing"))
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		return map[string]any{"Status": map[bool]string{true: "FAILED", false: "SUCCESS"}[event["RequestType"] == "Create"], "PhysicalResourceId": "half"}, nil
+	})
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.Declare(enginetest.OldTopic)
+	st := s.Process().Deploy()
+	if s.Want(st, result.Success); s.CountRequests("Invoke") != 2 || len(st.Warnings) > 0 {
+		t.Errorf("%q\n%s", st.Warnings, &s.Output)
+	}
+}
+
+// The rollback of a nested stack that fails leaves no answer to wait for that cannot come.
+func TestHandlerThatANestedRollbackCannotInvoke(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	enginetest.CreateFunction(t, s.Sandbox, "handler")
+	s.Handle("handler", func(context.Context, map[string]any) (any, error) {
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "a"}, nil
+	})
+	s.Write("a.json", `{"Resources": {`+enginetest.CustomThing+`}}`)
+	s.Declare(enginetest.NestedStack("A", "a.json"))
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Write("a.json", `{"Resources": {`+strings.Replace(enginetest.CustomThing, `"ServiceToken"`, `"More": 1, "ServiceToken"`, 1)+`}}`)
+	s.Declare(enginetest.ThenQueue(enginetest.NestedStack("A", "a.json"))...)
+	s.AddFault(sandbox.Fault{Action: "Invoke", Nth: 2, Count: 1, Code: "InvalidParameterValueException"})
+	if s.FailAndRollBack(); strings.Contains(s.Object("cdkd/Slow~A/us-east-1/pending.json"), "responseKey") {
+		t.Fatal(&s.Output)
+	}
+	s.Want(s.Rollback(), result.Success)
+}

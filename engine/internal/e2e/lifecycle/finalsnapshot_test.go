@@ -1,0 +1,159 @@
+package lifecycle_test
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// volumeSnapshots are the snapshots of EC2, which the emulators have of no volume
+// that Cloud Control made.
+type volumeSnapshots struct {
+	mu       sync.Mutex
+	state    string // "": there is none
+	refuse   bool
+	at       string // the state of one that was just asked for
+	begun    time.Time
+	asked    []string
+	awaiting chan struct{} // closes when one is read that is not complete
+	once     sync.Once
+}
+
+func (v *volumeSnapshots) answer(r *http.Request) *http.Response {
+	if !strings.Contains(r.Header.Get("Authorization"), "/ec2/") {
+		return nil
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	body, _ := io.ReadAll(r.Body)
+	form, _ := url.ParseQuery(string(body))
+	v.asked = append(v.asked, form.Get("Action"))
+	out := httptest.NewRecorder()
+	switch form.Get("Action") {
+	case "CreateSnapshot":
+		if v.refuse {
+			out.WriteHeader(http.StatusForbidden)
+			out.WriteString("<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>not you</Message></Error></Errors></Response>")
+			break
+		}
+		v.state, v.begun = v.at, time.Now()
+		out.WriteString("<CreateSnapshotResponse><snapshotId>snap-1</snapshotId></CreateSnapshotResponse>")
+	case "DescribeSnapshots":
+		item := ""
+		if v.state != "" {
+			item = fmt.Sprintf("<item><snapshotId>snap-1</snapshotId><status>%s</status><startTime>%s</startTime></item>", v.state, v.begun.UTC().Format(time.RFC3339))
+		}
+		if v.state == "pending" {
+			v.once.Do(func() { close(v.awaiting) })
+		}
+		fmt.Fprintf(out, "<DescribeSnapshotsResponse><snapshotSet>%s</snapshotSet></DescribeSnapshotsResponse>", item)
+	}
+	res := out.Result()
+	res.Request = r
+	res.Body = io.NopCloser(bytes.NewReader(out.Body.Bytes()))
+	return res
+}
+
+// A volume whose policy is Snapshot is deleted when its snapshot is complete.
+// Refused, it is kept (S-303); cancelled meanwhile, it is not deleted and nothing
+// is open, and the next run goes on with the same snapshot (T-836).
+func TestVolumeIsSnappedBeforeItGoes(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "DeletionPolicy": "Snapshot",
+		"Properties": {"AvailabilityZone": "us-east-1a", "Size": 1}}}}`)
+	s.CloudControl.SetDelay(0)
+	s.Want(s.Process().Deploy(), result.Success)
+	v := &volumeSnapshots{awaiting: make(chan struct{}), refuse: true, at: "pending"}
+	s.Intercept = v.answer
+
+	st := s.Process().Destroy()
+	s.Want(st, result.Partial)
+	if said := fmt.Sprint(st.Unaddressed); !strings.Contains(said, "Disk (AWS::EC2::Volume) was not deleted because its final snapshot did not complete") {
+		t.Errorf("said %s", said)
+	}
+
+	v.refuse = false
+	r := s.Process()
+	done := make(chan *result.Stack, 1)
+	go func() { done <- r.Destroy() }()
+	<-v.awaiting
+	r.Signals <- syscall.SIGINT
+	s.Want(<-done, result.Cancelled)
+	if s.CountRequests("DeleteResource") != 0 || len(s.WorkGroups()) != 1 {
+		t.Errorf("it was deleted before its snapshot was complete\n%s", s.Output.String())
+	}
+	if body := s.Object(enginetest.SlowPending); body != "" {
+		t.Errorf("a delete that was not sent is open:\n%s", body)
+	}
+	if s.Object(enginetest.SlowKey+"lock.json") != "" || !strings.Contains(s.Object(enginetest.SlowKey+"state.json"), "Disk") {
+		t.Errorf("lock: %s\nrecord: %s", s.Object(enginetest.SlowKey+"lock.json"), s.Object(enginetest.SlowKey+"state.json"))
+	}
+
+	v.state = "completed"
+	s.Want(s.Process().Destroy(), result.Success)
+	if n := strings.Count(strings.Join(v.asked, " "), "CreateSnapshot"); n != 2 { // the refused one and the other
+		t.Errorf("asked for %s", v.asked)
+	}
+	if s.CountRequests("DeleteResource") != 1 || len(s.WorkGroups()) != 0 || s.Object(enginetest.SlowKey+"state.json") != "" {
+		t.Errorf("it is still there\n%s", s.Output.String())
+	}
+}
+
+// A snapshot from before a deploy lacks what was written since, and is not the final one (T-836).
+func TestSnapshotFromBeforeADeployDoesNotServe(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "DeletionPolicy": "Snapshot",
+		"Properties": {"AvailabilityZone": "us-east-1a", "Size": 1}}}}`)
+	s.Finish()
+	v := &volumeSnapshots{state: "completed", at: "completed", begun: time.Now().Add(-time.Minute)}
+	s.Intercept = v.answer
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Want(s.Process().Destroy(), result.Success)
+	if got := strings.Join(v.asked, " "); !strings.Contains(got, "CreateSnapshot") {
+		t.Errorf("asked for %s", got)
+	}
+}
+
+// A replacement of what holds data is made where the old copy leaves a snapshot
+// (T-822), and refused before anything is touched where it cannot (T-830,
+// T-831).
+func TestReplacedVolumeLeavesASnapshot(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "UpdateReplacePolicy": "Snapshot",
+		"Properties": {"AvailabilityZone": "us-east-1a", "Size": 1}}}}`)
+	s.CloudControl.SetDelay(0)
+	v := &volumeSnapshots{at: "completed"}
+	s.Intercept = v.answer
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit("us-east-1a", "us-east-1b")
+	s.Want(s.Process().DeployWith(forced), result.Success)
+	if got := strings.Join(v.asked, " "); got != "DescribeSnapshots CreateSnapshot DescribeSnapshots" {
+		t.Errorf("asked for %s", got)
+	}
+	if s.CountRequests("DeleteResource") != 1 || len(s.WorkGroups()) != 1 {
+		t.Errorf("there are %v\n%s", s.WorkGroups(), s.Output.String())
+	}
+
+	s = enginetest.StartStack(t, `{"Resources": {"Shared": {"Type": "AWS::RDS::DBInstance", "UpdateReplacePolicy": "Snapshot",
+		"Properties": {"DBInstanceIdentifier": "group", "Engine": "mysql", "AutomaticBackupReplicationRegion": "us-west-2"}}}}`) // which Cloud Control makes
+	s.CloudControl.SetDelay(0)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.ClearLog()
+	s.Edit(`"group"`, `"other"`)
+	st := s.Process().Deploy()
+	s.Want(st, result.Failed)
+	if said := fmt.Sprint(st.Failures); !strings.Contains(said, "requires a final snapshot, which cannot be taken") || s.CountRequests("CreateResource") != 0 {
+		t.Errorf("said %s\n%s", said, s.Output.String())
+	}
+}

@@ -1,0 +1,209 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/route53"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func certificateOf(domain string) string {
+	return fmt.Sprintf(`"It": {"Type": "AWS::CertificateManager::Certificate", "Properties": {"DomainName": %q, "ValidationMethod": "DNS",
+		"DomainValidationOptions": [{"DomainName": %[1]q, "HostedZoneId": {"Ref": "Zone"}}]}}`, domain)
+}
+
+// issuing has ACM issue the certificates whose ARN holds a text, which moto does after a minute.
+func issuing(s *enginetest.Stack, mentions string) (fault string) {
+	return s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Mentions: mentions, Replace: [2]string{`"Status": "PENDING_VALIDATION"`, `"Status": "ISSUED"`}})
+}
+
+// However a create ends before its wait does, the next run puts what no update would, and waits
+// before anything uses the resource (P-9, P-19).
+func TestCreateThatEndsBeforeItsWait(t *testing.T) {
+	t.Parallel()
+	for name, stop := range map[string]func(*enginetest.Stack){
+		"cancelled before the records are told": func(s *enginetest.Stack) {
+			defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Replace: [2]string{`"ResourceRecord"`, `"NotYet"`}}))
+			if st := s.CancelWhileWaiting("DNS validation records"); len(st.Pending) != 1 {
+				s.T.Errorf("open: %+v", st.Pending)
+			}
+		},
+		"cancelled while it is throttled": func(s *enginetest.Stack) {
+			defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "ChangeResourceRecordSets", Code: "Throttling"}))
+			if st := s.CancelWhileWaiting("throttled"); len(st.Pending) != 1 {
+				s.T.Errorf("open: %+v", st.Pending)
+			}
+		},
+		"the records are refused": func(s *enginetest.Stack) {
+			defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "ChangeResourceRecordSets", Code: "InvalidInput"}))
+			s.Want(s.Process().Deploy(), result.Failed)
+		},
+		"killed before it is recorded": func(s *enginetest.Stack) { s.KillAfter("RequestCertificate", s.Process().Deploy) },
+		"the wait is not written down": func(s *enginetest.Stack) {
+			s.CancelWhileWaiting("to be issued")
+			s.DeleteObjects("pending.json")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(enginetest.HostedZone, certificateOf("a.example.com"), enginetest.UserOf(`{"Ref": "It"}`))
+			stop(s)
+			s.CancelWhileWaiting("to be issued")
+			records := enginetest.Must(route53.NewFromConfig(s.Config()).ListResourceRecordSets(t.Context(), &route53.ListResourceRecordSetsInput{HostedZoneId: s.IDOf("Zone")}))
+			if n := len(records.ResourceRecordSets); n != 3 || s.CountRequests("PutParameter") > 0 { // beside NS and SOA
+				t.Fatalf("%d records, and it was used %d times\n%s", n, s.CountRequests("PutParameter"), &s.Output)
+			}
+			s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Code: "ThrottlingException", Count: 3}) // more than the SDK outlasts
+			issuing(s, "")
+			s.Want(s.Process().Deploy(), result.Success)
+			s.WantOnce("RequestCertificate")
+			s.WantSettled()
+			s.ClearLog()
+			if s.Want(s.Process().Deploy(), result.NoChange); s.CountRequests("DescribeCertificate") > 0 {
+				t.Error("it is waited for again")
+			}
+		})
+	}
+}
+
+// So it does where the record has only a mask of what is to be put.
+func TestUnputThatIsMasked(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	dns := route53.NewFromConfig(s.Config())
+	zone := enginetest.Must(dns.CreateHostedZone(t.Context(), &route53.CreateHostedZoneInput{Name: new("example.com"), CallerReference: new("r")})).HostedZone.Id
+	s.Write("Slow.template.json", `{"Parameters": {"Zone": {"Type": "String", "NoEcho": true, "Default": "`+strings.TrimPrefix(*zone, "/hostedzone/")+`"}},
+		"Resources": {`+certificateOf("a.example.com")+`}}`)
+	opt := engine.DeployOptions{NoRollback: true, Wait: provider.WaitNone}
+	refused := s.AddFault(sandbox.Fault{Action: "ChangeResourceRecordSets", Code: "InvalidInput"})
+	s.Want(s.Process().DeployWith(opt), result.Failed)
+	s.RemoveFault(refused)
+	st := s.Process().DeployWith(opt)
+	if records := enginetest.Must(dns.ListResourceRecordSets(t.Context(), &route53.ListResourceRecordSetsInput{HostedZoneId: zone})); len(records.ResourceRecordSets) != 3 {
+		t.Errorf("%s %v\n%s", st.Outcome, st.Failures, &s.Output)
+	}
+}
+
+// What never gets ready is not waited for when it is to go.
+func TestUnreadyThatGoes(t *testing.T) {
+	t.Parallel()
+	patient := engine.DeployOptions{TypeTimeouts: map[string]time.Duration{"AWS::CertificateManager::Certificate": 20 * time.Second}}
+	for name, app := range map[string][]string{"replaced": {enginetest.HostedZone, certificateOf("a.example.com")}, "dropped": {enginetest.HostedZone}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(enginetest.HostedZone, certificateOf("typo.example.com"))
+			s.CancelWhileWaiting("to be issued")
+			s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Mentions: *s.IDOf("It"), Replace: [2]string{"ISSUED", "PENDING_VALIDATION"}})
+			issuing(s, "")
+			s.Declare(app...)
+			if s.Want(s.Process().DeployWith(patient), result.Success); s.CountRequests("DeleteCertificate") != 1 || strings.Contains(s.Output.String(), "resource-failed") {
+				t.Error(&s.Output)
+			}
+			s.WantSettled()
+		})
+	}
+}
+
+// A service that never gets steady is sent the update that mends it before it is waited for.
+func TestUnreadyThatIsMended(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(`"Cluster": {"Type": "AWS::ECS::Cluster"}`,
+		`"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"ContainerDefinitions": [{"Name": "a", "Image": "a", "Memory": 128}]}}`,
+		`"It": {"Type": "AWS::ECS::Service", "Properties": {"Cluster": {"Ref": "Cluster"}, "TaskDefinition": {"Ref": "Task"}, "DesiredCount": 7}}`)
+	s.CancelWhileWaiting("steady")
+	s.Edit(`"DesiredCount": 7`, `"DesiredCount": 0`)
+	s.ClearLog()
+	s.CancelWhileWaiting("steady")
+	if s.CountRequests("UpdateService") != 1 {
+		t.Error(&s.Output)
+	}
+}
+
+// The run that takes a handler's secret answer hands it on, and stores it nowhere (P-18, P-6).
+func TestSecretAnswerToAnEarlierRun(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.SlowTemplate)
+	s.Want(s.CancelAfter("Invoke", "GetResourceRequestStatus", "DescribeTable"), result.Cancelled)
+	s.Respond(strings.Replace(enginetest.Succeeded, `"Data": {"Size": "three"}`, `"NoEcho": true, "Data": {"Size": "the-secret"}`, 1))
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("Invoke")
+	if !strings.Contains(s.Parameter("Name"), "/the-secret/") || strings.Contains(s.Output.String(), "the-secret") {
+		t.Errorf("%s\n%s", s.Parameter("Name"), &s.Output)
+	}
+	for _, o := range s.S3.Objects(enginetest.Bucket) {
+		if strings.Contains(s.Object(o.Key), "the-secret") {
+			t.Errorf("%s has the secret", o.Key)
+		}
+	}
+}
+
+// A killed run's request is waited for also when the app has changed, so that its token is of no use (P-15).
+func TestChangedWhileCloudControlWorks(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group", "Description": "one"}}}}`)
+	s.KillAfter("CreateResource", s.Process().Deploy)
+	s.Edit(`"one"`, `"two"`)
+	s.CloudControl.SetDelay(0)
+	if s.Want(s.FinishWhenListed(s.Process().Deploy), result.Success); s.CountRequests("CreateResource") != 0 || s.CountRequests("UpdateResource") != 1 {
+		t.Error(&s.Output)
+	}
+}
+
+// A throttled call of a create is sent again by itself, not with those that were answered (T-901).
+func TestThrottledPartOfACreate(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	const policy = `{"PolicyName": %q, "PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}}`
+	s.Declare(fmt.Sprintf(enginetest.Role, fmt.Sprintf(`"Policies": [`+policy+`, `+policy+`], `, "quick", "throttled")))
+	s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Mentions: "throttled", Code: "Throttling", Count: 3}) // more than the SDK outlasts
+	if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("PutRolePolicy") != 5 {
+		t.Errorf("%d calls, want the three that were throttled and one of each", s.CountRequests("PutRolePolicy"))
+	}
+}
+
+// The run that sees an operation to its end counts it, as the one that let it go did not: a
+// later step that waits for `changed` would else be skipped by both.
+func TestConcludedIsCounted(t *testing.T) {
+	t.Parallel()
+	without, _, _ := strings.Cut(enginetest.SlowTemplate, ",\n    \"Name\": {")
+	s := enginetest.StartStack(t, without+"}}")
+	first := s.CancelAfter("Invoke", "GetResourceRequestStatus", "DescribeTable")
+	s.CloudControl.Finish()
+	s.Respond(enginetest.Succeeded)
+	s.TableReady.Store(true)
+	st := s.Process().Deploy()
+	s.Want(st, result.Success)
+	if want := (result.Counts{Created: 3, Unchanged: 2}); first.Counts.Created != 2 || st.Counts != want || !st.Changed {
+		t.Errorf("counted %+v and then %+v, changed: %v", first.Counts, st.Counts, st.Changed)
+	}
+	if !strings.Contains(s.Output.String(), "resuming unfinished work from an earlier run") {
+		t.Errorf("the wait is not announced:\n%s", s.Output.String())
+	}
+	s.Want(s.Process().Deploy(), result.NoChange)
+}
+
+// A database that was stopped over night is as ready as it will get (P-19).
+func TestSettlingDatabaseThatIsNotCalledAvailable(t *testing.T) {
+	t.Parallel()
+	for _, state := range []string{"stopped", "storage-optimization"} {
+		s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+		s.Declare(enginetest.DBInstance)
+		creating := s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">creating<"}})
+		s.CancelWhileWaiting("to be available")
+		s.RemoveFault(creating)
+		s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">" + state + "<"}})
+		s.Want(s.Process().DeployWith(engine.DeployOptions{TypeTimeouts: map[string]time.Duration{"AWS::RDS::DBInstance": 20 * time.Second}}), result.Success)
+	}
+}

@@ -1,0 +1,271 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// stays is what a stack has in any case.
+const stays = `"K": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/van/%s", "Value": "k"}}`
+
+// nest is a nested stack's row, whose version makes its template another.
+func nest(file string, version int) string {
+	return fmt.Sprintf(`"C": {"Type": "AWS::CloudFormation::Stack", "Properties": {"TemplateURL": "https://s3.amazonaws.com/x/%d.json"}, "Metadata": {"aws:asset:path": %q}}`, version, file+".json")
+}
+
+// records are the logical ids that each stack's record names.
+func records(v *enginetest.MultiStack) map[string]string {
+	v.T.Helper()
+	all := map[string]string{}
+	for _, o := range v.AWS.S3.Objects(enginetest.Bucket) {
+		if !strings.HasSuffix(o.Key, "/state.json") {
+			continue
+		}
+		r, err := state.ParseRecord(o.Key, o.Body)
+		if err != nil {
+			v.T.Fatal(err)
+		}
+		ids := r.LogicalIDs()
+		slices.Sort(ids)
+		all[r.StackName] = strings.Join(ids, " ")
+	}
+	return all
+}
+
+// deleted are the calls that delete goods.
+func deleted(v *enginetest.MultiStack) (calls []string) {
+	for _, r := range v.AWS.Log() {
+		switch r.Action {
+		case "DeleteQueue", "DeleteTopic", "DeleteLogGroup", "DeleteBucket", "DeleteRule", "DeleteAlarms":
+			calls = append(calls, r.Action)
+		}
+	}
+	return calls
+}
+
+func k(name string) string { return fmt.Sprintf(stays, name) }
+
+// What another stack of the run, or of another run, has by now is not deleted for
+// the row that goes (P-3, P-12).
+func TestMoveBetweenStacks(t *testing.T) {
+	t.Parallel()
+	const all = "A B E K L Q T"
+	for name, tt := range map[string]struct {
+		before, after enginetest.Stacks
+		then          map[string]string // what is recorded
+		moved         string            // to which stack
+	}{
+		"into a nested stack": {
+			before: enginetest.Stacks{"P": k("p") + "," + enginetest.UpsertResources},
+			after:  enginetest.Stacks{"P": k("p") + "," + nest("P~C", 1), "P~C": enginetest.UpsertResources},
+			then:   map[string]string{"P": "C K", "P~C": "A B E L Q T"}, moved: "P~C",
+		},
+		"out of a nested stack": {
+			before: enginetest.Stacks{"P": k("p") + "," + nest("P~C", 1), "P~C": k("c") + "," + enginetest.UpsertResources},
+			after:  enginetest.Stacks{"P": k("p") + "," + strings.Replace(nest("P~C", 2), `"Metadata"`, `"DependsOn": ["A", "B", "E", "L", "Q", "T"], "Metadata"`, 1) + "," + enginetest.UpsertResources, "P~C": k("c")},
+			then:   map[string]string{"P": "A B C E K L Q T", "P~C": "K"}, moved: "P",
+		},
+		"out of a nested stack that goes": {
+			before: enginetest.Stacks{"P": k("p") + "," + nest("P~C", 1), "P~C": enginetest.UpsertResources},
+			after:  enginetest.Stacks{"P": k("p") + "," + enginetest.UpsertResources},
+			then:   map[string]string{"P": all}, moved: "P",
+		},
+		"to a stack that comes first": {
+			before: enginetest.Stacks{"WA": k("a") + "," + enginetest.UpsertResources, "WB": k("b")},
+			after:  enginetest.Stacks{"WA<WB": k("a"), "WB": k("b") + "," + enginetest.UpsertResources},
+			then:   map[string]string{"WA": "K", "WB": all}, moved: "WB",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := enginetest.NewMultiStack(t)
+			if run := v.Deploy(tt.before); run.Outcome != result.Success {
+				t.Fatalf("%+v", run.Stacks[0])
+			}
+			v.AWS.ClearLog()
+			run := v.Deploy(tt.after)
+			if run.Outcome != result.Success {
+				t.Fatalf("%+v", run.Stacks)
+			}
+			if calls := deleted(v); calls != nil {
+				t.Errorf("deleted: %v", calls)
+			}
+			if diff := cmp.Diff(tt.then, records(v)); diff != "" {
+				t.Errorf("recorded (-want +got):\n%s", diff)
+			}
+			if n := v.CountEvents("in stack " + tt.moved); n != 6 {
+				t.Errorf("said of %d of 6 where they went", n)
+			}
+			if run := v.Deploy(tt.after); run.Outcome != result.NoChange {
+				t.Errorf("a deploy after it: %+v", run.Stacks)
+			}
+		})
+	}
+}
+
+// A move takes two deploys where each is of one stack, and the second may be a
+// destroy.
+func TestMoveInTwoRuns(t *testing.T) {
+	t.Parallel()
+	before := enginetest.Stacks{"WA": k("a") + "," + enginetest.UpsertResources, "WB": k("b")}
+	after := enginetest.Stacks{"WA": k("a"), "WB": k("b") + "," + enginetest.UpsertResources}
+	for name, second := range map[string]func(*enginetest.MultiStack) *result.Run{
+		"a deploy": func(v *enginetest.MultiStack) *result.Run { return v.Deploy(after, "WA") },
+		"a destroy": func(v *enginetest.MultiStack) *result.Run {
+			run, err := v.Engine().Destroy(t.Context(), engine.DestroyOptions{Selection: engine.Selection{Assembly: v.Dir, Selection: assembly.Selection{Patterns: []string{"WA"}}},
+				ResourceTimeout: time.Minute, StackConcurrency: 1})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return run
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := enginetest.NewMultiStack(t)
+			v.Deploy(before)
+			if run := v.Deploy(after, "WB"); run.Outcome != result.Success {
+				t.Fatalf("%+v", run.Stacks)
+			}
+			v.AWS.ClearLog()
+			if run := second(v); run.Outcome != result.Success {
+				t.Errorf("%+v", run.Stacks[0])
+			}
+			if calls := deleted(v); calls != nil || v.CountEvents("in stack WB") != 6 {
+				t.Errorf("deleted: %v; said %d times where things went", calls, v.CountEvents("in stack WB"))
+			}
+			if got := records(v); got["WB"] != "A B E K L Q T" || strings.Contains(got["WA"], "Q") {
+				t.Errorf("recorded: %v", got)
+			}
+		})
+	}
+}
+
+// A name belongs to one stack of a run: the create that would share it is refused
+// before it is sent, whichever of the stacks comes first.
+func TestNameOfAnotherStack(t *testing.T) {
+	t.Parallel()
+	const queue = `"%s": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q"}}`
+	mine, yours := fmt.Sprintf(queue, "Mine"), fmt.Sprintf(queue, "Yours")
+	for name, tt := range map[string]struct{ before, after enginetest.Stacks }{
+		"the holder comes later":     {enginetest.Stacks{"WA": k("a") + "," + mine, "WB": k("b")}, enginetest.Stacks{"WA<WB": k("a") + "," + mine, "WB": k("b") + "," + yours}},
+		"the holder is done":         {enginetest.Stacks{"WA": k("a") + "," + mine, "WB": k("b")}, enginetest.Stacks{"WA": k("a") + "," + mine, "WB<WA": k("b") + "," + yours}},
+		"both are new":               {enginetest.Stacks{"WA": k("a"), "WB": k("b")}, enginetest.Stacks{"WA": k("a") + "," + mine, "WB<WA": k("b") + "," + yours}},
+		"the holder is nested in it": {enginetest.Stacks{"WA": k("a") + "," + nest("WA~C", 1), "WA~C": mine, "WB": k("b")}, enginetest.Stacks{"WA": k("a") + "," + nest("WA~C", 1), "WA~C": mine, "WB": k("b") + "," + yours}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := enginetest.NewMultiStack(t)
+			v.Deploy(tt.before)
+			v.AWS.ClearLog()
+			run := v.Deploy(tt.after)
+			text := fmt.Sprintf("%+v", run.Stacks)
+			holder := "stack WA in us-east-1"
+			if strings.Contains(name, "nested") {
+				holder = "stack WA~C in us-east-1"
+			}
+			if run.Outcome != result.Failed || !strings.Contains(enginetest.Failures(run), "AWS::SQS::Queue Yours was not created: "+holder+` already manages the resource named "van-q" as Mine`) {
+				t.Errorf("%s %s", enginetest.Failures(run), text)
+			}
+			if got := records(v); strings.Contains(got["WB"], "Yours") || deleted(v) != nil {
+				t.Errorf("recorded: %v; deleted: %v", got, deleted(v))
+			}
+		})
+	}
+}
+
+// A rollback of the new owner, or of the old one after it, deletes nothing of what
+// moved. It is the old owner's again where that still has it on record.
+func TestMoveRolledBack(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		before, after enginetest.Stacks
+		then          map[string]string
+	}{
+		"the new owner fails": {
+			before: enginetest.Stacks{"WA": k("a") + "," + enginetest.UpsertResources, "WB": k("b")},
+			after:  enginetest.Stacks{"WA<WB": k("a"), "WB": k("b") + "," + enginetest.UpsertResources + strings.Replace(enginetest.FailingResource("Q"), `["Q"]`, `["A", "B", "E", "L", "Q", "T"]`, 1)},
+			then:   map[string]string{"WA": "A B E K L Q T", "WB": "K"},
+		},
+		"the parent fails after its child took it over": {
+			before: enginetest.Stacks{"P": k("p") + "," + enginetest.UpsertResources},
+			after:  enginetest.Stacks{"P": k("p") + "," + nest("P~C", 1) + enginetest.FailingResource("C"), "P~C": enginetest.UpsertResources},
+			then:   map[string]string{"P": "A B E K L Q T"},
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := enginetest.NewMultiStack(t)
+			v.Deploy(tt.before)
+			v.AWS.ClearLog()
+			run := v.Deploy(tt.after)
+			if run.Outcome != result.Failed || run.Stacks[0].RollbackIncomplete {
+				t.Errorf("%+v", run.Stacks)
+			}
+			if calls := deleted(v); calls != nil {
+				t.Errorf("deleted: %v", calls)
+			}
+			if diff := cmp.Diff(tt.then, records(v)); diff != "" {
+				t.Errorf("recorded (-want +got):\n%s", diff)
+			}
+			if run := v.Deploy(tt.before); run.Outcome != result.NoChange {
+				t.Errorf("a deploy of what was before: %+v", run.Stacks)
+			}
+		})
+	}
+}
+
+// A create waits for the delete of another stack that is under way, and makes the
+// resource anew.
+func TestCreateWaitsForDelete(t *testing.T) {
+	t.Parallel()
+	const topic = `"T": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "van-t"}}`
+	v := enginetest.NewMultiStack(t)
+	v.Deploy(enginetest.Stacks{"WA": k("a") + "," + topic, "WB": k("b")})
+	v.AWS.ClearLog()
+	held := v.AWS.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true})
+	// The create comes after a call that waits until the delete is under way.
+	first := v.AWS.AddFault(sandbox.Fault{Service: "ssm", Mentions: "/van/first", Hold: true})
+	waiting := make(chan struct{})
+	v.Waiting = waiting
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		if _, err := v.AWS.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.Action == "DeleteTopic" }); err != nil {
+			t.Error(err)
+		}
+		v.AWS.Release(first)
+		select {
+		case <-waiting:
+		case <-t.Context().Done():
+			t.Error("the create did not wait")
+		}
+		v.AWS.Release(held)
+	})
+	run := v.Deploy(enginetest.Stacks{"WA": k("a"), "WB": k("b") + `, "First": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/van/first", "Value": "x"}},` +
+		strings.Replace(topic, `"Properties"`, `"DependsOn": ["First"], "Properties"`, 1)})
+	wg.Wait()
+	if run.Outcome != result.Success {
+		t.Fatalf("%+v", run.Stacks)
+	}
+	tr := enginetest.Trace{T: t, Requests: v.AWS.Log()}
+	tr.InOrder(tr.First("DeleteTopic", ""), tr.First("CreateTopic", ""))
+	told := slices.ContainsFunc(v.Events, func(ev engine.Event) bool {
+		return ev.Kind == engine.ResourceAwaits && ev.Stack == "WB" && ev.LogicalID == "T" && ev.Action == plan.Create && strings.HasPrefix(ev.Text, "waiting for stack WA")
+	})
+	if !told {
+		t.Error("nobody is told what the create waits for")
+	}
+	if diff := cmp.Diff(map[string]string{"WA": "K", "WB": "First K T"}, records(v)); diff != "" {
+		t.Errorf("recorded (-want +got):\n%s", diff)
+	}
+}

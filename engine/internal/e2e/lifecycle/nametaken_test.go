@@ -1,0 +1,104 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// foreseen is what a diff of the app that was deployed last refuses.
+func foreseen(v *enginetest.MultiStack, only ...string) (refused []string) {
+	v.T.Helper()
+	selection := engine.Selection{Assembly: v.Dir, Selection: assembly.Selection{All: true}}
+	if only != nil {
+		selection.Selection = assembly.Selection{Patterns: only, Exclusively: true}
+	}
+	run, err := v.Engine().Diff(v.T.Context(), engine.DiffOptions{Selection: selection, StackConcurrency: 1})
+	if err != nil {
+		v.T.Fatal(err)
+	}
+	var below func(p *plan.Plan)
+	below = func(p *plan.Plan) {
+		for _, c := range p.Changes {
+			if c.Refused != "" {
+				refused = append(refused, c.LogicalID+": "+c.Refused)
+			}
+		}
+		for _, child := range p.Children {
+			below(child)
+		}
+	}
+	for _, s := range run.Stacks {
+		below(s.Plan)
+	}
+	return refused
+}
+
+// What any stack of the bucket has on record is not taken over under its name,
+// whether the app has that stack, does not deploy it, or has it no more; diff says
+// so before, and what the refusal advises moves the resource.
+func TestNameOfAStackThatIsNotDeployed(t *testing.T) {
+	t.Parallel()
+	const queue = `"%s": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q"}}`
+	mine, yours := fmt.Sprintf(queue, "Mine"), fmt.Sprintf(queue, "Yours")
+	const kept = `, and its template still declares it`
+	for name, tt := range map[string]struct {
+		before, after enginetest.Stacks
+		only          []string
+		held          string
+	}{
+		"it is of another app": {
+			enginetest.Stacks{"WA": k("a") + "," + mine}, enginetest.Stacks{"WB": k("b") + "," + yours}, nil,
+			`stack WA in us-east-1 already manages the resource named "van-q" as Mine`},
+		"it is nested in one of another app": {
+			enginetest.Stacks{"WA": k("a") + "," + nest("WA~C", 1), "WA~C": mine}, enginetest.Stacks{"WB": k("b") + "," + yours}, nil,
+			`stack WA~C in us-east-1 already manages the resource named "van-q" as Mine`},
+		"a nested stack takes it": {
+			enginetest.Stacks{"WA": k("a") + "," + mine}, enginetest.Stacks{"WB": k("b") + "," + nest("WB~C", 1), "WB~C": yours}, nil,
+			`stack WA in us-east-1 already manages the resource named "van-q" as Mine`},
+		"it is not selected": {
+			enginetest.Stacks{"WA": k("a") + "," + mine}, enginetest.Stacks{"WA": k("a") + "," + mine, "WB": k("b") + "," + yours}, []string{"WB"},
+			`stack WA in us-east-1 already manages the resource named "van-q" as Mine` + kept},
+		"it is nested in one that is not selected": {
+			enginetest.Stacks{"WA": k("a") + "," + nest("WA~C", 1), "WA~C": mine},
+			enginetest.Stacks{"WA": k("a") + "," + nest("WA~C", 1), "WA~C": mine, "WB": k("b") + "," + yours}, []string{"WB"},
+			`stack WA~C in us-east-1 already manages the resource named "van-q" as Mine` + kept},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := enginetest.NewMultiStack(t)
+			v.Deploy(tt.before)
+			v.AWS.ClearLog()
+			run := v.Deploy(tt.after, tt.only...)
+			if run.Outcome != result.Failed || !strings.Contains(enginetest.Failures(run), "AWS::SQS::Queue Yours was not created: "+tt.held) {
+				t.Errorf("%s: %s", run.Outcome, enginetest.Failures(run))
+			}
+			if got := records(v); strings.Contains(fmt.Sprint(got), "Yours") || deleted(v) != nil {
+				t.Errorf("recorded: %v; deleted: %v", got, deleted(v))
+			}
+			for _, r := range v.AWS.Log() {
+				if r.Action == "CreateQueue" {
+					t.Error("the create was sent")
+				}
+			}
+			if got := foreseen(v, tt.only...); len(got) != 1 || got[0] != "Yours: "+tt.held {
+				t.Errorf("diff refuses %q", got)
+			}
+			if strings.HasSuffix(tt.held, kept) {
+				return
+			}
+			holder := strings.Fields(tt.held)[1]
+			if _, err := v.Engine().StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{holder}, Region: "us-east-1", Resources: []string{"Mine"}}); err != nil {
+				t.Fatal(err)
+			}
+			if run := v.Deploy(tt.after); run.Outcome != result.Success {
+				t.Errorf("as advised: %s", enginetest.Failures(run))
+			}
+		})
+	}
+}

@@ -1,0 +1,314 @@
+package lifecycle_test
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/apigateway"
+	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	s3types "github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func httpRoute(id, key string) string {
+	return fmt.Sprintf(`%q: {"Type": "AWS::ApiGatewayV2::Route", "Properties": {"ApiId": {"Ref": "Api"}, "RouteKey": %q,
+		"Target": {"Fn::Join": ["/", ["integrations", {"Ref": "I"}]]}}}`, id, key)
+}
+
+func wantRoutes(s *enginetest.Stack, want ...string) {
+	s.T.Helper()
+	c, api := s.HTTPAPI()
+	var keys []string
+	for _, r := range enginetest.Must(c.GetRoutes(s.T.Context(), &apigatewayv2.GetRoutesInput{ApiId: api})).Items {
+		keys = append(keys, *r.RouteKey)
+	}
+	if !slices.Equal(keys, want) {
+		s.T.Errorf("the routes are %q, want %q\n%s", keys, want, &s.Output)
+	}
+}
+
+// What has a natural key is found by the one that it was sent with (P-10, P-15, P-35).
+func TestNaturalKeyOfAnEarlierApp(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct{ now, want []string }{
+		"another key": {[]string{httpAPI, integration("I"), httpRoute("R", "GET /b")}, []string{"GET /b"}},
+		"another id":  {[]string{httpAPI, integration("I"), httpRoute("S", "GET /a")}, []string{"GET /a"}},
+		"both":        {[]string{httpAPI, integration("I"), httpRoute("S", "GET /b")}, []string{"GET /b"}},
+		"dropped":     {[]string{httpAPI}, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
+			s.KillAfter("CreateRoute", s.Process().Deploy, "GET /a")
+			s.Declare(tt.now...)
+			s.Want(s.Process().Deploy(), result.Success)
+			wantRoutes(s, tt.want...)
+			s.Want(s.Process().Deploy(), result.NoChange)
+			s.Want(s.Process().Destroy(), result.Success)
+		})
+	}
+}
+
+// So is a subscription, which is otherwise just sent again (P-15, P-35).
+func TestSubscriptionOfAnEarlierApp(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "R": {"Type": "AWS::SNS::Subscription",
+		"Properties": {"TopicArn": {"Ref": "Topic"}, "Protocol": "sqs", "Endpoint": "arn:aws:sqs:us-east-1:123456789012:first"}}}}`)
+	s.CancelAt("Subscribe", (*enginetest.Process).Deploy)
+	s.Edit("first", "second")
+	s.Output.Reset()
+	if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("Unsubscribe") != 1 {
+		t.Error(&s.Output)
+	}
+}
+
+// What was there before the create was planned is not its result, however alike it is (P-35).
+func TestOlderLookAlike(t *testing.T) {
+	t.Parallel()
+	for name, next := range map[string][]string{
+		"the same app": {httpAPI, integration("I"), httpRoute("R", "GET /a")},
+		"dropped":      {httpAPI},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {`+httpAPI+`}}`)
+			s.Want(s.Process().Deploy(), result.Success)
+			c, api := s.HTTPAPI()
+			theirs := enginetest.Must(c.CreateIntegration(t.Context(), &apigatewayv2.CreateIntegrationInput{ApiId: api, IntegrationType: "HTTP_PROXY", IntegrationUri: aws.String("https://example.org")}))
+			target := "integrations/" + *theirs.IntegrationId
+			route := enginetest.Must(c.CreateRoute(t.Context(), &apigatewayv2.CreateRouteInput{ApiId: api, RouteKey: aws.String("GET /a"), Target: &target}))
+			s.Declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
+			s.ClearLog()
+			s.KillAfter("CreateIntegration", s.Process().Deploy, "@properties")
+			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API"})
+			s.Declare(next...)
+			s.Process().Deploy()
+			if got := enginetest.Must(c.GetRoute(t.Context(), &apigatewayv2.GetRouteInput{ApiId: api, RouteId: route.RouteId})); *got.Target != target {
+				t.Errorf("their route leads to %s\n%s", *got.Target, &s.Output)
+			}
+			if record := s.Object(enginetest.SlowKey + "state.json"); strings.Contains(record, *theirs.IntegrationId) || s.Integrations() != min(len(next), 2) {
+				t.Errorf("there are %d\n%s\n%s", s.Integrations(), record, &s.Output)
+			}
+		})
+	}
+}
+
+// What is taken by its likeness loses what the app does not declare: it may be its twin's (P-20).
+func TestLookAlikeOfATwin(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(httpAPI, strings.Replace(integration("I"), `"IntegrationMethod"`, `"TimeoutInMillis": 5000, "IntegrationMethod"`, 1))
+	s.KillAfter("CreateIntegration", s.Process().Deploy, "@properties")
+	s.Declare(httpAPI, integration("I"))
+	s.Want(s.Process().Deploy(), result.Success)
+	c, api := s.HTTPAPI()
+	if all := enginetest.Must(c.GetIntegrations(t.Context(), &apigatewayv2.GetIntegrationsInput{ApiId: api})).Items; len(all) != 1 || aws.ToInt32(all[0].TimeoutInMillis) == 5000 {
+		t.Errorf("there are %d, the first waits %d ms\n%s", len(all), aws.ToInt32(all[0].TimeoutInMillis), &s.Output)
+	}
+}
+
+// A rule that has moved into its group is not revoked as a killed run's (P-35).
+func TestRuleThatMovedIntoItsGroup(t *testing.T) {
+	t.Parallel()
+	const rule = `"IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"`
+	group := func(more string) string {
+		return `"G": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"` + more + `}}`
+	}
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {`+group("")+`}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(group(""), `"R": {"Type": "AWS::EC2::SecurityGroupIngress", "Properties": {"GroupId": {"Fn::GetAtt": ["G", "GroupId"]}, `+rule+`}}`)
+	s.KillAfter("AuthorizeSecurityGroupIngress", s.Process().Deploy, "@properties")
+	s.Declare(group(`, "SecurityGroupIngress": [{` + rule + `}]`))
+	if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("RevokeSecurityGroupIngress") > 0 {
+		t.Error(&s.Output)
+	}
+}
+
+// What a create was sent with may have become a secret since.
+func TestScrubOfTheLedger(t *testing.T) {
+	t.Parallel()
+	for _, property := range []string{"Description", "IntegrationUri", "CredentialsArn"} {
+		t.Run(property, func(t *testing.T) { scrubLedger(t, property) })
+	}
+}
+
+func scrubLedger(t *testing.T, property string) {
+	const password = "https://correct-horse.example.org"
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	objects := s3.NewFromConfig(s.Config(), func(o *s3.Options) { o.UsePathStyle = true })
+	enginetest.Must(objects.PutBucketVersioning(t.Context(), &s3.PutBucketVersioningInput{
+		Bucket: new(enginetest.Bucket), VersioningConfiguration: &s3types.VersioningConfiguration{Status: s3types.BucketVersioningStatusEnabled},
+	}))
+	enginetest.Must(secretsmanager.NewFromConfig(s.Config()).CreateSecret(t.Context(), &secretsmanager.CreateSecretInput{Name: new("word"), SecretString: new(password)}))
+	s.Declare(httpAPI)
+	s.Want(s.Process().Deploy(), result.Success)
+	properties := map[string]any{"ApiId": map[string]string{"Ref": "Api"}, "IntegrationType": "HTTP_PROXY", "IntegrationMethod": "GET", "IntegrationUri": "https://example.org"}
+	properties[property] = password
+	s.Declare(httpAPI, `"I": {"Type": "AWS::ApiGatewayV2::Integration", "Properties": `+string(enginetest.Must(json.Marshal(properties)))+`}`)
+	s.KillAfter("CreateIntegration", s.Process().Deploy, password)
+	s.Edit(password, "{{resolve:secretsmanager:word}}")
+
+	for _, tt := range []struct{ dry, clean bool }{{true, false}, {false, false}, {true, true}} {
+		got := enginetest.Must(s.Process().Engine.Scrub(t.Context(), engine.ScrubOptions{
+			Selection: engine.Selection{Assembly: s.Dir, Selection: assembly.Selection{All: true}}, DryRun: tt.dry,
+		}))[0]
+		if got.Err != nil || got.Clean() != tt.clean {
+			t.Fatalf("%+v: %+v", tt, got)
+		}
+	}
+	for _, v := range enginetest.Must(objects.ListObjectVersions(t.Context(), &s3.ListObjectVersionsInput{Bucket: new(enginetest.Bucket)})).Versions {
+		body := enginetest.Must(io.ReadAll(enginetest.Must(objects.GetObject(t.Context(), &s3.GetObjectInput{Bucket: new(enginetest.Bucket), Key: v.Key, VersionId: v.VersionId})).Body))
+		if strings.Contains(string(body), password) {
+			t.Errorf("a version of %s holds it", *v.Key)
+		}
+	}
+	if s.Want(s.Process().Deploy(), result.Success); s.Integrations() != 1 {
+		t.Errorf("there are %d\n%s", s.Integrations(), &s.Output)
+	}
+}
+
+// A run that died before it sent a create has not made what a later app asks for, nor what another
+// stack has on record (P-35).
+func TestKeyThatTheKilledRunDidNotMake(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		planned  string
+		recorded bool // by another stack
+		since    bool // it is made after the kill, as by a create whose note was not written
+	}{
+		"it was planned with another key": {planned: "GET /other"},
+		"it is another stack's":           {planned: "GET /a", recorded: true},
+		"but what it sent is taken":       {planned: "GET /a", since: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {`+httpAPI+`}}`)
+			s.Want(s.Process().Deploy(), result.Success)
+			c, api := s.HTTPAPI()
+			route := func() string {
+				return *enginetest.Must(c.CreateRoute(t.Context(), &apigatewayv2.CreateRouteInput{ApiId: api, RouteKey: new("GET /a")})).RouteId
+			}
+			var id string
+			if !tt.since {
+				id = route()
+			}
+			if tt.recorded {
+				s.S3.PutObject(enginetest.Bucket, "cdkd/Other/us-east-1/state.json", fmt.Appendf(nil, `{"version": 8, "stackName": "Other", "region": "us-east-1", "lastModified": 1, "outputs": {},
+					"resources": {"R": {"physicalId": %q, "resourceType": "AWS::ApiGatewayV2::Route", "properties": {"ApiId": %q, "RouteKey": "GET /a"}}}}`, id, *api))
+			}
+			s.Declare(httpAPI, integration("I"), httpRoute("R", tt.planned))
+			s.ClearLog()
+			s.KillAfter("CreateIntegration", s.Process().Deploy, `"R"`)
+			if tt.since {
+				id = route()
+			}
+			s.AddFault(sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET /a already exists for this API"})
+			s.Declare(httpAPI, integration("I"), httpRoute("R", "GET /a"))
+			s.Process().Deploy()
+			if taken := strings.Contains(s.Object(enginetest.SlowKey+"state.json"), id); taken != tt.since {
+				t.Errorf("taken: %t\n%s", taken, &s.Output)
+			}
+		})
+	}
+}
+
+// A killed run's deployment may be of another definition: it goes when the new one is there (P-35).
+func TestRESTDeploymentOfAKilledRun(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	const definition = `"Api": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "api"}},
+		"Get": {"Type": "AWS::ApiGateway::Method", "Properties": {"RestApiId": {"Ref": "Api"}, "ResourceId": {"Fn::GetAtt": ["Api", "RootResourceId"]},
+			"HttpMethod": "GET", "AuthorizationType": "NONE", "Integration": {"Type": "MOCK"}}}`
+	s.Declare(definition)
+	s.Want(s.Process().Deploy(), result.Success) // moto cannot update a method that a kill left unfinished
+	s.Declare(definition,
+		`"R": {"Type": "AWS::ApiGateway::Deployment", "DependsOn": "Get", "Properties": {"RestApiId": {"Ref": "Api"}, "Description": "described"}}`,
+		`"Stage": {"Type": "AWS::ApiGateway::Stage", "Properties": {"RestApiId": {"Ref": "Api"}, "DeploymentId": {"Ref": "R"}, "StageName": "prod"}}`)
+	s.KillAfter("CreateDeployment", s.Process().Deploy, "described")
+	s.Want(s.Process().Deploy(), result.Success)
+	c := apigateway.NewFromConfig(s.Config())
+	api := enginetest.Must(c.GetRestApis(t.Context(), &apigateway.GetRestApisInput{})).Items[0].Id
+	all := enginetest.Must(c.GetDeployments(t.Context(), &apigateway.GetDeploymentsInput{RestApiId: api})).Items
+	if len(all) != 1 || !strings.Contains(s.Object(enginetest.SlowKey+"state.json"), *all[0].Id) {
+		t.Errorf("there are %d\n%s", len(all), &s.Output)
+	}
+	s.Want(s.Process().Deploy(), result.NoChange)
+}
+
+// What an unanswered create put on a resource of the stack goes when the commit is taken back (P-15, P-35).
+func TestPartOfAnAppThatIsTakenBack(t *testing.T) {
+	t.Parallel()
+	function := fmt.Sprintf(enginetest.Role, "") + `, "It": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]},
+		"Runtime": "nodejs22.x", "Handler": "index.handler", "Code": {"ZipFile": "exports.handler = async () => {}"}}}`
+	for create, tt := range map[string]struct{ whole, part, delete string }{
+		"ChangeResourceRecordSets": {enginetest.HostedZone, `"AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "a.example.com.", "Type": "A", "TTL": "60", "ResourceRecords": ["10.0.0.1"]}`, "ChangeResourceRecordSets"},
+		"AuthorizeSecurityGroupIngress": {`"It": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"}}`,
+			`"AWS::EC2::SecurityGroupIngress", "Properties": {"GroupId": {"Fn::GetAtt": ["It", "GroupId"]}, "IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "0.0.0.0/0"}`, "RevokeSecurityGroupIngress"},
+		"Subscribe":               {enginetest.OldTopic + "," + enginetest.QueueA, `"AWS::SNS::Subscription", "Properties": {"TopicArn": {"Ref": "It"}, "Protocol": "sqs", "Endpoint": {"Fn::GetAtt": ["A", "Arn"]}}`, "Unsubscribe"},
+		"AddPermission":           {function, `"AWS::Lambda::Permission", "Properties": {"FunctionName": {"Fn::GetAtt": ["It", "Arn"]}, "Action": "lambda:InvokeFunction", "Principal": "*"}`, "RemovePermission"},
+		"CreateFunctionUrlConfig": {function, `"AWS::Lambda::Url", "Properties": {"TargetFunctionArn": {"Fn::GetAtt": ["It", "Arn"]}, "AuthType": "NONE"}`, "DeleteFunctionUrlConfig"},
+	} {
+		for end, stop := range map[string]func(*enginetest.Stack){
+			"cancelled": func(s *enginetest.Stack) { s.CancelAt(create, (*enginetest.Process).Deploy) },
+			"killed":    func(s *enginetest.Stack) { s.KillAfter(create, s.Process().Deploy, "@properties") },
+		} {
+			t.Run(create+"/"+end, func(t *testing.T) {
+				t.Parallel()
+				s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+				s.Declare(tt.whole)
+				s.Want(s.Process().Deploy(), result.Success)
+				s.Declare(tt.whole, `"Part": {"Type": `+tt.part+`}`)
+				stop(s)
+				s.Declare(tt.whole)
+				before := s.CountRequests(tt.delete)
+				if s.Want(s.Process().Deploy(), result.Success); s.CountRequests(tt.delete) != before+1 {
+					t.Error(&s.Output)
+				}
+			})
+		}
+	}
+}
+
+// A policy that cannot be looked for goes with its bucket (P-28).
+func TestDestroyAfterAnUnansweredPolicy(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(`"B": {"Type": "AWS::S3::Bucket"}`, `"P": {"Type": "AWS::S3::BucketPolicy", "Properties": {"Bucket": {"Ref": "B"}, "PolicyDocument": `+enginetest.AllowPolicy+`}}`)
+	s.CancelAt("PutBucketPolicy", (*enginetest.Process).Deploy)
+	s.Want(s.Process().Destroy(), result.Success)
+}
+
+// What had a declared name just before a create without an answer is not deleted for it (P-35).
+func TestHolderFromJustBefore(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	enginetest.Must(sqs.NewFromConfig(s.Config()).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: new("b")}))
+	s.Declare(enginetest.QueueB0)
+	s.CancelAt("CreateQueue", (*enginetest.Process).Deploy)
+	s.Declare(enginetest.NoResource)
+	if s.Process().Deploy(); s.CountRequests("DeleteQueue") > 0 {
+		t.Error(&s.Output)
+	}
+}
+
+// A bucket whose name the app declared is looked for like any other (P-15).
+func TestNamedBucketOfAKilledRun(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(`"B": {"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "things"}}`)
+	s.KillAfter("CreateBucket", s.Process().Deploy)
+	s.Declare(enginetest.NoResource)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("DeleteBucket")
+}

@@ -1,0 +1,164 @@
+package lifecycle_test
+
+import (
+	"bytes"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// A resource that was let go while it settled, and has failed since, is a create
+// that failed: it is deleted and made again, unless its policy keeps it (P-19,
+// T-840).
+func TestFailedWhileNobodyWaited(t *testing.T) {
+	t.Parallel()
+	for policy, again := range map[string]bool{"": true, "Retain": false} {
+		t.Run("policy "+policy, func(t *testing.T) {
+			stream := `"Stream": {"Type": "AWS::KinesisFirehose::DeliveryStream", "DeletionPolicy": "` + policy + `", "Properties": {"S3DestinationConfiguration": {
+				"BucketARN": "arn:aws:s3:::somewhere", "RoleARN": "arn:aws:iam::123456789012:role/delivery"}}}`
+			s := enginetest.StartStack(t, `{"Resources": {`+strings.Replace(stream, `"DeletionPolicy": "", `, "", 1)+`}}`)
+			var status atomic.Value
+			status.Store("CREATING")
+			s.Intercept = func(r *http.Request) *http.Response {
+				_, action, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
+				if action == "DeleteDeliveryStream" {
+					status.Store("ACTIVE") // of the next
+				}
+				if action != "DescribeDeliveryStream" {
+					return nil
+				}
+				out, err := http.DefaultClient.Do(r)
+				if err != nil {
+					return nil
+				}
+				body, err := io.ReadAll(out.Body)
+				out.Body.Close()
+				if err != nil {
+					return nil
+				}
+				body = bytes.ReplaceAll(body, []byte(`"ACTIVE"`), []byte(`"`+status.Load().(string)+`"`))
+				out.Body, out.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
+				out.Header.Del("Content-Length")
+				return out
+			}
+			s.Want(s.CancelAfter("DescribeDeliveryStream"), result.Cancelled)
+			if body := s.Object(enginetest.SlowPending); !strings.Contains(body, `"stage": "settling"`) {
+				t.Fatalf("written down:\n%s", body)
+			}
+			status.Store("CREATING_FAILED")
+			st := s.Process().Deploy()
+			created, deleted := s.CountRequests("CreateDeliveryStream"), s.CountRequests("DeleteDeliveryStream")
+			if !again {
+				s.Want(st, result.Failed)
+				if created != 1 || deleted != 0 || len(st.Failures) != 1 || !strings.Contains(st.Failures[0].Remedy, "manually, then deploy again") {
+					t.Errorf("created %d times and deleted %d times: %+v", created, deleted, st.Failures)
+				}
+				return
+			}
+			s.Want(st, result.Success)
+			if created != 2 || deleted != 1 || !strings.Contains(s.Output.String(), "it has since failed") {
+				t.Errorf("created %d times and deleted %d times\n%s", created, deleted, s.Output.String())
+			}
+			s.WantSettled()
+			s.Want(s.Process().Deploy(), result.NoChange)
+		})
+	}
+}
+
+// The old copy of a replacement is recorded again when the new one failed while nobody
+// waited, and could not be made anew (P-19, P-26).
+func TestRollbackOfAReplacementThatFailedLater(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Stream": {"Type": "AWS::KinesisFirehose::DeliveryStream", "UpdateReplacePolicy": "Retain", "Properties": {
+		"DeliveryStreamName": "old", "S3DestinationConfiguration": {"BucketARN": "arn:aws:s3:::somewhere", "RoleARN": "arn:aws:iam::123456789012:role/delivery"}}}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.CloudControl.Put("us-east-1", "AWS::KinesisFirehose::DeliveryStream", map[string]any{"DeliveryStreamName": "old"}) // by which it is read
+	s.Edit(`"old"`, `"new"`)
+	s.ClearLog()
+	fault := s.AddFault(sandbox.Fault{Action: "DescribeDeliveryStream", Replace: [2]string{`"ACTIVE"`, `"CREATING"`}})
+	s.Want(s.CancelAfter("CreateDeliveryStream", "DescribeDeliveryStream"), result.Cancelled)
+	s.RemoveFault(fault)
+	fault = s.AddFault(sandbox.Fault{Action: "DescribeDeliveryStream", Replace: [2]string{`"ACTIVE"`, `"CREATING_FAILED"`}})
+	s.AddFault(sandbox.Fault{Action: "CreateDeliveryStream", Status: 400, Code: "ValidationException"})
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.RemoveFault(fault)
+	st := s.Process().Rollback()
+	if c := st.Plan.Change("Stream"); c == nil || c.Action != plan.Replace {
+		t.Errorf("the plan has %+v, want the old copy back", c)
+	}
+	s.Want(st, result.Partial) // the delete of the new copy is named
+	s.Edit(`"new"`, `"old"`)
+	s.Want(s.Process().Deploy(), result.NoChange)
+}
+
+// An update of what AWS is at work on, and no run has written down, waits; one that no wait helps fails.
+func TestBusyUnannounced(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[string]result.Outcome{"modifying": result.Success, "backing-up": result.Success, "stopped": result.Failed} {
+		t.Run(state, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(enginetest.DBInstance)
+			s.Want(s.Process().Deploy(), result.Success)
+			s.Edit("micro", "large")
+			busy := s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">" + state + "<"}})
+			refused := s.AddFault(sandbox.Fault{Action: "ModifyDBInstance", Code: "InvalidDBInstanceState"})
+			s.OnEvent = func(ev engine.Event) {
+				if ev.Kind == engine.ResourceAwaits && strings.Contains(ev.Text, state) {
+					s.RemoveFault(busy)
+					s.RemoveFault(refused)
+				}
+			}
+			if s.Want(s.Process().Deploy(), want); s.CountRequests("ModifyDBInstance") != 2 {
+				t.Errorf("sent %d times\n%s", s.CountRequests("ModifyDBInstance"), &s.Output)
+			}
+		})
+	}
+}
+
+// Nothing is sent to a resource while AWS is at work on what an earlier run began (P-19).
+func TestBusyWithAnEarlierRun(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		state, call string
+		next        func(*enginetest.Process) *result.Stack
+	}{
+		"an update, deployed again": {"modifying", "ModifyDBInstance", (*enginetest.Process).Deploy},
+		"an update, rolled back":    {"modifying", "ModifyDBInstance", (*enginetest.Process).Rollback},
+		"a create, rolled back":     {"creating", "DeleteDBInstance", (*enginetest.Process).Rollback},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			if s.Declare(enginetest.DBInstance); tt.state == "modifying" {
+				s.Want(s.Process().Deploy(), result.Success)
+				s.Edit("micro", "large")
+			}
+			busy := s.AddFault(sandbox.Fault{Action: "DescribeDBInstances", Replace: [2]string{">available<", ">" + tt.state + "<"}})
+			atTheWait := func(do func()) {
+				once := sync.OnceFunc(do)
+				s.OnEvent = func(ev engine.Event) {
+					if ev.Kind == engine.ResourceAwaits && strings.Contains(ev.Text, tt.state) {
+						once()
+					}
+				}
+			}
+			first := s.Process()
+			atTheWait(func() { first.Signals <- syscall.SIGINT })
+			s.Want(first.Deploy(), result.Cancelled)
+			refused := s.AddFault(sandbox.Fault{Action: tt.call, Code: "InvalidDBInstanceState"})
+			atTheWait(func() { s.RemoveFault(busy); s.RemoveFault(refused) })
+			s.Want(tt.next(s.Process()), result.Success)
+		})
+	}
+}

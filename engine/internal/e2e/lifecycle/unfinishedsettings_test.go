@@ -1,0 +1,180 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	sqstypes "github.com/aws/aws-sdk-go-v2/service/sqs/types"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func securityGroup(s *enginetest.Stack) ec2types.SecurityGroup {
+	return enginetest.Must(ec2.NewFromConfig(s.Config()).DescribeSecurityGroups(s.T.Context(), &ec2.DescribeSecurityGroupsInput{
+		Filters: []ec2types.Filter{{Name: new("description"), Values: []string{"g"}}},
+	})).SecurityGroups[0]
+}
+
+// Who stops a deploy of a mistake and pushes the fix has what the fix says (P-20).
+func TestSettingOfAnUnfinishedCreate(t *testing.T) {
+	t.Parallel()
+	const (
+		group = `"AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"%s}`
+		rule  = `[{"IpProtocol": "tcp", "FromPort": 22, "ToPort": 22, "CidrIp": "0.0.0.0/0"}]`
+	)
+	for name, tt := range map[string]struct {
+		resource, mistake, fix string
+		at                     string // the request after which it is stopped
+		stays                  func(*enginetest.Stack) bool
+	}{
+		"objects expire": {
+			`"AWS::S3::Bucket", "Properties": {"BucketName": "things"%s}`, `, "LifecycleConfiguration": {"Rules": [{"Status": "Enabled", "ExpirationInDays": 1}]}`, "",
+			"PutBucketLifecycleConfiguration", func(s *enginetest.Stack) bool {
+				c := s3.NewFromConfig(s.Config(), func(o *s3.Options) { o.UsePathStyle = true })
+				_, err := c.GetBucketLifecycleConfiguration(s.T.Context(), &s3.GetBucketLifecycleConfigurationInput{Bucket: new("things")})
+				return err == nil
+			}},
+		"logs expire": {
+			`"AWS::Logs::LogGroup", "Properties": {"LogGroupName": "logs"%s}`, `, "RetentionInDays": 1`, "",
+			"PutRetentionPolicy", (*enginetest.Stack).LogsExpire},
+		"an attribute of the create itself": {
+			`"AWS::SQS::Queue", "Properties": {%s}`, `"VisibilityTimeout": 99`, "",
+			"CreateQueue", func(s *enginetest.Stack) bool {
+				c := sqs.NewFromConfig(s.Config())
+				url := enginetest.Must(c.ListQueues(s.T.Context(), &sqs.ListQueuesInput{})).QueueUrls[0]
+				return enginetest.Must(c.GetQueueAttributes(s.T.Context(), &sqs.GetQueueAttributesInput{
+					QueueUrl: &url, AttributeNames: []sqstypes.QueueAttributeName{"All"},
+				})).Attributes["VisibilityTimeout"] != "30"
+			}},
+		"a port is open": {
+			group, `, "SecurityGroupIngress": ` + rule, "",
+			"AuthorizeSecurityGroupIngress", func(s *enginetest.Stack) bool { return len(securityGroup(s).IpPermissions) > 0 }},
+		"nothing may leave": {
+			group, `, "SecurityGroupEgress": ` + rule, "",
+			"CreateSecurityGroup", func(s *enginetest.Stack) bool { return len(securityGroup(s).IpPermissionsEgress) != 1 }},
+		"all may leave": {
+			group, `, "SecurityGroupEgress": ` + rule, `, "SecurityGroupEgress": ` + strings.ReplaceAll(rule, "22", "443"),
+			"AuthorizeSecurityGroupEgress", func(s *enginetest.Stack) bool { return len(securityGroup(s).IpPermissionsEgress) != 1 }},
+	} {
+		for how, stop := range map[string]func(*enginetest.Stack){
+			"cancelled": func(s *enginetest.Stack) { s.CancelAt(tt.at, (*enginetest.Process).Deploy) },
+			"killed":    func(s *enginetest.Stack) { s.KillAfter(tt.at, s.Process().Deploy) },
+			"killed before a save": func(s *enginetest.Stack) {
+				defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Code: "Gone"}))
+				s.KillAfter(tt.at, s.Process().Deploy)
+			},
+		} {
+			t.Run(name+", "+how, func(t *testing.T) {
+				t.Parallel()
+				s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+				s.Declare(`"R": {"Type": ` + fmt.Sprintf(tt.resource, tt.mistake) + `}`)
+				stop(s)
+				s.Declare(`"R": {"Type": ` + fmt.Sprintf(tt.resource, tt.fix) + `}`)
+				if s.Want(s.Process().Deploy(), result.Success); tt.stays(s) {
+					t.Errorf("it stays\n%s", &s.Output)
+				}
+				s.Want(s.Process().Deploy(), result.NoChange)
+			})
+		}
+	}
+}
+
+const expiringLogs = `"R": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "logs", "RetentionInDays": 1}}`
+
+// A declared name takes what is there, with the settings that its owner gave it (P-35).
+func TestSettingOfAStranger(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	c := cloudwatchlogs.NewFromConfig(s.Config())
+	enginetest.Must(c.CreateLogGroup(t.Context(), &cloudwatchlogs.CreateLogGroupInput{LogGroupName: new("logs")}))
+	enginetest.Must(c.PutRetentionPolicy(t.Context(), &cloudwatchlogs.PutRetentionPolicyInput{LogGroupName: new("logs"), RetentionInDays: new(int32(30))}))
+	s.ClearLog()
+	s.Declare(`"First": {"Type": "AWS::SQS::Queue"}`, strings.Replace(expiringLogs, `"Type"`, `"DependsOn": "First", "Type"`, 1))
+	s.KillAfter("CreateQueue", s.Process().Deploy, `"R"`)
+	s.Edit(`, "RetentionInDays": 1`, "")
+	if s.Want(s.Process().Deploy(), result.Success); !s.LogsExpire() || !strings.Contains(s.Output.String(), "entries of RetentionInDays") {
+		t.Error(&s.Output)
+	}
+}
+
+// A setting that could not be taken off is tried again, or named with exit code 2 (P-9).
+func TestSettingThatIsNotTakenOff(t *testing.T) {
+	t.Parallel()
+	const action = "DeleteRetentionPolicy"
+	for name, tt := range map[string]struct {
+		fault sandbox.Fault
+		want  result.Outcome
+	}{
+		"cancelled": {sandbox.Fault{Hold: true, Drop: true}, result.Cancelled},
+		"denied":    {sandbox.Fault{Status: 403, Code: "AccessDeniedException"}, result.Failed},
+		"refused":   {sandbox.Fault{Status: 400, Code: "InvalidParameterException"}, result.Partial},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(expiringLogs)
+			unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Code: "Gone"})
+			s.KillAfter("PutRetentionPolicy", s.Process().Deploy)
+			s.RemoveFault(unsaved)
+			s.Edit(`, "RetentionInDays": 1`, "")
+			tt.fault.Action = action
+			fault := s.AddFault(tt.fault)
+			r, done := s.Process(), make(chan *result.Stack, 1)
+			go func() { done <- r.Deploy() }()
+			if tt.want == result.Cancelled {
+				s.AwaitRequest(action)
+				r.Signals <- syscall.SIGINT
+			}
+			s.Want(<-done, tt.want)
+			if s.RemoveFault(fault); tt.want == result.Partial {
+				return
+			}
+			if s.Want(s.Process().Deploy(), result.Success); s.LogsExpire() {
+				t.Errorf("it stays\n%s", &s.Output)
+			}
+		})
+	}
+}
+
+// A setting goes that the app drops while a named resource gets another logical id, or another stack.
+func TestSettingOfARenamedResource(t *testing.T) {
+	t.Parallel()
+	renamed := strings.NewReplacer(`"R"`, `"Renamed"`, `, "RetentionInDays": 1`, "").Replace(expiringLogs)
+	for _, app := range []string{renamed, enginetest.NestedStack("A", "a.json")} {
+		s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+		s.Declare(expiringLogs)
+		s.Want(s.Process().Deploy(), result.Success)
+		s.Write("a.json", `{"Resources": {`+renamed+`}}`)
+		s.Declare(app)
+		if s.Want(s.Process().Deploy(), result.Success); s.LogsExpire() {
+			t.Error(&s.Output)
+		}
+	}
+}
+
+// A cancel while it is taken off is one, and leaves that to the next run (S-441).
+func TestSettingOfARenamedResourceAfterACancel(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(expiringLogs)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit(`"R"`, `"Renamed"`)
+	s.Edit(`, "RetentionInDays": 1`, "")
+	held := s.AddFault(sandbox.Fault{Action: "DeleteRetentionPolicy", Hold: true, Drop: true})
+	r := s.Process()
+	go func() { s.AwaitRequest("DeleteRetentionPolicy"); r.Signals <- syscall.SIGINT }()
+	s.Want(r.Deploy(), result.Cancelled)
+	s.RemoveFault(held)
+	if s.Want(s.Process().Deploy(), result.Success); s.LogsExpire() {
+		t.Error(&s.Output)
+	}
+}

@@ -1,0 +1,146 @@
+package lifecycle_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+const (
+	unnamedBucket = `"Bucket": {"Type": "AWS::S3::Bucket", "DeletionPolicy": "Retain"}`
+	unnamedRole   = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"Path": "/a/", "Description": "first", "AssumeRolePolicyDocument": {"Version": "2012-10-17",
+		"Statement": [{"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}]}}}`
+)
+
+func retainedTable(key string) string {
+	return `"Table": {"Type": "AWS::DynamoDB::Table", "DeletionPolicy": "Retain", "UpdateReplacePolicy": "Retain", "Properties": {"BillingMode": "PAY_PER_REQUEST",
+		"KeySchema": [{"AttributeName": "` + key + `", "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": "` + key + `", "AttributeType": "S"}]}}`
+}
+
+func TestOneAppInTwoAccountsAndTwoRegions(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	enginetest.WriteApp(t, dir, map[string]string{"Shop": unnamedBucket + "," + unnamedRole})
+	opt := enginetest.DeployAll(dir)
+	opt.UniqueNames = true
+	owners := map[string]string{} // S3's namespace, which the accounts share
+	for _, account := range []string{"111111111111", "222222222222"} {
+		_, aws := enginetest.NewEngineOn(t, sandbox.Options{AccountID: account})
+		for name, owner := range owners {
+			aws.S3.AddBucket(name, "us-east-1", owner)
+		}
+		for _, region := range []string{"us-east-1", "eu-west-1"} {
+			for _, want := range []result.Outcome{result.Success, result.NoChange} {
+				config := enginetest.ConfigOn(t, aws)
+				config.AWS.Region = region
+				if got := enginetest.Must(engine.New(config).Deploy(t.Context(), opt)).Stacks[0]; got.Outcome != want || got.Warnings != nil {
+					t.Fatalf("%s in %s: got %+v, want %s", account, region, got, want)
+				}
+			}
+			key := state.DefaultPrefix + "/Shop/" + region + "/state.json"
+			saved, _ := aws.S3.Object(enginetest.Bucket, key)
+			owners[enginetest.Must(state.ParseRecord(key, saved.Body)).Row("Bucket").PhysicalID] = account
+		}
+	}
+	if len(owners) != 4 {
+		t.Errorf("got buckets %v, want four", owners)
+	}
+}
+
+func TestSecondDeploymentWithUniqueNamesFails(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(unnamedRole)
+	opt := enginetest.DeployAll(s.Dir)
+	opt.UniqueNames = true
+	s.Want(s.Process().DeployWith(opt), result.Success)
+	s.S3.AddBucket("other-state", "us-east-1", "")
+	config := enginetest.ConfigOn(t, s.Sandbox)
+	config.Bucket.Environment = "other-state"
+	if got := enginetest.Must(engine.New(config).Deploy(t.Context(), opt)).Stacks[0]; len(got.Failures) != 1 || !strings.Contains(got.Failures[0].Message, "EntityAlreadyExists") {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestExistingNamesSurviveUniqueNames(t *testing.T) {
+	t.Parallel()
+	for _, unique := range []bool{false, true} {
+		s := enginetest.StartStack(t, "{}")
+		s.Declare(unnamedRole, unnamedBucket)
+		s.Want(s.Process().DeployWith(engine.DeployOptions{UniqueNames: unique}), result.Success)
+		retained := *s.IDOf("Bucket")
+		s.Want(s.Process().DeployWith(engine.DeployOptions{UniqueNames: !unique}), result.NoChange)
+		s.Want(s.Process().Destroy(), result.Success)
+		s.Want(s.Process().DeployWith(engine.DeployOptions{UniqueNames: !unique}), result.Success)
+		if got := *s.IDOf("Bucket"); got != retained {
+			t.Errorf("got bucket %s, want the retained %s", got, retained)
+		}
+	}
+}
+
+func TestBucketNameOfAnotherAccount(t *testing.T) {
+	t.Parallel()
+	for _, resumed := range []bool{false, true} {
+		s := enginetest.StartStack(t, "{}")
+		s.S3.AddBucket("slow-bucket", "us-east-1", "999999999999")
+		s.Declare(unnamedBucket)
+		if resumed {
+			unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Status: 400, Code: "Gone"})
+			s.Want(s.Process().Deploy(), result.Failed)
+			s.RemoveFault(unsaved)
+		}
+		s.Want(s.Process().Deploy(), result.Success)
+		if got := *s.IDOf("Bucket"); got != "slow-bucket-4035836d" {
+			t.Errorf("got bucket %s", got)
+		}
+		s.WantSettled()
+	}
+}
+
+func TestRetainedTablesDoNotBlockADeploy(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.TableReady.Store(true)
+	var names []string
+	deploy := func(key string) {
+		t.Helper()
+		s.Declare(retainedTable(key))
+		s.Want(s.Process().Deploy(), result.Success)
+		if slices.Contains(names, *s.IDOf("Table")) || s.CountRequests("DeleteTable") > 0 {
+			t.Fatalf("a retained table was reused or deleted:\n%s", &s.Output)
+		}
+		names = append(names, *s.IDOf("Table"))
+	}
+	deploy("a")
+	deploy("b")
+	s.Declare(retainedTable("a"), `"Queue": {"Type": "AWS::SQS::Queue", "DependsOn": "Table"}`)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeValue"})
+	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+	deploy("a")
+	s.Want(s.Process().Destroy(), result.Success)
+	deploy("a")
+}
+
+func TestKilledReplacementOfAnUnnamedResource(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(unnamedRole)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit("/a/", "/b/")
+	s.ClearLog()
+	s.KillAfter("CreateRole", s.Process().Deploy)
+	if s.CountRequests("DeleteRole") > 0 {
+		t.Error("the old role was deleted first")
+	}
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit("first", "second")
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("DeleteRole")
+	s.WantSettled()
+}

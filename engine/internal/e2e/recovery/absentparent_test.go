@@ -1,0 +1,48 @@
+package recovery_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+func TestPlannedCreateGoesWithItsParent(t *testing.T) {
+	t.Parallel()
+	const app = `"Web": {"Type": "AWS::ElasticLoadBalancingV2::LoadBalancer", "DeletionPolicy": %q, "Properties": {"Subnets": [{"Ref": "Subnet"}]}},
+		"Listener": {"Type": "AWS::ElasticLoadBalancingV2::Listener", "Properties": {"LoadBalancerArn": {"Ref": "Web"}, "Protocol": "HTTP", "Port": 80, "DefaultActions": %s}},
+		"Rule": {"Type": "AWS::ElasticLoadBalancingV2::ListenerRule", "Properties": {"ListenerArn": {"Ref": "Listener"}, "Priority": 1, "Actions": %[2]s,
+			"Conditions": [{"Field": "path-pattern", "Values": ["/"]}]}}`
+	const actions = `[{"Type": "fixed-response", "FixedResponseConfig": {"StatusCode": "404"}}]`
+	start := func(t *testing.T, policy, killedAfter string) *enginetest.Stack {
+		t.Parallel()
+		s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+		s.Declare(enginetest.VPC, enginetest.Subnet, fmt.Sprintf(app, policy, actions))
+		s.KillAfter(killedAfter, s.Process().Deploy, `"Web"`, `"Listener"`, `"Rule"`)
+		return s
+	}
+	t.Run("destroyed", func(t *testing.T) {
+		s := start(t, "Delete", "CreateLoadBalancer")
+		s.Want(s.Process().Destroy(), result.Success)
+		s.WantOnce("DeleteLoadBalancer")
+	})
+	for name, tt := range map[string]struct {
+		policy, killedAfter string
+		warnings            int
+	}{
+		"never created": {"Delete", "CreateSubnet", 0},
+		"dropped":       {"Delete", "CreateLoadBalancer", 0},
+		"retained":      {"Retain", "CreateLoadBalancer", 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := start(t, tt.policy, tt.killedAfter)
+			s.Declare(enginetest.VPC, enginetest.Subnet)
+			for range 2 {
+				if st := s.Process().Deploy(); st.Outcome.ExitCode() != 0 || len(st.Warnings) != tt.warnings {
+					t.Errorf("%s with warnings %q, want %d", st.Outcome, st.Warnings, tt.warnings)
+				}
+			}
+		})
+	}
+}

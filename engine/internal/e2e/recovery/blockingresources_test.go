@@ -1,0 +1,197 @@
+package recovery_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+const (
+	queueAfterVPC = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Vpc"}`
+)
+
+// diesUnsaved has a deploy killed that has made the resources, and saved nothing.
+func diesUnsaved(s *enginetest.Stack, after string, noted []string, resources ...string) {
+	s.Declare(append(resources, `"End": {"Type": "AWS::SSM::Parameter", "DependsOn": `+after+`, "Properties": {"Type": "String", "Value": "v"}}`)...)
+	s.ClearLog()
+	unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Hold: true, Drop: true})
+	s.KillAfter("PutParameter", func() *result.Stack {
+		go func() { s.AwaitRequest("PutParameter"); s.RemoveFault(unsaved) }()
+		return s.Process().Deploy()
+	}, noted...)
+}
+
+// What is found again, or taken down, goes with what the killed run had made in it (P-35).
+func TestNetworkOfAKilledRun(t *testing.T) {
+	t.Parallel()
+	for name, then := range map[string]func(*enginetest.Stack){
+		"a deploy fails before it comes to the rest": func(s *enginetest.Stack) {
+			s.Declare(enginetest.VPC, queueAfterVPC, strings.Replace(enginetest.Subnet, `"Type"`, `"DependsOn": "Jobs", "Type"`, 1),
+				strings.NewReplacer(`RouteTable", "Properties": {"Vpc`, `RouteTable", "DependsOn": "Jobs", "Properties": {"Vpc`, `InternetGateway"`, `InternetGateway", "DependsOn": "Jobs"`).Replace(enginetest.Routing))
+			s.FailAndRollBack()
+		},
+		"a deploy fails that has dropped the rest": func(s *enginetest.Stack) {
+			s.Declare(enginetest.VPC, queueAfterVPC)
+			s.FailAndRollBack()
+		},
+		"it is rolled back later": func(s *enginetest.Stack) {
+			s.Declare(enginetest.VPC, queueAfterVPC)
+			s.FailDeploy()
+			if st := s.Process().Rollback(); st.Outcome != result.Partial || s.CountRequests("DeleteVpc") > 0 || !strings.Contains(s.Output.String(), "kept for ") {
+				s.T.Error(&s.Output)
+			}
+			s.Want(s.Process().Destroy(), result.Success)
+		},
+		"a deploy drops it": func(s *enginetest.Stack) {
+			s.Declare(enginetest.OldTopic)
+			s.Want(s.Process().Deploy(), result.Success)
+		},
+		"a destroy": func(s *enginetest.Stack) { s.Want(s.Process().Destroy(), result.Success) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			diesUnsaved(s, `["Route", "Association"]`, []string{"0.0.0.0/0", "SubnetId"}, enginetest.VPC, enginetest.Subnet, enginetest.Routing)
+			then(s)
+			s.WantVPCs(0)
+		})
+	}
+}
+
+// The new copy of a subnet that nothing names goes before the VPC that it is in (P-35).
+func TestNewCopyOfAKilledRunInAVPCThatGoes(t *testing.T) {
+	t.Parallel()
+	otherVPC := strings.Replace(enginetest.VPC, "/16", "/17", 1)
+	start := func(t *testing.T, killed ...string) *enginetest.Stack {
+		t.Parallel()
+		s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+		s.Declare(enginetest.VPC, enginetest.Subnet)
+		s.Want(s.Process().Deploy(), result.Success)
+		diesUnsaved(s, `"Subnet"`, nil, killed...)
+		return s
+	}
+	t.Run("as an old copy", func(t *testing.T) {
+		s := start(t, enginetest.VPC, strings.Replace(enginetest.Subnet, "10.7.1.", "10.7.2.", 1))
+		s.Declare(enginetest.VPC, enginetest.Subnet, queueAfterVPC)
+		s.FailAndRollBack() // which sets the create aside
+		s.Declare(otherVPC, enginetest.Subnet)
+		s.Want(s.Process().Deploy(), result.Success)
+		s.WantVPCs(1)
+	})
+	t.Run("in a rollback", func(t *testing.T) {
+		s := start(t, otherVPC, enginetest.Subnet)
+		s.Declare(otherVPC, queueAfterVPC, strings.Replace(enginetest.Subnet, `"Type"`, `"DependsOn": "Jobs", "Type"`, 1))
+		s.FailAndRollBack()
+		s.WantVPCs(1)
+		s.WantSubnets("10.7.1.0/24")
+	})
+}
+
+// What a nested stack drops goes before the old copy of what it was in.
+func TestNestedStackDropsWhatIsInAnOldCopy(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	inner := strings.Replace(enginetest.NestedStack("Inner", "Slow~Inner.template.json"), `"Properties": {`, `"Properties": {"Parameters": {"Vpc": {"Ref": "Vpc"}}, `, 1)
+	deploy := func(vpc, within string) {
+		s.Write("Slow~Inner.template.json", `{"Parameters": {"Vpc": {"Type": "String"}}, "Resources": {`+within+`}}`)
+		s.Declare(vpc, inner)
+		s.Want(s.Process().Deploy(), result.Success)
+	}
+	deploy(enginetest.VPC, enginetest.Subnet)
+	deploy(strings.Replace(enginetest.VPC, "/16", "/17", 1), enginetest.OldTopic)
+	s.WantVPCs(1)
+}
+
+// A role of a killed run is not taken for one without the path that it was made with (P-35).
+func TestFoundAgainWithWhatTheAppHasDroppedAndNoUpdateChanges(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.RoleTemplate)
+	s.Edit(`"RoleName": "r", `, "")
+	s.KillAfter("CreateRole", s.Process().Deploy)
+	s.Edit(`"Path": "/one/", `, "")
+	st := s.Process().DeployWith(engine.DeployOptions{})
+	if s.Want(st, result.Success); st.Counts.Replaced != 1 || s.CountRequests("DeleteRole") != 1 {
+		t.Error(&s.Output)
+	}
+	s.Want(s.Process().Deploy(), result.NoChange)
+}
+
+// A subnet that a killed or failed run has given another route table gets its own back (P-35).
+func TestAssociationOfAKilledRun(t *testing.T) {
+	t.Parallel()
+	const (
+		table       = `"Routes": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}}}`
+		other       = `"Other": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}, "Tags": [{"Key": "k", "Value": "v"}]}}`
+		association = `"Association": {"Type": "AWS::EC2::SubnetRouteTableAssociation", "Properties": {"SubnetId": {"Ref": "Subnet"}, "RouteTableId": {"Ref": "Routes"}}}`
+	)
+	moved := strings.Replace(association, `"Routes"`, `"Other"`, 1)
+	killed := func(s *enginetest.Stack) {
+		diesUnsaved(s, `"Association"`, []string{"SubnetId"}, enginetest.VPC, enginetest.Subnet, table, other, moved)
+	}
+	renamed := func(s *enginetest.Stack) {
+		s.Declare(enginetest.VPC, enginetest.Subnet, table, other, strings.Replace(queueAfterVPC, `"Vpc"`, `"Renamed"`, 1), strings.Replace(moved, `"Association"`, `"Renamed"`, 1))
+	}
+	replaced := func(s *enginetest.Stack) {
+		s.Declare(enginetest.VPC, enginetest.Subnet, table, other, strings.Replace(queueAfterVPC, `"Vpc"`, `"Association"`, 1), moved)
+	}
+	reverted := func(s *enginetest.Stack) {
+		s.Declare(enginetest.VPC, enginetest.Subnet, table, association)
+		s.Want(s.Process().Deploy(), result.Success)
+	}
+	for name, story := range map[string]func(*enginetest.Stack){
+		"from the old app": func(s *enginetest.Stack) { killed(s); reverted(s) },
+		"in a rollback": func(s *enginetest.Stack) {
+			killed(s)
+			s.Declare(enginetest.VPC, enginetest.Subnet, table, other, strings.Replace(queueAfterVPC, `"Vpc"`, `"Other"`, 1), strings.Replace(moved, `"Type"`, `"DependsOn": "Jobs", "Type"`, 1))
+			s.FailAndRollBack()
+		},
+		"in the rollback of a rename, without a kill":      func(s *enginetest.Stack) { renamed(s); s.FailAndRollBack() },
+		"in the rollback of a replacement":                 func(s *enginetest.Stack) { replaced(s); s.FailAndRollBack() },
+		"by the rollback command":                          func(s *enginetest.Stack) { replaced(s); s.FailDeploy(); s.Want(s.Process().Rollback(), result.Success) },
+		"from the old app after a replacement that failed": func(s *enginetest.Stack) { replaced(s); s.FailDeploy(); reverted(s) },
+		"from the old app after a rename that failed":      func(s *enginetest.Stack) { renamed(s); s.FailDeploy(); reverted(s) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			reverted(s)
+			story(s)
+			record := enginetest.Must(state.ParseRecord("state.json", []byte(s.Object("cdkd/Slow/us-east-1/state.json"))))
+			var have []string
+			for _, table := range enginetest.Must(ec2.NewFromConfig(s.Config()).DescribeRouteTables(t.Context(), &ec2.DescribeRouteTablesInput{})).RouteTables {
+				for _, a := range table.Associations {
+					if a.SubnetId != nil && *a.SubnetId == record.Row("Subnet").PhysicalID {
+						have = append(have, *a.RouteTableAssociationId, *table.RouteTableId)
+					}
+				}
+			}
+			if want := []string{record.Row("Association").PhysicalID, record.Row("Routes").PhysicalID}; !slices.Equal(have, want) || record.Row("Other") != nil {
+				t.Errorf("the subnet has %v, and the record %v\n%s", have, want, &s.Output)
+			}
+		})
+	}
+}
+
+// What is in the old copy of a nested stack's VPC goes first, whatever another nested stack drops.
+func TestOldCopyInANestedStacksOldCopy(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	deploy := func(vpc, app string) {
+		s.Write("Slow~Net.template.json", `{"Resources": {`+vpc+`}, "Outputs": {"Id": {"Value": {"Ref": "Vpc"}}}}`)
+		s.Write("Slow~App.template.json", `{"Resources": {`+app+`}}`)
+		s.Declare(enginetest.NestedStack("Net", "Slow~Net.template.json"), strings.Replace(enginetest.Subnet, `{"Ref": "Vpc"}`, `{"Fn::GetAtt": ["Net", "Outputs.Id"]}`, 1),
+			strings.Replace(enginetest.NestedStack("App", "Slow~App.template.json"), `"Type"`, `"DependsOn": "Subnet", "Type"`, 1))
+		s.Want(s.Process().Deploy(), result.Success)
+	}
+	deploy(enginetest.VPC, enginetest.OldTopic)
+	deploy(strings.Replace(enginetest.VPC, "/16", "/17", 1), `"Jobs": {"Type": "AWS::SQS::Queue"}`)
+	s.WantVPCs(1)
+}

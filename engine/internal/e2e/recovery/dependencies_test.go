@@ -1,0 +1,148 @@
+package recovery_test
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// Whatever would delete the handler of a failed create that is not deleted keeps it, and
+// what it advises ends that (T-648, S-109, S-138).
+func TestHandlerOutlastsItsFailedCreate(t *testing.T) {
+	t.Parallel()
+	destroy := func(s *enginetest.Stack) *result.Stack { return s.Process().Destroy() }
+	drop := func(s *enginetest.Stack) *result.Stack {
+		s.Declare(enginetest.OldTopic)
+		return s.Process().Deploy()
+	}
+	for name, tt := range map[string]struct {
+		nested   bool
+		deploys  int
+		takeDown func(*enginetest.Stack) *result.Stack
+	}{
+		"a rollback of a new nested stack": {true, 1, (*enginetest.Stack).Rollback},
+		"a destroy":                        {false, 1, destroy},
+		"a destroy after several deploys":  {false, 3, destroy},
+		"a destroy of a nested stack":      {true, 1, destroy},
+		"a deploy that drops it":           {false, 1, drop},
+		"a deploy that drops its stack":    {true, 1, drop},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStack(t, enginetest.Only("Thing"))
+			if tt.nested {
+				s.Write("inner.json", enginetest.Only("Thing"))
+				s.Declare(enginetest.NestedStack("Inner", "inner.json"))
+			}
+			s.Handle("handler", func(context.Context, map[string]any) (any, error) {
+				return map[string]any{"Status": "FAILED", "PhysicalResourceId": "half"}, nil
+			})
+			for range tt.deploys {
+				s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+			}
+			st := tt.takeDown(s)
+			advice := regexp.MustCompile(`rollback (\S+) --stack-region \S+ --drop-failed ([\w/]+)`).FindStringSubmatch(fmt.Sprint(st.Unaddressed))
+			if s.Want(st, result.Partial); s.CountRequests("DeleteFunction")+s.CountRequests("DeleteRole") > 0 || advice == nil {
+				t.Fatalf("%v\n%s", st.Unaddressed, &s.Output)
+			}
+			s.Want(enginetest.Must(s.Process().Engine.Rollback(t.Context(), engine.RollbackOptions{Stack: advice[1], DropFailed: advice[2:]})).Stacks[0], result.NoChange)
+			s.Want(tt.takeDown(s), result.Success)
+			s.WantOnce("DeleteFunction", "DeleteRole")
+		})
+	}
+}
+
+// A created resource that orphan names keeps what it refers to, wherever that is (S-132).
+func TestCreatedOrphanKeepsWhatItUses(t *testing.T) {
+	t.Parallel()
+	below := strings.Replace(enginetest.NestedGlueTable, `"Child"`, `"User"`, 1)
+	for name, tt := range map[string]struct {
+		user   string
+		orphan []string
+		want   result.Outcome
+	}{
+		"in its stack":       {enginetest.UserOf(`{"Ref": "It"}`), []string{"User"}, result.Partial},
+		"in the stack above": {below, []string{"User/User"}, result.Partial},
+		"a nested stack":     {below, []string{"User"}, result.Partial},
+		"both are named":     {enginetest.UserOf(`{"Ref": "It"}`), []string{"User", "It"}, result.Success},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStack(t, "{}")
+			s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+enginetest.UserOf(`{"Ref": "It"}`)+`}}`)
+			s.Declare(enginetest.OldTopic, tt.user, `"Spare": {"Type": "AWS::Logs::LogGroup"}`, strings.Replace(queueAfter, `"It"`, `"Spare"`, 1))
+			s.FailDeploy()
+			if s.Want(s.RollbackOrphaning(tt.orphan...), tt.want); s.CountRequests("DeleteTopic")+s.CountRequests("DeleteParameter") > 0 || s.CountRequests("DeleteLogGroup") != 1 {
+				t.Error(&s.Output)
+			}
+		})
+	}
+}
+
+// What stays of one run keeps what it uses of the run before (S-112).
+func TestRollbackKeepsWhatAnEarlierRunMade(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(enginetest.UserOf(`"v"`))
+	s.Want(s.Process().Deploy(), result.Success)
+	for _, v := range []string{`"v"`, `{"Ref": "It"}`} {
+		s.Declare(enginetest.OldTopic, enginetest.UserOf(v), queueAfter)
+		s.FailDeploy()
+	}
+	if s.Want(s.RollbackOrphaning("User"), result.Partial); s.CountRequests("DeleteTopic") > 0 {
+		t.Error(&s.Output)
+	}
+}
+
+// A role that is kept keeps its policy. That of an older role is put back, and the log says whom that may hurt (S-115).
+func TestPolicyOfARoleThatIsStillUsed(t *testing.T) {
+	t.Parallel()
+	role := func(action string) string {
+		return fmt.Sprintf(enginetest.Role, "") + `, "It": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "p", "Roles": [{"Ref": "Role"}],
+			"PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "` + action + `", "Resource": "*"}]}}}`
+	}
+	for name, tt := range map[string]struct{ before, warnings []string }{
+		"a new one":    {},
+		"an older one": {[]string{role("s3:GetObject")}, []string{"User was not rolled back and may not work with the restored resources: It"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+			s.Declare(append(tt.before, enginetest.UserOf(`"v"`))...)
+			s.Want(s.Process().Deploy(), result.Success)
+			s.Declare(role("sqs:SendMessage"), enginetest.UserOf(`{"Ref": "Role"}`), queueAfter)
+			s.FailDeploy()
+			s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+			st := s.Rollback()
+			if s.Want(st, result.Partial); s.CountRequests("DeleteRolePolicy") > 0 || !slices.Equal(st.Warnings, tt.warnings) {
+				t.Errorf("%q\n%s", st.Warnings, &s.Output)
+			}
+		})
+	}
+}
+
+// What a failed create left in a nested stack is deleted by the deploy that succeeds without it (S-109).
+func TestFailedCreateInANestedStackThatStays(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	enginetest.CreateFunction(t, s.Sandbox, "handler")
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		return map[string]any{"Status": map[bool]string{true: "FAILED", false: "SUCCESS"}[event["RequestType"] == "Create"], "PhysicalResourceId": "half"}, nil
+	})
+	s.Declare(enginetest.NestedStack("Inner", "inner.json"))
+	s.Write("inner.json", `{"Resources": {`+enginetest.OldTopic+`,`+enginetest.CustomThing+`}}`)
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.Write("inner.json", `{"Resources": {`+enginetest.OldTopic+`}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	if s.WantSettled(); s.CountRequests("Invoke") != 2 || s.Object("cdkd/Slow~Inner/us-east-1/pending.json") != "" {
+		t.Error(&s.Output)
+	}
+}

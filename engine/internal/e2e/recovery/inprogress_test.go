@@ -1,0 +1,235 @@
+package recovery_test
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/sandbox"
+	emulated "github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
+	"github.com/org/cdkd-action/internal/tier"
+)
+
+func TestDestroyWaitsForAKilledCreateOfCloudControl(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	s.AgePending(time.Hour)
+	s.DeleteObjects("pending.json", "rollback-journal.json")
+	s.Want(s.FinishWhenListed(s.Process().Destroy), result.Success)
+	if s.CountRequests("DeleteResource") != 1 || s.WorkGroups() != nil {
+		t.Errorf("left: %v\n%s", s.WorkGroups(), s.Output.String())
+	}
+}
+
+func TestDeployWaitsForAKilledDeleteOfCloudControl(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.CloudControl.SetDelay(time.Hour)
+	s.ClearLog()
+	s.Write("Slow.template.json", `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
+	s.Want(s.CancelAfter("DeleteResource", "GetResourceRequestStatus"), result.Cancelled)
+	killed := strings.NewReplacer(`"requestToken"`, `"runId"`, `"accepted"`, `"sent"`) // as it was written down ahead
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowPending, []byte(killed.Replace(s.Object(enginetest.SlowPending))))
+
+	s.Write("Slow.template.json", enginetest.Only("Group"))
+	s.Want(s.FinishWhenListed(s.Process().Deploy), result.Success)
+	if s.CountRequests("CreateResource") != 1 || len(s.WorkGroups()) != 1 {
+		t.Errorf("there are %v\n%s", s.WorkGroups(), s.Output.String())
+	}
+}
+
+func TestDestroyLooksAgainForALateCreate(t *testing.T) {
+	t.Parallel()
+	const token = "0123456789abcdef0123456789abcdef"
+	start := func(t *testing.T, ago time.Duration, waits func(*enginetest.Stack, *enginetest.Process)) (*enginetest.Stack, *result.Stack) {
+		s := enginetest.StartStack(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
+		s.Want(s.Process().Deploy(), result.Success)
+		s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"create-tokens.json", fmt.Appendf(nil, `{"ledgerVersion": 1, "nonce": "n", "abandonedAt": %d, "sent": {
+			"Q": {"base": "create:AWS::SQS::Queue", "token": %q, "firstSentAt": %[1]d}, "Q@name": {"base": "create:AWS::SQS::Queue", "token": "late", "firstSentAt": %[1]d}}}`, time.Now().Add(-ago).UnixMilli(), token))
+		r := s.Process()
+		s.OnEvent = func(ev engine.Event) {
+			if strings.Contains(ev.Text, "are not visible yet") {
+				waits(s, r)
+			}
+		}
+		return s, r.Destroy()
+	}
+	t.Run("it arrives", func(t *testing.T) {
+		s, st := start(t, 2*time.Minute-8*time.Second, func(s *enginetest.Stack, _ *enginetest.Process) {
+			name := "late"
+			enginetest.Must(sqs.NewFromConfig(s.Config()).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: &name, Tags: map[string]string{provider.OwnerTagKey: token}}))
+		})
+		s.Want(st, result.Success)
+		s.WantOnce("DeleteQueue")
+	})
+	t.Run("a signal ends the wait", func(t *testing.T) {
+		s, st := start(t, 0, func(_ *enginetest.Stack, r *enginetest.Process) { r.Signals <- syscall.SIGINT })
+		s.Want(st, result.Cancelled)
+		if !strings.Contains(s.Object(enginetest.SlowKey+"create-tokens.json"), token) {
+			t.Error("the create is forgotten")
+		}
+	})
+}
+
+func TestRollbackNamesACreateWithoutAnAnswer(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit(`"Topic": {`, `"Queue": {"Type": "AWS::SQS::Queue"}, "Topic": {`)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", After: true, Hold: true})
+	opt := enginetest.DeployAll(s.Dir)
+	opt.ResourceTimeout = 3 * time.Second
+	if st := enginetest.WantOutcomes(t, s.Sandbox, opt, result.Failed).Stacks[0]; len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "Queue" || !strings.Contains(st.Unaddressed[0].Reason, "it may still exist") {
+		t.Errorf("%+v", st)
+	}
+}
+
+func TestFoundAgainWithAnotherName(t *testing.T) { // (P-20, P-35)
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Finish()
+	killed(s, "CreateResource")
+	s.WorkGroups() // by which it is made
+	s.Edit(`"group"`, `"another"`)
+	s.Want(s.Process().Deploy(), result.Success)
+	if got := s.WorkGroups(); len(got) != 1 || got[0] != "another" {
+		t.Errorf("there are %v", got)
+	}
+}
+
+func TestFoundAgainWithWhatNoUpdateGives(t *testing.T) { // (P-10, P-20)
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Key": {"Type": "AWS::KMS::Key", "Properties": {"KeySpec": "RSA_2048", "KeyUsage": "SIGN_VERIFY"}}}}`)
+	killed(s, "CreateKey")
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("CreateKey")
+}
+
+// Only its lock says that a nested stack was being taken down (P-23).
+func TestKilledTeardownOfANestedStack(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
+		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
+	s.Write("inner.template.json", enginetest.Only("Group"))
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	enginetest.Must(cloudcontrol.NewFromConfig(s.Config()).DeleteResource(t.Context(), &cloudcontrol.DeleteResourceInput{TypeName: new(enginetest.WorkGroupType), Identifier: new("group")}))
+	s.S3.PutObject(enginetest.Bucket, "cdkd/Slow~Inner/us-east-1/lock.json", fmt.Appendf(nil,
+		`{"owner": "dead@host:1", "timestamp": %d, "expiresAt": %d, "operation": %q}`, time.Now().Add(-time.Hour).UnixMilli(), time.Now().Add(-time.Minute).UnixMilli(), state.Destroying))
+	s.Want(s.Process().Deploy(), result.Success)
+	if len(s.WorkGroups()) != 1 {
+		t.Error(s.Output.String())
+	}
+}
+
+func TestFoundAgainWithItsAttributes(t *testing.T) { // (P-10, P-20)
+	t.Parallel()
+	tier.Require(t, tier.Integration)
+	s := enginetest.StartStack(t, `{"Resources": {"Pool": {"Type": "AWS::Cognito::UserPool", "Properties": {"UsernameAttributes": ["email"],
+		"Schema": [{"Name": "email", "Required": true, "Mutable": true}, {"Name": "team", "AttributeDataType": "String"}]}}}}`)
+	_, s.Sandbox = enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	killed(s, "CreateUserPool")
+	s.Want(s.Process().Deploy(), result.Success)
+	if s.WantOnce("CreateUserPool"); s.CountRequests("AddCustomAttributes") > 0 {
+		t.Error(s.Output.String())
+	}
+}
+
+// An update that still goes on is not shown by a read: the one that takes it back waits for it (P-21).
+func TestRevertWaitsForAKilledUpdateOfCloudControl(t *testing.T) {
+	t.Parallel()
+	s := startReverted(t)
+	if s.Want(s.FinishWhenListed(s.Process().Deploy), result.Success); described(s) != "group one\n" {
+		t.Errorf("%s\n%s", described(s), &s.Output)
+	}
+}
+
+func TestRevertThatMayNotListUpdatesSaysSo(t *testing.T) {
+	t.Parallel()
+	s := startReverted(t)
+	s.AddFault(sandbox.Fault{Action: "ListResourceRequests", Status: 403, Code: "AccessDeniedException"})
+	s.Want(s.Process().Deploy(), result.Partial)
+}
+
+// startReverted has an update under way whose token nobody knows, and the app before it.
+func startReverted(t *testing.T) *enginetest.Stack {
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.CloudControl.SetDelay(time.Hour)
+	s.Edit(`"one"`, `"two"`)
+	s.AddFault(sandbox.Fault{Action: "UpdateResource", Count: 1, After: true, Hold: true})
+	s.Want(s.CancelAfter("UpdateResource"), result.Cancelled)
+	s.Edit(`"two"`, `"one"`)
+	return s
+}
+
+// A killed run's create that has failed stands in nobody's way (P-14, P-15).
+func TestKilledCreateThatFailed(t *testing.T) {
+	t.Parallel()
+	for _, description := range []string{`"one"`, `"mended"`} {
+		s := enginetest.StartStack(t, enginetest.Only("Group"))
+		s.CloudControl.Fail(emulated.Failure{Operation: "CREATE", Code: "InvalidRequest", Message: "quota"})
+		s.KillAfter("CreateResource", s.Process().Deploy)
+		s.Finish()
+		s.Edit(`"one"`, description)
+		if s.Want(s.Process().Deploy(), result.Success); len(s.WorkGroups()) != 1 {
+			t.Error(&s.Output)
+		}
+	}
+}
+
+func TestDestroyWaitsForAnUnansweredCreateOfCloudControl(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.CancelAt("CreateResource", (*enginetest.Process).Deploy)
+	s.Want(s.FinishWhenListed(s.Process().Destroy), result.Success)
+	s.WantOnce("DeleteResource")
+	s.WantSettled()
+}
+
+// The create that is sent in its place is written down with its own token (P-3, P-35).
+func TestCreateAnewThatIsCancelled(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.CloudControl.Fail(emulated.Failure{Operation: "CREATE", Code: "InvalidRequest", Message: "quota"})
+	s.KillAfter("CreateResource", s.Process().Deploy)
+	s.Finish()
+	s.AddFault(sandbox.Fault{Action: "CreateResource", Nth: 2, Count: 1, After: true, Hold: true})
+	r, done := s.Process(), make(chan *result.Stack, 1)
+	go func() { done <- r.Deploy() }()
+	s.AwaitRequests(3, "CreateResource")
+	r.Signals <- syscall.SIGINT
+	s.Want(<-done, result.Cancelled)
+	s.Want(s.Process().Deploy(), result.Success)
+}
+
+// A nested stack is found by its row alone (P-35).
+func TestNestedStackWaitsForItsRow(t *testing.T) {
+	t.Parallel()
+	for _, parent := range []string{"Slow", "Inner"} {
+		t.Run(parent, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartNested(t, `"Topic": {"Type": "AWS::SNS::Topic"}`)
+			unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: parent + "/us-east-1/state.json", Delay: 200 * time.Millisecond, Status: 403, Code: "AccessDenied"})
+			if s.Want(s.Process().Deploy(), result.Failed); s.CountRequests("CreateTopic") > 0 {
+				t.Error(&s.Output)
+			}
+			s.RemoveFault(unsaved)
+			s.Want(s.Process().Deploy(), result.Success)
+		})
+	}
+}

@@ -1,0 +1,272 @@
+package recovery_test
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
+	"github.com/org/cdkd-action/internal/tier"
+)
+
+// weekPasses has Cloud Control forget the request that is asked about next.
+func weekPasses(s *enginetest.Stack) {
+	s.Finish()
+	s.AgePending(8 * 24 * time.Hour)
+	s.AddFault(sandbox.Fault{Action: "GetResourceRequestStatus", Status: 400, Code: "RequestTokenNotFoundException", Count: 1})
+}
+
+// What has the name of a create by the time that it is settled need not be of its making (P-14, P-24, P-35).
+func TestSettlingSparesOthers(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		late, failed bool
+		tag          string // of what is put in its place, "" for nothing
+		want         result.Outcome
+	}{
+		"forgotten, its own":    {true, false, "", result.Success},
+		"forgotten, a person's": {true, false, "team", result.Partial},
+		"made, a stack's":       {false, false, provider.OwnerTagKey, result.Success},
+		"made, a person's":      {false, false, "team", result.Partial},
+		"a remnant, its own":    {false, true, "", result.Success},
+		"a remnant, a person's": {false, true, "team", result.Partial},
+		"a remnant, a stack's":  {false, true, provider.OwnerTagKey, result.Success},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := enginetest.StartStack(t, enginetest.Only("Group"))
+			if tt.failed {
+				s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "NotStabilized", Remnant: true})
+			}
+			s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+			if s.Finish(); len(s.WorkGroups()) == 1 && tt.tag != "" {
+				s.CloudControl.Put("us-east-1", enginetest.WorkGroupType, map[string]any{"Name": "group", "Tags": []any{map[string]any{"Key": tt.tag, "Value": "another"}}})
+			}
+			if tt.late {
+				weekPasses(s)
+			}
+			s.Want(s.Process().Destroy(), tt.want)
+			if left := s.WorkGroups() != nil; left != (tt.tag != "") {
+				t.Errorf("there is %v\n%s", s.WorkGroups(), s.Output.String())
+			}
+		})
+	}
+}
+
+func TestWhatIsSettledIsReadFirst(t *testing.T) { // (P-17, P-20)
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	s.Finish()
+	denied := s.AddFault(sandbox.Fault{Action: "GetResource", Status: 403, Code: "AccessDeniedException"})
+	s.Want(s.Process().Destroy(), result.Partial)
+	s.RemoveFault(denied)
+	s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException", Count: 2}) // it lags
+	s.Want(s.Process().Destroy(), result.Success)
+	if s.WorkGroups() != nil {
+		t.Errorf("there is %v", s.WorkGroups())
+	}
+}
+
+func TestSignalWhileAReadLags(t *testing.T) { // (P-25)
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	s.Finish()
+	lag := s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException"})
+	s.Want(s.CancelAfter("GetResource"), result.Cancelled)
+	s.RemoveFault(lag)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("CreateResource")
+}
+
+func TestUpdateWhoseRequestIsForgotten(t *testing.T) { // (P-14, P-21)
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.CloudControl.SetDelay(time.Hour)
+	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "UPDATE", Code: "InternalFailure"})
+	s.ClearLog()
+	s.Edit("one", "two")
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	weekPasses(s)
+	s.Want(s.Process().Deploy(), result.Success)
+	if got := described(s); got != "group two\n" {
+		t.Errorf("there is %s", got)
+	}
+}
+
+// A token that is sent again is answered with its old failure (P-35).
+func TestReplaySparesOthers(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Finish()
+	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "NotStabilized", Remnant: true})
+	s.AddFault(sandbox.Fault{Action: "CreateResource", After: true, Hold: true, Count: 1})
+	s.Want(s.CancelAfter("CreateResource"), result.Cancelled)
+	s.WorkGroups() // by which it has failed
+	s.CloudControl.Put("us-east-1", enginetest.WorkGroupType, map[string]any{"Name": "group", "Description": "theirs"})
+	s.Want(s.Process().Deploy(), result.Failed)
+	if got := described(s); got != "group theirs\n" {
+		t.Errorf("there is %s", got)
+	}
+}
+
+// What another engine recorded since is not overwritten by an older outcome (P-29).
+func TestOutcomeThatIsOvertaken(t *testing.T) {
+	t.Parallel()
+	two := strings.Replace(enginetest.Only("Group"), "one", "two", 1)
+	for _, cancelled := range []string{two, `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`} {
+		s := enginetest.StartStack(t, enginetest.Only("Group"))
+		s.Finish()
+		s.Want(s.Process().Deploy(), result.Success)
+		s.CloudControl.SetDelay(time.Hour)
+		s.ClearLog()
+		s.Write("Slow.template.json", cancelled)
+		s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+		s.Finish()
+		s.WorkGroups() // by which it is over
+		// A creation time after the last state write would mark it as recreated by someone else.
+		s.CloudControl.Put("us-east-1", enginetest.WorkGroupType, map[string]any{"Name": "group", "Description": "three", "CreationTime": "2020-01-01T00:00:00Z"})
+		s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"state.json", []byte(strings.ReplaceAll(s.Object(enginetest.SlowKey+"state.json"), `"one"`, `"three"`)))
+		s.Write("Slow.template.json", two)
+		s.Want(s.Process().Deploy(), result.Success)
+		if got := described(s); got != "group two\n" {
+			t.Errorf("there is %s", got)
+		}
+	}
+}
+
+// A delete that turns out to have arrived makes a create of what was agreed to as unchanged.
+func TestSettledDeleteNeedsApproval(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.CloudControl.SetDelay(time.Hour)
+	s.ClearLog()
+	s.Write("Slow.template.json", `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`)
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	s.Finish()
+	s.Write("Slow.template.json", enginetest.Only("Group"))
+	s.Want(s.Process().DeployWith(engine.DeployOptions{Approve: func(*result.Run) error { return nil }}), result.PlanChanged)
+}
+
+func TestCreateThatNeverReachedCloudControl(t *testing.T) { // (P-16)
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.AddFault(sandbox.Fault{Action: "CreateResource", Hold: true, Drop: true})
+	s.Want(s.CancelAfter("CreateResource"), result.Cancelled)
+	s.Want(s.Process().Destroy(), result.Partial) // it may be under way
+	s.AgePending(time.Hour)
+	s.Want(s.Process().Destroy(), result.Success)
+}
+
+func TestRollbackAfterTwoCancels(t *testing.T) { // (P-26)
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	for range 2 {
+		s.ClearLog()
+		s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	}
+	s.Finish()
+	s.Want(s.Process().Rollback(), result.Success)
+	if s.WorkGroups() != nil {
+		t.Errorf("there is %v\n%s", s.WorkGroups(), s.Output.String())
+	}
+}
+
+// The run that settles is refused every request from one on. The next forgets neither
+// what a handler made nor its old copy, and can roll both back (P-18, P-25, P-26).
+func TestSettlingThatIsCutOff(t *testing.T) {
+	tier.Require(t, tier.Full)
+	t.Parallel()
+	for _, next := range []string{"destroy", "rollback"} {
+		for n, done := 1, false; !done; n++ {
+			s := enginetest.StartStack(t, enginetest.Only("Thing"))
+			things, later := map[any]bool{}, true
+			s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+				s.Mu.Lock()
+				defer s.Mu.Unlock()
+				id := any("thing-0")
+				switch {
+				case event["RequestType"] == "Delete":
+					id = event["PhysicalResourceId"]
+					delete(things, id)
+				case event["RequestType"] == "Update" && later:
+					s.Events, things["thing-1"], later = append(s.Events, event), true, false
+					return nil, nil
+				default:
+					things[id] = true
+				}
+				return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": id}, nil
+			})
+			s.Want(s.Process().Deploy(), result.Success)
+			s.CloudControl.SetDelay(time.Hour)
+			s.Edit(`"Size":3}}`, `"Size":4}}, "Group": {"Type": "`+enginetest.WorkGroupType+`", "Properties": {"Name": "group"}}`)
+			s.ClearLog()
+			s.Want(s.CancelAfter("Invoke", "GetResourceRequestStatus"), result.Cancelled)
+			s.Finish()
+			s.Respond(enginetest.Succeeded)
+			s.Output.Reset()
+
+			fault := s.AddFault(sandbox.Fault{Nth: n, Status: 403, Code: "AccessDenied"})
+			s.Process().Engine.Deploy(t.Context(), enginetest.DeployAll(s.Dir))
+			s.RemoveFault(fault)
+			s.DeleteObjects("lock.json")
+			done = strings.Contains(s.Output.String(), "reconciled: its update succeeded")
+
+			want := 0
+			if next == "destroy" {
+				s.Want(s.Process().Destroy(), result.Success)
+			} else {
+				want = 1
+				s.Want(s.Process().Rollback(), result.Success)
+			}
+			if s.WorkGroups() != nil || len(things) != want || things["thing-1"] {
+				t.Fatalf("cut off at request %d, then %s: there are %v and %v\n%s", n, next, s.WorkGroups(), things, s.Output.String())
+			}
+			s.Close()
+		}
+	}
+}
+
+// killed leaves what a run does that dies before a create is answered.
+func killed(s *enginetest.Stack, create string) {
+	s.T.Helper()
+	s.AddFault(sandbox.Fault{Action: create, After: true, Hold: true, Count: 1})
+	s.Want(s.CancelAfter(create), result.Cancelled)
+	s.DeleteObjects("pending.json", "rollback-journal.json")
+}
+
+func TestFoundAgainWhileAReadLags(t *testing.T) { // (P-10)
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Finish()
+	killed(s, "CreateResource")
+	s.WorkGroups() // by which it is made
+	s.OnEvent = func(ev engine.Event) {
+		if strings.HasPrefix(ev.Text, "recovered: an earlier create succeeded") {
+			s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException", Count: 1})
+		}
+	}
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("CreateResource")
+}
+
+func TestFoundAgainWithASecretThatCannotChange(t *testing.T) { // (P-10)
+	t.Parallel()
+	tier.Require(t, tier.Integration)
+	s := enginetest.StartStack(t, `{"Resources": {"Cluster": {"Type": "AWS::RDS::DBCluster", "Properties": {"Engine": "aurora-postgresql",
+		"MasterUsername": "{{resolve:ssm-secure:/s}}", "MasterUserPassword": "{{resolve:ssm-secure:/s}}"}}}}`)
+	_, s.Sandbox = enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
+	enginetest.Must(ssm.NewFromConfig(s.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/s"), Value: new("keptsecret"), Type: "SecureString"}))
+	killed(s, "CreateDBCluster")
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("CreateDBCluster")
+}

@@ -1,0 +1,43 @@
+package recovery_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// What a deploy lets go of by its policy changes the ledger's nonce, so that a
+// create to come is not answered with it. What is open stays proved (S-244, P-2,
+// P-11).
+func TestLetGoRenewsTheLedger(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {
+		"Kept": {"Type": "AWS::Athena::WorkGroup", "DeletionPolicy": "Retain", "Properties": {"Name": "kept"}},
+		"Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/slow", "Value": "one"}}}}`)
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	const ledger = enginetest.SlowKey + "create-tokens.json"
+	first := s.Member(ledger, "nonce")
+	s.Edit(`"one"`, `"two"`)
+	s.Want(s.Process().Deploy(), result.Success)
+	if got := s.Member(ledger, "nonce"); got != first {
+		t.Error("the nonce changed, though nothing was let go")
+	}
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowPending, fmt.Appendf(nil, `{"pendingVersion": 1, "stackName": "Slow", "region": "us-east-1",
+		"runId": "r", "owner": "o", "writtenAt": 1, "ledgerNonce": %q, "recordLastModified": null, "operations": [], "leftovers": [
+		{"logicalId": "Table", "resourceType": "AWS::DynamoDB::Table", "physicalId": "twice", "provisionedBy": "sdk", "reason": "superseded", "since": 1}]}`, first))
+	s.Write("Slow.template.json", `{"Resources": {"Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/slow", "Value": "two"}}}}`)
+	s.Want(s.Process().Deploy(), result.Partial)
+	second := s.Member(ledger, "nonce")
+	if second == first {
+		t.Errorf("the nonce is still the one that made what was let go\n%s", s.Output.String())
+	}
+	if got := s.Member(enginetest.SlowPending, "ledgerNonce"); got != second {
+		t.Errorf("what is open is proved by %s, and the ledger has %s", got, second)
+	}
+	if s.CountRequests("DeleteResource") != 0 {
+		t.Error("it was deleted")
+	}
+}

@@ -1,0 +1,124 @@
+package recovery_test
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// A run that was taken over learns of it only by its next request on the bucket. It leaves
+// alone what only the lock guards (S-110, S-232, S-430).
+
+const displacedTemplate = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
+	"Name": {"Type": "AWS::SSM::Parameter", "DependsOn": "Topic", "Properties": {"Type": "String", "Value": "v"}}}}`
+
+func TestDisplacedDeployWritesNoJournal(t *testing.T) {
+	t.Parallel()
+	for _, end := range []string{"it fails", "it is cancelled"} {
+		t.Run(end, func(t *testing.T) {
+			s := enginetest.StartStack(t, displacedTemplate)
+			held := s.AddFault(sandbox.Fault{Action: "PutParameter", Hold: true, Count: 1, Code: "ValidationException"})
+			first, done := s.Process(), make(chan *result.Stack, 1)
+			go func() { done <- first.DeployWith(engine.DeployOptions{}) }()
+			s.AwaitRequest("PutParameter")
+			enginetest.Must(s.Await(t.Context(), 1, func(r sandbox.Request) bool {
+				return r.Action == "PutObject" && strings.HasSuffix(r.Resource, "/state.json") && r.State == sandbox.Done
+			}))
+			s.DeleteObjects("lock.json")
+			if end == "it is cancelled" {
+				first.Signals <- syscall.SIGINT
+				<-first.Window.Draining()
+			}
+			s.Release(held)
+			st := <-done
+			if _, there := s.S3.Object(enginetest.Bucket, enginetest.SlowKey+"rollback-journal.json"); there || s.CountRequests("DeleteTopic") > 0 || strings.Contains(fmt.Sprint(st.Unaddressed), "roll back the stack") {
+				t.Errorf("%+v\n%s", st, s.Output.String())
+			}
+		})
+	}
+}
+
+func TestDisplacedDestroyLeavesTheLedger(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, displacedTemplate)
+	s.Want(s.Process().Deploy(), result.Success)
+	held := s.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true})
+	done := make(chan *result.Stack, 1)
+	go func() { done <- s.Process().Destroy() }()
+	s.AwaitRequest("DeleteTopic")
+	const theirs = `{"ledgerVersion": 1, "nonce": "theirs", "sent": {"N": {"base": "adopt-by-name:AWS::SNS::Topic", "token": "Slow-N", "firstSentAt": 1}}}`
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"create-tokens.json", []byte(theirs))
+	s.Release(held)
+	if st := <-done; st.Outcome == result.Success || s.Object(enginetest.SlowKey+"create-tokens.json") != theirs {
+		t.Errorf("%+v\n%s", st, s.Output.String())
+	}
+}
+
+func TestDisplacedRollbackLeavesTheJournal(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, displacedTemplate)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+	s.Want(s.Process().Deploy(), result.Failed)
+	held := s.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true})
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"rollback-journal.json", []byte(strings.Replace(s.Object(enginetest.SlowKey+"rollback-journal.json"), `"initialDeploy": true`, `"initialDeploy": false`, 1)))
+	done := make(chan *result.Stack, 1)
+	go func() { done <- s.Process().Rollback() }()
+	s.AwaitRequest("DeleteTopic")
+	s.DeleteObjects("lock.json")
+	s.Release(held)
+	s.Want(<-done, result.Partial)
+	if _, there := s.S3.Object(enginetest.Bucket, enginetest.SlowKey+"rollback-journal.json"); !there {
+		t.Error(s.Output.String())
+	}
+}
+
+func TestDisplacedWhileTheJournalIsRead(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, displacedTemplate)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+	held := s.AddFault(sandbox.Fault{Action: "GetObject", Mentions: "rollback-journal.json", Hold: true, Delay: 1100 * time.Millisecond})
+	done := make(chan *result.Stack, 1)
+	go func() { done <- s.Process().Deploy() }()
+	enginetest.Must(s.Await(t.Context(), 2, func(r sandbox.Request) bool {
+		return r.State == sandbox.Held || r.Action == "GetObject" && strings.HasSuffix(r.Resource, "/lock.json") && r.State == sandbox.Done
+	}))
+	s.DeleteObjects("lock.json")
+	s.RemoveFault(held)
+	<-done
+	if _, there := s.S3.Object(enginetest.Bucket, enginetest.SlowKey+"rollback-journal.json"); there {
+		t.Error(s.Output.String())
+	}
+}
+
+func TestRollbackIgnoresAJournalWrittenAfterATakeover(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, displacedTemplate)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException", Count: 1})
+	held := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "rollback-journal.json", Hold: true, Count: 1})
+	done := make(chan *result.Stack, 1)
+	go func() { done <- s.Process().Deploy() }()
+	enginetest.Must(s.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.State == sandbox.Held }))
+	s.DeleteObjects("lock.json")
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Release(held)
+	<-done
+
+	s.Process().TryRollback()
+	if s.CountRequests("DeleteTopic") > 0 || !strings.Contains(s.Output.String(), "succeeded after it") {
+		t.Fatal(&s.Output)
+	}
+
+	s.Edit(`"Topic": {`, `"Added": {"Type": "AWS::SNS::Topic"}, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Added"}, "Topic": {`)
+	s.FailDeploy()
+	s.Want(s.Process().Rollback(), result.Success)
+	if n := s.CountRequests("DeleteTopic"); n != 1 {
+		t.Errorf("deleted %d topics, want only that of the later deploy\n%s", n, &s.Output)
+	}
+}

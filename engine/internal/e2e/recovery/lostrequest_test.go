@@ -1,0 +1,109 @@
+package recovery_test
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// seen keeps the last request of an action.
+func seen(s *enginetest.Stack, action string, body *string) func(*http.Request) *http.Response {
+	return func(r *http.Request) *http.Response {
+		if strings.HasSuffix(r.Header.Get("X-Amz-Target"), action) {
+			text, err := io.ReadAll(r.Body)
+			if err != nil {
+				s.T.Error(err)
+			}
+			*body = string(text)
+			r.Body = io.NopCloser(strings.NewReader(*body))
+		}
+		return nil
+	}
+}
+
+// That a create made nothing is concluded only two minutes after the end of the run
+// that sent it: until then it may still arrive. The next is sent with the same token
+// all the same (P-16).
+func TestCreateThatNeverArrived(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Table"))
+	s.TableReady.Store(true)
+	fault := s.AddFault(sandbox.Fault{Action: "CreateTable", Hold: true, Drop: true})
+	s.Want(s.CancelAfter("CreateTable"), result.Cancelled)
+	s.RemoveFault(fault)
+	tag := regexp.MustCompile(`"clientToken": "(\w+)"`).FindStringSubmatch(s.Object(enginetest.SlowPending))[1]
+
+	waits := make(chan struct{})
+	s.OnEvent = func(ev engine.Event) {
+		if ev.LogicalID == "Table" && strings.Contains(ev.Text, "resource is not visible yet; checking again at ") {
+			close(waits)
+		}
+	}
+	r := s.Process()
+	done := make(chan *result.Stack, 1)
+	go func() { done <- r.Deploy() }()
+	<-waits
+	r.Signals <- syscall.SIGINT
+	s.Want(<-done, result.Cancelled)
+	s.OnEvent = nil
+	s.WantOnce("CreateTable")
+	if body := s.Object(enginetest.SlowPending); !strings.Contains(body, `"stage": "sent"`) || !strings.Contains(body, tag) {
+		t.Fatalf("it is forgotten:\n%s", body)
+	}
+
+	// The run that was cancelled while it waited has not begun the two minutes anew.
+	s.AgePending(3 * time.Minute)
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowPending, regexp.MustCompile(`"writtenAt": \d+`).ReplaceAll([]byte(s.Object(enginetest.SlowPending)), fmt.Appendf(nil, `"writtenAt": %d`, time.Now().UnixMilli())))
+	s.OnEvent = func(ev engine.Event) {
+		if strings.Contains(ev.Text, "not visible yet; checking") {
+			t.Error(ev.Text)
+		}
+	}
+	var sent string
+	s.Intercept = seen(s, ".CreateTable", &sent)
+	s.Want(s.Process().Deploy(), result.Success)
+	if !strings.Contains(sent, tag) {
+		t.Errorf("the next create does not give the tag %s: %s", tag, sent)
+	}
+	s.WantSettled()
+}
+
+// A delete without an answer has had its effect when somebody made another of the
+// same name since: that is not this stack's to delete (P-22).
+func TestAnotherMadeAfterADelete(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "mine"}}, "Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.ClearLog()
+	s.Write("Slow.template.json", `{"Resources": {"Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}}}}`)
+	fault := s.AddFault(sandbox.Fault{Action: "DeleteQueue", Hold: true, After: true})
+	s.Want(s.CancelAfter("DeleteQueue"), result.Cancelled)
+	s.RemoveFault(fault)
+	queues := sqs.NewFromConfig(s.Config())
+	if _, err := queues.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("mine")}); err != nil {
+		t.Fatal(err)
+	}
+	s.AgePending(3 * time.Minute)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("DeleteQueue")
+	s.WantSettled()
+	if strings.Contains(s.Object(enginetest.SlowKey+"state.json"), "AWS::SQS::Queue") {
+		t.Error("the record still names it")
+	}
+	if list, err := queues.ListQueues(t.Context(), &sqs.ListQueuesInput{}); err != nil || len(list.QueueUrls) != 1 {
+		t.Errorf("%v: there is %v", err, list.QueueUrls)
+	}
+}

@@ -1,0 +1,9 @@
+package recovery_test
+
+import (
+	"testing"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+)
+
+func TestMain(m *testing.M) { enginetest.Main(m) }

@@ -1,0 +1,371 @@
+package recovery_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/sns"
+	"github.com/aws/aws-sdk-go-v2/service/sns/types"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func TestNewCopyGoesAfterWhatWasMadeInIt(t *testing.T) {
+	t.Parallel()
+	for _, recreate := range [][]string{nil, {"Place"}} {
+		s := enginetest.StartReplacement(t)
+		st := s.Process().DeployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: recreate}})
+		deletes := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" && r.Action != "DeleteParameter" })
+		if !st.RolledBack || deletes[len(deletes)-1].Action != "DeleteTopic" {
+			t.Error(s.Output.String())
+		}
+		s.WantSettled()
+	}
+}
+
+// P-35.
+func TestNewCopyOfAKilledRollbackIsNotForgotten(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartReplacement(t)
+	s.AddFault(sandbox.Fault{Action: "DeleteParameter", Delay: 2 * time.Second}) // for the record to be saved
+	revive := s.KillAt(1, true, func(r *http.Request) bool { return strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DeleteParameter") })
+	s.Process().DeployWith(engine.DeployOptions{})
+	revive()
+	ended := fmt.Sprintf(`{"abandonedAt": %d,`, time.Now().UnixMilli()) // as the post step notes it
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"create-tokens.json", []byte(strings.Replace(s.Object(enginetest.SlowKey+"create-tokens.json"), "{", ended, 1)))
+	s.AgePending(time.Hour)
+	s.Want(s.Process().Destroy(), result.Success)
+	if n := s.CountRequests("DeleteTopic"); n != 2 {
+		t.Errorf("%d of two topics were deleted\n%s", n, s.Output.String())
+	}
+}
+
+func TestOldCopyIsKeptByAPolicyThatCameLater(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartReplacement(t)
+	s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
+	s.RemoveFault("bad")
+	s.Edit(`"new"}`, `"new"}, "UpdateReplacePolicy": "Retain"`)
+	s.Want(s.Process().Deploy(), result.Success)
+	if s.CountRequests("DeleteTopic") > 0 {
+		t.Error(s.Output.String())
+	}
+}
+
+// P-24.
+func TestDestroyDeletesAnOldCopyBeforeWhatItIsIn(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Outer": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}},
+		"Place": {"Type": "AWS::SNS::Topic", "DependsOn": "Outer", "Properties": {"TopicName": "old"}}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit(`"old"}}`, `"new"}}, "Bad": {"Type": "AWS::SQS::Queue", "DependsOn": "Place"}`)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeValue"})
+	s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
+	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Nth: 2, Count: 1, Status: 400, Code: "InvalidParameter"})
+	s.Want(s.Process().Destroy(), result.Partial)
+	if s.CountRequests("DeleteParameter") > 0 {
+		t.Error(s.Output.String())
+	}
+	s.Want(s.Process().Destroy(), result.Success)
+	s.WantOnce("DeleteParameter")
+}
+
+func TestRollbackFinishesTheDeleteOfANewCopy(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartReplacement(t)
+	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 400, Code: "InvalidParameter", Count: 1})
+	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+	s.Rollback()
+	if s.CountRequests("DeleteTopic") != 2 {
+		t.Error(s.Output.String())
+	}
+	s.WantSettled()
+}
+
+// A replacement back to the first name is answered with the first copy, which no rollback
+// may take for a new one.
+func TestRollbackKeepsTheFirstCopy(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartReplacement(t)
+	s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
+	s.Edit(`"new"`, `"old"`)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Nth: 2, Count: 1, Status: 400, Code: "ValidationException"})
+	if st := s.Process().DeployWith(engine.DeployOptions{}); !st.RollbackIncomplete {
+		t.Fatal(s.Output.String())
+	}
+	s.Rollback()
+	topics := enginetest.Must(sns.NewFromConfig(s.Config()).ListTopics(t.Context(), nil)).Topics
+	if !slices.ContainsFunc(topics, func(topic types.Topic) bool { return strings.HasSuffix(*topic.TopicArn, ":old") }) {
+		t.Error(s.Output.String())
+	}
+}
+
+// A new copy that a rollback left goes before it is made again. An old one may be in service (P-5, P-24).
+func TestReplacementWantsTheNameOfACopyThatWasLeft(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct{ typ, delete string }{
+		"Cloud Control": {`"AWS::Athena::WorkGroup", "Properties": {"Name": "old"}`, "DeleteResource"},
+		"direct calls": {`"AWS::IAM::Role", "Properties": {"RoleName": "old", "AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [
+			{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}`, "DeleteRole"},
+	} {
+		first := `{"Resources": {"R": {"Type": ` + tt.typ + `},
+			"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/user", "Value": {"Ref": "R"}}}}}`
+		start := func(t *testing.T) (s *enginetest.Stack, failing string) {
+			s = enginetest.StartStack(t, first)
+			s.Finish()
+			s.Want(s.Process().Deploy(), result.Success)
+			s.Edit(`"old"`, `"new"`)
+			s.Edit(`"User": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "User"}, "User": {`)
+			return s, s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
+		}
+		t.Run(name+", the same again", func(t *testing.T) {
+			s, failing := start(t)
+			s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, Code: "ValidationException"})
+			if st := s.Process().DeployWith(engine.DeployOptions{}); !st.RollbackIncomplete {
+				t.Fatal(s.Output.String())
+			}
+			if st := s.Process().DeployWith(engine.DeployOptions{}); !st.RolledBack || st.Failures[0].LogicalID != "Last" || s.CountRequests(tt.delete) != 3 {
+				t.Fatalf("%+v\n%s", st, s.Output.String())
+			}
+			s.RemoveFault(failing)
+			s.Want(s.Process().Deploy(), result.Success)
+			s.WantSettled()
+		})
+		t.Run(name+", reverted", func(t *testing.T) {
+			s, _ := start(t)
+			s.Want(s.Process().Deploy(), result.Failed)
+			s.Write("Slow.template.json", first)
+			s.ClearLog()
+			if st := s.Process().Deploy(); st.Outcome != result.Success || st.Counts.Replaced != 1 || *s.IDOf("R") != "old" {
+				t.Fatalf("%+v\n%s", st, s.Output.String())
+			}
+			s.WantOnce(tt.delete)
+			s.Want(s.Process().Deploy(), result.NoChange)
+		})
+		t.Run(name+", reverted when only its delete had failed", func(t *testing.T) {
+			s, failing := start(t)
+			s.RemoveFault(failing)
+			s.AddFault(sandbox.Fault{Action: tt.delete, Count: 1, Code: "ValidationException"})
+			s.Want(s.Process().Deploy(), result.Partial)
+			s.Write("Slow.template.json", first)
+			s.ClearLog()
+			if st := s.Process().Deploy(); st.Outcome != result.Success || st.Counts.Replaced != 1 || *s.IDOf("R") != "old" {
+				t.Fatalf("%+v\n%s", st, s.Output.String())
+			}
+			s.WantOnce(tt.delete)
+			s.WantSettled()
+		})
+	}
+}
+
+// What comes back by its create loses its old settings, and is the stack's own (P-13).
+func TestCopyThatComesBackByItsCreate(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::Logs::LogGroup", "UpdateReplacePolicy": "Delete", "Properties": {"LogGroupName": "old", "RetentionInDays": 1}},
+		"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "R"}}}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
+	s.Edit(`"old", "RetentionInDays": 1`, `"new"`)
+	s.Want(s.Process().DeployWith(opt), result.Failed)
+	s.Edit(`"new"`, `"old"`)
+	s.Edit(`{"Ref": "R"}`, `{"Fn::Sub": "${R}!"}`)
+	s.Want(s.Process().DeployWith(opt), result.Failed)
+	s.WantOnce("DeleteRetentionPolicy")
+	s.Want(s.Process().Destroy(), result.Success)
+	if n := s.CountRequests("DeleteLogGroup"); n != 2 {
+		t.Errorf("%d of two were deleted\n%s", n, s.Output.String())
+	}
+}
+
+// A deploy that recreates is finished by the same command, wherever it was killed (T-837, T-838).
+func TestRecreateIsFinishedByTheSameCommand(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		how    engine.Replacements
+		killed string
+		layer  string
+	}{
+		"deleted":             {engine.Replacements{Recreate: []string{"P"}}, "DeleteParameter", "sdk"},
+		"deleted to be moved": {engine.Replacements{ViaCloudControl: []string{"P"}}, "DeleteParameter", "cc-api"},
+		"moved":               {engine.Replacements{ViaCloudControl: []string{"P"}}, "CreateResource", "cc-api"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := enginetest.StartStack(t, `{"Resources": {"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "p", "Type": "String", "Value": "v"}}}}`)
+			s.Finish()
+			s.Want(s.Process().Deploy(), result.Success)
+			s.Edit(`"v"`, `"w"`)
+			tt.how.LoseData = []string{"P"}
+			deploy := func() *result.Stack { return s.Process().DeployWith(engine.DeployOptions{Replacements: tt.how}) }
+			s.KillAfter(tt.killed, deploy)
+			s.Want(deploy(), result.Success)
+			s.Want(s.Process().Deploy(), result.NoChange)
+			if layer := `"provisionedBy": "` + tt.layer + `"`; !strings.Contains(s.Object(enginetest.SlowKey+"state.json"), layer) {
+				t.Errorf("want %s in %s", layer, s.Object(enginetest.SlowKey+"state.json"))
+			}
+		})
+	}
+}
+
+// Nor where a handler answers with the first id again.
+func TestRollbackKeepsTheFirstCopyOfAHandler(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	enginetest.CreateFunction(t, s.Sandbox, "handler")
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		if event["RequestType"] == "Delete" && event["PhysicalResourceId"] == "a" {
+			t.Error("the first copy is deleted")
+		}
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": event["ResourceProperties"].(map[string]any)["Id"]}, nil
+	})
+	called := func(id string) string {
+		return strings.Replace(enginetest.CustomThing, `"ServiceToken"`, `"Id": "`+id+`", "ServiceToken"`, 1)
+	}
+	s.Declare(called("a"))
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(enginetest.ThenQueue(called("b"))...)
+	s.FailDeploy()
+	s.Declare(enginetest.ThenQueue(called("a"))...)
+	if s.FailAndRollBack(); !strings.Contains(s.Object(enginetest.SlowPending), `"physicalId": "a"`) {
+		t.Errorf("it is forgotten\n%s", &s.Output)
+	}
+	s.FailDeploy()
+	if s.Want(s.Rollback(), result.Success); *s.IDOf("X") != "a" {
+		t.Error(&s.Output)
+	}
+	s.WantSettled()
+}
+
+// An old copy in a nested stack outlasts what used it and leaves the stack above (T-339).
+func TestOldCopyOfANestedStackGoesAfterItsUser(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	inner := `{"Resources": {` + enginetest.OldTopic + `}, "Outputs": {"It": {"Value": {"Ref": "It"}}}}`
+	s.Write("inner.json", inner)
+	s.Declare(enginetest.NestedStack("Inner", "inner.json"), enginetest.UserOf(`{"Fn::GetAtt": ["Inner", "Outputs.It"]}`))
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Write("inner.json", strings.Replace(inner, `"old"`, `"new"`, 1))
+	s.Declare(enginetest.NestedStack("Inner", "inner.json"))
+	s.Want(s.Process().Deploy(), result.Success)
+	deletes := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" && r.Action != "DeleteParameter" })
+	if s.WantSettled(); len(deletes) != 2 || deletes[1].Action != "DeleteTopic" {
+		t.Error(&s.Output)
+	}
+}
+
+// What is to go from a nested stack keeps what it uses above, however many runs that takes (T-339).
+func TestNestedUserKeepsWhatItUses(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+enginetest.UserOf(`{"Ref": "It"}`)+`}}`)
+	s.Declare(enginetest.OldTopic, enginetest.NestedGlueTable)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Write("child.json", `{"Resources": {`+enginetest.NoResource+`}}`)
+	s.Declare(enginetest.ThenQueue(enginetest.NestedStack("Child", "child.json"))...)
+	s.FailDeploy()
+	refused := s.AddFault(sandbox.Fault{Action: "DeleteParameter", Code: "ValidationException"})
+	for range 2 {
+		if s.Want(s.Process().Deploy(), result.Partial); s.CountRequests("DeleteTopic") > 0 {
+			t.Fatal(&s.Output)
+		}
+	}
+	s.RemoveFault(refused)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("DeleteTopic")
+}
+
+// Of two old copies, neither goes before what used the first.
+func TestSecondOldCopyGoesAfterItsUser(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	app := func(topic, user string, more ...string) {
+		s.Declare(append(more, strings.Replace(enginetest.OldTopic, "old", topic, 1), `"User": {"Type": "AWS::SQS::Queue", "DependsOn": "It", "Properties": {"QueueName": "`+user+`"}}`)...)
+	}
+	const dropped = `"Dropped": {"Type": "AWS::CloudFormation::WaitConditionHandle", "DependsOn": "User"}`
+	app("one", "one", dropped)
+	s.Want(s.Process().Deploy(), result.Success)
+	app("two", "two", dropped)
+	s.FailDeploy()
+	app("three", "two")
+	s.Want(s.Process().Deploy(), result.Success)
+	deletes := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" && r.Action != "DeleteQueue" })
+	if s.WantSettled(); len(deletes) != 3 || deletes[0].Action != "DeleteQueue" {
+		t.Error(&s.Output)
+	}
+}
+
+// A user that had not moved goes before the old copy, whatever the next app has of the two.
+func TestOldCopyOfAnAppThatChangesAgain(t *testing.T) {
+	t.Parallel()
+	topic := func(name string) string { return strings.Replace(enginetest.OldTopic, "old", name, 1) }
+	for name, tt := range map[string]struct {
+		user string
+		next []string
+	}{
+		"both are dropped":           {enginetest.UserOf(`{"Ref": "It"}`), []string{enginetest.NoResource}},
+		"the nested user is dropped": {enginetest.NestedGlueTable, []string{topic("third"), enginetest.NestedGlueTable}},
+	} {
+		s := enginetest.StartStack(t, "{}")
+		const child = `{"Parameters": {"It": {"Type": "String"}}, "Resources": {%s}}`
+		s.Write("child.json", fmt.Sprintf(child, enginetest.UserOf(`{"Ref": "It"}`)))
+		s.Declare(enginetest.OldTopic, tt.user)
+		s.Want(s.Process().Deploy(), result.Success)
+		s.Declare(topic("second"), tt.user)
+		s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
+		s.Want(s.Process().Deploy(), result.Failed)
+		s.Write("child.json", fmt.Sprintf(child, enginetest.NoResource))
+		s.Declare(tt.next...)
+		s.Want(s.Process().Deploy(), result.Success)
+		deletes := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" && r.Action != "DeleteParameter" })
+		if s.WantSettled(); len(deletes) != 3 || deletes[0].Action != "DeleteParameter" {
+			t.Errorf("%s\n%s", name, &s.Output)
+		}
+	}
+}
+
+// A rollback says that a killed run's replacement stays, also when it undoes a later run.
+func TestRollbackNamesAReplacementWithoutAJournal(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(enginetest.OldTopic)
+	s.Want(s.Process().Deploy(), result.Success)
+	topic := strings.Replace(enginetest.OldTopic, "old", "new", 1)
+	s.Declare(enginetest.ThenQueue(topic)...)
+	s.FailDeploy()
+	enginetest.Must(s3.NewFromConfig(s.Config()).DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: aws.String(enginetest.Bucket), Key: aws.String(enginetest.SlowKey + "rollback-journal.json")}))
+	s.Declare(enginetest.ThenQueue(topic, enginetest.UserOf(`"x"`))...)
+	s.FailDeploy()
+	if s.Want(s.Rollback(), result.Success); !strings.Contains(s.Output.String(), "are not rolled back (It)") {
+		t.Error(&s.Output)
+	}
+}
+
+// The token of a create that a killed rollback has undone is not sent again.
+func TestMendedAppAfterAKilledRollback(t *testing.T) {
+	t.Parallel()
+	group := func(name, description string) string {
+		return `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "` + name + `", "Description": "` + description + `"}}`
+	}
+	for _, before := range []string{enginetest.NoResource, group("old", "")} {
+		s := enginetest.StartStack(t, "{}")
+		s.Finish()
+		s.Declare(before)
+		s.Want(s.Process().Deploy(), result.Success)
+		s.Declare(enginetest.ThenQueue(group("new", "broken"))...)
+		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
+		s.KillAfter("DeleteResource", func() *result.Stack { return s.Process().DeployWith(engine.DeployOptions{}) })
+		s.Declare(group("new", "mended"))
+		s.Want(s.Process().Deploy(), result.Success)
+		s.WantSettled()
+	}
+}

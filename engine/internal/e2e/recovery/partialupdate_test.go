@@ -1,0 +1,225 @@
+package recovery_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
+)
+
+// An update that failed and had an effect all the same is put back by the
+// rollback, whoever carries it out (C-9, S-115).
+func TestFailedUpdateIsPutBack(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		old, new string
+		fault    sandbox.Fault
+		fail     cloudcontrol.Failure
+		sent     string // the call that puts it back
+	}{
+		"one of two calls was refused": {old: `300, "Tags": [{"Key": "is", "Value": "first"`, new: `5, "Tags": [{"Key": "is", "Value": "second"`,
+			fault: sandbox.Fault{Action: "TagQueue", Mentions: "second", Code: "AccessDenied", Status: 403}, sent: "SetQueueAttributes"},
+		"Cloud Control says that it did not stabilize": {old: `"Description": "first"`, new: `"Description": "second"`,
+			fail: cloudcontrol.Failure{Operation: "UPDATE", Code: "NotStabilized", Remnant: true}, sent: "UpdateResource"},
+		"a handler failed": {old: `"Setting": "first"`, new: `"Setting": "bad"`, sent: "Invoke"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, set := enginetest.StartPartialUpdate(t)
+			s.Edit(tt.old, tt.new)
+			if tt.fault.Action != "" {
+				s.AddFault(tt.fault)
+			}
+			if tt.fail.Code != "" {
+				s.CloudControl.Fail(tt.fail)
+			}
+			st := s.Process().DeployWith(engine.DeployOptions{})
+			s.Want(st, result.Failed)
+			if !st.RolledBack || st.RollbackIncomplete || len(st.Unaddressed) > 0 {
+				t.Errorf("rolled back %t, incomplete %t: %+v\n%s", st.RolledBack, st.RollbackIncomplete, st.Unaddressed, s.Output.String())
+			}
+			if s.CountRequests(tt.sent) < 2 {
+				t.Errorf("%s was not sent to put it back\n%s", tt.sent, s.Output.String())
+			}
+			s.WantOriginal(set)
+			s.WantSettled()
+			if journal := s.Object(enginetest.SlowKey + "rollback-journal.json"); journal != "" {
+				t.Errorf("the journal has\n%s", journal)
+			}
+			s.Edit(tt.new, tt.old)
+			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.NoChange)
+		})
+	}
+}
+
+// What was refused before anything was changed is not sent its old properties,
+// which would be refused as well.
+func TestRefusedUpdateIsNotPutBack(t *testing.T) {
+	t.Parallel()
+	for action, edit := range map[string][2]string{
+		"SetQueueAttributes": {"300", "5"},
+		"UpdateResource":     {`"Description": "first"`, `"Description": "second"`}, // which its handler refuses
+	} {
+		t.Run(action, func(t *testing.T) {
+			s, set := enginetest.StartPartialUpdate(t)
+			s.Edit(edit[0], edit[1])
+			s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Status: 403, Code: "AccessDenied"})
+			s.CloudControl.Fail(cloudcontrol.Failure{Operation: "UPDATE", Code: "AccessDenied", Message: "not allowed"})
+			st := s.Process().DeployWith(engine.DeployOptions{})
+			s.Want(st, result.Failed)
+			if !st.RolledBack || len(st.Unaddressed) > 0 || s.CountRequests(action) != 1 {
+				t.Errorf("%+v\n%s", st, s.Output.String())
+			}
+			s.WantOriginal(set)
+			s.WantSettled()
+		})
+	}
+}
+
+// A failed update that cannot be put back either, or is not to be, is named, and
+// is not forgotten: the deploy of the old app, or a rollback told to, puts it back
+// (S-134, P-21).
+func TestFailedUpdateThatIsNotPutBack(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		noRollback bool
+		then       func(*enginetest.Stack) *result.Stack
+	}{
+		"the old app is deployed": {false, func(s *enginetest.Stack) *result.Stack {
+			s.Edit(`5, "Tags": [{"Key": "is", "Value": "second"`, `300, "Tags": [{"Key": "is", "Value": "first"`)
+			return s.Process().DeployWith(engine.DeployOptions{})
+		}},
+		"without a rollback": {true, func(s *enginetest.Stack) *result.Stack {
+			s.Edit(`5, "Tags": [{"Key": "is", "Value": "second"`, `300, "Tags": [{"Key": "is", "Value": "first"`)
+			return s.Process().DeployWith(engine.DeployOptions{})
+		}},
+		"rolled back with what failed": {false, func(s *enginetest.Stack) *result.Stack {
+			run, err := s.Process().Engine.Rollback(s.T.Context(), engine.RollbackOptions{Stack: "Slow", RevertFailed: true, ResourceTimeout: time.Minute})
+			if err != nil {
+				s.T.Fatal(err)
+			}
+			return run.Stacks[0]
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, set := enginetest.StartPartialUpdate(t)
+			s.Edit(`300, "Tags": [{"Key": "is", "Value": "first"`, `5, "Tags": [{"Key": "is", "Value": "second"`)
+			s.AddFault(sandbox.Fault{Action: "TagQueue", Status: 403, Code: "AccessDenied", ID: "tag"})
+			s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Nth: 2, Status: 403, Code: "AccessDenied", ID: "set"})
+			st := s.Process().DeployWith(engine.DeployOptions{NoRollback: tt.noRollback})
+			s.Want(st, result.Failed)
+			if !tt.noRollback && (!st.RollbackIncomplete || len(st.Unaddressed) != 1 || !strings.Contains(st.Unaddressed[0].Remedy, "rollback Slow --stack-region us-east-1 --revert-failed")) {
+				t.Errorf("incomplete %t: %+v", st.RollbackIncomplete, st.Unaddressed)
+			}
+			if !strings.HasPrefix(s.QueueSettings(), "5 ") {
+				t.Fatalf("the queue is %s: nothing is left to put back\n%s", s.QueueSettings(), s.Output.String())
+			}
+			s.RemoveFault("tag")
+			s.RemoveFault("set")
+			s.Want(tt.then(s), result.Success)
+			s.WantOriginal(set)
+			s.WantSettled()
+		})
+	}
+}
+
+// The record says what the deploy made of the queue, and AWS has half of what it was
+// before (P-21).
+func TestRollbackThatFailsHalfway(t *testing.T) {
+	t.Parallel()
+	for want, then := range map[string]func(*enginetest.Stack){
+		"5 second": func(s *enginetest.Stack) {
+			s.Edit(`"Setting": "bad"`, `"Setting": "first"`)
+			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Success)
+		},
+		"300 first": func(s *enginetest.Stack) {
+			if _, err := s.Process().Engine.Rollback(s.T.Context(), engine.RollbackOptions{Stack: "Slow", ResourceTimeout: time.Minute}); err != nil {
+				s.T.Fatal(err)
+			}
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			s, _ := enginetest.StartPartialUpdate(t)
+			s.Edit(`300, "Tags": [{"Key": "is", "Value": "first"`, `5, "Tags": [{"Key": "is", "Value": "second"`)
+			s.Edit(`"Setting": "first"}`, `"Setting": "bad"}, "DependsOn": "Queue"`)
+			s.AddFault(sandbox.Fault{Action: "TagQueue", Mentions: "first", Status: 403, Code: "AccessDenied", ID: "tag"})
+			s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
+			if got := s.QueueSettings(); got != "300 second" {
+				t.Fatalf("the queue is %s, which is not halfway", got)
+			}
+			s.RemoveFault("tag")
+			then(s)
+			if got := s.QueueSettings(); got != want {
+				t.Errorf("the queue is %s\n%s", got, s.Output.String())
+			}
+			s.WantSettled()
+		})
+	}
+}
+
+// P-21.
+func TestSecondOpenUpdateKeepsTheDoubtsOfTheFirst(t *testing.T) {
+	t.Parallel()
+	s, _ := enginetest.StartPartialUpdate(t)
+	s.Edit(`300, "Tags": [{"Key": "is", "Value": "first"`, `5, "Tags": [{"Key": "is", "Value": "second"`)
+	s.AddFault(sandbox.Fault{Action: "TagQueue", Status: 403, Code: "AccessDenied", ID: "tag"})
+	s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
+	s.RemoveFault("tag")
+	s.Edit(`5, "Tags"`, `300, "Tags"`)
+	s.ClearLog()
+	s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Hold: true, Drop: true, Count: 1})
+	s.Want(s.CancelAfter("SetQueueAttributes"), result.Cancelled)
+	s.Want(s.Process().Deploy(), result.Success)
+	if got := s.QueueSettings(); got != "300 second" {
+		t.Errorf("the queue is %s\n%s", got, s.Output.String())
+	}
+	s.WantSettled()
+}
+
+// P-3.
+func TestSettledUpdateBringsItsPolicy(t *testing.T) {
+	t.Parallel()
+	s, _ := enginetest.StartPartialUpdate(t)
+	s.CloudControl.SetDelay(time.Hour)
+	s.Edit(`"Description": "first"}`, `"Description": "second"}, "DeletionPolicy": "Retain"`)
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	s.CloudControl.SetDelay(0)
+	s.CloudControl.Finish()
+	s.Want(s.Process().Destroy(), result.Success)
+	if len(s.WorkGroups()) != 1 {
+		t.Error(s.Output.String())
+	}
+}
+
+// A tag that a cancelled update took off comes back with the app that has it (P-21).
+func TestCancelledUpdateOfTagsIsTakenBack(t *testing.T) {
+	t.Parallel()
+	const kept, both = `{"Key": "a", "Value": "1"}`, `{"Key": "a", "Value": "1"}, {"Key": "b", "Value": "1"}`
+	s := enginetest.StartStack(t, `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [`+both+`]}}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit(both, kept)
+	s.CancelAt("UntagQueue", (*enginetest.Process).Deploy)
+	s.Edit(kept, both)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("TagQueue")
+}
+
+// One lost answer fails neither the update nor the delete of a record (T-925).
+func TestRecordChangeWithoutAnAnswer(t *testing.T) {
+	t.Parallel()
+	for _, arrived := range []bool{false, true} {
+		s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+		s.Declare(enginetest.HostedZone, `"It": {"Type": "AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "a.example.com.", "Type": "A", "TTL": "60", "ResourceRecords": ["192.0.2.1"]}}`)
+		s.Want(s.Process().Deploy(), result.Success)
+		s.Edit("192.0.2.1", "192.0.2.2")
+		for _, run := range []func() *result.Stack{s.Process().Deploy, s.Process().Destroy} {
+			lost := s.AddFault(sandbox.Fault{Action: "ChangeResourceRecordSets", Drop: true, After: arrived, Count: 1})
+			s.Want(run(), result.Success)
+			s.RemoveFault(lost)
+		}
+	}
+}

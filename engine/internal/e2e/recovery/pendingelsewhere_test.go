@@ -1,0 +1,74 @@
+package recovery_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// A nested stack that somebody else holds is not settled, nor is the row that
+// waits for it, and nothing waits for that lock (P-23).
+func TestHeldNestedStackStaysOpen(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
+		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
+	s.Write("inner.template.json", enginetest.Only("Table"))
+	s.Want(s.CancelAfter("DescribeTable"), result.Cancelled)
+	const inner = "cdkd/Slow~Inner/us-east-1/"
+	outerOpen, innerOpen := s.Object(enginetest.SlowPending), s.Object(inner+"pending.json")
+	if outerOpen == "" || innerOpen == "" {
+		t.Fatalf("open is %q, and below it %q", outerOpen, innerOpen)
+	}
+	s.Finish()
+	now := time.Now()
+	s.S3.PutObject(enginetest.Bucket, inner+"lock.json", fmt.Appendf(nil, `{"owner": "somebody@else", "operation": "deploy", "timestamp": %d, "expiresAt": %d}`,
+		now.UnixMilli(), now.Add(time.Hour).UnixMilli()))
+	st := s.Process().Deploy()
+	if st.Outcome != result.Locked || !strings.Contains(st.Message+fmt.Sprint(st.Failures), "somebody@else") {
+		t.Errorf("%s %s %v\n%s", st.Outcome, st.Message, st.Failures, s.Output.String())
+	}
+	if s.Object(inner+"pending.json") != innerOpen || s.Object(enginetest.SlowPending) == "" {
+		t.Errorf("open is by now\n%s\nand below it\n%s", s.Object(enginetest.SlowPending), s.Object(inner+"pending.json"))
+	}
+	if _, err := s.Process().Engine.ForceUnlock(t.Context(), []string{"Slow~Inner"}, "us-east-1"); err != nil {
+		t.Fatal(err)
+	}
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("CreateTable")
+	s.WantSettled()
+}
+
+// A create that is open keeps its entry in the ledger until it is settled, and the
+// stack its name in the registry although nothing of it is recorded. Who takes its
+// lock away bounds what the run can have made, changes nothing else, and is told
+// what is open (P-27).
+func TestOpenCreateInLedgerAndRegistry(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	const ledger, marker = enginetest.SlowKey + "create-tokens.json", "_cdkd-registry/us-east-1/Slow.json"
+	if !strings.Contains(s.Object(ledger), `"Group"`) || s.Object(marker) == "" {
+		t.Errorf("ledger %s\nmarker %s", s.Object(ledger), s.Object(marker))
+	}
+	open := s.Object(enginetest.SlowPending)
+	past := time.Now().Add(-time.Hour)
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"lock.json", fmt.Appendf(nil, `{"owner": "me@gone", "operation": "deploy", "timestamp": %d, "expiresAt": %d}`,
+		past.UnixMilli(), past.Add(30*time.Minute).UnixMilli()))
+	unlocked, err := s.Process().Engine.ForceUnlock(t.Context(), []string{"Slow"}, "us-east-1")
+	if err != nil || len(unlocked) != 1 || unlocked[0].Err != nil || !unlocked[0].There || unlocked[0].Open != 1 {
+		t.Fatalf("%v %+v", err, unlocked)
+	}
+	if s.Object(enginetest.SlowPending) != open || !strings.Contains(s.Object(ledger), `"Group"`) {
+		t.Errorf("it changed what is open to %s\nand the ledger to %s", s.Object(enginetest.SlowPending), s.Object(ledger))
+	}
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("CreateResource")
+	if strings.Contains(s.Object(ledger), `"Group"`) {
+		t.Errorf("the ledger still has it: %s", s.Object(ledger))
+	}
+}

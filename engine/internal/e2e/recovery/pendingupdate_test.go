@@ -1,0 +1,146 @@
+package recovery_test
+
+import (
+	"fmt"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/iam"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// asking has a deploy's handler give some answers. With cancel, the run is cancelled at the request after those.
+func asking(s *enginetest.Stack, opt engine.DeployOptions, cancel bool, answers ...string) *result.Stack {
+	s.T.Helper()
+	s.ClearLog()
+	r, done := s.Process(), make(chan *result.Stack, 1)
+	go func() { done <- r.DeployWith(opt) }()
+	for i, answer := range answers {
+		s.AwaitRequests(i+1, "Invoke")
+		s.Respond(answer)
+	}
+	if cancel {
+		s.AwaitRequests(len(answers)+1, "Invoke")
+		r.Signals <- syscall.SIGINT
+	}
+	return <-done
+}
+
+// The answer to an update is taken although the record cannot tell it from what was before (P-18, P-35).
+func TestAnswerToAnUpdateThatLooksLikeNone(t *testing.T) {
+	t.Parallel()
+	failed := strings.Replace(enginetest.Succeeded, "SUCCESS", "FAILED", 1)
+	for name, tt := range map[string]struct {
+		size   string
+		cancel func(*enginetest.Stack)
+	}{
+		"of a NoEcho value": {`{"Ref": "Hidden"}`, func(s *enginetest.Stack) {
+			asking(s, engine.DeployOptions{Parameters: map[string]string{"Hidden": "opensesame2"}}, true)
+		}},
+		"of a rollback": {"3", func(s *enginetest.Stack) {
+			s.Edit(`"Size": 3`, `"Size": 4`)
+			asking(s, engine.DeployOptions{}, true, failed)
+		}},
+		"of the old app": {"3", func(s *enginetest.Stack) {
+			s.Edit(`"Size": 3`, `"Size": 4`)
+			asking(s, engine.DeployOptions{NoRollback: true}, false, failed)
+			s.Edit(`"Size": 4`, `"Size": 3`)
+			asking(s, engine.DeployOptions{}, true)
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := enginetest.StartStack(t, "{}")
+			enginetest.CreateFunction(t, s.Sandbox, "handler")
+			app := strings.Replace(enginetest.CustomThing, `"ServiceToken"`, `"Size": `+tt.size+`, "ServiceToken"`, 1)
+			s.DeclareNoEcho(app)
+			s.Want(asking(s, engine.DeployOptions{}, false, enginetest.Succeeded), result.Success)
+			tt.cancel(s)
+			s.Respond(strings.Replace(enginetest.Succeeded, "thing-1", "thing-2", 1))
+			s.DeclareNoEcho(app)
+			s.Want(asking(s, engine.DeployOptions{}, false, enginetest.Succeeded), result.Success) // to the delete of the first
+			if s.WantSettled(); *s.IDOf("X") != "thing-2" {
+				t.Error(&s.Output)
+			}
+		})
+	}
+}
+
+// An update that is killed while an earlier one is open is written down with that (P-21).
+func TestUpdateOnTopOfAnOpenOne(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	with := func(name string) string {
+		return fmt.Sprintf(enginetest.Role, `"Policies": [{`+strings.Replace(enginetest.NamedPolicy, `"p"`, name, 1)+`}], `)
+	}
+	s.Declare(fmt.Sprintf(enginetest.Role, ""))
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Declare(with(`"first"`))
+	s.CancelAt("PutRolePolicy", (*enginetest.Process).Deploy)
+
+	s.Declare(with(`"second"`))
+	held := s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Count: 1, After: true, Hold: true, Drop: true})
+	var killed routine.Group
+	killed.Go(func() { s.Process().Deploy() })
+	for end := time.Now().Add(20 * time.Second); !strings.Contains(s.Object(enginetest.SlowPending), "second") && time.Now().Before(end); {
+		time.Sleep(20 * time.Millisecond)
+	}
+	s.AwaitRequests(2, "PutRolePolicy")
+	dead := s.AddFault(sandbox.Fault{Status: 400, Code: "Gone"})
+	s.Release(held)
+	killed.Wait()
+	s.RemoveFault(dead)
+	s.DeleteObjects("lock.json")
+
+	s.Declare(fmt.Sprintf(enginetest.Role, ""))
+	refused := s.AddFault(sandbox.Fault{Action: "DeleteRolePolicy", Delay: 3 * time.Second, Code: "ValidationError"})
+	s.Want(s.Process().Deploy(), result.Failed) // which leaves both in doubt
+	s.RemoveFault(refused)
+	s.Want(s.Process().Deploy(), result.Success)
+	if names := enginetest.Must(iam.NewFromConfig(s.Config()).ListRolePolicies(t.Context(), &iam.ListRolePoliciesInput{RoleName: s.IDOf("Role")})).PolicyNames; len(names) > 0 {
+		t.Errorf("it has %q\n%s", names, &s.Output)
+	}
+}
+
+// What somebody makes in the place of a resource that was left settling is left alone (P-35).
+func TestSuccessorOfWhatWasSettling(t *testing.T) {
+	t.Parallel()
+	table := enginetest.ReusedNames["table"]
+	for _, lost := range [][]string{nil, {"pending.json"}} {
+		s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"R": {"Type": `+strings.Replace(table.Declared, "TAGS", "[]", 1)+`}}}`)
+		s.CancelWhileWaiting("")
+		s.DeleteObjects(lost...)
+		table.Recreate(s)
+		s.Finish()
+		s.ClearLog()
+		if lost == nil {
+			s.Want(s.Process().Deploy(), result.Failed)
+		}
+		if s.Process().Destroy(); s.CountRequests("DeleteTable") > 0 || s.Object(enginetest.SlowKey+"state.json") != "" {
+			t.Error(&s.Output)
+		}
+	}
+}
+
+// A destroy that may not ask what became of a create removes the rest (P-17).
+func TestDestroyThatMayNotFollowACreate(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(enginetest.OldTopic, `"Group": {"Type": "AWS::Athena::WorkGroup", "DependsOn": "It", "Properties": {"Name": "group"}}`)
+	s.CancelAfter("GetResourceRequestStatus")
+	denied := s.AddFault(sandbox.Fault{Action: "GetResourceRequestStatus", Code: "AccessDeniedException"})
+	s.Finish()
+	s.Want(s.Process().Destroy(), result.Partial)
+	s.WantOnce("DeleteTopic")
+	s.RemoveFault(denied)
+	if s.Want(s.Process().Destroy(), result.Success); len(s.WorkGroups()) > 0 {
+		t.Error(&s.Output)
+	}
+}

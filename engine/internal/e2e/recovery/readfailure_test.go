@@ -1,0 +1,99 @@
+package recovery_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// What became of a delete without an answer stays open while it cannot be read, and
+// its row is kept. An app that has the resource back is warned (P-17, P-22).
+func TestDeleteThatCannotBeRead(t *testing.T) {
+	t.Parallel()
+	queueB60 := strings.Replace(enginetest.QueueB0, `"b"`, `"b", "VisibilityTimeout": 60`, 1)
+	for name, tt := range map[string]struct {
+		gone   bool
+		next   []string
+		denied result.Outcome // of a deploy that may not read it
+		open   bool           // after that
+		want   string
+	}{
+		"it is deleted, and stays out of the app": {true, []string{enginetest.QueueA}, result.Success, false, "a 30"},
+		"it is deleted, and back in the app":      {true, []string{enginetest.QueueA, enginetest.QueueB0}, result.NoChange, true, "a 30, b 30"},
+		"it is there, and stays out of the app":   {false, []string{enginetest.QueueA}, result.Success, false, "a 30"},
+		"it is there, and the app changes it":     {false, []string{enginetest.QueueA, queueB60}, result.Success, false, "a 30, b 60"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, cloud := enginetest.NewEngine(t)
+			f := &enginetest.QueueStack{T: t, AWS: cloud, Dir: t.TempDir()}
+			f.Deploy(result.Success, enginetest.QueueA, enginetest.QueueB0)
+			c := sqs.NewFromConfig(cloud.Config())
+			url := enginetest.Must(c.GetQueueUrl(t.Context(), &sqs.GetQueueUrlInput{QueueName: aws.String("b")})).QueueUrl
+			tags := enginetest.Must(c.ListQueueTags(t.Context(), &sqs.ListQueueTagsInput{QueueUrl: url})).Tags
+			f.KillAfter("DeleteQueue", 1, sandbox.Fault{Status: 400, Code: "Gone", Message: "killed"}, func() { _, _ = f.TryDeploy(false, false, enginetest.QueueA) })
+			if !tt.gone { // as if the delete had not arrived
+				enginetest.Must(c.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("b"), Tags: tags}))
+			}
+			denied := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "GetQueueAttributes", Status: 403, Code: "AccessDenied", Message: "no"})
+			st := f.Deploy(tt.denied, tt.next...)
+			cloud.RemoveFault(denied)
+			if !strings.Contains(fmt.Sprint(st.Warnings), "could not confirm its deletion") {
+				t.Errorf("nothing is said: %v", st.Warnings)
+			}
+			left, _ := cloud.S3.Object(enginetest.Bucket, enginetest.ShopKey+"pending.json")
+			if open := strings.Contains(string(left.Body), `"changeType": "DELETE"`); open != tt.open {
+				t.Errorf("open is %s", left.Body)
+			}
+			if tt.open {
+				f.Deploy(result.Success, tt.next...)
+			}
+			f.Deploy(result.NoChange, tt.next...)
+			if _, there := cloud.S3.Object(enginetest.Bucket, enginetest.ShopKey+"pending.json"); there || f.Timeouts() != tt.want {
+				t.Errorf("there is %s, want %s; something is open: %t", f.Timeouts(), tt.want, there)
+			}
+		})
+	}
+}
+
+// A resource whose wait was let go stays open while it may not be read, also where
+// the deploy that meets it is rolled back (P-19).
+func TestSettlingThatCannotBeRead(t *testing.T) {
+	t.Parallel()
+	for _, keep := range []bool{true, false} {
+		t.Run(fmt.Sprintf("kept %t", keep), func(t *testing.T) {
+			s := enginetest.StartStack(t, enginetest.Only("Table"))
+			s.Want(s.CancelAfter("DescribeTable"), result.Cancelled)
+			denied := s.AddFault(sandbox.Fault{Service: "dynamodb", Action: "DescribeTable", Status: 403, Code: "AccessDeniedException", Message: "no"})
+			for range 2 {
+				run, err := s.Process().Engine.Deploy(t.Context(), engine.DeployOptions{
+					Selection: engine.Selection{Assembly: s.Dir, Selection: assembly.Selection{All: true}}, ResourceTimeout: time.Hour, NoRollback: keep,
+				})
+				if err != nil {
+					t.Fatal(err)
+				}
+				s.Want(run.Stacks[0], result.Failed)
+				if body := s.Object(enginetest.SlowPending); !strings.Contains(body, `"stage": "settling"`) || !strings.Contains(s.Object(enginetest.SlowKey+"state.json"), "AWS::DynamoDB::Table") {
+					t.Errorf("open is %s\n%s", body, s.Output.String())
+				}
+			}
+			s.RemoveFault(denied)
+			s.Finish()
+			st := s.Process().Deploy()
+			if st.Outcome != result.NoChange && st.Outcome != result.Success {
+				t.Errorf("%s %v", st.Outcome, st.Failures)
+			}
+			s.WantOnce("CreateTable")
+			s.WantSettled()
+		})
+	}
+}

@@ -1,0 +1,212 @@
+package recovery_test
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
+)
+
+// removed removes what cdkd removes with a stack.
+func removed(s *enginetest.Stack) {
+	s.DeleteObjects("create-tokens.json", "state.json", "rollback-journal.json")
+}
+
+// A void create that made nothing stands in nobody's way (P-11).
+func TestVoidCreateThatMadeNothing(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.CloudControl.Fail(cloudcontrol.Failure{TypeName: "AWS::Athena::WorkGroup", Operation: "CREATE", Code: "InternalFailure"})
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	removed(s)
+	s.Want(s.Process().Deploy(), result.Failed) // it goes on
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantSettled()
+}
+
+// What a void create made is recorded by an import, as its refusal says (P-11, P-28).
+func TestVoidCreateIsImported(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	removed(s)
+	s.Finish()
+	st := s.Process().Deploy()
+	s.Want(st, result.Failed)
+	if want := "cdkd-action import Slow --resource Group=group\n"; len(st.Failures) != 1 || !strings.Contains(st.Failures[0].Remedy, want) {
+		t.Fatalf("%+v", st.Failures)
+	}
+	if _, err := s.Process().Engine.Import(t.Context(), engine.ImportOptions{
+		Selection: engine.Selection{Assembly: s.Dir}, Resources: map[string]string{"Group": "group"},
+	}); err != nil {
+		t.Fatalf("%v\n%s", err, s.Output.String())
+	}
+	s.WantSettled()
+	s.Want(s.Process().Deploy(), result.NoChange)
+	s.WantOnce("CreateResource")
+}
+
+// What a failed create left is named once its record was removed, and not deleted
+// (P-11).
+func TestVoidCreateThatFailed(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.CloudControl.Fail(cloudcontrol.Failure{TypeName: "AWS::Athena::WorkGroup", Operation: "CREATE", Code: "InternalFailure", Remnant: true})
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	removed(s)
+	s.Finish()
+	st := s.Process().Deploy()
+	s.Want(st, result.Failed)
+	if len(st.Failures) != 1 || !strings.Contains(st.Failures[0].Message, "group exists,") {
+		t.Errorf("%+v", st.Failures)
+	}
+	if n := s.CountRequests("DeleteResource"); n > 0 || len(s.WorkGroups()) != 1 {
+		t.Errorf("%d deletes, and there is %v", n, s.WorkGroups())
+	}
+}
+
+// Entries that are void do not void what a later run lets go (P-11).
+func TestVoidBesideLive(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+	removed(s)
+	s.Write("Slow.template.json", `{"Resources": {"Other": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "other"}}}}`)
+	s.ClearLog()
+	s.Want(s.CancelAfter("CreateResource"), result.Cancelled)
+	s.Refresh() // looks once, and writes down what is left
+	if n := strings.Count(s.Object(enginetest.SlowPending), `"void": true`); n != 1 {
+		t.Errorf("%d entries are void, want the first run's\n%s", n, s.Object(enginetest.SlowPending))
+	}
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	if n := s.CountRequests("CreateResource"); n != 1 {
+		t.Errorf("it was made %d times", n)
+	}
+}
+
+// What is found and has not settled yet is waited for, like anything that was let
+// go: also when the run that made it was killed, so that only the ledger tells of it
+// (P-10, P-20).
+func TestFoundResourceIsWaitedFor(t *testing.T) {
+	t.Parallel()
+	for name, killed := range map[string]bool{"cancelled": false, "killed": true} {
+		t.Run(name, func(t *testing.T) {
+			s := enginetest.StartStack(t, enginetest.Only("Table"))
+			fault := s.AddFault(sandbox.Fault{Action: "CreateTable", Hold: true, After: true})
+			s.Want(s.CancelAfter("CreateTable"), result.Cancelled)
+			s.RemoveFault(fault)
+			if killed {
+				s.DeleteObjects("pending.json")
+			}
+			r := s.Process()
+			done := make(chan *result.Stack, 1)
+			go func() { done <- r.Deploy() }()
+			s.AwaitRequests(4, "DescribeTable") // it is found by the first
+			r.Signals <- syscall.SIGINT
+			s.Want(<-done, result.Cancelled)
+			if body := s.Object(enginetest.SlowPending); !strings.Contains(body, `"stage": "settling"`) || !strings.Contains(body, `"physicalId": "Slow-Table"`) {
+				t.Errorf("that it is not ready is not written down:\n%s", body)
+			}
+			s.Finish()
+			s.Want(s.Process().Deploy(), result.Success)
+			s.WantSettled()
+			s.WantOnce("CreateTable")
+		})
+	}
+}
+
+// A destroy that ends a create takes what that had made by then, when it bears the
+// tag that only this create gave, and names it when not (P-14, P-28, T-1003).
+func TestDestroyOfHalfACreate(t *testing.T) {
+	t.Parallel()
+	for name, mine := range map[string]bool{"ours": true, "somebody's": false} {
+		t.Run(name, func(t *testing.T) {
+			s := enginetest.StartStack(t, enginetest.Only("Group"))
+			s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+			var open struct {
+				Operations []struct{ ClientToken string }
+			}
+			if err := json.Unmarshal([]byte(s.Object(enginetest.SlowPending)), &open); err != nil {
+				t.Fatal(err)
+			}
+			tag := map[string]any{"Key": "team", "Value": "another"}
+			if mine {
+				tag["Key"], tag["Value"] = provider.OwnerTagKey, open.Operations[0].ClientToken
+			}
+			s.Intercept = func(r *http.Request) *http.Response {
+				if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CancelResourceRequest") {
+					s.CloudControl.Put("us-east-1", "AWS::Athena::WorkGroup", map[string]any{"Name": "group", "Tags": []any{tag}})
+					s.CloudControl.SetDelay(0) // for its delete
+				}
+				return nil
+			}
+			st := s.Process().Destroy()
+			if mine {
+				s.Want(st, result.Success)
+				s.WantSettled()
+			} else {
+				s.Want(st, result.Partial)
+				if len(st.Unaddressed) != 1 || !strings.Contains(st.Unaddressed[0].Remedy, "Group=group") {
+					t.Errorf("%+v", st.Unaddressed)
+				}
+			}
+			if left := len(s.WorkGroups()) > 0; left == mine {
+				t.Errorf("there is %v", s.WorkGroups())
+			}
+		})
+	}
+}
+
+// An answer with another status than the two is none yet: it is waited for
+// (T-619).
+func TestAnswerThatIsNone(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Thing"))
+	s.Want(s.CancelAfter("Invoke"), result.Cancelled)
+	s.Mu.Lock()
+	events := s.Events
+	s.Mu.Unlock()
+	s.Respond(`{"Status": "MAYBE", "RequestId": %q, "LogicalResourceId": %q, "StackId": %q}`)
+	s.Refresh()
+	if s.Object(enginetest.SlowPending) == "" {
+		t.Fatal("it was taken for an answer")
+	}
+	s.Mu.Lock()
+	s.Events = events
+	s.Mu.Unlock()
+	s.Respond(enginetest.Succeeded)
+	s.Handle("handler", func(context.Context, map[string]any) (any, error) { panic("invoked again") })
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantSettled()
+}
+
+// The commands that a refusal advises work as they are printed (P-17, P-28).
+func TestAdvisedCommands(t *testing.T) {
+	t.Parallel()
+	t.Run("orphan, without a record", func(t *testing.T) {
+		s := enginetest.StartStack(t, enginetest.Only("Group"))
+		s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+		removed(s)
+		enginetest.Must(s.Process().Engine.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}, Pending: []string{"Group"}}))
+		s.WantSettled()
+	})
+	t.Run("import of what is found by now", func(t *testing.T) {
+		s := enginetest.StartStack(t, enginetest.Only("Group"))
+		s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
+		s.Finish()
+		enginetest.Must(s.Process().Engine.Import(t.Context(), engine.ImportOptions{Selection: engine.Selection{Assembly: s.Dir}, Resources: map[string]string{"Group": "group"}}))
+		s.WantSettled()
+		s.Want(s.Process().Deploy(), result.NoChange)
+	})
+}

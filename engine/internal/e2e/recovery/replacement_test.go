@@ -1,0 +1,183 @@
+package recovery_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/sns"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// A journal says that an old copy is there for as long as no deploy succeeds. A rollback
+// never leaves neither copy (S-116).
+func TestRollbackLooksForTheOldCopy(t *testing.T) {
+	t.Parallel()
+	const (
+		topic = `{"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "NAME"}}`
+		table = `{"Type": "AWS::DynamoDB::Table", "Properties": {"TableName": "NAME", "BillingMode": "PAY_PER_REQUEST",
+			"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
+	)
+	resumed := func(s *enginetest.Stack) { // and cancelled when the old copy is gone
+		s.CloudControl.SetDelay(10 * time.Minute)
+		s.Want(s.CancelAfter("DeleteTopic", "DeleteResource"), result.Cancelled)
+		s.Finish()
+	}
+	for name, tt := range map[string]struct {
+		resource string
+		since    func(*enginetest.Stack)
+		want     result.Outcome
+		recorded string
+	}{
+		"it is there":            {topic, func(*enginetest.Stack) {}, result.Success, "old"},
+		"a later run deleted it": {topic, resumed, result.Partial, "old"},
+		"another has its name": {topic, func(s *enginetest.Stack) {
+			resumed(s)
+			enginetest.Must(sns.NewFromConfig(s.Config()).CreateTopic(s.T.Context(), &sns.CreateTopicInput{Name: new("old")}))
+		}, result.Failed, "new"},
+		"it may be being deleted": {topic, func(s *enginetest.Stack) {
+			s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 403, Code: "AuthorizationError", Count: 1})
+			resumed(s)
+		}, result.Failed, "new"},
+		"it cannot be read": {topic, func(s *enginetest.Stack) {
+			s.AddFault(sandbox.Fault{Action: "GetTopicAttributes", Status: 403, Code: "AuthorizationError", Mentions: "%3Aold"})
+		}, result.Failed, "new"},
+		"only the new one has data": {table, func(s *enginetest.Stack) {
+			enginetest.Must(dynamodb.NewFromConfig(s.Config()).DeleteTable(s.T.Context(), &dynamodb.DeleteTableInput{TableName: new("old")}))
+		}, result.Failed, "new"},
+	} {
+		for _, stack := range []string{"Slow", "Slow~Inner"} {
+			t.Run(name+"/"+stack, func(t *testing.T) {
+				s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "Slow~Inner.template.json"},
+					"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
+				write := func(name, other string) {
+					s.Write(stack+".template.json", `{"Resources": {"It": `+strings.Replace(tt.resource, "NAME", name, 1)+`, `+other+`}}`)
+				}
+				s.Finish()
+				write("old", `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`)
+				s.Want(s.Process().Deploy(), result.Success)
+				write("new", `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`)
+				fault := s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
+				opt := enginetest.DeployAll(s.Dir)
+				opt.NoRollback, opt.LoseData = true, []string{"true"}
+				s.Want(enginetest.Must(s.Process().Engine.Deploy(t.Context(), opt)).Stacks[0], result.Failed)
+				s.RemoveFault(fault)
+				tt.since(s)
+				s.Want(s.Process().Rollback(), tt.want)
+				if tt.want == result.Failed && strings.Contains(s.Output.String(), "rollback-started") {
+					t.Errorf("it was refused too late\n%s", s.Output.String())
+				}
+				id := enginetest.Must(s.Process().Engine.StateShow(t.Context(), stack, "us-east-1")).Record.Row("It").PhysicalID
+				_, err := sns.NewFromConfig(s.Config()).GetTopicAttributes(t.Context(), &sns.GetTopicAttributesInput{TopicArn: &id})
+				if tt.resource == table {
+					_, err = dynamodb.NewFromConfig(s.Config()).DescribeTable(t.Context(), &dynamodb.DescribeTableInput{TableName: &id})
+				}
+				if err != nil || !strings.HasSuffix(id, tt.recorded) {
+					t.Errorf("%s is recorded (%v), want the %s copy\n%s", id, err, tt.recorded, s.Output.String())
+				}
+			})
+		}
+	}
+}
+
+func TestNewCopyThatARollbackKeptIsNoStray(t *testing.T) { // (S-230)
+	const app = `{"Resources": {"It": {"Type": "AWS::SNS::Topic", "UpdateReplacePolicy": "Retain", "Properties": {"TopicName": "old"}}}}`
+	s := enginetest.StartStack(t, app)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit(`"old"}}`, `"new"}}, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`)
+	s.FailDeploy()
+	s.Want(s.Process().Rollback(), result.Partial)
+	if ledger := s.Object(enginetest.SlowKey + "create-tokens.json"); strings.Contains(ledger, `"It"`) {
+		t.Errorf("its create is still open:\n%s", ledger)
+	}
+	s.Write("Slow.template.json", app)
+	if s.Want(s.Process().Deploy(), result.NoChange); s.CountRequests("DeleteTopic") > 0 {
+		t.Errorf("it was deleted\n%s", s.Output.String())
+	}
+}
+
+func TestRollbackOfAnOldCopyThatNeedsAnother(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "old"}},
+		"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": {"Ref": "Group"}}}}}`)
+	s.Finish()
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit(`"old"`, `"new"`)
+	s.AddFault(sandbox.Fault{Action: "DeleteResource", After: true, Hold: true, Count: 1})
+	s.Want(s.CancelAfter("DeleteResource"), result.Cancelled)
+	if st := s.Process().Rollback(); !strings.Contains(st.Message, "as was that of its dependency Group") {
+		t.Errorf("%s: %s\n%s", st.Outcome, st.Message, s.Output.String())
+	}
+}
+
+func TestRollbackThatWouldLoseSomething(t *testing.T) {
+	t.Parallel()
+	const jobs = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`
+	write := func(s *enginetest.Stack, resources ...string) {
+		s.Write("Slow.template.json", `{"Resources": {`+strings.Join(resources, ",")+`}}`)
+	}
+	topic := func(name string) string {
+		return `"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "` + name + `"}}`
+	}
+	for want, story := range map[string]func(*enginetest.Stack){
+		"is a resource that an earlier run replaced": func(s *enginetest.Stack) {
+			write(s, topic("one"))
+			s.Want(s.Process().Deploy(), result.Success)
+			write(s, topic("two"), jobs)
+			s.FailDeploy()
+			s.DeleteObjects("pending.json") // so that a create returns the topic instead of a restore
+			write(s, topic("one"), jobs)
+			s.FailDeploy()
+		},
+		"User would still use it": func(s *enginetest.Stack) {
+			write(s, topic("one"), strings.Replace(jobs, "Jobs", "User", 1)) // which the journal has as failed
+			s.FailDeploy()
+			journal := s.Object(enginetest.SlowKey + "rollback-journal.json")
+			write(s, topic("one"), `"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "It"}}}`, strings.Replace(jobs, "It", "User", 1))
+			s.FailDeploy()
+			s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"rollback-journal.json", []byte(journal)) // as if it was killed at its end
+		},
+	} {
+		t.Run(want, func(t *testing.T) {
+			s := enginetest.StartStack(t, "")
+			story(s)
+			if st := s.Process().Rollback(); !strings.Contains(st.Message, want) || s.CountRequests("DeleteTopic") > 0 {
+				t.Errorf("%s: %s\n%s", st.Outcome, st.Message, s.Output.String())
+			}
+		})
+	}
+}
+
+func TestRollbackOfANameThatIsPartOfTheOld(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "users-v1"}},
+		"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "It"}}}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit("users-v1", "users")
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.Want(s.Process().Rollback(), result.Success)
+}
+
+func TestRollbackAfterARestoreDeletesOnlyTheReplacement(t *testing.T) {
+	t.Parallel()
+	const jobs = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`
+	const topic = `"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "one"}}`
+	s := enginetest.StartStack(t, "{}")
+	s.Declare(topic)
+	s.Want(s.Process().Deploy(), result.Success)
+	original := *s.IDOf("It")
+	for _, name := range []string{"two", "one"} {
+		s.Declare(strings.Replace(topic, "one", name, 1), jobs)
+		s.FailDeploy()
+	}
+	s.Want(s.Process().Rollback(), result.Success)
+	out, err := sns.NewFromConfig(s.Config()).ListTopics(t.Context(), nil)
+	if err != nil || len(out.Topics) != 1 || *out.Topics[0].TopicArn != original || *s.IDOf("It") != original {
+		t.Errorf("want only %s (%v)\n%s", original, err, &s.Output)
+	}
+}

@@ -1,0 +1,233 @@
+package recovery_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+const (
+	keptGroup = `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`
+)
+
+// S-132.
+func TestOrphanInANestedStackThatTheRunMade(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartNested(t, keptGroup+`, "Value": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}}`)
+	s.FailDeploy()
+	for _, wrong := range []string{"Inner/Nope", "Inner/Deep/Nope", "Inner/Deep/Group/More"} {
+		s.Want(s.RollbackOrphaning(wrong), result.Failed)
+	}
+	s.Want(s.RollbackOrphaning("Inner/Deep/Group"), result.Success)
+	s.WantOnce("DeleteParameter")
+	s.Want(s.Process().Destroy(), result.Success)
+	if len(s.WorkGroups()) != 1 || s.Object("cdkd/Slow~Inner~Deep/us-east-1/state.json") != "" {
+		t.Errorf("there are %q\n%s", s.WorkGroups(), s.Output.String())
+	}
+}
+
+// S-82.
+func TestWhatANewNestedStackRetainsIsTakenBack(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartNested(t, `"Kept": {"Type": "AWS::Logs::QueryDefinition", "DeletionPolicy": "Retain", "Properties": {"Name": "q", "QueryString": "fields a"}}`)
+	fault := s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
+	for range 2 { // the second takes it back, and keeps it again
+		if st := s.Process().DeployWith(engine.DeployOptions{}); !st.RolledBack {
+			t.Fatal(s.Output.String())
+		}
+	}
+	s.RemoveFault(fault)
+	app := string(enginetest.Must(os.ReadFile(filepath.Join(s.Dir, "Slow.template.json"))))
+	s.Write("Slow.template.json", enginetest.TopicTemplate) // another version in between
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Write("Slow.template.json", app)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("CreateResource")
+	s.Want(s.Process().Deploy(), result.NoChange)
+}
+
+// S-129.
+func TestRollbackOfANewNestedStackGoesOn(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartNested(t, keptGroup)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
+	s.AddFault(sandbox.Fault{Action: "DeleteResource", Status: 400, Code: "AccessDeniedException", Count: 1})
+	if st := s.Process().DeployWith(engine.DeployOptions{}); !st.RollbackIncomplete {
+		t.Fatal(s.Output.String())
+	}
+	s.Want(s.Process().Rollback(), result.Success)
+	for _, o := range s.S3.Objects(enginetest.Bucket) {
+		if strings.HasSuffix(o.Key, "/state.json") || strings.HasSuffix(o.Key, "/rollback-journal.json") || len(s.WorkGroups()) > 0 {
+			t.Errorf("left are %s and %q\n%s", o.Key, s.WorkGroups(), s.Output.String())
+		}
+	}
+}
+
+// A rollback that was killed when only its journal was left to write has nothing to report.
+func TestRollbackOfANestedStackThatIsUndone(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartNested(t, keptGroup)
+	s.Edit(", "+enginetest.LastQueue, "")
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit(`example.com/1"}}`, `example.com/2"}}, `+enginetest.LastQueue)
+	s.Write("inner.json", `{"Resources": {`+enginetest.NestedStack("Deep", "deep.json")+`, "Topic": {"Type": "AWS::SNS::Topic"}}}`)
+	s.FailDeploy()
+	journal := s.Object(enginetest.SlowKey + "rollback-journal.json")
+	s.Want(s.Process().Rollback(), result.Success)
+	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"rollback-journal.json", []byte(journal))
+	s.Want(s.Process().Rollback(), result.Success)
+}
+
+// What the plan of a rollback keeps by a policy is kept, also when a later run set that (S-132).
+func TestRollbackKeepsByThePolicyThatItShowed(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {`+keptGroup+`, "Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Group"}}}`)
+	s.Finish()
+	s.FailDeploy()
+	s.Edit(`"Properties"`, `"DeletionPolicy": "Retain", "Properties"`)
+	s.FailDeploy()
+	s.Want(s.Process().Rollback(), result.Success)
+	if len(s.WorkGroups()) != 1 {
+		t.Error(s.Output.String())
+	}
+}
+
+// P-24, P-35.
+func TestOldCopyIsNamedWhereItIsLeft(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartReplacement(t)
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.AddFault(sandbox.Fault{Action: "DeleteTopic", Status: 400, Code: "InvalidParameter"})
+	if st := s.Process().Destroy(); len(st.Unaddressed) != 2 {
+		t.Errorf("%+v", st.Unaddressed)
+	}
+	enginetest.Must(s.Process().Engine.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}, Resources: []string{"Place"}}))
+	if !strings.Contains(s.Output.String(), ":old, which was pending deletion, is also removed from state") {
+		t.Error(s.Output.String())
+	}
+}
+
+// P-30.
+func TestCancelledWhileSettling(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.CancelAfter("GetResourceRequestStatus")
+	var said []string
+	for range 2 {
+		r := s.Process()
+		s.OnEvent = func(ev engine.Event) {
+			if strings.HasPrefix(ev.Text, "reconciling 1 operation") {
+				said = append(said, ev.Text)
+				r.Signals <- syscall.SIGINT
+			}
+		}
+		if st := r.Deploy(); st.Outcome != result.Cancelled || len(st.Pending) != 1 {
+			t.Fatalf("%+v", st)
+		}
+	}
+	if said[0] != said[1] {
+		t.Errorf("%q", said)
+	}
+}
+
+// What a handler would not delete keeps the handler, which is asked again (S-304, T-633).
+func TestRefusedDeleteKeepsItsHandler(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Thing"))
+	refuses := true
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		s.Mu.Lock()
+		s.Events = append(s.Events, event)
+		answer := enginetest.Succeeded
+		if refuses && event["RequestType"] == "Delete" {
+			refuses, answer = false, strings.Replace(enginetest.Succeeded, "SUCCESS", "FAILED", 1)
+		}
+		s.Mu.Unlock()
+		s.Respond(answer)
+		return nil, nil
+	})
+	s.Want(s.Process().Deploy(), result.Success)
+	st := s.Process().Destroy()
+	if s.Want(st, result.Partial); len(st.Unaddressed) != 3 || s.CountRequests("DeleteFunction") > 0 {
+		t.Fatalf("%+v", st.Unaddressed)
+	}
+	s.Want(s.Process().Destroy(), result.Success)
+	if n := s.CountRequests("Invoke"); n != 3 {
+		t.Errorf("%d invocations\n%s", n, s.Output.String())
+	}
+}
+
+// What a nested stack's own rollback left is not named when the stack above has deleted it.
+func TestLeftAndDeletedAfterAll(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartNested(t, keptGroup+`, "Bad": {"Type": "AWS::SQS::Queue", "DependsOn": "Group"}`)
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
+	s.AddFault(sandbox.Fault{Action: "DeleteResource", Status: 400, Code: "AccessDeniedException", Count: 1})
+	if st := s.Process().DeployWith(engine.DeployOptions{}); !st.RolledBack || len(st.Unaddressed)+len(s.WorkGroups()) > 0 || st.Failures[0].LogicalID != "Inner/Deep/Bad" {
+		t.Errorf("%+v\n%s", st, s.Output.String())
+	}
+}
+
+// S-138.
+func TestDropFailedInANestedStack(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartNested(t, `"Bad": {"Type": "AWS::SQS::Queue"}`)
+	s.FailDeploy()
+	s.Want(enginetest.Must(s.Process().Engine.Rollback(t.Context(), engine.RollbackOptions{Stack: "Slow", DropFailed: []string{"Inner/Deep/Bad", "Other/Nope"}})).Stacks[0], result.Failed)
+	for _, want := range []result.Outcome{result.NoChange, result.Failed} {
+		s.Want(enginetest.Must(s.Process().Engine.Rollback(t.Context(), engine.RollbackOptions{Stack: "Slow", DropFailed: []string{"Inner/Deep/Bad"}})).Stacks[0], want)
+	}
+	s.Want(s.Process().Rollback(), result.Success)
+}
+
+// An update that failed half way is named by a rollback that is not to revert it (S-135).
+func TestFailedUpdateIsNamedWhereItIsNotPutBack(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Edit(`1}`, `2, "Tags": [{"Key": "a", "Value": "b"}]}`)
+	s.AddFault(sandbox.Fault{Action: "TagQueue", Status: 400, Code: "InvalidParameterValue"})
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.Want(s.Process().Rollback(), result.Partial)
+}
+
+// An old copy goes after what leaves the template and has used it, and before what it uses.
+func TestOldCopyGoesInOrderWithWhatLeaves(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Below": {"Type": "AWS::SQS::Queue"},
+		"Place": {"Type": "AWS::SNS::Topic", "DependsOn": "Below", "Properties": {"TopicName": "first"}},
+		"Above": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "Place"}}}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.Write("Slow.template.json", enginetest.TopicTemplate)
+	for _, step := range []struct{ fails, waits string }{{"DeleteParameter", "DeleteTopic"}, {"DeleteTopic", "DeleteQueue"}} {
+		s.AddFault(sandbox.Fault{Action: step.fails, Status: 400, Code: "ValidationException", Count: 1})
+		s.Want(s.Process().Deploy(), result.Partial)
+		if s.CountRequests(step.waits) > 0 {
+			t.Fatal(s.Output.String())
+		}
+	}
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("DeleteQueue")
+	s.WantSettled()
+}
+
+// A topic always has a policy: that of a new one is none of the stack's (P-22).
+func TestTopicPolicyThatAKilledDestroyDeleted(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "Policy": {"Type": "AWS::SNS::TopicPolicy",
+		"Properties": {"Topics": [{"Ref": "Topic"}], "PolicyDocument": {"Statement": []}}}}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.ClearLog()
+	s.KillAfter("SetTopicAttributes", s.Process().Destroy)
+	if st := s.Process().Deploy(); st.Counts.Created != 1 {
+		t.Errorf("%+v\n%s", st.Counts, s.Output.String())
+	}
+}

@@ -1,0 +1,166 @@
+package recovery_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// What walks of several disturbed runs have found: see TestWalk of internal/cli.
+
+// startNetwork deploys a subnet, a queue, and last a parameter that cannot be set to FAIL.
+func startNetwork(t *testing.T) *enginetest.Stack {
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.7.0.0/16"}},
+		"Subnet": {"Type": "AWS::EC2::Subnet", "Properties": {"VpcId": {"Ref": "Vpc"}, "CidrBlock": "10.7.1.0/24"}},
+		"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}},
+		"Last": {"Type": "AWS::SSM::Parameter", "DependsOn": ["Subnet", "Queue"], "Properties": {"Type": "String", "Value": "fine"}}}}`)
+	s.AddFault(sandbox.Fault{Action: "PutParameter", Mentions: "FAIL", Code: "ValidationException"})
+	s.Want(s.Process().Deploy(), result.Success)
+	s.ClearLog()
+	return s
+}
+
+// A rollback names what a killed deploy after the failed one has made, and the deploy that
+// asks for its addresses takes it (P-10, P-35).
+func TestRollbackAfterAFailedAndAKilledDeploy(t *testing.T) {
+	t.Parallel()
+	for name, opt := range map[string]engine.DeployOptions{
+		"the old copy is there":      {NoRollback: true},
+		"the old copy is made again": {NoRollback: true, Replacements: engine.Replacements{Recreate: []string{"Subnet"}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startNetwork(t)
+			s.Edit("10.7.1.0", "10.7.2.0")
+			s.Edit("fine", "FAIL")
+			s.Want(s.Process().DeployWith(opt), result.Failed)
+			s.Edit("10.7.2.0", "10.7.3.0")
+			s.ClearLog()
+			s.KillAfter("CreateSubnet", s.Process().Deploy)
+			st := s.Process().Rollback()
+			if s.Want(st, result.Partial); len(st.Unaddressed) != 1 || !strings.HasPrefix(st.Unaddressed[0].PhysicalID, "subnet-") {
+				t.Errorf("%+v", st.Unaddressed)
+			}
+			s.WantSubnets("10.7.1.0/24", "10.7.3.0/24")
+			s.Edit("FAIL", "fine")
+			s.Want(s.Process().Deploy(), result.Success)
+			s.WantSubnets("10.7.3.0/24")
+			s.Want(s.Process().Destroy(), result.Success)
+			s.WantSubnets()
+		})
+	}
+}
+
+// So it does with what that deploy has recorded (P-35).
+func TestRollbackNamesWhatNoJournalHas(t *testing.T) {
+	t.Parallel()
+	s := startNetwork(t)
+	s.Edit(`"DelaySeconds": 1`, `"DelaySeconds": 2`)
+	s.Edit("fine", "FAIL")
+	s.Want(s.Process().Deploy(), result.Failed)
+	s.Edit(`"Queue": {`, `"Added": {"Type": "AWS::SNS::Topic"}, "Queue": {"DependsOn": "Added", `)
+	s.Edit(`"DelaySeconds": 2`, `"DelaySeconds": 3`)
+	s.ClearLog()
+	s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Count: 1, Delay: 2 * time.Second}) // until the topic is saved
+	s.Edit("FAIL", "fine again")
+	s.KillAfter("PutParameter", s.Process().Deploy)
+	st := s.Process().Rollback()
+	if s.Want(st, result.Partial); len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "Added" {
+		t.Errorf("%+v", st.Unaddressed)
+	}
+}
+
+// What a killed rollback has deleted is not found again by its tag, which is still listed (P-20).
+func TestDeletedIsNotFoundAgain(t *testing.T) {
+	t.Parallel()
+	s := startNetwork(t)
+	s.Edit("10.7.1.0", "10.7.2.0")
+	s.Edit("fine", "FAIL")
+	s.KillAfter("DeleteSubnet", func() *result.Stack { return s.Process().DeployWith(engine.DeployOptions{}) })
+	s.Edit("FAIL", "fine")
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantSubnets("10.7.2.0/24")
+}
+
+// An old copy is made again under its own name, not under that of the new one (S-132).
+func TestOldCopyOfAGeneratedNameIsMadeAgain(t *testing.T) {
+	t.Parallel()
+	s := startNetwork(t)
+	s.Edit(`"DelaySeconds": 1`, `"QueueName": "declared"`)
+	s.Edit("fine", "FAIL")
+	s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{Recreate: []string{"Queue"}, LoseData: []string{"true"}}}), result.Failed)
+	s.Want(s.Process().Rollback(), result.Success)
+	if urls := enginetest.Must(sqs.NewFromConfig(s.Config()).ListQueues(t.Context(), &sqs.ListQueuesInput{})).QueueUrls; len(urls) != 1 || !strings.HasSuffix(urls[0], "/Slow-Queue") {
+		t.Errorf("there is %q", urls)
+	}
+}
+
+// Old copies of different runs go in one order: a network after all of its subnets (P-24).
+func TestOldCopiesOfSeveralRuns(t *testing.T) {
+	t.Parallel()
+	s := startNetwork(t)
+	s.Edit("10.7.1.0", "10.7.2.0")
+	s.Edit("fine", "FAIL")
+	s.Want(s.Process().Deploy(), result.Failed)
+
+	s.Edit("10.7.2.0", "10.7.1.0")
+	if st := s.Process().Deploy(); len(st.Failures) != 1 || st.Failures[0].LogicalID != "Last" {
+		t.Errorf("of a commit that is taken back: %+v", st.Failures)
+	}
+
+	s.Edit("10.7.0.0/16", "10.7.0.0/17")
+	s.Edit("FAIL", "fine")
+	s.Want(s.Process().Deploy(), result.Success)
+	s.WantOnce("DeleteVpc")
+	s.WantSubnets("10.7.1.0/24")
+}
+
+// Nor is a key, which is listed until its waiting period is over (P-20).
+func TestDeletedKeyIsNotFoundAgain(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Key": {"Type": "AWS::KMS::Key", "DeletionPolicy": "Delete"}}}`)
+	s.KillAfter("CreateKey", s.Process().Deploy)
+	s.KillAfter("ScheduleKeyDeletion", s.Process().Destroy)
+	s.Want(s.Process().Deploy(), result.Success)
+	if n := s.CountRequests("CreateKey"); n != 2 {
+		t.Errorf("%d keys were made\n%s", n, &s.Output)
+	}
+}
+
+// A deploy that rolls itself back keeps what it has to find the new copy by, of which it had no
+// answer (P-35).
+func TestRollbackKeepsTheUnansweredNewCopy(t *testing.T) {
+	t.Parallel()
+	s := startNetwork(t)
+	s.Edit("10.7.1.0", "10.7.2.0")
+	s.AddFault(sandbox.Fault{Action: "CreateSubnet", Count: 1, After: true, Drop: true})
+	blind := s.AddFault(sandbox.Fault{Action: "DescribeTags", Status: 403, Code: "UnauthorizedOperation"})
+	s.Want(s.Process().DeployWith(engine.DeployOptions{Replacements: engine.Replacements{Recreate: []string{"Subnet"}}}), result.Failed)
+	s.RemoveFault(blind)
+	s.WantSubnets("10.7.1.0/24", "10.7.2.0/24")
+	s.Want(s.Process().Destroy(), result.Success)
+	s.WantSubnets()
+}
+
+// What is found again is not recorded as the app has it by now before it was looked at (P-20).
+func TestKilledWhileItLooksAtWhatWasFound(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.7.0.0/16"}}}}`)
+	s.KillAfter("CreateVpc", s.Process().Deploy)
+	s.Edit("10.7.0.0", "10.8.0.0")
+	s.ClearLog()
+	s.AddFault(sandbox.Fault{Action: "DescribeVpcs", Delay: 300 * time.Millisecond}) // time for a save
+	s.AddFault(sandbox.Fault{Action: "CreateVpc", Code: "VpcLimitExceeded"})         // so that none has them
+	s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "10.8.0.0", Code: "Unwanted"})
+	s.Want(s.Process().Deploy(), result.Failed)
+	if slices.ContainsFunc(s.Log(), func(r sandbox.Request) bool { return r.Fault != "" && strings.HasSuffix(r.Resource, "/state.json") }) {
+		t.Error("it was recorded with addresses that it does not have")
+	}
+}

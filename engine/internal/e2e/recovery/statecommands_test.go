@@ -1,0 +1,117 @@
+package recovery_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// Commands that do not wait look once at what is open: what is decided is
+// recorded, and what is not is left alone (P-12).
+func TestSettleOnce(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, strings.Replace(enginetest.Only("Group"), `"AWS::Athena::WorkGroup",`, `"AWS::Athena::WorkGroup", "Metadata": {"aws:cdk:path": "Slow/Group"},`, 1))
+	s.CloudControl.SetDelay(0)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.CloudControl.SetDelay(10 * time.Minute)
+	s.ClearLog()
+	s.Edit(`"one"`, `"two"`)
+	s.Want(s.CancelAfter("UpdateResource", "GetResourceRequestStatus"), result.Cancelled)
+	before := s.Object(enginetest.SlowPending)
+	runID := s.Member(enginetest.SlowPending, "runId")
+
+	s.ClearLog()
+	if d := cmp.Diff(map[string]engine.Refresh{"Group": engine.RefreshOpen}, s.Refresh()); d != "" {
+		t.Errorf("while it goes on (-want +got)\n%s", d)
+	}
+	s.WantOnce("GetResourceRequestStatus")
+	if !strings.Contains(s.Output.String(), "an earlier run's update is still pending and was skipped") {
+		t.Errorf("nothing was said of it:\n%s", s.Output.String())
+	}
+	_, err := s.Process().Engine.OrphanPaths(t.Context(), engine.OrphanPathOptions{Selection: engine.Selection{Assembly: s.Dir}, Paths: []string{"Slow/Group"}})
+	if err == nil || !strings.Contains(err.Error(), "left a pending operation") {
+		t.Errorf("it was forgotten while it goes on: %v", err)
+	}
+	scrubbed, err := s.Process().Engine.Scrub(t.Context(), engine.ScrubOptions{Selection: engine.Selection{Assembly: s.Dir, Selection: assembly.Selection{All: true}}})
+	if err != nil || scrubbed[0].Err != nil || !scrubbed[0].Clean() {
+		t.Errorf("scrub: %v %+v", err, scrubbed)
+	}
+	_, was, _ := strings.Cut(before, `"operations"`)
+	_, is, _ := strings.Cut(s.Object(enginetest.SlowPending), `"operations"`)
+	if d := cmp.Diff(was, is); d != "" || s.Member(enginetest.SlowPending, "runId") != runID {
+		t.Errorf("what is open changed\n%s", d)
+	}
+
+	s.CloudControl.Finish()
+	s.ClearLog()
+	s.Refresh()
+	s.WantSettled()
+	if s.CountRequests("UpdateResource") != 0 || !strings.Contains(s.Object(enginetest.SlowKey+"state.json"), `"two"`) {
+		t.Errorf("its update is not recorded\n%s\n%s", s.Object(enginetest.SlowKey+"state.json"), s.Output.String())
+	}
+	s.Want(s.Process().Deploy(), result.NoChange)
+}
+
+// A handler is not invoked by a command that only looks: what its failed create
+// left is for a deploy to have deleted (P-12, P-18).
+func TestSettleOnceInvokesNothing(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Thing"))
+	s.Want(s.CancelAfter("Invoke"), result.Cancelled)
+	s.Respond(`{"Status": "FAILED", "Reason": "no", "RequestId": %q, "LogicalResourceId": %q, "StackId": %q, "PhysicalResourceId": "half"}`)
+	s.Refresh()
+	s.WantOnce("Invoke")
+	if !strings.Contains(s.Object(enginetest.SlowPending), `"responseKey"`) {
+		t.Fatalf("it is not open any more\n%s", s.Output.String())
+	}
+	var types []string
+	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
+		s.Mu.Lock()
+		defer s.Mu.Unlock()
+		types = append(types, fmt.Sprint(event["RequestType"]))
+		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "whole"}, nil
+	})
+	s.Want(s.Process().Deploy(), result.Success)
+	if got := strings.Join(types, ", "); got != "Delete, Create" {
+		t.Errorf("the handler was asked: %s", got)
+	}
+	s.WantSettled()
+}
+
+// An export waits for what is open, since nobody settles it afterwards (P-12, P-28).
+func TestExportSettles(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStack(t, enginetest.Only("Group"))
+	s.CloudControl.SetDelay(0)
+	s.Want(s.Process().Deploy(), result.Success)
+	s.CloudControl.SetDelay(10 * time.Minute)
+	s.ClearLog()
+	s.Edit(`"one"`, `"two"`)
+	s.Want(s.CancelAfter("UpdateResource", "GetResourceRequestStatus"), result.Cancelled)
+	s.ClearLog()
+	done := make(chan error, 1)
+	go func() {
+		_, err := s.Process().Engine.Export(t.Context(), engine.ExportOptions{Selection: engine.Selection{Assembly: s.Dir}})
+		done <- err
+	}()
+	s.AwaitRequests(3, "GetResourceRequestStatus")
+	s.Finish()
+	if err := <-done; err != nil {
+		t.Errorf("%v\n%s", err, s.Output.String())
+	}
+	if body := s.Object(enginetest.SlowPending); body != "" {
+		t.Errorf("still open:\n%s", body)
+	}
+	if s.Object(enginetest.SlowKey+"state.json") != "" {
+		t.Error("it is not exported")
+	}
+}

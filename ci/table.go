@@ -90,7 +90,7 @@ var table = slices.Concat(
 		{Name: "behavior-version", Field: func(in *Inputs) any { return &in.BehaviorVersion }, Default: "1", Allowed: []string{"1", "2", "3"},
 			DefaultNote: "`CDKD_BEHAVIOR_VERSION` overrides the default.",
 			Description: "Version of the defaults; 3 is recommended.",
-			Details:     "Version 2 implies `cdk-compat` and adds [safety checks](differences.md#behavior-version). Under version 1, a run that one of them would have stopped prints a warning. Explicit inputs override both versions."},
+			Details:     "Version 2 implies `cdk-compat` and adds [safety checks](behavior-versions.md). Under version 1, a run that one of them would have stopped prints a warning. Explicit inputs override both versions."},
 		{Name: "cdk-compat", Field: func(in *Inputs) any { return &in.CDKCompat }, Default: "false",
 			DefaultNote: "With `behavior-version: 2`, the default is `true`. `CDKD_CDK_COMPAT` overrides the default.",
 			Description: "Follow the cdk CLI and CloudFormation where the defaults differ.",

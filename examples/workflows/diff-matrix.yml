@@ -12,6 +12,7 @@ permissions:
 
 env:
   AWS_REGION: eu-west-1 # cdk synth passes it to the app as CDK_DEFAULT_REGION
+  CDK_DEFAULT_ACCOUNT: "123456789012" # without credentials, cdk synth cannot look it up
 
 jobs:
   # The app and its dependencies run without id-token, so they cannot assume the role.
@@ -39,7 +40,7 @@ jobs:
         id: list
         with:
           command: list
-          behavior-version: 2
+          behavior-version: 3
           app: cdk.out
 
   diff:
@@ -67,7 +68,7 @@ jobs:
       - uses: org/cdkd-action@v1
         with:
           command: diff
-          behavior-version: 2
+          behavior-version: 3
           app: cdk.out
           stacks: ${{ matrix.stack }}
           exclusively: true

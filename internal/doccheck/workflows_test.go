@@ -53,6 +53,19 @@ func checkStep(t *testing.T, source string, s step) {
 	}
 }
 
+// checkSynthesis requires the account and region in a workflow that synthesizes. Without
+// them the CDK builds another app: a default VPC gets two zones instead of three.
+func checkSynthesis(t *testing.T, source, text string) {
+	t.Helper()
+	if !strings.Contains(text, "jobs:") || !strings.Contains(text, "cdk synth") {
+		return
+	}
+	var workflow struct{ Env map[string]string }
+	if err := yaml.Unmarshal([]byte(text), &workflow); err != nil || workflow.Env["AWS_REGION"] == "" || workflow.Env["CDK_DEFAULT_ACCOUNT"] == "" {
+		t.Errorf("%s: want AWS_REGION and CDK_DEFAULT_ACCOUNT in env, got %v, %v", source, workflow.Env, err)
+	}
+}
+
 func TestWorkflowExamples(t *testing.T) {
 	examples := map[string][]string{}
 	for _, name := range glob(t, "examples/workflows/*.yml") {
@@ -71,6 +84,7 @@ func TestWorkflowExamples(t *testing.T) {
 			if err := yaml.Unmarshal([]byte(text), &document); err != nil {
 				t.Errorf("%s: %v", source, err)
 			}
+			checkSynthesis(t, source, text)
 			found := steps(t, &document)
 			if want := strings.Count(text, "uses: "+action); len(found) != want {
 				t.Errorf("%s: found %d steps, want %d", source, len(found), want)

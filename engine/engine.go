@@ -65,7 +65,7 @@ func (e *Engine) ConfigIn(account, region string) aws.Config {
 	return e.env.ConfigIn(account, region)
 }
 
-// Aim adds the engine's role, bucket and prefix flags to the commands in text.
+// Aim adds the engine's app, role, bucket and prefix flags to the commands in text.
 func (e *Engine) Aim(text string) string {
 	return e.env.Aim(text)
 }

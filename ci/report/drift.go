@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 	"github.com/org/cdkd-action/internal/awserror"
 )
 
@@ -295,7 +296,9 @@ func DriftIssue(run *result.DriftRun, s *result.DriftedStack, runURL string) str
 	p.line(sentence(driftTitle(one, code)) + " in " + code(s.Place()) + by + ".")
 	p.deployed(s.Deployments)
 	p.driftedStack(one, s)
-	p.line("**What to do:** run `cdkd-action drift --revert` to restore the deployed configuration, or `cdkd-action drift --accept` to save the current one " +
+	revert := advice.Command("drift", s.Name, "--stack-region", s.Region, "--revert")
+	accept := advice.Command("drift", s.Name, "--stack-region", s.Region, "--accept")
+	p.line("**What to do:** run " + code(revert) + " to restore the deployed configuration, or " + code(accept) + " to save the current one " +
 		"to state and then update the app to match. This issue is updated by each run and closed when the stack is in sync.")
 	return p.b.String()
 }

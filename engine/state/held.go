@@ -113,18 +113,18 @@ func (e *HeldError) Record() string {
 
 // ActionCommand is the cdkd-action equivalent of Command.
 func (e *HeldError) ActionCommand() string {
-	return cli("cdkd-action force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.prefix)
+	return cli("cdkd-action", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.prefix)
 }
 
 // Command is the cdkd CLI command that removes the lock, "" when a name in it could
 // mean something to a shell.
 func (e *HeldError) Command() string {
-	return cli("cdkd force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.prefix)
+	return cli("cdkd", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.prefix)
 }
 
 // cli is a command line about a stack, "" when a name in it
 // could mean something to a shell.
-func cli(command, stack, region, profile, bucket, prefix string) string {
+func cli(program, command, stack, region, profile, bucket, prefix string) string {
 	words := []string{stack, "--stack-region", region}
 	if profile != "" {
 		words = append(words, "--profile", profile)
@@ -147,7 +147,7 @@ func cli(command, stack, region, profile, bucket, prefix string) string {
 	default:
 		words = append(words, "--state-prefix", prefix)
 	}
-	return command + " " + strings.Join(words, " ")
+	return program + " " + command + " " + strings.Join(words, " ")
 }
 
 // printable drops what could steer a terminal or a workflow's log, and what is

@@ -3,6 +3,8 @@ package state
 import (
 	"fmt"
 	"strings"
+
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // ImportAdvice says how to have a resource recorded that exists: as a command,
@@ -24,6 +26,6 @@ func ImportAdvice(stack, logicalID, physicalID, recorded string) string {
 		flag, input = " --force", ", force: true"
 		fill += fmt.Sprintf("; %s, currently in state, will remain in AWS", printable(recorded))
 	}
-	return fmt.Sprintf("import it:\ncdkd-action import %s --resource %s%s\nor, in a workflow, with command: import, stacks: %s, resource: %s%s, yes: true%s",
-		stack, mapping, flag, stack, mapping, input, fill)
+	return fmt.Sprintf("import it:\n%s%s\nor, in a workflow, with command: import, stacks: %s, resource: %s%s, yes: true%s",
+		advice.Command("import", stack, "--resource", logicalID+"="+physicalID), flag, stack, mapping, input, fill)
 }

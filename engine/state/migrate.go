@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // MigrateOptions say which bucket's content goes where.
@@ -55,7 +56,7 @@ func (e *BucketLockedError) Error() string {
 
 // Remedy says what to do about it.
 func (e *BucketLockedError) Remedy() string {
-	return "wait for those runs to finish; remove stale locks with `cdkd-action force-unlock`"
+	return "wait for those runs to finish; remove stale locks with `cdkd-action force-unlock STACK`"
 }
 
 // A DifferingError says that two buckets have the same keys with something else
@@ -85,7 +86,7 @@ func (e *MigratingError) Error() string {
 
 // Remedy says what to do about it.
 func (e *MigratingError) Remedy() string {
-	return "finish it: cdkd-action state migrate --region " + e.Region
+	return "finish it: " + advice.Command("state migrate", "--region", e.Region)
 }
 
 // migrating is the key that a bucket has while another is copied into it.

@@ -11,7 +11,7 @@ import (
 // is malformed is kept, as one that nobody can resolve but a person.
 func ParsePending(key string, b []byte) (*Pending, error) {
 	const hint = "restore a previous version of the object; or check whether the resources it lists exist, then discard " +
-		"it with: cdkd-action state orphan <stack> --pending all"
+		"it with: cdkd-action state orphan STACK --pending all"
 	o, err := parseObject(key, b)
 	if m, ok := err.(*MalformedError); ok {
 		m.Hint = hint

@@ -55,6 +55,7 @@ func (s *step) newEngine(ctx context.Context, owner string) (*engine.Engine, err
 		SchemaVersion: schemaVersion,
 		Owner:         owner,
 		NoOwnerTag:    !s.in.OwnershipTag,
+		AppFlags:      s.appFlags(),
 		RunsURL:       runs,
 		Version:       "cdkd-action/" + version,
 		Environ:       os.Environ(), Children: s.children,

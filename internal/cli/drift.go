@@ -130,7 +130,7 @@ func (s *step) keepDriftIssues(ctx context.Context, run *result.DriftRun) {
 		issue := github.Issue{
 			Subject: strings.Join([]string{"drift", cmp.Or(st.Account, account), st.Region, s.in.StatePrefix, st.Name}, "\x00"),
 			Title:   s.surface.Redact(report.DriftIssueTitle(st)), Over: clean,
-			Body: s.surface.Redact(report.DriftIssue(run, st, s.runURL())),
+			Body: s.surface.Redact(s.stateInputs(st.Account).Complete(report.DriftIssue(run, st, s.runURL()))),
 		}
 		issues = append(issues, issue)
 	}

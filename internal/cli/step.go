@@ -260,10 +260,7 @@ func (s *step) check(err error) {
 // annotation explains an error: what to do about it, and where more is said.
 func (s *step) annotation(title string, err error) ci.Annotation {
 	message := s.secrets.Mask(err.Error())
-	if remedy := engine.Remedy(err); remedy != "" {
-		if s.engine != nil && len(s.in.RoleARNs) < 2 { // else whose it is cannot be told
-			remedy = s.engine.Aim(remedy)
-		}
+	if remedy := s.remedy(err); remedy != "" {
 		message += "\nwhat to do: " + remedy
 	}
 	return ci.Annotation{Title: title, Message: message, Page: page(err)}
@@ -284,7 +281,7 @@ func (s *step) refuse(err error) error {
 	if s.in != nil && s.in.JSON {
 		outcome, reason := engine.Classify(err)
 		o := value.NewObject("command", string(s.in.Command), "outcome", string(outcome),
-			"failureReason", string(reason), "message", s.secrets.Mask(err.Error()), "remedy", engine.Remedy(err))
+			"failureReason", string(reason), "message", s.secrets.Mask(err.Error()), "remedy", s.remedy(err))
 		if at := page(err); at != "" {
 			o.Set("page", at)
 		}
@@ -303,7 +300,7 @@ func (s *step) refusal(err error) error {
 	s.set("failure-reason", string(reason))
 	s.set("exit-code", fmt.Sprint(outcome.ExitCode()))
 	if s.in != nil && s.announces() {
-		s.comment(&result.Run{Command: string(ci.Deploy), Outcome: outcome, Message: s.secrets.Mask(err.Error()), Remedy: engine.Remedy(err), Page: page(err)})
+		s.comment(&result.Run{Command: string(ci.Deploy), Outcome: outcome, Message: s.secrets.Mask(err.Error()), Remedy: s.remedy(err), Page: page(err)})
 	}
 	return ended(outcome.ExitCode())
 }

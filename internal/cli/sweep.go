@@ -45,7 +45,7 @@ func (s *step) sweep(ctx context.Context) error {
 	if err != nil {
 		return s.refuse(&engine.InputError{
 			What: fmt.Sprintf("nothing was destroyed: could not determine which pull requests are closed: %v", err),
-			Next: "set github-token to a token that can read pull requests (workflow permission pull-requests: read), or destroy the stacks by name with `cdkd-action state destroy`",
+			Next: "set github-token to a token that can read pull requests (workflow permission pull-requests: read), or destroy the stacks by name with `cdkd-action state destroy STACK`",
 			Page: guide.GitHub,
 		})
 	}

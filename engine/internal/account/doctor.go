@@ -58,7 +58,7 @@ func warning(subject, text, remedy string) result.Finding {
 
 func (d doctor) failed(subject string, err error) result.Finding {
 	_, reason := d.env.Classify(err)
-	return result.Finding{Subject: subject, Verdict: result.Fail, Text: err.Error(), Remedy: run.Remedy(err), Reason: reason}
+	return result.Finding{Subject: subject, Verdict: result.Fail, Text: err.Error(), Remedy: d.env.Aim(run.Remedy(err)), Reason: reason}
 }
 
 func (d doctor) checkAssembly(dir string) (*assembly.Assembly, []result.Finding) {

@@ -66,7 +66,7 @@ func (e *LockedError) Error() string {
 
 // Remedy returns the advice for the user.
 func (e *LockedError) Remedy() string {
-	return "wait for those runs to finish; remove stale locks with `cdkd-action force-unlock`"
+	return "wait for those runs to finish; remove stale locks with `cdkd-action force-unlock STACK`"
 }
 
 // GC deletes old assets from the region's cdkd asset storage unless a state

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A HandoverError reports an unfinished migration from or to CloudFormation.
@@ -32,9 +33,9 @@ func (e *HandoverError) Error() string {
 
 // Remedy returns how to finish or cancel the migration.
 func (e *HandoverError) Remedy() string {
-	importCommand := fmt.Sprintf("cdkd-action import %s --migrate-from-cloudformation --cfn-stack-name %s", e.Stack, e.Handover.Stack)
+	importCommand := advice.Command("import", e.Stack, "--migrate-from-cloudformation", "--cfn-stack-name", e.Handover.Stack)
 	if e.Direction == state.ToCloudFormation {
-		return fmt.Sprintf("finish the export: cdkd-action export %s --cfn-stack-name %s; or import the resources back: %s", e.Stack, e.Handover.Stack, importCommand)
+		return fmt.Sprintf("finish the export: %s; or import the resources back: %s", advice.Command("export", e.Stack, "--cfn-stack-name", e.Handover.Stack), importCommand)
 	}
 	if !e.Abandonable() {
 		return "finish the import: " + importCommand
@@ -43,7 +44,7 @@ func (e *HandoverError) Remedy() string {
 	if e.Step == state.Retaining {
 		unchanged = "CloudFormation still manages the whole stack"
 	}
-	return fmt.Sprintf("finish the import: %s; or, since %s, cancel it: cdkd-action state orphan %s --stack-region %s", importCommand, unchanged, e.Stack, e.Region)
+	return fmt.Sprintf("finish the import: %s; or, since %s, cancel it: %s", importCommand, unchanged, advice.Command("state orphan", e.Stack, "--stack-region", e.Region))
 }
 
 // RefuseHandover returns a *HandoverError if the stack is being migrated.

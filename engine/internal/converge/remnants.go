@@ -19,6 +19,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // Remnants deletes the resources of failed creates, which only the rollback journal lists.
@@ -227,6 +228,6 @@ func (r *Remnants) HandlerRemedy(logicalID string) string {
 		name = r.stack.Top().Target.Name
 		logicalID = strings.ReplaceAll(strings.TrimPrefix(target.Name+"~", name+"~"), "~", "/") + logicalID
 	}
-	return fmt.Sprintf("fix its handler, which will be invoked again; or clean up manually and discard the failed operation: "+
-		"`cdkd-action rollback %s --stack-region %s --drop-failed %s`", name, target.Region, logicalID)
+	return fmt.Sprintf("fix its handler, which will be invoked again; or clean up manually and discard the failed operation: `%s`",
+		advice.Command("rollback", name, "--stack-region", target.Region, "--drop-failed", logicalID))
 }

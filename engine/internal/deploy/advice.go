@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // An adviser compares the plans of one account and region with each other, and with the
@@ -86,7 +87,7 @@ func (a *adviser) reportDeparted(ctx context.Context) (all []move.Planned) {
 			}
 			reported[name] = true
 			p.stack.report.Warn("stack %s is no longer in the app and still has %s. If it was renamed, map them to the new stack, which otherwise gets empty resources; "+
-				"to delete them and their data, run cdkd-action state destroy %s --stack-region %s", name, amount.Of(count, "resource"), name, a.region)
+				"to delete them and their data, run %s", name, amount.Of(count, "resource"), advice.Command("state destroy", name, "--stack-region", a.region))
 		}
 	}
 	for _, name := range run.SortedKeys(records) {

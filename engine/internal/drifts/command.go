@@ -39,7 +39,7 @@ func Drift(ctx context.Context, env *run.Env, opt DriftOptions) *result.DriftRun
 			err = &run.InterruptedError{}
 		}
 		res.Outcome, res.Reason = env.Classify(err)
-		res.Message, res.Remedy, res.Page = env.Mask(err.Error()), run.Remedy(err), env.PageURL(err)
+		res.Message, res.Remedy, res.Page = env.Mask(err.Error()), env.RunRemedy(err), env.PageURL(err)
 	}
 	res.Outcome = cmp.Or(res.Outcome, result.NoChange)
 	env.Config.Window.Seal()

@@ -3,7 +3,6 @@ package drifts
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A comparison detects the drift of one stack.
@@ -113,7 +113,7 @@ func (c *comparison) resolvable(record *state.Record) (all []*result.DriftedReso
 		if !r.Drifted() {
 			continue
 		}
-		orphan := c.env.Aim(fmt.Sprintf("cdkd-action state orphan %s --stack-region %s --resource %s", c.result.Name, c.result.Region, r.LogicalID))
+		orphan := c.env.Aim(advice.Command("state orphan", c.result.Name, "--stack-region", c.result.Region, "--resource", r.LogicalID))
 		if c.options.Mode == result.DriftAccept {
 			r.Left = acceptRefusal(r, c.actual[r.LogicalID], orphan)
 		} else {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A Snapshot is an Edit with the versions of the records that it was computed from.
@@ -87,7 +88,7 @@ func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Re
 				if l.Stack == stack && slices.Contains(busy, l.LogicalID) {
 					next := "roll back stack " + l.TopStack() + " or deploy the app as it was before the move, then try again"
 					if stack == l.TopStack() && len(before.LogicalIDs()) == 0 { // the earlier app may lack the stack
-						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: cdkd-action state destroy " + stack + " --stack-region " + s.App.Region
+						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: " + advice.Command("state destroy", stack, "--stack-region", s.App.Region)
 					}
 					return &Error{Entry{m.From, m.To}, "an earlier run left unfinished work on " + l.String(), next}
 				}

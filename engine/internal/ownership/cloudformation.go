@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A FormedError reports that a first deploy was refused because CloudFormation has a
@@ -34,7 +35,7 @@ func MigrationAdvice(stack, cfnName string) string {
 	if cfnName != "" {
 		flag, input = " --cfn-stack-name "+cfnName, input+" and cfn-stack-name: "+cfnName
 	}
-	return fmt.Sprintf("cdkd-action import %s --migrate-from-cloudformation%s; in a workflow, command: import with %s", stack, flag, input)
+	return fmt.Sprintf("%s%s; in a workflow, command: import with %s", advice.Command("import", stack, "--migrate-from-cloudformation"), flag, input)
 }
 
 // RefuseCloudFormationStack returns a *FormedError for the first deploy of a stack that
@@ -85,7 +86,19 @@ func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 			})
 		}
 		wg.Wait()
-		return run.Join(run.NonNil(errs...))
+		var refused []string
+		for n, t := range a.Targets {
+			if errs[n] != nil {
+				refused = append(refused, t.DisplayName)
+			}
+		}
+		err := run.Join(run.NonNil(errs...))
+		if len(refused) < 2 {
+			return err
+		}
+		// A stack cannot be imported without the stacks that read its outputs.
+		command := a.Env.Aim(advice.Command("import", append(refused, "--migrate-from-cloudformation")...))
+		return &run.RemedyError{Err: err, Next: "import them first: " + command + ". Or rename the stacks and their resources"}
 	})
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A NameTakenError reports that a resource was not created because another stack keeps
@@ -49,7 +50,7 @@ func (e *NameTakenError) Remedy() string {
 	case e.destination != plan.Location{}:
 		move = fmt.Sprintf("make sure that no app still declares it in stack %s, add %q: %q to the mapping file, and run diff for related entries", e.Stack, from, e.destination)
 	default:
-		move = fmt.Sprintf("remove it from the state of %s: cdkd-action state orphan %s --stack-region %s --resource %s", e.Stack, e.Stack, e.Region, e.HolderID)
+		move = fmt.Sprintf("remove it from the state of %s: %s", e.Stack, advice.Command("state orphan", e.Stack, "--stack-region", e.Region, "--resource", e.HolderID))
 	}
 	return "give " + e.LogicalID + " another name; to move the existing resource, " + move
 }

@@ -1,11 +1,10 @@
 package ownership
 
 import (
-	"fmt"
-
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // Disown removes a resource that may have another owner from state and reports it.
@@ -47,5 +46,5 @@ func (p *Prover) NoteRetained(logicalID string, row *state.Resource) {
 // OrphanAdvice explains how to remove a resource from state without deleting it.
 func (p *Prover) OrphanAdvice(logicalID string) string {
 	t := p.Stack.Target
-	return fmt.Sprintf("leave it in AWS: cdkd-action state orphan %s --stack-region %s --resource %s --yes", t.Name, t.Region, logicalID)
+	return "leave it in AWS: " + advice.Command("state orphan", t.Name, "--stack-region", t.Region, "--resource", logicalID, "--yes")
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A DeletionError reports that a data store left the app without consent to delete it.
@@ -22,7 +23,7 @@ type DeletionError struct {
 func RefusedDeletion(t *app.Target, in inventory.Instance) *DeletionError {
 	e := &DeletionError{
 		Location: plan.Location{Stack: t.Name, LogicalID: state.Subject(in.LogicalID)}, Type: in.Row.ResourceType, PhysicalID: in.PhysicalID,
-		Orphan: fmt.Sprintf("cdkd-action state orphan %s --stack-region %s --resource %s", t.Name, t.Region, in.LogicalID),
+		Orphan: advice.Command("state orphan", t.Name, "--stack-region", t.Region, "--resource", in.LogicalID),
 	}
 	if in.Role == inventory.Deposed {
 		e.Orphan = run.DiscardCommand(t.Name, in.LogicalID)

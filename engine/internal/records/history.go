@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A History lists the runs of a stack, newest first.
@@ -52,7 +53,7 @@ func RunEvents(ctx context.Context, env *run.Env, stack, region, runID string) (
 	if !slices.Contains(ids, runID) {
 		return nil, &run.InputError{
 			What: fmt.Sprintf("stack %s has no run %s in %s", stack, runID, region),
-			Next: "run `cdkd-action events` without --run to list the runs",
+			Next: "run `" + advice.Command("events", stack, "--stack-region", region) + "` to list the runs",
 			Page: guide.UnknownStack,
 		}
 	}

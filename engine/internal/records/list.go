@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // List returns the stacks that have state, in key order.
@@ -45,8 +46,8 @@ func reportTraces(ctx context.Context, env *run.Env, store *state.Store, traces 
 			continue
 		}
 		env.Observe(run.Event{Kind: run.Notice, Stack: t.Stack, Region: t.Region, Text: fmt.Sprintf(
-			"the stack has no state in %s, but a run is in progress or ended before saving (found %s); deploy or destroy the stack, or discard these files: cdkd-action state orphan %s --stack-region %[1]s",
-			t.Region, strings.Join(t.Objects, ", "), t.Stack)})
+			"the stack has no state in %s, but a run is in progress or ended before saving (found %s); deploy or destroy the stack, or discard these files: %s",
+			t.Region, strings.Join(t.Objects, ", "), advice.Command("state orphan", t.Stack, "--stack-region", t.Region))})
 	}
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // Shown is the state and lock of a stack.
@@ -96,7 +97,7 @@ func showNested(ctx context.Context, store *state.Store, stack, region string, i
 		if child.Record == nil {
 			return &run.InputError{
 				What: fmt.Sprintf("stack %s has a nested stack %s with no state", stack, name),
-				Next: "restore a previous version of its state file, or remove the entry with `cdkd-action state orphan --resource`",
+				Next: "restore a previous version of its state file, or remove the entry with `" + advice.Command("state orphan", stack, "--stack-region", region, "--resource", id) + "`",
 				Page: guide.UnknownStack,
 			}
 		}

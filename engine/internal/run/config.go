@@ -41,6 +41,8 @@ type Config struct {
 	RunsURL string
 	// Version is the program's version, recorded in the event history.
 	Version string
+	// AppFlags are pairs of flag and value for the advised commands that read the app.
+	AppFlags [][2]string
 
 	// Environ is the unfiltered environment for programs that build assets.
 	Environ []string

@@ -82,7 +82,7 @@ func (e *Env) Observe(ev Event) {
 		ev.Time = time.Now()
 	}
 	ev.Account = e.label
-	ev.Text = e.Mask(ev.Text)
+	ev.Text = e.Mask(e.Aim(ev.Text))
 	e.Config.Observe(ev)
 }
 

@@ -73,6 +73,6 @@ func (e *Env) EndRun(res *result.Run, err error) error {
 		err = &InterruptedError{}
 	}
 	res.Outcome, res.Reason = e.Classify(err)
-	res.Message, res.Remedy, res.Page = e.Mask(err.Error()), Remedy(err), e.PageURL(err)
+	res.Message, res.Remedy, res.Page = e.Mask(err.Error()), e.RunRemedy(err), e.PageURL(err)
 	return err
 }

@@ -3,11 +3,10 @@ package run
 import (
 	"context"
 	"errors"
-	"regexp"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // Remedies that several layers give.
@@ -57,35 +56,25 @@ func (e *RemedyError) Remedy() string { return e.Next }
 // HistoryName returns the error's name in the stored history.
 func (*RemedyError) HistoryName() string { return "*engine.keptError" }
 
-var (
-	advisedCommand = regexp.MustCompile(`\bcdkd(-action)? (rollback|import|export|force-unlock|state orphan|state destroy) [\w~-]+`)
-	plainWord      = regexp.MustCompile(`^[\w./:@+=,-]+$`)
-)
-
-// Aim adds this account's role, bucket and prefix flags to the commands in text.
+// Aim adds the run's app, and this account's role, bucket and prefix, to the commands in text.
 func (e *Env) Aim(text string) string {
-	flags := ""
-	add := func(flag, word string) {
-		if !plainWord.MatchString(word) {
-			word = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-		}
-		if !strings.Contains(text, flag) {
-			flags += " " + flag + " " + word
-		}
-	}
-	if e.Config.RoleARN != "" {
-		add("--role-arn", e.Config.RoleARN)
-	}
+	in := advice.Inputs{App: e.Config.AppFlags, Role: e.Config.RoleARN}
 	if e.Config.Bucket.Input != "" {
-		add("--state-bucket", e.Config.Bucket.Input)
+		in.State = append(in.State, [2]string{"--state-bucket", e.Config.Bucket.Input})
 	}
 	if e.Config.Prefix != state.DefaultPrefix {
-		add("--state-prefix", e.Config.Prefix)
+		in.State = append(in.State, [2]string{"--state-prefix", e.Config.Prefix})
 	}
-	if flags == "" {
-		return text
+	return in.Complete(text)
+}
+
+// RunRemedy returns the advice for a failure of the whole run. With several accounts, the
+// role and bucket that it concerns are unknown.
+func (e *Env) RunRemedy(err error) string {
+	if len(e.Config.Others) > 0 {
+		return advice.Inputs{App: e.Config.AppFlags}.Complete(Remedy(err))
 	}
-	return advisedCommand.ReplaceAllStringFunc(text, func(command string) string { return command + flags })
+	return e.Aim(Remedy(err))
 }
 
 // AimAll applies Aim to every remedy in a result.

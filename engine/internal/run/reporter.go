@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A StackName identifies the stack of a Reporter.
@@ -68,7 +69,7 @@ func (r *Reporter) Subject() string {
 
 // RollbackCommand returns the command that rolls the stack back.
 func (r *Reporter) RollbackCommand() string {
-	return fmt.Sprintf("cdkd-action rollback %s --stack-region %s", r.Top().stack.Name, r.stack.Region)
+	return advice.Command("rollback", r.Top().stack.Name, "--stack-region", r.stack.Region)
 }
 
 // Observe emits an event about the stack.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // AllPending selects all pending operations of a stack.
@@ -13,7 +14,7 @@ const AllPending = "all"
 
 // DiscardCommand returns the command that discards a pending operation.
 func DiscardCommand(stack, logicalID string) string {
-	return fmt.Sprintf("cdkd-action state orphan %s --pending %s --yes", stack, logicalID)
+	return advice.Command("state orphan", stack, "--pending", logicalID, "--yes")
 }
 
 // An UnresolvedError reports that the outcome of an earlier run's pending operation cannot be determined.
@@ -54,8 +55,8 @@ func (e *UnresolvedError) Remedy() string {
 func (e *UnresolvedError) manualRemedy() string {
 	discard := DiscardCommand(e.Stack, cmp.Or(e.LogicalID, AllPending))
 	if e.Disputed != "" {
-		return fmt.Sprintf("check the owner of %s. If it has another owner, rename the resource in the app and remove it from state: cdkd-action state orphan %s --resource %s --yes\nIf it belongs to this stack, discard only the pending operation: %s",
-			e.Disputed, e.Stack, e.LogicalID, discard)
+		return fmt.Sprintf("check the owner of %s. If it has another owner, rename the resource in the app and remove it from state: %s\nIf it belongs to this stack, discard only the pending operation: %s",
+			e.Disputed, advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes"), discard)
 	}
 	if e.Change != "create" {
 		return "delete the resource manually if it exists, then discard the pending operation: " + discard

@@ -163,7 +163,7 @@ var (
 	advisedOrphan  = regexp.MustCompile(`remove it from the state of (\S+): cdkd-action state orphan .* --resource (\w+)`)
 	advisedDiscard = regexp.MustCompile(`^check its owner, then discard the pending operation: cdkd-action state orphan (\S+) .*--pending (\w+)`)
 	advisedDestroy = regexp.MustCompile(`try again: cdkd-action state destroy (\S+)`)
-	advisedImport  = regexp.MustCompile(`cdkd-action import (\S+) --state-bucket \S+ --resource (\w+)=(\S+)( --force)?`)
+	advisedImport  = regexp.MustCompile(`cdkd-action import (\S+) --resource (\w+)=(\S+)( --force)?`)
 )
 
 func (m *team) orphan(options engine.OrphanOptions) bool {

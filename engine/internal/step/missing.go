@@ -8,6 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A GoneError reports that a resource was not updated because it no longer exists.
@@ -24,7 +25,7 @@ func (e *GoneError) Unwrap() error { return e.Err }
 
 // Remedy says how to resolve the error.
 func (e *GoneError) Remedy() string {
-	return fmt.Sprintf("remove it from state, then deploy to recreate it: cdkd-action state orphan %s --resource %s --yes", e.Stack, e.LogicalID)
+	return "remove it from state, then deploy to recreate it: " + advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes")
 }
 
 // A deletionDetector fails the update of a deleted resource at once. AWS returns the same

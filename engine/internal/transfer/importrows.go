@@ -227,7 +227,7 @@ func (i *importer) claim(logicalID string, what *state.Resource) error {
 		return nil // its ID is arbitrary
 	}
 	if other := i.prover.Claims.RecordedBy(i.otherStacks, what); other != "" {
-		return fmt.Errorf("the state of stack %s contains it or is unreadable; to move the resource, first remove it from that stack with `cdkd-action orphan`", other)
+		return fmt.Errorf("the state of stack %s contains it or is unreadable; to move the resource, first remove it from that stack with `cdkd-action orphan PATH`", other)
 	}
 	i.mu.Lock()
 	defer i.mu.Unlock()

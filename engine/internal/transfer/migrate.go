@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A RetireError reports that a stack was imported but still exists in CloudFormation.
@@ -298,7 +299,7 @@ func (m *migration) checkWithoutStack(ctx context.Context, several bool) error {
 	}
 	switch {
 	case record == nil && m.begun != nil:
-		missing.Next = fmt.Sprintf("the stack has no state either: find out who deleted it; to start over: cdkd-action state orphan %s --stack-region %s", m.out.Stack, m.out.Region)
+		missing.Next = "the stack has no state either: find out who deleted it; to start over: " + advice.Command("state orphan", m.out.Stack, "--stack-region", m.out.Region)
 		return missing
 	case record == nil && several:
 		missing.Next = exclusion(m.declared)

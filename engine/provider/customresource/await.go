@@ -9,6 +9,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // A budget is how long to wait for an answer, and how.
@@ -192,8 +193,8 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestType 
 		if left <= 0 {
 			return provider.Created{}, &TimeoutError{LogicalID: r.LogicalID, Type: r.Type, Request: requestType, Unusable: unusable}
 		} else if first {
-			notice(r, fmt.Sprintf("%s (%s): an earlier run may have invoked its handler; waiting for the response until %s. If its log shows no invocation, discard the operation with `cdkd-action state orphan --pending`",
-				r.LogicalID, r.Type, s.AnswerBy.UTC().Format(time.TimeOnly+" UTC")))
+			notice(r, fmt.Sprintf("%s (%s): an earlier run may have invoked its handler; waiting for the response until %s. If its log shows no invocation, discard the operation with `%s`",
+				r.LogicalID, r.Type, s.AnswerBy.UTC().Format(time.TimeOnly+" UTC"), advice.Command("state orphan", r.Stack.Name, "--stack-region", r.Stack.Region, "--pending", r.LogicalID)))
 		}
 		if err := provider.Sleep(ctx, r.Draining, min(delay, left)); err != nil {
 			return provider.Created{}, p.open(r, event{requestType: requestType}, s, err)

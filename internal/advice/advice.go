@@ -1,0 +1,82 @@
+// Package advice builds the commands that errors and reports tell users to run.
+//
+// [Command] names the stacks and resources, where the error arises. [Inputs.Complete]
+// adds the inputs of the run, where the text is reported. In a sentence, a command ends
+// at punctuation, a backtick or a line break.
+package advice
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+const (
+	plainWord  = `(?:[\w./:@+=,-][\w./:@+=,~-]*)?[\w/=-]`
+	quotedWord = `(?:'[^'\n]*'|\\')+`
+)
+
+var (
+	plain   = regexp.MustCompile(`^` + plainWord + `$`)
+	printed = regexp.MustCompile(`\bcdkd(-action)? (state [a-z-]+|[a-z-]+)((?: (?:` + plainWord + `|` + quotedWord + `))*)`)
+)
+
+// Command returns a command line, such as Command("state orphan", stack, "--resource", id).
+func Command(name string, args ...string) string { return "cdkd-action " + name + Words(args...) }
+
+// Words quotes arguments for a shell, each after a space.
+func Words(args ...string) string {
+	var b strings.Builder
+	for _, arg := range args {
+		if !plain.MatchString(arg) {
+			arg = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+		}
+		b.WriteString(" " + arg)
+	}
+	return b.String()
+}
+
+// Inputs are the settings of a run that a later command needs, as pairs of flag and value.
+type Inputs struct {
+	App   [][2]string // select the app and how it is read
+	Role  string
+	State [][2]string // select the state
+}
+
+// The commands that Complete knows.
+var (
+	onApp   = []string{"deploy", "diff", "destroy", "import", "export", "refactor", "orphan", "scrub"}
+	onState = []string{"rollback", "drift", "events", "force-unlock", "state list", "state show", "state resources", "state orphan", "state destroy"}
+	// These are advised when the run's role is not enough.
+	withoutRole = []string{"bootstrap"}
+)
+
+// Complete adds the inputs to each command in text that accepts them and lacks them.
+func (in Inputs) Complete(text string) string {
+	if !strings.Contains(text, "cdkd") {
+		return text
+	}
+	return printed.ReplaceAllStringFunc(text, func(command string) string {
+		m := printed.FindStringSubmatch(command)
+		ours, name, args := m[1] != "", m[2], strings.Fields(m[3])
+		if !slices.Contains(slices.Concat(onApp, onState, withoutRole), name) {
+			return command
+		}
+		var flags [][2]string
+		if ours && slices.Contains(onApp, name) {
+			flags = append(flags, in.App...)
+		}
+		if in.Role != "" && !slices.Contains(withoutRole, name) {
+			flags = append(flags, [2]string{"--role-arn", in.Role})
+		}
+		if !slices.Contains(args, "--state-bucket") { // otherwise it may mean another prefix than the run's
+			flags = append(flags, in.State...)
+		}
+		for _, flag := range flags {
+			if !slices.Contains(args, flag[0]) {
+				command += Words(flag[:]...)
+			}
+		}
+		return command
+	})
+}

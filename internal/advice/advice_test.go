@@ -1,0 +1,125 @@
+package advice_test
+
+import (
+	"context"
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/internal/advice"
+)
+
+func TestComplete(t *testing.T) {
+	in := advice.Inputs{App: [][2]string{{"--app", "node it's.js"}}, State: [][2]string{{"--state-prefix", "team"}}}
+	for text, want := range map[string]string{
+		"run " + advice.Command("import", "Prod/*", "A~B") + ". Then deploy": `run cdkd-action import 'Prod/*' A~B --app 'node it'\''s.js' --state-prefix team. Then deploy`,
+		"`cdkd-action state list`, or cdkd rollback A; wait":                 "`cdkd-action state list --state-prefix team`, or cdkd rollback A --state-prefix team; wait",
+		"cdkd-action state orphan A --state-bucket b":                        "cdkd-action state orphan A --state-bucket b",
+		"update cdkd-action if it fails":                                     "update cdkd-action if it fails",
+	} {
+		if got := in.Complete(in.Complete(text)); got != want {
+			t.Errorf("got  %s\nwant %s", got, want)
+		}
+	}
+}
+
+// Every command that the product's source can print is accepted by the command line,
+// with all inputs added.
+func TestPrintedCommandsParse(t *testing.T) {
+	in := advice.Inputs{
+		App:   [][2]string{{"--app", "cdk.out"}, {"--working-directory", "infra"}, {"--context", "a=b"}, {"--region", "eu-west-1"}, {"--behavior-version", "3"}},
+		Role:  "arn:aws:iam::111122223333:role/deploy",
+		State: [][2]string{{"--state-bucket", "b"}, {"--state-prefix", "p"}},
+	}
+	found := 0
+	for _, dir := range []string{"../../engine", "../../ci/report", "../cli"} {
+		err := filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+			if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
+				return err
+			}
+			file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
+			for node := range ast.Preorder(file) {
+				for _, command := range commandsIn(node) {
+					found++
+					if err := parse(in.Complete(command)); err != nil {
+						t.Errorf("%s: %s: %v", path, command, err)
+					}
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if found < 30 {
+		t.Errorf("found only %d commands", found)
+	}
+}
+
+var (
+	mention = regexp.MustCompile(`cdkd-action ([a-z][\w =-]*)`)
+	verb    = regexp.MustCompile(`%(\[\d\])?[sv]`)
+)
+
+// commandsIn returns the commands of a string literal or a call of advice.Command.
+func commandsIn(node ast.Node) (all []string) {
+	switch node := node.(type) {
+	case *ast.BasicLit:
+		for _, m := range mention.FindAllStringSubmatch(verb.ReplaceAllString(sample(node), "X"), -1) {
+			if slices.ContainsFunc(ci.Commands(), func(c ci.Command) bool { return strings.HasPrefix(m[1]+" ", string(c.Name)+" ") }) {
+				all = append(all, m[0])
+			}
+		}
+	case *ast.CallExpr:
+		if types.ExprString(node.Fun) == "advice.Command" && sample(node.Args[0]) != "X" {
+			all = append(all, "cdkd-action "+samples(node.Args))
+		}
+	}
+	return all
+}
+
+// sample evaluates a string expression, with X for each variable.
+func sample(e ast.Expr) string {
+	switch e := e.(type) {
+	case *ast.BasicLit:
+		text, _ := strconv.Unquote(e.Value) // "" for a number
+		return text
+	case *ast.BinaryExpr:
+		return sample(e.X) + sample(e.Y)
+	case *ast.CallExpr:
+		if types.ExprString(e.Fun) == "append" {
+			return samples(e.Args)
+		}
+	}
+	return "X"
+}
+
+func samples(args []ast.Expr) string {
+	var words []string
+	for _, arg := range args {
+		words = append(words, sample(arg))
+	}
+	return strings.Join(words, " ")
+}
+
+func parse(line string) error {
+	command := ci.Program{Surface: ci.New(nil, io.Discard, io.Discard), Run: func(context.Context, *ci.Inputs) error { return nil }}.Command()
+	command.SetArgs(strings.Fields(line)[1:])
+	err := command.Execute()
+	if in, ok := err.(*ci.InputError); ok && in.Page() == guide.Consent { // a terminal prompts
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,52 @@
+package cli
+
+import (
+	"strconv"
+	"strings"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
+)
+
+// appFlags are the inputs that make an advised command read the same app. A workflow's
+// advice reaches comments, so it omits the values that could contain a secret.
+func (s *step) appFlags() (flags [][2]string) {
+	add := func(flag, value string, wanted bool) {
+		if wanted && value != "" {
+			flags = append(flags, [2]string{flag, value})
+		}
+	}
+	in, public := s.in, s.surface.InStep()
+	add("--app", in.App, !public || !strings.Contains(in.App, " "))
+	add("--working-directory", in.WorkingDirectory, in.WorkingDirectory != ".")
+	for _, entry := range in.Context {
+		if key, _, _ := strings.Cut(entry, "="); public {
+			entry = key + "=VALUE"
+		}
+		add("--context", entry, true)
+	}
+	add("--region", in.Region, true)
+	add("--behavior-version", strconv.Itoa(in.BehaviorVersion), s.explicit("behavior-version"))
+	return flags
+}
+
+// stateInputs completes advice for a command that needs another role than the run's.
+// account is "" for the caller's.
+func (s *step) stateInputs(account string) (in advice.Inputs) {
+	if s.in.StateBucket != "" && account == "" {
+		in.State = append(in.State, [2]string{"--state-bucket", s.in.StateBucket})
+	}
+	if s.in.StatePrefix != state.DefaultPrefix {
+		in.State = append(in.State, [2]string{"--state-prefix", s.in.StatePrefix})
+	}
+	return in
+}
+
+// remedy returns the advice for an error that belongs to no stack.
+func (s *step) remedy(err error) string {
+	if s.engine == nil || len(s.in.RoleARNs) > 1 { // its account is unknown
+		return engine.Remedy(err)
+	}
+	return s.engine.Aim(engine.Remedy(err))
+}

@@ -7,51 +7,48 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Resource describes how one type is made, changed, deleted and read by
-// calls of its service. Driver turns it into a Provider.
+// A Resource describes how to create, update, delete and read one resource type through
+// its service's API. Driver turns it into a Provider.
 //
-// The functions are called with a Request whose Properties hold the physical
-// name under the Name property, generated or not, and whose Session is in the
-// stack's region. They make their calls and return; they do not retry, set
-// tags (unless the create call takes them), or wait for the resource to settle.
+// Each function receives a Request whose Properties include the declared or generated
+// name, and whose Session is in the stack's region. The functions only call AWS. They do
+// not retry, wait for the resource, or set tags unless the create call accepts them.
 type Resource struct {
 	Type string // AWS::SQS::Queue
 
 	// Name is the property that names the resource, "" when AWS names it.
 	Name string
 
-	// Inputs are the bindings that Create uses. What they map is covered.
+	// Inputs map template properties to the requests of Create. A resource with a property that no field here
+	// covers is routed to Cloud Control.
 	Inputs []Input
-	// Updates are the bindings that Update uses. A change of a property that
-	// none of them maps, and that is no satellite, tag or Handled, is refused.
-	// nil with an Update: it takes every change.
+	// Updates do the same for Update. A change is rejected unless Updates, Satellites, Tags or Handled cover
+	// it. If Updates is nil, Update accepts every change.
 	Updates []Input
-	// Handled are properties, or dotted paths below one, that Create and Update
-	// handle by code that no binding shows.
+	// Handled lists the properties, or dotted paths, that Create and Update send without an Input.
 	Handled []string
 
-	// Recast is set for a type whose functions here take its properties in the
-	// arrangement of another type.
+	// Recast converts the properties to another type's structure, so that both types can share functions.
 	Recast *Recast
 
-	// Exclusive are groups of properties of which a resource may have one.
+	// Exclusive lists groups of mutually exclusive properties.
 	Exclusive [][]string
-	// Unique are groups of properties whose values, like a name, only one resource of the
-	// type can have at a time: a replacement that keeps them cannot be made beside its old copy.
+	// Unique lists groups of properties that act as a unique key. A replacement with the same values cannot be
+	// created while the old resource exists.
 	Unique [][]string
 
+	// Satellites are properties that need their own API call, such as the versioning of a bucket.
 	Satellites []Satellite
 	Tags       Tags
 
-	// Create makes the resource. It returns as soon as the id is known; an error
-	// after that point carries it: return it together with the Created.
+	// Create creates the resource and returns as soon as its ID is known. If it fails after that point, it
+	// returns the ID with the error.
 	Create func(ctx context.Context, r *Request) (Created, error)
-	// Untaken names the properties of a request that its create's call does not
-	// take. They are sent by Update, alone, once the resource has settled.
+	// Untaken returns the properties that the create call does not accept. Update sends them once the resource
+	// is ready.
 	Untaken func(r *Request) []string
-	// Update changes in place what satellites and tags do not; it is called only
-	// when there is such a change. nil: there is no such change, as every one
-	// replaces.
+	// Update applies changes other than those of Satellites and Tags, and is called only if there are any. It
+	// is nil if all such changes require replacement.
 	Update func(ctx context.Context, r *Request, d Diff) (Updated, error)
 	// CheckUpdate inspects an update without calling AWS, in the plan and again before
 	// it is sent. Values may be unresolved in the plan, which shows the warning.
@@ -65,73 +62,72 @@ type Resource struct {
 	// Gone are the error codes that say that this resource does not exist.
 	Gone []string
 
-	// Known gives the attributes that follow from name, region and account
-	// alone. It is asked before the create too (PhysicalID is "" then).
+	// Known computes the attributes that depend only on the name, region and account. It is also called before
+	// the create, with an empty PhysicalID.
 	Known func(r *Request) *value.Object
-	// Attributes reads those that have to be read, after a create or update.
+	// Attributes reads the other attributes after a create or update.
 	Attributes func(ctx context.Context, r *Request) (*value.Object, error)
-	// AttributesEarly says that they depend on nothing that follows a create's call, and are read beside it.
+	// AttributesEarly allows that read as soon as the create call returns, concurrently with later calls.
 	AttributesEarly bool
 
-	// Wait lets a create or update settle. DeleteWait lets a delete.
+	// Wait polls until a create or update is complete, and DeleteWait until a delete is.
 	Wait, DeleteWait *Waiter
 	// Verify checks a resource that Create returned as Unsettled, after the stack's
 	// other resources, so that dependents do not wait for it. A failed state is a SettleError.
 	Verify func(ctx context.Context, r *Request) (ready bool, err error)
 
-	// Lookup reads who holds r.Name, nil for nobody. What is being deleted holds
-	// nothing.
+	// Lookup returns the existing resource named r.Name, or nil if there is none or it is being deleted. Types
+	// whose create call succeeds on an existing name need it.
 	Lookup func(ctx context.Context, r *Request) (*Holder, error)
-	// Lookups does it for up to Batch names at once, in their order, where the
-	// service takes several. Lookup is then [One] of it.
+	// Lookups is Lookup for up to Batch names in one request, with results in the same order. Derive Lookup
+	// from it with [One].
 	Lookups func(ctx context.Context, rs []*Request) ([]*Holder, error)
 	Batch   int
-	// Holder reads what has the name that the request's properties give, nil for nothing,
-	// of a type whose create gives the ownership tag. Its Find is made of it.
+	// Holder returns the existing resource with the requested name, or nil. It is for types whose create call
+	// sets the ownership tag, and provides their Find.
 	Holder func(ctx context.Context, r *Request) (*Holder, error)
-	// Find looks for what an unanswered create of this request may have made, by
-	// an exact key: natural key, token or ownership tag. "" for nothing; who is
-	// found by the tag alone is ErrUntagged for a request without one.
+	// Find recovers from a create whose response was lost. It searches by an exact key (a natural key,
+	// idempotency token or ownership tag) and returns "" if there is no match. It returns ErrUntagged if it
+	// needs the tag and the request has none.
 	Find func(ctx context.Context, r *Request) (physicalID string, err error)
-	// Candidates is for a type without such a key: it lists what looks as if that create
-	// had made it. What is older than since may be left out. Parent names the property
-	// that says what the resource is part of, where looking alike within that is enough;
-	// beside Find, where what a killed run made in it may be deleted when the app has it no more.
+	// Candidates replaces Find for types without an exact key. It lists resources that resemble the request,
+	// and may omit those created before since.
 	Candidates func(ctx context.Context, r *Request, since time.Time) ([]Candidate, error)
-	Parent     string
-	// Idempotent says, beside Find, that a create may be sent again without a look: it is answered with what is there.
+	// Parent is the property that identifies the containing resource, if a resemblance within that parent is
+	// sufficient proof. With Find, it allows deleting a resource that a killed run created in that parent and
+	// that the app no longer declares.
+	Parent string
+	// Idempotent means that a repeated create returns the existing resource, so Find need not precede it.
 	Idempotent bool
-	// KnownBy are the properties that Candidates goes by: with others it is another resource.
-	// A dot leads into an object, and = to the default. nil: those that no update can change.
+	// KnownBy lists the properties that Candidates compares, as "Name", "Object.Member" or "Name=default". If
+	// nil, they are the properties that cannot be updated.
 	KnownBy []string
 
-	// PutOn, when not nil, tells that Create is answered with what is there
-	// already, or overwrites it, and that nothing tells that afterwards; it names
-	// the properties that say what the resource is put on. Types with a Lookup do
-	// so too, and are told by that.
+	// PutOn is non-nil for types whose Create silently returns or overwrites an existing resource, such as a
+	// bucket policy. It lists the properties that identify the target, such as Bucket. Types with a Lookup do
+	// not need it.
 	PutOn []string
-	// GoesWith names the properties that say with what AWS deletes the resource, and
-	// with which it has to be put again; nil: those of PutOn. Outlives tells that
-	// only the attachment goes. The name of each holds that of the type it refers to, as
-	// FunctionName does.
+	// GoesWith lists the properties that refer to resources whose deletion also deletes this one, so that it
+	// must be applied again when they are recreated. It defaults to PutOn. Each property name must contain the
+	// name of the type that it refers to, as FunctionName does.
 	GoesWith []string
+	// Outlives means that such a deletion only detaches this resource.
 	Outlives bool
-	// Strips names the properties that Delete takes off, with what is put on the resource,
-	// before the call that deletes it, and that an Update from none puts again.
+	// Strips lists the properties that Delete must clear first, such as the policies of a role. If the delete
+	// then fails, Update can restore them.
 	Strips []string
-	// ReadFirst names the properties of which AWS refuses a change that is made already, or makes it
-	// twice. Before an update that is not sure of them they are read.
+	// ReadFirst lists the properties whose update is not idempotent. If an earlier attempt may have applied
+	// them, their live values are read before the update.
 	ReadFirst []string
-	// Leads names the properties of a type with PutOn that say what it leads to: leading
-	// to what the stack made itself, it cannot have been there before either.
+	// Leads lists the properties of a PutOn type that identify its destination. If the stack created the
+	// destination, this resource cannot predate the stack.
 	Leads []string
 
-	// Adopt gives the id under which an existing resource is recorded, of the
-	// request's properties and its PhysicalID, which is what CloudFormation calls
-	// it. nil: the same.
+	// Adopt converts CloudFormation's physical ID and the properties to the ID in state, for an import. It is
+	// nil if the IDs are the same.
 	Adopt func(ctx context.Context, r *Request) (physicalID string, err error)
 
-	// FinalSnapshot tells that Delete takes Request.FinalSnapshot.
+	// FinalSnapshot means that Delete supports Request.FinalSnapshot.
 	FinalSnapshot bool
 
 	// Unprotect switches deletion protection off, for a destroy that was asked to.
@@ -144,8 +140,7 @@ type Resource struct {
 	// SDKOnly, when not "", says why Cloud Control must not manage the type even
 	// where a property is not covered.
 	SDKOnly string
-	// Replaces are codes with which a service refuses an in-place update that
-	// only a replacement can make.
+	// Replaces lists the error codes that mean that an update requires replacement.
 	Replaces []string
 }
 

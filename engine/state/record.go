@@ -56,14 +56,19 @@ type Record struct {
 	read  *value.Object // the object as read, with the members not known here
 }
 
-// A Resource is one row of a Record.
+// A Resource is the state of one resource in a Record. Fields that the cdkd CLI does not
+// define are stored in the resource's metadata object.
 type Resource struct {
 	PhysicalID   string
 	ResourceType string
-	Properties   *value.Object // as sent, secrets as their expressions
-	Observed     *value.Object // read back after the last change; nil: none
-	Attributes   *value.Object // what Fn::GetAtt answers; nil: none
-	Dependencies []string      // direct ones, at the time of the deploy
+	// Properties are the values sent to AWS. Secrets appear as their dynamic references.
+	Properties *value.Object
+	// Observed is the drift baseline, read from AWS after the last change, or nil.
+	Observed *value.Object
+	// Attributes are the values of Fn::GetAtt, or nil.
+	Attributes *value.Object
+	// Dependencies are the logical IDs that the resource directly depended on when it was deployed.
+	Dependencies []string
 
 	DeletionPolicy, UpdateReplacePolicy string // "" when the template has none
 
@@ -75,46 +80,44 @@ type Resource struct {
 	// such attributes.
 	NoEchoLeaves     []any
 	NoEchoAttributes []string
-	// Sources are digests of what the properties that hold a mask were made of, by their names; nil
-	// when that is not known. They are kept in the row's metadata.
+	// Sources holds, by property name, a digest of the expression behind each masked property, or nil if
+	// unknown.
 	Sources *value.Object
-	// OwnerTag is the value of the ownership tag that its create gave, "" when that is not known. It
-	// proves nothing to be the stack's; it tells the resource from a later one of the same id. It is kept there too.
+	// OwnerTag is the value of the ownership tag set at creation, or "" if unknown. It distinguishes the
+	// resource from a later one with the same physical ID, but does not prove ownership.
 	OwnerTag string
 
-	// UpdatePolicy is the resolved policy that the latest update followed, or nil. It is in the metadata.
+	// UpdatePolicy is the resolved policy that the latest update followed, or nil.
 	UpdatePolicy *value.Object
-	// Overwritten is set on the previous row of an update, in the metadata. By dotted path, it
-	// has the live values of settings that the update declares for the first time; null for none.
+	// Overwritten is set on the copy that a rollback restores. By dotted path, it holds the live values of
+	// settings that the update declared for the first time; null if a setting had none.
 	Overwritten *value.Object
 	// PasswordHashed reports that the stored hash of its NoEcho password is current. The metadata
 	// has the state file's modification time for it, so that a save by another tool resets it.
 	PasswordHashed bool
 
-	// Begun are the properties of a create that has not come to its end, in the metadata. Properties
-	// are then only those that it settled for good; AWS may have any of the others.
+	// Begun holds the requested properties of an unfinished create. Properties then holds only those that were
+	// definitely applied; AWS may have any of the others.
 	Begun *value.Object
-	// Unready says that no run has seen the resource settle since it was made. It is there too.
+	// Unready means that no run has seen the resource become ready since its creation.
 	Unready bool
 
-	// What deletes have done to a resource that is still recorded; in the metadata, too.
-	//
-	// DeleteSent is when one was sent that did not succeed (ms), 0 for never. Stripped says that it may
-	// have taken off what it takes off first. Off are those of the resources which this one is
-	// put on, as its properties name them, that were deleted or stripped since it was put there. On the row of
-	// a nested stack they are "type name", of resources that one stack of the family has and another
-	// puts something on.
+	// DeleteSent is the time of an unsuccessful delete request in Unix milliseconds, or 0.
 	DeleteSent int64
-	Stripped   bool
-	Off        []string
+	// Stripped means that this delete may have removed attachments, such as a role's policies.
+	Stripped bool
+	// Off lists the targets of an attachment, such as the roles of a policy, that were deleted or stripped
+	// after it was applied. For a nested stack, each entry is the "type name" of a target whose attachment is
+	// in another stack under the same top-level stack.
+	Off []string
 
 	// MovedFrom is the resource's previous location, as Stack.LogicalID. MovingTo is its destination
 	// while a move between stacks is incomplete; DeletionPolicy is then Retain, and PolicyAfterMove
 	// holds the real one. All three are stored in the metadata.
 	MovedFrom, MovingTo, PolicyAfterMove string
 
-	// BaselineRefused forbids making Observed out of Properties; the reason is
-	// one of the format's own words, or "".
+	// BaselineRefused forbids deriving Observed from Properties. BaselineRefusalReason is a reason code of the
+	// state format, or "".
 	BaselineRefused       bool
 	BaselineRefusalReason string
 	// BaselineFailed is when a read of the baseline was last denied or unsupported,

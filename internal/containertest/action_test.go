@@ -357,13 +357,6 @@ func (a *awsAccount) wantRecorded(t *testing.T, stack string, types ...string) {
 	}
 }
 
-func build(t *testing.T, tag string, args ...string) {
-	t.Helper()
-	if err := runner.Build(t.Context(), root, tag, args...); err != nil {
-		t.Fatalf("%v\nif it is an image that could not be pulled: .ci/base-images makes those that the Dockerfile builds on", err)
-	}
-}
-
 func docker(t *testing.T, args ...string) []byte {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "docker", args...).CombinedOutput()

@@ -3,6 +3,6 @@
 // the runner's signals, against a sandbox on the host.
 //
 // There is nothing here but tests. They need a Docker engine and are skipped
-// without one. Where no image can be pulled, .ci/base-images makes those that
-// the Dockerfile builds on.
+// without one. Only the full tier runs the Dockerfile's build stage. Where no image
+// can be pulled, .ci/base-images creates its base images.
 package containertest

@@ -9,6 +9,7 @@ import functools
 import gc
 import importlib
 import inspect
+import itertools
 import os
 import signal
 import sys
@@ -157,6 +158,52 @@ def keep_queue_policy():
     kind._set_attributes = wrapped
 
 
+def summarize_deployments():
+    """moto's deployment of a REST API lacks apiSummary: the methods at the time of its creation."""
+    kind = importlib.import_module("moto.apigateway.models").RestAPI
+    original = kind.create_deployment
+
+    def wrapped(self, *args, **kwargs):
+        deployment = original(self, *args, **kwargs)
+        summary = {
+            r.get_path(): {verb: {"authorizationType": m.authorization_type} for verb, m in r.resource_methods.items()}
+            for r in list(self.resources.values())
+            if r.resource_methods
+        }
+        describe = deployment.to_json
+        deployment.to_json = lambda: {**describe(), "apiSummary": summary}
+        return deployment
+
+    kind.create_deployment = wrapped
+
+
+def update_authorization():
+    """moto has no UpdateMethod. This one changes only the authorization type."""
+
+    def update_method(self):
+        method = self.backend.get_method(*self.path.split("/")[2:7:2])
+        for operation in self._get_param("patchOperations") or []:
+            if operation["path"] != "/authorizationType":
+                raise NotImplementedError(operation["path"])
+            method.authorization_type = operation["value"]
+        return self.get_method()
+
+    importlib.import_module("moto.apigateway.responses").APIGatewayResponse.update_method = update_method
+
+
+def number_versions():
+    """moto reuses the numbers of deleted Lambda versions."""
+    kind = importlib.import_module("moto.awslambda.models").LambdaFunction
+    initialize, set_version = kind.__init__, kind.set_version
+
+    def wrapped(self, *args, **kwargs):
+        self.numbers = itertools.count(1)  # a version is a shallow copy, and shares it
+        initialize(self, *args, **kwargs)
+
+    kind.__init__ = wrapped
+    kind.set_version = lambda self, version: set_version(self, next(self.numbers))
+
+
 def fast_ec2_ids():
     """Each new EC2 region draws 2,400 IDs for its images, one digit at a time."""
     importlib.import_module("moto.ec2.utils").random_resource_id = lambda size=8: os.urandom(size).hex()[:size]
@@ -167,6 +214,9 @@ def backend_app(service):
     for kind, *create in CREATES.get(service, ()):
         module, _, name = kind.rpartition(".")
         like_aws(getattr(importlib.import_module(f"moto.{module}"), name), *create)
+    if service == "apigateway":
+        summarize_deployments()
+        update_authorization()
     if service == "cloudwatch":
         tag_dashboards()
     if service == "dynamodb":
@@ -207,6 +257,7 @@ def less_work():
 
 gc.set_threshold(100_000)  # most objects are API models, which are never freed
 one_lambda()  # before others take the names
+number_versions()
 less_work()
 moto = DomainDispatcherApplication(backend_app)
 moto.debug = True

@@ -77,17 +77,17 @@ func Refactor(ctx context.Context, env *run.Env, opt RefactorOptions) (*result.R
 	if planned.Changed() && opt.Consent != nil && !opt.Consent(planned) {
 		return res, env.EndRun(res, nil)
 	}
-	if err := applyMoves(ctx, stacks, opt.LockWait, nil); err != nil {
+	if err := applyMoves(ctx, stacks, DeployOptions{LockWait: opt.LockWait}, nil); err != nil {
 		return res, env.EndRun(res, err)
 	}
 	res.Stacks, res.Outcome = planned.Stacks, planned.Outcome
 	return res, nil
 }
 
-func applyMoves(ctx context.Context, stacks *app.Stacks, lockWait time.Duration, approved approvals) error {
+func applyMoves(ctx context.Context, stacks *app.Stacks, opt DeployOptions, approved approvals) error {
 	return stacks.EachAccount(func(a *app.AccountStacks) error {
 		for _, snapshot := range a.MoveSnapshots() {
-			if err := applySnapshot(ctx, a, snapshot, lockWait, approved); err != nil {
+			if err := applySnapshot(ctx, a, snapshot, opt, approved); err != nil {
 				return err
 			}
 		}
@@ -96,8 +96,8 @@ func applyMoves(ctx context.Context, stacks *app.Stacks, lockWait time.Duration,
 }
 
 // applySnapshot locks the stacks, checks that the planned moves still hold, and writes.
-// Approvals carry over to the records that it writes.
-func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snapshot, lockWait time.Duration, approved approvals) (err error) {
+// Approvals carry over to the records that it writes, or that another run wrote for the same moves.
+func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snapshot, opt DeployOptions, approved approvals) (err error) {
 	shared := newSession(run.New(a.Env, a.Store, "", run.Options{}))
 	ctx, cancel := a.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -107,7 +107,7 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 		locked[name] = s
 		defer s.checkpoint.Release()
 		defer func() { s.checkpoint.Registry.ReleaseIfUnused(err) }()
-		if err := s.lockForMove(ctx, lockWait); err != nil {
+		if err := s.lockForMove(ctx, opt); err != nil {
 			return err
 		}
 	}
@@ -115,8 +115,11 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 	if err != nil {
 		return err
 	}
-	if !slices.Equal(current.Moves, planned.Moves) || !slices.Equal(current.Locks(), names) ||
-		approved != nil && slices.ContainsFunc(names, func(name string) bool { return current.ETags[name] != planned.ETags[name] }) {
+	unapproved := func(name string) bool {
+		return slices.Contains(planned.App.Selected, plan.Location{Stack: name}.TopStack()) && current.ETags[name] != planned.ETags[name] &&
+			(slices.Equal(current.Moves, planned.Moves) || !current.SameResult(planned, name))
+	}
+	if !current.Completes(planned) || approved != nil && slices.ContainsFunc(names, unapproved) {
 		return &run.PlanChangedError{What: "another run changed the state after the moves were planned", Next: "review the new plan and run the command again"}
 	}
 	// A signal does not stop the writes: a partial move blocks both stacks.
@@ -155,15 +158,31 @@ func moveTarget(a *app.AccountStacks, name, region string) *app.Target {
 	return &app.Target{Name: name, Region: region}
 }
 
-// lockForMove takes the lock. For a new stack it runs the checks of a first deploy,
-// which that deploy will skip because it finds state.
-func (s *stack) lockForMove(ctx context.Context, wait time.Duration) error {
-	r, err := s.checkpoint.Acquire(ctx, state.LockOptions{Operation: "refactor", Wait: wait, Waiting: s.reportLockWait})
+// lockForMove takes the lock and checks the commit. For a new stack it runs the checks
+// of a first deploy, which that deploy will skip because it finds state.
+func (s *stack) lockForMove(ctx context.Context, opt DeployOptions) error {
+	r, err := s.checkpoint.Acquire(ctx, state.LockOptions{Operation: "refactor", Wait: opt.LockWait, Waiting: s.reportLockWait})
 	if err == nil && r.Record == nil && s.target.Template != nil {
 		err = s.prover.RefuseCloudFormationStack(ctx)
+	}
+	if err == nil && s.target.Template != nil && opt.Revision.MayFollow != nil {
+		err = s.checkRevision(ctx, opt.Revision)
 	}
 	if err != nil {
 		return err
 	}
 	return s.checkpoint.Registry.Check(ctx)
+}
+
+// checkRevision refuses a commit that a newer one overtook while it waited for the lock.
+func (s *stack) checkRevision(ctx context.Context, revision Revision) error {
+	present, err := s.checkpoint.Objects.Presence(ctx)
+	if err != nil {
+		return err
+	}
+	record, err := readDeployments(ctx, s.checkpoint.Objects, present)
+	if err != nil && !run.Is[*state.AccessError](err) { // the deploy warns of missing access
+		return err
+	}
+	return revision.check(ctx, s.target.Name, record)
 }

@@ -3,10 +3,13 @@ package move
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 	"github.com/org/cdkd-action/internal/advice"
 )
 
@@ -57,6 +60,28 @@ func Load(ctx context.Context, store *state.Store, app App, extra []string) (*Sn
 		}
 	}
 	return s, nil
+}
+
+// Completes reports whether s has the same result as a snapshot that was loaded earlier.
+// Another run may have applied some or all of its moves since.
+func (s *Snapshot) Completes(earlier *Snapshot) bool {
+	locks := earlier.Locks()
+	return !slices.ContainsFunc(s.Locks(), func(name string) bool { return !slices.Contains(locks, name) }) &&
+		!slices.ContainsFunc(s.Moves, func(m plan.Move) bool { return !slices.Contains(earlier.Moves, m) }) &&
+		!slices.ContainsFunc(earlier.Moves, func(m plan.Move) bool {
+			applied := s.After.vacated(m.From) && s.After[m.From.Stack].MovedTo.String(m.From.LogicalID) == m.To.String()
+			return !applied && !slices.Contains(s.Moves, m)
+		})
+}
+
+// SameResult reports whether two snapshots leave a stack with the same resources and outputs.
+func (s *Snapshot) SameResult(other *Snapshot, stack string) bool {
+	a, b := s.After[stack], other.After[stack]
+	if a == nil || b == nil {
+		return a == b
+	}
+	return value.JSON(a.Outputs) == value.JSON(b.Outputs) &&
+		maps.EqualFunc(a.Resources, b.Resources, func(a, b *state.Resource) bool { return a.PhysicalID == b.PhysicalID && staterow.SameDeclaration(a, b) })
 }
 
 // Interrupted returns the locations of the moves that are marked in a stack's record.
@@ -130,7 +155,9 @@ func unfinished(ctx context.Context, stack *state.Stack, record *state.Record) (
 	}
 	for _, segment := range cmp.Or(journal, &state.Journal{}).Segments {
 		for _, op := range slices.Concat(segment.Operations, segment.Failed) {
-			if op.PhysicalID != "" { // a rejected create left nothing
+			// A complete rollback keeps only the updates that were rejected, or that are also pending.
+			rejected := segment.Reason == state.RollbackClean && op.ChangeType == state.OpUpdate
+			if op.PhysicalID != "" && !rejected { // a rejected create left nothing
 				ids = append(ids, op.LogicalID)
 			}
 		}

@@ -1,0 +1,80 @@
+package commands_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// overtaken deploys with opt, and calls other before that deploy gets its first lock.
+func (r *refactoring) overtaken(opt engine.DeployOptions, other func()) *result.Run {
+	hold := r.AWS.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "lock.json", Count: 1, Hold: true})
+	e, done := r.Engine(), make(chan *result.Run, 1)
+	go func() {
+		run, _ := e.Deploy(r.T.Context(), opt)
+		done <- run
+	}()
+	if _, err := r.AWS.Await(r.T.Context(), 1, func(req sandbox.Request) bool { return req.Fault == hold }); err != nil {
+		r.T.Fatal(err)
+	}
+	other()
+	r.AWS.Release(hold)
+	return <-done
+}
+
+func TestOneJobPerStackSharesAMove(t *testing.T) {
+	for name, c := range map[string]struct {
+		approve       bool
+		first, second string
+		exitCode      int
+	}{
+		"without approval":           {false, "B", "A", 0},
+		"approved source":            {true, "B", "A", 0},
+		"approved destination":       {true, "A", "B", 0},
+		"approved stack was changed": {true, "B", "B", 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRefactoring(t, revision{"A": declare("Q"), "B": declare("S")})
+			job := func(stack string) engine.DeployOptions {
+				opt := r.options(revision{"A": declare("S2"), "B": declare("Q", "S", "S2")}, mapping{"A.Q": "B.Q"})
+				opt.All, opt.Patterns = false, []string{stack}
+				if c.approve {
+					opt.Approve = func(*result.Run) error { return nil }
+				}
+				return opt
+			}
+			run := r.overtaken(job(c.second), func() {
+				if run, _ := r.Engine().Deploy(t.Context(), job(c.first)); run.Outcome != result.Success {
+					t.Error(said(run))
+				}
+			})
+			if run.Outcome.ExitCode() != c.exitCode || r.sent("CreateQueue", "DeleteQueue") != 1 {
+				t.Errorf("the second job ended with %s: %s", run.Outcome, said(run))
+			}
+		})
+	}
+}
+
+func TestRefusedOlderCommitMovesNothing(t *testing.T) {
+	original := revision{"A": declare("T")}
+	r := newRefactoring(t, original)
+	older, newer := r.options(revision{"A": declare("T2")}, mapping{"A.T": "A.T2"}), r.options(original, nil)
+	older.Revision.Commit, newer.Revision.Commit = strings.Repeat("2", 40), strings.Repeat("3", 40)
+	older.Revision.MayFollow = func(context.Context, string, state.Deployment) error { return errors.New("the commit is older") }
+	r.wantSaid(r.overtaken(older, func() { r.Engine().Deploy(t.Context(), newer) }), "the commit is older")
+	r.deploy(original, nil, 0)
+}
+
+func TestMoveAfterARejectedUpdate(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("Q")})
+	defer r.freeze()()
+	r.AWS.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Mentions: "4321", Code: "InvalidAttributeValue"})
+	r.deploy(revision{"A": `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"VisibilityTimeout": 4321}}`}, nil, 1)
+	r.deploy(revision{"A": declare("Q2")}, mapping{"A.Q": "A.Q2"}, 0)
+}

@@ -66,6 +66,9 @@ func (g *Template) Apply(ctx context.Context) error {
 		}
 	}
 	l.repairer.Repair(ctx, l.repairer.Damaged(), l.repairer.ReportUnrepaired)
+	if err := g.deleteRemovedMethods(ctx); err != nil {
+		return err
+	}
 	tasks, after := g.Tasks()
 	g.host.ReadBack(ctx, tasks, after)
 	if err := l.schedule(ctx, tasks, after); err != nil {

@@ -1,0 +1,37 @@
+package converge
+
+import (
+	"context"
+
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
+)
+
+const restMethod = "AWS::ApiGateway::Method"
+
+// deleteRemovedMethods deletes the methods that left a REST API before its next deployment
+// copies them. CloudFormation deletes them afterwards, and the stage keeps serving them
+// (aws/aws-cdk#14660). Clients notice nothing until the stage switches, and a rollback
+// recreates the methods.
+func (g *Template) deleteRemovedMethods(ctx context.Context) error {
+	redeployed := map[string]bool{}
+	for _, c := range g.plan.Plan.Changes {
+		if c.Type == restype.RestDeployment && c.Action == plan.Create {
+			redeployed[c.Desired.String("RestApiId")] = true
+		}
+	}
+	for _, c := range g.plan.Plan.Changes {
+		if c.Type != restMethod || c.Action != plan.Delete {
+			continue
+		}
+		row := g.inv.Row(c.LogicalID)
+		if row == nil || !redeployed[row.Properties.String("RestApiId")] || run.IsClosed(g.loop.stack.Stop()) || g.inv.Heir(g.loop.cloud.Router(), c.LogicalID, row, nil) != "" {
+			continue
+		}
+		if err := g.loop.repairer.DeleteFirst(ctx, c, row); err != nil {
+			return g.report.ResourcesError(g.report.Fail(c, row.PhysicalID, err))
+		}
+	}
+	return nil
+}

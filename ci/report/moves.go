@@ -107,6 +107,7 @@ func moveAdvice(run *result.Run, quote, block func(string) string) (paragraphs [
 }
 
 // stillDeleted lists the deletions that the possible moves leave in the stacks that they start from.
+// Every release deletes an outdated version or deployment, so those are left out.
 func stillDeleted(run *result.Run, quote func(string) string) (lines []string) {
 	sources, covered := map[string]bool{}, map[plan.Location]bool{}
 	for _, m := range run.PossibleMoves {
@@ -117,7 +118,7 @@ func stillDeleted(run *result.Run, quote func(string) string) (lines []string) {
 	for _, s := range run.Stacks {
 		eachPlan(s.Plan, func(p *plan.Plan) {
 			for _, c := range p.Changes {
-				if l := (plan.Location{Stack: p.Stack, LogicalID: c.LogicalID}); c.Action == plan.Delete && sources[s.Name] && !covered[l] {
+				if l := (plan.Location{Stack: p.Stack, LogicalID: c.LogicalID}); c.Action == plan.Delete && sources[s.Name] && !covered[l] && !plan.HasHashedLogicalID(c.Type) {
 					covered[l], lines = true, append(lines, "- "+quote(c.Type)+": "+quote(l.String()))
 				}
 			}

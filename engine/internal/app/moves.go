@@ -9,6 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
 )
 
 // LoadMoves resolves a mapping file against the state, so that plans can be computed
@@ -40,6 +41,9 @@ func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, record
 			}
 		}
 		snapshot, err := move.Load(ctx, a.Store, regional, interrupted)
+		if run.Is[*move.Error](err) { // without locks, the reads can fall on both sides of another run's move
+			snapshot, err = move.Load(ctx, a.Store, regional, interrupted)
+		}
 		if err != nil {
 			return err
 		}
@@ -62,7 +66,7 @@ func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, record
 func (a *AccountStacks) MoveApp(region string) move.App {
 	regional := move.App{
 		Region: region, Types: a.DeclaredTypes(a.account, region), Elsewhere: a.stacksElsewhere(a.account, region),
-		Siblings: map[string][]string{},
+		Declared: a.declared(a.account, region), Siblings: map[string][]string{},
 		NestedID: func(l plan.Location) string { return restype.NestedID(region, a.account, l.Stack, l.LogicalID) },
 	}
 	for _, t := range a.Targets {
@@ -126,12 +130,20 @@ func (a *AccountStacks) DeclaredTypes(account, region string) map[plan.Location]
 	if a == nil {
 		return nil
 	}
-	elsewhere := func(t *Target) bool { return t.Region != region || t.InOtherAccount(account) }
 	types := map[plan.Location]string{}
-	for _, t := range withNested(slices.DeleteFunc(slices.Concat(a.Targets, a.Unselected), elsewhere)) {
-		for _, r := range t.Template.Resources {
-			types[plan.Location{Stack: t.Name, LogicalID: r.LogicalID}] = r.Type
-		}
+	for l, r := range a.declared(account, region) {
+		types[l] = r.Type
 	}
 	return types
+}
+
+func (a *AccountStacks) declared(account, region string) map[plan.Location]*template.Resource {
+	elsewhere := func(t *Target) bool { return t.Region != region || t.InOtherAccount(account) }
+	all := map[plan.Location]*template.Resource{}
+	for _, t := range withNested(slices.DeleteFunc(slices.Concat(a.Targets, a.Unselected), elsewhere)) {
+		for _, r := range t.Template.Resources {
+			all[plan.Location{Stack: t.Name, LogicalID: r.LogicalID}] = r
+		}
+	}
+	return all
 }

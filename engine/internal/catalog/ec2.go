@@ -58,6 +58,8 @@ func init() {
 			},
 			Data:        Replaceable,
 			Replacement: Replacement{Always: []string{"AvailabilityZone", "ImageId", "SubnetId", "KeyName", "NetworkInterfaces"}},
+
+			HashedProperty: "UserData",
 		},
 		"AWS::EC2::InternetGateway": {
 			DeletedAfter: []string{"AWS::EC2::VPCGatewayAttachment", "AWS::EC2::NatGateway"},

@@ -27,6 +27,8 @@ func init() {
 			Replacement: Replacement{Always: []string{"Name"}},
 			Credentials: []string{"SecretString", "GenerateSecretString"},
 			ID:          ARNWithRandomEnd,
+
+			HashedProperty: "GenerateSecretString",
 		},
 	})
 }

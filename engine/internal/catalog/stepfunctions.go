@@ -19,7 +19,8 @@ func init() {
 			NamedARN:    ARN{Service: "states", Prefix: "stateMachine:"},
 		},
 		"AWS::StepFunctions::StateMachineVersion": {
-			Revision: true,
+			CapturesContent: true,
+			Revision:        true,
 		},
 	})
 }

@@ -56,6 +56,7 @@ type Type struct {
 	CreateDefaults  map[string]string // values of omitted create-only properties; declaring one replaces nothing
 	Revision        bool              // immutable: an ordinary change creates a successor, switches to it and deletes this one
 	HashedLogicalID bool              // the CDK gives every revision another logical ID
+	HashedProperty  string            // the CDK can append this property's hash to the logical ID, to replace the resource when it changes
 	Protection      Protection        // deletion protection
 
 	// Comparing values. These are schema paths, separated by "/".

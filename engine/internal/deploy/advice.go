@@ -44,23 +44,26 @@ func advisers(stacks *app.Stacks, proposals map[string]*proposal, pending bool) 
 
 // possibleMoves returns the mapping entries that would keep the resources that the plans
 // remove or that departed stacks have.
-func (a *adviser) possibleMoves() []plan.PossibleMove {
+func (a *adviser) possibleMoves(ctx context.Context) []plan.PossibleMove {
+	ctx, cancel := a.account.Env.Config.Window.Interruptible(ctx)
+	defer cancel()
 	var stacks []move.Planned
 	var known []plan.Move
+	seen := map[plan.Move]bool{}
 	for _, p := range a.proposals {
 		if p.started {
 			continue
 		}
 		for _, planned := range p.planned.Tree() {
-			stacks = append(stacks, move.Planned{Plan: planned.Plan, Record: planned.Compared()})
+			stacks = append(stacks, move.Planned{Plan: planned.Plan, Record: planned.Compared(), Template: planned.Stack().Target.Template})
 			for _, m := range planned.RequiredMoves() {
-				if !slices.Contains(known, m) {
-					known = append(known, m)
+				if !seen[m] {
+					seen[m], known = true, append(known, m)
 				}
 			}
 		}
 	}
-	return move.Detect(a.proposals[0].plan.Account, a.region, append(stacks, a.departed...), known)
+	return move.Detect(ctx, a.proposals[0].plan.Account, a.region, append(stacks, a.departed...), known)
 }
 
 // reportDeparted warns of the stacks that left the app and still have resources, and
@@ -169,7 +172,7 @@ func advise(ctx context.Context, stacks *app.Stacks, proposals map[string]*propo
 	all := advisers(stacks, proposals, pending)
 	for _, a := range all {
 		a.departed = a.reportDeparted(ctx)
-		res.PossibleMoves = append(res.PossibleMoves, a.possibleMoves()...)
+		res.PossibleMoves = append(res.PossibleMoves, a.possibleMoves(ctx)...)
 	}
 	return all
 }

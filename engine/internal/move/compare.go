@@ -1,6 +1,7 @@
 package move
 
 import (
+	"encoding/base64"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,27 +13,30 @@ import (
 )
 
 // match returns the removed resources that have the properties of a created one.
-func (d *detector) match(to *resource) []*resource {
+func (d *detector) match(to *resource) map[*resource]bool {
 	if to.partner != nil {
-		return []*resource{to.partner}
+		return map[*resource]bool{to.partner: true}
 	}
 	found, done := d.matches[to]
-	if done {
+	if done || len(d.removedOfType[to.typ]) == 0 || d.cancelled() {
 		return found
 	}
 	d.matches[to] = nil // ends a cycle of references
-	for _, from := range d.removed {
-		if from.typ != to.typ || from.partner != nil {
-			continue
+	within := d.matcher(to, to.properties)
+	between := within
+	if to.properties.Has("ServiceToken") { // each stack has its own copy of the CDK's handlers
+		desired := to.properties.Clone()
+		desired.Set("ServiceToken", value.NewObject("Fn::ImportValue", "unknown"))
+		between = d.matcher(to, desired)
+	}
+	found = map[*resource]bool{}
+	for _, from := range d.removedOfType[to.typ] {
+		equal := between
+		if sameStack(from, to) {
+			equal = within
 		}
-		recorded, desired := from.properties, to.properties
-		if from.Stack != to.Stack && recorded.Has("ServiceToken") && desired.Has("ServiceToken") {
-			// Each stack has its own copy of the CDK's handlers.
-			desired = desired.Clone()
-			desired.Set("ServiceToken", recorded.Value("ServiceToken"))
-		}
-		if d.equal(to, recorded, desired) {
-			found = append(found, from)
+		if from.partner == nil && equal(from.properties) {
+			found[from] = true
 		}
 	}
 	d.matches[to] = found
@@ -71,55 +75,89 @@ func withoutPathTags(properties *value.Object) *value.Object {
 	return properties
 }
 
-// equal reports whether a desired value can evaluate to the recorded one once the
-// resources that it refers to have moved too.
-func (d *detector) equal(to *resource, recorded, desired any) bool {
+// A matcher tests a recorded value.
+type matcher func(recorded any) bool
+
+// matcher returns a test of whether a desired value can evaluate to a recorded one once
+// the resources that it refers to have moved too.
+func (d *detector) matcher(to *resource, desired any) matcher {
 	if text, _ := desired.(string); plan.Intrinsic(desired) || to.derivedText().MatchString(text) {
-		for _, id := range graph.Mentioned(desired) {
-			if r := d.beside(to, id); r != nil && d.match(r) == nil {
-				return false
-			}
-		}
-		text, _ := value.Text(recorded)
-		matched, _ := regexp.MatchString("(?s)^"+d.pattern(to, desired)+"$", text)
-		return matched
+		return d.textMatcher(to, desired)
 	}
 	switch desired := desired.(type) {
 	case *value.Object:
-		old, ok := recorded.(*value.Object)
-		return ok && old.Len() == desired.Len() && !slices.ContainsFunc(desired.Keys(), func(key string) bool {
-			return !old.Has(key) || !d.equal(to, old.Value(key), desired.Value(key))
-		})
+		keys := desired.Keys()
+		var members []matcher
+		for _, key := range keys {
+			members = append(members, d.matcher(to, desired.Value(key)))
+		}
+		return func(recorded any) bool {
+			old, ok := recorded.(*value.Object)
+			return ok && old.Len() == len(keys) && slices.EqualFunc(keys, members, func(key string, m matcher) bool { return old.Has(key) && m(old.Value(key)) })
+		}
 	case []any:
-		old, ok := recorded.([]any)
-		return ok && slices.EqualFunc(old, desired, func(a, b any) bool { return d.equal(to, a, b) })
+		var elements []matcher
+		for _, v := range desired {
+			elements = append(elements, d.matcher(to, v))
+		}
+		return func(recorded any) bool {
+			old, ok := recorded.([]any)
+			return ok && slices.EqualFunc(old, elements, func(v any, m matcher) bool { return m(v) })
+		}
+	case string:
+		return func(recorded any) bool { return recorded == desired || plan.Equal(nil, recorded, desired) }
 	}
-	return plan.Equal(nil, recorded, desired)
+	return func(recorded any) bool { return plan.Equal(nil, recorded, desired) }
 }
 
-const unknown = ".*"
-
-// pattern returns a regular expression for the strings that an expression can evaluate to.
-func (d *detector) pattern(to *resource, expression any) string {
-	if text, ok := value.Text(expression); ok {
-		literals := to.derivedText().Split(text, -1)
-		for i := range literals {
-			literals[i] = regexp.QuoteMeta(literals[i])
+func (d *detector) textMatcher(to *resource, expression any) matcher {
+	for _, id := range graph.Mentioned(expression) {
+		if r := d.beside(to, id); r != nil && len(d.match(r)) == 0 {
+			return func(any) bool { return false }
 		}
-		return strings.Join(literals, unknown)
 	}
 	call, _ := expression.(*value.Object)
-	var parts []string
+	encoded := call.Has("Fn::Base64")
+	if encoded {
+		expression = call.Value("Fn::Base64")
+	}
+	p := d.pattern(to, expression)
+	return func(recorded any) bool {
+		text, _ := value.Text(recorded)
+		if !encoded {
+			return p.matches(text)
+		}
+		decoded, err := base64.StdEncoding.DecodeString(text)
+		return err != nil || text == "" || p.matches(string(decoded)) // state hides a value with a secret
+	}
+}
+
+func (d *detector) pattern(to *resource, expression any) (p pattern) {
+	if text, ok := value.Text(expression); ok {
+		for _, literal := range to.derivedText().Split(text, -1) {
+			p = append(p, nil, oneOf(literal))
+		}
+		return p[1:]
+	}
+	call, _ := expression.(*value.Object)
 	if join := call.List("Fn::Join"); len(join) == 2 {
 		list, ok := join[1].([]any)
 		if !ok {
-			return unknown
+			return pattern{nil}
 		}
-		for _, part := range list {
-			parts = append(parts, d.pattern(to, part))
+		for i, part := range list {
+			if i > 0 {
+				p = append(p, d.pattern(to, join[0])...)
+			}
+			p = append(p, d.pattern(to, part)...)
 		}
-		return strings.Join(parts, d.pattern(to, join[0]))
+		return p
 	}
+	return pattern{d.referenced(to, call)}
+}
+
+// referenced returns the values that a Ref or Fn::GetAtt has if its target is one of its matches.
+func (d *detector) referenced(to *resource, call *value.Object) *choice {
 	id, name := call.String("Ref"), ""
 	if getAtt := call.List("Fn::GetAtt"); len(getAtt) == 2 {
 		id, _ = getAtt[0].(string)
@@ -127,17 +165,28 @@ func (d *detector) pattern(to *resource, expression any) string {
 	}
 	r := d.beside(to, id)
 	if r == nil {
-		return unknown
+		return nil
 	}
-	for _, old := range d.match(r) {
-		row := attribute.Row{Type: old.typ, PhysicalID: old.physicalID, Properties: old.properties, Region: d.region, AccountID: d.account}
-		if call.Has("Ref") {
-			parts = append(parts, d.pattern(to, row.Ref()))
+	var texts []string
+	for old := range d.match(r) {
+		text, known := value.Text(d.attribute(old, name))
+		if !known {
+			return nil
+		}
+		texts = append(texts, text)
+	}
+	return oneOf(texts...)
+}
+
+// attribute returns an attribute of a removed resource, its Ref for "", or nil if it is unknown.
+func (d *detector) attribute(r *resource, name string) any {
+	if _, cached := r.attributes[name]; !cached {
+		row := attribute.Row{Type: r.typ, PhysicalID: r.physicalID, Properties: r.properties, Region: d.region, AccountID: d.account}
+		if name == "" {
+			r.attributes[name] = row.Ref()
 		} else if v, ok := row.Get(name); ok {
-			parts = append(parts, d.pattern(to, v))
-		} else {
-			return unknown
+			r.attributes[name] = v
 		}
 	}
-	return "(?:" + strings.Join(parts, "|") + ")"
+	return r.attributes[name]
 }

@@ -1,12 +1,15 @@
 package move
 
 import (
+	"context"
 	"regexp"
 	"slices"
 
 	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -14,7 +17,8 @@ import (
 type Planned struct {
 	Plan     *plan.Plan
 	Record   *state.Record
-	Departed bool // the stack appears to have left the app; the plan removes all its resources
+	Template *template.Template // nil for a stack that is removed
+	Departed bool               // the stack appears to have left the app; the plan removes all its resources
 }
 
 // A resource is one that a plan removes or creates.
@@ -23,23 +27,33 @@ type resource struct {
 	typ, physicalID string
 	properties      *value.Object
 	departed        bool
-	stem            string         // the logical ID without its hash
+	data            bool           // it is a data store
+	opaque          bool           // its properties do not describe its content
+	base, hash      string         // the logical ID, split before its content hash
+	stem, lastWord  string         // of the logical ID without its hashes
+	attributes      map[string]any // caches detector.attribute
 	path            string         // of a created resource's construct
 	derived         *regexp.Regexp // caches derivedText
 	partner         *resource
 }
 
 func newResource(l plan.Location, typ, physicalID string) *resource {
-	return &resource{Location: l, typ: typ, physicalID: physicalID, stem: pathHash.ReplaceAllString(l.LogicalID, "")}
+	r := &resource{Location: l, typ: typ, physicalID: physicalID, data: plan.HoldsData(typ), opaque: restype.CapturesContent(typ), attributes: map[string]any{}}
+	r.base, r.hash = splitHash(l.LogicalID)
+	r.stem = pathHash.ReplaceAllString(r.base, "")
+	r.lastWord = lastWord.FindString(r.stem)
+	return r
 }
 
 type detector struct {
 	account, region  string
 	removed, created []*resource
+	removedOfType    map[string][]*resource
+	cancelled        func() bool
 	creates          map[plan.Location]*resource
-	matches          map[*resource][]*resource // the removed resources that a created one may be
-	renamings        map[renaming]bool         // of the pairs so far
-	guessing         bool                      // later pairs may follow from a guess
+	matches          map[*resource]map[*resource]bool // the removed resources that a created one may be
+	renamings        map[renaming]bool                // of the pairs so far
+	guessing         bool                             // later pairs may follow from a guess
 	found            []plan.PossibleMove
 }
 
@@ -48,9 +62,11 @@ type test func(from, to *resource) bool
 
 // Detect pairs the resources that the plans of one account and region remove with those
 // that they create. It starts from the known moves, which need not be in any plan.
-func Detect(account, region string, stacks []Planned, known []plan.Move) []plan.PossibleMove {
+// It returns nil if ctx ends first.
+func Detect(ctx context.Context, account, region string, stacks []Planned, known []plan.Move) []plan.PossibleMove {
 	d := &detector{account: account, region: region, creates: map[plan.Location]*resource{},
-		matches: map[*resource][]*resource{}, renamings: map[renaming]bool{}}
+		removedOfType: map[string][]*resource{}, cancelled: func() bool { return ctx.Err() != nil },
+		matches: map[*resource]map[*resource]bool{}, renamings: map[renaming]bool{}}
 	for _, s := range stacks {
 		d.collect(s)
 	}
@@ -74,19 +90,27 @@ func Detect(account, region string, stacks []Planned, known []plan.Move) []plan.
 			more = slices.ContainsFunc(guesses, d.pairUnique)
 		}
 	}
-	return append(d.found, d.ambiguous()...)
+	found := append(d.found, d.ambiguous()...)
+	if d.cancelled() {
+		return nil
+	}
+	return found
 }
 
 func (d *detector) collect(s Planned) {
 	for _, c := range s.Plan.Changes {
+		if !c.Gone() && c.Action != plan.Create {
+			continue
+		}
 		r := newResource(plan.Location{Stack: s.Plan.Stack, LogicalID: c.LogicalID}, c.Type, c.PhysicalID)
 		switch row := s.Record.Row(c.LogicalID); {
 		case c.Type == nestedStackType:
 		case c.Gone() && row != nil:
 			r.departed, r.properties = s.Departed, withoutPathTags(row.Properties)
-			d.removed = append(d.removed, r)
+			d.removed, d.removedOfType[r.typ] = append(d.removed, r), append(d.removedOfType[r.typ], r)
 		case c.Action == plan.Create:
 			r.path, r.properties = c.Path, withoutPathTags(c.Desired)
+			r.opaque = r.opaque || s.Template != nil && doNotRefactor(s.Template.Resource(c.LogicalID))
 			d.created, d.creates[r.Location] = append(d.created, r), r
 		}
 	}
@@ -112,9 +136,12 @@ func (d *detector) pair(from, to *resource) {
 // candidates links, in both directions, the unpaired resources that pass all tests.
 func (d *detector) candidates(tests ...test) map[*resource][]*resource {
 	links := map[*resource][]*resource{}
-	for _, from := range d.removed {
-		for _, to := range d.created {
-			if from.partner == nil && to.partner == nil && from.typ == to.typ && !slices.ContainsFunc(tests, func(t test) bool { return !t(from, to) }) {
+	for _, to := range d.created {
+		if to.partner != nil || d.cancelled() {
+			continue
+		}
+		for _, from := range d.removedOfType[to.typ] {
+			if from.partner == nil && !slices.ContainsFunc(tests, func(t test) bool { return !t(from, to) }) && d.sameRevision(from, to) {
 				links[from], links[to] = append(links[from], to), append(links[to], from)
 			}
 		}
@@ -159,16 +186,26 @@ func (d *detector) ambiguous() (groups []plan.PossibleMove) {
 	return groups
 }
 
-func holdsData(from, _ *resource) bool  { return plan.HoldsData(from.typ) }
+func holdsData(from, _ *resource) bool  { return from.data }
 func sameID(from, to *resource) bool    { return from.LogicalID == to.LogicalID }
 func sameStack(from, to *resource) bool { return from.Stack == to.Stack }
 
 func sameLastWord(from, to *resource) bool {
-	word := lastWord.FindString(from.stem)
-	return word != "" && word == lastWord.FindString(to.stem)
+	return from.lastWord != "" && from.lastWord == to.lastWord
 }
 
-func (d *detector) sameProperties(from, to *resource) bool { return slices.Contains(d.match(to), from) }
+func (d *detector) sameProperties(from, to *resource) bool { return d.match(to)[from] }
+
+func (d *detector) sameRevision(from, to *resource) bool {
+	return !d.supersedes(from, to, func(expression any) (all []renaming) {
+		for _, id := range graph.Mentioned(expression) {
+			if r := d.beside(to, id); r != nil && r.partner != nil {
+				all = append(all, renamingOf(r.partner, r))
+			}
+		}
+		return all
+	})
+}
 
 // sameConstruct reports whether the location changed in the same way as that of a paired resource.
 func (d *detector) sameConstruct(from, to *resource) bool { return d.renamings[renamingOf(from, to)] }
@@ -177,7 +214,7 @@ func (d *detector) sameConstruct(from, to *resource) bool { return d.renamings[r
 func (d *detector) auxiliary(from, to *resource) bool {
 	return !holdsData(from, to) && !slices.ContainsFunc(graph.Mentioned(to.properties), func(id string) bool {
 		r := d.beside(to, id)
-		return r != nil && r.partner == nil && plan.HoldsData(r.typ)
+		return r != nil && r.partner == nil && r.data
 	})
 }
 

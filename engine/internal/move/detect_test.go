@@ -1,6 +1,7 @@
 package move
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,7 +13,7 @@ import (
 )
 
 // planned takes properties by logical ID. An ID that contains "Data" is a queue's.
-func planned(t *testing.T, stack string, action plan.Action, resources string) Planned {
+func planned(t testing.TB, stack string, action plan.Action, resources string) Planned {
 	o, err := value.ParseObject([]byte(resources))
 	if err != nil {
 		t.Fatal(err)
@@ -54,12 +55,52 @@ func TestDetect(t *testing.T) {
 		{"several changed data stores", `{"Data1": {"a": 1}}`, `{"Data2": {}, "Data3": {}}`, "[A.Data1] [B.Data2 B.Data3]?"},
 	} {
 		var found []string
-		for _, m := range Detect("", "", []Planned{planned(t, "A", plan.Retain, c.removed), planned(t, "B", plan.Create, c.created)}, nil) {
+		for _, m := range Detect(t.Context(), "", "", []Planned{planned(t, "A", plan.Retain, c.removed), planned(t, "B", plan.Create, c.created)}, nil) {
 			found = append(found, fmt.Sprint(m.From, m.To)+map[bool]string{true: "?"}[m.Guess])
 		}
 		slices.Sort(found)
 		if got := strings.Join(found, ", "); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
+	}
+}
+
+// functions returns the plans that put n functions under a new parent. Their roles are
+// identical, so each role matches all others.
+func functions(t testing.TB, n int) []Planned {
+	const trust = `{"Statement": [{"Action": "sts:AssumeRole", "Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}}]}`
+	const construct = `"@Role": {"AssumeRolePolicyDocument": ` + trust + `},
+		"@Policy": {"PolicyDocument": ` + trust + `, "PolicyName": "@Policy", "Roles": [<@Role>]},
+		"@": {"Code": "#", "Role": <@Role>}, "@Logs": {"Name": <@>}`
+	var before, after []string
+	for i := range n {
+		id := fmt.Sprint("Fn", i)
+		before = append(before, strings.NewReplacer("@", id, "#", fmt.Sprint(i), "<", `"id-`, ">", `"`).Replace(construct))
+		after = append(after, strings.NewReplacer("@", "Parent"+id, "#", fmt.Sprint(i), "<", `{"Ref": "`, ">", `"}`).Replace(construct))
+	}
+	return []Planned{planned(t, "A", plan.Delete, "{"+strings.Join(before, ",")+"}"), planned(t, "A", plan.Create, "{"+strings.Join(after, ",")+"}")}
+}
+
+func TestCancelEndsDetection(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	if found := Detect(ctx, "", "", functions(t, 3), nil); len(found) != 12 {
+		t.Errorf("got %v, want 12 moves", found)
+	}
+	cancel()
+	if found := Detect(ctx, "", "", functions(t, 3), nil); found != nil {
+		t.Errorf("got %v after the cancel", found)
+	}
+}
+
+func BenchmarkDetect(b *testing.B) {
+	for _, resources := range []int{240, 500, 2000} {
+		b.Run(fmt.Sprint(resources), func(b *testing.B) {
+			plans := functions(b, resources/4)
+			for b.Loop() {
+				if found := Detect(b.Context(), "", "", plans, nil); len(found) != resources {
+					b.Fatalf("found %d moves", len(found))
+				}
+			}
+		})
 	}
 }

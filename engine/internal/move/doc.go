@@ -3,7 +3,7 @@
 // A move is a state edit made before planning, so the planner and the executor see
 // an ordinary resource. [Parse] reads the mapping file, [Resolve] turns it into
 // ordered writes, and [Detect] suggests entries for it. Only entries are applied,
-// never suggestions.
+// never suggestions. A new revision, such as a Lambda version, is never a move.
 //
 // A rename within a stack is one write. S3 has no transactions, so a move between
 // stacks is four, made under the locks of both:

@@ -70,7 +70,7 @@ func (a App) Reverted(records Records) (back, blocked []plan.Move) {
 		}
 		row := records.row(l)
 		m := plan.Move{From: l, Type: row.ResourceType, PhysicalID: row.PhysicalID}
-		declared := slices.DeleteFunc(records.earlier(l), func(e plan.Location) bool { return a.Types[e] != m.Type })
+		declared := slices.DeleteFunc(records.earlier(l), func(e plan.Location) bool { return a.Types[e] != m.Type || a.supersedes(Entry{l, e}, row, nil) })
 		if i := slices.IndexFunc(declared, free); i >= 0 {
 			m.To = declared[i]
 			back = append(back, m)

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -31,10 +33,11 @@ type App struct {
 	Region    string
 	Mapping   Mapping
 	Deletions Deletions
-	Types     map[plan.Location]string // of every declared resource, selected or not
-	Selected  []string                 // top-level stacks
-	Elsewhere []string                 // top-level stacks that the app has only in other accounts or regions
-	Siblings  map[string][]string      // to record in the state of each selected stack
+	Types     map[plan.Location]string             // of every declared resource, selected or not
+	Declared  map[plan.Location]*template.Resource // the same resources
+	Selected  []string                             // top-level stacks
+	Elsewhere []string                             // top-level stacks that the app has only in other accounts or regions
+	Siblings  map[string][]string                  // to record in the state of each selected stack
 
 	NestedID func(plan.Location) string // returns the physical ID of a nested stack
 }
@@ -90,11 +93,14 @@ func Resolve(app App, records Records) (*Edit, error) {
 	e.siblings = app.Siblings
 	e.Moves = e.finish()
 	var absent []Entry
-	for _, entry := range app.entries() {
+	entries := app.entries()
+	for _, entry := range entries {
 		row := e.After.row(entry.From)
 		switch occupied := e.After.row(entry.To) != nil; {
 		case row == nil:
-			if !occupied && app.Types[entry.To] != "" && !e.After.vacated(entry.To) && !e.After.vacated(entry.From) {
+			e.warnIfStale(app, entry)
+			revision := entry.betweenRevisions() || restype.CapturesContent(app.Types[entry.To])
+			if !occupied && !revision && app.Types[entry.To] != "" && !e.After.vacated(entry.To) && !e.After.vacated(entry.From) {
 				absent = append(absent, entry)
 			}
 			continue
@@ -108,6 +114,10 @@ func Resolve(app App, records Records) (*Edit, error) {
 		case occupied && !slices.Contains(app.Mapping.chain(entry.From), entry.From):
 			continue // applied earlier, and a new resource has the old logical ID
 		}
+		if app.supersedes(entry, row, entries) {
+			e.Warnings = append(e.Warnings, fmt.Sprintf("the mapping entry for %s is ignored: %s is a new revision of this %s, not a rename. Remove the entry", entry.From, entry.To, row.ResourceType))
+			continue
+		}
 		if err := e.check(app, entry, row); err != nil {
 			return nil, err
 		}
@@ -116,6 +126,7 @@ func Resolve(app App, records Records) (*Edit, error) {
 		}
 		e.started = append(e.started, plan.Move{From: entry.From, To: entry.To, Type: row.ResourceType, PhysicalID: row.PhysicalID})
 	}
+	e.followSources(app)
 	e.start()
 	e.finish()
 	e.Moves = append(e.Moves, e.started...)

@@ -1,0 +1,130 @@
+package move
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
+)
+
+// The CDK requests a new Lambda version, API deployment, instance or database secret by
+// appending a hash of its content to the logical ID. Moving the old resource to the new
+// ID would cancel that release.
+var contentHash = regexp.MustCompile(`(?:[0-9a-f]{16}){1,2}$`)
+
+func splitHash(logicalID string) (base, hash string) {
+	hash = contentHash.FindString(logicalID)
+	return strings.TrimSuffix(logicalID, hash), hash
+}
+
+// WithoutHash returns the part of a logical ID that all revisions of a resource share.
+func WithoutHash(logicalID string) string {
+	base, _ := splitHash(logicalID)
+	return base
+}
+
+// onlyHashDiffers reports whether two resources are revisions of one construct.
+func onlyHashDiffers(from, to *resource) bool {
+	return from.hash != "" && to.hash != "" && from.hash != to.hash && from.base == to.base
+}
+
+// doNotRefactor reports whether the CDK excludes a resource, which may be nil, from refactoring.
+func doNotRefactor(r *template.Resource) bool {
+	return r != nil && r.Metadata.Value("aws:cdk:do-not-refactor") == true
+}
+
+// supersedes reports whether to is a new revision instead of from at a new location.
+// origins are the renamings of the resources that to refers to.
+func (d *detector) supersedes(from, to *resource, origins func(expression any) []renaming) bool {
+	switch {
+	case from.LogicalID == to.LogicalID, to.hash != "" && from.hash == to.hash:
+		return false
+	case to.opaque:
+		// Its properties do not show its content, so a renamed parent must explain the new ID.
+		return from.hash != to.hash || !slices.Contains(origins(to.properties), renamingOf(from, to))
+	case to.hash == "":
+		return false
+	}
+	name := catalog.Of(to.typ).HashedProperty
+	if name == "" {
+		return onlyHashDiffers(from, to) && !to.data
+	}
+	// The hash also covers the logical IDs that the property refers to.
+	desired := to.properties.Value(name)
+	return !d.matcher(to, desired)(from.properties.Value(name)) || onlyHashDiffers(from, to) && sameStack(from, to) && origins(desired) == nil
+}
+
+// supersedes reports whether an entry leads from row to a new revision. The destination
+// may itself be outdated. entries are the other moves.
+func (a App) supersedes(e Entry, row *state.Resource, entries []Entry) bool {
+	from, to := newResource(e.From, row.ResourceType, ""), newResource(e.To, row.ResourceType, "")
+	declared := a.Declared[e.To]
+	if declared == nil {
+		return to.opaque || onlyHashDiffers(from, to) && (!to.data || catalog.Of(to.typ).HashedProperty != "")
+	}
+	from.properties, to.properties = row.Properties, declared.Properties
+	to.opaque = to.opaque || doNotRefactor(declared) && !to.data // an entry that keeps data overrides the marker
+	return new(detector).supersedes(from, to, func(expression any) (all []renaming) {
+		mentioned := graph.Mentioned(expression)
+		for _, other := range entries {
+			if other.To.Stack == to.Stack && slices.Contains(mentioned, other.To.LogicalID) {
+				all = append(all, renamingOf(newResource(other.From, "", ""), newResource(other.To, "", "")))
+			}
+		}
+		return all
+	})
+}
+
+// betweenRevisions reports whether both ends have content hashes that differ. Such an
+// entry is outdated by the next release, and is no sign of a typo.
+func (e Entry) betweenRevisions() bool {
+	_, from := splitHash(e.From.LogicalID)
+	_, to := splitHash(e.To.LogicalID)
+	return from != "" && to != "" && from != to
+}
+
+// warnIfStale reports a revision that an earlier release of this program moved to the
+// logical ID of its successor.
+func (e *Edit) warnIfStale(app App, entry Entry) {
+	row := e.After.row(entry.To)
+	if row != nil && app.Types[entry.To] != "" && row.MovedFrom == entry.From.String() && entry.betweenRevisions() && restype.CapturesContent(row.ResourceType) {
+		e.Warnings = append(e.Warnings, fmt.Sprintf("%s (%s) may serve an earlier release, because a mapping entry kept %s in its place. "+
+			"Remove the entry, and change the description of its function or API to publish it again", entry.To, row.ResourceType, entry.From))
+	}
+}
+
+// followSources moves outdated revisions to the new stack of their function or API, under
+// their own logical IDs. Only that stack can delete one after it has switched to the successor.
+func (e *Edit) followSources(app App) {
+	for _, source := range e.started {
+		if source.From.Stack == source.To.Stack {
+			continue
+		}
+		record := e.After[source.From.Stack]
+		for _, id := range record.LogicalIDs() {
+			row := record.Row(id)
+			if !slices.Contains(row.Dependencies, source.From.LogicalID) || !captures(row, e.After.row(source.From)) {
+				continue
+			}
+			m := plan.Move{From: source.From, To: source.To, Type: row.ResourceType, PhysicalID: row.PhysicalID}
+			m.From.LogicalID, m.To.LogicalID = id, id
+			taken := e.After.row(m.To) != nil || slices.ContainsFunc(e.started, func(o plan.Move) bool { return o.From == m.From || o.To == m.To })
+			if typ := app.Types[m.To]; !taken && app.Types[m.From] == "" && (typ == "" || typ == m.Type) {
+				e.started = append(e.started, m)
+			}
+		}
+	}
+}
+
+// captures reports whether row is a snapshot of source.
+func captures(row, source *state.Resource) bool {
+	return restype.CapturesContent(row.ResourceType) && staterow.Mentions(row.Properties, source)
+}

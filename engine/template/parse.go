@@ -241,10 +241,7 @@ func (b *builder) policy(o *value.Object, at, name string, allowed ...string) (t
 		}
 		return v, nil
 	case *value.Object:
-		if b.t.extended() {
-			return "", v
-		}
-		b.add(at+"."+name, "a function here needs \"Transform\": %q", LanguageExtensions)
+		return "", v
 	default:
 		b.add(at+"."+name, "expected one of %s, got %s", strings.Join(allowed, ", "), value.Kind(v))
 	}

@@ -45,7 +45,6 @@ func TestParseReportsAllFaultsTogether(t *testing.T) { // T-62
 		"Resources.Props.Properties: expected an object, got a list",
 		`Resources.Props.DeletionPolicy: expected one of Delete, Retain, RetainExceptOnCreate, Snapshot, got "Keep"`,
 		`Resources.Props.UpdateReplacePolicy: expected one of Delete, Retain, Snapshot, got "RetainExceptOnCreate"`,
-		`Resources.Policy.DeletionPolicy: a function here needs "Transform": "AWS::LanguageExtensions"`, // T-262
 		"Outputs.O: an output needs a Value",
 		"Outputs.X.Export: an export needs a Name",
 		"Parameters.R: a resource has the same name",

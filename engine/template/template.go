@@ -61,8 +61,8 @@ type Resource struct {
 	Metadata                     *value.Object
 	CreationPolicy, UpdatePolicy any
 
-	// The two policies when they are written as functions, which the language
-	// extensions allow; Scope.Resources has them as text.
+	// The two policies when they are written as functions;
+	// Scope.Resources has them as text.
 	deletionPolicy, updateReplacePolicy any
 }
 

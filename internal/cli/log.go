@@ -88,6 +88,9 @@ func (s *step) observe(ev engine.Event) {
 	case engine.ResourceFailed:
 		log = s.log.Error()
 		line = fmt.Sprintf("%s failed after %s: %s", verb(ev), round(ev.Elapsed), ev.Text)
+		if ev.Elapsed == 0 {
+			line = fmt.Sprintf("%s failed: %s", verb(ev), ev.Text)
+		}
 	case engine.ResourceLetGo:
 		line = fmt.Sprintf("%s left pending after %s because the run is stopping", verb(ev), round(ev.Elapsed))
 		if s.in.Verbose {

@@ -29,6 +29,9 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 		Message: r.env.Mask(err.Error()), Remedy: Remedy(err),
 		Page: cmp.Or(r.env.Page(err), guide.ResourceFailed).URL(r.env.Config.Version),
 	}
+	if !refused && !r.logged.Has(c.LogicalID) { // it failed before any request
+		defer r.Observe(Event{Kind: ResourceFailed, Action: c.Action, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: physicalID, Text: failure.Message})
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.result.Failures = append(r.result.Failures, failure)

@@ -27,6 +27,7 @@ type Reporter struct {
 
 	history  atomic.Pointer[state.Run]
 	detached atomic.Bool
+	logged   Set[string] // the logical IDs that have had a ResourceFailed event
 
 	mu           sync.Mutex
 	result       *result.Stack
@@ -76,6 +77,9 @@ func (r *Reporter) RollbackCommand() string {
 func (r *Reporter) Observe(ev Event) {
 	if r.run.Options.Quiet {
 		return
+	}
+	if ev.Kind == ResourceFailed {
+		r.logged.Add(ev.LogicalID)
 	}
 	ev.Stack, ev.Region = r.stack.Name, r.stack.Region
 	r.env.Observe(ev)

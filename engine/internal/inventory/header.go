@@ -95,3 +95,10 @@ func (v *Inventory) Emptying() bool {
 	defer v.mu.RUnlock()
 	return v.emptying
 }
+
+// MovedTo returns the destination of the last resource that moved away from a logical ID, or "".
+func (v *Inventory) MovedTo(logicalID string) string {
+	v.mu.RLock()
+	defer v.mu.RUnlock()
+	return v.current.record.MovedTo.String(logicalID)
+}

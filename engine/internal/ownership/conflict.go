@@ -1,6 +1,7 @@
 package ownership
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -31,6 +32,7 @@ type ExistsError struct {
 	Fresh    string                // the top-level stack, if it has no resources in state
 
 	global bool            // the generated name is the same in every region
+	own    string          // the remedy, if the run replaces or removes the likely holder
 	taken  *NameTakenError // nil unless a stack in the state bucket manages the resource
 }
 
@@ -56,6 +58,9 @@ func (e *ExistsError) Remedy() string {
 	if e.taken != nil {
 		return e.taken.Remedy()
 	}
+	if e.own != "" {
+		return e.own
+	}
 	advice := state.ImportAdvice(e.Stack, e.LogicalID, e.PhysicalID, e.Recorded)
 	if e.global {
 		advice += "\nIf the stack is also deployed to another account or region, set cdk-compat to generate unique names"
@@ -77,21 +82,25 @@ func (e *ExistsError) Remedy() string {
 // ExplainConflict adds a remedy to the error of a create whose name or key is taken.
 // It returns other errors unchanged.
 func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, resolved template.Resolved, err error) error {
-	if !retry.NameTaken(err) && !provider.HasCode(err, "InvalidSubnet.Conflict") || run.Remedy(err) != "" {
+	if !retry.NameTaken(err) && !provider.HasCode(err, keyConflicts...) || run.Remedy(err) != "" {
 		return err
 	}
 	properties := resolved.Clear.(*value.Object)
 	deposed := slices.DeleteFunc(slices.Clone(p.Stack.Inventory.Inherited()), func(in inventory.Instance) bool {
 		return in.LogicalID != logicalID || in.Reason != state.LeftReplaced
 	})
+	req := p.Cloud.Request(logicalID, typ)
+	req.Properties = properties
+	p.Names.Set(req)
 	if len(deposed) > 0 {
-		req := p.Cloud.Request(logicalID, typ)
-		req.Properties = properties
-		p.Names.Set(req)
 		i := slices.IndexFunc(deposed, func(in inventory.Instance) bool { return p.Names.Collides(req, in.Row) })
 		return &run.RemedyError{Next: p.deposedConflictRemedy(ctx, deposed[max(i, 0)]), Err: err}
 	}
+	own := cmp.Or(p.replacedConflictRemedy(req, err), p.removedConflictRemedy(req))
 	if !retry.NameTaken(err) {
+		if own != "" {
+			return &run.RemedyError{Next: own, Err: err}
+		}
 		return err
 	}
 	name := p.Names.New(logicalID, typ, properties)
@@ -112,6 +121,9 @@ func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, res
 		if e.taken = p.Claims.managerOf(ctx, wantedName{logicalID: logicalID, typ: typ, name: name, properties: properties}); e.taken != nil {
 			return e
 		}
+	}
+	if e.own = own; own != "" {
+		return e
 	}
 	e.Owner, e.NotAsked = p.cloudFormationOwner(ctx, logicalID, typ, e.PhysicalID)
 	return e

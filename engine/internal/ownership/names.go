@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
@@ -102,6 +103,22 @@ func (n *Names) Collides(req *provider.Request, row *state.Resource) bool {
 		staterow.SameKey(router, req.Type, req.Properties, row.Properties) != nil
 }
 
+// MayCollide reports whether a row of a create's type can be the reason why AWS reports a conflict.
+func (n *Names) MayCollide(req *provider.Request, logicalID string, row *state.Resource) bool {
+	name := n.Current(logicalID, row).Value
+	switch {
+	case restype.UniqueKeys(n.cloud.Router(), req.Type) != nil:
+		return n.Collides(req, row) || staterow.HasMasks(row)
+	case restype.IsNamedByDomain(req.Type):
+		domain := func(of *value.Object) string { return strings.TrimSuffix(of.String("Name"), ".") }
+		return strings.EqualFold(domain(row.Properties), domain(req.Properties))
+	case req.Name == "" || n.stack.Run.Env.PublicName(name) == "":
+		return true
+	}
+	// An imported resource has its name only in its ID, and some services ignore case.
+	return strings.EqualFold(name, req.Name) || strings.EqualFold(state.NameIn(row.ResourceType, row.PhysicalID), req.Name)
+}
+
 // chooseSuffixes covers every change, because an update can turn into a replacement.
 func (n *Names) chooseSuffixes(earlier map[string]state.Entry, retained []state.Kept) map[string]naming.Suffix {
 	suffixes := map[string]naming.Suffix{}
@@ -118,6 +135,11 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 	var start naming.Suffix
 	if n.stack.Run.Options.UniqueNames && naming.Global(c.Type) {
 		start = r.Next("")
+	}
+	if to := n.stack.Inventory.MovedTo(c.LogicalID); to != "" {
+		// The resource that moved away keeps its name, whose suffix is unknown here. Each
+		// destination therefore starts another sequence.
+		start = r.Next(naming.Suffix(to))
 	}
 	var taken []string
 	if old := n.stack.Inventory.Row(c.LogicalID); old != nil && restype.Service(old.ResourceType) == restype.Service(c.Type) {
@@ -148,6 +170,15 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 		taken = append(taken, kept.PhysicalID)
 	}
 	return r.FirstFree(start, taken)
+}
+
+// TakesBack reports whether a planned create returns one of the stack's retained resources.
+func (n *Names) TakesBack(c *plan.Change, retained []state.Kept) bool {
+	r := n.Namer(c.LogicalID, c.Type, c.Desired)
+	name := r.Name(n.chooseSuffix(c, r, state.Entry{}, retained)).Value
+	return n.checkable(c) && slices.ContainsFunc(retained, func(kept state.Kept) bool {
+		return kept.ResourceType == c.Type && state.NameIn(c.Type, kept.PhysicalID) == name
+	})
 }
 
 // ChooseAgain chooses the generated name of a change whose current instance was unknown to the plan.

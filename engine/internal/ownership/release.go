@@ -3,6 +3,7 @@ package ownership
 import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
 )
@@ -35,11 +36,13 @@ func (p *Prover) Disown(logicalID string, row *state.Resource, doubt, event, ope
 func (p *Prover) NoteRetained(logicalID string, row *state.Resource) {
 	driver := p.Cloud.Router().Driver(row.ResourceType)
 	generated := !p.Names.Declared(logicalID, row) && !p.Names.Current(logicalID, row).Shared
+	byToken := driver == nil || driver.Resource().Lookup == nil
+	store := byToken && plan.RemovalNeedsConsent(row.ResourceType) // no create takes it back, so a later plan must name it
 	p.Stack.Inventory.Apply(inventory.Released{
 		LogicalID: logicalID,
 		Row:       row,
-		ByToken:   driver == nil || driver.Resource().Lookup == nil,
-		Listed:    row.PhysicalID != "" && (generated || catalog.Of(row.ResourceType).Slot.Defined()),
+		ByToken:   byToken,
+		Listed:    row.PhysicalID != "" && (generated || store || catalog.Of(row.ResourceType).Slot.Defined()),
 	})
 }
 

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -41,7 +42,7 @@ func (p *Plan) refuseUnmappedMoves() {
 			if !c.Gone() || row == nil || !plan.RemovalNeedsConsent(c.Type) || run.Is[*RevertedMoveError](owner.refusals[c.LogicalID]) {
 				continue
 			}
-			if to, found := p.namesake(row); found {
+			if to, found := p.namesake(row, move.Earlier(owner.compared, c.LogicalID)); found {
 				from := plan.Location{Stack: owner.target.Name, LogicalID: c.LogicalID}
 				owner.refuse(c, unmappedMove{plan.Move{From: from, To: to, Type: c.Type, PhysicalID: row.PhysicalID}})
 			}
@@ -50,10 +51,14 @@ func (p *Plan) refuseUnmappedMoves() {
 }
 
 // namesake finds a resource that the run may create with a row's name before p deletes that row.
-func (p *Plan) namesake(row *state.Resource) (_ plan.Location, found bool) {
+// At the row's earlier locations, a generated name gets a suffix.
+func (p *Plan) namesake(row *state.Resource, earlier []plan.Location) (_ plan.Location, found bool) {
 	typ, stacks := row.ResourceType, p.options.Stacks
 	collides := func(l plan.Location, properties *value.Object) bool {
 		name := plan.PhysicalName(l.Stack, l.LogicalID, typ, properties)
+		if name.Generated && slices.Contains(earlier, l) {
+			return false
+		}
 		adopts := !name.Generated && staterow.IsUpsert(p.cloud.Router(), row)
 		return name.Value != "" && !name.Shared && !adopts && name.Value == state.NameIn(typ, row.PhysicalID) &&
 			state.Apart(typ, properties, row.Sent()) == "" && staterow.SameScope(typ, properties, row.Sent())

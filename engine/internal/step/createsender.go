@@ -5,19 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/engine/value"
 )
 
 // TokenConflict is Cloud Control's error code for a known token with different properties.
@@ -150,18 +147,7 @@ func (s createSender) mayDeleteFirst() bool {
 	if old == nil || !x.stack.Target.MayDeleteFirst(x.router, s.step.Change) || x.inventory.DeletedFirst(req.LogicalID) != nil {
 		return false
 	}
-	name := x.prover.Names.Current(req.LogicalID, old).Value
-	switch {
-	case restype.UniqueKeys(x.router, req.Type) != nil:
-		return x.prover.Names.Collides(req, old) || staterow.HasMasks(old)
-	case restype.IsNamedByDomain(req.Type):
-		domain := func(of *value.Object) string { return strings.TrimSuffix(of.String("Name"), ".") }
-		return strings.EqualFold(domain(old.Properties), domain(req.Properties))
-	case req.Name == "" || x.env.PublicName(name) == "":
-		return true
-	}
-	// An imported resource has its name only in its ID, and some services ignore case.
-	return strings.EqualFold(name, req.Name) || strings.EqualFold(state.NameIn(old.ResourceType, old.PhysicalID), req.Name)
+	return x.prover.Names.MayCollide(req, req.LogicalID, old)
 }
 
 // afterDeletingOld deletes the replaced instance and sends a new create, which replaces

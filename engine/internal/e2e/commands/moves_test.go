@@ -363,15 +363,6 @@ func TestNameInAStackThatLeftTheApp(t *testing.T) {
 	}
 }
 
-func TestGeneratedNameOfAMovedResource(t *testing.T) {
-	r := newRefactoring(t, revision{"A": declare("S")})
-	r.deploy(revision{"A": declare("S2")}, mapping{"A.S": "A.S2"}, 0)
-	run := r.deploy(revision{"A": declare("S", "S2")}, nil, 1)
-	r.wantSaid(run, `already manages the resource named "A-S" as S2`)
-	r.wantSaid(run, "give S another name")
-	r.deploy(revision{"A": declare("S2") + `, "S": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "other"}}`}, nil, 0)
-}
-
 func TestOtherEnvironmentsHaveNotLeftTheApp(t *testing.T) {
 	r := newRefactoring(t, revision{"Shared": declare("S"), "Prod<Shared": declare("Q")})
 	for _, app := range []revision{

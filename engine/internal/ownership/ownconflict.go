@@ -1,0 +1,82 @@
+package ownership
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// A deploy deletes only after its creates, so a create can collide with a resource that the
+// same run replaces or removes. Neither renaming nor importing resolves that.
+
+// keyConflicts are the error codes for a taken key that do not say "already exists".
+var keyConflicts = []string{"InvalidSubnet.Conflict", "Resource.AlreadyAssociated", "PriorityInUse", "DuplicateListener"}
+
+// mayBlock is MayCollide, unless the properties identify two different resources.
+func (p *Prover) mayBlock(req *provider.Request, logicalID string, row *state.Resource) bool {
+	if row == nil || row.ResourceType != req.Type || !p.Names.MayCollide(req, logicalID, row) {
+		return false
+	}
+	typ, known := p.Cloud.Router().Schema(req.Type)
+	if !known || req.Name != "" || staterow.HasMasks(row) || p.Names.Collides(req, row) {
+		return true
+	}
+	return !slices.ContainsFunc(typ.PrimaryIdentifier, func(name string) bool {
+		return req.Properties.Has(name) && row.Properties.Has(name) && !plan.Equal(nil, req.Properties.Value(name), row.Properties.Value(name))
+	})
+}
+
+// replacedConflictRemedy returns the remedy for a collision with the resource that a create replaces, or "".
+func (p *Prover) replacedConflictRemedy(req *provider.Request, err error) string {
+	old := p.Stack.Inventory.Row(req.LogicalID)
+	if p.Stack.Inventory.DeletedFirst(req.LogicalID) != nil || !p.mayBlock(req, req.LogicalID, old) {
+		return ""
+	}
+	how := "set replace (--replace)"
+	if !retry.NameTaken(err) || !restype.Restorable(p.Cloud.Router(), req.Type) {
+		how = fmt.Sprintf("list %s:%s in recreate for one deploy", p.Stack.Target.Name, req.LogicalID)
+	}
+	if _, policy := p.Desired().Policies(req.LogicalID); policy == "Retain" {
+		how = "remove its UpdateReplacePolicy and " + how
+	}
+	return fmt.Sprintf("the conflict is probably with %s, which it replaces. To delete that resource and any data in it first, %s; this leaves a gap until the new one exists", old.PhysicalID, how)
+}
+
+// removedConflictRemedy returns the remedy for a new resource that collides with one that
+// the run removes, or "". Of several candidates, it names those with the most equal properties.
+func (p *Prover) removedConflictRemedy(req *provider.Request) string {
+	if storedID(p.Stack, req.LogicalID) != "" { // nothing can move there
+		return ""
+	}
+	to, best := plan.Location{Stack: p.Stack.Target.Name, LogicalID: req.LogicalID}, 0
+	var names, entries []string
+	for _, m := range p.peers.members() {
+		for _, c := range m.plan.Changes {
+			row := m.inventory().Row(c.LogicalID)
+			if !c.Gone() || m.ref().Region != p.Stack.Target.Region || !m.prover.mayBlock(req, c.LogicalID, row) {
+				continue
+			}
+			equal := len(slices.DeleteFunc(slices.Clone(row.Properties.Keys()), func(name string) bool {
+				return !plan.Equal(nil, row.Properties.Value(name), req.Properties.Value(name))
+			}))
+			if equal > best {
+				best, names, entries = equal, nil, nil
+			}
+			if from := (plan.Location{Stack: m.ref().Stack, LogicalID: c.LogicalID}); equal == best {
+				names, entries = append(names, from.String()), append(entries, fmt.Sprintf("%q: %q", from, to))
+			}
+		}
+	}
+	if names == nil {
+		return ""
+	}
+	return fmt.Sprintf("the conflict is probably with %s, which left the app but is removed only after the creates. To keep it under the new logical ID, add %s to the mapping file, and run diff for any other entries",
+		strings.Join(names, " or "), strings.Join(entries, " or "))
+}

@@ -14,12 +14,16 @@ import (
 // They follow the advice on moves, which keeps the resources instead.
 func deletionAdvice(run *result.Run, quote, block func(string) string) []string {
 	var entries []string
+	condition := "the data should be deleted"
 	for _, s := range run.Stacks {
 		eachPlan(s.Plan, func(p *plan.Plan) {
 			for _, c := range p.AllChanges() {
 				entry := plan.Location{Stack: p.Stack, LogicalID: state.Subject(c.LogicalID)}.String()
 				if c.Needs == plan.ConsentToDelete && !slices.Contains(entries, entry) {
 					entries = append(entries, entry)
+					if c.Action == plan.Retain {
+						condition = "the app no longer needs the data (retained stores stay in AWS, others are deleted)"
+					}
 				}
 			}
 		})
@@ -30,7 +34,7 @@ func deletionAdvice(run *result.Run, quote, block func(string) string) []string 
 	environment := value.NewObject("delete", list(entries, func(entry string) string { return entry }))
 	json, _ := value.MarshalIndent(value.NewObject("environments", []any{environment})) // strings cannot fail
 	return []string{
-		amount.Of(len(entries), "data store") + " left the app. Only if the data should be deleted, add this to the mapping file (" + quote(MappingFile) + " by default):",
+		amount.Of(len(entries), "data store") + " left the app. Only if " + condition + ", add this to the mapping file (" + quote(MappingFile) + " by default):",
 		block(string(json)),
 	}
 }

@@ -90,6 +90,8 @@ func changeNode(c *plan.Change) *value.Object {
 	setTrue(o, "untold", c.Untold)
 	setText(o, "refused", c.Refused)
 	setText(o, "needs", string(c.Needs))
+	setText(o, "exchange", string(c.Exchange))
+	setTrue(o, "deletesFirst", c.DeletesFirst)
 	setText(o, "restores", c.Restores)
 	setText(o, "pending", c.Pending)
 	switch r := c.Route; {

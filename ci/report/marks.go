@@ -42,6 +42,10 @@ func annotation(c *plan.Change) string {
 		return " [nested stack: known after deploy]"
 	case c.Recreate != "":
 		return " [" + string(c.Recreate) + "]"
+	case c.DeletesFirst:
+		rest := *c
+		rest.DeletesFirst = false
+		return " [replacement deletes first]" + annotation(&rest)
 	case r.ProvisionedBy == state.ByCloudFormation:
 		return " [via CloudFormation]"
 	case len(r.Unhandled) > 0:

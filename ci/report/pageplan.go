@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/loss"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 )
@@ -21,7 +22,7 @@ func (p *page) destructive() {
 		if len(p.run.Stacks) > 1 || pl != s.Plan {
 			in = " in " + code(pl.Stack+p.run.Apart(s))
 		}
-		destructive := destructiveChanges(pl)
+		destructive := loss.Destructive(pl, loss.ForAlert)
 		for _, c := range pl.AllChanges() {
 			if losses, ok := destructive[c]; ok {
 				byAction[c.Action] = append(byAction[c.Action], c)

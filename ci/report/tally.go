@@ -109,7 +109,7 @@ func reasons(run *result.Run, pl *plan.Plan, c *plan.Change, quote func(string) 
 		switch {
 		case c.DeletionPolicy == "Snapshot" && plan.TakesFinalSnapshot(c.Type):
 			gone = append(gone, "a final snapshot is taken")
-		case plan.HoldsData(c.Type):
+		case c.HoldsData():
 			gone = append(gone, "**may contain data**")
 		}
 		return gone
@@ -152,8 +152,11 @@ func reasons(run *result.Run, pl *plan.Plan, c *plan.Change, quote func(string) 
 	switch {
 	case plan.Keeps(c.UpdateReplacePolicy):
 		why = append(why, "the replaced resource is retained")
-	case plan.HoldsData(c.OldType()):
+	case c.HoldsData():
 		why = append(why, "**may contain data**")
+	}
+	if c.Exchange != "" {
+		why = append(why, "**the new one starts empty**")
 	}
 	return why
 }

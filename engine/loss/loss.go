@@ -36,7 +36,7 @@ func Of(p *plan.Plan) (all []Loss) {
 func reasons(c *plan.Change) (why []string) {
 	switch {
 	case c.Action == plan.Delete, (c.Action == plan.Replace || c.Action == plan.MayReplace) && !plan.Keeps(c.UpdateReplacePolicy):
-		if Holds(c.OldType()) {
+		if c.HoldsData() {
 			return []string{fmt.Sprintf("may hold data: %s", c.Action)}
 		}
 	case c.Action == plan.Create && c.Type == "Custom::LogRetention" && c.Desired.Has("RetentionInDays") && c.Desired.String("LogGroupName") != "":
@@ -48,7 +48,7 @@ func reasons(c *plan.Change) (why []string) {
 		why = append(why, fmt.Sprintf("its %s (%s) may hold data, and whether it is kept is unknown until deployment", store.LogicalID, store.Type))
 	}
 	for _, a := range c.Attributes {
-		if Holds(c.Type) && (plan.Keeps(a.Old) || a.Old == "Snapshot") && !plan.Keeps(a.New) {
+		if c.HoldsData() && (plan.Keeps(a.Old) || a.Old == "Snapshot") && !plan.Keeps(a.New) {
 			why = append(why, fmt.Sprintf("may hold data, and loses its %s %s", a.Name, a.Old))
 		}
 	}

@@ -57,6 +57,16 @@ const (
 	ConsentToReplace Consent = "force-stateful-recreation" // the resource in that input
 )
 
+// An Exchange says whether an empty data store takes the place of one that is retained or
+// snapshotted. The data survives, but the app no longer has it. The zero value is no exchange.
+type Exchange string
+
+// The kinds of exchange.
+const (
+	Exchanged      Exchange = "expected" // counts as destructive
+	MayBeExchanged Exchange = "possible" // a guess, which only warns
+)
+
 // A Plan is what a deploy of one stack would do.
 type Plan struct {
 	Stack, Region string
@@ -118,6 +128,10 @@ type Change struct {
 	Refused string
 	// Needs is the consent that the change lacks, or "".
 	Needs Consent
+	// Exchange is set on a removal or replacement. If the old store's stack left the app, it is set on the create.
+	Exchange Exchange
+	// DeletesFirst is set if a replacement deletes the old resource before it creates the new one.
+	DeletesFirst bool
 	// Restores is the physical ID of the replaced resource that a replacement puts back
 	// instead of creating one, or "".
 	Restores string

@@ -15,15 +15,32 @@ import (
 // only way to reach it. Plans, alerts and guards all use this definition.
 func HoldsData(typ string) bool { return catalog.Of(typ).Data != 0 || remote.Is(typ) }
 
+// HoldsData reports whether the existing resource is a data store. A member of a database
+// cluster is not: the cluster has the data.
+func (c *Change) HoldsData() bool {
+	entry := catalog.Of(c.OldType())
+	member := c.Retyped == "" && entry.InCluster(cmp.Or(c.Recorded, c.Desired))
+	for _, p := range c.Properties {
+		if p.Path == entry.Cluster {
+			member = p.HasOld
+		}
+	}
+	return HoldsData(c.OldType()) && !member
+}
+
 // Stateful reports whether a type is a data store whose replacement always needs consent.
 // A log group counts with or without a retention period. A remote stack counts because
 // its resources are unknown.
-func Stateful(typ string) bool { return HoldsData(typ) && catalog.Of(typ).Data != catalog.Replaceable }
+func Stateful(typ string) bool {
+	data := catalog.Of(typ).Data
+	return HoldsData(typ) && data != catalog.Replaceable && data != catalog.Reproducible
+}
 
 // RemovalNeedsConsent reports whether a type is a data store that a deploy which
 // protects data does not delete merely because it left the app.
 func RemovalNeedsConsent(typ string) bool {
-	return HoldsData(typ) && catalog.Of(typ).Data != catalog.Removable
+	data := catalog.Of(typ).Data
+	return HoldsData(typ) && data != catalog.Removable && data != catalog.Reproducible
 }
 
 // IsRevision reports whether resources of a type are immutable revisions, which an

@@ -218,8 +218,9 @@ func destructive(run *result.Run) []string {
 		if p == nil {
 			return
 		}
+		changes := loss.Destructive(p, loss.ForApproval)
 		for _, c := range p.Changes {
-			if c.Untold || slices.Contains([]plan.Action{plan.Replace, plan.MayReplace, plan.Delete, plan.Retain}, c.Action) {
+			if _, ok := changes[c]; ok {
 				lines = append(lines, fmt.Sprintf("%s (%s) in %s: %s", c.LogicalID, c.Type, p.Stack, c.Action))
 			}
 		}

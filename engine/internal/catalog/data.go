@@ -5,9 +5,10 @@ type Data int
 
 // The classes. A new data store is Durable.
 const (
-	Durable     Data = iota + 1 // replacing or removing it needs consent
-	Removable                   // holds only logs or content from the template, so removing it needs none
-	Replaceable                 // replacing it needs consent only in a deploy that protects data
+	Durable      Data = iota + 1 // replacing or removing it needs consent
+	Removable                    // holds only logs or content from the template, so removing it needs none
+	Replaceable                  // replacing it needs consent only in a deploy that protects data
+	Reproducible                 // its replacement gets all content from the template, so neither needs consent
 )
 
 // A Retention is the property that says how long data is kept.

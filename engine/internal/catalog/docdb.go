@@ -10,6 +10,7 @@ func init() {
 			},
 		},
 		"AWS::DocDB::DBCluster": {
+			RestoredFrom:        []string{"SnapshotIdentifier", "SourceDBClusterIdentifier"},
 			Name:                Name{Property: "DBClusterIdentifier", Max: 63, Lower: true, Letter: true},
 			ARN:                 ARN{Service: "rds", Prefix: "cluster:", Alias: "DBClusterArn"},
 			CreateDefaults:      map[string]string{"StorageEncrypted": "false"},
@@ -47,6 +48,7 @@ func init() {
 			MayLackHandlers: true,
 		},
 		"AWS::DocDB::DBInstance": {
+			Cluster:             "DBClusterIdentifier",
 			Name:                Name{Property: "DBInstanceIdentifier", Max: 63, Lower: true, Letter: true},
 			ARN:                 ARN{Service: "rds", Prefix: "db:", Alias: "DBInstanceArn"},
 			LateAttributes:      []string{"Endpoint.Address", "Endpoint.Port"},

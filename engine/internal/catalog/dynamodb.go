@@ -34,6 +34,7 @@ func init() {
 			Replicas: "Replicas",
 		},
 		"AWS::DynamoDB::Table": {
+			RestoredFrom:     []string{"ImportSourceSpecification"},
 			Name:             Name{Property: "TableName", Max: 255},
 			ARN:              ARN{Service: "dynamodb", Prefix: "table/"},
 			AttributeSources: map[string][]string{"StreamArn": {"StreamSpecification"}},

@@ -200,6 +200,7 @@ func init() {
 			MayLackHandlers: true,
 		},
 		"AWS::EC2::Volume": {
+			RestoredFrom:   []string{"SnapshotId", "SourceVolumeId"},
 			CreateDefaults: map[string]string{"Encrypted": "false"},
 			Data:           Durable,
 			FinalSnapshot:  true,

@@ -10,6 +10,7 @@ func init() {
 			},
 		},
 		"AWS::ElastiCache::CacheCluster": {
+			RestoredFrom:   []string{"SnapshotArns", "SnapshotName"},
 			Name:           Name{Property: "ClusterName", Max: 40, Lower: true, Letter: true},
 			CreateDefaults: map[string]string{"NetworkType": "ipv4", "TransitEncryptionEnabled": "false"},
 			Timeouts:       Timeouts{Create: time.Hour, Delete: time.Hour},
@@ -41,6 +42,7 @@ func init() {
 			SnapshotNameMax: 50,
 		},
 		"AWS::ElastiCache::ReplicationGroup": {
+			RestoredFrom:    []string{"SnapshotArns", "SnapshotName"},
 			Duration:        10 * time.Minute,
 			Timeouts:        Timeouts{Create: time.Hour, Delete: time.Hour},
 			Data:            Durable,
@@ -50,7 +52,8 @@ func init() {
 			SnapshotNameMax: 50,
 		},
 		"AWS::ElastiCache::ServerlessCache": {
-			Data: Durable,
+			RestoredFrom: []string{"SnapshotArnsToRestore"},
+			Data:         Durable,
 		},
 		"AWS::ElastiCache::SubnetGroup": {
 			Name: Name{Property: "CacheSubnetGroupName", Max: 255, Lower: true},

@@ -3,12 +3,14 @@ package catalog
 func init() {
 	register(entries{
 		"AWS::FSx::FileSystem": {
-			Data: Durable,
+			RestoredFrom: []string{"BackupId"},
+			Data:         Durable,
 		},
 		"AWS::FSx::StorageVirtualMachine": {
 			MayLackHandlers: true,
 		},
 		"AWS::FSx::Volume": {
+			RestoredFrom:    []string{"BackupId"},
 			MayLackHandlers: true,
 			Data:            Durable,
 		},

@@ -15,9 +15,10 @@ func init() {
 			Name: Name{Property: "CapacityProviderName", Max: 64},
 		},
 		"AWS::Lambda::EventInvokeConfig": {
-			Slot:   Slot{ID: []string{"FunctionName", "Qualifier"}},
-			Resend: "the request overwrites a single setting",
-			Part:   true,
+			Revision: true,
+			Slot:     Slot{ID: []string{"FunctionName", "Qualifier"}},
+			Resend:   "the request overwrites a single setting",
+			Part:     true,
 			Removals: Removals{
 				"*": cleared(Documented),
 			},

@@ -5,8 +5,9 @@ import "time"
 func init() {
 	register(entries{
 		"AWS::MemoryDB::Cluster": {
-			Timeouts: Timeouts{Create: 2 * time.Hour, Update: 2 * time.Hour, Delete: 2 * time.Hour},
-			Data:     Durable,
+			RestoredFrom: []string{"SnapshotArns", "SnapshotName"},
+			Timeouts:     Timeouts{Create: 2 * time.Hour, Update: 2 * time.Hour, Delete: 2 * time.Hour},
+			Data:         Durable,
 		},
 		"AWS::MemoryDB::MultiRegionCluster": {
 			Data: Durable,

@@ -9,6 +9,7 @@ func init() {
 			},
 		},
 		"AWS::Neptune::DBCluster": {
+			RestoredFrom:   []string{"SnapshotIdentifier", "SourceDBClusterIdentifier"},
 			Name:           Name{Property: "DBClusterIdentifier", Max: 63, Lower: true, Letter: true},
 			ARN:            ARN{Service: "rds", Prefix: "cluster:", Alias: "DBClusterArn"},
 			CreateDefaults: map[string]string{"StorageEncrypted": "false"},
@@ -34,6 +35,7 @@ func init() {
 			Retention:     Retention{Property: "BackupRetentionPeriod", Default: 1},
 		},
 		"AWS::Neptune::DBInstance": {
+			Cluster:        "DBClusterIdentifier",
 			Name:           Name{Property: "DBInstanceIdentifier", Max: 63, Lower: true, Letter: true},
 			ARN:            ARN{Service: "rds", Prefix: "db:", Alias: "DBInstanceArn"},
 			LateAttributes: []string{"Endpoint.Address", "Endpoint.Port"},

@@ -13,6 +13,7 @@ func init() {
 			},
 		},
 		"AWS::RDS::DBCluster": {
+			RestoredFrom:   []string{"SnapshotIdentifier", "SourceDBClusterIdentifier", "SourceDbClusterResourceId"},
 			Name:           Name{Property: "DBClusterIdentifier", Max: 63, Lower: true, Letter: true},
 			ARN:            ARN{Service: "rds", Prefix: "cluster:", Alias: "DBClusterArn"},
 			CreateDefaults: map[string]string{"EngineMode": "provisioned", "StorageEncrypted": "false"},
@@ -78,6 +79,7 @@ func init() {
 			SnapshotByDefault: true,
 		},
 		"AWS::RDS::DBInstance": {
+			RestoredFrom:   []string{"DBSnapshotIdentifier", "DBClusterSnapshotIdentifier", "SourceDBClusterIdentifier", "SourceDBInstanceAutomatedBackupsArn", "SourceDBInstanceIdentifier", "SourceDbiResourceId"},
 			Name:           Name{Property: "DBInstanceIdentifier", Max: 63, Lower: true, Letter: true},
 			ARN:            ARN{Service: "rds", Prefix: "db:", Alias: "DBInstanceArn"},
 			LateAttributes: []string{"Endpoint.Address", "Endpoint.Port"},

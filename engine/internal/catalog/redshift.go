@@ -5,6 +5,7 @@ import "time"
 func init() {
 	register(entries{
 		"AWS::Redshift::Cluster": {
+			RestoredFrom:  []string{"SnapshotIdentifier"},
 			Duration:      10 * time.Minute,
 			Timeouts:      Timeouts{Create: time.Hour, Delete: time.Hour},
 			Data:          Durable,

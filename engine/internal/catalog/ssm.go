@@ -22,7 +22,7 @@ func init() {
 				"Policies":       clearWith(`"[{}]"`, Unverified),
 				"Tier":           omitted(Unverified),
 			},
-			Data:        Removable,
+			Data:        Reproducible,
 			Replacement: Replacement{Always: []string{"Name"}},
 		},
 	})

@@ -45,6 +45,8 @@ type Type struct {
 	Expiry            string // the property that deletes data automatically
 	Replicas          string // the property that lists its copies, each with a Region
 
+	RestoredFrom []string // the properties that fill a new data store from a snapshot or another store
+
 	// Updates.
 
 	Replacement     Replacement

@@ -1,0 +1,59 @@
+package loss
+
+import (
+	"github.com/org/cdkd-action/engine/plan"
+)
+
+// A Rule selects the changes that count as destructive.
+type Rule int
+
+// The rules.
+const (
+	// ForAlert selects the changes that can lose data or interrupt service, for the red alert
+	// and fail-on. Routine revisions do not count, nor do retained resources without an exchange.
+	ForAlert Rule = iota
+	// ForApproval follows the cdk CLI: every change that may replace, delete or retain a
+	// resource. It omits updates, and the cleanup after earlier runs, which no approval covers.
+	ForApproval
+)
+
+// Destructive returns the destructive changes of a plan, without those of its nested stacks.
+// The value has the reasons, unless the action is the reason.
+func Destructive(p *plan.Plan, rule Rule) map[*plan.Change][]string {
+	growth := map[string]int{}
+	for _, c := range p.Changes {
+		switch c.Action {
+		case plan.Create:
+			growth[c.Type]++
+		case plan.Delete:
+			growth[c.Type]--
+		}
+	}
+	all := map[*plan.Change][]string{}
+	for _, c := range p.Changes {
+		replaced := c.Action == plan.Replace || c.Action == plan.MayReplace
+		routine := plan.IsRevision(c.Type) && c.Retyped == "" && c.Recreate == "" && (replaced || growth[c.Type] >= 0)
+		switch {
+		case replaced, c.Action == plan.Delete:
+			if rule == ForApproval || !routine {
+				all[c] = nil
+			}
+		case c.Exchange == plan.Exchanged:
+			all[c] = []string{"the app switches to an empty data store"}
+		case rule == ForApproval:
+			if c.Action == plan.Retain || c.Untold {
+				all[c] = nil
+			}
+		case c.Action == plan.Update:
+			if why := reasons(c); why != nil {
+				all[c] = why
+			}
+		}
+	}
+	for _, c := range p.Cleanup {
+		if rule == ForAlert && c.Action == plan.Delete && !plan.IsRevision(c.Type) {
+			all[c] = nil
+		}
+	}
+	return all
+}

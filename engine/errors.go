@@ -125,6 +125,9 @@ type RemakeError = step.RemakeError
 // A DeletionError reports that a data store left the app without consent to delete it.
 type DeletionError = planner.DeletionError
 
+// An ExchangeError reports that a data store would get an empty successor without consent.
+type ExchangeError = planner.ExchangeError
+
 // A ReplacementError reports why a resource was not replaced. It was not changed.
 type ReplacementError = planner.ReplacementError
 

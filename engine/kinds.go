@@ -94,6 +94,7 @@ var kinds = []kind{
 	{guide.NoEchoNotGiven, result.ReasonInput, run.Is[*planner.NotGivenError]},
 	{guide.NoEchoNotComparable, "", run.Is[*planner.IncomparableError]},
 	{guide.DeletionRefused, "", run.Is[*planner.DeletionError]},
+	{guide.DeletionRefused, "", run.Is[*planner.ExchangeError]},
 	{guide.ReplacementRefused, "", run.Is[*planner.ReplacementError]},
 	{guide.UpdateNotSupported, "", run.Is[*provider.UnsupportedUpdateError]},
 	{guide.MaskedValue, "", run.Is[*run.MaskedError]},

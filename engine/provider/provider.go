@@ -86,6 +86,8 @@ type Request struct {
 	Token string
 	// Resent tells that an earlier run sent that token: the answer may be days old.
 	Resent bool
+	// KeepRemnant forbids deleting the resource that a failed Cloud Control create leaves behind.
+	KeepRemnant bool
 	// OwnerTag, when set, is the value of the tag OwnerTagKey that a create adds,
 	// where the create call takes tags, so that its result can be told to be ours.
 	OwnerTag string

@@ -264,6 +264,7 @@ func (s *step) routerOptions() (provider.RouterOptions, error) {
 func (s *step) replacements() engine.Replacements {
 	return engine.Replacements{
 		DeleteFirst: s.in.Replace, LoseData: s.in.LoseData, ProtectData: s.protectsData(),
+		RefuseExchanges: s.in.BehaviorVersion >= 3, SchemaOrder: s.in.BehaviorVersion >= 3,
 		Recreate: s.in.Recreate, ViaCloudControl: s.in.RecreateViaCC, ViaSDK: s.in.RecreateViaSDK,
 	}
 }

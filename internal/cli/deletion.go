@@ -23,9 +23,13 @@ func (s *step) confirmDeletion(ctx context.Context) func(*result.Run, []plan.Loc
 		for _, l := range stores {
 			names = append(names, report.Line(l.String()))
 		}
+		note := ""
+		if report.PlannedCounts(preview)[plan.Retain] > 0 {
+			note = " Retained stores only leave the app."
+		}
 		if !s.in.JSON {
 			s.surface.Print(report.Text(preview))
 		}
-		return s.confirm(ctx, "Delete "+strings.Join(names, ", ")+", including the data?", false)
+		return s.confirm(ctx, "Delete "+strings.Join(names, ", ")+", including the data?"+note, false)
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
@@ -24,6 +25,11 @@ type Replacements struct {
 	// ProtectData also requires consent to delete a data store that left the app, to
 	// replace any data store, and to replace where CloudFormation rejects the update.
 	ProtectData bool
+	// RefuseExchanges also requires consent to put an empty data store in the place of one
+	// that is retained or snapshotted. Without it, that is a warning. It implies StopAllOnRefusal.
+	RefuseExchanges bool
+	// SchemaOrder deletes the old resource first if its type's schema says so, as CloudFormation does.
+	SchemaOrder bool
 	// Recreate lists resources to delete and create again even if they are unchanged.
 	// The other two apply to resources that change, and select their new provider.
 	Recreate, ViaCloudControl, ViaSDK []string
@@ -73,9 +79,11 @@ func (s *Stacks) SetReplacements(r Replacements) error {
 	return nil
 }
 
-// MayLoseData reports whether a stateful resource may be replaced or deleted.
+// MayLoseData reports whether a stateful resource may be replaced or deleted. An entry may
+// omit the hash that the CDK appends for each revision, as for an instance's user data.
 func (t *Target) MayLoseData(logicalID string) bool {
-	return slices.Contains(t.Replacements.LoseData, everyResource) || t.listed(t.Replacements.LoseData, logicalID)
+	entries := t.Replacements.LoseData
+	return slices.Contains(entries, everyResource) || t.listed(entries, logicalID) || t.listed(entries, move.WithoutHash(logicalID))
 }
 
 // Recreation returns how the user asked to recreate a resource, or "".
@@ -106,7 +114,18 @@ func (t *Target) RecreationLayer(logicalID string) string {
 // MayDeleteFirst reports whether a replacement may delete the old instance before it
 // creates a new one with the same name.
 func (t *Target) MayDeleteFirst(router *provider.Router, c *plan.Change) bool {
-	return (t.Replacements.DeleteFirst && restype.Restorable(router, c.Type) || c.Recreate != "") && c.UpdateReplacePolicy != "Retain"
+	return t.MustDeleteFirst(router, c) || t.Replacements.DeleteFirst && restype.Restorable(router, c.Type) && c.UpdateReplacePolicy != "Retain"
+}
+
+// MustDeleteFirst reports whether a replacement deletes the old instance first even if the
+// two have different names.
+func (t *Target) MustDeleteFirst(router *provider.Router, c *plan.Change) bool {
+	bySchema := false
+	if t.Replacements.SchemaOrder && c.Retyped == "" {
+		typ, known := router.Schema(c.Type)
+		bySchema = known && typ.DeleteFirst
+	}
+	return (bySchema || c.Recreate != "") && c.UpdateReplacePolicy != "Retain"
 }
 
 func (t *Target) listed(entries []string, logicalID string) bool {

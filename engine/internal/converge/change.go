@@ -203,6 +203,7 @@ func (g *Template) replace(ctx context.Context, def step.Definition, old *state.
 	if restorable != nil {
 		return g.restore(ctx, def, restorable, old)
 	}
+	g.plan.WarnOfLateExchange(c, old)
 	if deleteFirst {
 		if err := g.loop.repairer.DeleteFirst(ctx, c, old); err != nil {
 			return g.report.Fail(c, old.PhysicalID, err)

@@ -44,14 +44,14 @@ func advisers(stacks *app.Stacks, proposals map[string]*proposal, pending bool) 
 
 // possibleMoves returns the mapping entries that would keep the resources that the plans
 // remove or that departed stacks have.
-func (a *adviser) possibleMoves(ctx context.Context) []plan.PossibleMove {
+func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) bool) []plan.PossibleMove {
 	ctx, cancel := a.account.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
 	var stacks []move.Planned
 	var known []plan.Move
 	seen := map[plan.Move]bool{}
 	for _, p := range a.proposals {
-		if p.started {
+		if !include(p) {
 			continue
 		}
 		for _, planned := range p.planned.Tree() {
@@ -66,14 +66,16 @@ func (a *adviser) possibleMoves(ctx context.Context) []plan.PossibleMove {
 	return move.Detect(ctx, a.proposals[0].plan.Account, a.region, append(stacks, a.departed...), known)
 }
 
-// reportDeparted warns of the stacks that left the app and still have resources, and
-// returns them with their nested stacks. It reads state only if a plan points to one.
-func (a *adviser) reportDeparted(ctx context.Context) (all []move.Planned) {
+// findDeparted returns the stacks that left the app and still have resources, with their
+// nested stacks. It reads state only if a plan points to one.
+func (a *adviser) findDeparted(ctx context.Context, warn bool) (all []move.Planned) {
 	ctx, cancel := a.account.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
 	records, reported := move.Records{}, map[string]bool{}
 	for _, p := range a.proposals {
-		a.warnOfUnselected(ctx, p, records)
+		if warn {
+			a.warnOfUnselected(ctx, p, records)
+		}
 		var former []string
 		if !p.initial() && !a.account.MayBeShared(p.stack.target) {
 			former = p.planned.Compared().Siblings
@@ -88,7 +90,9 @@ func (a *adviser) reportDeparted(ctx context.Context) (all []move.Planned) {
 			if count == 0 || !slices.Contains(former, name) && !slices.Contains(record.Siblings, p.plan.Stack) && !a.recreates(record) {
 				continue
 			}
-			reported[name] = true
+			if reported[name] = true; !warn {
+				continue
+			}
 			p.stack.report.Warn("stack %s is no longer in the app and still has %s. If it was renamed, map them to the new stack, which otherwise gets empty resources; "+
 				"to delete them and their data, run %s", name, amount.Of(count, "resource"), advice.Command("state destroy", name, "--stack-region", a.region))
 		}
@@ -171,8 +175,8 @@ func (p *proposal) initial() bool { return p.planned.Compared() == nil }
 func advise(ctx context.Context, stacks *app.Stacks, proposals map[string]*proposal, pending bool, res *result.Run) []*adviser {
 	all := advisers(stacks, proposals, pending)
 	for _, a := range all {
-		a.departed = a.reportDeparted(ctx)
-		res.PossibleMoves = append(res.PossibleMoves, a.possibleMoves(ctx)...)
+		a.departed = a.findDeparted(ctx, true)
+		res.PossibleMoves = append(res.PossibleMoves, a.possibleMoves(ctx, func(p *proposal) bool { return !p.started })...)
 	}
 	return all
 }

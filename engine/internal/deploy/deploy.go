@@ -104,6 +104,7 @@ func Deploy(ctx context.Context, env *run.Env, opt DeployOptions, backlog *drift
 			env.Config.Window.Seal()
 			return nil
 		}
+		opt.StopAllOnRefusal = opt.StopAllOnRefusal || opt.RefuseExchanges // the two stores may be in different stacks
 		askToDelete(ctx, stacks, opt)
 		gate := newGate(stacks, opt)
 		if err := opt.Revision.checkAll(ctx, stacks); err != nil {

@@ -62,7 +62,7 @@ func (g *gate) decide(previews map[string]*proposal) {
 		if p != nil && g.proposals[t.Key()] == nil {
 			g.proposals[t.Key()] = p
 		}
-		if p != nil && !p.checked && p.refused() {
+		if p != nil && p.refused() {
 			g.stopped[t] = p.failure()
 			cause = cmp.Or(cause, g.stopped[t])
 		}
@@ -99,6 +99,9 @@ func (g *gate) admit(ctx context.Context, d *deployer, err error) error {
 			err = errStopped
 		}
 	}
+	if err == nil && hasWork {
+		err = g.checkData(ctx, p)
+	}
 	p.started = err == nil
 	return err
 }
@@ -124,6 +127,9 @@ func (g *gate) complete(ctx context.Context, movesPending bool, res *result.Run)
 		if s := g.stopped[t]; s != nil && res.Stacks[i].NotStarted {
 			res.Stacks[i] = s
 		}
+	}
+	if !g.opt.StopAllOnRefusal { // a stack may have started before the others were planned
+		checkData(ctx, g.stacks, g.proposals, movesPending, func(p *proposal) bool { return p.started })
 	}
 	advise(ctx, g.stacks, g.proposals, movesPending, res)
 }

@@ -69,8 +69,13 @@ func (v *preview) planAll(ctx context.Context, stacks *app.Stacks, opt DeployOpt
 			return s.outcome(s.timed(work))
 		}
 		s.report.Observe(run.Event{Kind: run.StackStarted})
-		return s.finish(s.timed(work), among)
+		err := s.timed(work)
+		if v.awaitsOthers(t) {
+			return s.outcome(err)
+		}
+		return s.finish(err, among)
 	})
+	v.checkData(ctx, stacks, among, res)
 }
 
 func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
@@ -86,6 +91,7 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 		return err
 	}
 	pl.AssumePending(other.pending)
+	pl.AssumeRetained(other.retained)
 	other.warn(s)
 	s.report.Edit(func(res *result.Stack) { res.Deployments = other.deployments })
 
@@ -183,6 +189,7 @@ type activity struct {
 	pending     *state.Pending
 	pendingErr  error
 	unconfirmed bool // the ledger has creates of a killed run
+	retained    bool // the stack has a list of retained resources
 	handover    error
 	deployments state.Deployments
 }
@@ -200,7 +207,7 @@ func readActivity(ctx context.Context, cp *checkpoint.Stack) (a activity) {
 		a.pending, a.pendingErr = cp.Objects.ReadPending(ctx)
 	}
 	a.deployments, _ = readDeployments(ctx, cp.Objects, present)
-	a.unconfirmed = present.OpenCreates
+	a.unconfirmed, a.retained = present.OpenCreates, present.Retained
 	a.handover = cp.Handover.Check(ctx, present)
 	return a
 }

@@ -3,6 +3,8 @@ package inventory
 import (
 	"slices"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -22,11 +24,16 @@ const (
 	OnRestore                // the instance that it replaced is being restored
 	OnFailure                // it failed to stabilize after an earlier run created it
 	OnUnplanned              // it is in the way, but no plan or approval covers its delete
+
+	OnEmptySuccessor   // OnRemoval, and an empty data store takes its place under another logical ID
+	OnEmptyReplacement // OnReplace, by an empty data store
+	OnFailedCreate     // Cloud Control created it, but the create failed
 )
 
 // Consent is what the user has allowed for one resource.
 type Consent struct {
 	Required     bool // every loss of data needs consent, not only a plan.Stateful replacement
+	ForExchange  bool // an exchange needs consent too
 	LoseData     bool // it is in force-stateful-recreation
 	Delete       bool // it is in the mapping file's delete list
 	SkipSnapshot bool
@@ -51,6 +58,8 @@ type Verdict struct {
 	// Lacks is the consent that would lift a refusal. With any other action, it is the
 	// consent that would be missing if it were Required.
 	Lacks plan.Consent
+	// Exchange is set if the policy preserves the data, but the app switches to an empty store.
+	Exchange bool
 
 	action   Action
 	instance Key
@@ -71,8 +80,15 @@ func (v Verdict) Permits(k Key) bool { return v.Deletes() && v.instance == k }
 func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	v := Verdict{Policy: in.policy(cause), instance: in.Key}
 	typ := in.Row.ResourceType
-	guarded := plan.Stateful(typ) || consent.Required && plan.HoldsData(typ)
+	guarded := in.holdsData() && (consent.Required || catalog.Of(typ).Data != catalog.Replaceable)
 	switch {
+	case cause == OnEmptySuccessor:
+		return in.exchange(OnRemoval, plan.ConsentToDelete, consent)
+	case cause == OnEmptyReplacement:
+		return in.exchange(OnReplace, plan.ConsentToReplace, consent)
+	case cause == OnFailedCreate && (v.Policy != "Retain" || !in.holdsData()):
+		v.action = Delete // it would block the next attempt, and no snapshot can be taken of it
+		return v
 	case cause == OnRevert:
 		v.action = Restore
 		return v
@@ -96,10 +112,26 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	return v
 }
 
+// exchange adds to the verdict for a cause that the app loses the data which a policy preserves.
+func (in Instance) exchange(cause Cause, needs plan.Consent, consent Consent) Verdict {
+	v := Disposition(in, cause, consent)
+	v.Exchange = (v.action == Retain || v.action == Snapshot) && in.holdsData() && plan.RemovalNeedsConsent(in.Row.ResourceType)
+	if given := consent.LoseData || needs == plan.ConsentToDelete && consent.Delete; v.Exchange && !given {
+		if v.Lacks = needs; consent.ForExchange {
+			v.action = Refuse
+		}
+	}
+	return v
+}
+
+func (in Instance) holdsData() bool {
+	return plan.HoldsData(in.Row.ResourceType) && !restype.IsClusterMember(in.Row.ResourceType, in.Row.Properties)
+}
+
 func (in Instance) missingConsent(cause Cause, policy string, consent Consent) plan.Consent {
 	typ, snapshot := in.Row.ResourceType, policy == "Snapshot" && !consent.SkipSnapshot
 	switch {
-	case consent.LoseData || !plan.HoldsData(typ):
+	case consent.LoseData, !in.holdsData(), catalog.Of(typ).Data == catalog.Reproducible:
 	case cause == OnFailure, cause == OnRecreate, (cause == OnReplace || cause == OnRestore) && !snapshot:
 		return plan.ConsentToReplace
 	case cause == OnRemoval && !consent.Delete && plan.RemovalNeedsConsent(typ) && (in.Role != Deposed || in.IsOriginal()):

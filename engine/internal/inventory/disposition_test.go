@@ -1,10 +1,13 @@
 package inventory
 
 import (
+	"slices"
 	"testing"
 
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 func TestDisposition(t *testing.T) {
@@ -44,6 +47,9 @@ func TestDisposition(t *testing.T) {
 		"an original keeps its DeletionPolicy":   {deposed(table, "Retain", "Delete"), OnDestroy, none, Retain, ""},
 		"a removed original needs consent":       {deposed(table, "", ""), OnRemoval, required, Refuse, plan.ConsentToDelete},
 		"an undone replacement does not":         {DeposeUndone("R", current(table, "Retain").Row), OnRemoval, required, Delete, ""},
+		"a snapshot does not allow an exchange":  {deposed(database, "", "Snapshot"), OnEmptyReplacement, Consent{ForExchange: true}, Refuse, plan.ConsentToReplace},
+		"a standalone database needs consent":    {current("AWS::RDS::DBInstance", ""), OnRemoval, required, Refuse, plan.ConsentToDelete},
+		"replacing a parameter needs none":       {deposed("AWS::SSM::Parameter", "", ""), OnReplace, required, Delete, ""},
 		"a revert restores":                      {deposed(table, "", "Retain"), OnRevert, forced, Restore, ""},
 		"a restore retains the displaced store":  {deposed(table, "", ""), OnRestore, none, Retain, plan.ConsentToReplace},
 		"a failed store needs consent":           {current(table, ""), OnFailure, none, Refuse, plan.ConsentToReplace},
@@ -61,5 +67,40 @@ func TestDisposition(t *testing.T) {
 	}
 	if (Verdict{}).Permits(Key{}) {
 		t.Error("the zero verdict permits a delete")
+	}
+}
+
+func TestExchangeOfEveryType(t *testing.T) {
+	exempt := []string{"AWS::Logs::LogGroup", "AWS::SSM::Parameter", "AWS::CloudFront::Distribution"}
+	for typ := range catalog.All() {
+		row := &state.Resource{ResourceType: typ, DeletionPolicy: "Retain"}
+		store := plan.HoldsData(typ) && !slices.Contains(exempt, typ)
+		for cause, in := range map[Cause]Instance{OnEmptySuccessor: CurrentOf("R", row), OnEmptyReplacement: Depose("R", row, "Retain")} {
+			for consent, refuses := range map[Consent]bool{
+				{Required: true}:                    false,
+				{ForExchange: true}:                 true,
+				{ForExchange: true, Delete: true}:   cause == OnEmptyReplacement,
+				{ForExchange: true, LoseData: true}: false,
+			} {
+				want := Retain
+				if store && refuses {
+					want = Refuse
+				}
+				if v := Disposition(in, cause, consent); v.Action() != want || v.Exchange != store {
+					t.Errorf("%s, cause %d, %+v: %+v", typ, cause, consent, v)
+				}
+			}
+		}
+	}
+}
+
+func TestClusterMembersNeedNoConsent(t *testing.T) {
+	for _, service := range []string{"RDS", "DocDB", "Neptune"} {
+		row := &state.Resource{ResourceType: "AWS::" + service + "::DBInstance", Properties: value.NewObject("DBClusterIdentifier", "c")}
+		for _, cause := range []Cause{OnRemoval, OnReplace, OnRecreate, OnFailure, OnEmptySuccessor} {
+			if v := Disposition(CurrentOf("R", row), cause, Consent{Required: true, ForExchange: true}); v.Action() != Delete || v.Lacks != "" {
+				t.Errorf("%s, cause %d: %+v", service, cause, v)
+			}
+		}
 	}
 }

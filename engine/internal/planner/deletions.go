@@ -5,6 +5,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
@@ -39,6 +40,10 @@ func (e *DeletionError) reason() string { return "deleting its data needs consen
 
 // Remedy returns the action that resolves the error.
 func (e *DeletionError) Remedy() string {
+	if id := move.WithoutHash(e.Location.LogicalID); id != e.Location.LogicalID {
+		return fmt.Sprintf(`to keep it, revert the change; to delete it with its data, add %q to "delete" in the mapping file; `+
+			"to allow that for each new revision of it, list %s:%s in force-stateful-recreation", e.Location, e.Location.Stack, id)
+	}
 	return fmt.Sprintf(`to keep it, restore it in the app or map it to its new location; to delete it with its data, add %q to "delete" in the mapping file; `+
 		"to leave it in AWS, run: %s", e.Location, e.Orphan)
 }

@@ -264,6 +264,7 @@ func (pl *Planner) previewDeploy(ctx context.Context, p *Plan, c *plan.Change, r
 		return nil, false, err
 	}
 	child := pl.child(p, pl.stack.Run.With(func(o *run.Options) { o.DryRun = true }), t)
+	child.AssumeRetained(p.compared != nil || pl.mayHaveRetained())
 	nested, err := child.withUnfinished(ctx, func() (*Plan, error) { return child.Plan(ctx, record) })
 	switch {
 	case err == nil, errors.Is(err, template.ErrUnknown):

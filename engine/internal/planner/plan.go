@@ -37,6 +37,7 @@ type Plan struct {
 	input         plan.Input
 	compared      *state.Record // nil for a new stack
 	readopted     bool
+	reclaimed     map[string]bool     // the logical IDs whose create takes back a retained resource
 	refusals      map[string]error    // by logical ID
 	exportSources map[string][]string // by export name
 	outputs       map[string]output   // the results of Output

@@ -37,7 +37,8 @@ type Planner struct {
 	parent   *Plan          // nil for a top-level stack
 	options  Options
 
-	evaluator *Evaluator // of the latest plan
+	evaluator   *Evaluator // of the latest plan
+	hasRetained bool       // see AssumeRetained
 }
 
 // New returns the planner of a stack. A nested stack takes its options from parent.
@@ -95,6 +96,9 @@ func (pl *Planner) Plan(ctx context.Context, record *state.Record) (*Plan, error
 		return nil, err
 	}
 	pl.stack.Inventory.Apply(inventory.UnreadyNoted{Record: record})
+	if err := pl.findRetained(ctx, p); err != nil {
+		return nil, err
+	}
 	if err := pl.checkNestedImports(ctx, p); err != nil {
 		return nil, err
 	}

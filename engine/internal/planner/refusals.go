@@ -41,6 +41,8 @@ func (p *Plan) findRefusals() {
 			c.UpdateReplacePolicy = p.DisplacedPolicy(c, row)
 		} else if staterow.CertainReplacement(c) && !p.usesRestored(c, row) {
 			p.checkPlannedReplacement(c, row)
+		} else if c.Action == plan.Replace && !p.usesRestored(c, row) {
+			p.markReplaced(c, row)
 		}
 	}
 }

@@ -59,7 +59,7 @@ func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *s
 		return false, err
 	}
 	router, retained := p.cloud.Router(), c.UpdateReplacePolicy == "Retain"
-	if c.Recreate != "" && !retained {
+	if p.target.MustDeleteFirst(router, c) {
 		return true, nil
 	}
 	if old.ResourceType != c.Type {
@@ -81,12 +81,14 @@ func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *s
 		because = fmt.Sprintf("the replacement needs the %s that the old resource still uses", strings.Join(key, " and "))
 		next = fmt.Sprintf("change its %s, for example by changing the construct ID of the whole network, or remove it from the app for one deploy (both delete the old resources and their data unless their DeletionPolicy is Retain)", key[len(key)-1])
 	}
-	if !retained {
-		how := "set replace"
-		if !restype.Restorable(router, c.Type) {
-			how = "list it in recreate"
-		}
-		next += "; or " + how + " to delete the old resource first"
+	switch {
+	case retained:
+	case !restype.Restorable(router, c.Type):
+		next += "; or list it in recreate to delete the old resource first"
+	case sameName:
+		next += "; or set replace to delete the old resource first"
+	default: // an attachment, whose key is not the user's choice
+		next = "set replace to delete the old resource first, which leaves a gap until the new one exists"
 	}
 	return false, replacementError(c, old, because, deposedDependencyAdvice(p.stack, c.LogicalID, old)+next)
 }
@@ -96,6 +98,9 @@ func (p *Plan) decideReplaced(c *plan.Change, old *state.Resource) inventory.Ver
 	in := inventory.Depose(c.LogicalID, old, c.UpdateReplacePolicy)
 	if old.ResourceType == restype.NestedStack && remote.Is(c.Type) { // all of its resources are recreated
 		in.Row.ResourceType = c.Type
+	}
+	if p.startsEmpty(c) {
+		return step.Decide(p.stack, in, inventory.OnEmptyReplacement)
 	}
 	return step.Decide(p.stack, in, inventory.OnReplace)
 }
@@ -111,9 +116,15 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 		return replacementError(c, old, "its UpdateReplacePolicy requires a final snapshot, which cannot be taken",
 			"set UpdateReplacePolicy to Retain to keep the old resource")
 	case v.Action() == inventory.Refuse:
-		err := replacementError(c, old, "its data would be lost",
-			"set UpdateReplacePolicy to Retain to keep the old resource; to accept the data "+
-				"loss, list the resource in force-stateful-recreation")
+		because, next := "its data would be lost", "set UpdateReplacePolicy to Retain to keep the old resource; to accept the data loss, list the resource in force-stateful-recreation"
+		source, pin := p.externalCause(c)
+		keep := "to keep using its data, " + cmp.Or(pin, "revert the change")
+		if v.Exchange {
+			because, next = exchangeReason, keep+"; to switch to an empty one, list the resource in force-stateful-recreation ("+fate(v)+")"
+		} else if pin != "" || p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type) { // Retain would not help
+			next = keep + "; to accept the data loss, list the resource in force-stateful-recreation"
+		}
+		err := replacementError(c, old, because+source, next)
 		err.Needs = v.Lacks
 		return err
 	}
@@ -143,9 +154,12 @@ func (p *Plan) checkPlannedReplacement(c *plan.Change, old *state.Resource) {
 	if refused, ok := errors.AsType[*ReplacementError](err); ok {
 		p.refuse(c, refused)
 		c.Needs = refused.Needs
+		if p.decideReplaced(c, old).Exchange {
+			c.Exchange = plan.Exchanged
+		}
 	} else if names, _ := c.Unchangeable(); names != nil && !p.target.MayLoseData(c.LogicalID) {
 		p.warnUnprotected(c, "is replaced by an empty resource, because "+strings.Join(names, ", ")+" cannot be changed this way")
-	} else if p.decideReplaced(c, old).Lacks != "" {
+	} else if p.markReplaced(c, old); c.Exchange == "" && p.decideReplaced(c, old).Lacks != "" {
 		p.warnUnprotected(c, "is replaced, so a deploy deletes its data")
 	}
 }
@@ -188,6 +202,7 @@ func (p *Plan) deleteFirstReplacements() map[string]bool {
 		if old := p.compared.Row(c.LogicalID); old != nil && mayReplace(c) {
 			first, err := p.CheckReplacement(c, plannedProperties(p.cloud.Router(), c), old)
 			all[c.LogicalID] = first && err == nil
+			c.DeletesFirst = all[c.LogicalID] && c.Restores == ""
 		}
 	}
 	return all

@@ -24,6 +24,7 @@ const clientTokenLifetime = 36 * time.Hour
 // cloudControlResult tries the create's request token, its client token and its
 // ownership tag, in that order.
 func (r *resolver) cloudControlResult(ctx context.Context, op state.OpenOperation, req *provider.Request) (res createResult, err error) {
+	step.DecideRemnant(r.stack, req, op.DeletionPolicy)
 	if op.RequestToken != "" {
 		if res, err := r.followRequest(ctx, op, req); err != nil || res.unknown != requestForgotten {
 			return res, err
@@ -141,6 +142,9 @@ func (r *resolver) findRemnant(ctx context.Context, op state.OpenOperation, req 
 		return none
 	}
 	switch owner, err := r.cloud.CloudControl().Owner(ctx, req, id); {
+	case owner != "" && owner == req.OwnerTag && req.KeepRemnant:
+		r.stack.Report.Warn("%s (%s): its create %s, and its DeletionPolicy retains %s: delete or import it", op.LogicalID, op.ResourceType, ended, id)
+		return createResult{text: "its create " + ended, failed: true}
 	case owner != "" && owner == req.OwnerTag:
 		return createResult{text: fmt.Sprintf("its create %s and left %s, which will be deleted", ended, id), failed: true, remnant: id}
 	case owner != "", errors.Is(err, provider.ErrNotFound):

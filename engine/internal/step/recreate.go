@@ -33,6 +33,7 @@ func (x *Executor) PrepareRecreate(ctx context.Context, op *state.Operation) (Re
 		return Recreate{}, err
 	}
 	req.PhysicalID, req.Attributes, req.Previous = "", nil, nil
+	DecideRemnant(x.stack, req, op.Previous.DeletionPolicy)
 	return Recreate{Operation: op, Request: req, Decision: decision}, nil
 }
 

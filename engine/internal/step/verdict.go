@@ -4,6 +4,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -14,7 +15,7 @@ func Decide(s *checkpoint.Stack, in inventory.Instance, cause inventory.Cause) i
 	surplus := id != in.LogicalID && t.Template != nil && t.Template.Resource(id) != nil
 	return inventory.Disposition(in, cause, inventory.Consent{
 		Required: t.Replacements.ProtectData, LoseData: t.MayLoseData(id), Delete: surplus || t.ListedForDeletion(id),
-		SkipSnapshot: s.Run.Options.SkipFinalSnapshot,
+		ForExchange: t.Replacements.RefuseExchanges, SkipSnapshot: s.Run.Options.SkipFinalSnapshot,
 	})
 }
 
@@ -37,4 +38,10 @@ func DecideDeposed(s *checkpoint.Stack, p *plan.Plan, in inventory.Instance) inv
 		return DecideLeaving(s, in)
 	}
 	return Decide(s, in, inventory.OnCleanup)
+}
+
+// DecideRemnant tells the provider of a create whether it may delete what a failure leaves behind.
+func DecideRemnant(s *checkpoint.Stack, req *provider.Request, deletionPolicy string) {
+	row := &state.Resource{ResourceType: req.Type, Properties: req.Properties, DeletionPolicy: deletionPolicy}
+	req.KeepRemnant = !Decide(s, inventory.CurrentOf(req.LogicalID, row), inventory.OnFailedCreate).Deletes()
 }

@@ -107,6 +107,13 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 	if f.Left() == "" || p.Recorded != nil && p.Recorded(r.Stack, r.Type, f.Identifier) {
 		return
 	}
+	// A create that failed only on the ownership tag is not the app's failure: it starts over without the tag.
+	startsOver := f.Code == types.HandlerErrorCodeUnauthorizedTaggingOperation && r.OwnerTag != "" && !r.Resent
+	if r.KeepRemnant && !startsOver {
+		_, err := p.Owner(ctx, r, f.Identifier)
+		f.retained = !errors.Is(err, provider.ErrNotFound)
+		return
+	}
 	if r.Resent {
 		if owner, err := p.Owner(ctx, r, f.Identifier); errors.Is(err, provider.ErrNotFound) {
 			return

@@ -26,6 +26,8 @@ type FailedError struct {
 	// Remnant is what a failed create left and could not be deleted, "" for
 	// nothing.
 	Remnant string
+
+	retained bool // Identifier may exist, and its policy forbids deleting it
 }
 
 var _ smithy.APIError = (*FailedError)(nil)
@@ -50,6 +52,9 @@ func (e *FailedError) Error() string {
 	if e.Remnant != "" {
 		s += fmt.Sprintf("; it left %s behind, which could not be deleted", e.Remnant)
 	}
+	if e.retained {
+		s += fmt.Sprintf("; its DeletionPolicy retains %s: delete or import it before the next deploy", e.Identifier)
+	}
 	return s
 }
 
@@ -73,7 +78,7 @@ func (e *FailedError) HandlerErrorCode() string { return string(e.Code) }
 // not stabilize has been made. Nor is a create sent again beside what it left: it
 // would be refused, or make a second one.
 func (e *FailedError) Terminal() bool {
-	return e.Remnant != "" || e.Code == types.HandlerErrorCodeNotStabilized && e.Operation == types.OperationUpdate
+	return e.Remnant != "" || e.retained || e.Code == types.HandlerErrorCodeNotStabilized && e.Operation == types.OperationUpdate
 }
 
 // An OpenError says that a wait was let go while the operation went on. It is

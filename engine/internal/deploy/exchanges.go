@@ -1,0 +1,126 @@
+package deploy
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/move"
+	"github.com/org/cdkd-action/engine/internal/planner"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// checkData runs the data checks that need the plans of other stacks on the selected
+// proposals, and returns those that it refuses. pending is as for advisers.
+func checkData(ctx context.Context, stacks *app.Stacks, proposals map[string]*proposal, pending bool, selected func(*proposal) bool) (refused []*proposal) {
+	for _, a := range advisers(stacks, proposals, pending) {
+		var pairing *planner.Pairing
+		for _, p := range a.proposals {
+			if !selected(p) {
+				continue
+			}
+			p.warnOfSharedConsent(proposals)
+			if !p.removesStore() && !p.guardsCreates() {
+				continue
+			}
+			if pairing == nil {
+				pairing = a.pair(ctx)
+			}
+			if p.planned.CheckSuccessors(*pairing) {
+				refused = append(refused, p)
+			}
+		}
+	}
+	return refused
+}
+
+func everyProposal(*proposal) bool { return true }
+
+func (p *proposal) removesStore() bool {
+	return slices.ContainsFunc(p.planned.Tree(), func(planned *planner.Plan) bool {
+		return slices.ContainsFunc(planned.Plan.Changes, func(c *plan.Change) bool { return c.Gone() && plan.RemovalNeedsConsent(c.Type) })
+	})
+}
+
+// guardsCreates reports whether the plan may be refused for the stores of a stack that left
+// the app. Otherwise, the warning about that stack covers them.
+func (p *proposal) guardsCreates() bool {
+	return p.stack.target.Replacements.RefuseExchanges && p.createsStore()
+}
+
+func (a *adviser) pair(ctx context.Context) *planner.Pairing {
+	pairing := &planner.Pairing{Plans: map[string]*planner.Plan{}, Departed: move.Records{}}
+	if slices.ContainsFunc(a.proposals, (*proposal).guardsCreates) {
+		a.departed = a.findDeparted(ctx, false)
+	}
+	for _, d := range a.departed {
+		pairing.Departed[d.Plan.Stack] = d.Record
+	}
+	for _, p := range a.proposals {
+		for _, planned := range p.planned.Tree() {
+			pairing.Plans[planned.Plan.Stack] = planned
+		}
+	}
+	pairing.Moves = a.possibleMoves(ctx, everyProposal)
+	return pairing
+}
+
+// warnOfSharedConsent warns if a logical ID in force-stateful-recreation gives up data in several stacks.
+func (p *proposal) warnOfSharedConsent(proposals map[string]*proposal) {
+	for _, id := range p.stack.target.Replacements.LoseData {
+		var names []string
+		for _, key := range run.SortedKeys(proposals) {
+			if c := proposals[key].plan.Change(id); c != nil && (c.Gone() || destroys(c.Action)) && c.HoldsData() {
+				names = run.AppendUnique(names, proposals[key].plan.Stack)
+			}
+		}
+		text := fmt.Sprintf("force-stateful-recreation: %s matches data stores in stacks %s; to consent for one stack, specify Stack:%[1]s", id, strings.Join(names, ", "))
+		if len(names) > 1 && names[0] == p.plan.Stack && !slices.Contains(p.stack.report.Snapshot().Warnings, text) {
+			p.stack.report.Warn("%s", text)
+		}
+	}
+}
+
+// awaitsOthers reports whether the plans of other stacks can still fail a stack's preview.
+func (v *preview) awaitsOthers(t *app.Target) bool {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	p := v.proposals[t.Key()]
+	return v.failOnRefusal && t.Replacements.RefuseExchanges && p != nil && (p.removesStore() || p.createsStore())
+}
+
+// checkData completes the previews. If refusals fail them, it corrects the outcomes in res.
+func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run.Locked, res *result.Run) {
+	for _, p := range checkData(ctx, stacks, v.proposals, true, everyProposal) {
+		if v.failOnRefusal {
+			p.err = p.planned.PredictRefusal()
+			if s := p.stack.outcome(p.err); result.Worse(res.Outcome, s.Outcome) != res.Outcome {
+				res.Outcome, res.Reason = s.Outcome, s.Reason
+			}
+		}
+	}
+	for _, t := range stacks.Targets() {
+		if v.awaitsOthers(t) {
+			report := v.proposals[t.Key()].stack.report
+			report.Observe(run.Event{Kind: run.StackFinished, Result: report.Result(), Among: among, Elapsed: report.Result().Duration})
+		}
+	}
+}
+
+// checkData checks a plan under its lock against the latest plans of the other stacks.
+func (g *gate) checkData(ctx context.Context, p *proposal) error {
+	g.turn <- struct{}{}
+	defer func() { <-g.turn }()
+	g.mu.Lock()
+	proposals := maps.Clone(g.proposals)
+	g.mu.Unlock()
+	if checkData(ctx, g.stacks, proposals, false, func(other *proposal) bool { return other == p }) == nil {
+		return ctx.Err() // a cancelled detection finds nothing
+	}
+	return p.planned.FailIfRefused()
+}

@@ -1,0 +1,143 @@
+package commands_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+func withRetain(resources string) string {
+	return strings.ReplaceAll(resources, `{"Type": "AWS`, `{"DeletionPolicy": "Retain", "UpdateReplacePolicy": "Retain", "Type": "AWS`)
+}
+
+// deployNewest deploys under the newest behavior version, with options that the edits may change.
+func (r *refactoring) deployNewest(app revision, m mapping, exitCode int, edits ...func(*engine.DeployOptions)) *result.Run {
+	r.T.Helper()
+	opt := enginetest.Newest(r.options(app, m))
+	for _, edit := range edits {
+		edit(&opt)
+	}
+	run, _ := r.Engine().Deploy(r.T.Context(), opt)
+	if run.Outcome.ExitCode() != exitCode {
+		r.T.Fatalf("deploy ended with %s, want exit code %d: %s", run.Outcome, exitCode, said(run))
+	}
+	return run
+}
+
+func onlyPlan(o *engine.DeployOptions)       { o.DryRun = true }
+func allowExchanges(o *engine.DeployOptions) { o.RefuseExchanges, o.StopAllOnRefusal = false, false }
+
+func TestExchangeByRemoval(t *testing.T) {
+	t.Parallel()
+	old, next := withRetain(declare("T")), withRetain(declare("T2"))
+	nested := enginetest.NestedStack("N", "A~N.json")
+	for name, c := range map[string]struct {
+		before, after revision
+		from, to      string
+		destructive   int // where consent is not required
+		warning       string
+	}{
+		"rename":                        {revision{"A": old}, revision{"A": next}, "A.T", "A.T2", 1, "is exchanged"},
+		"guess":                         {revision{"A": old}, revision{"A": strings.Replace(next, `"BillingMode"`, `"Tags": [{"Key": "k", "Value": "v"}], "BillingMode"`, 1)}, "A.T", "A.T2", 0, "if this is a rename"},
+		"tie":                           {revision{"A": old}, revision{"A": declare("T2", "T3")}, "A.T", "A.T3", 1, "is exchanged"},
+		"to an earlier stack":           {revision{"A": old, "B": ""}, revision{"A<B": "", "B": next}, "A.T", "B.T2", 1, "is exchanged"},
+		"to a later stack":              {revision{"A": old, "B": ""}, revision{"A": "", "B<A": next}, "A.T", "B.T2", 1, "is exchanged"},
+		"in a nested stack":             {revision{"A": nested, "A~N": old}, revision{"A": nested, "A~N": next}, "A~N.T", "A~N.T2", 1, "is exchanged"},
+		"out of a removed nested stack": {revision{"A": nested, "A~N": old}, revision{"A": next}, "A~N.T", "A.T2", 2, "is exchanged"},
+		"renamed stack":                 {revision{"A": old, "C": declare("S")}, revision{"B": old, "C": declare("S")}, "A.T", "B.T", 0, "no longer in the app"},
+	} {
+		t.Run(name+"/refused", func(t *testing.T) {
+			r := newRefactoring(t, c.before)
+			unchanged := r.freeze()
+			r.deployNewest(c.after, nil, 1, onlyPlan)
+			run := r.deployNewest(c.after, nil, 1)
+			unchanged()
+			r.wantSaid(run, fmt.Sprintf("%q: %q", c.from, c.to))
+			r.wantSaid(run, fmt.Sprintf(`add %q to "delete"`, c.from))
+			if text := said(r.deployNewest(c.after, mapping{c.from: c.to}, 0, onlyPlan)); strings.Contains(text, "exchanged") {
+				t.Errorf("with the mapping: %s", text)
+			}
+			r.deletions = []string{c.from}
+			r.deployNewest(c.after, nil, 0)
+			if r.sent("DeleteTable") != 0 {
+				t.Error("consent overrode Retain")
+			}
+		})
+		t.Run(name+"/warned", func(t *testing.T) {
+			r := newRefactoring(t, c.before)
+			if got := report.DestructiveChanges(r.deployNewest(c.after, nil, 0, allowExchanges, onlyPlan)); len(got) != c.destructive {
+				t.Errorf("destructive: %q, want %d", got, c.destructive)
+			}
+			r.wantSaid(r.deployNewest(c.after, nil, 0, allowExchanges), c.warning)
+		})
+	}
+}
+
+func TestNoExchange(t *testing.T) {
+	t.Parallel()
+	const named, logs = `: {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "q"}}`, `: {"Type": "AWS::Logs::LogGroup"}`
+	for name, commits := range map[string][]string{
+		"no successor":                {declare("T"), declare("S")},
+		"log group":                   {`"L"` + logs, `"M"` + logs},
+		"the create takes the name":   {`"Q"` + named, `"Q2"` + named},
+		"the original is taken back":  {declare("Q"), declare("Q2"), declare("Q")},
+		"a replacement takes it back": {declare("Q"), `"Q"` + named, declare("Q")},
+		"restored":                    {declare("T"), strings.Replace(declare("T2"), `"BillingMode"`, `"ImportSourceSpecification": {"InputFormat": "CSV", "S3BucketSource": {"S3Bucket": "x"}}, "BillingMode"`, 1)},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r, last := newRefactoring(t, revision{"A": withRetain(commits[0])}), len(commits)-1
+			for _, commit := range commits[1:last] {
+				r.deployNewest(revision{"A": withRetain(commit)}, nil, 0, allowExchanges)
+			}
+			if text := said(r.deployNewest(revision{"A": withRetain(commits[last])}, nil, 0, onlyPlan)); strings.Contains(text, "empty") {
+				t.Error(text)
+			}
+		})
+	}
+}
+
+func TestPlanNamesTheRetainedOriginal(t *testing.T) {
+	t.Parallel()
+	for name, store := range map[string]string{
+		"generated name": declare("T"),
+		"declared name":  strings.Replace(declare("T"), `"BillingMode"`, `"TableName": "orders", "BillingMode"`, 1),
+		"no name":        `"T": {"Type": "AWS::Cognito::UserPool"}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			app := revision{"A": enginetest.NestedStack("N", "A~N.json"), "A~N": withRetain(store)}
+			r := newRefactoring(t, app)
+			removal := r.deployNewest(revision{"A": declare("S")}, nil, 0).Stacks[0].Plan.Children[0]
+			r.wantSaid(r.diff(app, nil), "--resource T="+removal.Change("T").PhysicalID)
+		})
+	}
+}
+
+func TestBareConsentInSeveralStacks(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("T"), "B": declare("T")})
+	consent := func(entry string) func(*engine.DeployOptions) {
+		return func(o *engine.DeployOptions) { o.LoseData = []string{entry} }
+	}
+	app := revision{"A": rekeyed, "B": ""}
+	r.wantSaid(r.deployNewest(app, nil, 1, consent("A:T")), "B.T")
+	r.wantSaid(r.deployNewest(app, nil, 0, consent("T")), "T matches data stores in stacks A, B")
+}
+
+func TestLogicalIDIsReusableAfterAMove(t *testing.T) {
+	r := newRefactoring(t, revision{"A": declare("T", "Q")})
+	app := revision{}
+	for _, to := range []string{"B", "C"} {
+		moves := mapping{"A.T": to + ".T", "A.Q": to + ".Q"}
+		app["A"], app[to] = "", declare("T", "Q")
+		r.deployNewest(app, moves, 0)
+		app["A"] = declare("T", "Q")
+		r.deployNewest(app, moves, 0)
+	}
+	if creates, deletes := r.sent("CreateTable", "CreateQueue"), r.sent("DeleteTable", "DeleteQueue"); creates != 6 || deletes != 0 {
+		t.Errorf("%d creates and %d deletes, want 6 and none", creates, deletes)
+	}
+}

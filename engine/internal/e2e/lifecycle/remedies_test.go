@@ -1,0 +1,171 @@
+package lifecycle_test
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
+)
+
+const transitRoute = `"R": {"Type": "AWS::EC2::TransitGatewayRoute", "Properties": {"TransitGatewayRouteTableId": "tgw-rtb-1", "DestinationCidrBlock": "10.0.0.0/8", "TransitGatewayAttachmentId": "tgw-attach-1"}}`
+
+// deployEdited deploys under the newest behavior version, with options that the edits may change.
+func deployEdited(s *enginetest.Stack, want result.Outcome, edits ...func(*engine.DeployOptions)) *result.Stack {
+	s.T.Helper()
+	opt := enginetest.Newest(enginetest.DeployAll(s.Dir))
+	for _, edit := range edits {
+		edit(&opt)
+	}
+	st := enginetest.Must(s.Process().Engine.Deploy(s.T.Context(), opt)).Stacks[0]
+	s.Want(st, want)
+	return st
+}
+
+func startDeployed(t *testing.T, resources ...string) *enginetest.Stack {
+	s := startStores(t, sandbox.Options{})
+	s.Declare(resources...)
+	deployEdited(s, result.Success)
+	return s
+}
+
+// advised returns the group of a pattern that the first failure must match.
+func advised(t *testing.T, st *result.Stack, pattern string) string {
+	t.Helper()
+	f := st.Failures[0]
+	match := regexp.MustCompile(pattern).FindStringSubmatch(f.Message + "; " + f.Remedy)
+	if match == nil {
+		t.Fatalf("no %s in %+v", pattern, f)
+	}
+	return match[len(match)-1]
+}
+
+func TestSchemaDecidesTheReplacementOrder(t *testing.T) {
+	s := startDeployed(t, transitRoute)
+	s.Edit("tgw-attach-1", "tgw-attach-2")
+	if text := report.PlanText(deployEdited(s, result.Success).Plan); !strings.Contains(text, "[replacement deletes first]") {
+		t.Error(text)
+	}
+	wantRequests(s, "CreateResource", 2)
+
+	s.Declare(strings.Replace(transitRoute, "tgw-attach-1", "tgw-attach-3", 1), failingTopic)
+	deployEdited(s, result.Failed)
+	if got := fmt.Sprint(s.CloudControl.Resources()); !strings.Contains(got, "tgw-attach-2") {
+		t.Errorf("after the rollback: %s", got)
+	}
+
+	s.ClearLog()
+	s.Declare(strings.Replace(transitRoute, `"Properties"`, `"UpdateReplacePolicy": "Retain", "Properties"`, 1))
+	advised(t, deployEdited(s, result.Failed), "remove its UpdateReplacePolicy")
+	wantRequests(s, "DeleteResource", 0)
+}
+
+func TestCollisionWithTheReplacedResource(t *testing.T) {
+	s := startDeployed(t, transitRoute)
+	s.Edit("tgw-attach-1", "tgw-attach-2")
+	createFirst := func(o *engine.DeployOptions) { o.SchemaOrder = false }
+	advised(t, deployEdited(s, result.Failed, createFirst), "set replace .* leaves a gap")
+	deployEdited(s, result.Success, createFirst, func(o *engine.DeployOptions) { o.DeleteFirst = true })
+}
+
+func TestCollisionWithARemovedResource(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ resource, key, rejected string }{
+		"by its identifier":            {resource: transitRoute, key: "10.0.0.0/8"},
+		"by its name":                  {resource: `"R": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`, key: "group"},
+		"by a key that only AWS knows": {`"R": {"Type": "AWS::EC2::CustomerGateway", "Properties": {"Type": "ipsec.1", "BgpAsn": 65000, "IpAddress": "192.0.2.1"}}`, "192.0.2.1", "CREATE"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startDeployed(t, c.resource, strings.NewReplacer(`"R"`, `"Unrelated"`, c.key, c.key+"0").Replace(c.resource))
+			s.Declare(strings.Replace(c.resource, `"R"`, `"Renamed"`, 1))
+			if c.rejected != "" {
+				s.CloudControl.Fail(cloudcontrol.Failure{Operation: c.rejected, Code: "AlreadyExists"})
+			}
+			entry := advised(t, deployEdited(s, result.Failed), `add ("Slow.R": "\S+") to the mapping file`)
+			s.ClearLog()
+			deployEdited(s, result.Success, func(o *engine.DeployOptions) {
+				o.Moves = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {` + entry + `}}]}`)))
+			})
+			wantRequests(s, "CreateResource", 0)
+		})
+	}
+}
+
+func TestCollisionWithAForeignResourceAdvisesNoDelete(t *testing.T) {
+	s := startDeployed(t, transitRoute)
+	s.Edit("10.0.0.0/8", "11.0.0.0/8")
+	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "AlreadyExists"})
+	advised(t, deployEdited(s, result.Failed, func(o *engine.DeployOptions) { o.SchemaOrder = false }), "import it")
+}
+
+func TestRefusalNamesTheSSMParameter(t *testing.T) {
+	const parameter = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/latest", "Value": "one"}}`
+	s := startDeployed(t, parameter)
+	s.Write("Slow.template.json", `{"Parameters": {"Latest": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/latest"}},
+		"Resources": {`+parameter+`, "R": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Ref": "Latest"}}}}}`)
+	deployEdited(s, result.Success)
+	s.Edit(`"one"`, `"two"`)
+	deployEdited(s, result.Success)
+	pinned := advised(t, deployEdited(s, result.Failed), `follows the SSM parameter /latest.* pin QueueName to its deployed value, (\w+);`)
+	s.Edit(`{"Ref": "Latest"}`, `"`+pinned+`"`)
+	deployEdited(s, result.NoChange)
+}
+
+func TestStandingConsentForUserData(t *testing.T) {
+	s := startDeployed(t, `"Host1A2B3C4D0123456789abcde0": {"Type": "AWS::SQS::Queue"}`)
+	s.Edit("abcde0", "abcde1")
+	entry := advised(t, deployEdited(s, result.Failed), `list (\S+) in force-stateful-recreation`)
+	consent := func(o *engine.DeployOptions) { o.LoseData = []string{entry} }
+	deployEdited(s, result.Success, consent)
+	s.Edit("abcde1", "abcde2")
+	deployEdited(s, result.Success, consent)
+	wantRequests(s, "DeleteQueue", 2)
+}
+
+func TestPolicyGovernsAFailedCreate(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		typ, policy string
+		left        int
+	}{{"APS::Workspace", "Retain", 1}, {"APS::Workspace", "RetainExceptOnCreate", 0}, {"EC2::TransitGateway", "Retain", 0}} {
+		t.Run(c.typ+" "+c.policy, func(t *testing.T) {
+			s := startStores(t, sandbox.Options{})
+			s.Declare(fmt.Sprintf(`"R": {"Type": "AWS::%s", "DeletionPolicy": %q}`, c.typ, c.policy))
+			s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "NotStabilized", Remnant: true})
+			if c.left == 0 { // the create is retried
+				deployEdited(s, result.Success)
+				wantRequests(s, "DeleteResource", 1)
+			} else {
+				st := deployEdited(s, result.Failed)
+				wantRequests(s, "DeleteResource", 0)
+				wantRequests(s, "CreateResource", 1)
+				advised(t, st, "its DeletionPolicy retains "+s.CloudControl.Resources()[0].Identifier)
+			}
+		})
+	}
+}
+
+func TestConditionalPolicyWithoutATransform(t *testing.T) {
+	s := startStores(t, sandbox.Options{})
+	s.Write("Slow.template.json", `{"Conditions": {"Prod": {"Fn::Equals": ["a", "a"]}},
+		"Resources": {"R": {"Type": "AWS::SQS::Queue", "DeletionPolicy": {"Fn::If": ["Prod", "Retain", "Delete"]}}}}`)
+	deployEdited(s, result.Success)
+	s.Want(s.Process().Destroy(), result.Success)
+	wantRequests(s, "DeleteQueue", 0)
+}
+
+func TestEvaluationErrorIsLoggedBeforeTheRollback(t *testing.T) {
+	s := startStores(t, sandbox.Options{})
+	s.Declare(namedQueue, enginetest.UserOf(`{"Fn::Select": [9, {"Fn::Split": [":", {"Fn::GetAtt": ["R", "Arn"]}]}]}`))
+	message := deployEdited(s, result.Failed).Failures[0].Message
+	before, _, found := strings.Cut(s.Output.String(), fmt.Sprint(engine.RollbackStarted))
+	if !found || strings.Count(before, message) != 1 {
+		t.Errorf("want %q once before the rollback:\n%s", message, &s.Output)
+	}
+}

@@ -1,0 +1,203 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/move"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/internal/step"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// An exchange puts an empty data store in the place of one that is retained or snapshotted.
+// A plan sees its own replacements. A removal and a create can be in different stacks, so
+// the run pairs those and calls CheckSuccessors.
+
+const exchangeReason = "the app would switch to an empty data store"
+
+// startsEmpty reports whether a create or replacement yields a data store without data.
+func (p *Plan) startsEmpty(c *plan.Change) bool {
+	entry := catalog.Of(c.Type)
+	restored := slices.ContainsFunc(entry.RestoredFrom, func(name string) bool { return !plan.Unset(c.Desired.Value(name)) })
+	return plan.RemovalNeedsConsent(c.Type) && !entry.InCluster(c.Desired) && !restored && c.Restores == "" && !p.reclaimed[c.LogicalID]
+}
+
+// fate says what becomes of an exchanged store.
+func fate(v inventory.Verdict) string {
+	if plan.Keeps(v.Policy) {
+		return "the old one stays in AWS"
+	}
+	return "the old one is deleted after a final snapshot"
+}
+
+func exchangeWarning(at plan.Location, typ, successor string, v inventory.Verdict) string {
+	text := fmt.Sprintf("%s (%s) is exchanged for an empty data store%s; %s", at, typ, successor, fate(v))
+	if v.Lacks != "" {
+		text += "; behavior-version 3 requires consent for this"
+	}
+	return text
+}
+
+// markReplaced marks a planned replacement that is an exchange.
+func (p *Plan) markReplaced(c *plan.Change, old *state.Resource) {
+	if text := p.replacedWarning(c, old); text != "" {
+		c.Exchange, p.unprotected = plan.Exchanged, append(p.unprotected, text)
+	}
+}
+
+// WarnOfLateExchange reports an exchange by a replacement that the plan could not predict.
+func (p *Plan) WarnOfLateExchange(c *plan.Change, old *state.Resource) {
+	if planned := p.Plan.Change(c.LogicalID); planned.Exchange == "" {
+		if text := p.replacedWarning(c, old); text != "" {
+			p.stack.Report.Warn("%s", text)
+		}
+	}
+}
+
+func (p *Plan) replacedWarning(c *plan.Change, old *state.Resource) string {
+	v := p.decideReplaced(c, old)
+	if !v.Exchange {
+		return ""
+	}
+	return exchangeWarning(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, old.ResourceType, " by its replacement", v)
+}
+
+// An ExchangeError reports that a data store would get an empty successor without consent.
+type ExchangeError struct {
+	from    plan.Location
+	to      []plan.Location
+	typ     string
+	verdict inventory.Verdict
+}
+
+func (e *ExchangeError) Error() string {
+	return fmt.Sprintf("%s (%s) left the app, and %s", e.from, e.typ, e.reason())
+}
+
+func (e *ExchangeError) reason() string { return exchangeReason + e.successors() }
+
+func (e *ExchangeError) successors() string {
+	var names []string
+	for _, l := range e.to {
+		names = append(names, l.String())
+	}
+	return ", " + strings.Join(names, " or ")
+}
+
+func (e *ExchangeError) mapping() string {
+	var entries []string
+	for _, l := range e.to {
+		entries = append(entries, fmt.Sprintf("%q: %q", e.from, l))
+	}
+	return "add " + strings.Join(entries, " or ") + " to the mapping file"
+}
+
+// Remedy returns the action that resolves the error.
+func (e *ExchangeError) Remedy() string {
+	return fmt.Sprintf(`to keep using its data, %s, with the other detected entries; to continue without the data, add %q to "delete" in the mapping file (%s)`, e.mapping(), e.from, fate(e.verdict))
+}
+
+func (e *ExchangeError) warning(physicalID string, guess bool) string {
+	text := exchangeWarning(e.from, e.typ, e.successors(), e.verdict)
+	if guess {
+		text = "if this is a rename, " + text
+	}
+	if e.verdict.Lacks == "" {
+		return text
+	}
+	text += ". To keep using its data, " + e.mapping() + " before the deploy"
+	if len(e.to) == 1 && plan.Keeps(e.verdict.Policy) {
+		text += "; after the deploy, " + takeBack(e.to[0], physicalID)
+	}
+	return text
+}
+
+// Pairing is what a run knows about the stacks of one account and region.
+type Pairing struct {
+	Moves    []plan.PossibleMove
+	Plans    map[string]*Plan // by top-level or nested stack
+	Departed move.Records     // the stacks that left the app
+}
+
+// emptySuccessors returns the destinations of a possible move that would start without a
+// row's data. It returns nil if one of them takes over that very resource by its name.
+func (r Pairing) emptySuccessors(m plan.PossibleMove, row *state.Resource) (empty []plan.Location) {
+	for _, l := range m.To {
+		p := r.Plans[l.Stack]
+		if p == nil {
+			continue
+		}
+		c := p.Plan.Change(l.LogicalID)
+		if c == nil || c.Action != plan.Create {
+			continue
+		}
+		name := plan.PhysicalName(l.Stack, l.LogicalID, c.Type, c.Desired)
+		if !name.Generated && staterow.IsUpsert(p.cloud.Router(), row) && name.Value == state.NameIn(c.Type, row.PhysicalID) {
+			return nil
+		}
+		if p.startsEmpty(c) {
+			empty = append(empty, l)
+		}
+	}
+	return empty
+}
+
+// CheckSuccessors marks the exchanges in a top-level plan and its nested plans, and refuses
+// or warns of each one once. It changes no other plan, and reports whether it refused any.
+func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
+	for _, owner := range p.Tree() {
+		for _, m := range r.Moves {
+			for _, from := range m.From {
+				c, row, v := owner.decideSource(r, m, from)
+				if !v.Exchange || c.Exchange != "" || owner.refusals[c.LogicalID] != nil {
+					continue
+				}
+				err := &ExchangeError{from: from, to: r.emptySuccessors(m, row), typ: m.Type, verdict: v}
+				if err.to == nil {
+					continue
+				}
+				if c.Exchange = plan.Exchanged; m.Guess && !m.Ambiguous() && !p.target.Replacements.RefuseExchanges {
+					c.Exchange = plan.MayBeExchanged
+				}
+				if v.Action() != inventory.Refuse {
+					p.stack.Report.Warn("%s", err.warning(row.PhysicalID, m.Guess))
+					continue
+				}
+				owner.refuse(c, err)
+				if refused = true; c.Gone() {
+					c.Needs = v.Lacks
+				}
+				if p.stack.Run.Options.DryRun {
+					p.stack.Report.Warn("a deploy would fail: %v", err)
+				}
+			}
+		}
+	}
+	return refused
+}
+
+// decideSource returns the verdict on the source of a possible move, and the change in p
+// that carries it. The verdict is zero if p has no such change.
+func (p *Plan) decideSource(r Pairing, m plan.PossibleMove, from plan.Location) (c *plan.Change, row *state.Resource, v inventory.Verdict) {
+	if from.Stack == p.target.Name {
+		if c, row = p.Plan.Change(from.LogicalID), p.compared.Row(from.LogicalID); c != nil && c.Gone() {
+			v = step.Decide(p.stack, inventory.CurrentOf(from.LogicalID, row), inventory.OnEmptySuccessor)
+		}
+		return c, row, v
+	}
+	// A stack that left the app retains everything, and has no plan that could be refused.
+	if row = r.Departed[from.Stack].Row(from.LogicalID); row == nil {
+		return nil, nil, v
+	}
+	to := r.emptySuccessors(m, row)
+	if to != nil && to[0].Stack == p.target.Name && !p.options.Stacks.MoveApp(p.target.Region).Deletions.Contains(from) {
+		c = p.Plan.Change(to[0].LogicalID)
+		v = step.Decide(p.stack, inventory.Depose(c.LogicalID, row, "Retain"), inventory.OnEmptyReplacement)
+	}
+	return c, row, v
+}

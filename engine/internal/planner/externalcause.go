@@ -1,0 +1,46 @@
+package planner
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/graph"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+var ssmReference = regexp.MustCompile(`\{\{resolve:ssm:([\w./-]+)\}\}`)
+
+// externalCause explains a replacement that needs no change in the app, because a property
+// follows an SSM parameter, such as that of the latest machine image. It returns a clause
+// for the reason and one for the remedy, or empty strings.
+func (p *Plan) externalCause(c *plan.Change) (source, pin string) {
+	for _, property := range c.Properties {
+		name := p.ssmParameterIn(p.Scope.Resource(c.LogicalID).Properties.Value(property.Path))
+		if name == "" || !property.Replaces || !property.HasOld || property.Secret {
+			continue
+		}
+		return fmt.Sprintf(" (%s follows the SSM parameter %s)", property.Path, name),
+			fmt.Sprintf("pin %s to its deployed value, %s", property.Path, plan.Readable(property.Old))
+	}
+	return "", ""
+}
+
+// ssmParameterIn returns the name of an SSM parameter whose latest value an expression reads, or "".
+func (p *Plan) ssmParameterIn(expression any) string {
+	if match := ssmReference.FindStringSubmatch(value.JSON(expression)); match != nil {
+		return match[1]
+	}
+	mentioned := graph.Mentioned(expression)
+	for _, parameter := range p.target.Template.Parameters {
+		hidden := parameter.NoEcho || slices.Contains(p.target.Hidden, parameter.Name)
+		if !hidden && strings.HasPrefix(parameter.Type, "AWS::SSM::Parameter::Value<") && slices.Contains(mentioned, parameter.Name) {
+			name, _ := value.Text(parameter.Default)
+			return cmp.Or(p.target.Parameters[parameter.Name], name)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,74 @@
+package planner
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/internal/advice"
+)
+
+// AssumeRetained tells a planner without a lock whether the stack has a list of retained resources.
+func (pl *Planner) AssumeRetained(present bool) { pl.hasRetained = present }
+
+// mayHaveRetained avoids a request for a list that does not exist. Nothing lists the objects
+// of a previewed nested stack, but it can have some only if its parent was ever deployed.
+func (pl *Planner) mayHaveRetained() bool {
+	if pl.stack.Lock.Taken() {
+		return pl.stack.Presence().Retained
+	}
+	return pl.hasRetained
+}
+
+// findRetained looks for data stores that the stack retained where the plan creates one. Unless
+// the create takes the original back, it warns and says how to do that.
+func (pl *Planner) findRetained(ctx context.Context, p *Plan) error {
+	creates := slices.DeleteFunc(slices.Clone(p.Plan.Changes), func(c *plan.Change) bool {
+		return c.Action != plan.Create && c.Action != plan.Replace || !p.startsEmpty(c)
+	})
+	if len(creates) == 0 || !pl.mayHaveRetained() {
+		return nil
+	}
+	retained, err := pl.stack.Objects.RetainedResources(ctx)
+	if err != nil {
+		p.warnings = append(p.warnings, fmt.Sprintf("could not check whether new data stores have retained originals: %v", err))
+		return nil
+	}
+	p.reclaimed = map[string]bool{}
+	for _, c := range creates {
+		if pl.prover.Names.TakesBack(c, retained) {
+			p.reclaimed[c.LogicalID] = true
+		} else {
+			p.warnOfOriginals(c, retained)
+		}
+	}
+	if slices.ContainsFunc(creates, func(c *plan.Change) bool { return c.Exchange != "" && p.reclaimed[c.LogicalID] }) {
+		return pl.compute(p)
+	}
+	return nil
+}
+
+func (p *Plan) warnOfOriginals(c *plan.Change, retained []state.Kept) {
+	var ids []string
+	for _, kept := range retained {
+		if kept.LogicalID == c.LogicalID && kept.ResourceType == c.Type && !p.stack.Inventory.Names(c.Type, kept.PhysicalID) {
+			ids = append(ids, kept.PhysicalID)
+		}
+	}
+	if ids == nil {
+		return
+	}
+	latest := ids[len(ids)-1]
+	p.warnings = append(p.warnings, fmt.Sprintf("%s.%s (%s) starts empty, but the stack earlier retained %s at this location. If %s still exists and has the properties that the app declares, you can %s",
+		p.target.Name, c.LogicalID, c.Type, strings.Join(ids, ", then "), latest, takeBack(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, latest)))
+}
+
+// takeBack returns the step that puts a retained store at a location. It works before and
+// after a deploy has created another there.
+func takeBack(at plan.Location, physicalID string) string {
+	command := advice.Command("import", at.Stack, "--resource", at.LogicalID+"="+physicalID, "--force")
+	return "take it back with `" + command + "`, then deploy; a store that it displaces stays in AWS"
+}

@@ -39,6 +39,9 @@ type account struct {
 	*sandbox.Sandbox
 	t        *testing.T
 	dir, url string
+	behavior behavior
+	consent  bool // commands may replace and delete data stores
+	env      []string
 
 	mu        sync.Mutex
 	changes   []request
@@ -56,18 +59,18 @@ type request struct {
 type cloudState struct {
 	Requests     []request
 	CloudControl []cloudcontrol.Resource
-	Stacks       []url.Values `json:",omitempty"` // CreateStack requests
+	Stacks       []url.Values `json:",omitempty"` // requests that create and update CloudFormation stacks
 }
 
 const cloudFile = "cloud.json"
 
-func newAccount(t *testing.T) *account {
+func newAccount(t *testing.T, b behavior) *account {
 	t.Helper()
 	aws, err := sandbox.Start(t.Context(), sandbox.Options{})
 	check(t, err)
 	t.Cleanup(func() { aws.Close() })
 	aws.S3.AddBucket(bucket, region, "")
-	a := &account{Sandbox: aws, t: t, dir: t.TempDir()}
+	a := &account{Sandbox: aws, t: t, dir: t.TempDir(), behavior: b, consent: b != "", env: []string{"CDKD_BEHAVIOR_VERSION=" + string(b)}}
 	server := httptest.NewServer(http.HandlerFunc(a.serve))
 	t.Cleanup(server.Close)
 	a.url = server.URL
@@ -87,7 +90,7 @@ func (a *account) serve(w http.ResponseWriter, r *http.Request) {
 		return // the client is gone
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
-	if form, err := url.ParseQuery(string(body)); err == nil && form.Get("Action") == "CreateStack" {
+	if form, err := url.ParseQuery(string(body)); err == nil && slices.Contains([]string{"CreateStack", "CreateChangeSet", "ExecuteChangeSet"}, form.Get("Action")) {
 		a.mu.Lock()
 		a.stacks = append(a.stacks, form)
 		a.mu.Unlock()
@@ -134,9 +137,12 @@ func (a *account) send(req request) *httptest.ResponseRecorder {
 }
 
 func (a *account) command(line string, env ...string) *exec.Cmd {
+	if a.consent && (strings.HasPrefix(line, "deploy ") || strings.HasPrefix(line, "diff ")) {
+		line += " --force-stateful-recreation true"
+	}
 	cmd := exec.CommandContext(a.t.Context(), program, strings.Fields(line)...)
 	cmd.Dir = a.dir
-	cmd.Env = slices.Concat(a.Env(), []string{"AWS_ENDPOINT_URL=" + a.url, "CDKD_STATE_BUCKET=" + bucket, "HOME=" + a.dir}, env)
+	cmd.Env = slices.Concat(a.Env(), []string{"AWS_ENDPOINT_URL=" + a.url, "CDKD_STATE_BUCKET=" + bucket, "HOME=" + a.dir}, a.env, env)
 	return cmd
 }
 
@@ -220,6 +226,8 @@ func (a *account) restore(archive []byte) {
 	for _, f := range txtar.Parse(archive).Files {
 		if f.Name == cloudFile {
 			check(a.t, json.Unmarshal(f.Data, &cloud))
+		} else if strings.HasPrefix(f.Name, "cdkd-password-hashes/") {
+			a.S3.PutObject(bucket, f.Name, bytes.TrimSpace(f.Data)) // txtar adds a newline
 		} else {
 			a.S3.PutObject(bucket, f.Name, backdated(f.Data))
 		}

@@ -19,9 +19,29 @@ type release string
 const (
 	firstRelease  release = "c9346ab"
 	secondRelease release = "8793a6f"
+	thirdRelease  release = "f6be3eb7"
 )
 
-var releases = []release{firstRelease, secondRelease}
+var releases = []release{firstRelease, secondRelease, thirdRelease}
+
+// A behavior is a behavior version; "" leaves it unset.
+type behavior string
+
+// behaviors returns the behavior versions that the release has.
+func (r release) behaviors() []behavior {
+	if r == thirdRelease {
+		return []behavior{"", "2"}
+	}
+	return []behavior{""}
+}
+
+// qualify adds the version to the name of a file or test.
+func (b behavior) qualify(name string) string {
+	if b == "" {
+		return name
+	}
+	return name + "-v" + string(b)
+}
 
 // releasesSince returns a release and the later ones, or only the one being recorded.
 func releasesSince(first release) []release {

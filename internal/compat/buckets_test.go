@@ -21,6 +21,9 @@ var deployed = map[string][]string{
 	"v2 --parameters Value=kept":    {"App-Added=kept", "App-Pointer=renamed", "renamed", "settings-2"},
 	"budget":                        {"App-Pointer=resource-1", "stack CREATE_COMPLETE"},
 	"budget --parameters Limit=200": {"App-Pointer=resource-1", "stack UPDATE_COMPLETE"},
+
+	"shared --all --parameters Name=old": {"Web-Pointer=old", "old"},
+	"shared --all --parameters Name=new": {"Web-Pointer=new", "new"},
 }
 
 // A continuation is a command of the current program and the app that must be deployed afterwards.
@@ -92,45 +95,89 @@ var scenarios = []scenario{
 		{"deploy --app budget --parameters Limit=200", "budget --parameters Limit=200"},
 		destroy,
 	}},
+
+	{"held", thirdRelease, func(a *account) {
+		a.wantExit(0, "deploy --all --app shared --parameters Name=old")
+		a.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException", Count: 1})
+		a.wantExit(1, "deploy --all --app shared --parameters Name=new")
+	}, "App/us-east-1/pending.json --", []continuation{
+		{"deploy --all --app shared --parameters Name=new", "shared --all --parameters Name=new"},
+		{"deploy --all --app shared --parameters Name=old", "shared --all --parameters Name=old"},
+		{"destroy --all --app shared --yes", ""},
+	}},
+}
+
+// A releasedBucket is a scenario's result, and the behavior version that continues from it.
+type releasedBucket struct {
+	name     string
+	behavior behavior
+	archive  []byte
+}
+
+// buckets returns the bucket of each release and behavior version. Those of version 2
+// are also upgraded to version 3.
+func (s scenario) buckets(t *testing.T) (all []releasedBucket) {
+	for _, r := range releasesSince(s.since) {
+		for _, b := range r.behaviors() {
+			archive := r.baseline(t, b.qualify(s.name)+".txtar", func() []byte {
+				a := newAccount(t, b)
+				s.write(a)
+				return a.save()
+			})
+			name := string(r) + "/" + b.qualify(s.name)
+			if !bytes.Contains(archive, []byte(s.marker)) {
+				t.Errorf("bucket %s has no %s", name, s.marker)
+			}
+			all = append(all, releasedBucket{name, b, archive})
+			if b == "2" && *record == "" {
+				all = append(all, releasedBucket{name + "-upgraded", "3", archive})
+			}
+		}
+	}
+	return all
+}
+
+func (b releasedBucket) open(t *testing.T) *account {
+	a := newAccount(t, b.behavior)
+	a.restore(b.archive)
+	return a
 }
 
 // TestBuckets continues from state buckets that the releases wrote.
 func TestBuckets(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios {
-		for _, r := range releasesSince(s.since) {
-			archive := r.baseline(t, s.name+".txtar", func() []byte {
-				a := newAccount(t)
-				s.write(a)
-				return a.save()
-			})
-			if !bytes.Contains(archive, []byte(s.marker)) {
-				t.Errorf("bucket %s of %s has no %s", s.name, r, s.marker)
-			}
+		for _, b := range s.buckets(t) {
 			for _, c := range s.continuations {
-				t.Run(string(r)+"/"+s.name+"/"+c.command, func(t *testing.T) {
+				t.Run(b.name+"/"+c.command, func(t *testing.T) {
 					t.Parallel()
-					c.run(t, archive)
+					c.run(b.open(t))
 				})
 			}
 		}
 	}
 }
 
-func (c continuation) run(t *testing.T, archive []byte) {
-	a := newAccount(t)
-	a.restore(archive)
+func (c continuation) run(a *account) {
+	if c == update && a.behavior != "" {
+		c.command += " --parameters Value=added" // an omitted parameter would keep its value
+	}
 	if command, fails := strings.CutPrefix(c.command, "! "); fails {
 		a.wantExit(1, command)
 	} else {
 		a.wantExit(0, command)
 	}
-	if diff := cmp.Diff(deployed[c.app], a.resources()); diff != "" {
-		t.Errorf("resources (-want +got):\n%s", diff)
+	a.wantDeployed(c.app)
+}
+
+func (a *account) wantDeployed(app string) {
+	a.t.Helper()
+	if diff := cmp.Diff(deployed[app], a.resources()); diff != "" {
+		a.t.Errorf("resources (-want +got):\n%s", diff)
 	}
-	if c.app != "" {
-		a.wantExit(0, "diff --fail --app "+c.app)
+	if app != "" {
+		a.wantExit(0, "diff --fail --app "+app)
 	} else if _, ok := a.S3.Object(bucket, "cdkd/App/"+region+"/state.json"); ok {
-		t.Error("the state file remains")
+		a.t.Error("the state file remains")
 	}
 }

@@ -1,7 +1,7 @@
 // Package compat tests that the program stays compatible with its releases, commits
-// c9346ab and 8793a6f: the state buckets that they wrote, their commands, flags, inputs,
+// c9346ab, 8793a6f and f6be3eb7: the state buckets that they wrote, their commands, flags, inputs,
 // outputs, exit codes and JSON members, their exported Go API, and the IAM policies
-// that 8793a6f printed. Additions pass.
+// that they printed. Additions pass.
 //
 // The files in testdata/COMMIT were written by that release's code. When a test
 // fails, fix the program, not the files. To cover another command or scenario, add

@@ -52,19 +52,24 @@ func TestJSON(t *testing.T) {
 			s.run("drift --all")
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			s := &session{newAccount(t), surface{}}
-			play(s)
-			s.wantSuperset(t, firstRelease, "json-"+name+".txt")
-		})
+		for b, since := range map[behavior]release{"": firstRelease, "2": thirdRelease} {
+			if len(releasesSince(since)) == 0 {
+				continue
+			}
+			t.Run(b.qualify(name), func(t *testing.T) {
+				t.Parallel()
+				s := &session{newAccount(t, b), surface{}}
+				play(s)
+				s.wantSuperset(t, since, "json-"+b.qualify(name)+".txt")
+			})
+		}
 	}
 }
 
 func TestJSONOfMoves(t *testing.T) {
 	t.Parallel()
 	forReleases(t, secondRelease, func(t *testing.T, r release) {
-		s := &session{newAccount(t), surface{}}
+		s := &session{newAccount(t, ""), surface{}}
 		s.run("deploy --app v1 --cdk-compat", "diff --all --app moved", "diff --all --app moved --override-file moves.json",
 			"refactor --all --app moved --dry-run", "refactor --all --app moved --override-file moves.json --yes", "diff --app budget")
 		s.compare(t, r, "json-moves.txt")

@@ -23,35 +23,41 @@ import (
 func TestPolicies(t *testing.T) {
 	t.Parallel()
 	forReleases(t, secondRelease, func(t *testing.T, r release) {
-		a := newAccount(t)
-		check(t, os.CopyFS(a.dir, examples.Shop))
-		a.S3.AddBucket("cdk-hnb659fds-assets-123456789012-us-east-1", region, "")
-		endpoints := map[string]string{}
-		for _, purpose := range []string{"plan", "deploy", "destroy"} {
-			var role role
-			check(t, json.Unmarshal(r.baseline(t, "policy-"+purpose+".json", func() []byte {
-				stdout, _ := a.run("permissions --all --app shop/cdk.out --json --for " + purpose)
-				return stdout
-			}), &role))
-			server := httptest.NewServer(role.enforce(t, a.Sandbox))
-			t.Cleanup(server.Close)
-			endpoints[purpose] = server.URL
-		}
-		for _, step := range []struct {
-			role, command string
-			exit          int
-		}{
-			{"plan", "diff --app shop/cdk.out", 0},
-			{"plan", "deploy --app shop/cdk.out", 1}, // the policy is enforced
-			{"deploy", "deploy --app shop/cdk.out", 0},
-			{"deploy", "deploy --app shop/cdk.out.changed", 0},
-			{"plan", "diff --app shop/cdk.out.changed --fail", 0},
-			{"destroy", "destroy --app shop/cdk.out.changed --yes", 0},
-		} {
-			a.url = endpoints[step.role]
-			a.wantExit(step.exit, step.command+" --all")
+		for _, b := range r.behaviors() {
+			testPolicies(t, r, b)
 		}
 	})
+}
+
+func testPolicies(t *testing.T, r release, b behavior) {
+	a := newAccount(t, b)
+	check(t, os.CopyFS(a.dir, examples.Shop))
+	a.S3.AddBucket("cdk-hnb659fds-assets-123456789012-us-east-1", region, "")
+	endpoints := map[string]string{}
+	for _, purpose := range []string{"plan", "deploy", "destroy"} {
+		var role role
+		check(t, json.Unmarshal(r.baseline(t, "policy-"+b.qualify(purpose)+".json", func() []byte {
+			stdout, _ := a.run("permissions --all --app shop/cdk.out --json --for " + purpose)
+			return stdout
+		}), &role))
+		server := httptest.NewServer(role.enforce(t, a.Sandbox))
+		t.Cleanup(server.Close)
+		endpoints[purpose] = server.URL
+	}
+	for _, step := range []struct {
+		role, command string
+		exit          int
+	}{
+		{"plan", "diff --app shop/cdk.out", 0},
+		{"plan", "deploy --app shop/cdk.out", 1}, // the policy is enforced
+		{"deploy", "deploy --app shop/cdk.out", 0},
+		{"deploy", "deploy --app shop/cdk.out.changed", 0},
+		{"plan", "diff --app shop/cdk.out.changed --fail", 0},
+		{"destroy", "destroy --app shop/cdk.out.changed --yes", 0},
+	} {
+		a.url = endpoints[step.role]
+		a.wantExit(step.exit, step.command+" --all")
+	}
 }
 
 // A role is the output of `permissions --json`.

@@ -1,0 +1,134 @@
+package compat
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/org/cdkd-action/ci/github/githubtest"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// forBuckets runs test on each bucket that the releases since f6be3eb7 wrote with write.
+func forBuckets(t *testing.T, name, marker string, write, test func(*account)) {
+	t.Parallel()
+	s := scenario{name: name, since: thirdRelease, write: write, marker: marker}
+	for _, b := range s.buckets(t) {
+		t.Run(b.name, func(t *testing.T) { test(b.open(t)) })
+	}
+}
+
+// inWorkflow runs the next commands for a commit of the history c1, c2, c3.
+func (a *account) inWorkflow(commit string) {
+	hub := githubtest.New()
+	a.t.Cleanup(hub.Close)
+	hub.Token("ghs_token", githubtest.User{Login: "github-actions[bot]"}, true)
+	hub.Push("main", "c1", "")
+	hub.Push("main", "c2", "c1")
+	hub.Push("main", "c3", "c2")
+	a.env = append(a.env, "GITHUB_API_URL="+hub.URL, "GITHUB_TOKEN=ghs_token", "GITHUB_REPOSITORY=acme/shop",
+		"GITHUB_REPOSITORY_ID=1", "GITHUB_REF=refs/heads/main", "GITHUB_SHA="+commit)
+}
+
+func TestDeploymentRecord(t *testing.T) {
+	forBuckets(t, "deployed", "deployed.json --", func(a *account) {
+		a.inWorkflow("c2")
+		a.wantExit(0, "deploy --app v1")
+	}, func(a *account) {
+		a.inWorkflow("c1")
+		a.consent = true
+		a.wantExit(1, "deploy --app v2 --behavior-version 2")
+		a.wantDeployed("v1")
+		a.inWorkflow("c3")
+		a.wantExit(0, "deploy --app v2")
+		a.wantDeployed("v2")
+	})
+}
+
+func TestDestroyedStackCanBeDeployedAgain(t *testing.T) {
+	forBuckets(t, "destroyed", "deployments/", func(a *account) {
+		a.inWorkflow("c1")
+		a.wantExit(0, "deploy --app v1")
+		a.wantExit(0, "destroy --app v1 --yes")
+	}, func(a *account) {
+		a.inWorkflow("c2")
+		a.wantExit(0, "deploy --app v1")
+		a.wantDeployed("v1")
+	})
+}
+
+func TestPasswordHash(t *testing.T) {
+	const deploy = "deploy --app password --behavior-version 2 --parameters Password="
+	forBuckets(t, "password", "cdkd-password-hashes/", func(a *account) {
+		a.wantExit(0, deploy+"the-first-password")
+	}, func(a *account) {
+		for i, password := range []string{"the-first-password", "the-second-password"} {
+			watch := a.AddFault(sandbox.Fault{Mentions: password, Delay: time.Nanosecond})
+			a.wantExit(0, deploy+password)
+			if sent := slices.ContainsFunc(a.Log(), func(r sandbox.Request) bool { return r.Fault == watch }); sent != (i > 0) {
+				a.t.Errorf("%s: sent = %t", password, sent)
+			}
+		}
+	})
+}
+
+func TestHoldOutlastsTheProducersDeploy(t *testing.T) {
+	held := scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == "held" })]
+	for _, b := range held.buckets(t) {
+		a := b.open(t)
+		_, code := a.run("deploy App --exclusively --app shared --parameters Name=new")
+		if got := a.resources(); !slices.Equal(got, []string{"Web-Pointer=old", "new", "old"}) || b.behavior != "3" && code != 2 {
+			t.Errorf("%s: exit code %d, resources %q", b.name, code, got)
+		}
+	}
+}
+
+func TestDeleteList(t *testing.T) {
+	forBuckets(t, "delete-list", "state.json --", func(a *account) {
+		a.wantExit(0, "deploy --app v1")
+	}, func(a *account) {
+		a.consent = false
+		a.wantExit(1, "deploy --app budget --behavior-version 2")
+		a.wantDeployed("v1")
+		a.wantExit(0, "deploy --app budget --override-file delete.json")
+		a.wantDeployed("budget")
+	})
+}
+
+func (a *account) wantOwner(inCloudFormation bool) {
+	a.t.Helper()
+	_, hasStack := a.CloudFormation.Stack(region, "App")
+	_, hasState := a.S3.Object(bucket, "cdkd/App/"+region+"/state.json")
+	_, unfinished := a.S3.Object(bucket, "cdkd/App/"+region+"/handover.json")
+	if hasStack != inCloudFormation || hasState == inCloudFormation || unfinished || !slices.Contains(a.resources(), "jobs") {
+		a.t.Errorf("in CloudFormation: %t, in state: %t, unfinished: %t, resources: %q", hasStack, hasState, unfinished, a.resources())
+	}
+}
+
+func TestUnfinishedExport(t *testing.T) {
+	const export = "export App --app queue --yes"
+	forBuckets(t, "exporting", "handover.json --", func(a *account) {
+		a.wantExit(0, "deploy --app queue")
+		a.AddFault(sandbox.Fault{Action: "DeleteObject", Mentions: "state.json", Status: 403, Code: "AccessDenied"})
+		a.run(export)
+	}, func(a *account) {
+		a.wantExit(1, "deploy --app queue")
+		a.wantExit(0, export)
+		a.wantOwner(true)
+	})
+}
+
+func TestUnfinishedImport(t *testing.T) {
+	const migrate = "import App --app queue --migrate-from-cloudformation --yes"
+	forBuckets(t, "importing", "handover.json --", func(a *account) {
+		a.wantExit(0, "deploy --app queue")
+		a.wantExit(0, "export App --app queue --yes")
+		a.AddFault(sandbox.Fault{Action: "DeleteStack", Status: 403, Code: "AccessDenied"})
+		a.run(migrate)
+	}, func(a *account) {
+		a.wantExit(1, "deploy --app queue")
+		a.wantExit(0, migrate)
+		a.wantOwner(false)
+		a.wantExit(0, "diff --app queue --fail")
+	})
+}

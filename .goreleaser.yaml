@@ -4,7 +4,9 @@ project_name: cdkd-action
 
 builds:
   # The flags match the Dockerfile.
-  - main: ./cmd/cdkd-action
+  - &cli
+    id: cli
+    main: ./cmd/cdkd-action
     env: [CGO_ENABLED=0]
     goos: [linux, darwin]
     goarch: [amd64, arm64]
@@ -13,10 +15,18 @@ builds:
     gcflags: [github.com/aws/aws-sdk-go-v2/service/...=-l]
     ldflags: ["-s -w -buildid= -X main.version={{ .Version }}"]
     mod_timestamp: "{{ .CommitTimestamp }}"
+  # Without the release tag, the binary has the emulator and the demo command.
+  - <<: *cli
+    id: demo
+    binary: cdkd-action-demo
+    tags: [timetzdata]
 
 archives:
   # Without a version in the name, releases/latest/download is a stable URL.
-  - name_template: "{{ .ProjectName }}_{{ .Os }}_{{ .Arch }}"
+  - &archive
+    id: cli
+    ids: [cli]
+    name_template: "{{ .ProjectName }}_{{ .Os }}_{{ .Arch }}"
     formats: [tar.gz]
     # Fixed metadata keeps the checksums equal when a release is run again.
     builds_info: &reproducible
@@ -26,6 +36,10 @@ archives:
     files:
       - { src: LICENSE, info: *reproducible }
       - { src: NOTICE, info: *reproducible }
+  - <<: *archive
+    id: demo
+    ids: [demo]
+    name_template: "{{ .ProjectName }}-demo_{{ .Os }}_{{ .Arch }}"
 
 checksum:
   name_template: checksums.txt

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -30,6 +31,15 @@ func TestRelease(t *testing.T) {
 			t.Errorf("got %q, want version %s", output, version)
 		}
 	}
+
+	t.Run("demo", func(t *testing.T) {
+		archive := filepath.Join(*artifactsDir, "cdkd-action-demo_"+runtime.GOOS+"_"+runtime.GOARCH+".tar.gz")
+		cmd := exec.CommandContext(t.Context(), "sh", "-ec", `tar -xzf "$0"; ./cdkd-action-demo demo`, archive)
+		cmd.Dir = t.TempDir()
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+	})
 
 	t.Run("setup", func(t *testing.T) {
 		a := newAccount(t)

@@ -70,6 +70,8 @@ type Store struct {
 	warned  sync.Map // what was said once
 	scanner scanner
 
+	downloads sync.Map // *download by Ref
+
 	mu      sync.Mutex
 	exports map[string]*Exports // by region
 }

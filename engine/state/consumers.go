@@ -2,7 +2,6 @@ package state
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 )
@@ -49,64 +48,28 @@ func (s *Store) consumers(ctx context.Context, stack, region string, of func(nam
 // Referrers reads the state of the wanted stacks for their references to other stacks.
 // State that is denied or malformed is skipped with a warning.
 func (s *Store) Referrers(ctx context.Context, want func(Ref) bool) ([]Surveyed, error) {
-	records, err := s.records(ctx, want)
+	return s.QueryReferrers(ctx, Query{Stacks: want})
+}
+
+// QueryReferrers is Referrers with the options of a query.
+func (s *Store) QueryReferrers(ctx context.Context, q Query) ([]Surveyed, error) {
+	records, err := s.Query(ctx, q)
 	if err != nil {
 		return nil, err
 	}
 	var all []Surveyed
 	for _, f := range records {
 		switch {
-		case f.err == nil:
-			all = append(all, Surveyed{Ref: f.ref, Record: f.record})
-		case is[*RequestError](f.err):
-			return nil, f.err
-		case !errors.Is(f.err, errAbsent):
-			s.warnOnce("consumer "+f.ref.Stack, fmt.Sprintf("could not check the imports of stack %s: %v", f.ref.Stack, f.err))
+		case f.Err == nil:
+			all = append(all, f)
+		case is[*RequestError](f.Err):
+			return nil, f.Err
+		default:
+			s.warnOnce("consumer "+f.Stack, fmt.Sprintf("could not check the imports of stack %s: %v", f.Stack, f.Err))
 		}
 	}
 	return all, nil
 }
 
 // Recorded reads the records of all stacks, in the order of List.
-func (s *Store) Recorded(ctx context.Context) ([]Surveyed, error) {
-	records, err := s.records(ctx, func(Ref) bool { return true })
-	if err != nil {
-		return nil, err
-	}
-	all := make([]Surveyed, 0, len(records))
-	for _, f := range records {
-		if !errors.Is(f.err, errAbsent) { // or it was deleted since it was listed
-			all = append(all, Surveyed{Ref: f.ref, Record: f.record, Err: f.err})
-		}
-	}
-	return all, nil
-}
-
-type foundRecord struct {
-	ref    Ref
-	record *Record
-	err    error
-}
-
-// records reads the records of the stacks wanted, side by side, in the order
-// of List.
-func (s *Store) records(ctx context.Context, want func(Ref) bool) ([]foundRecord, error) {
-	refs, err := s.List(ctx)
-	if err != nil {
-		return nil, err
-	}
-	var found []foundRecord
-	for _, r := range refs {
-		if want(r) {
-			found = append(found, foundRecord{ref: r})
-		}
-	}
-	parallel(len(found), func(i int) {
-		f := &found[i]
-		f.record, _, f.err = s.Stack(f.ref.Stack, f.ref.Region).Read(ctx)
-		if f.err == nil && f.record == nil {
-			f.err = errAbsent // deleted since
-		}
-	})
-	return found, nil
-}
+func (s *Store) Recorded(ctx context.Context) ([]Surveyed, error) { return s.Query(ctx, Query{}) }

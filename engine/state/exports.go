@@ -286,24 +286,24 @@ func (x *Exports) save(ctx context.Context, i *exportIndex) (ETag, error) {
 // scan collects the exports that the region's records make. Of two producers
 // the one saved last counts; a record that cannot be read makes none.
 func (x *Exports) scan(ctx context.Context) (*value.Object, error) {
-	records, err := x.store.records(ctx, func(r Ref) bool { return r.Region == x.region })
+	records, err := x.store.Query(ctx, Query{Stacks: func(r Ref) bool { return r.Region == x.region }})
 	if err != nil {
 		return nil, err
 	}
 	entries := &value.Object{}
 	saved := map[string]int64{}
 	for _, f := range records {
-		if f.err != nil {
+		if f.Err != nil {
 			continue
 		}
-		for _, name := range f.record.Exports() {
+		for _, name := range f.Record.Exports() {
 			before, twice := saved[name]
 			if twice {
 				x.store.warn(fmt.Sprintf("export %s in %s is defined by more than one stack; using the most recently saved value", name, x.region))
 			}
-			if !twice || f.record.LastModified >= before {
-				saved[name] = f.record.LastModified
-				entries.Set(name, Export{f.record.Outputs.Value(name), f.ref.Stack, x.region}.object())
+			if !twice || f.Record.LastModified >= before {
+				saved[name] = f.Record.LastModified
+				entries.Set(name, Export{f.Record.Outputs.Value(name), f.Stack, x.region}.object())
 			}
 		}
 	}

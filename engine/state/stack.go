@@ -240,7 +240,23 @@ type Trace struct {
 // ListAll is List, and finds the stacks without a record of which something is
 // there all the same that a run goes on from, and those that are being handed over.
 func (s *Store) ListAll(ctx context.Context) (refs []Ref, traces []Trace, err error) {
-	seen := map[Ref]bool{}
+	l, err := s.listStacks(ctx)
+	return l.refs, l.traces, err
+}
+
+type stackListing struct {
+	refs   []Ref
+	traces []Trace
+	etags  map[Ref]ETag // of the state files, except under legacy keys
+	locked map[Ref]bool
+}
+
+func (s *Store) listStacks(ctx context.Context) (_ stackListing, err error) {
+	var (
+		refs   []Ref
+		traces []Trace
+	)
+	seen, etags, locked := map[Ref]bool{}, map[Ref]ETag{}, map[Ref]bool{}
 	add := func(r Ref) {
 		if !seen[r] {
 			seen[r] = true
@@ -249,15 +265,17 @@ func (s *Store) ListAll(ctx context.Context) (refs []Ref, traces []Trace, err er
 	}
 	var legacy []string
 	root := s.prefix + "/"
-	err = s.listObjects(ctx, root, "", func(key string, size int64, _ ETag) bool {
+	err = s.listObjects(ctx, root, "", func(key string, size int64, etag ETag) bool {
 		switch parts := strings.Split(strings.TrimPrefix(key, root), "/"); {
 		case len(parts) == 2 && parts[1] == recordName:
 			legacy = append(legacy, parts[0])
 		case len(parts) != 3:
 		case parts[2] == recordName:
 			add(Ref{parts[0], parts[1]})
+			etags[Ref{parts[0], parts[1]}] = etag
 		case parts[2] == lockName, parts[2] == journalName, parts[2] == pendingName, parts[2] == handoverName, parts[2] == ledgerName && size > longestEmptyLedger:
 			r := Ref{parts[0], parts[1]}
+			locked[r] = locked[r] || parts[2] == lockName
 			if n := len(traces); n == 0 || traces[n-1].Ref != r {
 				traces = append(traces, Trace{Ref: r})
 			}
@@ -268,12 +286,13 @@ func (s *Store) ListAll(ctx context.Context) (refs []Ref, traces []Trace, err er
 		return true
 	})
 	if err != nil {
-		return nil, nil, fmt.Errorf("list the stacks in state: %w", err)
+		return stackListing{}, fmt.Errorf("list the stacks in state: %w", err)
 	}
 	for i, region := range s.legacyRegions(ctx, legacy) {
 		add(Ref{legacy[i], region})
 	}
-	return refs, slices.DeleteFunc(traces, func(t Trace) bool { return seen[t.Ref] && !t.Handover }), nil
+	traces = slices.DeleteFunc(traces, func(t Trace) bool { return seen[t.Ref] && !t.Handover })
+	return stackListing{refs, traces, etags, locked}, nil
 }
 
 // legacyRegions reads where stacks recorded without a region are; "" for what

@@ -24,10 +24,11 @@ func (s *Store) Survey(ctx context.Context) ([]Surveyed, error) {
 
 // SurveyAll is Survey, with what ListAll finds besides.
 func (s *Store) SurveyAll(ctx context.Context) ([]Surveyed, []Trace, error) {
-	refs, traces, err := s.ListAll(ctx)
+	l, err := s.listStacks(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
+	refs := l.refs
 	all := make([]Surveyed, len(refs))
 	errs := make([]error, len(refs))
 	parallel(2*len(refs), func(i int) {
@@ -35,15 +36,15 @@ func (s *Store) SurveyAll(ctx context.Context) ([]Surveyed, []Trace, error) {
 		k := s.Stack(refs[n].Stack, refs[n].Region)
 		if i%2 == 0 {
 			all[n].Ref = refs[n]
-			all[n].Record, _, all[n].Err = k.Read(ctx)
-		} else {
+			all[n].Record, all[n].Err = s.readListed(ctx, refs[n], l.etags[refs[n]], Query{})
+		} else if l.locked[refs[n]] {
 			all[n].Lock, errs[n] = k.Peek(ctx)
 		}
 	})
 	for i := range all {
 		all[i].Err = errors.Join(all[i].Err, errs[i])
 	}
-	return all, traces, nil
+	return all, l.traces, nil
 }
 
 // Locks returns the stacks under the prefix that have a lock, in the order of

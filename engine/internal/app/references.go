@@ -31,7 +31,21 @@ func (s *Stacks) DeclaredReferences() refgraph.Graph {
 }
 
 // RecordedReferences reads the references of the wanted consumers from an account's state.
-func RecordedReferences(ctx context.Context, env *run.Env, want func(consumer refgraph.Stack) bool) (g refgraph.Graph, _ error) {
+func RecordedReferences(ctx context.Context, env *run.Env, want func(consumer refgraph.Stack) bool) (refgraph.Graph, error) {
+	return queryReferences(ctx, env, want, func(state.Ref) bool { return true })
+}
+
+// ReferencesOfConsumers is RecordedReferences for the consumers that use one of the
+// producers or their nested stacks. Other state is not kept in memory as records.
+func ReferencesOfConsumers(ctx context.Context, env *run.Env, want func(consumer refgraph.Stack) bool, producers ...refgraph.Stack) (refgraph.Graph, error) {
+	return queryReferences(ctx, env, want, func(r state.Ref) bool {
+		return slices.ContainsFunc(producers, func(p refgraph.Stack) bool {
+			return p.Contains(refgraph.Stack{Account: p.Account, Region: r.Region, Name: r.Stack})
+		})
+	})
+}
+
+func queryReferences(ctx context.Context, env *run.Env, want func(refgraph.Stack) bool, producers func(state.Ref) bool) (g refgraph.Graph, _ error) {
 	store, err := env.Store(ctx)
 	if err != nil {
 		return nil, err
@@ -39,7 +53,7 @@ func RecordedReferences(ctx context.Context, env *run.Env, want func(consumer re
 	node := func(r state.Ref) refgraph.Stack { // legacy state keys have no region
 		return refgraph.Stack{Account: env.AccountID(), Region: cmp.Or(r.Region, env.Region()), Name: r.Stack}
 	}
-	all, err := store.Referrers(ctx, func(r state.Ref) bool { return want(node(r)) })
+	all, err := store.QueryReferrers(ctx, state.Query{Stacks: func(r state.Ref) bool { return want(node(r)) }, Producers: producers, Shared: true})
 	for _, s := range all {
 		g = append(g, refgraph.FromState(node(s.Ref), s.Record)...)
 	}
@@ -51,7 +65,7 @@ func RecordedReferences(ctx context.Context, env *run.Env, want func(consumer re
 // be read, it warns.
 func ReferencesTo(ctx context.Context, env *run.Env, producer refgraph.Stack) (g refgraph.Graph, _ error) {
 	for _, account := range env.Root().All() {
-		found, err := RecordedReferences(ctx, account, func(s refgraph.Stack) bool { return !producer.Contains(s) })
+		found, err := ReferencesOfConsumers(ctx, account, func(s refgraph.Stack) bool { return !producer.Contains(s) }, producer)
 		switch {
 		case err == nil:
 			g = append(g, found.Into(producer)...)

@@ -14,7 +14,7 @@ import (
 func (c *Client) AllRecords(ctx context.Context) ([]state.Surveyed, error) { return c.allRecords(ctx) }
 
 func (c *Client) readAllRecords(ctx context.Context) ([]state.Surveyed, error) {
-	all, err := c.stack.Run.Store.Recorded(ctx)
+	all, err := c.stack.Run.Store.Query(ctx, state.Query{Shared: true})
 	if run.Is[*state.AccessError](err) {
 		c.report.Warn("could not check whether another stack now manages the resources being deleted: %v", err)
 		return nil, nil

@@ -217,7 +217,7 @@ func (g exportGuard) findImporters(ctx context.Context, gone, changed []string) 
 		}
 	}
 	self := cp.Target.Node(cp.Run.Env)
-	references, err := app.RecordedReferences(ctx, cp.Run.Env, func(s refgraph.Stack) bool { return s != self })
+	references, err := app.ReferencesOfConsumers(ctx, cp.Run.Env, func(s refgraph.Stack) bool { return s != self }, self)
 	if err != nil {
 		return nil, fmt.Errorf("find stacks that import from stack %s in %s: %w", self.Name, self.Region, err)
 	}

@@ -77,7 +77,7 @@ func destroyWarnings(producer refgraph.Stack, references refgraph.Graph, destroy
 // warnBeforeAgreement gives the destroyWarnings of all stacks ahead of a single confirmation.
 func warnBeforeAgreement(ctx context.Context, env *run.Env, destroyed []refgraph.Stack) {
 	// An error can wait: each stack repeats the check under its lock.
-	references, _ := app.RecordedReferences(ctx, env, func(s refgraph.Stack) bool { return !slices.Contains(destroyed, s) })
+	references, _ := app.ReferencesOfConsumers(ctx, env, func(s refgraph.Stack) bool { return !slices.Contains(destroyed, s) }, destroyed...)
 	for _, s := range destroyed {
 		for _, text := range destroyWarnings(s, references, destroyed) {
 			env.Observe(run.Event{Kind: run.Warning, Stack: s.Name, Region: s.Region, Text: text})

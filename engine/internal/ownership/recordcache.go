@@ -71,7 +71,7 @@ func (c *recordCache) survey(ctx context.Context, caller *checkpoint.Stack) (_ [
 		caller.Report.Warn("could not check whether other stacks use the declared resource names: %v", err)
 		c.incomplete = true
 	}
-	all, err := caller.Run.Store.Recorded(ctx)
+	all, err := caller.Run.Store.Query(ctx, state.Query{Shared: true})
 	if run.Is[*state.AccessError](err) {
 		skip(err)
 		all = nil

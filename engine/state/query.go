@@ -1,0 +1,113 @@
+package state
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/iosync"
+)
+
+// A Query selects the state of several stacks.
+type Query struct {
+	// Stacks, if set, selects the stacks to read.
+	Stacks func(Ref) bool
+	// Producers, if set, omits readable state that uses no export or output of a matching stack.
+	Producers func(Ref) bool
+	// Shared returns the same records to every caller, who must not modify them.
+	Shared bool
+}
+
+// Query lists the bucket and returns the selected state, in the order of List.
+// A Store downloads each version of a state file once for all of its queries.
+func (s *Store) Query(ctx context.Context, q Query) ([]Surveyed, error) {
+	l, err := s.listStacks(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := []Surveyed{}
+	for _, r := range l.refs {
+		if q.Stacks == nil || q.Stacks(r) {
+			all = append(all, Surveyed{Ref: r})
+		}
+	}
+	parallel(len(all), func(i int) {
+		f := &all[i]
+		f.Record, f.Err = s.readListed(ctx, f.Ref, l.etags[f.Ref], q)
+	})
+	return slices.DeleteFunc(all, func(f Surveyed) bool { return f.Record == nil && f.Err == nil }), nil
+}
+
+// A download is the last valid state file of a stack that a query read. It is kept as
+// text, which is several times smaller than the record.
+type download struct {
+	mu        iosync.Mutex
+	etag      ETag
+	body      []byte
+	producers []Ref
+	shared    *Record
+}
+
+// readListed returns nil if the state was deleted after the listing, or the query omits it.
+func (s *Store) readListed(ctx context.Context, ref Ref, listed ETag, q Query) (r *Record, err error) {
+	k := s.Stack(ref.Stack, ref.Region)
+	if listed == Absent { // a legacy key
+		if r, _, err = k.Read(ctx); err == nil && r != nil && q.omits(r.producers()) {
+			return nil, nil
+		}
+		return r, err
+	}
+	entry, _ := s.downloads.LoadOrStore(ref, &download{})
+	d := entry.(*download)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.etag != listed {
+		body, etag, err := s.get(ctx, k.RecordKey())
+		if errors.Is(err, errAbsent) {
+			return nil, nil
+		}
+		if err == nil {
+			r, err = ParseRecord(k.RecordKey(), body)
+		}
+		if err != nil {
+			return r, k.reading(err)
+		}
+		d.etag, d.body, d.producers, d.shared = etag, compacted(body), r.producers(), nil
+	}
+	switch {
+	case q.omits(d.producers):
+		return nil, nil
+	case q.Shared && d.shared != nil:
+		return d.shared, nil
+	case r == nil:
+		r, err = ParseRecord(k.RecordKey(), d.body)
+	}
+	if q.Shared {
+		d.shared = r
+	}
+	return r, err
+}
+
+func compacted(body []byte) []byte {
+	var b bytes.Buffer
+	if json.Compact(&b, body) != nil {
+		return body
+	}
+	return bytes.Clone(b.Bytes())
+}
+
+func (q Query) omits(producers []Ref) bool {
+	return q.Producers != nil && !slices.ContainsFunc(producers, q.Producers)
+}
+
+func (r *Record) producers() (all []Ref) {
+	for _, i := range r.Imports {
+		all = append(all, Ref{i.SourceStack, i.SourceRegion})
+	}
+	for _, o := range r.OutputReads {
+		all = append(all, Ref{o.SourceStack, o.SourceRegion})
+	}
+	return all
+}

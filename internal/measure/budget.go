@@ -1,12 +1,7 @@
 package main
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"io"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/internal/sandbox"
 )
@@ -37,6 +32,10 @@ var budgets = map[string]budget{
 	"cloudfront, destroy":      {requests: 35, chain: 19}, // 2 verify the lock
 	"nested, no change":        {requests: 62, chain: 6},  // each nested stack's record is read, side by side
 
+	// Each of the other state files is downloaded once.
+	crowdedBucket[1].name: {requests: 380, chain: 30},
+	crowdedBucket[3].name: {requests: 430, chain: 40},
+
 	"5,000 resources, plan":                      {requests: 7, chain: 5}, // the other records of the bucket, for who has a declared name, beside the planning
 	"5,000 resources, plan of a change of 1,000": {requests: 4, chain: 3},
 	"150 resources, no change":                   {requests: 10, chain: 4},
@@ -55,27 +54,4 @@ func lastLedgerWrite(log []sandbox.Request) []sandbox.Request {
 		}
 	}
 	return kept
-}
-
-// checkBudgets runs the stories that have a budget, with default settings.
-func checkBudgets(ctx context.Context, out io.Writer, program string, stories [][]chapter) error {
-	var errs []error
-	for _, chapters := range stories {
-		if !slices.ContainsFunc(chapters, hasBudget) {
-			continue
-		}
-		err := story(ctx, program, chapters, func(c chapter, s sample) {
-			b, ok := budgets[c.name]
-			if !ok {
-				return
-			}
-			counted := lastLedgerWrite(needed(s.log))
-			fmt.Fprintf(out, "%s: %d of %d requests\n", c.name, len(counted), b.requests)
-			if len(counted) > b.requests {
-				errs = append(errs, fmt.Errorf("%s exceeds its budget: %s", c.name, strings.Join(byAction(s.log, counted), ", ")))
-			}
-		})
-		errs = append(errs, err)
-	}
-	return errors.Join(errs...)
 }

@@ -18,7 +18,30 @@ func TestBudgets(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	holdSize(t, program)
+	t.Run("size", func(t *testing.T) { holdSize(t, program) })
+	t.Run("wide", func(t *testing.T) { testWideBudgets(t, program) })
+	t.Run("scale", func(t *testing.T) { testRequestsGrowWithStacks(t, program) })
+	for _, chapters := range stories() {
+		if chapters[0].name == first.name || !slices.ContainsFunc(chapters, hasBudget) {
+			continue
+		}
+		t.Run(chapters[0].name, func(t *testing.T) {
+			t.Parallel()
+			err := story(t.Context(), program, chapters, func(c chapter, s sample) {
+				counted, limit := lastLedgerWrite(needed(s.log)), budgets[c.name].requests
+				t.Logf("%s: %d requests, %s", c.name, len(counted), mb(s.peak))
+				if hasBudget(c) && len(counted) > limit {
+					t.Errorf("%s: %d requests, want at most %d: %s", c.name, len(counted), limit, strings.Join(byAction(s.log, counted), ", "))
+				}
+			})
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	}
+}
+
+func testWideBudgets(t *testing.T, program string) {
 	// Slow enough for requests that do not wait for each other to overlap, on a
 	// busy machine too.
 	const latency = 200 * time.Millisecond
@@ -58,7 +81,7 @@ func TestBudgets(t *testing.T) {
 		play(same)
 	}
 	g.aws.SetLatency("", "", latency)
-	for _, c := range []chapter{same, eight, gone} {
+	for _, c := range []chapter{same, eight, one, gone} {
 		within(c.name+", after many runs", budgets[c.name], play(c))
 	}
 }

@@ -9,7 +9,6 @@
 //
 //	go run ./internal/measure            the tables of docs/performance.md
 //	go run ./internal/measure -update    and writes them there
-//	go run ./internal/measure -hold      checks the request budgets
 //	go run ./internal/measure -requests  and what was sent when
 //	go run ./internal/measure -calls     what each command asks
 //	go run ./internal/measure -run ecs   only the rows that match, and those of the same story

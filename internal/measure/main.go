@@ -22,7 +22,6 @@ type options struct {
 	only                    *regexp.Regexp
 	repeat                  int
 	requests, calls, update bool
-	hold                    bool
 }
 
 func main() {
@@ -32,7 +31,6 @@ func main() {
 	flag.BoolVar(&o.calls, "calls", false, "count the requests of each command instead")
 	flag.TextVar(o.only, "run", regexp.MustCompile(""), "run only the stories with a row that matches this expression")
 	flag.StringVar(&o.program, "program", "", "the binary to measure (default: build it)")
-	flag.BoolVar(&o.hold, "hold", false, "check the request budgets instead")
 	flag.BoolVar(&o.update, "update", false, "write the table and the chart to "+document+"; run from the repository root")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -66,9 +64,6 @@ func report(ctx context.Context, out io.Writer, o options) error {
 	}
 	if len(told) == 0 {
 		return fmt.Errorf("no scenario matches %q", o.only)
-	}
-	if o.hold {
-		return checkBudgets(ctx, out, program, told)
 	}
 	chapters := slices.Concat(told...)
 	samples := map[string][]sample{}

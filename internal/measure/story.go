@@ -68,7 +68,7 @@ var tenStacks = []chapter{
 // stories are all that is measured. Those of one story come one after the other.
 func stories() [][]chapter {
 	all := [][]chapter{
-		{first, same, eight, one, gone}, {bare}, deniedReads, tenStacks, {slowed}, {cancel},
+		{first, same, eight, one, gone}, {bare}, deniedReads, tenStacks, crowdedBucket, {slowed}, {cancel},
 		{
 			{name: "150 resources, first deploy", command: "deploy", app: app{each: 25}},
 			{name: "150 resources, no change", command: "deploy", app: app{each: 25}, unlisted: true},
@@ -133,6 +133,11 @@ func (g *ground) stage(ctx context.Context, c chapter) (dir string, undo func(),
 			return "", nil, err
 		}
 		g.aws.S3.PutObject(bucket, key, body)
+	}
+	if f, ok := c.app.(fleet); ok {
+		if err := f.addOthers(ctx, g.aws); err != nil {
+			return "", nil, err
+		}
 	}
 	var models map[string]object
 	if c.command == "deploy" && !c.fails {

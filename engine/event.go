@@ -24,6 +24,7 @@ const (
 	ResourceRetained  = run.ResourceRetained
 	ResourceSkipped   = run.ResourceSkipped
 	ResourceWaiting   = run.ResourceWaiting
+	ResourceLog       = run.ResourceLog
 	ResourceAwaits    = run.ResourceAwaits
 	ResourceOver      = run.ResourceOver
 	RollbackStarted   = run.RollbackStarted

@@ -100,6 +100,7 @@ var kinds = []kind{
 	{guide.MaskedValue, "", run.Is[*run.MaskedError]},
 	{guide.Reference, result.ReasonTemplate, run.Is[*reference.Error]},
 	{guide.CustomResourceTimeout, "", run.Is[*customresource.TimeoutError]},
+	{guide.CustomResourceTimeout, "", func(err error) bool { return run.Is[*customresource.OpenError](err) && run.Is[*run.TimeoutError](err) }},
 	{guide.CustomResource, "", run.Is[*customresource.FailedError]},
 	{guide.CustomResource, "", run.Is[*customresource.FunctionError]},
 	{guide.NotStable, "", run.Is[*provider.SettleError]},

@@ -65,6 +65,13 @@ func PullRequestFromEnv(getenv func(string) string) (pr PullRequest, ok bool, er
 	return PullRequest{Owner: owner, Repo: repo, Number: pull.Number, Fork: fork, Head: pull.Head.SHA}, true, nil
 }
 
+// PrivateRepository reports whether the workflow's event says that its repository is not public.
+func PrivateRepository(getenv func(string) string) bool {
+	var event struct{ Repository struct{ Private bool } }
+	text, err := os.ReadFile(getenv("GITHUB_EVENT_PATH"))
+	return err == nil && json.Unmarshal(text, &event) == nil && event.Repository.Private
+}
+
 // SelectPullRequest returns the pull request with the given number, or that of the
 // event if number is 0. Head and Fork are set only for the event's pull request.
 func SelectPullRequest(getenv func(string) string, number int) (pr PullRequest, ok bool, err error) {

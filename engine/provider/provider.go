@@ -12,6 +12,7 @@ package provider
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/org/cdkd-action/engine/secret"
 	"github.com/org/cdkd-action/engine/value"
@@ -96,6 +97,8 @@ type Request struct {
 	FinalSnapshot string
 	// Wait says how long to wait for resources to settle.
 	Wait WaitMode
+	// StallTimeout, if set, limits how long a rollout may go without progress.
+	StallTimeout time.Duration
 
 	// Recorded, when set, gives the properties of all resources of a type in all
 	// stacks, for a Read to tell what they put on its resource from what a person did.
@@ -111,9 +114,17 @@ type Request struct {
 	// Waiting, when set, is told what the operation waits for, as often as it looks,
 	// and takes the heartbeat in Notice's place: line is "" when none is due.
 	Waiting func(what, line string)
+	// ShowLog, if set, is given the log stream that may explain a failure. Its lines can
+	// contain secrets, so they never become part of an error or a status.
+	ShowLog func(context.Context, LogStream)
 	// Untagged, when set, is told why a create was sent without the OwnerTag.
 	Untagged func(denied error)
 }
+
+// A LogStream identifies a stream in CloudWatch Logs.
+type LogStream struct{ Region, Group, Name string }
+
+func (s LogStream) String() string { return "stream " + s.Name + " of log group " + s.Group }
 
 // OwnerTagKey is the tag that proves which create made a resource.
 const OwnerTagKey = "cdkd-action:create"

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"sync"
 
 	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/routine"
@@ -58,11 +59,19 @@ func (w *retrying) task(r *Request) retry.Task {
 	if stop == nil {
 		stop = r.Draining
 	}
+	var mu sync.Mutex // the calls of an operation may be concurrent
+	var beat Heartbeat
 	retrying := func(line string) {
 		if w.Retrying != nil {
 			w.Retrying(line)
 		}
-		r.waiting(strings.TrimPrefix(line, r.LogicalID+": "), "")
+		status := strings.TrimPrefix(line, r.LogicalID+": ")
+		mu.Lock()
+		if !beat.due() {
+			line = ""
+		}
+		mu.Unlock()
+		r.waiting(status, line)
 	}
 	t := retry.Task{Name: r.LogicalID, Draining: stop, Crowded: w.Crowded, Retrying: retrying, GaveUp: w.GaveUp}
 	if w.Throttled != nil {

@@ -39,6 +39,9 @@ type Waiter struct {
 	Read func(ctx context.Context, r *Request) (state, detail string, err error)
 	// OK and Failed are the states that end the wait; all others go on.
 	OK, Failed []string
+	// Progressing, if set, is the state of a healthy rollout. Only the time spent in other
+	// states counts, against Request.StallTimeout.
+	Progressing string
 
 	First, Cap time.Duration // delays between reads; 1 s and 10 s when zero
 	Growth     float64       // of the delay; 1.5 when zero
@@ -97,11 +100,14 @@ func (w *Waiter) leaving(state string) bool {
 func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 	delay := or(w.First, time.Second)
 	limit := or(w.Timeout, 10*time.Minute)
+	if w.Progressing != "" {
+		limit = or(r.StallTimeout, limit)
+	}
 	growth := or(w.Growth, 1.5)
 	start := time.Now()
 	answered, missed := start, start // the last read that did not fail; since when all have missed it
 	beat := Heartbeat{Of: r.LogicalID, What: "waiting for " + w.What}
-	for {
+	for left, counted := limit, start; ; {
 		state, detail, err := w.Read(ctx, r)
 		if err == nil {
 			answered = time.Now()
@@ -121,8 +127,10 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 		case slices.Contains(w.Failed, state):
 			return &SettleError{What: w.What, State: state, Detail: detail}
 		}
-		left := limit - time.Since(start)
-		if left <= 0 {
+		if w.Progressing == "" || state != w.Progressing {
+			left -= time.Since(counted)
+		}
+		if counted = time.Now(); left <= 0 {
 			err := &SettleError{What: w.What, State: state, Detail: detail, After: limit}
 			if w.TimeoutWarns {
 				r.notice(err.Error())
@@ -133,7 +141,9 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 		if detail != "" {
 			state += ": " + detail
 		}
-		beat.Tell(r, state)
+		if ctx.Err() == nil { // otherwise the detail may be incomplete
+			beat.Tell(r, state)
+		}
 		if err := Sleep(ctx, r.Draining, min(delay, left)); err != nil {
 			return err
 		}
@@ -186,14 +196,22 @@ type Heartbeat struct {
 
 // Tell says what is waited for, with a line for the log when a minute has passed.
 func (h *Heartbeat) Tell(r *Request, state string) {
+	line := ""
+	if h.due() {
+		line = fmt.Sprintf("%s: %s for %s (%s)", h.Of, h.What, time.Since(h.start).Round(time.Second), state)
+	}
+	r.waiting(fmt.Sprintf("%s (%s)", h.What, state), line)
+}
+
+// due returns true once a minute.
+func (h *Heartbeat) due() bool {
 	now := time.Now()
 	if h.start.IsZero() {
 		h.start, h.last = now, now
 	}
-	line := ""
-	if now.Sub(h.last) >= time.Minute {
-		h.last = now
-		line = fmt.Sprintf("%s: %s for %s (%s)", h.Of, h.What, now.Sub(h.start).Round(time.Second), state)
+	if now.Sub(h.last) < time.Minute {
+		return false
 	}
-	r.waiting(fmt.Sprintf("%s (%s)", h.What, state), line)
+	h.last = now
+	return true
 }

@@ -67,6 +67,8 @@ func (s *step) newEngine(ctx context.Context, owner string) (*engine.Engine, err
 		Window:      s.window,
 		Observe:     s.observing.guard(s.observe),
 		Secrets:     s.secrets,
+
+		ContainerLogs: s.logIsPrivate(),
 	}), nil
 }
 

@@ -15,6 +15,7 @@ import (
 	awsmiddleware "github.com/aws/aws-sdk-go-v2/aws/middleware"
 
 	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/ci/github"
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
@@ -81,6 +82,11 @@ func (s *step) observe(ev engine.Event) {
 		if line = ev.Text; line == "" {
 			line = fmt.Sprintf("%s in progress, %s elapsed", verb(ev), round(ev.Elapsed))
 		}
+	case engine.ResourceLog:
+		for text := range strings.SplitSeq(ev.Text, "\n") {
+			s.log.Info().Msg(report.Line(ev.Stack + s.apart(ev) + ": " + ev.LogicalID + " | " + text))
+		}
+		return
 	case engine.ResourceAwaits, engine.ResourceOver:
 		return
 	case engine.ResourceSucceeded:
@@ -135,6 +141,14 @@ func (s *step) observe(ev engine.Event) {
 		subject += ev.LogicalID + " (" + ev.Type + ") "
 	}
 	log.Msg(report.Line(subject + awserror.Shorten(line)))
+}
+
+// logIsPrivate reports whether the log is on a terminal or in a job of a private repository.
+func (s *step) logIsPrivate() bool {
+	if s.surface.InStep() || s.surface.Getenv("GITHUB_ACTIONS") != "" {
+		return github.PrivateRepository(s.surface.Getenv)
+	}
+	return s.surface.Interactive() && s.surface.Getenv("CI") == "" // other CI systems may allocate a terminal
 }
 
 // apart tells a stack from others of its name: by its account, and from the second on by its region.

@@ -63,6 +63,7 @@ func init() {
 				"VpcLatticeConfigurations":                         clearWith(`[]`, Unverified),
 			},
 			PassedRoles: []string{"Role"},
+			Permissions: []Permission{{Actions: "logs:GetLogEvents"}}, // to show why its containers stop
 		},
 		"AWS::ECS::TaskDefinition": {
 			SearchProperties: []string{"Family"},

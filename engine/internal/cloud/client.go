@@ -30,6 +30,7 @@ type Client struct {
 
 	identity   atomic.Pointer[identity]
 	scope      atomic.Pointer[template.Scope]
+	statuses   statuses
 	allRecords func(context.Context) ([]state.Surveyed, error)
 }
 

@@ -16,16 +16,19 @@ func (c *Client) Request(logicalID, typ string) *provider.Request {
 		return strings.TrimPrefix(strings.TrimPrefix(text, logicalID+" ("+typ+"): "), logicalID+": ")
 	}
 	return &provider.Request{
-		Session:   c.env.Session(c.stack.Target.Region),
-		Stack:     c.Place(),
-		LogicalID: logicalID,
-		Type:      typ,
-		Wait:      c.stack.Run.Options.Wait,
-		Draining:  c.env.Config.Window.Draining(),
+		Session:      c.env.Session(c.stack.Target.Region),
+		Stack:        c.Place(),
+		LogicalID:    logicalID,
+		Type:         typ,
+		Wait:         c.stack.Run.Options.Wait,
+		StallTimeout: c.stallTimeout(typ),
+		ShowLog:      c.logViewer(logicalID, typ),
+		Draining:     c.env.Config.Window.Draining(),
 		Notice: func(text string) {
 			c.report.Observe(run.Event{Kind: run.Notice, LogicalID: logicalID, Type: typ, Text: withoutName(text)})
 		},
 		Waiting: func(what, line string) {
+			c.statuses.set(logicalID, what)
 			c.report.Observe(run.Event{Kind: run.ResourceAwaits, LogicalID: logicalID, Type: typ, Text: what})
 			if line != "" {
 				c.report.Observe(run.Event{Kind: run.ResourceWaiting, LogicalID: logicalID, Type: typ, Text: withoutName(line)})
@@ -53,4 +56,24 @@ func (c *Client) Timeout(typ string) time.Duration {
 		return exact
 	}
 	return max(options.ResourceTimeout, restype.MinTimeout(c.router, typ))
+}
+
+// maxRollout is the time that CloudFormation allows for an ECS deployment.
+const maxRollout = 36 * time.Hour
+
+// RolloutTimeout returns the time limit of a create or update whose wait can tell a healthy
+// rollout from a stalled one, and 0 for others. Timeout then limits only the stalls.
+func (c *Client) RolloutTimeout(typ string) time.Duration {
+	_, exact := c.stack.Run.Options.TypeTimeouts[typ]
+	if driver := c.router.Driver(typ); exact || driver == nil || driver.Resource().Wait == nil || driver.Resource().Wait.Progressing == "" {
+		return 0
+	}
+	return maxRollout
+}
+
+func (c *Client) stallTimeout(typ string) time.Duration {
+	if c.RolloutTimeout(typ) == 0 {
+		return 0
+	}
+	return c.Timeout(typ)
 }

@@ -66,6 +66,8 @@ type Config struct {
 	Window Window
 	// Observe, if set, receives events. It is called concurrently.
 	Observe func(Event)
+	// ContainerLogs enables ResourceLog events. Set it only if the events are private.
+	ContainerLogs bool
 	// Secrets collects the plaintext secrets that the run encounters, for masking.
 	Secrets *secret.Set
 }

@@ -31,6 +31,9 @@ const (
 	ResourceRetained  EventKind = "resource-retained"
 	ResourceSkipped   EventKind = "resource-skipped" // Text is the reason
 	ResourceWaiting   EventKind = "resource-waiting" // heartbeat of a long operation; Text, if set, is the whole message
+	// ResourceLog has lines of a container's log in Text. They may contain secrets that
+	// the run does not know. It requires Config.ContainerLogs.
+	ResourceLog EventKind = "resource-log"
 
 	// The next two are too frequent for a log. ResourceAwaits gives the awaited
 	// condition in Text, and sets Action if the operation has not started yet.

@@ -97,6 +97,8 @@ func (c *cloud) serveVPCs(input any) (any, error) {
 			c.delete(r)
 			return &ec2.DeleteVpcOutput{}, nil
 		})
+	case *ec2.DescribeNetworkInterfacesInput:
+		return &ec2.DescribeNetworkInterfacesOutput{}, nil
 	case *ec2.DescribeVpcAttributeInput:
 		return &ec2.DescribeVpcAttributeOutput{}, nil
 	case *ec2.DescribeSecurityGroupsInput:

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/value"
@@ -105,6 +106,9 @@ func (x *Executor) perform(ctx context.Context, ev run.Event, timeout time.Durat
 	if err != nil {
 		return err
 	}
+	if ev.Action != plan.Delete {
+		timeout = max(timeout, x.cloud.RolloutTimeout(ev.Type))
+	}
 	start := time.Now()
 	ctx, cancel := context.WithTimeoutCause(ctx, timeout, &run.TimeoutError{After: timeout})
 	defer cancel()
@@ -122,6 +126,9 @@ func (x *Executor) perform(ctx context.Context, ev run.Event, timeout time.Durat
 	stop()
 	if ctx.Err() != nil && errors.Is(err, context.DeadlineExceeded) {
 		err = fmt.Errorf("%w: %w", context.Cause(ctx), err)
+	}
+	if status := x.cloud.TakeStatus(ev.LogicalID); status != "" && ctx.Err() != nil && run.Is[*run.TimeoutError](err) {
+		err = fmt.Errorf("%w; last status: %s", err, status)
 	}
 	ev.PhysicalID = cmp.Or(id, ev.PhysicalID)
 	x.reportEnd(ev, start, err)

@@ -1,7 +1,6 @@
 package awssdk
 
 import (
-	"cmp"
 	"context"
 	"strconv"
 	"time"
@@ -188,11 +187,14 @@ func withoutLambda(ctx context.Context, r *provider.Request, filterName string, 
 					return "", "", err
 				}
 			}
-			return state, "", nil
+			return state, listInterfaces(out.NetworkInterfaces), nil
 		},
 	}
-	if waited := left.Wait(ctx, r); waited != nil || !seen {
-		return cmp.Or(waited, err)
+	if waited := left.Wait(ctx, r); waited != nil {
+		return waited
 	}
-	return remove()
+	if seen {
+		err = remove()
+	}
+	return withInterfaces(ctx, r, err, having(filterName, r.PhysicalID))
 }

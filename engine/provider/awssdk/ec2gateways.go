@@ -160,7 +160,7 @@ func detachGateway(ctx context.Context, r *provider.Request) error {
 		return vpnDetached.Wait(ctx, r)
 	}
 	_, err := ec2Client(r.Session).DetachInternetGateway(ctx, &ec2.DetachInternetGatewayInput{InternetGatewayId: &gateway, VpcId: &vpc})
-	return err
+	return withInterfaces(ctx, r, err, having("vpc-id", vpc), having("association.public-ip", "*.*"))
 }
 
 // A VPN gateway that is still detaching can be neither deleted nor attached.

@@ -39,7 +39,7 @@ func vpc() provider.Resource {
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ec2Client(r.Session).DeleteVpc(ctx, &ec2.DeleteVpcInput{VpcId: &r.PhysicalID})
-			return err
+			return withInterfaces(ctx, r, err, having("vpc-id", r.PhysicalID))
 		},
 		Gone:       vpcGone,
 		Find:       byTag(findTagged),

@@ -4,23 +4,23 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/ecs"
 	"github.com/aws/aws-sdk-go-v2/service/ecs/types"
 
 	"github.com/org/cdkd-action/engine/provider"
 )
+
+const progressing = "progressing"
 
 // serviceRollout waits for the deployment that an update started, or, if that is
 // nil, for the primary one.
 func serviceRollout(started *types.Deployment) *provider.Waiter {
 	return &provider.Waiter{
 		From: provider.WaitRollouts, What: "the service to be steady and rolled out",
-		OK: []string{"steady"}, Failed: []string{"FAILED", "INACTIVE"},
+		OK: []string{"steady"}, Failed: []string{"FAILED", "INACTIVE"}, Progressing: progressing,
 		First: 5 * time.Second, Mendable: true,
 		Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 			s, err := describeService(ctx, r, *serviceARN(r))
@@ -28,11 +28,15 @@ func serviceRollout(started *types.Deployment) *provider.Waiter {
 				return provider.Invisible, "", err
 			}
 			state, detail = rolloutState(s, started)
-			// Without a circuit breaker, tasks fail until the wait times out.
-			if primary := primaryDeployment(s); state == "FAILED" || state == "IN_PROGRESS" && primary.FailedTasks > 0 {
-				detail = strings.TrimSpace(detail + " " + stoppedTasks(ctx, r, cmp.Or(started, primary)))
+			if state == "steady" {
+				return state, "", nil
 			}
-			return state, detail, nil
+			d := followedDeployment(s, started)
+			found := diagnoseRollout(ctx, r, s, d)
+			if (state == "IN_PROGRESS" || state == "starting tasks") && !found.failing && advancing(s, d) {
+				state = progressing
+			}
+			return state, strings.TrimSpace(detail + " " + strings.Join(found.sentences, " ")), nil
 		},
 		Command: func(r *provider.Request) string {
 			return "aws ecs wait services-stable --region " + r.Stack.Region + " --cluster " + aws.ToString(clusterOf(r)) + " --services " + *serviceARN(r)
@@ -77,50 +81,34 @@ func steadiness(s *types.Service) (state, detail string) {
 		return "steady", "" // its task sets are created after it
 	case d != nil && (d.RolloutState == types.DeploymentRolloutStateFailed || d.RolloutState == types.DeploymentRolloutStateInProgress):
 		return string(d.RolloutState), aws.ToString(d.RolloutStateReason)
+	case d != nil && d.RolloutState == types.DeploymentRolloutStateCompleted && succeedsEarly(s):
+		// ECS starts and stops the remaining tasks in the background.
 	case len(s.Deployments) > 1 || s.RunningCount != s.DesiredCount:
 		return "starting tasks", ""
 	}
 	return "steady", ""
 }
 
-// stoppedTasks explains why tasks of a deployment stopped. An error becomes part
-// of the text, so that a role without these permissions can still deploy.
-func stoppedTasks(ctx context.Context, r *provider.Request, d *types.Deployment) string {
-	const unreadable, most = "Stopped tasks could not be read (ecs:ListTasks, ecs:DescribeTasks).", 3
-	client := ecsClient(r.Session)
-	listed, err := client.ListTasks(ctx, &ecs.ListTasksInput{
-		Cluster: clusterOf(r), ServiceName: aws.String(lastSegment(*serviceARN(r), "/")), DesiredStatus: types.DesiredStatusStopped,
-	})
-	if err != nil {
-		return unreadable
-	}
-	if len(listed.TaskArns) == 0 {
-		return ""
-	}
-	described, err := client.DescribeTasks(ctx, &ecs.DescribeTasksInput{Cluster: clusterOf(r), Tasks: listed.TaskArns})
-	if err != nil {
-		return unreadable
-	}
-	var reasons []string
-	for _, task := range described.Tasks {
-		if reason := stopReason(task); aws.ToString(task.StartedBy) == aws.ToString(d.Id) && !slices.Contains(reasons, reason) {
-			reasons = append(reasons, reason)
-		}
-	}
-	if len(reasons) == 0 {
-		return ""
-	}
-	return "Stopped tasks: " + strings.Join(reasons[:min(len(reasons), most)], "; ")
+func succeedsEarly(s *types.Service) bool {
+	c := s.DeploymentConfiguration
+	return c != nil && c.EarlySuccessCriteria != nil && c.EarlySuccessCriteria.Enable
 }
 
-func stopReason(task types.Task) string {
-	reason := aws.ToString(task.StoppedReason)
-	for _, c := range task.Containers {
-		if c.Reason != nil {
-			reason += fmt.Sprintf(" (%s: %s)", aws.ToString(c.Name), *c.Reason)
-		} else if code := aws.ToInt32(c.ExitCode); code != 0 {
-			reason += fmt.Sprintf(" (%s: exit code %d)", aws.ToString(c.Name), code)
+// followedDeployment returns the latest description of the deployment that a wait follows.
+func followedDeployment(s *types.Service, started *types.Deployment) *types.Deployment {
+	for i, d := range s.Deployments {
+		if started != nil && aws.ToString(d.Id) == aws.ToString(started.Id) {
+			return &s.Deployments[i]
 		}
 	}
-	return reason
+	return cmp.Or(started, primaryDeployment(s), &types.Deployment{})
+}
+
+// advancing reports whether a deployment without failures has a reason to take long. Once
+// it has a task, it may be scaling, baking or draining. Before that, it may wait for a
+// lifecycle hook, or for old tasks to drain and make room.
+func advancing(s *types.Service, d *types.Deployment) bool {
+	hooks := s.DeploymentConfiguration != nil && len(s.DeploymentConfiguration.LifecycleHooks) > 0
+	draining := len(s.Events) > 0 && strings.Contains(aws.ToString(s.Events[0].Message), "draining connections")
+	return d.RunningCount > 0 || d.PendingCount == 0 && (hooks || draining)
 }

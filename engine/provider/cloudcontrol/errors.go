@@ -106,10 +106,14 @@ type TimeoutError struct {
 	Operation                types.Operation
 	RequestToken, Identifier string
 	After                    time.Duration
+	Status                   string // the handler's last message, if any
 }
 
 func (e *TimeoutError) Error() string {
 	s := fmt.Sprintf("%s of %s (%s) timed out after %s", strings.ToLower(string(e.Operation)), e.LogicalID, e.Type, e.After)
+	if e.Status != "" {
+		s += "; last status: " + e.Status
+	}
 	if e.Identifier != "" {
 		s += "; check " + e.Identifier
 	}

@@ -167,13 +167,13 @@ func (p *Provider) poll(ctx context.Context, r *provider.Request, event *types.P
 			}
 		}
 		n++
-		beat.Tell(r, string(event.OperationStatus))
+		beat.Tell(r, progressOf(event))
 		if out.failures > 0 {
 			wait = outageWaits.Delay(out.failures - 1)
 		}
 		if left := limit - time.Since(start); left <= 0 {
 			return nil, &TimeoutError{LogicalID: r.LogicalID, Type: r.Type, Operation: event.Operation,
-				RequestToken: aws.ToString(token), Identifier: aws.ToString(event.Identifier), After: limit}
+				RequestToken: aws.ToString(token), Identifier: aws.ToString(event.Identifier), After: limit, Status: aws.ToString(event.StatusMessage)}
 		} else if wait > 0 {
 			if err := provider.Sleep(ctx, r.Draining, min(wait, left)); err != nil {
 				return nil, p.open(r, event, clientToken, err)
@@ -198,6 +198,13 @@ func (p *Provider) poll(ctx context.Context, r *provider.Request, event *types.P
 			return nil, p.open(r, event, clientToken, fmt.Errorf("poll the request: %w", err))
 		}
 	}
+}
+
+func progressOf(event *types.ProgressEvent) string {
+	if message := aws.ToString(event.StatusMessage); message != "" {
+		return string(event.OperationStatus) + ": " + message
+	}
+	return string(event.OperationStatus)
 }
 
 // carry keeps of the last status what the next one leaves out. A failure

@@ -95,10 +95,7 @@ func (e *FailedError) Error() string {
 		}
 		s += fmt.Sprintf("; invoked again %d times because of %q in %s", e.Spent, e.Denied, where)
 	}
-	if e.Log != "" {
-		s += "\nfrom the log of the invocation:\n" + e.Log
-	}
-	return s
+	return withLog(s, e.Log)
 }
 
 // A FunctionError is a handler that crashed.
@@ -110,10 +107,7 @@ type FunctionError struct {
 
 func (e *FunctionError) Error() string {
 	s := fmt.Sprintf("the handler of %s (%s) failed (%s): %s", e.LogicalID, e.Type, e.Kind, e.Payload)
-	if e.Log != "" {
-		s += "\nfrom the log of the invocation:\n" + e.Log
-	}
-	return s
+	return withLog(s, e.Log)
 }
 
 // A TimeoutError is a handler that did not answer.
@@ -132,10 +126,7 @@ func (e *TimeoutError) Error() string {
 	if e.Unusable != "" {
 		s += "; it uploaded an invalid response: " + e.Unusable
 	}
-	if e.Log != "" {
-		s += "\nfrom the log of the invocation:\n" + e.Log
-	}
-	return s
+	return withLog(s, e.Log)
 }
 
 // An OpenError says that the wait for an answer was let go. The response
@@ -144,10 +135,18 @@ type OpenError struct {
 	Sent
 	LogicalID, Type, Request string
 	Err                      error
+	Log                      string // the end of the invocation's log, if the operation timed out
 }
 
 func (e *OpenError) Error() string {
-	return fmt.Sprintf("%s of %s (%s): its handler has not responded yet: %v", e.Request, e.LogicalID, e.Type, e.Err)
+	return withLog(fmt.Sprintf("%s of %s (%s): its handler has not responded yet: %v", e.Request, e.LogicalID, e.Type, e.Err), e.Log)
 }
 
 func (e *OpenError) Unwrap() error { return e.Err }
+
+func withLog(message, log string) string {
+	if log == "" {
+		return message
+	}
+	return message + "\nfrom the log of the invocation:\n" + log
+}

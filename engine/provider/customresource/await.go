@@ -30,6 +30,9 @@ type outcome struct {
 
 const hour = time.Hour
 
+// silence is how long a handler may have been silent before its log is shown.
+const silence = 30 * time.Second
+
 func budgetOf(r *provider.Request, e event) (budget, error) {
 	token, ok := e.properties.Value("ServiceToken").(string)
 	if !ok || token == "" {
@@ -54,6 +57,7 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 	delay := 2 * time.Second
 	var failing time.Time // since when the object cannot be read
 	var unusable string   // why what lies there is no answer
+	unshown := said.unexplained()
 	for n := 1; ; n++ {
 		body, err := p.Responses.Read(ctx, s.ResponseKey)
 		switch {
@@ -90,6 +94,10 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 			return p.settled(ctx, r, e, s, said, nil, &TimeoutError{
 				LogicalID: r.LogicalID, Type: r.Type, Request: e.requestType, After: b.limit, Unusable: unusable, Log: said.tail(),
 			})
+		}
+		if unshown != "" && time.Since(start) >= silence {
+			notice(r, withLog(fmt.Sprintf("%s (%s): its handler returned without sending a response; still waiting", r.LogicalID, r.Type), unshown))
+			unshown = ""
 		}
 		if n%10 == 0 {
 			notice(r, fmt.Sprintf("%s (%s): waiting for its handler's response for %s", r.LogicalID, r.Type, time.Since(start).Round(time.Second)))

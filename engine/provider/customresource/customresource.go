@@ -242,6 +242,9 @@ func (p *Provider) once(ctx context.Context, r *provider.Request, e event, b bud
 		notice(r, fmt.Sprintf("%v; the handler may have run, so waiting for its response", err))
 	}
 	a, awaitErr := p.await(ctx, r, e, s, said, b)
+	if open, ok := errors.AsType[*OpenError](awaitErr); ok && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		open.Log = said.tail()
+	}
 	if time.Now().After(until) && errors.As(awaitErr, new(*TimeoutError)) {
 		awaitErr = fmt.Errorf("%w; the response URL expired with this run's credentials at %s", awaitErr, until.UTC().Format(time.TimeOnly+" UTC"))
 	}

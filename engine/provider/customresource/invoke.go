@@ -167,6 +167,7 @@ func awaitPolicies(ctx context.Context, r *provider.Request) error {
 	}
 	if r.Waiting != nil {
 		r.Waiting("waiting for the handler's IAM policies to propagate", "")
+		defer r.Waiting("", "")
 	}
 	if err := pause(ctx, r, delay, provider.ErrDraining); err != nil {
 		return &undelivered{err: err}
@@ -227,6 +228,14 @@ func (i *invocation) tail() string {
 	})
 	text := []rune(strings.Join(lines, "\n"))
 	return string(text[max(0, len(text)-2000):])
+}
+
+// unexplained is the tail, unless it shows that the CDK's provider framework will respond later.
+func (i *invocation) unexplained() string {
+	if i != nil && strings.Contains(i.log, "[provider-framework] starting waiter") {
+		return ""
+	}
+	return i.tail()
 }
 
 var platformLine = regexp.MustCompile(`^(START|END|REPORT|INIT_START|INIT_REPORT|XRAY) `)

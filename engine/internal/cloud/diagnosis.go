@@ -1,0 +1,84 @@
+package cloud
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
+
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/provider"
+)
+
+// statuses holds what each resource last waited for, by logical ID.
+type statuses struct {
+	mu   sync.Mutex
+	last map[string]string
+}
+
+func (s *statuses) set(logicalID, status string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.last == nil {
+		s.last = map[string]string{}
+	}
+	s.last[logicalID] = status
+}
+
+// TakeStatus returns and forgets the last state or rejection that a resource's provider reported.
+func (c *Client) TakeStatus(logicalID string) string {
+	c.statuses.mu.Lock()
+	defer c.statuses.mu.Unlock()
+	defer delete(c.statuses.last, logicalID)
+	return c.statuses.last[logicalID]
+}
+
+const logLines = 20
+
+// logViewer returns the ShowLog of one request. It shows the first stream that has lines,
+// because a crashing service repeats them with every task.
+func (c *Client) logViewer(logicalID, typ string) func(context.Context, provider.LogStream) {
+	if !c.env.Config.ContainerLogs {
+		return nil
+	}
+	done := false
+	return func(ctx context.Context, stream provider.LogStream) {
+		if done {
+			return
+		}
+		emit := func(kind run.EventKind, text string) {
+			done = true
+			c.report.Observe(run.Event{Kind: kind, LogicalID: logicalID, Type: typ, Text: text})
+		}
+		switch lines, err := c.tail(ctx, stream); {
+		case provider.AccessDenied(err):
+			emit(run.Notice, fmt.Sprintf("reading %s needs logs:GetLogEvents", stream))
+		case len(lines) > 0:
+			emit(run.Notice, fmt.Sprintf("last lines of %s:", stream))
+			emit(run.ResourceLog, strings.Join(lines, "\n"))
+		}
+	}
+}
+
+// tail returns the last lines of a stream. GetLogEvents may return empty pages before them.
+func (c *Client) tail(ctx context.Context, stream provider.LogStream) (lines []string, _ error) {
+	client := provider.Client(c.env.Session(stream.Region), cloudwatchlogs.NewFromConfig)
+	in := &cloudwatchlogs.GetLogEventsInput{LogGroupName: &stream.Group, LogStreamName: &stream.Name, Limit: aws.Int32(logLines)}
+	for range 3 {
+		out, err := client.GetLogEvents(ctx, in)
+		if err != nil {
+			return nil, err
+		}
+		for _, event := range out.Events {
+			lines = append(lines, strings.TrimRight(aws.ToString(event.Message), "\r\n"))
+		}
+		if lines != nil || aws.ToString(out.NextBackwardToken) == aws.ToString(in.NextToken) {
+			break
+		}
+		in.NextToken = out.NextBackwardToken
+	}
+	return lines, nil
+}

@@ -1,0 +1,110 @@
+package lifecycle_test
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"os"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/aws/smithy-go/middleware"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/signals"
+)
+
+// A scripted account runs stack Shop on a virtual clock, with the default timeouts.
+type scripted struct {
+	*sandbox.Sandbox
+	t           *testing.T
+	dir         string
+	options     engine.DeployOptions
+	privateLogs bool
+	// answers map the input of an SDK call to its output or error. nil leaves it to the sandbox.
+	answers []func(input any) any
+
+	mu      sync.Mutex // guards the answers' state and the events
+	started time.Time  // of the current command
+	signals chan os.Signal
+	events  []engine.Event
+}
+
+func withScripted(t *testing.T, test func(*scripted)) {
+	t.Parallel()
+	_, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.None})
+	dir := t.TempDir()
+	synctest.Test(t, func(t *testing.T) {
+		s := &scripted{Sandbox: cloud, t: t, dir: dir, options: enginetest.DeployAll(dir)}
+		s.options.ResourceTimeout, s.options.Wait = 30*time.Minute, provider.WaitRollouts
+		test(s)
+	})
+}
+
+func (s *scripted) engine() *engine.Engine {
+	time.Sleep(time.Minute)
+	s.started, s.events, s.signals = time.Now(), nil, make(chan os.Signal, 1)
+	config, window := enginetest.ConfigOn(s.t, s.Sandbox), signals.Open(signals.Options{Signals: s.signals})
+	s.t.Cleanup(window.Close)
+	config.Window, config.ContainerLogs = window, s.privateLogs
+	config.AWS.HTTPClient = &http.Client{Transport: enginetest.DirectTransport{AWS: s.Sandbox}}
+	config.AWS.APIOptions = append(config.AWS.APIOptions, func(stack *middleware.Stack) error {
+		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Script", s.intercept), middleware.After)
+	})
+	config.Observe = func(ev engine.Event) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		s.events = append(s.events, ev)
+	}
+	return engine.New(config)
+}
+
+func (s *scripted) intercept(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (out middleware.InitializeOutput, m middleware.Metadata, _ error) {
+	for _, answer := range s.answers {
+		s.mu.Lock()
+		out.Result = answer(in.Parameters)
+		s.mu.Unlock()
+		if err, _ := out.Result.(error); out.Result != nil {
+			return out, m, err
+		}
+	}
+	return next.HandleInitialize(ctx, in)
+}
+
+func (s *scripted) elapsed() time.Duration { return time.Since(s.started) }
+
+func (s *scripted) deploy(want result.Outcome, resources ...string) *result.Stack {
+	s.t.Helper()
+	enginetest.WriteApp(s.t, s.dir, map[string]string{"Shop": strings.Join(resources, ",")})
+	run, err := s.engine().Deploy(s.t.Context(), s.options)
+	if err != nil || run.Outcome != want {
+		s.t.Fatalf("got %s, %v; want %s\n%s", run.Outcome, err, want, s.log(s.elapsed()))
+	}
+	return run.Stacks[0]
+}
+
+// log returns what the last command printed in its first period.
+func (s *scripted) log(period time.Duration) (text string) {
+	for _, ev := range s.events {
+		if ev.Kind != engine.ResourceAwaits && ev.Kind != engine.Detail && ev.Time.Sub(s.started) <= period {
+			text += fmt.Sprintln(ev.Kind, ev.LogicalID, ev.Text)
+		}
+	}
+	return text
+}
+
+func (s *scripted) wantText(text string, parts ...string) {
+	s.t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			s.t.Errorf("missing %q in:\n%s", part, text)
+		}
+	}
+}

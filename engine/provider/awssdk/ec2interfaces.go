@@ -1,0 +1,45 @@
+package awssdk
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+
+	"github.com/org/cdkd-action/engine/provider"
+)
+
+// withInterfaces adds the matching network interfaces to a DependencyViolation, which does
+// not name the dependency. Other errors are unchanged, as is this one if the lookup fails.
+func withInterfaces(ctx context.Context, r *provider.Request, err error, filters ...types.Filter) error {
+	if !provider.HasCode(err, "DependencyViolation") {
+		return err
+	}
+	out, unread := ec2Client(r.Session).DescribeNetworkInterfaces(ctx, &ec2.DescribeNetworkInterfacesInput{Filters: filters})
+	if unread != nil || len(out.NetworkInterfaces) == 0 {
+		return err
+	}
+	return fmt.Errorf("%w; in use by network interfaces: %s", err, listInterfaces(out.NetworkInterfaces))
+}
+
+func listInterfaces(all []types.NetworkInterface) string {
+	const most = 5
+	var names []string
+	for _, n := range all[:min(len(all), most)] {
+		name, user := aws.ToString(n.NetworkInterfaceId), aws.ToString(n.Description)
+		if n.Attachment != nil {
+			user = strings.TrimSpace(user + " " + aws.ToString(n.Attachment.InstanceId))
+		}
+		if user != "" {
+			name += " (" + user + ")"
+		}
+		names = append(names, name)
+	}
+	if len(all) > most {
+		names = append(names, fmt.Sprintf("and %d more", len(all)-most))
+	}
+	return strings.Join(names, ", ")
+}

@@ -1,0 +1,141 @@
+package awssdk
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/ecs"
+	"github.com/aws/aws-sdk-go-v2/service/ecs/types"
+
+	"github.com/org/cdkd-action/engine/provider"
+)
+
+// A rolloutDiagnosis says why a deployment has not completed.
+type rolloutDiagnosis struct {
+	sentences []string
+	failing   bool // now, as opposed to earlier in the rollout
+}
+
+// problemEvent matches the service events that report a failure to place, start or keep a task.
+var problemEvent = regexp.MustCompile(`unable to|unhealthy|failed to (launch|register)|failed container health`)
+
+// recentFailure reports whether a failure still counts against a rollout. A task that is
+// stopping has no time yet.
+func recentFailure(at *time.Time) bool { return at == nil || time.Since(*at) < 5*time.Minute }
+
+// diagnoseRollout never fails, so that a role without its permissions can still deploy. It
+// does not rely on FailedTasks, which ECS resets as soon as one task runs.
+func diagnoseRollout(ctx context.Context, r *provider.Request, s *types.Service, d *types.Deployment) rolloutDiagnosis {
+	found := rolloutDiagnosis{failing: d.FailedTasks > 0 && d.RunningCount < d.DesiredCount}
+	found.addEvents(s.Events, d)
+	tasks, err := failedTasks(ctx, r, d)
+	if err != nil {
+		found.sentences = append(found.sentences, "Stopped tasks could not be read (ecs:ListTasks, ecs:DescribeTasks).")
+	}
+	if len(tasks) == 0 {
+		return found
+	}
+	var reasons []string
+	for _, task := range tasks {
+		found.failing = found.failing || recentFailure(task.StoppedAt)
+		if reason := stopReason(task); len(reasons) < 3 && !slices.Contains(reasons, reason) {
+			reasons = append(reasons, reason)
+		}
+	}
+	stopped := "Stopped tasks: " + strings.Join(reasons, "; ")
+	if stream, ok := containerLog(ctx, r, tasks[0]); ok {
+		if stopped += ". See " + stream.String(); r.ShowLog != nil {
+			r.ShowLog(ctx, stream)
+		}
+	}
+	found.sentences = append(found.sentences, stopped)
+	return found
+}
+
+// addEvents adds the deployment's newest event and, if that hides it, its newest problem.
+func (found *rolloutDiagnosis) addEvents(newestFirst []types.ServiceEvent, d *types.Deployment) {
+	for i, event := range newestFirst {
+		if aws.ToTime(event.CreatedAt).Before(aws.ToTime(d.CreatedAt)) {
+			return
+		}
+		message := aws.ToString(event.Message)
+		problem := problemEvent.MatchString(message)
+		if i == 0 {
+			found.sentences = append(found.sentences, "Latest event: "+message)
+		} else if problem {
+			found.sentences = append(found.sentences, "Earlier event: "+message)
+		}
+		if problem { // ECS does not repeat an event while its cause persists
+			found.failing = found.failing || recentFailure(event.CreatedAt) || i == 0 && d.RunningCount < d.DesiredCount
+			return
+		}
+	}
+}
+
+// failedTasks returns the tasks of a deployment that stopped through a fault of their own, newest first.
+func failedTasks(ctx context.Context, r *provider.Request, d *types.Deployment) ([]types.Task, error) {
+	client := ecsClient(r.Session)
+	listed, err := client.ListTasks(ctx, &ecs.ListTasksInput{
+		Cluster: clusterOf(r), ServiceName: aws.String(lastSegment(*serviceARN(r), "/")), DesiredStatus: types.DesiredStatusStopped,
+	})
+	if err != nil || len(listed.TaskArns) == 0 {
+		return nil, err
+	}
+	described, err := client.DescribeTasks(ctx, &ecs.DescribeTasksInput{Cluster: clusterOf(r), Tasks: listed.TaskArns})
+	if err != nil {
+		return nil, err
+	}
+	tasks := slices.DeleteFunc(described.Tasks, func(task types.Task) bool {
+		return aws.ToString(task.StartedBy) != aws.ToString(d.Id) || task.StopCode == types.TaskStopCodeSpotInterruption ||
+			strings.HasPrefix(aws.ToString(task.StoppedReason), "Scaling activity")
+	})
+	slices.SortStableFunc(tasks, func(a, b types.Task) int { return aws.ToTime(b.StoppedAt).Compare(aws.ToTime(a.StoppedAt)) })
+	return tasks, nil
+}
+
+func stopReason(task types.Task) string {
+	reason := aws.ToString(task.StoppedReason)
+	for _, c := range task.Containers {
+		if c.Reason != nil {
+			reason += fmt.Sprintf(" (%s: %s)", aws.ToString(c.Name), *c.Reason)
+		} else if code := aws.ToInt32(c.ExitCode); code != 0 {
+			reason += fmt.Sprintf(" (%s: exit code %d)", aws.ToString(c.Name), code)
+		}
+	}
+	return reason
+}
+
+// containerLog returns the awslogs stream of the container that most likely stopped a task:
+// one that crashed, or else the first essential one.
+func containerLog(ctx context.Context, r *provider.Request, task types.Task) (stream provider.LogStream, ok bool) {
+	out, err := ecsClient(r.Session).DescribeTaskDefinition(ctx, &ecs.DescribeTaskDefinitionInput{TaskDefinition: task.TaskDefinitionArn})
+	if err != nil || out.TaskDefinition == nil {
+		return stream, false
+	}
+	for _, declared := range out.TaskDefinition.ContainerDefinitions {
+		name, logging := aws.ToString(declared.Name), declared.LogConfiguration
+		i := slices.IndexFunc(task.Containers, func(c types.Container) bool { return aws.ToString(c.Name) == name && c.ExitCode != nil })
+		if i < 0 || logging == nil || logging.LogDriver != types.LogDriverAwslogs {
+			continue
+		}
+		c, options := task.Containers[i], logging.Options
+		own := provider.LogStream{Region: cmp.Or(options["awslogs-region"], r.Stack.Region), Group: options["awslogs-group"], Name: aws.ToString(c.RuntimeId)}
+		if prefix := options["awslogs-stream-prefix"]; prefix != "" {
+			own.Name = prefix + "/" + name + "/" + lastSegment(aws.ToString(task.TaskArn), "/")
+		}
+		const killed, terminated = 137, 143 // by ECS, once the task stops
+		if c.Reason != nil || !slices.Contains([]int32{0, killed, terminated}, *c.ExitCode) {
+			return own, true
+		}
+		if !ok && (declared.Essential == nil || *declared.Essential) {
+			stream, ok = own, true
+		}
+	}
+	return stream, ok
+}

@@ -160,6 +160,8 @@ type Inputs struct {
 	StateSchemaVersion string
 
 	Rollback         bool
+	RollbackAlarms   []string
+	MonitorMinutes   int
 	RevertFailed     bool
 	DropFailed       []string
 	Force            bool

@@ -12,7 +12,8 @@ var (
 	// listItem ends at a comma, except within the braces of a pattern.
 	listItem = regexp.MustCompile(`(?:\{(?:[^{}]|\{[^{}]*\})*\}|[^,])+`)
 	// arnSeparator leaves the commas that a role's name may contain.
-	arnSeparator = regexp.MustCompile(`\s*,\s*(arn:|$)`)
+	arnSeparator   = regexp.MustCompile(`\s*,\s*(arn:|$)`)
+	alarmSeparator = regexp.MustCompile(`[\s,]+(["']?arn:|$)`)
 )
 
 // list parses a list input in the forms that people write in YAML: lines,
@@ -29,6 +30,10 @@ func (i Input) list(entries []string, command Name) (items []string) {
 				items = append(items, line)
 			case i.Name == "role-arn":
 				items = append(items, lines(arnSeparator.ReplaceAllString(trailingComment.ReplaceAllString(line, ""), "\n$1"))...)
+			case i.Name == "rollback-trigger-alarm-arns": // an alarm's name is free text
+				for _, item := range lines(alarmSeparator.ReplaceAllString(flowSequence.ReplaceAllString(trailingComment.ReplaceAllString(line, ""), "$1"), "\n$1")) {
+					items = append(items, unquote(item))
+				}
 			case i.pairs && command != StateOrphan:
 				if key, v, ok := cutPair(line); ok {
 					line = key + "=" + v

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/account"
+	"github.com/org/cdkd-action/engine/internal/alarm"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/deploy"
@@ -85,6 +86,7 @@ var kinds = []kind{
 	{guide.OperationUnresolved, result.ReasonStateConflict, run.Is[*run.UnresolvedError]},
 	{guide.OperationOpen, result.ReasonStateConflict, func(err error) bool { return errors.Is(err, settle.ErrPending) }},
 	{guide.TerminationProtection, result.ReasonInput, run.Is[*deploy.ProtectedError]},
+	{guide.RollbackTrigger, result.ReasonResource, run.Is[*alarm.Error]},
 	{guide.ExportInUse, "", run.Is[*deploy.InUseError]},
 	{guide.NameTaken, "", run.Is[*ownership.NameTakenError]},
 	{guide.NameTaken, "", run.Is[*ownership.ElsewhereError]},

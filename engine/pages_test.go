@@ -20,6 +20,7 @@ import (
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/guide/guidetest"
+	"github.com/org/cdkd-action/engine/internal/alarm"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -139,6 +140,7 @@ func TestPages(t *testing.T) {
 		guide.NameTaken:             &NameTakenError{LogicalID: "Orders", Type: "AWS::SQS::Queue", Name: "orders", Stack: "Legacy", HolderID: "Queue", Region: "eu-west-1", OfApp: true},
 		guide.NotStable:             fmt.Errorf("create Service (AWS::ECS::Service): %w", &provider.SettleError{What: "service shop", State: "IN_PROGRESS", After: 30 * time.Minute}),
 		guide.CustomResource:        &customresource.FailedError{LogicalID: "Seed", Type: "Custom::Seed", Request: "Create", Reason: "relation \"orders\" does not exist"},
+		guide.RollbackTrigger:       &alarm.Error{Alarm: "Errors", Reason: "Threshold Crossed: 1 datapoint [12.0] was greater than the threshold (5.0)."},
 		guide.CustomResourceTimeout: &customresource.TimeoutError{LogicalID: "Seed", Type: "Custom::Seed", Request: "Create", After: time.Hour},
 		guide.ResourceGone: &GoneError{Stack: "Shop", LogicalID: "Orders", Type: "AWS::SQS::Queue", PhysicalID: "https://sqs.eu-west-1.amazonaws.com/111122223333/orders",
 			Err: errors.New("AWS.SimpleQueueService.NonExistentQueue")},

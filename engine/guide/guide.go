@@ -113,6 +113,7 @@ const (
 	NameTaken             Page = "name-taken"
 	NotStable             Page = "not-stable"
 	CustomResource        Page = "custom-resource"
+	RollbackTrigger       Page = "rollback-trigger"
 	CustomResourceTimeout Page = "custom-resource-timeout"
 	ResourceGone          Page = "resource-gone"
 	ResourceFailed        Page = "resource-failed"

@@ -109,6 +109,9 @@ type Request struct {
 	Made func(Created)
 	// Draining, when set, closes when waits are to be abandoned.
 	Draining <-chan struct{}
+	// Aborted, if set, reports whether the deploy has been called off. A wait for a rollout
+	// then fails, so that the rollback need not wait for it.
+	Aborted func() bool
 	// Notice, when set, takes a line for the log: a wait's heartbeat, a warning.
 	Notice func(text string)
 	// Waiting, when set, is told what the operation waits for, as often as it looks,

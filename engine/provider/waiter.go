@@ -42,6 +42,8 @@ type Waiter struct {
 	// Progressing, if set, is the state of a healthy rollout. Only the time spent in other
 	// states counts, against Request.StallTimeout.
 	Progressing string
+	// Abortable makes the wait fail once Request.Aborted is true.
+	Abortable bool
 
 	First, Cap time.Duration // delays between reads; 1 s and 10 s when zero
 	Growth     float64       // of the delay; 1.5 when zero
@@ -126,6 +128,8 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 			return nil
 		case slices.Contains(w.Failed, state):
 			return &SettleError{What: w.What, State: state, Detail: detail}
+		case w.Abortable && r.Aborted != nil && r.Aborted():
+			return &SettleError{What: w.What, State: "unnecessary", Detail: "a rollback trigger stopped the deploy"}
 		}
 		if w.Progressing == "" || state != w.Progressing {
 			left -= time.Since(counted)

@@ -30,6 +30,7 @@ type Segment struct {
 	Timestamp     int64 // Unix milliseconds
 	Reason        Reason
 	InitialDeploy bool
+	Live          bool   // its changes have served traffic, so new data stores may hold writes
 	RoleARN       string // the one the run used
 	EngineVersion string
 

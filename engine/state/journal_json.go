@@ -42,6 +42,7 @@ func parseSegment(in reader) *Segment {
 		Timestamp:       in.time("timestamp"),
 		Reason:          Reason(in.text("reason")),
 		InitialDeploy:   in.flag("initialDeploy"),
+		Live:            in.flag("live"),
 		RoleARN:         in.text("roleArn"),
 		EngineVersion:   in.text("cdkdVersion"),
 		PreviousOutputs: in.object("previousOutputs"),
@@ -114,6 +115,7 @@ func (g *Segment) object() *value.Object {
 	w.o.Set("timestamp", value.Int(g.Timestamp))
 	w.o.Set("reason", string(g.Reason))
 	w.o.Set("initialDeploy", g.InitialDeploy)
+	w.flag("live", g.Live)
 	w.text("roleArn", g.RoleARN)
 	w.text("cdkdVersion", g.EngineVersion)
 	w.o.Set("operations", operations(g.Operations, "properties"))

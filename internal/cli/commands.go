@@ -50,6 +50,9 @@ func (s *step) deploy(ctx context.Context) error {
 	if err := s.checkOutputsFile(); err != nil {
 		return s.refuse(err)
 	}
+	if err := s.rollbackTriggers().Validate(); err != nil {
+		return s.refuse(err)
+	}
 	if s.in.Concurrency > 0 {
 		s.log.Info().Msgf("concurrency %d limits resources, not stacks as in cdk; for stacks, use stack-concurrency", s.in.Concurrency)
 	}
@@ -76,7 +79,7 @@ func (s *step) deploy(ctx context.Context) error {
 		DeclaredOrder: !s.in.AggressiveVPC, NoCloudFormationExports: !s.in.CFNFallback,
 		NoMacros: !s.in.ExpandMacros, StrictGetAtt: s.in.StrictGetAtt, GiveUpExports: s.in.ExportsInUse == ci.ExportsWarn, Wait: s.waitMode(),
 		LockWait: s.in.LockWait, ResourceTimeout: s.in.ResourceTimeout.Each, TypeTimeouts: s.in.ResourceTimeout.Of,
-		Concurrency: s.in.Concurrency, StackConcurrency: s.in.StackConcurrency,
+		Concurrency: s.in.Concurrency, StackConcurrency: s.in.StackConcurrency, RollbackTriggers: s.rollbackTriggers(),
 	})
 	s.warnOfSkippedApproval(run)
 	if err := s.writeOutputsFile(run); err != nil && run.Outcome.ExitCode() == 0 {

@@ -28,7 +28,7 @@ func (s *step) permissions(ctx context.Context) error {
 	if err != nil {
 		return s.refuse(err)
 	}
-	p, err := s.engine.Permissions(ctx, engine.PermissionsOptions{Selection: sel, For: permission.Purpose(s.in.For), Check: s.in.CheckCaller, Router: router})
+	p, err := s.engine.Permissions(ctx, engine.PermissionsOptions{RollbackTriggers: s.rollbackTriggers().AlarmARNs != nil, Selection: sel, For: permission.Purpose(s.in.For), Check: s.in.CheckCaller, Router: router})
 	if p == nil {
 		return s.refuse(err)
 	}

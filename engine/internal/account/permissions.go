@@ -22,6 +22,8 @@ type PermissionsOptions struct {
 	For    permission.Purpose
 	Router provider.RouterOptions
 	Check  bool // ask IAM which permissions the caller lacks
+
+	RollbackTriggers bool // deploys monitor alarms
 }
 
 // Permissions are the IAM permissions that stacks require.
@@ -57,6 +59,9 @@ func RequiredPermissions(ctx context.Context, env *run.Env, opt PermissionsOptio
 		return nil, err
 	}
 	b.addState(ctx)
+	if opt.RollbackTriggers && (opt.For == permission.Deploy || opt.For == permission.Plan) {
+		b.policy.Allow("", []string{"cloudwatch:DescribeAlarms"}, permission.Anything) // a narrower scope hides composite alarms
+	}
 	own := &app.AccountStacks{Env: env, Targets: targets}
 	if own.Store, err = env.Store(ctx); err != nil {
 		b.note("could not check for cdkd asset storage, so the app's asset destinations are assumed")

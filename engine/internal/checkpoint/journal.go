@@ -21,6 +21,7 @@ type Journal struct {
 	inventory *inventory.Inventory
 
 	initial   bool
+	live      *atomic.Bool  // shared with nested stacks
 	before    *state.Record // a nested stack's state before this run
 	appending iosync.Mutex  // the latest segment must be written last
 	appended  atomic.Bool
@@ -37,7 +38,7 @@ func (j *Journal) segment(reason state.Reason) *state.Segment {
 	// Undoing the first deploy of a nested stack deletes all of it, so it must have created all of it.
 	initial := j.initial && len(j.inventory.Confirmed()) == 0
 	return &state.Segment{
-		RunID: j.runID, Timestamp: time.Now().UnixMilli(), Reason: reason, InitialDeploy: initial,
+		RunID: j.runID, Timestamp: time.Now().UnixMilli(), Reason: reason, InitialDeploy: initial, Live: j.Live(),
 		RoleARN: j.env.Config.RoleARN, EngineVersion: j.env.Config.Version,
 		Operations: j.inventory.Completed(), Failed: j.inventory.Failed(),
 	}

@@ -17,8 +17,9 @@ import (
 // phase holds the signals that stop a stack's work.
 type phase struct {
 	// Those of the top-level stack serve the whole family, which is one deploy.
-	halted context.Context
-	halt   context.CancelFunc
+	halted        context.Context
+	halt          context.CancelFunc
+	aborted, live atomic.Bool
 
 	stop atomic.Pointer[<-chan struct{}] // nil between phases
 }
@@ -73,6 +74,15 @@ func (s *Stack) Stop() <-chan struct{} {
 
 // Halted reports whether a failure has stopped the family's deploy.
 func (s *Stack) Halted() bool { return s.Top().phase.halted.Err() != nil }
+
+// Abort stops the family's deploy as a failure does, and also ends its waits for rollouts.
+func (s *Stack) Abort() {
+	s.Top().phase.aborted.Store(true)
+	s.Top().phase.halt()
+}
+
+// Aborted reports whether Abort was called and the stack is not rolling back yet.
+func (s *Stack) Aborted() bool { return s.Top().phase.aborted.Load() && s.Cause() != Rollback }
 
 // CheckLock returns an error wrapping run.ErrNotStarted unless the run may still
 // change the stack. It precedes every step, because a step may wait long for its turn.

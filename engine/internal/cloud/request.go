@@ -23,6 +23,7 @@ func (c *Client) Request(logicalID, typ string) *provider.Request {
 		Wait:         c.stack.Run.Options.Wait,
 		StallTimeout: c.stallTimeout(typ),
 		ShowLog:      c.logViewer(logicalID, typ),
+		Aborted:      c.stack.Aborted,
 		Draining:     c.env.Config.Window.Draining(),
 		Notice: func(text string) {
 			c.report.Observe(run.Event{Kind: run.Notice, LogicalID: logicalID, Type: typ, Text: withoutName(text)})

@@ -43,7 +43,7 @@ func (d *deployer) apply(ctx context.Context) error {
 
 // hasUnplannedWork reports whether earlier runs left work that is in no plan.
 func (d *deployer) hasUnplannedWork() bool {
-	return len(d.stack.settler.Unconfirmed.Keys()) > 0 || d.stack.loop.HasUnfinishedWork()
+	return len(d.stack.settler.Unconfirmed.Keys()) > 0 || d.stack.loop.HasUnfinishedWork() || d.unmonitored != nil
 }
 
 func (d *deployer) changeResources(ctx context.Context) error {
@@ -53,7 +53,7 @@ func (d *deployer) changeResources(ctx context.Context) error {
 		s.checkpoint.PurgeLockVersions(ctx)
 	}
 	s.prover.Intents.Start(ctx)
-	err := d.withAssets(ctx, func(ctx context.Context) error { return s.loop.Run(ctx, heldGoal{d.goal, d}) })
+	err := d.withAssets(ctx, func(ctx context.Context) error { return s.loop.Run(ctx, d.monitored(heldGoal{d.goal, d})) })
 	s.prover.Intents.Wait()
 	s.prover.Finder.WarnUnmatched()
 	return err

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/asset"
+	"github.com/org/cdkd-action/engine/internal/alarm"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/drifts"
 	"github.com/org/cdkd-action/engine/internal/move"
@@ -57,6 +58,8 @@ type DeployOptions struct {
 	app.Replacements
 	Router provider.RouterOptions
 
+	RollbackTriggers alarm.Triggers
+
 	// Revision is stored in the deployment record of each stack.
 	Revision Revision
 
@@ -99,6 +102,9 @@ func Deploy(ctx context.Context, env *run.Env, opt DeployOptions, backlog *drift
 		if err != nil {
 			return err
 		}
+		if err := alarm.Check(ctx, env, opt.RollbackTriggers); err != nil {
+			return err
+		}
 		if opt.DryRun {
 			previewAll(ctx, stacks, opt, forDryRun, res)
 			env.Config.Window.Seal()
@@ -138,7 +144,7 @@ func Deploy(ctx context.Context, env *run.Env, opt DeployOptions, backlog *drift
 		}
 		jobs := map[*app.Target]*job{}
 		for t, s := range templateSessions(stacks, res.RunID, opt.runOptions()) {
-			jobs[t] = &job{session: s, gate: gate, approved: approved[t], publisher: publishers.Of(s.run.Env), backlog: backlog, revision: opt.Revision, planDigest: res.PlanDigest}
+			jobs[t] = &job{session: s, gate: gate, approved: approved[t], publisher: publishers.Of(s.run.Env), backlog: backlog, revision: opt.Revision, planDigest: res.PlanDigest, triggers: opt.RollbackTriggers}
 		}
 		deployAll(ctx, stacks, jobs, opt.StackConcurrency, res)
 		gate.complete(ctx, refused, res)
@@ -191,6 +197,7 @@ type job struct {
 	approved   *proposal // nil if no approval is required
 	planDigest string    // of the approved plans
 	revision   Revision
+	triggers   alarm.Triggers
 	publisher  *asset.Publisher
 	backlog    *drifts.Backlog
 	deferred   bool      // the stack has already waited once for its importers
@@ -206,6 +213,7 @@ func deployAll(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*jo
 			if j.gate.result(t) != nil {
 				return errStopped
 			}
+			defer d.rollBackEarlierRuns(ctx)
 			return d.deploy(ctx, func() {
 				// An unchanged stack spends half of its time unlocking.
 				if !d.plan.Plan.Changed() && limit > 1 && !j.session.selected.HasDependents(t) {

@@ -30,11 +30,12 @@ type deployer struct {
 	baselines *drifts.Baselines
 
 	// Results of the phases before apply.
-	before     checkpoint.Reading
-	deployment *deployment
-	plan       *planner.Plan
-	goal       *converge.Template
-	assets     *app.Publication // of the top-level stack; nil if nothing is published
+	before      checkpoint.Reading
+	deployment  *deployment
+	unmonitored *state.Segment // see findUnmonitored
+	plan        *planner.Plan
+	goal        *converge.Template
+	assets      *app.Publication // of the top-level stack; nil if nothing is published
 
 	hold hold // zero unless the cleanup waits for consumers
 }
@@ -108,6 +109,9 @@ func (d *deployer) prefetchZones(ctx context.Context) (wait func()) {
 func (d *deployer) prepare(ctx context.Context) (_ *stagedParameters, err error) {
 	s := d.stack
 	s.env.Resolver(s.target.Region).ForgetParameters() // stacks deployed earlier may have written them
+	if d.unmonitored, err = d.findUnmonitored(ctx); err != nil {
+		return nil, err
+	}
 	if err := d.planUnderLock(ctx); err != nil {
 		return nil, err
 	}
@@ -170,7 +174,7 @@ func (d *deployer) planUnderLock(ctx context.Context) (err error) {
 
 // resumes reports whether earlier runs may have left work that is in no plan.
 func (d *deployer) resumes() bool {
-	return d.stack.settler.Unconfirmed.Possible(d.before) || d.stack.loop.HasUnfinishedWork()
+	return d.stack.settler.Unconfirmed.Possible(d.before) || d.stack.loop.HasUnfinishedWork() || d.unmonitored != nil
 }
 
 // confirm concurrently checks the plan's premises: the state is current, the stack's

@@ -28,6 +28,7 @@ const (
 	OnEmptySuccessor   // OnRemoval, and an empty data store takes its place under another logical ID
 	OnEmptyReplacement // OnReplace, by an empty data store
 	OnFailedCreate     // Cloud Control created it, but the create failed
+	OnLiveRollback     // OnRollback, but the deploy has served traffic
 )
 
 // Consent is what the user has allowed for one resource.
@@ -82,6 +83,13 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	typ := in.Row.ResourceType
 	guarded := in.holdsData() && (consent.Required || catalog.Of(typ).Data != catalog.Replaceable)
 	switch {
+	case cause == OnLiveRollback && (!in.holdsData() || !plan.RemovalNeedsConsent(typ)):
+		return Disposition(in, OnRollback, consent)
+	case cause == OnLiveRollback:
+		if in.Role == Deposed { // the original needs its logical ID back
+			v.action, v.Policy = Retain, "Retain"
+		}
+		return v
 	case cause == OnEmptySuccessor:
 		return in.exchange(OnRemoval, plan.ConsentToDelete, consent)
 	case cause == OnEmptyReplacement:

@@ -18,7 +18,7 @@ const (
 )
 
 // layers lists the packages of engine/internal, lowest first.
-var layers = strings.Fields(`restype staterow move run app inventory checkpoint cloud ownership step repair settle
+var layers = strings.Fields(`restype staterow move run alarm app inventory checkpoint cloud ownership step repair settle
 	planner drifts converge rollback deploy records account transfer`)
 
 // libraries are below all layers, like the engine's public subpackages.

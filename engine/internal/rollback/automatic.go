@@ -91,7 +91,7 @@ func (s *Stack) finishClean() {
 
 // warnOfEarlierRuns warns if the stack is not back at its last successful deploy.
 func (s *Stack) warnOfEarlierRuns(ctx context.Context) {
-	if !s.stack.Presence().Journal || s.stack.Parent != nil {
+	if !s.stack.Presence().Journal || s.stack.Parent != nil || s.EarlierRunsFollow {
 		return
 	}
 	journal, err := s.stack.Objects.ReadJournal(ctx)

@@ -63,6 +63,7 @@ func (s *Stack) Command(ctx context.Context, opt Options) error {
 		return s.dropFailed(reads, journal, opt.DropFailed)
 	}
 
+	s.adoptLive(journal)
 	in := scope{orphan: opt.Orphan, revertFailed: opt.RevertFailed}
 	p, err := s.plan(reads, record, journal, in, nil)
 	s.prover.SetDesired(&app.Desired{Plan: p})

@@ -91,7 +91,7 @@ func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bo
 	if err != nil {
 		return false, err
 	}
-	if segment := journal.Segment(g.scope.runID); segment != nil && segment.InitialDeploy && !retains && g.scope.within(id).orphan == nil {
+	if segment := journal.Segment(g.scope.runID); segment != nil && segment.InitialDeploy && !retains && !g.stack.Journal.Live() && g.scope.within(id).orphan == nil {
 		return true, nil
 	}
 	if _, err := g.undoNested(ctx, g.owner.nested(id)); err != nil {

@@ -29,6 +29,8 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 			if excluded {
 				c.Action = plan.Retain
 				s.addOrphan(op.LogicalID, row)
+			} else if c.Gone() && s.holdsLiveData(op.LogicalID, row) {
+				c.Action = plan.NoChange
 			}
 			addOlder(p, c)
 		}
@@ -157,6 +159,9 @@ func (s *Stack) changeUndoing(op *state.Operation, row *state.Resource) *plan.Ch
 	case op.ChangeType == state.OpUpdate && op.Previous != nil:
 		if c.Action = plan.Update; isReplacement(op) {
 			c.Action, c.UpdateReplacePolicy = plan.Replace, row.UpdateReplacePolicy
+			if s.holdsLiveData(op.LogicalID, row) {
+				c.UpdateReplacePolicy = "Retain"
+			}
 		}
 		typ, known := schema.Lookup(op.ResourceType)
 		for name := range staterow.Merge(row.Properties, op.Previous.Properties).All() {

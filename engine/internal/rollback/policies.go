@@ -26,7 +26,7 @@ var (
 
 // decide returns the verdict on an instance that the deploy created.
 func (s *Stack) decide(in inventory.Instance) inventory.Verdict {
-	return step.Decide(s.stack, in, inventory.OnRollback)
+	return step.DecideRollback(s.stack, in)
 }
 
 // retainsCreated reports whether the result of a create stays in AWS by its policy.
@@ -273,6 +273,9 @@ func (p conflictPolicy) Decide(ctx context.Context, in inventory.Instance) (conv
 	g := p.goal
 	if p.kind == contained { // the first write-ahead omits a replacement that was expected to stay
 		g.stack.Pending.WriteAhead(ctx, checkpoint.DeleteOf(in.LogicalID, in.Row))
+	}
+	if g.owner.holdsLiveData(in.LogicalID, in.Row) {
+		return leave, skip("its replacement uses the name and stays in the stack, %s", becauseLive)
 	}
 	if g.owner.retainsReplacement(in.LogicalID, in.Row) {
 		return leave, skip("its replacement uses the name and was retained by its UpdateReplacePolicy")

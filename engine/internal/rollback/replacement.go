@@ -88,6 +88,9 @@ func (g *goal) mayDeleteReplacement(ctx context.Context, op *state.Operation, or
 		if !g.prover.Names.Declared(id, row) { // so that the next deploy generates another name
 			g.stack.Retained.Add(ctx, state.Kept{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID})
 		}
+		if g.owner.holdsLiveData(id, row) {
+			return false, g.retainLiveReplacement(op, row)
+		}
 		return false, &run.SkipError{
 			Reason:   fmt.Sprintf("the original resource is back in state; its replacement %s was retained by its UpdateReplacePolicy", row.PhysicalID),
 			Next:     "delete the replacement manually if it is not needed: it is no longer in state and may conflict with the next deploy",

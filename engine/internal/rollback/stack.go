@@ -28,6 +28,9 @@ type Host interface {
 
 // A Stack rolls back one stack. It holds what outlasts the rollback of a single segment.
 type Stack struct {
+	// EarlierRunsFollow says that the caller of Automatic also rolls back earlier runs.
+	EarlierRunsFollow bool
+
 	host   Host
 	parent *Stack
 	family *family

@@ -146,6 +146,9 @@ func (g *goal) findOccupied(ctx context.Context) {
 			}
 		}
 	}
+	for _, id := range g.keepLiveStores() {
+		keep(g.inv.Row(id).Dependencies, &run.SkipError{Reason: "kept because " + id + " depends on it"})
+	}
 	for _, id := range run.SortedKeys(g.inv.AllInDoubt()) {
 		pending := g.inv.InDoubt(id)
 		willRevert := g.inv.IsPartlyApplied(id) || slices.ContainsFunc(g.operations, func(op *state.Operation) bool { return op.LogicalID == id })

@@ -55,7 +55,7 @@ func (w wrapped) Update(ctx context.Context, r *provider.Request) (provider.Upda
 
 // wait polls until read returns the state ok, or fails with one of the failed states.
 func wait(ctx context.Context, r *provider.Request, what, ok string, failed []string, read func() (state, detail string, err error)) error {
-	w := provider.Waiter{What: what, OK: []string{ok}, Failed: failed, Timeout: Timeout,
+	w := provider.Waiter{What: what, OK: []string{ok}, Failed: failed, Timeout: Timeout, Abortable: true,
 		Read: func(context.Context, *provider.Request) (string, string, error) { return read() }}
 	if deadline, limited := ctx.Deadline(); limited {
 		w.Timeout = max(Timeout, time.Until(deadline))

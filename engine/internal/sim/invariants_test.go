@@ -77,6 +77,7 @@ func (w *world) checkEffect(e effect, r *resource) {
 	for name := range r.lastUpdate {
 		r.updaters[name] = w.lastWriter
 	}
+	w.checkServed(e, r)
 	if w.team != nil {
 		w.team.observe(e, r)
 	}

@@ -12,6 +12,7 @@ import (
 
 // diffAndDeploy runs an undisturbed diff, if there is anything to delete, and then the deploy.
 func (w *world) diffAndDeploy(s step, o engine.DeployOptions) *process {
+	o.RollbackTriggers = w.alarm.triggers
 	if len(w.cloud.resources) > 0 {
 		s.diff = w.execute(step{command: "diff"}, func(ctx context.Context, e *engine.Engine) *result.Run {
 			run, _ := e.Diff(ctx, engine.DiffOptions{Selection: o.Selection, Moves: o.Moves, Replacements: o.Replacements, StackConcurrency: o.StackConcurrency})

@@ -41,6 +41,7 @@ type process struct {
 	matching int            // calls that matched the fault's target
 	struck   *call          // nil if the fault did not strike
 	dead     bool
+	live     bool // it has announced its monitoring period
 	changes  int
 	warnings []string
 	result   *result.Run // nil if the process was killed
@@ -73,6 +74,11 @@ func (w *world) execute(s step, command func(context.Context, *engine.Engine) *r
 }
 
 func (p *process) observe(ev engine.Event) {
+	if strings.HasPrefix(ev.Text, "the changes are live") {
+		p.world.mu.Lock()
+		p.live = true
+		p.world.mu.Unlock()
+	}
 	if ev.Kind != engine.Warning || p.command == "diff" {
 		return
 	}
@@ -164,7 +170,7 @@ func (p *process) arrive(c call) *answer {
 	case loseAnswer:
 		w.apply(p, c)
 		a.err = errConnectionReset
-	case cancel:
+	case cancel, alarmGoesOff:
 		return w.apply(p, c)
 	case foreignResource:
 		w.createForeign()

@@ -42,6 +42,7 @@ type world struct {
 	lastWriter *process    // sent the latest change
 	untracked  []*resource // at some point during the current command
 	violation  *violation
+	alarm      alarm
 	trace      []string
 	team       *team          // nil unless a history is played
 	counts     map[string]int // for the summary
@@ -235,6 +236,9 @@ func (w *world) apply(p *process, c call) *answer {
 		w.lastWriter = p
 	}
 	line := len(w.trace)
+	if c.operation == describeAlarms {
+		c.apply = func(*cloud) (any, error) { return w.describeAlarm(p), nil }
+	}
 	out, err := c.apply(w.cloud)
 	if c.class == change || *traceCalls {
 		text := "  " + c.String()

@@ -26,9 +26,17 @@ func DecideLeaving(s *checkpoint.Stack, in inventory.Instance) inventory.Verdict
 	case Destroy:
 		return Decide(s, in, inventory.OnDestroy)
 	case Rollback:
-		return Decide(s, in, inventory.OnRollback)
+		return DecideRollback(s, in)
 	}
 	return Decide(s, in, inventory.OnRemoval)
+}
+
+// DecideRollback decides about an instance that the deploy being rolled back has created.
+func DecideRollback(s *checkpoint.Stack, in inventory.Instance) inventory.Verdict {
+	if s.Journal.Live() {
+		return Decide(s, in, inventory.OnLiveRollback)
+	}
+	return Decide(s, in, inventory.OnRollback)
 }
 
 // DecideDeposed decides about a deposed instance in the cleanup of a plan.

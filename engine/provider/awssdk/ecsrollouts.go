@@ -21,7 +21,7 @@ func serviceRollout(started *types.Deployment) *provider.Waiter {
 	return &provider.Waiter{
 		From: provider.WaitRollouts, What: "the service to be steady and rolled out",
 		OK: []string{"steady"}, Failed: []string{"FAILED", "INACTIVE"}, Progressing: progressing,
-		First: 5 * time.Second, Mendable: true,
+		First: 5 * time.Second, Mendable: true, Abortable: true,
 		Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 			s, err := describeService(ctx, r, *serviceARN(r))
 			if s == nil || err != nil {

@@ -1,0 +1,109 @@
+package alarm
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/provider"
+)
+
+const (
+	pollInterval = 10 * time.Second
+	// blindLimit is how long a release may go unmonitored.
+	blindLimit = 5 * time.Minute
+)
+
+// An Error reports that a rollback trigger went off, or could no longer be read.
+type Error struct {
+	Alarm  string // "" if the triggers could not be read
+	Reason string
+}
+
+func (e *Error) Error() string {
+	if e.Alarm == "" {
+		return fmt.Sprintf("the rollback triggers could not be monitored for %s: %s", blindLimit, e.Reason)
+	}
+	return strings.TrimSuffix(fmt.Sprintf("rollback trigger %s went to ALARM: %s", e.Alarm, e.Reason), ": ")
+}
+
+// Remedy returns the advice for the user.
+func (e *Error) Remedy() string {
+	if e.Alarm == "" {
+		return "check that the alarms exist and can be read, then deploy again"
+	}
+	return "find the cause of the alarm, then deploy a fix"
+}
+
+// A Watch follows the triggers during the deploy of one stack. It is not safe for concurrent use.
+type Watch struct {
+	env      *run.Env
+	arns     []string
+	excused  map[string]bool // by ARN: in ALARM since before the release
+	lastRead time.Time
+}
+
+// Start reads the alarms before the first change. One that is already in ALARM counts only
+// after it has recovered, so that a fix can be deployed. liveSince, if not zero, is when an
+// earlier run began the same release: an alarm that went off after that counts at once.
+func Start(ctx context.Context, env *run.Env, report *run.Reporter, t Triggers, liveSince time.Time) (*Watch, error) {
+	readings, err := readAll(ctx, env, t.AlarmARNs)
+	if err != nil {
+		return nil, err
+	}
+	w := &Watch{env: env, arns: t.AlarmARNs, excused: map[string]bool{}, lastRead: time.Now()}
+	for _, r := range readings {
+		if r.firing && (liveSince.IsZero() || !r.since.After(liveSince)) {
+			w.excused[r.arn] = true
+			report.Warn("rollback trigger %s is already in ALARM; it rolls this deploy back only if it recovers and goes off again", r.name)
+		}
+	}
+	return w, nil
+}
+
+// During polls until the context ends. It returns an *Error or nil.
+func (w *Watch) During(ctx context.Context) error {
+	for provider.Sleep(ctx, nil, pollInterval) == nil {
+		if _, err := w.poll(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// For polls for a period, and succeeds only on a complete reading after it. It returns
+// provider.ErrDraining when stop closes.
+func (w *Watch) For(ctx context.Context, period time.Duration, stop <-chan struct{}) error {
+	for end := time.Now().Add(period); ; {
+		over := !time.Now().Before(end)
+		if complete, err := w.poll(ctx); err != nil || complete && over {
+			return err
+		}
+		delay := pollInterval
+		if !over {
+			delay = min(delay, time.Until(end))
+		}
+		if err := provider.Sleep(ctx, stop, delay); err != nil {
+			return err
+		}
+	}
+}
+
+func (w *Watch) poll(ctx context.Context) (complete bool, _ error) {
+	readings, err := readAll(ctx, w.env, w.arns)
+	for _, r := range readings {
+		if !r.firing {
+			delete(w.excused, r.arn)
+		} else if !w.excused[r.arn] {
+			return false, &Error{Alarm: r.name, Reason: r.reason}
+		}
+	}
+	if err == nil {
+		w.lastRead = time.Now()
+	} else if ctx.Err() == nil && time.Since(w.lastRead) >= blindLimit {
+		return false, &Error{Reason: err.Error()}
+	}
+	return err == nil, nil
+}

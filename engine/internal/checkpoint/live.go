@@ -1,0 +1,52 @@
+package checkpoint
+
+import (
+	"cmp"
+
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// Live reports whether the changes that a rollback would undo have served traffic.
+func (j *Journal) Live() bool { return j.live.Load() }
+
+// SetLive declares that they have, in the top-level stack and all its nested stacks.
+func (j *Journal) SetLive() { j.live.Store(true) }
+
+// RecordLive is SetLive for later runs too. It journals this run as a cancel would, and also
+// marks the unfinished runs before it, whose changes are part of the same release.
+func (j *Journal) RecordLive() error {
+	j.SetLive()
+	j.appending.Lock()
+	defer j.appending.Unlock()
+	ctx, cancel := j.cleanup()
+	defer cancel()
+	journal, err := j.objects.ReadJournal(ctx)
+	if err = cmp.Or(j.state.takeover(), err); err != nil {
+		return err
+	}
+	journal = cmp.Or(journal, &state.Journal{})
+	if j.inventory.Touched() {
+		journal.Put(j.segment(state.Interrupted))
+	}
+	if len(journal.Segments) == 0 {
+		return nil
+	}
+	for _, segment := range journal.Segments {
+		segment.Live = true
+	}
+	j.appended.Store(true)
+	return j.Write(journal)
+}
+
+// Withdraw removes the segment that RecordLive wrote for this run.
+func (j *Journal) Withdraw() error {
+	j.appending.Lock()
+	defer j.appending.Unlock()
+	ctx, cancel := j.cleanup()
+	defer cancel()
+	journal, err := j.objects.ReadJournal(ctx)
+	if journal == nil || !journal.Pop(j.runID) {
+		return err
+	}
+	return j.Write(journal)
+}

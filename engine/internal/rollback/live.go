@@ -1,0 +1,50 @@
+package rollback
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// A release that was monitored for alarms has served traffic. Its rollback deletes no data
+// store: a new one stays in the stack, and a replacement is retained.
+
+const becauseLive = "because it may hold data written while the release was live"
+
+// adoptLive treats all runs of a journal as live if one is, since they share one plan.
+func (s *Stack) adoptLive(journal *state.Journal) {
+	if slices.ContainsFunc(journal.Segments, func(segment *state.Segment) bool { return segment.Live }) {
+		s.stack.Journal.SetLive()
+	}
+}
+
+func (s *Stack) holdsLiveData(logicalID string, row *state.Resource) bool {
+	return s.stack.Journal.Live() && s.decide(inventory.CurrentOf(logicalID, row)).Action() == inventory.Refuse
+}
+
+// keepLiveStores keeps the data stores that a live release created, and returns them.
+func (g *goal) keepLiveStores() (ids []string) {
+	for _, op := range g.operations {
+		if row := g.inv.Row(op.LogicalID); op.ChangeType == state.OpCreate && row != nil && g.owner.holdsLiveData(op.LogicalID, row) {
+			ids = append(ids, op.LogicalID)
+			g.occupied[op.LogicalID] = &run.SkipError{
+				Reason: "it stays in the stack, " + becauseLive,
+				Next:   "keep it in the app when you deploy a fix; a deploy without it removes it, and deletes its data unless its policy retains it",
+			}
+		}
+	}
+	return ids
+}
+
+// retainLiveReplacement reports a replacement that leaves the stack, and keeps its dependencies.
+func (g *goal) retainLiveReplacement(op *state.Operation, row *state.Resource) error {
+	g.progress.keepEffect(op, true, row.Dependencies...)
+	return &run.SkipError{
+		Reason:   fmt.Sprintf("the original resource is back in state; its replacement %s was retained, %s", row.PhysicalID, becauseLive),
+		Next:     "copy the data that you need, then delete the replacement manually: it is no longer in state and may conflict with the next deploy",
+		Restored: true,
+	}
+}

@@ -1,0 +1,89 @@
+package sim
+
+import (
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch"
+	"github.com/aws/aws-sdk-go-v2/service/cloudwatch/types"
+
+	"github.com/org/cdkd-action/engine"
+)
+
+const (
+	describeAlarms = "DescribeAlarms"
+	// alarmGoesOff puts the rollback trigger into ALARM for the rest of the command.
+	alarmGoesOff faultKind = "alarm"
+)
+
+// alarm is the rollback trigger of all deploys of a monitored scenario.
+type alarm struct {
+	triggers engine.RollbackTriggers
+	served   map[*resource]bool // stores that were in use during a monitoring period or an alarm
+	firedIn  *process
+}
+
+// monitored is a scenario whose deploys have a rollback trigger.
+type monitored struct{ scenario }
+
+func (m monitored) play(w *world) {
+	w.alarm = alarm{served: map[*resource]bool{}, triggers: engine.RollbackTriggers{
+		AlarmARNs: []string{"arn:aws:cloudwatch:" + region + ":" + accountID + ":alarm:Errors"}, MonitoringTime: 30 * time.Second,
+	}}
+	m.scenario.play(w)
+}
+
+func (m monitored) simpler() (candidates []scenario) {
+	for _, s := range m.scenario.simpler() {
+		candidates = append(candidates, monitored{s})
+	}
+	return candidates
+}
+
+// TestAlarms plays sequences in which alarms go off, and monitoring is cancelled or killed.
+func TestAlarms(t *testing.T) {
+	explore(t, max(*sequenceCount/4, 1), func(seed int) scenario {
+		s, r := sequences.Example(seed), rand.New(rand.NewPCG(uint64(seed), 1))
+		var steps []step
+		for _, st := range s.steps {
+			if st.command != "deploy" || r.IntN(3) == 0 {
+				steps = append(steps, st)
+				continue
+			}
+			st.app = st.app.without(func(id string) bool { return id == brokenID })
+			st.fault, st.unlock = fault{oneOf(r, alarmGoesOff, alarmGoesOff, cancel, killAfter), describeAlarms, 2 + r.IntN(4)}, oneOf(r, unlockMethods...)
+			steps = append(steps, st)
+			if st.fault.kind != alarmGoesOff || st.noRollback {
+				steps = append(steps, oneOf(r, step{command: "rollback"}, step{command: "deploy", app: st.app, fault: fault{alarmGoesOff, describeAlarms, 3}}))
+			}
+		}
+		s.steps = steps
+		return monitored{s}
+	})
+}
+
+func (w *world) describeAlarm(p *process) *cloudwatch.DescribeAlarmsOutput {
+	state := types.StateValueOk
+	if p.struck != nil && p.fault.kind == alarmGoesOff {
+		state, w.alarm.firedIn = types.StateValueAlarm, p
+		w.counts["alarms"]++
+	}
+	if w.alarm.firedIn == p || p.live {
+		for _, r := range w.cloud.resources {
+			if storeOfType[r.typ] != "" && w.bucket.current(r) != nil {
+				w.alarm.served[r] = true
+			}
+		}
+	}
+	return &cloudwatch.DescribeAlarmsOutput{MetricAlarms: []types.MetricAlarm{{StateValue: state}}}
+}
+
+// checkServed fails if a rollback deletes a store that has served traffic.
+func (w *world) checkServed(e effect, r *resource) {
+	p := w.lastWriter
+	if e == deleted && w.alarm.served[r] && (p.command == "rollback" || p == w.alarm.firedIn && !(slices.Contains(p.older, r) && p.recreate != nil)) {
+		w.violate(dataLost, r, "the rollback of a live release deleted %s", r.id)
+	}
+}

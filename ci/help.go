@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -31,7 +32,7 @@ func (p Program) help(c *cobra.Command, _ []string) {
 		fmt.Fprintln(w, "  "+c.UseLine())
 	}
 	if c.HasAvailableSubCommands() {
-		fmt.Fprintf(w, "  %s COMMAND [flags]\n\nCommands:\n", c.CommandPath())
+		fmt.Fprintf(w, "  %s COMMAND [flags]\n", c.CommandPath())
 		w.subcommands(c)
 	}
 	if len(c.Aliases) > 0 {
@@ -60,13 +61,39 @@ type helpWriter struct {
 	width int
 }
 
-// subcommands lists them in the order of the table, which has common ones first.
+// helpGroups are the tasks by which the help lists commands. A command that no group names
+// is listed last.
+var helpGroups = []helpGroup{
+	{"Deploy", []Name{Deploy, Diff, Check, Synth, List, Publish}},
+	{"Set up", []Name{Init, Bootstrap, Permissions, Doctor, Demo}},
+	{"Inspect", []Name{Drift, Events, StateInfo, StateList, StateShow, StateRows}},
+	{"Repair", []Name{Rollback, ForceUnlock, OrphanPaths, StateOrphan, StateRefresh, Scrub}},
+	{"Move and migrate", []Name{Refactor, Import, Export, StateMigrate}},
+	{"Clean up", []Name{Destroy, StateDestroy, Sweep, GC, EventsPrune}},
+	{title: "Other"},
+}
+
+type helpGroup struct {
+	title string
+	names []Name
+}
+
+func groupOf(name Name) string {
+	return helpGroups[slices.IndexFunc(helpGroups, func(g helpGroup) bool { return g.names == nil || slices.Contains(g.names, name) })].title
+}
+
+// subcommands lists each group in the order of the table, which has common commands first.
 func (w helpWriter) subcommands(parent *cobra.Command) {
-	for _, c := range commands {
-		path := parent.Root().Name() + " " + string(c.Name)
-		sub, _, _ := parent.Root().Find(strings.Fields(string(c.Name)))
-		if name, ok := strings.CutPrefix(path, parent.CommandPath()+" "); ok && sub.CommandPath() == path {
-			w.entry(name, sub.Short)
+	for _, group := range helpGroups {
+		heading := "\n" + group.title + ":\n"
+		for _, c := range commands {
+			path := parent.Root().Name() + " " + string(c.Name)
+			sub, _, _ := parent.Root().Find(strings.Fields(string(c.Name)))
+			if name, ok := strings.CutPrefix(path, parent.CommandPath()+" "); ok && sub.CommandPath() == path && groupOf(c.Name) == group.title {
+				fmt.Fprint(w, heading)
+				w.entry(name, sub.Short)
+				heading = ""
+			}
 		}
 	}
 }

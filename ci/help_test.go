@@ -32,3 +32,10 @@ func TestHelpExamplesParse(t *testing.T) {
 		}
 	}
 }
+
+func TestHelpGroupsEveryCommand(t *testing.T) {
+	_, out, err := start(t, nil, "--help")
+	if err != nil || !strings.Contains(out, "\nRepair:\n  rollback ") || strings.Contains(out, "\nOther:") {
+		t.Errorf("want every command in one of helpGroups, got %v:\n%s", err, out)
+	}
+}

@@ -70,7 +70,7 @@ var commands = []Command{
 		Description: "Publish file and image assets without deploying.",
 		examples:    []string{"--all"}},
 	{Name: Rollback, MaxStacks: 1, Consent: "reverts updates and deletes new resources",
-		Description: "Roll back a stack to its last successful deploy.",
+		Description: "Undo a failed or cancelled deploy. To undo a successful one, deploy a revert or the earlier commit.",
 		examples:    []string{"Api"},
 		asks:        func(in *Inputs) bool { return !in.Force && len(in.DropFailed) == 0 },
 		refuse: func(in *Inputs) (string, string) {

@@ -98,9 +98,24 @@ func TestParameterFiles(t *testing.T) {
 	}
 }
 
+func TestParameterFilesWarn(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "params")
+	for body, want := range map[string]string{`Env="hunter2"`: "its quotes", "": "no values", "# none\n": "no values", "{}": "", "Env=hunter2": ""} {
+		if err := os.WriteFile(file, []byte(body), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var got string
+		err := (&Inputs{ParameterFiles: []string{file}}).LoadParameterFiles(func(w string) { got += w })
+		if err != nil || !strings.Contains(got, want) || want == "" && got != "" || strings.Contains(got, "hunter2") {
+			t.Errorf("%q: got %q, %v; want %q", body, got, err, want)
+		}
+	}
+}
+
 func TestAmbiguousValuesWarn(t *testing.T) {
 	for flag, want := range map[string]string{
 		"--context=stage=hunter2,count=2": "another key=value",
+		"--tags=Team=hunter2 Stage=prod":  "another key=value",
 		`--parameters=Env="hunter2"`:      "its quotes",
 		"--parameters=Env=hunter2 # note": "the text after #",
 	} {

@@ -117,7 +117,10 @@ func (p pairs) addItem(item any) error {
 
 // ReadParameterFiles adds the values in ParameterFiles to Parameters. Later
 // files override earlier ones, and inline values override all files.
-func (in *Inputs) ReadParameterFiles() error {
+func (in *Inputs) ReadParameterFiles() error { return in.LoadParameterFiles(func(string) {}) }
+
+// LoadParameterFiles is ReadParameterFiles, and warns of empty files and ambiguous values.
+func (in *Inputs) LoadParameterFiles(warn func(string)) error {
 	all := pairs{}
 	for _, file := range in.ParameterFiles {
 		if !filepath.IsAbs(file) {
@@ -127,7 +130,8 @@ func (in *Inputs) ReadParameterFiles() error {
 		if err != nil {
 			return err
 		}
-		values, files, err := parsePairs([]string{strings.TrimPrefix(string(body), "\ufeff")})
+		text := strings.TrimPrefix(string(body), "\ufeff")
+		values, files, err := parsePairs([]string{text})
 		switch {
 		case !utf8.Valid(body):
 			return fmt.Errorf("%s is not UTF-8 text", file)
@@ -135,6 +139,11 @@ func (in *Inputs) ReadParameterFiles() error {
 			return fmt.Errorf("%s: %w", file, err)
 		case files != nil:
 			return fmt.Errorf("%s cannot include other files", file)
+		case len(values) == 0 && !isJSON(text):
+			warn(fmt.Sprintf("parameters: %s has no values; write {} if that is intended", file))
+		}
+		for _, warning := range (given{"parameters": {text}}).ambiguousValues() {
+			warn(warning + " in " + file)
 		}
 		maps.Copy(all, values)
 	}
@@ -148,7 +157,11 @@ var anotherPair = regexp.MustCompile(`[,;\s][\w:@/.-]+\s*=`)
 // ambiguousValues warns about key=value lines that are valid but probably do
 // not mean what they say.
 func (g given) ambiguousValues() (warnings []string) {
-	for _, input := range []string{"context", "parameters", "tag"} {
+	for _, row := range table {
+		if _, named := row.Field(&Inputs{}).(*map[string]string); !named && !row.pairs {
+			continue
+		}
+		input := row.Name
 		for _, entry := range g[input] {
 			if isJSON(entry) {
 				continue

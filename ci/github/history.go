@@ -28,6 +28,7 @@ type History struct {
 	merges      memo[string, *github.PullRequest] // by commit
 	pulls       memo[int, *github.PullRequest]
 	reviews     memo[int, Review]
+	queues      memo[string, map[string]string] // see queueBranches
 }
 
 type memo[K comparable, V any] map[K]func() (V, error)

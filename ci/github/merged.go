@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strconv"
 
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/ci/review"
@@ -14,13 +13,14 @@ import (
 )
 
 // undeployed returns the pull requests that the run adds to a stack, oldest first: those
-// merged since its last successful deploy, and the one that the run is for.
+// merged since its last successful deploy, those ahead in a merge queue, and the one that the run is for.
 func (h *History) undeployed(ctx context.Context, record state.Deployments) (numbers []int, err error) {
 	add := func(number int) {
 		if number != 0 && !slices.Contains(numbers, number) {
 			numbers = append(numbers, number)
 		}
 	}
+	queued := h.queued(ctx) // first: one that is merged meanwhile is then found by its commit
 	for _, commit := range h.commitsSince(ctx, record) {
 		pull, err := h.mergeOf(ctx, commit)
 		if err != nil {
@@ -28,8 +28,7 @@ func (h *History) undeployed(ctx context.Context, record state.Deployments) (num
 		}
 		add(pull.GetNumber())
 	}
-	if m := mergeGroup.FindStringSubmatch(h.origin.Ref); m != nil {
-		number, _ := strconv.Atoi(m[1])
+	for _, number := range queued {
 		add(number)
 	}
 	add(h.origin.PullRequest)

@@ -46,8 +46,9 @@ func Reviewed(ctx context.Context, getenv func(string) string, opt Options) (Pul
 	return pr, sections, nil
 }
 
-// mergeGroup is the branch that a merge queue tests a pull request on.
-var mergeGroup = regexp.MustCompile(`^refs/heads/gh-readonly-queue/.+/pr-([0-9]+)-[0-9a-f]{40}$`)
+// mergeGroup is the branch that a merge queue tests a pull request on. Its name ends with
+// the commit that it builds on.
+var mergeGroup = regexp.MustCompile(`^refs/heads/gh-readonly-queue/.+/pr-([0-9]+)-([0-9a-f]{40})$`)
 
 // pullRequest finds the pull request of a run: the given one, the event's, the merge group's,
 // or the one that brought the commit.

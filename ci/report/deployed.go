@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -14,16 +15,39 @@ import (
 func NewResultSection(run *result.Run) Section {
 	p := &page{run: shown(run)}
 	heading := title(p.run, code)
-	p.line("### " + heading)
-	if run.HeldBack() {
-		p.line("The deploy was refused.")
-	}
-	p.message(run.Message, run.Remedy)
-	for _, s := range p.run.Stacks {
-		p.trouble(s)
+	if refusal := overtaken(run); refusal != "" {
+		heading = "Included in the deploy of a later commit"
+		p.line("### " + heading)
+		p.line("That deploy started first and reports its own result. This run changed nothing.")
+		p.message(refusal, "")
+	} else {
+		p.line("### " + heading)
+		if run.HeldBack() {
+			p.line("The deploy was refused.")
+		}
+		p.message(run.Message, run.Remedy)
+		for _, s := range p.run.Stacks {
+			p.trouble(s)
+		}
 	}
 	p.see(pagesOf(run))
 	return Section{Title: heading, Outcome: run.Outcome, Changed: run.Changed(), Stacks: len(run.Stacks), Body: p.b.String()}
+}
+
+// overtaken returns the refusal of a run that only a later commit has stopped, or "".
+func overtaken(run *result.Run) (refusal string) {
+	older := func(page string) bool { return strings.HasSuffix(page, "/"+string(guide.OlderCommit)+".md") }
+	if older(run.Page) {
+		refusal = run.Message
+	}
+	for _, s := range run.Stacks {
+		if older(s.Page) {
+			refusal = s.Message
+		} else if !s.NotStarted && s.Outcome != result.NoChange {
+			return ""
+		}
+	}
+	return refusal
 }
 
 // DeployedText says which commit a stack runs, in one line. It is "" without a record.

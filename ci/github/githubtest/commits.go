@@ -98,3 +98,13 @@ func (s *Server) commit(sha string) map[string]any {
 		"commit": map[string]any{"url": s.URL, "author": nil, "committer": nil, "message": "", "comment_count": 0, "tree": map[string]string{"sha": sha, "url": s.URL}},
 	}
 }
+
+func (s *Server) matchingRefs(w http.ResponseWriter, r *http.Request, _ token) {
+	refs := []map[string]any{}
+	for branch, sha := range s.history.branches {
+		if strings.HasPrefix("heads/"+branch, r.PathValue("ref")) {
+			refs = append(refs, map[string]any{"ref": "refs/heads/" + branch, "node_id": "R", "url": s.URL, "object": map[string]string{"type": "commit", "sha": sha, "url": s.URL}})
+		}
+	}
+	reply(w, http.StatusOK, refs)
+}

@@ -82,6 +82,7 @@ func NewVersion(version string) *Server {
 	mux.HandleFunc("POST "+repo+"/issues", s.as(s.createIssue, "issues"))
 	mux.HandleFunc("PATCH "+repo+"/issues/{number}", s.as(s.editIssue, "issues"))
 	mux.HandleFunc("GET "+repo+"/commits/{sha}/pulls", s.as(s.pullsOf, "pull-requests"))
+	mux.HandleFunc("GET "+repo+"/git/matching-refs/{ref...}", s.as(s.matchingRefs, "contents"))
 	mux.HandleFunc("GET "+repo+"/compare/{basehead}", s.as(s.compare, "contents"))
 	mux.HandleFunc("GET "+repo+"/pulls/{number}", s.as(s.pull, "pull-requests"))
 	mux.HandleFunc("POST "+repo+"/deployments", s.as(s.deploy, "deployments"))

@@ -22,6 +22,7 @@ const (
 	DeploymentSuccess    DeploymentState = "success"
 	DeploymentFailure    DeploymentState = "failure"
 	DeploymentError      DeploymentState = "error" // it did not come to an end
+	DeploymentInactive   DeploymentState = "inactive"
 )
 
 // A DeploymentStatus is one status of a deployment.
@@ -100,6 +101,30 @@ func DeploymentEnded(ctx context.Context, getenv func(string) string, opt Option
 	}
 	statuses, _, _ := c.rest.Repositories.ListDeploymentStatuses(ctx, owner, repo, id, nil)
 	return slices.ContainsFunc(statuses, func(s *github.DeploymentStatus) bool { return s.GetState() != string(DeploymentInProgress) })
+}
+
+// DeactivateEnvironment marks an environment's deployments inactive, from the newest back to
+// the last successful one. That one's success has superseded those before it.
+func DeactivateEnvironment(ctx context.Context, getenv func(string) string, opt Options, environment string) error {
+	c, owner, repo, err := newDeployments(getenv, opt)
+	if err != nil {
+		return err
+	}
+	all, err := again(ctx, true, func() ([]*github.Deployment, error) {
+		all, _, err := c.rest.Repositories.ListDeployments(ctx, owner, repo, &github.DeploymentsListOptions{Environment: environment, ListOptions: github.ListOptions{PerPage: 100}})
+		return all, err
+	})
+	if err != nil {
+		return fmt.Errorf("list the deployments to environment %q: %w", environment, deploymentRefused(err))
+	}
+	for _, d := range all {
+		statuses, _, _ := c.rest.Repositories.ListDeploymentStatuses(ctx, owner, repo, d.GetID(), nil) // if unknown, go on to the older ones
+		err := SetDeploymentStatus(ctx, getenv, opt, d.GetID(), DeploymentStatus{State: DeploymentInactive, Description: "Destroyed"})
+		if err != nil || slices.ContainsFunc(statuses, func(s *github.DeploymentStatus) bool { return s.GetState() == string(DeploymentSuccess) }) {
+			return err
+		}
+	}
+	return nil
 }
 
 func newDeployments(getenv func(string) string, opt Options) (c *client, owner, repo string, err error) {

@@ -219,6 +219,7 @@ func (s *step) finish(run *result.Run) error {
 	if s.environment != nil {
 		s.environment.end(run, end)
 	}
+	s.deactivateEnvironments(run)
 	// The post step has another go at the comment of a cancelled run, and knows no
 	// other end: one that ended by itself must not be called cancelled.
 	if s.comment(run) || run.Outcome != result.Cancelled {

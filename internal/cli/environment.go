@@ -2,8 +2,10 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -76,6 +78,35 @@ func (s *step) endDeployment(id int64, status github.DeploymentStatus) {
 	s.notice(err, guide.GitHub)
 	if err == nil {
 		s.memory.keep(keptDeployment, "")
+	}
+}
+
+// deactivateEnvironments ends the deployments of each environment whose stacks were all destroyed.
+func (s *step) deactivateEnvironments(run *result.Run) {
+	destroys := slices.Contains([]ci.Name{ci.Destroy, ci.StateDestroy, ci.Sweep}, s.in.Command)
+	if !destroys || s.in.Environment == "" || s.in.DryRun || s.in.GitHubToken == "" || s.window.Interrupted() {
+		return
+	}
+	if s.in.Command == ci.Sweep && !strings.Contains(s.in.Environment, "{pr}") { // open pull requests may use it
+		s.notice(errors.New("environment: sweep needs {pr} in the name, so no deployment was marked inactive"), guide.Inputs)
+		return
+	}
+	remains := map[string]bool{}
+	for _, st := range run.Stacks {
+		name := s.in.Environment
+		for _, pattern := range s.in.Stacks {
+			if m := pullPattern(pattern).FindStringSubmatch(st.Name); len(m) > 1 {
+				name = strings.ReplaceAll(s.in.Environment, "{pr}", m[1])
+			}
+		}
+		remains[name] = remains[name] || st.NotStarted || st.Outcome.ExitCode() != 0
+	}
+	for name, inUse := range remains {
+		if !inUse {
+			ctx, cancel := s.window.Cleanup(github.Limit)
+			s.notice(github.DeactivateEnvironment(ctx, s.surface.Getenv, s.commentOptions(), name), guide.GitHub)
+			cancel()
+		}
 	}
 }
 

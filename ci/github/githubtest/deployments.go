@@ -39,11 +39,25 @@ func (s *Server) deploy(w http.ResponseWriter, r *http.Request, _ token) {
 	s.lastID++
 	d := &Deployment{ID: s.lastID, Ref: in.Ref, Environment: in.Environment}
 	s.deploys = append(s.deploys, d)
-	reply(w, http.StatusCreated, map[string]any{
-		"url": s.URL, "id": d.ID, "node_id": "D", "sha": in.Ref, "ref": in.Ref, "task": "deploy", "payload": map[string]any{},
-		"environment": in.Environment, "creator": nil, "description": nil, "created_at": "2026-11-29T12:00:00Z", "updated_at": "2026-11-29T12:00:00Z",
+	reply(w, http.StatusCreated, s.deployment(d))
+}
+
+func (s *Server) listDeployments(w http.ResponseWriter, r *http.Request, _ token) {
+	all := []map[string]any{}
+	for _, d := range slices.Backward(s.deploys) {
+		if name := r.URL.Query().Get("environment"); name == "" || name == d.Environment {
+			all = append(all, s.deployment(d))
+		}
+	}
+	reply(w, http.StatusOK, all)
+}
+
+func (s *Server) deployment(d *Deployment) map[string]any {
+	return map[string]any{
+		"url": s.URL, "id": d.ID, "node_id": "D", "sha": d.Ref, "ref": d.Ref, "task": "deploy", "payload": map[string]any{},
+		"environment": d.Environment, "creator": nil, "description": nil, "created_at": "2026-11-29T12:00:00Z", "updated_at": "2026-11-29T12:00:00Z",
 		"statuses_url": s.URL, "repository_url": s.URL,
-	})
+	}
 }
 
 func (s *Server) deployStatus(w http.ResponseWriter, r *http.Request, _ token) {

@@ -85,6 +85,7 @@ func NewVersion(version string) *Server {
 	mux.HandleFunc("GET "+repo+"/git/matching-refs/{ref...}", s.as(s.matchingRefs, "contents"))
 	mux.HandleFunc("GET "+repo+"/compare/{basehead}", s.as(s.compare, "contents"))
 	mux.HandleFunc("GET "+repo+"/pulls/{number}", s.as(s.pull, "pull-requests"))
+	mux.HandleFunc("GET "+repo+"/deployments", s.as(s.listDeployments, "deployments"))
 	mux.HandleFunc("POST "+repo+"/deployments", s.as(s.deploy, "deployments"))
 	mux.HandleFunc("POST "+repo+"/deployments/{id}/statuses", s.as(s.deployStatus, "deployments"))
 	mux.HandleFunc("GET "+repo+"/deployments/{id}/statuses", s.as(s.deployStatuses, "deployments"))

@@ -47,7 +47,7 @@ func (s *step) newEngine(ctx context.Context, owner string) (*engine.Engine, err
 	}
 	schemaVersion, _ := strconv.Atoi(s.in.StateSchemaVersion) // one of a few numbers
 	return engine.New(engine.Config{
-		AWS: accounts[0].AWS, RoleARN: accounts[0].RoleARN, Others: accounts[1:],
+		AWS: accounts[0].AWS, RoleARN: accounts[0].RoleARN, Others: accounts[1:], SessionName: s.sessionName(),
 		Bucket:        bucket,
 		CDKStorage:    s.in.CDKStorage || s.project.Settings.Value("useCdkBootstrapAssets") == true,
 		Prefix:        s.in.StatePrefix,

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -22,11 +23,19 @@ import (
 )
 
 const (
-	sessionName = "cdkd-action"
 	// What every role allows, and the most that one gets which another role assumes.
 	// https://docs.aws.amazon.com/STS/latest/APIReference/API_AssumeRole.html
 	sessionLength = time.Hour
 )
+
+// sessionName leads from a CloudTrail event to the workflow run. Before version 3 it is
+// fixed, because a trust policy may match it.
+func (s *step) sessionName() string {
+	if id, err := strconv.ParseUint(s.surface.Getenv("GITHUB_RUN_ID"), 10, 64); err == nil && s.in.BehaviorVersion >= 3 {
+		return fmt.Sprint("cdkd-action-", id)
+	}
+	return "cdkd-action"
+}
 
 // assumeRole lets a configuration work as a role. The session is renewed before it
 // ends, for as long as the run takes.
@@ -38,10 +47,12 @@ func (s *step) assumeRole(ctx context.Context, cfg *aws.Config, roleARN string) 
 	if s.hasIDToken() {
 		token := &idToken{ctx: ctx, s: s, roleARN: roleARN}
 		role = token.explaining(stscreds.NewWebIdentityRoleProvider(sts.NewFromConfig(*cfg), roleARN, token,
-			func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName, o.Duration = sessionName, sessionLength }))
+			func(o *stscreds.WebIdentityRoleOptions) {
+				o.RoleSessionName, o.Duration = s.sessionName(), sessionLength
+			}))
 	} else {
 		role = stscreds.NewAssumeRoleProvider(sts.NewFromConfig(*cfg), roleARN,
-			func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName, o.Duration = sessionName, sessionLength })
+			func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName, o.Duration = s.sessionName(), sessionLength })
 	}
 	cfg.Credentials = newSession(roleARN, role)
 }

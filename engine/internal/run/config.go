@@ -19,6 +19,8 @@ type Config struct {
 	AWS aws.Config
 	// RoleARN is the role of the credentials, recorded in journals; "" for none.
 	RoleARN string
+	// SessionName names the sessions of roles that the engine assumes; "" means cdkd-action.
+	SessionName string
 	// Others holds credentials for stacks in other accounts. Each account keeps
 	// its state in its own default bucket.
 	Others []Account

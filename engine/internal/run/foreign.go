@@ -47,7 +47,7 @@ func (e *Env) newForeign(account, roleARN string) *Foreign {
 	caller := e.Config.AWS.Copy()
 	caller.Region = cmp.Or(caller.Region, "us-east-1") // any region works
 	assume := stscreds.NewAssumeRoleProvider(sts.NewFromConfig(caller), roleARN,
-		func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName = "cdkd-action" })
+		func(o *stscreds.AssumeRoleOptions) { o.RoleSessionName = cmp.Or(e.Config.SessionName, "cdkd-action") })
 
 	f := &Foreign{Account: account, Config: e.Config.AWS.Copy()}
 	f.Config.Credentials = aws.NewCredentialsCache(assume,

@@ -75,6 +75,9 @@ func (p *Publisher) source(ctx context.Context, f *File) (string, error) {
 
 // output runs a command that says in one line what it made.
 func (p *Publisher) output(ctx context.Context, dir string, command []string) (string, error) {
+	if p.Progress != nil {
+		p.Progress(fmt.Sprintf("running asset command %q", command))
+	}
 	out := &start{}
 	c := child.Command{Args: command, Dir: dir, Env: p.env(), Stdout: out}
 	if err := c.Run(ctx); err != nil {

@@ -2,6 +2,7 @@ package lifecycle_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -55,9 +56,7 @@ func (s *scripted) engine() *engine.Engine {
 	s.t.Cleanup(window.Close)
 	config.Window, config.ContainerLogs = window, s.privateLogs
 	config.AWS.HTTPClient = &http.Client{Transport: enginetest.DirectTransport{AWS: s.Sandbox}}
-	config.AWS.APIOptions = append(config.AWS.APIOptions, func(stack *middleware.Stack) error {
-		return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Script", s.intercept), middleware.After)
-	})
+	config.AWS.APIOptions = append(config.AWS.APIOptions, s.intercept)
 	config.Observe = func(ev engine.Event) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -66,16 +65,27 @@ func (s *scripted) engine() *engine.Engine {
 	return engine.New(config)
 }
 
-func (s *scripted) intercept(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (out middleware.InitializeOutput, m middleware.Metadata, _ error) {
-	for _, answer := range s.answers {
-		s.mu.Lock()
-		out.Result = answer(in.Parameters)
-		s.mu.Unlock()
-		if err, _ := out.Result.(error); out.Result != nil {
-			return out, m, err
-		}
-	}
-	return next.HandleInitialize(ctx, in)
+// intercept answers below the engine's own middleware.
+func (s *scripted) intercept(stack *middleware.Stack) error {
+	var input any
+	return errors.Join(
+		stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Input",
+			func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
+				input = in.Parameters
+				return next.HandleInitialize(ctx, in)
+			}), middleware.After),
+		stack.Deserialize.Add(middleware.DeserializeMiddlewareFunc("Answer",
+			func(ctx context.Context, in middleware.DeserializeInput, next middleware.DeserializeHandler) (out middleware.DeserializeOutput, m middleware.Metadata, _ error) {
+				for _, answer := range s.answers {
+					s.mu.Lock()
+					out.Result = answer(input)
+					s.mu.Unlock()
+					if err, _ := out.Result.(error); out.Result != nil {
+						return out, m, err
+					}
+				}
+				return next.HandleDeserialize(ctx, in)
+			}), middleware.Before))
 }
 
 func (s *scripted) elapsed() time.Duration { return time.Since(s.started) }

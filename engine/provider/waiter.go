@@ -129,7 +129,7 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 		case slices.Contains(w.Failed, state):
 			return &SettleError{What: w.What, State: state, Detail: detail}
 		case w.Abortable && r.Aborted != nil && r.Aborted():
-			return &SettleError{What: w.What, State: "unnecessary", Detail: "a rollback trigger stopped the deploy"}
+			return &SettleError{What: w.What, State: state, Detail: "a rollback trigger stopped the deploy", After: max(time.Since(start).Round(time.Second), time.Second)}
 		}
 		if w.Progressing == "" || state != w.Progressing {
 			left -= time.Since(counted)

@@ -52,7 +52,7 @@ const (
 
 func (s *scripted) wantRelease(want string) {
 	s.t.Helper()
-	record := enginetest.RecordOf(s.t, s.Sandbox, "cdkd/Shop/us-east-1/state.json")
+	record := enginetest.RecordOf(s.t, s.Sandbox, "cdkd/Shop/us-east-1/")
 	got := fmt.Sprintf("%s %s %s", record.Row("Code").Properties.String("Description"), record.Row("Files").PhysicalID, slices.Sorted(slices.Values(record.LogicalIDs())))
 	if got != want {
 		s.t.Errorf("got %s, want %s\n%s", got, want, s.log(s.elapsed()))

@@ -266,12 +266,14 @@ func TestPublishRunsTheCommandThatMakesAnAsset(t *testing.T) { // T-113, T-114
 	write(t, dir, "made.txt", "made")
 	b := &buckets{}
 	p := publisher(t, b)
+	var logged string
+	p.Progress = func(text string) { logged += text }
 	a := assembly.FileAsset{ID: "abc", Packaging: "file", Executable: []string{"echo", "made.txt"}, Destinations: file("", "").Destinations}
 	if err := p.Publish(t.Context(), one(t, manifest(dir, a))); err != nil {
 		t.Fatal(err)
 	}
-	if got := string(b.objects["/cdk-assets-123456789012-eu-west-1/abc.zip"]); got != "made" {
-		t.Errorf("got %q", got)
+	if got := string(b.objects["/cdk-assets-123456789012-eu-west-1/abc.zip"]); got != "made" || !strings.Contains(logged, `"echo" "made.txt"`) {
+		t.Errorf("got %q, logged %q", got, logged)
 	}
 }
 

@@ -158,7 +158,7 @@ func with(base, more map[string]member) map[string]member {
 }
 
 var segment = members(map[string]member{
-	"runId": opt(runID), "timestamp": must(millis), "initialDeploy": must(boolean),
+	"runId": opt(runID), "timestamp": must(millis), "live": opt(yes), "initialDeploy": must(boolean),
 	"reason":  must(one("no-rollback-failure", "interrupted", "auto-rollback-started", "auto-rollback-clean", "nested-pending-parent")),
 	"roleArn": opt(filled), "cdkdVersion": opt(filled),
 	"operations": must(list(members(with(operation, map[string]member{

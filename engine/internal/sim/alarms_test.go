@@ -87,3 +87,11 @@ func (w *world) checkServed(e effect, r *resource) {
 		w.violate(dataLost, r, "the rollback of a live release deleted %s", r.id)
 	}
 }
+
+// undoesUnfinishedDeploy reports whether an alarm lets p delete r, as the rollback command
+// could: r is not a store, and no deploy has succeeded since its create.
+func (w *world) undoesUnfinishedDeploy(p *process, r *resource) bool {
+	i := slices.Index(w.processes, r.creator)
+	return p == w.alarm.firedIn && i >= 0 && storeOfType[r.typ] == "" &&
+		!slices.ContainsFunc(w.processes[i:], func(p *process) bool { return p.deployed(stackName) })
+}

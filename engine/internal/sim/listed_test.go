@@ -52,6 +52,9 @@ func changesOf(run *result.Run) iter.Seq2[string, *plan.Change] {
 
 // checkListed runs when a deploy deletes a resource that existed before it.
 func (w *world) checkListed(p *process, r *resource) {
+	if w.undoesUnfinishedDeploy(p, r) {
+		return
+	}
 	inState := false
 	for _, c := range changesOf(p.diff) {
 		inState = inState || c.PhysicalID == r.id

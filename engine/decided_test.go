@@ -16,7 +16,7 @@ var undecided = map[string]string{
 	"run.ResourcesError": "each resource has its own", "run.NestedError": "what failed in it has",
 	"run.InterruptedError": "it is told before any other, as what stopped the run", "retry.InterruptedError": "so is it",
 	"provider.PreflightError": "what it lists has", "provider.PartialError": "what failed afterwards has", "provider.SettlingError": "it is let go, and no failure",
-	"cloudcontrol.FailedError": "it goes by AWS's code", "cloudcontrol.OpenError": "it is let go, and no failure", "customresource.OpenError": "so is it",
+	"cloudcontrol.FailedError": "it goes by AWS's code", "cloudcontrol.OpenError": "it is let go, and no failure",
 	"planner.UnreadError": "it goes by AWS's code", "records.IllegibleError": "the record that it wraps has", "cloud.NotReadableError": "drift and refresh have a page of their own for what is not read",
 	"value.SyntaxError": "whatever was read has", "child.ExitError": "whatever ran it has",
 	"lookup.NotFoundError": "synth.LookupError has", "lookup.UnknownError": "synth.LookupError has",

@@ -31,6 +31,7 @@ type Client struct {
 	identity   atomic.Pointer[identity]
 	scope      atomic.Pointer[template.Scope]
 	statuses   statuses
+	logShown   run.Set[string] // logical IDs
 	allRecords func(context.Context) ([]state.Surveyed, error)
 }
 

@@ -38,19 +38,18 @@ func (c *Client) TakeStatus(logicalID string) string {
 
 const logLines = 20
 
-// logViewer returns the ShowLog of one request. It shows the first stream that has lines,
+// logViewer returns the ShowLog of a resource. It shows the first stream that has lines,
 // because a crashing service repeats them with every task.
 func (c *Client) logViewer(logicalID, typ string) func(context.Context, provider.LogStream) {
 	if !c.env.Config.ContainerLogs {
 		return nil
 	}
-	done := false
 	return func(ctx context.Context, stream provider.LogStream) {
-		if done {
+		if c.logShown.Has(logicalID) {
 			return
 		}
 		emit := func(kind run.EventKind, text string) {
-			done = true
+			c.logShown.Add(logicalID)
 			c.report.Observe(run.Event{Kind: kind, LogicalID: logicalID, Type: typ, Text: text})
 		}
 		switch lines, err := c.tail(ctx, stream); {

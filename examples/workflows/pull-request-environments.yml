@@ -85,6 +85,7 @@ jobs:
     permissions:
       id-token: write # to assume the role below
       pull-requests: write # to find closed pull requests and comment
+      deployments: write # to mark their environments inactive
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
@@ -98,5 +99,6 @@ jobs:
           command: sweep
           behavior-version: 3
           stacks: Preview-{pr}-*
+          environment: preview-{pr}
           state-bucket: my-preview-state
           yes: true

@@ -30,7 +30,7 @@ inputs:
     description: 'Template parameters, as `[Stack:]Name=value` or `file://path`.'
     required: false
   behavior-version:
-    description: 'Version of the defaults; 3 is recommended. One of: 1, 2.'
+    description: 'Version of the defaults; 3 is recommended. One of: 1, 2, 3.'
     required: false
   cdk-compat:
     description: 'Follow the cdk CLI and CloudFormation where the defaults differ.'
@@ -65,6 +65,12 @@ inputs:
     required: false
   rollback:
     description: 'Roll back a failed deploy.'
+    required: false
+  rollback-trigger-alarm-arns:
+    description: 'CloudWatch alarms that roll the deploy back.'
+    required: false
+  monitoring-time-minutes:
+    description: 'Minutes to monitor the alarms before old resources are deleted.'
     required: false
   wait:
     description: 'Which resources to wait for. One of: none, default, full.'

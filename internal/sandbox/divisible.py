@@ -204,6 +204,13 @@ def number_versions():
     kind.set_version = lambda self, version: set_version(self, next(self.numbers))
 
 
+def keep_subnet_groups():
+    """moto forgets a DB subnet group when it is modified."""
+    kind = importlib.import_module("moto.rds.models").RDSBackend
+    original = kind.modify_db_subnet_group
+    kind.modify_db_subnet_group = lambda self, name, *args: self.subnet_groups.setdefault(name, original(self, name, *args))
+
+
 def fast_ec2_ids():
     """Each new EC2 region draws 2,400 IDs for its images, one digit at a time."""
     importlib.import_module("moto.ec2.utils").random_resource_id = lambda size=8: os.urandom(size).hex()[:size]
@@ -225,6 +232,8 @@ def backend_app(service):
         one_route_table()
         free_addresses()
         fast_ec2_ids()
+    if service == "rds":
+        keep_subnet_groups()
     if service == "sqs":
         keep_queue_policy()
     if service == "cloudfront":

@@ -251,7 +251,7 @@ func TestRestMethod(t *testing.T) {
 					"RequestTemplates": {"application/json": "{}"},
 					"IntegrationResponses": [{"StatusCode": "200", "ResponseTemplates": {"application/json": ""}}, {"StatusCode": "400", "SelectionPattern": "bad"}]}}`,
 				seen, []string{"auth AWS_IAM", "calls HTTP https://example.com/a", "key", "maps 200 ", "maps 400 bad", "response 200", "response 400"}},
-			// The emulator has no UpdateMethod.
+			// The emulator's UpdateMethod changes only the authorization type.
 			{"change", base + `, "ApiKeyRequired": true, "AuthorizationType": "AWS_IAM",
 				"MethodResponses": [{"StatusCode": "200", "ResponseParameters": {"method.response.header.B": true}}],
 				"Integration": {"Type": "HTTP", "IntegrationHttpMethod": "POST", "Uri": "https://example.com/b",

@@ -209,7 +209,6 @@ func TestLives(t *testing.T) {
 			{name: "proved in a zone", seen: func(ctx context.Context, id string) (any, error) { return unproved(ctx, s, zone, id) }, want: []string(nil), props: fmt.Sprintf(`{"DomainName": "lives.example", "SubjectAlternativeNames": ["*.lives.example"], "ValidationMethod": "DNS", "DomainValidationOptions": [{"DomainName": "lives.example", "HostedZoneId": %[1]q}, {"DomainName": "*.lives.example", "HostedZoneId": %[1]q}], "Tags": [{"Key": "a", "Value": "1"}]}`, zone)},
 			{name: "tagged otherwise", props: fmt.Sprintf(`{"DomainName": "lives.example", "SubjectAlternativeNames": ["*.lives.example"], "ValidationMethod": "DNS", "DomainValidationOptions": [{"DomainName": "lives.example", "HostedZoneId": %[1]q}, {"DomainName": "*.lives.example", "HostedZoneId": %[1]q}], "Tags": [{"Key": "a", "Value": "2"}]}`, zone)},
 		}},
-		// The emulator forgets a group that it modifies.
 		"database subnet group": {typ: "AWS::RDS::DBSubnetGroup", physical: "subnets", id: "subnets", steps: []step{
 			{name: "of a subnet", props: fmt.Sprintf(`{"DBSubnetGroupName": "subnets", "DBSubnetGroupDescription": "one", "SubnetIds": [%q], "Tags": [{"Key": "a", "Value": "1"}]}`, subnet)},
 			{name: "tagged otherwise", props: fmt.Sprintf(`{"DBSubnetGroupName": "subnets", "DBSubnetGroupDescription": "one", "SubnetIds": [%q], "Tags": [{"Key": "a", "Value": "2"}]}`, subnet)},

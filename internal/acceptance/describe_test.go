@@ -1,0 +1,130 @@
+package acceptance
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// A description has the settings of an account's resources, as sorted lines.
+// Generated IDs are replaced with locations, so that two accounts can be compared.
+type description []string
+
+// without returns the lines that other lacks, or has fewer times.
+func (d description) without(other description) string {
+	rest := slices.Clone(d)
+	for _, line := range other {
+		if i := slices.Index(rest, line); i >= 0 {
+			rest = slices.Delete(rest, i, i+1)
+		}
+	}
+	return strings.Join(rest, "\n")
+}
+
+// locator returns a function that finds a resource's Stack.LogicalID, or "". State supplies
+// only these labels: a wrong one can make equal accounts differ, but not the reverse.
+func (e *environment) locator(t *testing.T) func(typ, id string) string {
+	type row struct{ ResourceType, PhysicalID string }
+	rows := map[string]row{}
+	for _, o := range e.S3.Objects(everydayStateBucket) {
+		if !strings.HasSuffix(o.Key, "/state.json") {
+			continue
+		}
+		var record struct {
+			StackName string
+			Resources map[string]row
+		}
+		check(t, json.Unmarshal(o.Body, &record))
+		for id, r := range record.Resources {
+			rows[record.StackName+"."+id] = r
+		}
+	}
+	return func(typ, id string) string {
+		for location, r := range rows {
+			if prefix, ok := strings.CutSuffix(r.PhysicalID, id); ok && r.ResourceType == typ && (prefix == "" || strings.ContainsAny(prefix[len(prefix)-1:], ":/|")) {
+				return location
+			}
+		}
+		return ""
+	}
+}
+
+// describe leaves out retained resources. A reference to one keeps its ID, and so differs.
+func (e *environment) describe(t *testing.T, resources []liveResource) description {
+	locate, labelled := e.locator(t), map[string]liveResource{}
+	var labels [][2]string
+	for _, r := range resources {
+		location := locate(r.typ, r.ids[0])
+		if location == "" {
+			if !e.app.retained[r.typ] {
+				labelled[r.typ+" outside the app: "+r.ids[0]] = r
+			}
+			continue
+		}
+		labelled[location] = r
+		for _, id := range r.ids {
+			if declared := strings.Contains(e.app.templates, `Name": "`+id+`"`); !declared {
+				labels = append(labels, [2]string{id, "{" + location + "}"})
+			}
+		}
+	}
+	slices.SortStableFunc(labels, func(a, b [2]string) int { return len(b[0]) - len(a[0]) })
+	var pairs []string
+	for _, pair := range labels {
+		pairs = append(pairs, pair[:]...)
+	}
+	patterns := strings.Fields(regexp.MustCompile(`#.*`).ReplaceAllString(string(readFile(t, filepath.Join(everydaySource, "ignored.txt"))), ""))
+	f := flattener{strings.NewReplacer(pairs...), regexp.MustCompile(`\b(?:` + strings.Join(patterns, "|") + `)$`)}
+	d := description{}
+	for label, r := range labelled {
+		var settings any
+		check(t, json.Unmarshal(encode(t, r.settings), &settings))
+		d = append(append(d, label), f.lines(r.typ, label, settings)...)
+	}
+	slices.Sort(d)
+	return d
+}
+
+type flattener struct {
+	ids     *strings.Replacer
+	ignored *regexp.Regexp
+}
+
+// lines returns name=value for each setting below a path. Empty values count as absent, and
+// lists as sets.
+func (f flattener) lines(path, name string, v any) (lines []string) {
+	if f.ignored.MatchString(path) {
+		return nil
+	}
+	switch v := v.(type) {
+	case nil:
+	case map[string]any:
+		if key, tag := v["Key"].(string); tag && len(v) == 2 && v["Value"] != nil {
+			v = map[string]any{key: v["Value"]}
+		}
+		for key, member := range v {
+			lines = append(lines, f.lines(path+"."+key, name+"."+f.ids.Replace(key), member)...)
+		}
+	case []any:
+		for _, element := range v {
+			if members := f.lines(path, "", element); members != nil {
+				lines = append(lines, fmt.Sprint(name, members))
+			}
+		}
+	case string:
+		var document map[string]any
+		if json.Unmarshal([]byte(v), &document) == nil {
+			return f.lines(path, name, document)
+		} else if v != "" {
+			return []string{name + "=" + f.ids.Replace(v)}
+		}
+	default:
+		return []string{fmt.Sprint(name, "=", v)}
+	}
+	slices.Sort(lines)
+	return lines
+}

@@ -1,0 +1,118 @@
+package acceptance
+
+import (
+	"flag"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/tier"
+)
+
+var (
+	historyCount = flag.Int("histories", 100, "number of everyday histories")
+	firstSeed    = flag.Int("seed", 0, "seed of the first history")
+	program      = flag.String("program", "cdkd-action", "absolute path of another build to run the histories with")
+	behavior     = flag.String("behavior-version", "3", "behavior version of the histories")
+)
+
+// TestEverydayWork edits the apps in testdata/everyday and follows all advice. After each
+// exit code 0, the account must equal a fresh deploy of the commit, and have the app's data.
+func TestEverydayWork(t *testing.T) {
+	tier.Require(t, tier.Full)
+	apps := everydayApps(t)
+	for i, app := range apps {
+		var histories []history
+		for seed := *firstSeed; seed < *firstSeed+*historyCount; seed++ {
+			if seed%len(apps) == i {
+				histories = append(histories, app.history(seed, seed/len(apps)))
+			}
+		}
+		if histories == nil {
+			continue
+		}
+		t.Run(app.Name, func(t *testing.T) {
+			t.Parallel()
+			app.synthesize(t, histories)
+			e := startEnvironment(t, app)
+			for _, h := range histories {
+				t.Run(fmt.Sprint(h.seed), func(t *testing.T) { e.replay(t, h) })
+			}
+		})
+	}
+}
+
+// An environment is the account in which one app's histories run in turn.
+type environment struct {
+	*sandbox.Sandbox
+	app            *everydayApp
+	empty, initial *sandbox.Snapshot
+	fresh          map[string]description // by assembly
+}
+
+const everydayStateBucket = "cdkd-state-" + DevAccount
+
+func startEnvironment(t *testing.T, app *everydayApp) *environment {
+	s, err := sandbox.Start(t.Context(), sandbox.Options{Upstream: sandbox.Moto, Stock: &stock, RunCode: app.RunCode, NodeModules: Modules(t)})
+	check(t, err)
+	t.Cleanup(func() { s.Close() })
+	s.S3.AddBucket(everydayStateBucket, EdgeRegion, "")
+	s.S3.AddBucket("cdk-hnb659fds-assets-"+DevAccount+"-"+EdgeRegion, EdgeRegion, "")
+	e := &environment{Sandbox: s, app: app, fresh: map[string]description{}}
+	e.read(t) // moto loads the services once, instead of in each copy
+	e.empty, err = s.Snapshot(t.Context())
+	check(t, err)
+	e.deployFresh(t, app.assembly(nil))
+	e.initial, err = s.Snapshot(t.Context())
+	check(t, err)
+	return e
+}
+
+// deployFresh records the result of deploying an assembly to the empty account.
+func (e *environment) deployFresh(t *testing.T, assembly string) {
+	if e.fresh[assembly] != nil {
+		return
+	}
+	check(t, e.Restore(t.Context(), e.empty))
+	if output, code := newUser(t, e).deploy(assembly); code != 0 {
+		t.Fatalf("the fresh deploy exited with %d:\n%s", code, output)
+	}
+	e.fresh[assembly] = e.describe(t, e.read(t))
+}
+
+func (e *environment) replay(t *testing.T, h history) {
+	for _, c := range h.commits {
+		if !slices.Contains(c.edits, mistake) {
+			e.deployFresh(t, e.app.assembly(c.edits))
+		}
+	}
+	check(t, e.Restore(t.Context(), e.initial))
+	e.AddFault(sandbox.Fault{Service: "ssm", Mentions: "REJECTED-BY-AWS", Code: "ValidationException", Message: injected})
+	u, items := newUser(t, e), e.items(t)
+	earlier := map[string]bool{} // the items that the app has had
+	var pending []editKind       // since the last exit code 0
+	for _, c := range h.commits {
+		t.Logf("commit: toggle %v, which gives %v", c.toggled, c.edits)
+		pending = append(pending, e.app.kinds(c)...)
+		routine := !slices.ContainsFunc(pending, func(k editKind) bool { return k != editChange && k != editAdd })
+		if !u.release(c, routine) {
+			continue
+		}
+		if fresh, live := e.fresh[e.app.assembly(c.edits)], e.describe(t, e.read(t)); !slices.Equal(fresh, live) {
+			t.Fatalf("the commit is not live. Only a fresh deploy has:\n%s\nOnly this account has:\n%s", fresh.without(live), live.without(fresh))
+		}
+		if u.consented != nil && !slices.Contains(pending, editRemove) && !slices.Contains(pending, editReplace) {
+			t.Fatalf("no data store was removed or replaced, but %v needed consent", u.consented)
+		}
+		now := e.items(t)
+		for purpose, before := range items {
+			earlier[before.content] = true
+			after, used := now[purpose]
+			if restored := u.imported && earlier[after.content]; used && !restored && after.content != before.content && !slices.Contains(u.consented, before.location) {
+				t.Fatalf("%s lost its item without consent: it was %+v and is %+v", purpose, before, after)
+			}
+		}
+		items, pending, u.consented, u.imported = now, nil, nil, false
+	}
+}

@@ -1,0 +1,73 @@
+package acceptance
+
+import (
+	"crypto/rand"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/aws-sdk-go-v2/service/rds"
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
+)
+
+// An item is what the test finds in a data store.
+type item struct{ location, content string }
+
+const itemKey = "uploaded-by-a-customer"
+
+// items reads the item of each store that the app publishes, by purpose. An empty store gets
+// a random one. The emulator's databases and instances store nothing, so their IDs stand in.
+func (e *environment) items(t *testing.T) map[string]item {
+	items, locate := map[string]item{}, e.locator(t)
+	for _, p := range call(t, ssm.NewFromConfig(e.Config()).GetParametersByPath, &ssm.GetParametersByPathInput{Path: new("/stores"), Recursive: new(true)}).Parameters {
+		var typ, content string
+		switch kind := strings.Split(*p.Name, "/")[2]; kind {
+		case "table":
+			typ, content = "AWS::DynamoDB::Table", e.tableItem(t, p.Value)
+		case "queue":
+			typ, content = "AWS::SQS::Queue", e.message(t, p.Value)
+		case "bucket":
+			o, found := e.S3.Object(*p.Value, itemKey)
+			if !found {
+				o = e.S3.PutObject(*p.Value, itemKey, []byte(rand.Text()))
+			}
+			typ, content = "AWS::S3::Bucket", string(o.Body)
+		case "secret":
+			secret := call(t, secretsmanager.NewFromConfig(e.Config()).GetSecretValue, &secretsmanager.GetSecretValueInput{SecretId: p.Value})
+			typ, content = "AWS::SecretsManager::Secret", *secret.SecretString
+		case "cluster":
+			clusters := call(t, rds.NewFromConfig(e.Config()).DescribeDBClusters, &rds.DescribeDBClustersInput{DBClusterIdentifier: p.Value})
+			typ, content = "AWS::RDS::DBCluster", *clusters.DBClusters[0].DbClusterResourceId
+		case "instance":
+			typ, content = "AWS::EC2::Instance", *p.Value
+		default:
+			t.Fatalf("unknown kind of store %q", kind)
+		}
+		items[*p.Name] = item{locate(typ, *p.Value), content}
+	}
+	return items
+}
+
+func (e *environment) tableItem(t *testing.T, table *string) string {
+	c := dynamodb.NewFromConfig(e.Config())
+	if items := call(t, c.Scan, &dynamodb.ScanInput{TableName: table}).Items; len(items) > 0 {
+		return items[0]["id"].(*types.AttributeValueMemberS).Value
+	}
+	key := &types.AttributeValueMemberS{Value: rand.Text()}
+	call(t, c.PutItem, &dynamodb.PutItemInput{TableName: table, Item: map[string]types.AttributeValue{"id": key, "date": key}})
+	return key.Value
+}
+
+func (e *environment) message(t *testing.T, queue *string) string {
+	c := sqs.NewFromConfig(e.Config())
+	if messages := call(t, c.ReceiveMessage, &sqs.ReceiveMessageInput{QueueUrl: queue}).Messages; len(messages) > 0 {
+		call(t, c.ChangeMessageVisibility, &sqs.ChangeMessageVisibilityInput{QueueUrl: queue, ReceiptHandle: messages[0].ReceiptHandle})
+		return *messages[0].Body
+	}
+	body := rand.Text()
+	call(t, c.SendMessage, &sqs.SendMessageInput{QueueUrl: queue, MessageBody: &body})
+	return body
+}

@@ -1,0 +1,171 @@
+package acceptance
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+// injected is the message of the errors that a history plans.
+const injected = "rejected by the test"
+
+// A user knows only what the program prints, and does what it advises. Given the choice,
+// the user keeps the data.
+type user struct {
+	t   *testing.T
+	env *environment
+	dir string
+
+	moves     map[string]string   // of the mapping file
+	deletions []string            // of the mapping file
+	addedWith map[string][]string // the keys of both, by the edit that they were committed with
+	forced    []string            // force-stateful-recreation, until the next success
+	consented []string            // locations, until the next success
+	imported  bool                // a retained store was taken back since the last success
+}
+
+func newUser(t *testing.T, env *environment) *user {
+	return &user{t: t, env: env, dir: t.TempDir(), moves: map[string]string{}, addedWith: map[string][]string{}}
+}
+
+// run runs a command on all stacks.
+func (u *user) run(assembly string, args ...string) (output string, exitCode int) {
+	file := fmt.Appendf(nil, `{"environments": [{"resources": %s, "delete": %s}]}`, encode(u.t, u.moves), encode(u.t, u.deletions))
+	check(u.t, os.WriteFile(filepath.Join(u.dir, "cdkd-moves.json"), file, 0o600))
+	if u.forced != nil {
+		args = append(args, "--force-stateful-recreation="+strings.Join(u.forced, ","))
+	}
+	return u.execute(assembly, append(args, "--all"))
+}
+
+func (u *user) deploy(assembly string) (output string, exitCode int) {
+	return u.run(assembly, append([]string{"deploy", "--yes"}, u.env.app.DeployFlags...)...)
+}
+
+func (u *user) execute(assembly string, args []string) (output string, exitCode int) {
+	check(u.t, os.WriteFile(filepath.Join(u.dir, "cdk.json"), fmt.Appendf(nil, `{"app": %q}`, assembly), 0o600))
+	cmd := exec.CommandContext(u.t.Context(), *program, args...)
+	cmd.Dir, cmd.Env = u.dir, append(u.env.Env(), "PATH="+os.Getenv("PATH"), "HOME="+u.dir, "CDKD_BEHAVIOR_VERSION="+*behavior)
+	text, err := cmd.CombinedOutput()
+	if cmd.ProcessState == nil {
+		u.t.Fatal(err)
+	}
+	return fmt.Sprintf("$ cdkd-action %s\n%s", strings.Join(args, " "), text), cmd.ProcessState.ExitCode()
+}
+
+// release amends a commit until its plan passes without new advice, and deploys it. It
+// reports whether the deploy succeeded. A routine commit renames and removes nothing.
+func (u *user) release(c commit, routine bool) bool {
+	if edit := c.toggled[0]; len(c.toggled) == 1 && c.reverts(edit) { // git revert includes the mapping file
+		u.remove(u.addedWith[edit]...)
+		delete(u.addedWith, edit)
+	}
+	assembly := u.env.app.assembly(c.edits)
+	for attempt := 1; ; attempt++ {
+		output, code := u.run(assembly, "diff")
+		u.t.Log(output)
+		if routine {
+			u.wantQuiet(output)
+		}
+		amended := u.follow(c, output, code != 0)
+		if !amended && code == 0 {
+			break
+		} else if !amended || attempt == 8 {
+			u.t.Fatal("the advice is a dead end")
+		}
+	}
+	if c.reject {
+		defer u.env.RemoveFault(u.env.AddFault(sandbox.Fault{Service: u.env.app.Service, Changing: true, Count: 1, Code: "ValidationException", Message: injected}))
+	}
+	output, code := u.deploy(assembly)
+	u.t.Log(output)
+	switch failed := strings.Contains(output, injected); {
+	case code != 0 && !failed:
+		u.t.Fatalf("the plan passed, but the deploy exited with %d", code)
+	case routine && !failed:
+		u.wantQuiet(output)
+	}
+	if code == 0 {
+		u.forced = nil
+	}
+	return code == 0
+}
+
+const location = `[\w~-]+\.\w+`
+
+var (
+	moveAdvice    = regexp.MustCompile(`(?m)^ +"(` + location + `)": "(` + location + `)",?$`)
+	removeAdvice  = regexp.MustCompile(`cannot move (` + location + `) to .*\n.*remove (?:the entry|it)|list matches (` + location + `), which the app still|entry for (` + location + `) is ignored`)
+	deleteAdvice  = regexp.MustCompile(`(?m)^ +"(` + location + `)",?$`)
+	forceAdvice   = regexp.MustCompile(`(` + location + `): .*list the resource in force-stateful-recreation`)
+	commandAdvice = regexp.MustCompile("cdkd-action (import [^`;\n]+)")
+	warning       = regexp.MustCompile(`(?m)^.*\b(?:WARN|warning)\b.*(?:\n *cdkd-action .*)?`)
+)
+
+// follow takes the first kind of advice that changes something, and reports whether there was one.
+func (u *user) follow(c commit, output string, refused bool) bool {
+	moves, deletions := maps.Clone(u.moves), len(u.deletions)
+	added := func(key string) {
+		if len(c.toggled) == 1 {
+			u.addedWith[c.toggled[0]] = append(u.addedWith[c.toggled[0]], key)
+		}
+	}
+	for _, m := range removeAdvice.FindAllStringSubmatch(output, -1) {
+		u.remove(m[1:]...)
+	}
+	for _, m := range moveAdvice.FindAllStringSubmatch(output, -1) {
+		u.moves[m[1]] = m[2]
+		added(m[1])
+	}
+	if !maps.Equal(moves, u.moves) || deletions != len(u.deletions) {
+		return true
+	}
+	if m := commandAdvice.FindStringSubmatch(output); m != nil {
+		output, code := u.execute(u.env.app.assembly(c.edits), append(strings.Fields(strings.ReplaceAll(m[1], "'", "")), "--yes"))
+		if u.t.Log(output); code != 0 {
+			u.t.Fatalf("the advised command exited with %d", code)
+		}
+		u.imported = true
+		return true
+	}
+	if !refused {
+		return false
+	}
+	consents := len(u.consented)
+	for _, m := range deleteAdvice.FindAllStringSubmatch(output, -1) {
+		u.deletions, u.consented = append(u.deletions, m[1]), append(u.consented, m[1])
+		added(m[1])
+	}
+	for _, m := range forceAdvice.FindAllStringSubmatch(output, -1) {
+		u.forced, u.consented = append(u.forced, strings.Replace(m[1], ".", ":", 1)), append(u.consented, m[1])
+	}
+	return len(u.consented) > consents
+}
+
+// remove removes entries from the mapping file.
+func (u *user) remove(keys ...string) {
+	for _, key := range keys {
+		delete(u.moves, key)
+	}
+	u.deletions = slices.DeleteFunc(u.deletions, func(key string) bool { return slices.Contains(keys, key) })
+}
+
+// wantQuiet allows no mapping advice, and only the warnings that the user can follow.
+func (u *user) wantQuiet(output string) {
+	if strings.Contains(output, "renamed or moved") {
+		u.t.Error("the commit renames nothing, but got mapping advice")
+	}
+	for _, line := range warning.FindAllString(output, -1) {
+		if !commandAdvice.MatchString(line) && !removeAdvice.MatchString(line) {
+			u.t.Errorf("a routine commit got a warning: %s", line)
+		}
+	}
+}

@@ -47,8 +47,13 @@ var families = []*family{
 		"deployments": must(list(members(map[string]member{
 			"repository": opt(filled), "commit": opt(filled), "ref": opt(filled), "pullRequest": opt(whole(1, 1<<30)), "runUrl": opt(filled),
 			"runId": must(filled), "startedAt": must(filled), "planDigest": opt(filled),
+			"repositoryId": opt(filled), "behaviorVersion": opt(whole(1, 3)), "unchanged": opt(yes),
 			"outcome": must(matching(`started|succeeded|partial|failed|rolled-back`)),
 		}))),
+	})},
+	{key: of(`deployments/commands\.json`), contentType: typeJSON, shape: members(map[string]member{
+		"commandsVersion": must(whole(1, 1)),
+		"commands":        must(list(members(map[string]member{"runId": must(runID), "command": must(filled), "caller": must(filled), "resources": some(filled)}))),
 	})},
 	{key: of(`retained\.json`), contentType: typeJSON, shape: members(map[string]member{
 		"retainedVersion": must(whole(1, 1)),

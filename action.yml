@@ -101,7 +101,7 @@ inputs:
     description: 'Logical IDs of resources to skip during the rollback.'
     required: false
   resource:
-    description: 'Resources to import or to remove from state.'
+    description: 'Resources to import, find or remove from state.'
     required: false
   resource-mapping:
     description: 'JSON file that maps logical IDs to physical IDs.'
@@ -214,6 +214,15 @@ inputs:
     description: 'Deploy even an ancestor of the deployed commit.'
     required: false
     default: 'false'
+  earlier-commit:
+    description: 'Full hash of the earlier commit that the app was synthesized from.'
+    required: false
+  allowed-stacks:
+    description: 'Refuse any stack that these patterns do not select in the app.'
+    required: false
+  take-over-from:
+    description: 'Repository whose stacks this run may change, as `owner/name`.'
+    required: false
   approved-plan:
     description: 'Deploy only the plan with this digest.'
     required: false

@@ -212,6 +212,9 @@ type Inputs struct {
 	ApprovedPlan        string // a digest
 	RequireReviewedPlan bool
 	AllowOlderCommit    bool
+	EarlierCommit       string
+	AllowedStacks       []string
+	TakeOverFrom        string
 	OnPartial           PartialMode
 
 	Replace        bool

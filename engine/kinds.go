@@ -68,6 +68,7 @@ var kinds = []kind{
 	{guide.Network, "", func(err error) bool { return run.Is[*run.CredentialsError](err) && run.Unreachable(err) }},
 	{guide.Credentials, result.ReasonCredentials, run.Is[*run.CredentialsError]},
 	{guide.RecordNotSaved, result.ReasonStateConflict, run.Is[*checkpoint.RecordError]},
+	{guide.StateMissing, result.ReasonRegistry, run.Is[*state.MissingError]},
 	{guide.RegisteredElsewhere, result.ReasonRegistry, run.Is[*state.RegisteredError]},
 	{guide.StateBucketFailed, result.ReasonRegistry, run.Is[*state.UnansweredError]},
 	{guide.CloudFormationStack, result.ReasonRegistry, run.Is[*ownership.FormedError]},

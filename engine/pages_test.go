@@ -114,6 +114,7 @@ func TestPages(t *testing.T) {
 		guide.LocksInTheWay:       &LockedError{Keys: []string{"cdkd/Shop/eu-west-1/lock.json"}},
 		guide.LockLost:            fmt.Errorf("deploy stack Shop in eu-west-1: %w", run.ErrLockLost),
 		guide.StateConflict:       &state.ConflictError{Key: "cdkd/Shop/eu-west-1/state.json", ETag: `"9b2cf535f27731c974343645a3985328"`},
+		guide.StateMissing:        &state.MissingError{Ref: state.Ref{Stack: "Shop", Region: "eu-west-1"}, Bucket: "state", Prefix: "cdkd", VersionID: "3HL4kq"},
 		guide.RegisteredElsewhere: &state.RegisteredError{Stack: "Shop", Region: "eu-west-1", Prefix: "team-b", Ours: "cdkd", Key: "team-b/Shop/eu-west-1/state.json"},
 		guide.RecordMalformed:     &state.MalformedError{Key: "cdkd/Shop/eu-west-1/state.json", Problems: []string{"not JSON: line 1: unexpected end of JSON input"}},
 		guide.RecordNewer:         &state.VersionError{Key: "cdkd/Shop/eu-west-1/state.json", Found: "12", Understood: "1 to 11"},

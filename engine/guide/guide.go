@@ -88,6 +88,8 @@ const (
 	StateConflict       Page = "state-conflict"
 	MoveIncomplete      Page = "move-incomplete"
 	RegisteredElsewhere Page = "registered-elsewhere"
+	StateMissing        Page = "state-missing"
+	OtherRepository     Page = "other-repository"
 	RecordMalformed     Page = "record-malformed"
 	RecordNewer         Page = "record-newer"
 	RecordNotSaved      Page = "record-not-saved"

@@ -123,6 +123,11 @@ func (k *Stack) delete(ctx context.Context, read ETag, found Remains, unread boo
 			return err
 		}
 	}
+	if found.Deployments { // first, or a run that ends here would leave state that seems to be missing
+		if err := k.store.remove(ctx, k.key(deploymentsName)); err != nil && !is[*AccessError](err) {
+			return err
+		}
+	}
 	if read != Absent && read != Legacy { // then there is none to delete
 		err = k.store.removeIf(ctx, k.key(recordName), read)
 	}
@@ -141,11 +146,6 @@ func (k *Stack) delete(ctx context.Context, read ETag, found Remains, unread boo
 	}
 	if found.Parameters {
 		if err := k.store.remove(ctx, k.key(parametersName)); err != nil {
-			return err
-		}
-	}
-	if found.Deployments {
-		if err := k.store.remove(ctx, k.key(deploymentsName)); err != nil && !is[*AccessError](err) {
 			return err
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -20,6 +21,19 @@ type Origin struct {
 	Ref         string `json:"ref,omitempty"`
 	PullRequest int    `json:"pullRequest,omitempty"`
 	RunURL      string `json:"runUrl,omitempty"`
+
+	// Earlier releases ignore these, and drop them when they write the record.
+	RepositoryID    string `json:"repositoryId,omitempty"` // survives a rename
+	BehaviorVersion int    `json:"behaviorVersion,omitempty"`
+}
+
+// OtherRepository reports whether two origins are in different repositories. If either lacks
+// the ID it compares their names, which also differ after a rename.
+func (o Origin) OtherRepository(other Origin) bool {
+	if o.RepositoryID != "" && other.RepositoryID != "" {
+		return o.RepositoryID != other.RepositoryID
+	}
+	return o.Repository != "" && other.Repository != "" && !strings.EqualFold(o.Repository, other.Repository)
 }
 
 // A DeploymentOutcome says how a deploy ended.
@@ -41,6 +55,7 @@ type Deployment struct {
 	StartedAt  time.Time         `json:"startedAt"`
 	PlanDigest string            `json:"planDigest,omitempty"` // of the approved plan
 	Outcome    DeploymentOutcome `json:"outcome"`
+	Unchanged  bool              `json:"unchanged,omitempty"` // the plan had no changes
 }
 
 // Deployments is the deployment record of a top-level stack: deployed.json. It exists
@@ -74,15 +89,17 @@ func (d Deployments) find(matches func(Deployment) bool) *Deployment {
 	return nil
 }
 
-// With returns the record with a new deploy. Old entries expire with the run index,
-// except for LatestCommit and LatestSuccess.
+// With returns the record with a new deploy. It keeps the latest deploys with changes, as
+// many without, LatestCommit and LatestSuccess.
 func (d Deployments) With(latest Deployment) Deployments {
 	next := Deployments{ReviewKey: d.ReviewKey, Entries: []Deployment{latest}}
 	if next.ReviewKey == "" {
 		next.ReviewKey = rand.Text()
 	}
+	seen := map[bool]int{latest.Unchanged: 1}
 	for i := range d.Entries {
-		if e := &d.Entries[i]; len(next.Entries) < runsKept || e == d.LatestCommit() || e == d.LatestSuccess() {
+		e := &d.Entries[i]
+		if seen[e.Unchanged]++; seen[e.Unchanged] <= runsKept || e == d.LatestCommit() || e == d.LatestSuccess() {
 			next.Entries = append(next.Entries, *e)
 		}
 	}
@@ -94,9 +111,9 @@ type deploymentsFile struct {
 	Deployments
 }
 
-// ReadDeployments returns the deployment record, which is empty if there is none.
+// ReadDeployments returns the deployment record of the top-level stack, which is empty if there is none.
 func (k *Stack) ReadDeployments(ctx context.Context) (Deployments, error) {
-	key := k.key(deploymentsName)
+	key := k.root().key(deploymentsName)
 	body, _, err := k.store.get(ctx, key)
 	if errors.Is(err, errAbsent) {
 		return Deployments{}, nil

@@ -103,6 +103,7 @@ type RunOptions struct {
 	Command string    // deploy, destroy or rollback
 	Engine  string    // name/version
 	Start   time.Time // zero: now
+	Caller  string    // stored as the reason of RunStarted, since cdkd's format has no field for it
 
 	// Index, when set, is what RunIndex returned, and Histories what Presence
 	// found: the end of the run then writes without reading first.
@@ -144,7 +145,7 @@ func (k *Stack) StartRun(ctx context.Context, opt RunOptions) *Run {
 		kick: make(chan struct{}, 1), done: make(chan struct{}), over: make(chan struct{}),
 	}
 	go r.write()
-	r.Emit(Event{EventType: RunStarted, Command: opt.Command, Region: k.Region, EngineVersion: opt.Engine})
+	r.Emit(Event{EventType: RunStarted, Command: opt.Command, Region: k.Region, EngineVersion: opt.Engine, Reason: opt.Caller})
 	return r
 }
 

@@ -60,7 +60,7 @@ func (k *Stack) RunIndex(ctx context.Context) (*RunIndex, error) {
 // DeployedSince reports whether a deploy that started after t has succeeded.
 func (x *RunIndex) DeployedSince(t time.Time) bool {
 	return slices.ContainsFunc(x.index.Runs, func(r RunSummary) bool {
-		return r.Command == "deploy" && r.Result == Succeeded && r.StartedAt > t.UTC().Format(isoTime)
+		return r.deployed() && r.StartedAt > t.UTC().Format(isoTime)
 	})
 }
 
@@ -105,13 +105,19 @@ func (k *Stack) enterRun(ctx context.Context, opt RunOptions, run RunSummary) er
 }
 
 // writeRunIndex writes the index while it deletes those of the histories that
-// are older than all that it names.
+// it evicts or that are older than all that it names.
 func (k *Stack) writeRunIndex(ctx context.Context, read *runIndex, cond condition, run RunSummary, histories []string) error {
 	index := runIndex{IndexVersion: 1, StackName: k.Name, Region: k.Region, LastModified: time.Now().UnixMilli(), Runs: []RunSummary{run}}
 	for _, r := range read.Runs {
-		if r.RunID != run.RunID && len(index.Runs) < runsKept {
+		if r.RunID != run.RunID {
 			index.Runs = append(index.Runs, r)
 		}
+	}
+	var evicted []string
+	for len(index.Runs) > runsKept {
+		i := expendable(index.Runs)
+		evicted = append(evicted, index.Runs[i].RunID)
+		index.Runs = slices.Delete(index.Runs, i, i+1)
 	}
 	v, err := value.From(index)
 	if err != nil {
@@ -125,7 +131,7 @@ func (k *Stack) writeRunIndex(ctx context.Context, read *runIndex, cond conditio
 	if len(index.Runs) == runsKept {
 		oldest := slices.MinFunc(index.Runs, func(a, b RunSummary) int { return strings.Compare(a.RunID, b.RunID) }).RunID
 		for _, id := range histories {
-			if id < oldest {
+			if id < oldest || slices.Contains(evicted, id) {
 				old = append(old, k.key(eventsFolder+id+eventsSuffix))
 			}
 		}
@@ -137,6 +143,21 @@ func (k *Stack) writeRunIndex(ctx context.Context, read *runIndex, cond conditio
 	wg.Wait()
 	return errors.Join(err, purgeErr)
 }
+
+// expendable returns the position of the oldest deploy without changes, or else of the oldest
+// run. DeployedSince needs the latest successful deploy.
+func expendable(runs []RunSummary) int {
+	const startAndFinish = 2
+	latest := slices.IndexFunc(runs, RunSummary.deployed)
+	for i, r := range slices.Backward(runs) {
+		if i > latest && r.deployed() && r.Events <= startAndFinish {
+			return i
+		}
+	}
+	return len(runs) - 1
+}
+
+func (r RunSummary) deployed() bool { return r.Command == "deploy" && r.Result == Succeeded }
 
 // runIDs lists the runs that have a history, oldest first.
 func (k *Stack) runIDs(ctx context.Context) (ids []string, err error) {

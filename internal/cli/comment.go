@@ -50,7 +50,7 @@ func (s *step) comment(run *result.Run) (over bool) {
 
 // announces reports whether the run is a deploy after a merge, whose pull requests get the result.
 func (s *step) announces() bool {
-	return s.in.Command == ci.Deploy && !s.in.DryRun && s.hasCommit() && s.scope() == "" && s.githubClient().Token != ""
+	return s.in.Command == ci.Deploy && !s.in.DryRun && s.in.EarlierCommit == "" && s.hasCommit() && s.scope() == "" && s.githubClient().Token != ""
 }
 
 func (s *step) identified(own report.Section, run *result.Run) report.Section {

@@ -56,9 +56,10 @@ func (s *step) newEngine(ctx context.Context, owner string) (*engine.Engine, err
 		Owner:         owner,
 		NoOwnerTag:    !s.in.OwnershipTag,
 		AppFlags:      s.appFlags(),
-		RunsURL:       runs,
-		Version:       "cdkd-action/" + version,
-		Environ:       os.Environ(), Children: s.children,
+		Caller:        s.caller(), CheckStack: s.checkStack,
+		RunsURL: runs,
+		Version: "cdkd-action/" + version,
+		Environ: os.Environ(), Children: s.children,
 		HandlerRetries: s.surface.Getenv("CDKD_CR_AUTHZ_MAX_RETRIES"), RecycleHandlers: s.in.RecycleHandlers,
 		AssetPublishes: s.in.AssetPublishConcurrency, ImageBuilds: s.in.ImageBuildConcurrency,
 		ImageCache: s.in.ImageCache, PrebuildAssets: s.in.AssetPrebuild,
@@ -134,6 +135,9 @@ func (s *step) readProject() error {
 	}
 	if s.project.Err != nil {
 		return s.project.Err
+	}
+	if err := s.resolveVersion(); err != nil {
+		return err
 	}
 	s.resolveSettings()
 	return s.resolveCompat()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/org/cdkd-action/ci/report"
@@ -42,7 +41,12 @@ func (s *step) events(ctx context.Context) error {
 	if err := setDeployments(form, h.Deployments); err != nil {
 		return s.refuse(err)
 	}
-	return s.show(form, runsText(h.Runs, h.Deployments))
+	changes, err := value.From(append([]state.LoggedCommand{}, h.Changes...))
+	if err != nil {
+		return s.refuse(err)
+	}
+	form.Set("changes", changes)
+	return s.show(form, historyText(h))
 }
 
 // setDeployments adds the deployment record, without its key, to a JSON form.
@@ -55,26 +59,33 @@ func setDeployments(form *value.Object, d state.Deployments) error {
 	return err
 }
 
-func runsText(runs []state.RunSummary, deployments state.Deployments) string {
-	origins := map[string]string{}
-	for _, d := range deployments.Entries {
-		if d.Commit != "" {
-			origins[d.RunID] = "\t" + report.OriginText(d.Origin)
-		}
-	}
-	var b strings.Builder
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	for _, r := range runs {
+// historyText has a line for each command, and below it the caller and the resources.
+func historyText(h *engine.History) string {
+	details := map[string]string{} // by run ID
+	for _, r := range h.Runs {
 		took := ""
 		from, err := time.Parse(time.RFC3339, r.StartedAt)
 		to, err2 := time.Parse(time.RFC3339, r.FinishedAt)
 		if err == nil && err2 == nil {
 			took = to.Sub(from).Round(time.Second).String()
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s%s\n",
-			report.Line(r.RunID), report.Line(r.Command), report.Line(r.Result), took, amount.Of(r.Events, "event"), report.Line(r.Engine), origins[r.RunID])
+		details[r.RunID] = fmt.Sprintf("  %-9s  %s  %s  %s", report.Line(r.Result), took, amount.Of(r.Events, "event"), report.Line(r.Engine))
 	}
-	w.Flush() // into memory
+	for _, d := range h.Deployments.Entries {
+		if d.Commit != "" {
+			details[d.RunID] += "  " + report.OriginText(d.Origin)
+		}
+	}
+	var b strings.Builder
+	for _, c := range h.Changes {
+		fmt.Fprintf(&b, "%s  %s%s\n", report.Line(c.RunID), report.Line(c.Command), details[c.RunID])
+		if c.Caller != "" {
+			fmt.Fprintf(&b, "  by %s\n", report.Line(c.Caller))
+		}
+		if c.Resources != nil {
+			fmt.Fprintf(&b, "  resources: %s\n", report.Line(strings.Join(few(c.Resources), ", ")))
+		}
+	}
 	return b.String()
 }
 

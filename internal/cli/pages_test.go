@@ -45,7 +45,7 @@ var unseen = []guide.Page{
 // held by TestPages of package engine, where an error has all that there is to say.
 var shown = []guide.Page{
 	guide.AppDiffers, guide.Consent, guide.Drifted, guide.GitHub, guide.Inputs, guide.LeftOver, guide.NoApp, guide.NotReadable,
-	guide.NothingToRollBack, guide.RecordedAlready, guide.RollbackIncomplete, guide.SameName, guide.SecretsRecorded,
+	guide.NothingToRollBack, guide.OtherRepository, guide.RecordedAlready, guide.RollbackIncomplete, guide.SameName, guide.SecretsRecorded,
 	guide.UnknownParameter, guide.UnknownResource, guide.UnknownStack, guide.WrongAccount,
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -21,7 +22,7 @@ func (s *step) hasCommit() bool {
 func (s *step) history() *github.History {
 	if s.commits == nil {
 		opt := s.commentOptions()
-		opt.Commit = s.checkedOut()
+		opt.Commit = cmp.Or(s.in.EarlierCommit, s.checkedOut())
 		s.commits = github.NewHistory(s.surface.Getenv, opt)
 	}
 	return s.commits
@@ -36,9 +37,12 @@ func (s *step) revision(ctx context.Context) engine.Revision {
 	defer cancel()
 	history := s.history()
 	origin := history.Origin(ctx)
-	origin.RunURL = s.runURL()
+	origin.RunURL, origin.RepositoryID, origin.BehaviorVersion = s.runURL(), s.caller().Origin.RepositoryID, s.in.BehaviorVersion
 	var warned sync.Map // by deployed commit
 	return engine.Revision{Origin: origin, MayFollow: func(ctx context.Context, stack string, deployed state.Deployment) error {
+		if s.in.EarlierCommit != "" { // checkStack has verified it
+			return nil
+		}
 		older, err := history.Older(ctx, deployed.Origin)
 		message := fmt.Sprintf("commit %.7s is older than the latest deploy of stack %s, %s", origin.Commit, stack, report.OriginText(deployed.Origin))
 		switch {

@@ -70,10 +70,12 @@ func startSandbox(t *testing.T, options sandbox.Options) (*sandbox.Sandbox, erro
 
 var stock sandbox.Stock // ends with the process
 
-func setUp(t *testing.T, env *testscript.Env) error {
+func setUp(t *testing.T, env *testscript.Env) error { return setUpOn(t, env, sandbox.Kumo) }
+
+func setUpOn(t *testing.T, env *testscript.Env, upstream sandbox.Upstream) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	aws, err := sandbox.Start(ctx, sandbox.Options{Stored: stateshape.Watch(t, filepath.Base(env.WorkDir), stateBucket)})
+	aws, err := sandbox.Start(ctx, sandbox.Options{Upstream: upstream, Stored: stateshape.Watch(t, filepath.Base(env.WorkDir), stateBucket)})
 	if err != nil {
 		return err
 	}
@@ -108,6 +110,9 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"release":             release,
 	"await":               await,
 	"object":              object,
+	"delete-objects":      deleteObjects,
+	"every-command":       everyCommand,
+	"run-advice":          runAdvice,
 	"put":                 put,
 	"push":                push,
 	"rewrite":             rewrite,

@@ -30,11 +30,11 @@ func (s *step) resolveStackPaths(ctx context.Context) error {
 	}
 	takesOne := false
 	switch s.in.Command {
-	case ci.Rollback, ci.StateShow, ci.StateRows, ci.Events, ci.EventsPrune:
+	case ci.Rollback, ci.StateShow, ci.Events, ci.EventsPrune:
 		takesOne = true
 	case ci.StateOrphan:
 		takesOne = len(s.in.Resources)+len(s.in.Pending) > 0
-	case ci.ForceUnlock, ci.StateDestroy, ci.StateRefresh:
+	case ci.ForceUnlock, ci.StateDestroy, ci.StateRefresh, ci.StateRows:
 	default:
 		return nil
 	}

@@ -61,6 +61,9 @@ func (s *step) stateList(ctx context.Context) error {
 func (s *step) stateResources(ctx context.Context) error {
 	ctx, cancel := s.window.Interruptible(ctx)
 	defer cancel()
+	if len(s.in.Stacks) != 1 || s.in.Resources != nil {
+		return s.findResources(ctx)
+	}
 	r, err := s.engine.StateResources(ctx, s.in.Stacks[0], strings.ToLower(s.in.StackRegion))
 	if r == nil {
 		return s.refuse(err)

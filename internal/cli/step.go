@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 	"github.com/org/cdkd-action/ci/review"
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/secret"
@@ -39,8 +40,9 @@ type step struct {
 	project     *synth.Project
 	output      *flock.Flock // of the folder that the app wrote to; held until the process ends
 	engine      *engine.Engine
-	environment *environment  // of a deploy
-	shown       []review.Plan // what the comment holds a deploy to
+	environment *environment      // of a deploy
+	shown       []review.Plan     // what the comment holds a deploy to
+	allowed     []*assembly.Stack // by allowed-stacks
 	appWarnings []string
 	synthesis   time.Duration   // how long the app ran
 	commits     *github.History // see history
@@ -110,12 +112,18 @@ func (s *step) run(ctx context.Context, in *ci.Inputs) error {
 	if err := s.resolveStackPaths(ctx); err != nil {
 		return s.refuse(err)
 	}
+	if err := s.resolveAllowedStacks(ctx); err != nil {
+		return s.refuse(err)
+	}
 	switch in.Command {
 	case ci.Deploy:
 		return s.deploy(ctx)
 	case ci.Diff:
 		return s.diff(ctx)
 	case ci.Check:
+		if in.EarlierCommit != "" {
+			return s.verifyEarlierCommit(ctx)
+		}
 		return s.checkReviewed(ctx)
 	case ci.Drift:
 		return s.drift(ctx)

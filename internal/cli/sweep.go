@@ -55,6 +55,10 @@ func (s *step) sweep(ctx context.Context) error {
 		switch {
 		case !ours:
 		case states[n] == github.PullClosed:
+			if refuse, problem := s.checkOwner(s.engine.Status(reads, r)); refuse {
+				s.log.Info().Msg(report.Line("skipped: " + problem.Error()))
+				continue
+			}
 			gone = append(gone, r)
 			s.log.Info().Msg(report.Line(fmt.Sprintf("%s: pull request %d is closed", r.Stack, n)))
 		case states[n] == github.PullOpen:

@@ -40,7 +40,7 @@ func Doctor(ctx context.Context, env *run.Env, dir string) []result.Finding {
 	var bucket, cloudFormation, storage []result.Finding
 	var builder result.Finding
 	var wg routine.Group
-	wg.Go(func() { bucket = d.checkBucket(ctx) })
+	wg.Go(func() { bucket = append(d.checkBucket(ctx), d.checkStatuses(ctx, asm, account)...) })
 	wg.Go(func() { cloudFormation = d.checkCloudFormation(ctx, asm, account) })
 	wg.Go(func() { storage = d.checkStorage(ctx, needed) })
 	wg.Go(func() { builder = d.checkBuilder(ctx, needed, asm != nil) })

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/amount"
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
+	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -105,6 +107,31 @@ func (d doctor) checkHandovers(ctx context.Context, store *state.Store, traces [
 		}
 		if err := checkpoint.RefuseHandover(ctx, store.Stack(t.Stack, t.Region)); err != nil {
 			found = append(found, d.failed("migration of "+t.Stack, err))
+		}
+	}
+	return found
+}
+
+// checkStatuses checks the app's stacks and all whose state is missing. checkBucket reports
+// an unusable bucket.
+func (d doctor) checkStatuses(ctx context.Context, asm *assembly.Assembly, account string) (found []result.Finding) {
+	store, err := d.env.Store(ctx)
+	if err != nil || d.env.Config.CheckStack == nil {
+		return nil
+	}
+	all, _ := d.env.MissingStates(ctx, store, false)
+	for _, t := range d.targets(asm, account) {
+		if status := d.env.LookUpStatus(ctx, store.Stack(t.Name, t.Region)); status.Missing == nil && status.Unread == nil {
+			all = append(all, status)
+		}
+	}
+	for _, status := range all {
+		warnings, refusal := d.env.Config.CheckStack(status)
+		for _, w := range warnings {
+			found = append(found, warning("stack "+status.Stack, w.Error(), d.env.Aim(run.Remedy(w))))
+		}
+		if refusal != nil {
+			found = append(found, d.failed("stack "+status.Stack, refusal))
 		}
 	}
 	return found

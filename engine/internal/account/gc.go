@@ -96,12 +96,17 @@ func GC(ctx context.Context, env *run.Env, opt GCOptions) (c Collected, err erro
 	if err := requireUnlocked(ctx, stores); err != nil {
 		return c, err
 	}
+	missing, err := anyStateMissing(ctx, env, stores)
+	if err != nil {
+		return c, err
+	}
 	assets := assetStore{
 		storage: *c.Storage, account: account, before: time.Now().Add(-opt.OlderThan),
 		s3: s3.NewFromConfig(env.ConfigOf(c.Storage.Region)), ecr: ecr.NewFromConfig(env.ConfigOf(c.Storage.Region)),
 	}
 	old, recent, err := assets.listOld(ctx)
-	if err != nil {
+	if err != nil || missing {
+		c.Kept = recent + len(old)
 		return c, err
 	}
 	if c.Garbage, err = unreferenced(ctx, stores, old); err != nil {
@@ -125,6 +130,26 @@ func GC(ctx context.Context, env *run.Env, opt GCOptions) (c Collected, err erro
 	c.Garbage, err = assets.remove(ctx, still)
 	c.Kept += len(all) - len(c.Garbage)
 	return c, err
+}
+
+// anyStateMissing reports whether the assets of a deployed stack are unknown.
+func anyStateMissing(ctx context.Context, env *run.Env, sharers state.Sharers) (found bool, _ error) {
+	for _, store := range sharers.Stores {
+		missing, err := env.MissingStates(ctx, store, true)
+		if run.Is[*state.AccessError](err) {
+			env.WarnConfig("could not check for missing state: %v", err)
+		} else if err != nil {
+			return false, err
+		}
+		for _, status := range missing {
+			if err := env.CheckStatus(status, env.WarnConfig); err != nil {
+				return true, err
+			}
+			env.WarnConfig("no assets are deleted while a state file is missing")
+			found = true
+		}
+	}
+	return found, nil
 }
 
 func requireUnlocked(ctx context.Context, sharers state.Sharers) error {

@@ -63,7 +63,7 @@ func findRecorded(ctx context.Context, env *run.Env, store *state.Store, stacks 
 		}
 		switch len(found) {
 		case 0:
-			return nil, run.StackNotFound(name, store)
+			return nil, cmp.Or(env.CheckStack(ctx, store.Stack(name, cmp.Or(stacks.Region, env.Region()))), run.StackNotFound(name, store))
 		case 1:
 			refs = run.AppendUnique(refs, found[0])
 		default:

@@ -14,6 +14,7 @@ type Reading struct {
 	ETag     state.ETag
 	Presence state.Presence
 	Runs     *state.RunIndex // nil if it could not be read; its writer then tries again
+	Status   run.StackStatus // zero if the stack is processed with its parent
 	Early    bool            // it began while another run held the lock, and that run may have written since
 }
 
@@ -44,6 +45,10 @@ func (s *Stack) Acquire(ctx context.Context, opt state.LockOptions) (Reading, er
 	err := run.Join(run.RootCause(run.NonNil(lockErr, readErr, listErr)))
 	if err == nil {
 		err = s.Handover.Check(ctx, r.Presence)
+	}
+	if err == nil && s.Parent == nil {
+		r.Status = s.Run.Env.ReadStatus(ctx, s.Objects, r.Presence)
+		err = s.Run.Env.CheckStatus(r.Status, s.Report.Warn)
 	}
 	return r, err
 }

@@ -2,14 +2,18 @@ package checkpoint
 
 import (
 	"context"
+	"slices"
 
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // An Amendment is a change to a stack's state that does not provision resources.
 type Amendment struct {
 	Lock state.LockOptions
+	// AfterDeploy marks the follow-up of a deploy, which has checked the stack and is in its history.
+	AfterDeploy bool
 	// Settle, if set, first reconciles the pending operations of earlier runs.
 	Settle func(context.Context, Reading) (Reading, error)
 	// Edit changes the record as read under the lock, which may be nil, and
@@ -30,6 +34,11 @@ func (s *Stack) Amend(ctx context.Context, a Amendment) (err error) {
 	if err := RefuseHandover(ctx, s.Objects); err != nil {
 		return err
 	}
+	if !a.AfterDeploy {
+		if err := s.Run.Env.CheckStack(ctx, s.Objects); err != nil {
+			return err
+		}
+	}
 	var r Reading
 	if r.Record, r.ETag, err = s.Objects.Read(ctx); err != nil {
 		return err
@@ -45,6 +54,7 @@ func (s *Stack) Amend(ctx context.Context, a Amendment) (err error) {
 			return err
 		}
 	}
+	before := r.Record.Clone()
 	if changed, err := a.Edit(r.Record); err != nil || !changed {
 		return err
 	}
@@ -62,5 +72,16 @@ func (s *Stack) Amend(ctx context.Context, a Amendment) (err error) {
 	if a.Saved != nil {
 		a.Saved(saving, r.Record)
 	}
+	if !a.AfterDeploy {
+		s.LogCommand(editedRows(before, r.Record)...)
+	}
 	return nil
+}
+
+// editedRows returns the resources that were removed or whose properties changed.
+func editedRows(before, after *state.Record) []string {
+	return slices.DeleteFunc(before.LogicalIDs(), func(id string) bool {
+		was, is := before.Row(id), after.Row(id)
+		return is != nil && value.Equal(was.Properties, is.Properties) && value.Equal(was.Observed, is.Observed)
+	})
 }

@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/engine/state"
@@ -15,6 +16,7 @@ func (s *Stack) StartHistory(ctx context.Context, command string, start time.Tim
 	}
 	s.Report.SetHistory(s.Objects.StartRun(ctx, state.RunOptions{
 		ID: s.Run.ID, Command: command, Engine: s.Run.Env.Config.Version, Start: start, Index: r.Runs, Histories: r.Presence.Histories,
+		Caller: s.Run.Env.CallerText(),
 	}))
 }
 
@@ -51,4 +53,27 @@ func (s *Stack) PurgeHistory() {
 	ctx, cancel := s.site.cleanup()
 	defer cancel()
 	s.site.warnIf(s.Objects.PurgeEvents(ctx))
+}
+
+// LogCommand records the caller of a change that has no event history.
+func (s *Stack) LogCommand(logicalIDs ...string) {
+	env := s.Run.Env
+	if env.Config.Caller.Command == "" || s.Objects.Region == "" {
+		return
+	}
+	entry := state.LoggedCommand{RunID: state.NewRunID(time.Now()), Command: env.Config.Caller.Command, Caller: env.CallerText()}
+	for _, id := range logicalIDs {
+		entry.Resources = append(entry.Resources, ResourcePath(s.Objects.Name, id))
+	}
+	ctx, cancel := s.site.cleanup()
+	defer cancel()
+	if err := s.Objects.LogCommand(ctx, entry); err != nil {
+		s.Report.Warn("the command was not added to the stack's history: %v", err)
+	}
+}
+
+// ResourcePath names a resource within its top-level stack: ID, or Nested/ID.
+func ResourcePath(stack, logicalID string) string {
+	_, path, _ := strings.Cut(stack+"~"+logicalID, "~")
+	return strings.ReplaceAll(path, "~", "/")
 }

@@ -43,6 +43,7 @@ func (s *Stack) Orphan(etag state.ETag, force bool) error {
 	for _, region := range regions {
 		relinquish(ctx, s.Run.Env, store, store.Stack(place.Name, region))
 	}
+	s.LogCommand()
 	if place.Top() == place.Name && place.Region != "" {
 		return place.RemoveHandover(ctx)
 	}
@@ -103,17 +104,25 @@ func dropOrphanedEntries(ctx context.Context, env *run.Env, place *state.Stack, 
 
 // DiscardPending locks the stack and drops the pending operations that ids select.
 // An unreadable object is deleted whole.
-func (s *Stack) DiscardPending(ctx context.Context, ids []string, unreadable bool) error {
+func (s *Stack) DiscardPending(ctx context.Context, ids []string, unreadable bool) (err error) {
 	if err := s.Lock.Take(ctx, OrphanLock); err != nil {
 		return err
 	}
 	defer s.Release()
+	if err := s.Run.Env.CheckStack(ctx, s.Objects); err != nil {
+		return err
+	}
 	ctx, cancel := s.Run.Env.Config.Window.Cleanup(saveTimeout)
 	defer cancel()
 	if unreadable {
-		return s.Objects.RemovePending(ctx)
+		err = s.Objects.RemovePending(ctx)
+	} else {
+		err = discardEntries(ctx, s.Objects, ids)
 	}
-	return discardEntries(ctx, s.Objects, ids)
+	if err == nil {
+		s.LogCommand(ids...)
+	}
+	return err
 }
 
 // discardEntries drops pending entries and their create tokens, so that a later create is

@@ -27,6 +27,7 @@ func (s *Stack) SaveImport(before Reading, next *state.Record, ids []string) err
 		return err
 	}
 	s.afterImport(ctx, next, ids)
+	s.LogCommand(ids...)
 	return nil
 }
 
@@ -79,5 +80,6 @@ func (s *Stack) ForgetExported(etag state.ETag) error {
 		return err
 	}
 	relinquish(ctx, s.Run.Env, s.Run.Store, s.Objects)
+	s.LogCommand()
 	return nil
 }

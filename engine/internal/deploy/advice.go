@@ -51,7 +51,7 @@ func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) boo
 	var known []plan.Move
 	seen := map[plan.Move]bool{}
 	for _, p := range a.proposals {
-		if !include(p) {
+		if !include(p) || p.foreign() {
 			continue
 		}
 		for _, planned := range p.planned.Tree() {
@@ -88,6 +88,9 @@ func (a *adviser) findDeparted(ctx context.Context, warn bool) (all []move.Plann
 			record := records[name]
 			count := len(record.LogicalIDs())
 			if count == 0 || !slices.Contains(former, name) && !slices.Contains(record.Siblings, p.plan.Stack) && !a.recreates(record) {
+				continue
+			}
+			if a.foreign(ctx, name) {
 				continue
 			}
 			if reported[name] = true; !warn {
@@ -167,6 +170,17 @@ func (a *adviser) recreates(record *state.Record) bool {
 // storesIn returns the sorted logical IDs of the resources whose removal needs consent.
 func storesIn(record *state.Record) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(record.LogicalIDs())), func(id string) bool { return !plan.RemovalNeedsConsent(record.Row(id).ResourceType) })
+}
+
+// foreign reports whether another repository deploys a stack.
+func (a *adviser) foreign(ctx context.Context, stack string) bool {
+	return a.account.Env.OfOtherRepository(ctx, a.account.Store.Stack(stack, a.region))
+}
+
+// foreign reports whether another repository deployed the resources that the plan removes.
+func (p *proposal) foreign() bool {
+	owner := p.stack.report.Snapshot().Deployments.LatestCommit()
+	return owner != nil && owner.RepositoryID != "" && owner.OtherRepository(p.stack.env.Config.Caller.Origin)
 }
 
 func (p *proposal) initial() bool { return p.planned.Compared() == nil }

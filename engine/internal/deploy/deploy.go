@@ -113,9 +113,6 @@ func Deploy(ctx context.Context, env *run.Env, opt DeployOptions, backlog *drift
 		opt.StopAllOnRefusal = opt.StopAllOnRefusal || opt.RefuseExchanges // the two stores may be in different stacks
 		askToDelete(ctx, stacks, opt)
 		gate := newGate(stacks, opt)
-		if err := opt.Revision.checkAll(ctx, stacks); err != nil {
-			return err
-		}
 		approved, err := approve(ctx, stacks, opt, gate, res)
 		if err != nil {
 			return err
@@ -157,6 +154,9 @@ func Deploy(ctx context.Context, env *run.Env, opt DeployOptions, backlog *drift
 func preflight(ctx context.Context, env *run.Env, opt DeployOptions) (*app.Stacks, error) {
 	stacks, err := app.Open(ctx, env, opt.Selection, opt.Parameters)
 	if err != nil {
+		return nil, err
+	}
+	if err := checkEarly(ctx, env, stacks, opt); err != nil {
 		return nil, err
 	}
 	if err := ownership.RefuseDuplicates(ctx, stacks); err != nil {

@@ -14,6 +14,9 @@ func (d *destroyer) preview(ctx context.Context) error {
 	s, cp := d.stack, d.stack.checkpoint
 	ctx, cancel := s.env.Config.Window.Interruptible(ctx)
 	defer cancel()
+	if err := s.env.CheckStack(ctx, cp.Objects); err != nil {
+		return err
+	}
 	record, _, err := cp.Objects.Read(ctx)
 	if err != nil {
 		return err

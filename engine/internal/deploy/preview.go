@@ -90,10 +90,13 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := s.env.CheckStatus(other.status, s.report.Warn); err != nil {
+		return err
+	}
 	pl.AssumePending(other.pending)
 	pl.AssumeRetained(other.retained)
 	other.warn(s)
-	s.report.Edit(func(res *result.Stack) { res.Deployments = other.deployments })
+	s.report.Edit(func(res *result.Stack) { res.Deployments = other.status.Deployments })
 
 	defer s.prover.Claims.SurveyEarly(ctx, record)()
 	var cloudFormationErr error
@@ -115,7 +118,7 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 	}
 	p.PlanUnconfirmed(ctx, other.pending, other.unconfirmed)
 	p.Plan.Moves = s.session.selected.Moves(s.target)
-	if other.deployments.ReviewKey != "" {
+	if other.status.Deployments.ReviewKey != "" {
 		p.AddExpressions(ctx)
 	}
 	s.setPlan(p.Plan, p.Plan.Changed())
@@ -191,13 +194,14 @@ type activity struct {
 	unconfirmed bool // the ledger has creates of a killed run
 	retained    bool // the stack has a list of retained resources
 	handover    error
-	deployments state.Deployments
+	status      run.StackStatus
 }
 
 // readActivity is best effort: its findings only qualify a plan.
 func readActivity(ctx context.Context, cp *checkpoint.Stack) (a activity) {
 	present, err := cp.Target.UnlockedPresence(ctx, cp.Objects)
 	if err != nil {
+		a.status = run.StackStatus{Ref: cp.Ref(), Account: cp.Run.Env.AccountID()}
 		return a
 	}
 	if present.Lock {
@@ -206,7 +210,7 @@ func readActivity(ctx context.Context, cp *checkpoint.Stack) (a activity) {
 	if present.Pending {
 		a.pending, a.pendingErr = cp.Objects.ReadPending(ctx)
 	}
-	a.deployments, _ = readDeployments(ctx, cp.Objects, present)
+	a.status = cp.Run.Env.ReadStatus(ctx, cp.Objects, present)
 	a.unconfirmed, a.retained = present.OpenCreates, present.Retained
 	a.handover = cp.Handover.Check(ctx, present)
 	return a

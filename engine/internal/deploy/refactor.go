@@ -138,6 +138,7 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 		current.ETags[w.Stack] = etag
 	}
 	for name, s := range locked {
+		s.logMoves(current.Moves)
 		if p := approved[s.target]; p != nil {
 			p.etag = current.ETags[name]
 		}
@@ -166,7 +167,7 @@ func (s *stack) lockForMove(ctx context.Context, opt DeployOptions) error {
 		err = s.prover.RefuseCloudFormationStack(ctx)
 	}
 	if err == nil && s.target.Template != nil && opt.Revision.MayFollow != nil {
-		err = s.checkRevision(ctx, opt.Revision)
+		err = s.checkRevision(ctx, opt.Revision, r.Status)
 	}
 	if err != nil {
 		return err
@@ -175,14 +176,9 @@ func (s *stack) lockForMove(ctx context.Context, opt DeployOptions) error {
 }
 
 // checkRevision refuses a commit that a newer one overtook while it waited for the lock.
-func (s *stack) checkRevision(ctx context.Context, revision Revision) error {
-	present, err := s.checkpoint.Objects.Presence(ctx)
-	if err != nil {
+func (s *stack) checkRevision(ctx context.Context, revision Revision, status run.StackStatus) error {
+	if err := status.Unread; err != nil && !run.Is[*state.AccessError](err) { // the deploy warns of missing access
 		return err
 	}
-	record, err := readDeployments(ctx, s.checkpoint.Objects, present)
-	if err != nil && !run.Is[*state.AccessError](err) { // the deploy warns of missing access
-		return err
-	}
-	return revision.check(ctx, s.target.Name, record)
+	return revision.check(ctx, s.target.Name, status.Deployments)
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
@@ -28,12 +29,27 @@ func (r Revision) check(ctx context.Context, stack string, record state.Deployme
 	return nil
 }
 
-// checkAll refuses the commit before its moves are applied or its plan is approved.
-// A record that cannot be read is reported under the lock.
-func (r Revision) checkAll(ctx context.Context, stacks *app.Stacks) error {
-	if r.MayFollow == nil {
+// CheckStacks applies Config.CheckStack to the selected stacks. It plans and changes nothing.
+func CheckStacks(ctx context.Context, env *run.Env, selection app.Selection) error {
+	stacks, err := app.Open(ctx, env, selection, nil)
+	if err != nil {
+		return err
+	}
+	return Revision{}.checkAll(ctx, stacks)
+}
+
+// checkEarly refuses the run before its macros, builds or moves. Outside a workflow the check
+// under each lock suffices, unless one refusal has to stop other stacks.
+func checkEarly(ctx context.Context, env *run.Env, stacks *app.Stacks, opt DeployOptions) error {
+	stopsOthers := env.Config.CheckStack != nil && opt.StopAllOnRefusal && len(stacks.Targets()) > 1
+	if opt.DryRun || opt.Revision.MayFollow == nil && !stopsOthers {
 		return nil
 	}
+	return opt.Revision.checkAll(ctx, stacks)
+}
+
+// checkAll returns the first refusal. Warnings are reported under the lock.
+func (r Revision) checkAll(ctx context.Context, stacks *app.Stacks) error {
 	var wg routine.Group
 	errs := make([]error, len(stacks.Targets()))
 	for i, t := range stacks.Targets() {
@@ -43,24 +59,14 @@ func (r Revision) checkAll(ctx context.Context, stacks *app.Stacks) error {
 			defer cancel()
 			objects := account.Store.Stack(t.Name, t.Region)
 			present, _ := t.UnlockedPresence(ctx, objects)
-			record, _ := readDeployments(ctx, objects, present)
-			errs[i] = r.check(ctx, t.Name, record)
+			status := account.Env.ReadStatus(ctx, objects, present)
+			if errs[i] = account.Env.CheckStatus(status, nil); errs[i] == nil {
+				errs[i] = r.check(ctx, t.Name, status.Deployments)
+			}
 		})
 	}
 	wg.Wait()
 	return cmp.Or(errs...)
-}
-
-// readDeployments ignores the record of a stack that another tool has destroyed.
-func readDeployments(ctx context.Context, objects *state.Stack, present state.Presence) (state.Deployments, error) {
-	if !present.Deployments {
-		return state.Deployments{}, nil
-	}
-	record, err := objects.ReadDeployments(ctx)
-	if !present.Record && record.LatestSuccess() != nil {
-		record.Entries = nil
-	}
-	return record, err
 }
 
 // A deployment is the entry of a deploy in its stack's deployment record. It is nil if
@@ -77,7 +83,7 @@ func (d *deployer) openDeployment(ctx context.Context) (*deployment, error) {
 		return nil, nil
 	}
 	s, revision := d.stack, d.job.revision
-	record, err := readDeployments(ctx, s.checkpoint.Objects, d.before.Presence)
+	record, err := d.before.Status.Deployments, d.before.Status.Unread
 	switch {
 	case run.Is[*state.AccessError](err):
 		if revision.Commit != "" {
@@ -99,7 +105,7 @@ func (d *deployment) start(ctx context.Context, changes bool) error {
 	if d == nil || !changes && d.entry.Commit == "" {
 		return nil // the stack still matches the recorded commit
 	}
-	d.entry.Outcome = state.DeploymentStarted
+	d.entry.Outcome, d.entry.Unchanged = state.DeploymentStarted, !changes
 	if !changes {
 		return nil
 	}
@@ -138,4 +144,19 @@ func (d *deployment) write(ctx context.Context) error {
 	record := d.earlier.With(d.entry)
 	d.earlier.ReviewKey = record.ReviewKey
 	return d.stack.checkpoint.WriteDeployments(ctx, record)
+}
+
+// logMoves adds the moves that involve the stack to its history.
+func (s *stack) logMoves(moves []plan.Move) {
+	var ids []string
+	for _, m := range moves {
+		for _, l := range []plan.Location{m.From, m.To} {
+			if l.Stack == s.target.Name {
+				ids = append(ids, l.LogicalID)
+			}
+		}
+	}
+	if ids != nil {
+		s.checkpoint.LogCommand(ids...)
+	}
 }

@@ -95,7 +95,7 @@ func (b *Baselines) capture(ctx context.Context) error {
 
 func (b *Baselines) save(ctx context.Context, ids []string, reads []baselineRead) error {
 	return OpenRecorded(b.stack.Run, b.stack.Ref()).Stack.Amend(ctx, checkpoint.Amendment{
-		Lock: state.LockOptions{Operation: refreshOperation, FailFast: true},
+		Lock: state.LockOptions{Operation: refreshOperation, FailFast: true}, AfterDeploy: true,
 		Edit: func(record *state.Record) (changed bool, err error) {
 			for i, r := range reads {
 				switch row := record.Row(ids[i]); {

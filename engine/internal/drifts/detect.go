@@ -82,9 +82,19 @@ func (c *comparison) finish(err error) *result.DriftedStack {
 // detect compares without a lock. A dry run also reports what its mode could resolve.
 func (c *comparison) detect(ctx context.Context) error {
 	objects := c.recorded.Stack.Objects
+	if err := c.env.CheckStack(ctx, objects); err != nil {
+		return err
+	}
 	record, _, err := objects.Read(ctx)
 	if err != nil {
 		return err
+	}
+	for _, id := range record.LogicalIDs() { // a nested stack without state is in no selection
+		if record.Row(id).ResourceType == restype.NestedStack {
+			if err := c.env.CheckStack(ctx, c.recorded.Stack.Run.Store.Stack(objects.Name+"~"+id, objects.Region)); err != nil {
+				return err
+			}
+		}
 	}
 	stored, err := objects.ReadPending(ctx)
 	if err != nil {

@@ -74,6 +74,7 @@ func (c *comparison) saveRevert(outcomes map[string]graph.Outcome) error {
 	var wg routine.Group
 	if stack.Inventory.Touched() {
 		stack.Commit(inventory.SkippedOutputsDropped{})
+		wg.Go(func() { stack.LogCommand(run.SortedKeys(outcomes)...) })
 		if !complete {
 			wg.Go(func() { stack.Journal.Append(reason) })
 		}

@@ -36,6 +36,8 @@ func selectStacks(ctx context.Context, env *run.Env, opt DriftOptions) (accounts
 		}
 		if err == nil && !opt.Recorded.All {
 			refs, err = withNested(ctx, store, refs)
+		} else if err == nil {
+			refs = append(refs, refusedAsMissing(ctx, env, store)...)
 		}
 		if err != nil {
 			errs = append(errs, err)
@@ -71,6 +73,8 @@ func deployedRefs(ctx context.Context, a *app.AccountStacks, skipUndeployed bool
 		switch {
 		case i >= 0:
 			refs = append(refs, all[i])
+		case a.Env.CheckStack(ctx, a.Store.Stack(t.Name, t.Region)) != nil: // its comparison reports that
+			refs = append(refs, state.Ref{Stack: t.Name, Region: t.Region})
 		case skipUndeployed:
 			a.Env.Observe(run.Event{Kind: run.Notice, Stack: t.Name, Region: t.Region, Text: "not compared: the stack is not deployed"})
 		default:
@@ -96,4 +100,18 @@ func withNested(ctx context.Context, store *state.Store, refs []state.Ref) ([]st
 		}
 	}
 	return out, nil
+}
+
+// refusedAsMissing returns the stacks whose comparison fails for missing state, and warns of the others.
+func refusedAsMissing(ctx context.Context, env *run.Env, store *state.Store) (refs []state.Ref) {
+	missing, err := env.MissingStates(ctx, store, false)
+	if err != nil {
+		env.WarnConfig("could not check for missing state: %v", err)
+	}
+	for _, status := range missing {
+		if env.CheckStatus(status, env.WarnConfig) != nil {
+			refs = append(refs, status.Ref)
+		}
+	}
+	return refs
 }

@@ -77,7 +77,7 @@ func TestOnlyCheckpointWritesAStack(t *testing.T) {
 				!slices.Contains([]string{"state.Bootstrap", "state.Migrate", "state.Open", "state.Resolve"}, callee)
 		},
 		owner: "checkpoint/*",
-		reads: `Account Confirm EarlierIndexes EarlierVersions Events LeftAnswers License Lookup NestedJournals Of OpenBelow UnfinishedBelow Others
+		reads: `Account Confirm EarlierIndexes EarlierVersions Events LeftAnswers License LoggedCommands Lookup Missing NestedJournals Of OpenBelow UnfinishedBelow Others
 			Peek Presence Read ReadDeployments ReadHandover ReadJournal ReadParameters ReadPending ReadProvisional ReadUndoable Remains
 			RetainedResources RunIndex Runs Unsettled`,
 		exceptions: map[string]string{

@@ -28,6 +28,7 @@ type NameTakenError struct {
 	OfApp                   bool // the other stack is in the same app
 
 	destination plan.Location // of a mapping entry for the resource; zero if it cannot be moved
+	foreign     bool          // another repository deploys the other stack
 }
 
 func (e *NameTakenError) Error() string {
@@ -46,6 +47,8 @@ func (e *NameTakenError) reason() string {
 func (e *NameTakenError) Remedy() string {
 	move := fmt.Sprintf("remove %s from stack %s and add the mapping entries that diff then suggests", e.HolderID, e.Stack)
 	switch from := (plan.Location{Stack: e.Stack, LogicalID: e.HolderID}); {
+	case e.foreign:
+		return "give " + e.LogicalID + " another name: the existing resource belongs to another repository"
 	case e.OfApp:
 	case e.destination != plan.Location{}:
 		move = fmt.Sprintf("make sure that no app still declares it in stack %s, add %q: %q to the mapping file, and run diff for related entries", e.Stack, from, e.destination)
@@ -114,16 +117,18 @@ func (c *Claims) takenBy(w wantedName, stack state.Ref, logicalID string, ofApp 
 // nil if none does, or if state cannot be read.
 func (c *Claims) managerOf(ctx context.Context, wanted wantedName) *NameTakenError {
 	all, _, _ := c.peers.records.survey(ctx, c.stack)
-	return c.holderIn(all, wanted)
+	return c.holderIn(ctx, all, wanted)
 }
 
 // holderIn finds another resource with the name in the state of stacks, or returns nil.
-func (c *Claims) holderIn(stacks []state.Surveyed, wanted wantedName) *NameTakenError {
+func (c *Claims) holderIn(ctx context.Context, stacks []state.Surveyed, wanted wantedName) *NameTakenError {
 	for _, s := range stacks {
 		for _, id := range s.Record.LogicalIDs() {
 			itself := s.Ref == c.stack.Ref() && id == wanted.logicalID
 			if !itself && inScope(c.stack, s.Region, wanted.typ) && wanted.heldBy(s.Record.Row(id)) {
-				return c.takenBy(wanted, s.Ref, id, false)
+				e := c.takenBy(wanted, s.Ref, id, false)
+				e.foreign = c.stack.Run.Env.OfOtherRepository(ctx, c.stack.Run.Store.Stack(s.Stack, s.Region))
+				return e
 			}
 		}
 	}
@@ -195,7 +200,7 @@ func (c *Claims) checkStoredNames(ctx context.Context, wanted wantedName, live m
 		}
 	}
 	outside := slices.DeleteFunc(slices.Clone(all), func(s state.Surveyed) bool { return inApp[s.Ref] || !unchecked(s.Ref) })
-	if taken := c.holderIn(outside, wanted); taken != nil {
+	if taken := c.holderIn(ctx, outside, wanted); taken != nil {
 		return taken
 	}
 	return nil

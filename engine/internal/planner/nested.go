@@ -201,7 +201,11 @@ func (pl *Planner) readNested(ctx context.Context, p *Plan, logicalID string, ro
 		return nil, nil
 	}
 	ref := state.Ref{Stack: p.target.Name + "~" + logicalID, Region: p.target.Region}
-	record, _, err := pl.readState(ctx, pl.stack.Run.Store.Stack(ref.Stack, ref.Region))
+	objects := pl.stack.Run.Store.Stack(ref.Stack, ref.Region)
+	record, _, err := pl.readState(ctx, objects)
+	if err == nil && record == nil && row != nil {
+		err = pl.stack.Run.Env.CheckStack(ctx, objects)
+	}
 	if err != nil {
 		return nil, err
 	}

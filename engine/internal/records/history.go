@@ -1,13 +1,16 @@
 package records
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
 )
@@ -17,6 +20,8 @@ type History struct {
 	Stack, Region string
 	Runs          []state.RunSummary
 	Deployments   state.Deployments // empty if the record cannot be read
+	// Changes has the caller and the resources of each run, and of the other commands that wrote.
+	Changes []state.LoggedCommand
 }
 
 // A RunHistory lists the events of one run.
@@ -37,7 +42,39 @@ func Events(ctx context.Context, env *run.Env, stack, region string) (*History, 
 	}
 	runs, err := store.Stack(stack, region).Runs(ctx, ids)
 	deployments, _ := store.Stack(stack, region).ReadDeployments(ctx)
-	return &History{Stack: stack, Region: region, Runs: runs, Deployments: deployments}, err
+	return &History{Stack: stack, Region: region, Runs: runs, Deployments: deployments, Changes: changes(ctx, env, store.Stack(stack, region), runs)}, err
+}
+
+// changes merges the runs with the command log, newest first. A failed read is a warning.
+func changes(ctx context.Context, env *run.Env, place *state.Stack, runs []state.RunSummary) []state.LoggedCommand {
+	all, errs := make([]state.LoggedCommand, len(runs)), make([]error, len(runs))
+	var wg routine.Group
+	for i, r := range runs {
+		wg.Go(func() {
+			events, err := place.Events(ctx, r.RunID)
+			all[i], errs[i] = summarize(r, events), err
+		})
+	}
+	logged, err := place.LoggedCommands(ctx)
+	wg.Wait()
+	if err = cmp.Or(append(errs, err)...); err != nil {
+		env.WarnStack(place, fmt.Sprintf("the history is incomplete: %v", err))
+	}
+	all = append(all, logged...)
+	slices.SortStableFunc(all, func(a, b state.LoggedCommand) int { return strings.Compare(b.RunID, a.RunID) })
+	return all
+}
+
+func summarize(r state.RunSummary, events []state.Event) state.LoggedCommand {
+	c := state.LoggedCommand{RunID: r.RunID, Command: r.Command}
+	for _, e := range events {
+		if e.EventType == state.RunStarted {
+			c.Caller = e.Reason
+		} else if e.LogicalID != "" {
+			c.Resources = run.AppendUnique(c.Resources, checkpoint.ResourcePath(e.StackName, e.LogicalID))
+		}
+	}
+	return c
 }
 
 // RunEvents returns the events of one run.
@@ -117,6 +154,9 @@ func PruneEvents(ctx context.Context, env *run.Env, stack string, opt PruneOptio
 		return nil, err
 	}
 	place := store.Stack(stack, region)
+	if err := env.CheckStack(reads, place); err != nil {
+		return nil, err
+	}
 	p := &Pruned{Stack: stack, Region: region, Deleted: place.Prunable(ids, opt.Keep)}
 	p.Kept = len(ids) - len(p.Deleted)
 	if len(p.Deleted) == 0 && !opt.Keep.Nothing {
@@ -128,5 +168,8 @@ func PruneEvents(ctx context.Context, env *run.Env, stack string, opt PruneOptio
 	if opt.Keep.Nothing {
 		return p, place.PurgeEvents(reads)
 	}
-	return p, place.PruneRuns(reads, p.Deleted)
+	if err = place.PruneRuns(reads, p.Deleted); err == nil {
+		open(env, store, state.Ref{Stack: stack, Region: region}).Stack.LogCommand()
+	}
+	return p, err
 }

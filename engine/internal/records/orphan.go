@@ -116,6 +116,9 @@ func orphanTargets(ctx context.Context, env *run.Env, store *state.Store, opt Or
 		}
 		recorded := false
 		for _, ref := range found {
+			if err := env.CheckStack(ctx, store.Stack(ref.Stack, ref.Region)); err != nil {
+				return nil, err
+			}
 			t := Orphaned{Ref: ref}
 			if err := readOrphan(ctx, env, store, &t, opt.Force); err != nil {
 				return nil, err

@@ -38,7 +38,14 @@ func ForceUnlock(ctx context.Context, env *run.Env, stacks []string, region stri
 		}
 		for _, r := range regions {
 			place := store.Stack(stack, r)
+			// Only a refusal counts: a lock must be removable when other requests fail.
+			if err := env.CheckStack(ctx, place); run.Is[*run.InputError](err) {
+				return done, err
+			}
 			u := unlock(ctx, place)
+			if u.Err == nil && u.There {
+				open(env, store, state.Ref{Stack: stack, Region: r}).Stack.LogCommand()
+			}
 			if u.Err == nil && !u.There {
 				present, err := place.Presence(ctx)
 				u.Unknown = err == nil && present.Listed && !present.Record

@@ -60,7 +60,10 @@ func (s *Stack) Command(ctx context.Context, opt Options) error {
 		return err
 	}
 	if len(opt.DropFailed) > 0 {
-		return s.dropFailed(reads, journal, opt.DropFailed)
+		if err = s.dropFailed(reads, journal, opt.DropFailed); err == nil {
+			s.stack.LogCommand(opt.DropFailed...)
+		}
+		return err
 	}
 
 	s.adoptLive(journal)

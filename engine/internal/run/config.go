@@ -43,6 +43,11 @@ type Config struct {
 	RunsURL string
 	// Version is the program's version, recorded in the event history.
 	Version string
+	// Caller describes the command and who runs it, for the history.
+	Caller Caller
+	// CheckStack, if set, decides whether a command may work on a stack. It is called under the
+	// stack's lock, and also without one for plans and reports, concurrently and repeatedly.
+	CheckStack func(StackStatus) (warnings []error, refusal error)
 	// AppFlags are pairs of flag and value for the advised commands that read the app.
 	AppFlags [][2]string
 

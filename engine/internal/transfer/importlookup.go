@@ -53,7 +53,11 @@ func (i *importer) locate(ctx context.Context, r *template.Resource, req *provid
 		return i.readLive(ctx, req, driver, id)
 	}
 	faults := fmt.Errorf("%w: no match for its name or key", provider.ErrNotFound)
-	for _, id := range i.candidates(r, req) {
+	candidates := i.candidates(r, req)
+	if len(candidates) == 0 && (driver == nil || driver.Resource().Find == nil) {
+		faults = &cloud.NotReadableError{LogicalID: r.LogicalID, Type: r.Type, Why: "it cannot be searched for; if it exists, import it by its ID"}
+	}
+	for _, id := range candidates {
 		s, err := i.readLive(ctx, req, driver, id)
 		if err == nil {
 			return s, nil

@@ -147,14 +147,8 @@ func (i *importer) checkOverwrite() error {
 	}
 }
 
-// readOutputs evaluates the outputs once all resources are in state, so that other stacks
-// can import them.
+// readOutputs saves every output that resolves, so that other stacks can import it.
 func (i *importer) readOutputs(ctx context.Context) error {
-	for _, r := range i.scope.Resources() {
-		if i.next.Row(r.LogicalID) == nil {
-			return nil
-		}
-	}
 	inv := i.stack.Inventory
 	inv.Apply(inventory.Loaded{Record: i.next})
 	if err := deploy.ResolveOutputs(ctx, i.stack, i.scope, i.output); err != nil {

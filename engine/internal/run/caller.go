@@ -1,0 +1,25 @@
+package run
+
+import (
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// A Caller describes who runs a command.
+type Caller struct {
+	Command string       // such as "drift --revert"; "" keeps no command log
+	Actor   string       // the GitHub user who started the workflow run
+	Origin  state.Origin // its repository and URL; zero outside a workflow
+}
+
+// CallerText names the GitHub user, the AWS identity and the workflow run, as far as they are known.
+func (e *Env) CallerText() string {
+	c, identity := e.Config.Caller, aws.ToString(e.caller.Load())
+	if c.Actor != "" {
+		identity = c.Actor + " as " + identity
+	}
+	return e.Mask(strings.TrimSpace(identity + " " + c.Origin.RunURL))
+}

@@ -1,0 +1,102 @@
+package run
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// A StackStatus says whose stack it is, and whether it should have state.
+type StackStatus struct {
+	state.Ref
+	Account     string
+	Deployments state.Deployments // of the top-level stack; without the entries from before a destroy
+	// Owner is the latest deploy by a workflow. It is zero if there is none or the stack is gone.
+	Owner   state.Origin
+	Missing *state.MissingError
+	Unread  error // why the fields above may be incomplete
+}
+
+// ReadStatus reads the status of a stack that has the given objects.
+func (e *Env) ReadStatus(ctx context.Context, objects *state.Stack, present state.Presence) StackStatus {
+	s, nested := StackStatus{Ref: state.Ref{Stack: objects.Name, Region: objects.Region}, Account: e.AccountID()}, objects.Top() != objects.Name
+	checked := e.Config.CheckStack != nil
+	if present.Deployments || nested && checked {
+		s.Deployments, s.Unread = objects.ReadDeployments(ctx)
+	}
+	if s.Unread == nil && checked {
+		own := s.Deployments
+		if nested {
+			own = state.Deployments{}
+		}
+		s.Missing, s.Unread = objects.Missing(ctx, present, own)
+	}
+	if latest := s.Deployments.LatestCommit(); latest != nil && (present.Record || s.Missing != nil) {
+		s.Owner = latest.Origin
+	}
+	if !present.Record && !nested && s.Deployments.LatestSuccess() != nil {
+		s.Deployments.Entries = nil
+	}
+	return s
+}
+
+// CheckStatus applies Config.CheckStack and returns its refusal. warn may be nil.
+func (e *Env) CheckStatus(s StackStatus, warn func(format string, args ...any)) error {
+	if e.Config.CheckStack == nil {
+		return nil
+	}
+	if err := s.Unread; err != nil && !Is[*state.AccessError](err) && !Is[*state.MalformedError](err) && !Is[*state.VersionError](err) {
+		return err // a failed request must not skip the check
+	}
+	warnings, refusal := e.Config.CheckStack(s)
+	if refusal == nil && warn != nil {
+		for _, w := range warnings {
+			warn("%v; %s", w, Remedy(w))
+		}
+	}
+	return refusal
+}
+
+// LookUpStatus is ReadStatus for a stack whose objects have not been listed.
+func (e *Env) LookUpStatus(ctx context.Context, objects *state.Stack) StackStatus {
+	present, err := objects.Presence(ctx)
+	if err != nil {
+		return StackStatus{Ref: state.Ref{Stack: objects.Name, Region: objects.Region}, Unread: err}
+	}
+	return e.ReadStatus(ctx, objects, present)
+}
+
+// CheckStack looks up and checks a status. It logs each warning once.
+func (e *Env) CheckStack(ctx context.Context, objects *state.Stack) error {
+	if e.Config.CheckStack == nil {
+		return nil
+	}
+	return e.CheckStatus(e.LookUpStatus(ctx, objects), e.WarnConfig)
+}
+
+// MissingStates returns the stacks whose state is missing, under the store's prefix or any.
+func (e *Env) MissingStates(ctx context.Context, store *state.Store, wholeBucket bool) (all []StackStatus, _ error) {
+	if e.Config.CheckStack == nil {
+		return nil, nil
+	}
+	candidates, err := store.Stateless(ctx, wholeBucket)
+	for _, objects := range candidates {
+		s := e.LookUpStatus(ctx, objects)
+		if s.Missing != nil {
+			all = append(all, s)
+		}
+		err = cmp.Or(err, s.Unread)
+	}
+	return all, err
+}
+
+// OfOtherRepository reports whether another repository deploys a stack. Advice must leave such a stack alone.
+func (e *Env) OfOtherRepository(ctx context.Context, objects *state.Stack) bool {
+	if e.Config.Caller.Origin.Repository == "" {
+		return false
+	}
+	record, _ := objects.ReadDeployments(ctx) // without it, the owner is unknown
+	owner := record.LatestCommit()
+	return owner != nil && owner.OtherRepository(e.Config.Caller.Origin)
+}

@@ -1,0 +1,78 @@
+package state
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/org/cdkd-action/engine/value"
+)
+
+const (
+	commandLogName    = eventsFolder + "commands.json"
+	commandLogVersion = 1
+	commandsKept      = 100
+)
+
+// A LoggedCommand is a change by a command that the run index cannot list: the cdkd CLI
+// knows only deploy, destroy and rollback.
+type LoggedCommand struct {
+	RunID     string   `json:"runId"` // starts with the time
+	Command   string   `json:"command"`
+	Caller    string   `json:"caller"`
+	Resources []string `json:"resources,omitempty"` // logical IDs, as Nested/ID in a nested stack
+}
+
+type commandLog struct {
+	Version  int             `json:"commandsVersion"`
+	Commands []LoggedCommand `json:"commands"` // newest first
+}
+
+// LoggedCommands returns the command log of the top-level stack, newest first.
+func (k *Stack) LoggedCommands(ctx context.Context) ([]LoggedCommand, error) {
+	log, _, err := k.readCommandLog(ctx)
+	return log.Commands, err
+}
+
+func (k *Stack) readCommandLog(ctx context.Context) (log commandLog, _ ETag, _ error) {
+	key := k.root().key(commandLogName)
+	body, etag, err := k.store.get(ctx, key)
+	if errors.Is(err, errAbsent) {
+		return log, Absent, nil
+	} else if err != nil {
+		return log, Absent, err
+	}
+	if err = json.Unmarshal(body, &log); log.Version > commandLogVersion {
+		err = &VersionError{Key: key, Found: fmt.Sprint(log.Version), Understood: "1", isNewer: true}
+	} else if err != nil {
+		err = &MalformedError{Key: key, Problems: []string{err.Error()}, Hint: "restore an earlier version of the object, or delete it"}
+	}
+	return log, etag, err
+}
+
+// LogCommand adds an entry to the command log of the top-level stack. It needs no lock.
+func (k *Stack) LogCommand(ctx context.Context, c LoggedCommand) error {
+	key := k.root().key(commandLogName)
+	for attempt := 1; ; attempt++ {
+		log, etag, err := k.readCommandLog(ctx)
+		if err != nil {
+			return err
+		}
+		all := append([]LoggedCommand{c}, log.Commands...)
+		v, err := value.From(commandLog{commandLogVersion, all[:min(len(all), commandsKept)]})
+		if err != nil {
+			return err
+		}
+		body, err := value.MarshalIndent(v)
+		if err != nil {
+			return err
+		}
+		if _, err = k.store.write(ctx, key, body, typeJSON, when(etag)); errors.Is(err, errUnsupported) {
+			_, err = k.store.write(ctx, key, body, typeJSON, always)
+		}
+		if !isConflict(err) || attempt == 3 {
+			return err
+		}
+	}
+}

@@ -1,0 +1,156 @@
+package state
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/org/cdkd-action/internal/advice"
+)
+
+// A MissingError reports that a deployed stack has no state file, and that nothing shows
+// that it was destroyed, orphaned or exported.
+type MissingError struct {
+	Ref
+	Bucket, Prefix string
+	VersionID      string // of the last state file; "" if there is none or it cannot be listed
+}
+
+func (e *MissingError) Error() string {
+	return fmt.Sprintf("stack %s in %s was deployed, but its state file is missing", e.Stack, e.Region)
+}
+
+// Remedy gives both ways on, because old versions of the cdkd CLI orphan a stack without a trace.
+func (e *MissingError) Remedy() string {
+	key := (&Stack{prefix: e.Prefix, Name: e.Stack, Region: e.Region}).RecordKey()
+	restore := "restore s3://" + e.Bucket + "/" + key + " from an earlier version or a backup"
+	if e.VersionID != "" {
+		restore = "restore it: `aws s3api copy-object" + advice.Words("--bucket", e.Bucket, "--key", key, "--copy-source", e.Bucket+"/"+key+"?versionId="+e.VersionID) + "`"
+	}
+	orphan := advice.Command("state orphan", e.Stack, "--stack-region", e.Region, "--state-bucket", e.Bucket)
+	if e.Prefix != DefaultPrefix {
+		orphan += advice.Words("--state-prefix", e.Prefix)
+	}
+	return restore + ". Or start over without the existing resources, which stay in AWS: `" + orphan + "`"
+}
+
+// Missing returns nil unless the stack should have a state file and has none. A nested stack
+// must be in its parent's state. A stack with state, or a new one, costs no request.
+//
+// This program removes the deployment record with the state. Older releases and the cdkd CLI
+// leave it, but add a destroy to the history, purge the history, or write the retained list.
+func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*MissingError, error) {
+	nested := k.Top() != k.Name
+	recorded := slices.ContainsFunc(d.Entries, func(e Deployment) bool { return e.Outcome == DeploymentSucceeded || e.Outcome == DeploymentPartial })
+	if p.Record || p.Handover || p.Retained && !recorded || !nested && len(p.Histories) == 0 {
+		return nil, nil
+	}
+	var last RunSummary
+	if !nested {
+		runs, err := k.RunIndex(ctx)
+		if err != nil {
+			return nil, err
+		}
+		last = runs.lastDeployOrDestroy()
+		if last.Command == "destroy" || !recorded && !strings.HasPrefix(last.Engine, "cdkd-action/") {
+			return nil, nil
+		}
+	}
+	version, deleted := k.lastVersion(ctx)
+	if nested && version == "" { // its first deploy was interrupted
+		return nil, nil
+	}
+	if deleted.IsZero() {
+		deleted, _ = time.Parse(time.RFC3339, last.FinishedAt)
+	}
+	if p.Retained {
+		key := k.key(retainedName)
+		out, err := k.store.client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &k.store.bucket, Key: &key})
+		if err != nil {
+			return nil, k.store.failed("read", key, "s3:GetObject", Absent, err)
+		}
+		if !aws.ToTime(out.LastModified).Before(deleted.Truncate(time.Second)) {
+			return nil, nil
+		}
+	}
+	if _, etag, err := k.Read(ctx); etag != Absent || err != nil { // at the legacy key, or written since p
+		return nil, err
+	}
+	return &MissingError{Ref{k.Name, k.Region}, k.store.bucket, k.prefix, version}, nil
+}
+
+// lastDeployOrDestroy considers only successful runs. It returns zero if there is none.
+func (x *RunIndex) lastDeployOrDestroy() RunSummary {
+	for _, r := range x.index.Runs {
+		if r.Result == Succeeded && r.Command != "rollback" {
+			return r
+		}
+	}
+	return RunSummary{}
+}
+
+// lastVersion returns the newest version of a deleted state file and the time of the deletion,
+// as far as the bucket keeps versions and the caller may list them.
+func (k *Stack) lastVersion(ctx context.Context) (id string, deleted time.Time) {
+	key := k.RecordKey()
+	out, err := k.store.client.ListObjectVersions(ctx, &s3.ListObjectVersionsInput{Bucket: &k.store.bucket, Prefix: &key})
+	if err != nil {
+		return "", deleted
+	}
+	if len(out.Versions) > 0 && aws.ToString(out.Versions[0].Key) == key {
+		id = aws.ToString(out.Versions[0].VersionId)
+	}
+	if len(out.DeleteMarkers) > 0 && aws.ToString(out.DeleteMarkers[0].Key) == key {
+		deleted = aws.ToTime(out.DeleteMarkers[0].LastModified)
+	}
+	return id, deleted
+}
+
+var stackObject = regexp.MustCompile(`^(.*)/([^/]+)/([^/]+)/(state\.json|deployed\.json|retained\.json|deployments/index\.json)$`)
+
+// Stateless returns the candidates for Missing, under this prefix or in the whole bucket.
+// It reads every state file, to find the nested ones.
+func (s *Store) Stateless(ctx context.Context, wholeBucket bool) ([]*Stack, error) {
+	type folder struct{ prefix, stack, region string }
+	var folders []folder
+	objects, root := map[folder][]string{}, s.prefix+"/"
+	if wholeBucket {
+		root = ""
+	}
+	err := s.list(ctx, root, "", func(key string) bool {
+		if m := stackObject.FindStringSubmatch(key); m != nil && (wholeBucket || m[1] == s.prefix) {
+			f := folder{m[1], m[2], m[3]}
+			if objects[f] == nil {
+				folders = append(folders, f)
+			}
+			objects[f] = append(objects[f], m[4])
+		}
+		return true
+	})
+	if err != nil {
+		return nil, fmt.Errorf("look for stacks without state: %w", err)
+	}
+	has := func(f folder, name string) bool { return slices.Contains(objects[f], name) }
+	stack := func(f folder) *Stack { return s.Stack(f.stack, f.region).under(f.prefix) }
+	found := make([][]*Stack, len(folders))
+	parallel(len(folders), func(i int) {
+		switch f := folders[i]; {
+		case has(f, recordName):
+			record, _, _ := stack(f).Read(ctx) // unreadable state has its own checks
+			for _, id := range record.LogicalIDs() {
+				if child := (folder{f.prefix, f.stack + "~" + id, f.region}); record.Row(id).ResourceType == "AWS::CloudFormation::Stack" && !has(child, recordName) {
+					found[i] = append(found[i], stack(child))
+				}
+			}
+		case has(f, deploymentsName) || !has(f, retainedName):
+			found[i] = []*Stack{stack(f)}
+		}
+	})
+	return slices.Concat(found...), nil
+}

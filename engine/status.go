@@ -1,0 +1,29 @@
+package engine
+
+import (
+	"context"
+
+	"github.com/org/cdkd-action/engine/internal/deploy"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// A Caller describes who runs a command.
+type Caller = run.Caller
+
+// A StackStatus says whose stack it is, and whether it should have state.
+type StackStatus = run.StackStatus
+
+// CheckStacks applies Config.CheckStack to the selected stacks. It plans and changes nothing.
+func (e *Engine) CheckStacks(ctx context.Context, selection Selection) error {
+	return deploy.CheckStacks(ctx, e.env, selection)
+}
+
+// Status reads the status of a stack in the caller's account.
+func (e *Engine) Status(ctx context.Context, ref state.Ref) StackStatus {
+	store, err := e.env.Store(ctx)
+	if err != nil {
+		return StackStatus{Ref: ref, Unread: err}
+	}
+	return e.env.LookUpStatus(ctx, store.Stack(ref.Stack, ref.Region))
+}

@@ -1,0 +1,63 @@
+package cli
+
+import (
+	"fmt"
+	"strconv"
+
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+const newestVersion = 3
+
+// projectVersion returns the behavior version in cdk.json, or 0.
+func (s *step) projectVersion() int {
+	text, _ := value.Text(s.project.Settings.Value("behaviorVersion"))
+	version, _ := strconv.Atoi(text)
+	return version
+}
+
+// resolveVersion applies the behavior version in cdk.json, unless the input or the environment has one.
+func (s *step) resolveVersion() error {
+	setting, version := s.project.Settings.Value("behaviorVersion"), s.projectVersion()
+	if setting == nil || s.explicit("behavior-version") {
+		return nil
+	}
+	if version < 1 || version > newestVersion {
+		return &engine.InputError{
+			What: "cdk.json: unknown context.cdkd.behaviorVersion " + value.JSON(setting),
+			Next: fmt.Sprintf("use a number from 1 to %d, or update this program", newestVersion),
+		}
+	}
+	if s.in.BehaviorVersion = version; !s.explicit("cdk-compat") {
+		s.in.CDKCompat = version >= 2
+	}
+	return nil
+}
+
+// namesVersion reports whether the run's behavior version was chosen, and is not just the default.
+func (s *step) namesVersion() bool { return s.explicit("behavior-version") || s.projectVersion() > 0 }
+
+func setVersionAdvice(version int) string {
+	return fmt.Sprintf(`set "cdkd": {"behaviorVersion": %d} in the context of cdk.json`, version)
+}
+
+// examineVersion checks that everyone who runs the project gets the same behavior.
+func (s *step) examineVersion() []result.Finding {
+	f := result.Finding{Subject: "behavior version", Verdict: result.Warn, Remedy: setVersionAdvice(newestVersion)}
+	if s.namesVersion() {
+		f.Remedy = setVersionAdvice(s.in.BehaviorVersion)
+	}
+	switch version := s.projectVersion(); {
+	case version == 0 && s.project.App == "":
+		return nil
+	case version == 0:
+		f.Text = "cdk.json has none, so a terminal runs version 1"
+	case version != s.in.BehaviorVersion:
+		f.Text = fmt.Sprintf("%d in this run, but %d in cdk.json", s.in.BehaviorVersion, version)
+	default:
+		f.Verdict, f.Text, f.Remedy = result.OK, fmt.Sprintf("%d in cdk.json", version), ""
+	}
+	return []result.Finding{f}
+}

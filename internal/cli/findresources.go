@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/aws/aws-sdk-go-v2/aws/arn"
+
+	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// findResources lists the resources of several stacks, or those with the given identifiers.
+func (s *step) findResources(ctx context.Context) error {
+	stacks, err := s.engine.StateSurvey(ctx)
+	if err != nil {
+		return s.refuse(err)
+	}
+	var text strings.Builder
+	table, list, app := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0), []any{}, s.lastSynthesized()
+	for _, stack := range stacks {
+		top, _, _ := strings.Cut(stack.Stack, "~")
+		selected := s.in.Stacks == nil || slices.Contains(s.in.Stacks, top) || slices.Contains(s.in.Stacks, stack.Stack)
+		if !selected || s.in.StackRegion != "" && !strings.EqualFold(s.in.StackRegion, stack.Region) {
+			continue
+		}
+		if stack.Err != nil {
+			s.surface.Warning(ci.Annotation{Title: "State", Message: stack.Err.Error()})
+		}
+		for _, id := range sortedIDs(stack.Record) {
+			row := stack.Record.Row(id)
+			if s.in.Resources != nil && !slices.ContainsFunc(s.in.Resources, func(given string) bool { return identifies(given, row) }) {
+				continue
+			}
+			path := s.constructPath(app, stack.Ref, id)
+			fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", refText(stack.Ref), report.Line(id), report.Line(row.ResourceType), report.Line(row.PhysicalID), report.Line(path))
+			list = append(list, value.NewObject("stackName", stack.Stack, "region", regionJSON(stack.Ref), "logicalId", id,
+				"resourceType", row.ResourceType, "physicalId", row.PhysicalID, "constructPath", path))
+		}
+	}
+	if len(list) == 0 && s.in.Resources != nil {
+		return s.refuse(&engine.InputError{
+			What: "found no resource " + report.Line(strings.Join(s.in.Resources, ", ")) + " in state",
+			Next: "check the account and state-prefix; retained and orphaned resources are in no stack", Page: guide.UnknownResource,
+		})
+	}
+	table.Flush() // into memory
+	return s.show(list, text.String())
+}
+
+// identifies reports whether text is the physical ID, name or ARN of a resource.
+func identifies(text string, row *state.Resource) bool {
+	name := state.NameIn(row.ResourceType, row.PhysicalID)
+	if text == name || state.SameResource(row.ResourceType, text, row.PhysicalID) {
+		return true
+	}
+	given, err := arn.Parse(strings.TrimSuffix(text, ":*")) // a log group's ARN has both forms
+	parts := strings.Split(row.ResourceType, "::")
+	if err != nil || len(parts) != 3 || arn.IsARN(row.PhysicalID) {
+		return false
+	}
+	if own := cmp.Or(row.Attributes.String("Arn"), row.Attributes.String(parts[2]+"Arn")); own != "" {
+		return strings.TrimSuffix(own, ":*") == given.String()
+	}
+	// Many types, such as those of EC2, have no ARN among their attributes.
+	return strings.EqualFold(given.Service, parts[1]) && (strings.HasSuffix(text, "/"+name) || strings.HasSuffix(text, ":"+name))
+}
+
+// lastSynthesized returns the stacks of the assembly, if there is one. It does not run the app.
+func (s *step) lastSynthesized() []*assembly.Stack {
+	source, _ := s.project.Resolve(s.in.App, s.surface.Getenv("CDKD_APP"))
+	output, _ := s.project.OutputFolder("")
+	app, err := assembly.Read(cmp.Or(source.Assembly, output))
+	if err != nil {
+		s.log.Info().Msg("construct paths are not shown: synthesize the app, or set app to its assembly")
+		return nil
+	}
+	return app.Stacks
+}
+
+// constructPath returns "" for a resource that is not in the app. State has no paths.
+func (s *step) constructPath(app []*assembly.Stack, ref state.Ref, logicalID string) string {
+	names := strings.Split(ref.Stack, "~")
+	i := slices.IndexFunc(app, func(a *assembly.Stack) bool { return s.deployedAs(a, s.engine.KnownAccount(), names[0], ref.Region) })
+	if i < 0 {
+		return ""
+	}
+	stack := &assembly.Nested{Template: app[i].Template, Nested: app[i].Nested}
+	for _, id := range names[1:] {
+		if stack = stack.Nested[id]; stack == nil {
+			return ""
+		}
+	}
+	if r := stack.Template.Resource(logicalID); r != nil {
+		return r.Metadata.String("aws:cdk:path")
+	}
+	return ""
+}

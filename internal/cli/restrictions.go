@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
+	"github.com/org/cdkd-action/engine/guide"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// resolveAllowedStacks finds the stacks that allowed-stacks selects in the app.
+func (s *step) resolveAllowedStacks(ctx context.Context) error {
+	if s.in.AllowedStacks == nil {
+		return nil
+	}
+	dir, err := s.assembly(ctx, false)
+	if err != nil {
+		return err
+	}
+	app, err := assembly.Read(dir)
+	if err != nil {
+		return err
+	}
+	s.allowed, err = app.Select(assembly.Selection{Patterns: s.in.AllowedStacks, Exclusively: true, ByPath: s.in.CDKCompat})
+	return err
+}
+
+func (s *step) checkAllowed(status engine.StackStatus) error {
+	top, _, _ := strings.Cut(status.Stack, "~")
+	if s.in.AllowedStacks == nil || slices.ContainsFunc(s.allowed, func(a *assembly.Stack) bool { return s.deployedAs(a, status.Account, top, status.Region) }) {
+		return nil
+	}
+	var names []string
+	for _, a := range s.allowed {
+		names = append(names, a.DisplayName)
+	}
+	return &engine.InputError{
+		What: fmt.Sprintf("stack %s in %s is not among the stacks that this job may change", status.Stack, status.Region),
+		Next: "select that stack's environment, or one of: " + strings.Join(names, ", "), Page: guide.StackSelection,
+	}
+}
+
+// deployedAs reports whether a stack of the app is the one in state.
+func (s *step) deployedAs(a *assembly.Stack, account, name, region string) bool {
+	return a.Name == name && cmp.Or(a.Region, s.engine.Region()) == region && cmp.Or(a.AccountID, s.engine.KnownAccount()) == account
+}
+
+// checkEarlierCommit requires a successful deploy of the commit. Being an ancestor is not
+// enough: the commits inside a merged pull request may never have been reviewed.
+func (s *step) checkEarlierCommit(status engine.StackStatus) error {
+	if s.in.EarlierCommit == "" {
+		return nil
+	}
+	var deployed []string
+	for _, d := range status.Deployments.Entries {
+		if d.Outcome == state.DeploymentSucceeded && d.Commit != "" && !slices.Contains(deployed, d.Commit) {
+			deployed = append(deployed, d.Commit)
+		}
+	}
+	if slices.Contains(deployed, s.in.EarlierCommit) {
+		return nil
+	}
+	err := &engine.InputError{
+		What: fmt.Sprintf("stack %s has no successful deploy of commit %q in its record", status.Stack, s.in.EarlierCommit),
+		Next: "merge a revert", Page: guide.OlderCommit,
+	}
+	if deployed != nil {
+		err.Next += ", or enter the full hash of a deployed commit; the latest are " + report.Line(strings.Join(deployed[:min(5, len(deployed))], ", "))
+	}
+	return cmp.Or(status.Unread, error(err))
+}
+
+// verifyEarlierCommit is the check command with earlier-commit.
+func (s *step) verifyEarlierCommit(ctx context.Context) error {
+	sel, err := s.selectionAndState(ctx)
+	if err == nil {
+		err = s.engine.CheckStacks(ctx, sel)
+	}
+	if err != nil {
+		return s.refuse(err)
+	}
+	s.done(false)
+	return s.show(value.NewObject("commit", s.in.EarlierCommit), "Commit "+report.Line(s.in.EarlierCommit)+" was deployed to the selected stacks before.")
+}

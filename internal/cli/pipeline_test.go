@@ -1,11 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -50,17 +50,15 @@ func push(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-var (
-	inputExpression   = regexp.MustCompile(`\$\{\{ inputs\.([\w-]+) }}`)
-	commandComparison = regexp.MustCompile(`^(?:\$\{\{ )?inputs\.command ([=!])= '(\w+)'(?: }})?$`)
-)
-
 // job ID COMMIT [INPUT=VALUE…] runs the Action's step of a job that init generated, with
 // the job's permissions and OIDC token and without other credentials. The assembly's
 // templates are the files COMMIT.json. The input ref replaces the event's ref.
 func job(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
 	id, commit := args[0], args[1]
 	kind, _, _ := strings.Cut(id, "-")
+	if id == "verify-commit" {
+		kind = "manual"
+	}
 	text := []byte(ts.ReadFile(".github/workflows/cdkd-" + kind + ".yml"))
 	workflow, err := githubtest.ReadWorkflow(text)
 	ts.Check(err)
@@ -80,17 +78,16 @@ func job(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
 		name, v, _ := strings.Cut(arg, "=")
 		inputs[name] = v
 	}
-	evaluate := func(text string) string {
-		if m := commandComparison.FindStringSubmatch(text); m != nil {
-			return strconv.FormatBool(inputs["command"] == m[2] == (m[1] == "="))
-		}
-		return inputExpression.ReplaceAllStringFunc(text, func(e string) string { return inputs[inputExpression.FindStringSubmatch(e)[1]] })
+	contexts := map[string]string{"github.event_name": ts.Getenv("GITHUB_EVENT_NAME")}
+	for name, v := range inputs {
+		contexts["inputs."+name] = v
 	}
 
 	hubOf(ts).Grant("ghs_job", githubtest.Actions, workflow.Granted(id))
 	sts := oidctest.Start(t, ts.MkAbs("."), repository, awsOf(ts).URL)
 	env := []string{
 		"INPUT_GITHUB-TOKEN=ghs_job", "GITHUB_SHA=" + commit, "GITHUB_REF=" + inputs["ref"], "GITHUB_RUN_ID=" + strconv.Itoa(len(hubOf(ts).Requests())),
+		"GITHUB_REPOSITORY_ID=" + oidctest.RepositoryID, "GITHUB_ACTOR=octocat",
 		"AWS_ACCESS_KEY_ID=", "AWS_SECRET_ACCESS_KEY=", "AWS_ENDPOINT_URL_STS=" + sts,
 		"ACTIONS_ID_TOKEN_REQUEST_TOKEN=request-token", "ACTIONS_ID_TOKEN_REQUEST_URL=" + sts + "/token?job=" + id + "&ref=" + inputs["ref"],
 	}
@@ -99,9 +96,9 @@ func job(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
 	}
 	ts.Check(yaml.Unmarshal(text, &conditions))
 	for i, step := range workflow.Jobs[id].Steps {
-		if strings.HasPrefix(step.Uses, "org/cdkd-action") && evaluate(conditions.Jobs[id].Steps[i].If) != "false" {
+		if strings.HasPrefix(step.Uses, "org/cdkd-action") && truthy(interpolate(ts, "${{ "+cmp.Or(conditions.Jobs[id].Steps[i].If, "'true'")+" }}", contexts)) {
 			for name, v := range step.With {
-				env = append(env, "INPUT_"+strings.ToUpper(name)+"="+evaluate(v))
+				env = append(env, "INPUT_"+strings.ToUpper(name)+"="+interpolate(ts, v, contexts))
 			}
 			if err := ts.Exec("env", append(env, "cdkd-action", "action")...); (err != nil) != neg {
 				ts.Fatalf("job %s: %v", id, err)

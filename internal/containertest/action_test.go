@@ -79,6 +79,7 @@ func TestAction(t *testing.T) {
 	t.Run("setup and slim actions", testSetup)
 	t.Run("init to deploy", testInit)
 	t.Run("a pipeline across many runs", testPipeline)
+	t.Run("repairs from the manual workflow", testRepairs)
 	t.Run("a container that outlives its client is waited for", testOutlived)
 	t.Run("table", testTable)
 	t.Run("a second signal, on a terminal", testSecondSignal)

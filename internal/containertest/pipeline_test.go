@@ -19,7 +19,7 @@ func testPipeline(t *testing.T) {
 	repo := newCheckout(t, filepath.Join(w.home, "app"))
 	w.initialize(t, repo, "--stacks", "Dev/*", "--stacks", "Prod/*")
 
-	queues := []string{"Orders", "Invoices", "Refunds"}
+	queues := []string{`"Orders": {"Type": "AWS::SQS::Queue"}`, `"Invoices": {"Type": "AWS::SQS::Queue"}`, `"Refunds": {"Type": "AWS::SQS::Queue"}`}
 	var commits []string
 	merge := func() {
 		number, parent := len(commits)+1, repo.commit
@@ -72,11 +72,8 @@ func testPipeline(t *testing.T) {
 }
 
 // stagesAssembly writes an assembly with the stacks Dev/Shop and Prod/Shop.
-func (w *workflows) stagesAssembly(t *testing.T, name string, queues []string) {
-	var resources, stages []string
-	for _, id := range queues {
-		resources = append(resources, fmt.Sprintf(`%q: {"Type": "AWS::SQS::Queue"}`, id))
-	}
+func (w *workflows) stagesAssembly(t *testing.T, name string, resources []string) {
+	var stages []string
 	dir := "assemblies/" + name + "/"
 	for _, stage := range []string{"Dev", "Prod"} {
 		stages = append(stages, fmt.Sprintf(`%q: {"type": "cdk:cloud-assembly", "properties": {"directoryName": %[1]q}}`, stage))

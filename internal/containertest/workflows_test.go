@@ -152,6 +152,11 @@ cp -r "`+w.home+`/assemblies/$(cat assembly)" "$to" && sed -i "s/@pr@/$pr/g" "$t
 inputs: {node-version: {}, cache: {}, package-manager-cache: {}, key: {}, path: {}}
 runs: {using: composite, steps: [{run: "true", shell: sh}]}
 `)
+	// act copies the working tree itself, unless the step has a ref.
+	w.write(t, "checkout/action.yml", `name: checkout
+inputs: {ref: {}, persist-credentials: {}}
+runs: {using: composite, steps: [{run: 'git clone --quiet "`+w.home+`/app" . && git checkout --quiet "${{ inputs.ref || github.sha }}"', shell: sh}]}
+`)
 	w.write(t, "upload/action.yml", `name: upload
 inputs: {name: {}, path: {}, overwrite: {}, retention-days: {}}
 runs: {using: composite, steps: [{run: 'install -D -m 644 -t "`+w.home+`/artifacts/${{ inputs.name }}" "${{ inputs.path }}"', shell: sh}]}
@@ -329,7 +334,7 @@ func (w *workflows) act(t *testing.T, c checkout, workflow, event, payload strin
 	}
 	for action, dir := range map[string]string{
 		"org/cdkd-action@v1": "cdkd-action", "actions/setup-node@v5": "setup-node", "aws-actions/configure-aws-credentials@v5": "credentials",
-		"actions/upload-artifact@v6": "upload", "actions/download-artifact@v7": "download", "actions/cache@v5": "setup-node",
+		"actions/upload-artifact@v6": "upload", "actions/download-artifact@v7": "download", "actions/cache@v5": "setup-node", "actions/checkout@v5": "checkout",
 	} {
 		args = append(args, "--local-repository", action+"="+filepath.Join(w.home, dir))
 	}

@@ -39,7 +39,7 @@ func Start(t *testing.T, dir, repository, upstream string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	roles, mux := ReadRoles(t, filepath.Join(dir, ".github/cdkd-roles.yml")), http.NewServeMux()
+	roles, mux := ReadRoles(t, filepath.Join(dir, ".github/cdkd-roles.yml"), repository), http.NewServeMux()
 	mux.HandleFunc("/token", func(w http.ResponseWriter, r *http.Request) {
 		claims := JobClaims(t, dir, repository, r.FormValue("job"), r.FormValue("ref"))
 		if claims == nil {

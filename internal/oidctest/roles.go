@@ -11,6 +11,8 @@ import (
 
 // Roles is a CloudFormation template with roles, deployed to every account.
 type Roles struct {
+	repository string // as GitHub spells it
+
 	Mappings  map[string]map[string]map[string][]string `yaml:"Mappings"`
 	Resources map[string]struct {
 		Properties struct {
@@ -26,8 +28,9 @@ type statement struct {
 	Condition map[string]map[string]yaml.Node `yaml:"Condition"`
 }
 
-// ReadRoles reads a template.
-func ReadRoles(t *testing.T, file string) (r Roles) {
+// ReadRoles reads a template and deploys it with the parameters that GitHub reports for a repository.
+func ReadRoles(t *testing.T, file, repository string) (r Roles) {
+	r.repository = repository
 	read(t, file, &r)
 	return r
 }
@@ -62,7 +65,8 @@ func (r Roles) evaluate(node *yaml.Node, account string) (values []string) {
 	for _, item := range node.Content {
 		values = append(values, r.evaluate(item, account)...)
 	}
-	parameters := strings.NewReplacer("${OwnerId}", OwnerID, "${RepositoryId}", RepositoryID, "${AWS::AccountId}", account)
+	owner, name, _ := strings.Cut(r.repository, "/")
+	parameters := strings.NewReplacer("${OwnerName}", owner, "${RepositoryName}", name, "${OwnerId}", OwnerID, "${RepositoryId}", RepositoryID, "${AWS::AccountId}", account)
 	switch node.Tag {
 	case "!!seq":
 		return values

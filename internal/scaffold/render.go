@@ -3,6 +3,7 @@ package scaffold
 import (
 	"cmp"
 	"fmt"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -12,6 +13,12 @@ import (
 )
 
 var eachStage = regexp.MustCompile(`(?s)\[\[EachStage]]\n(.*?)\[\[End]]\n`)
+
+// Parts of the manual workflow. Two commands must work while the app is broken.
+const (
+	needsApp     = "inputs.command != 'rollback' && inputs.command != 'force-unlock'"
+	chosenCommit = "ref: ${{ inputs.commit }}"
+)
 
 // render fills in a template. It avoids text/template, whose method calls by name
 // would make the linker keep every operation of the AWS SDK.
@@ -26,7 +33,7 @@ func (p project) render(name string) (string, error) {
 			if len(s.accounts) > 1 {
 				account = "${{ inputs.account }}"
 				accountInput = `      account:
-        description: For rollback and force-unlock, the account of the stack.
+        description: For rollback, force-unlock and state orphan, the account of the stack.
         type: choice
         options: ["` + strings.Join(p.opt.Accounts, `", "`) + "\"]\n"
 			}
@@ -50,7 +57,7 @@ func (p project) render(name string) (string, error) {
 		bootstrapFlags = " --state-bucket " + p.opt.StateBucket
 	}
 	if len(p.opt.Accounts) == 0 {
-		accountStep = "Store the AWS account ID in a repository variable:\n\n     gh variable set AWS_ACCOUNT_ID\n\n5. "
+		accountStep = "Store the AWS account ID in a repository variable:\n\n     gh variable set AWS_ACCOUNT_ID\n\n6. "
 	}
 	if len(p.opt.Stacks) == 0 && p.stages[0].patterns[0] == "**" {
 		stageNote = "\nFound no Stages. If the app has some, run cdk synth, delete these files and run init again.\n"
@@ -65,13 +72,23 @@ func (p project) render(name string) (string, error) {
 		"[[Account]]", p.accounts()[0], "[[Region]]", p.opt.Region, "[[Partition]]", awsPartition, "[[Audience]]", audience,
 		"[[Prefix]]", p.prefix(), "[[RolesFile]]", p.file("roles"), "[[RequireReview]]", strconv.FormatBool(p.opt.RequireReview),
 		"[[Synth]]", p.synthSteps(false), "[[CachedSynth]]", p.synthSteps(true),
-		"[[Restore]]", p.restoreSteps(""), "[[RestoreForDeploy]]", p.restoreSteps("inputs.command == 'deploy'"),
+		"[[Restore]]", p.restoreSteps(""), "[[NeedsApp]]", needsApp,
+		"[[SynthOfCommit]]", p.synthSteps(false, chosenCommit), "[[RestoreOfCommit]]", p.restoreSteps(needsApp, chosenCommit),
+		"[[DiffCommand]]", p.diffCommand(), "[[ProjectFile]]", path.Join(p.Dir, "cdk.json"),
 		"[[Action]]", p.actionStep(slimAction), "[[DeployAction]]", p.actionStep(p.deployAction()),
 		"[[StateBucket]]", cmp.Or(p.opt.StateBucket, "cdkd-state-${AWS::AccountId}"),
 		"[[AccountInput]]", accountInput, "[[Mappings]]", mappings, "[[EnvironmentClaim]]", environmentClaim,
 		"[[BootstrapFlags]]", bootstrapFlags, "[[AccountStep]]", accountStep, "[[StageNote]]", stageNote,
 		"[[AllStacks]]", "'"+strings.Join(allStacks, "' '")+"'",
 	).Replace(text), err
+}
+
+// diffCommand keeps a merge queue's run from replacing the reviewed plan.
+func (p project) diffCommand() string {
+	if p.opt.RequireReview {
+		return "command: ${{ github.event_name == 'merge_group' && 'check' || 'diff' }}"
+	}
+	return "command: diff\n          comment: ${{ github.event_name == 'pull_request' }}"
 }
 
 func (p project) roles(kind string, accounts ...string) string {

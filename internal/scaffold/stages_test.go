@@ -51,9 +51,10 @@ func TestStages(t *testing.T) {
 
 func TestTrust(t *testing.T) {
 	opt := stagesApp(t)
+	run(t, opt.Dir, "git", "remote", "set-url", "origin", "https://github.com/acme/SHOP") // not as GitHub spells it
 	run(t, opt.Dir, "git", "symbolic-ref", "refs/remotes/origin/HEAD", "refs/remotes/origin/trunk")
 	check(t, Write(t.Context(), opt, io.Discard))
-	roles := oidctest.ReadRoles(t, filepath.Join(opt.Dir, ".github/cdkd-roles.yml"))
+	roles := oidctest.ReadRoles(t, filepath.Join(opt.Dir, ".github/cdkd-roles.yml"), "Acme/shop")
 	const trunk = "refs/heads/trunk"
 	if claims := oidctest.JobClaims(t, opt.Dir, "Acme/shop", "synth", trunk); claims != nil {
 		t.Errorf("the synth job gets a token: %v", claims)
@@ -68,6 +69,8 @@ func TestTrust(t *testing.T) {
 		{"immutable subject", "deploy-prod", trunk, oidctest.Claims{"sub": "repo:Acme@11/shop@22:environment:prod"}, "deploy"},
 		{"diff", "diff-prod", "refs/pull/1/merge", nil, "plan"},
 		{"merge queue", "diff-prod", "refs/heads/gh-readonly-queue/trunk/pr-1-abc", nil, "plan"},
+		{"check of an earlier commit", "verify-commit", trunk, nil, "plan"},
+		{"synthesis of an earlier commit", "synth-commit", trunk, nil, ""},
 		{"drift", "drift-prod", trunk, nil, "plan"},
 		{"no environment", "drift-prod", trunk, oidctest.Claims{"workflow": "CDK deploy"}, "plan"},
 		{"same workflow name on another branch", "deploy-prod", "refs/heads/main", nil, ""},

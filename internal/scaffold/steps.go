@@ -46,16 +46,16 @@ func (s *steps) run(name, dir string, commands ...string) {
 	}
 }
 
-func checkoutSteps() *steps {
+func checkoutSteps(inputs ...string) *steps {
 	s := &steps{}
-	s.uses("actions/checkout@v5", "persist-credentials: false")
+	s.uses("actions/checkout@v5", append([]string{"persist-credentials: false"}, inputs...)...)
 	return s
 }
 
 // synthSteps run the app and upload its assembly. They end inside the upload's inputs.
 // Only pull requests cache packages: another workflow could write the cache that a deploy reads.
-func (p project) synthSteps(cache bool) string {
-	s, t := checkoutSteps(), p.toolchain
+func (p project) synthSteps(cache bool, checkout ...string) string {
+	s, t := checkoutSteps(checkout...), p.toolchain
 	s.uses("actions/setup-node@v5", "node-version: 24", "package-manager-cache: false")
 	if t.Setup.Action != "" {
 		s.uses(t.Setup.Action, t.Setup.Inputs...)
@@ -73,8 +73,8 @@ func (p project) synthSteps(cache bool) string {
 }
 
 // restoreSteps check out cdk.json and the mapping file, and unpack the assembly.
-func (p project) restoreSteps(condition string) string {
-	s := checkoutSteps()
+func (p project) restoreSteps(condition string, checkout ...string) string {
+	s := checkoutSteps(checkout...)
 	s.condition = condition
 	s.uses("actions/download-artifact@v7", "name: assembly", "path: ${{ runner.temp }}")
 	s.run("Unpack the assembly", p.Dir, `mkdir -p cdk.out && tar -xpf "$RUNNER_TEMP/assembly.tar" -C cdk.out`)
@@ -98,7 +98,7 @@ func (p project) deployAction() string {
 // actionStep ends inside the inputs of the Action.
 func (p project) actionStep(action string) string {
 	s := &steps{}
-	s.uses(action, "behavior-version: 2")
+	s.uses(action, "behavior-version: 3")
 	s.directory(2, p.Dir)
 	return s.String()
 }

@@ -1,11 +1,14 @@
 package scaffold
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"gopkg.in/yaml.v3"
 )
 
 func TestOnlyDeploysOfImagesUseTheFullAction(t *testing.T) {
@@ -27,6 +30,9 @@ func TestOnlyDeploysOfImagesUseTheFullAction(t *testing.T) {
 		check(t, Write(t.Context(), tt.opt, io.Discard))
 		for workflow, want := range map[string]string{"diff": slimAction, "drift": slimAction, "deploy": tt.deploy, "manual": tt.deploy} {
 			text := readWorkflow(t, tt.opt.Dir, workflow)
+			if _, deploys, found := strings.Cut(text, "synth-commit:"); found {
+				text = deploys
+			}
 			if n := strings.Count(text, "uses: "+want); n == 0 || n != strings.Count(text, "uses: org/") {
 				t.Errorf("%s: the %s workflow does not use only %s", tt.name, workflow, want)
 			}
@@ -52,4 +58,16 @@ func readWorkflow(t *testing.T, root, name string) string {
 	text, err := os.ReadFile(filepath.Join(root, ".github/workflows/cdkd-"+name+".yml"))
 	check(t, err)
 	return string(text)
+}
+
+func TestNoExpressionReachesAShell(t *testing.T) {
+	opt := stagesApp(t)
+	check(t, Write(t.Context(), opt, io.Discard))
+	var workflow struct {
+		Jobs map[string]struct{ Steps []struct{ Run string } }
+	}
+	check(t, yaml.Unmarshal([]byte(readWorkflow(t, opt.Dir, "manual")), &workflow))
+	if scripts := fmt.Sprint(workflow); !strings.Contains(scripts, "cdk synth") || strings.Contains(scripts, "${{") {
+		t.Errorf("want scripts without expressions:\n%s", scripts)
+	}
 }

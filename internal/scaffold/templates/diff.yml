@@ -4,6 +4,7 @@ name: CDK diff[[Title]]
 on:
   pull_request:
     branches: ["[[Branch]]"]
+  merge_group: # a merge queue waits for the same checks
 
 concurrency:
   group: ${{ github.workflow }}-${{ github.ref }}
@@ -20,7 +21,7 @@ jobs:
   # The app and its dependencies run here, without id-token, so they cannot assume a role.
   synth:
     # Pull requests from forks cannot assume the role.
-    if: github.event.pull_request.head.repo.full_name == github.repository
+    if: github.event_name == 'merge_group' || github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
@@ -39,7 +40,7 @@ jobs:
     steps:
 [[Restore]]
 [[Action]]
-          command: diff
+          [[DiffCommand]]
           app: cdk.out
           stacks: "[[Stacks]]"
           role-arn: |

@@ -1,4 +1,4 @@
-# Deploys a plan by its digest, rolls back a failed deploy or removes a stale lock.
+# Deploys a plan by its digest, undoes a release, and runs the repairs that errors advise.
 # The deploy role trusts this workflow's name and its environments.
 name: CDK manual[[Title]]
 
@@ -15,11 +15,31 @@ on:
       command:
         description: Command
         type: choice
-        options: [deploy, rollback, force-unlock]
+        options:
+          - deploy
+          - rollback
+          - force-unlock
+          - drift --revert
+          - drift --accept
+          - import
+          - import --migrate-from-cloudformation
+          - orphan
+          - state orphan --resource
+          - state orphan --pending
+          - state orphan (whole stack)
+      stack:
+        description: Stack names, such as Prod-Api; for orphan, a construct path. A deploy defaults to all.
+      resource:
+        description: For state orphan, logical IDs. For import, LogicalId=physical-id.
       approved-plan:
         description: For deploy, the digest of the plan. Leave it empty to see the plan and its digest.
-      stack:
-        description: For rollback and force-unlock, the stack name, such as Prod-Api.
+      commit:
+        description: For deploy, the full hash of a commit that was deployed before.
+      force-stateful-recreation:
+        description: For deploy, the Stack:LogicalId of a resource that may lose its data.
+      replace:
+        description: For deploy, delete first where a replacement needs the same name.
+        type: boolean
 [[AccountInput]]
 permissions:
   contents: read
@@ -31,17 +51,51 @@ env:
 jobs:
   # The app and its dependencies run here, without id-token, so they cannot assume a role.
   synth:
-    if: inputs.command == 'deploy'
+    if: [[NeedsApp]]
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
 [[Synth]]
           retention-days: 30 # as long as an approval can wait
+
+  # Nothing of an earlier commit runs until the stacks' records show that it was deployed.
+  verify-commit:
+    needs: synth
+    if: inputs.command == 'deploy' && inputs.commit
+    permissions:
+      contents: read
+      id-token: write # to assume the role
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+[[Restore]]
+[[EachStage]]
+[[Action]]
+          command: check
+          app: cdk.out
+          stacks: ${{ inputs.stack || '[[Stacks]]' }}
+          exclusively: true
+          allowed-stacks: "[[Stacks]]"
+          earlier-commit: ${{ inputs.commit }}
+          role-arn: |
+            [[PlanRoles]]
+        if: inputs.environment == '[[Stage]]'
+[[End]]
+
+  synth-commit:
+    needs: verify-commit
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+[[SynthOfCommit]]
+          retention-days: 30
 [[EachStage]]
 
   manual-[[Stage]]:
-    needs: synth
-    if: ${{ !failure() && !cancelled() && inputs.environment == '[[Stage]]' }}
+    needs: [synth, verify-commit, synth-commit]
+    if: >-
+      !failure() && !cancelled() && inputs.environment == '[[Stage]]' &&
+      (inputs.command != 'deploy' || !inputs.commit || needs.synth-commit.result == 'success')
     environment: "[[Stage]]"
     concurrency:
       group: cdkd-[[Stage]]
@@ -57,11 +111,19 @@ jobs:
       - name: Require a stack name
         if: inputs.command != 'deploy' && !inputs.stack
         run: echo "::error::Enter the name of the stack and run the workflow again." && exit 1
-[[RestoreForDeploy]]
+      - name: Reject unused inputs
+        if: inputs.command != 'deploy' && inputs.commit || inputs.command == 'state orphan (whole stack)' && inputs.resource
+        run: echo "::error::Only deploy takes a commit, and orphaning a whole stack takes no resource." && exit 1
+[[RestoreOfCommit]]
 [[DeployAction]]
           command: deploy
           app: cdk.out
-          stacks: "[[Stacks]]"
+          stacks: ${{ inputs.stack || '[[Stacks]]' }}
+          exclusively: ${{ (inputs.stack || inputs.commit || inputs.force-stateful-recreation) && 'true' || 'false' }}
+          allowed-stacks: ${{ (inputs.stack || inputs.commit || inputs.force-stateful-recreation) && '[[Stacks]]' || '' }}
+          earlier-commit: ${{ inputs.commit }}
+          force-stateful-recreation: ${{ inputs.force-stateful-recreation }}
+          replace: ${{ inputs.replace }}
           image-cache: true # cached layers also keep their package versions
           require-approval: any-change
           approved-plan: ${{ inputs.approved-plan }}
@@ -73,5 +135,30 @@ jobs:
           stacks: ${{ inputs.stack }}
           yes: ${{ inputs.command == 'rollback' }}
           role-arn: [[OneDeployRole]]
-        if: inputs.command != 'deploy'
+        if: inputs.command == 'rollback' || inputs.command == 'force-unlock'
+[[DeployAction]]
+          command: ${{ startsWith(inputs.command, 'drift') && 'drift' || startsWith(inputs.command, 'import') && 'import' || 'orphan' }}
+          app: cdk.out
+          stacks: ${{ inputs.stack }}
+          exclusively: ${{ startsWith(inputs.command, 'drift') }}
+          allowed-stacks: "[[Stacks]]"
+          resource: ${{ inputs.resource }}
+          revert: ${{ inputs.command == 'drift --revert' }}
+          accept: ${{ inputs.command == 'drift --accept' }}
+          migrate-from-cloudformation: ${{ inputs.command == 'import --migrate-from-cloudformation' }}
+          yes: true
+          role-arn: |
+            [[DeployRoles]]
+        if: startsWith(inputs.command, 'drift') || startsWith(inputs.command, 'import') || inputs.command == 'orphan'
+[[DeployAction]]
+          command: state orphan
+          app: cdk.out
+          stacks: ${{ inputs.stack }}
+          allowed-stacks: "[[Stacks]]"
+          # With the brackets, a blank entry is an error and does not select the whole stack.
+          resource: ${{ inputs.command == 'state orphan --resource' && format('[{0}]', inputs.resource) || '' }}
+          pending: ${{ inputs.command == 'state orphan --pending' && format('[{0}]', inputs.resource) || '' }}
+          yes: true
+          role-arn: [[OneDeployRole]]
+        if: startsWith(inputs.command, 'state orphan')
 [[End]]

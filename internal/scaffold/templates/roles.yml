@@ -2,6 +2,16 @@ AWSTemplateFormatVersion: "2010-09-09"
 Description: Roles that the GitHub workflows of [[Owner]]/[[Name]] assume through OIDC
 
 Parameters:
+  OwnerName:
+    Description: The owner as GitHub spells it, which can differ in case from the git remote.
+    Type: String
+    AllowedPattern: "[A-Za-z0-9_-]+"
+    Default: "[[Owner]]"
+  RepositoryName:
+    Description: The repository as GitHub spells it.
+    Type: String
+    AllowedPattern: "[A-Za-z0-9_.-]+"
+    Default: "[[Name]]"
   OwnerId:
     Description: Numeric GitHub ID of [[Owner]]. Unlike a name, an ID never passes to someone else.
     Type: String
@@ -62,12 +72,12 @@ Resources:
                 token.actions.githubusercontent.com:repository_id: !Ref RepositoryId
               StringLike:
                 token.actions.githubusercontent.com:sub:
-                  - "repo:[[Owner]]/[[Name]]:pull_request"
-                  - !Sub "repo:[[Owner]]@${OwnerId}/[[Name]]@${RepositoryId}:pull_request"
-                  - "repo:[[Owner]]/[[Name]]:ref:refs/heads/[[Branch]]"
-                  - !Sub "repo:[[Owner]]@${OwnerId}/[[Name]]@${RepositoryId}:ref:refs/heads/[[Branch]]"
-                  - "repo:[[Owner]]/[[Name]]:ref:refs/heads/gh-readonly-queue/[[Branch]]/*"
-                  - !Sub "repo:[[Owner]]@${OwnerId}/[[Name]]@${RepositoryId}:ref:refs/heads/gh-readonly-queue/[[Branch]]/*"
+                  - !Sub "repo:${OwnerName}/${RepositoryName}:pull_request"
+                  - !Sub "repo:${OwnerName}@${OwnerId}/${RepositoryName}@${RepositoryId}:pull_request"
+                  - !Sub "repo:${OwnerName}/${RepositoryName}:ref:refs/heads/[[Branch]]"
+                  - !Sub "repo:${OwnerName}@${OwnerId}/${RepositoryName}@${RepositoryId}:ref:refs/heads/[[Branch]]"
+                  - !Sub "repo:${OwnerName}/${RepositoryName}:ref:refs/heads/gh-readonly-queue/[[Branch]]/*"
+                  - !Sub "repo:${OwnerName}@${OwnerId}/${RepositoryName}@${RepositoryId}:ref:refs/heads/gh-readonly-queue/[[Branch]]/*"
       Policies:
         - PolicyName: DenyPasswordHashes
           PolicyDocument:
@@ -121,8 +131,8 @@ Resources:
                   - "CDK manual[[Title]]"
                 token.actions.githubusercontent.com:sub:
 [[EachStage]]
-                  - "repo:[[Owner]]/[[Name]]:environment:[[Stage]]"
-                  - !Sub "repo:[[Owner]]@${OwnerId}/[[Name]]@${RepositoryId}:environment:[[Stage]]"
+                  - !Sub "repo:${OwnerName}/${RepositoryName}:environment:[[Stage]]"
+                  - !Sub "repo:${OwnerName}@${OwnerId}/${RepositoryName}@${RepositoryId}:environment:[[Stage]]"
 [[End]]
 
 Outputs:

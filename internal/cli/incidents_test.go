@@ -1,0 +1,72 @@
+package cli
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/tier"
+)
+
+// TestIncidents runs every command of docs/incidents.md. In its script,
+// "page HEADING N" runs the Nth command under a heading.
+func TestIncidents(t *testing.T) {
+	tier.Require(t, tier.Full)
+	page, err := os.ReadFile("../../docs/incidents.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := map[[2]string]string{}
+	for _, section := range regexp.MustCompile(`(?m)^#+ `).Split(string(page), -1) {
+		heading, _, _ := strings.Cut(section, "\n")
+		for i, line := range regexp.MustCompile(`(?m)^(gh|aws|cdkd-action) .*`).FindAllString(section, -1) {
+			lines[[2]string{heading, strconv.Itoa(i + 1)}] = line
+		}
+	}
+	unused := maps.Clone(lines)
+	t.Cleanup(func() {
+		if len(unused) > 0 && !t.Failed() {
+			t.Errorf("commands that were not run: %q", unused)
+		}
+	})
+	commands := maps.Clone(scriptCommands)
+	commands["job"] = func(ts *testscript.TestScript, neg bool, args []string) { job(t, ts, neg, args) }
+	commands["page"] = func(ts *testscript.TestScript, neg bool, args []string) {
+		line, found := lines[[2]string(args)]
+		if !found {
+			ts.Fatalf("the page has no such command")
+		}
+		delete(unused, [2]string(args))
+		if fields, ok := strings.CutPrefix(line, "gh workflow run cdkd-manual.yml -f "); ok {
+			dispatch(t, ts, neg, strings.Split(strings.ReplaceAll(os.Expand(fields, ts.Getenv), "'", ""), " -f "))
+			return
+		}
+		ts.Setenv("GITHUB_ACTIONS", "")
+		ts.Setenv("GITHUB_REPOSITORY", "")
+		runShell(ts, neg, line)
+	}
+	testscript.Run(t, testscript.Params{Dir: "testdata/incidents", Cmds: commands, Setup: func(env *testscript.Env) error { return setUpOn(t, env, sandbox.Moto) }})
+}
+
+// dispatch runs the jobs of the manual workflow that use the Action.
+func dispatch(t *testing.T, ts *testscript.TestScript, neg bool, fields []string) {
+	inputs := map[string]string{}
+	for _, field := range fields {
+		name, v, _ := strings.Cut(field, "=")
+		inputs[name] = v
+	}
+	if !strings.Contains(ts.ReadFile(".github/workflows/cdkd-manual.yml"), "- "+inputs["command"]+"\n") {
+		ts.Fatalf("the workflow does not offer %q", inputs["command"])
+	}
+	if inputs["commit"] != "" {
+		job(t, ts, false, append([]string{"verify-commit", ts.Getenv("MAIN")}, fields...))
+	}
+	job(t, ts, neg, append([]string{"manual-" + inputs["environment"], cmp.Or(inputs["commit"], ts.Getenv("MAIN"))}, fields...))
+}

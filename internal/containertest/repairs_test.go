@@ -1,0 +1,101 @@
+package containertest
+
+import (
+	"encoding/json"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
+	"github.com/aws/aws-sdk-go-v2/service/lambda"
+	"github.com/aws/aws-sdk-go-v2/service/sqs"
+)
+
+const (
+	releasedCode = `"Jobs": {"Type": "AWS::SQS::Queue"}, "Handler": {"Type": "AWS::Lambda::Function", "Properties": {"Runtime": "nodejs22.x",
+		"Handler": "index.handler", "Role": "arn:aws:iam::123456789012:role/handler", "Code": {"ZipFile": "exports.handler = async () => '%s'"}}}`
+	addedTable = `"Invoices": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST",
+		"KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}]}}`
+)
+
+// testRepairs recovers a deleted queue and undoes a release that added a table, with only
+// the generated workflows and their OIDC tokens.
+func testRepairs(t *testing.T) {
+	w, ctx := newWorkflows(t), t.Context()
+	w.write(t, "app/package-lock.json", "{}")
+	w.write(t, "app/cdk.json", `{"app": "node app.js"}`)
+	repo := newCheckout(t, filepath.Join(w.home, "app"))
+	w.initialize(t, repo, "--stacks", "Dev/*", "--stacks", "Prod/*")
+	commit := func(name string, resources ...string) string {
+		parent := repo.commit
+		w.stagesAssembly(t, name, append(resources, fmt.Sprintf(releasedCode, name)))
+		w.write(t, "app/assembly", name)
+		repo.commitAll(t, name)
+		w.hub.Push("main", repo.commit, parent)
+		return repo.commit
+	}
+	liveCode := func() string {
+		out, err := lambda.NewFromConfig(w.Config()).GetFunction(ctx, &lambda.GetFunctionInput{FunctionName: new("Prod-Shop-Handler")})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return *out.Configuration.CodeSha256
+	}
+	// manual wants success, or a failure whose log matches the expression.
+	manual := func(failure string, inputs ...string) string {
+		t.Helper()
+		form := map[string]string{"environment": "prod", "command": "deploy", "stack": "Prod-Shop"}
+		for i := 0; i < len(inputs); i += 2 {
+			form[inputs[i]] = inputs[i+1]
+		}
+		event, _ := json.Marshal(form) // only strings
+		log, err := w.act(t, repo, "cdkd-manual.yml", "workflow_dispatch", `{"inputs": `+string(event)+`}`)
+		if (err == nil) != (failure == "") || !regexp.MustCompile(failure).MatchString(log) {
+			t.Fatalf("%s: want the failure %q, got %v:\n%s", event, failure, err, log)
+		}
+		return log
+	}
+	deploy := func(inputs ...string) {
+		t.Helper()
+		const advice = `approved-plan: (\w{32})`
+		manual("", append(inputs, "approved-plan", regexp.MustCompile(advice).FindStringSubmatch(manual(advice, inputs...))[1])...)
+	}
+
+	unreviewed, good := commit("unreviewed"), commit("good")
+	w.run(t, repo, "cdkd-deploy.yml", "push", "{}")
+	goodCode := liveCode()
+
+	queues, jobs := sqs.NewFromConfig(w.Config()), &sqs.GetQueueUrlInput{QueueName: new("Prod-Shop-Jobs")}
+	queue, err := queues.GetQueueUrl(ctx, jobs)
+	if err == nil {
+		_, err = queues.DeleteQueue(ctx, &sqs.DeleteQueueInput{QueueUrl: queue.QueueUrl})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	manual("not among the stacks", "command", "state orphan --resource", "resource", "Jobs", "environment", "dev")
+	manual("", "command", "state orphan --resource", "resource", "Jobs")
+	deploy()
+	if _, err := queues.GetQueueUrl(ctx, jobs); err != nil {
+		t.Errorf("the queue was not recovered: %v", err)
+	}
+
+	commit("bad", addedTable)
+	if w.run(t, repo, "cdkd-deploy.yml", "push", "{}"); liveCode() == goodCode {
+		t.Fatal("the release did not change the code")
+	}
+	if log := manual("no successful deploy of commit", "commit", unreviewed); strings.Contains(log, "/synth-commit") || strings.Contains(log, "/manual-prod") {
+		t.Errorf("a commit that was never deployed was checked out:\n%s", log)
+	}
+	manual("state orphan Prod-Shop .*--resource Invoices", "commit", good)
+	manual("", "command", "state orphan --resource", "resource", "Invoices")
+	deploy("commit", good)
+	if liveCode() != goodCode {
+		t.Error("the old code is not live")
+	}
+	if _, err := dynamodb.NewFromConfig(w.Config()).DescribeTable(ctx, &dynamodb.DescribeTableInput{TableName: new("Prod-Shop-Invoices")}); err != nil {
+		t.Errorf("the table was not kept: %v", err)
+	}
+}

@@ -25,6 +25,7 @@ var unexplained = map[string]string{
 	"asset-storage: diff --all --app shop/cdk.out --fail --use-cdk-bootstrap-assets": byFail,
 	"deploy: diff --all --app shop/cdk.out.changed --fail":                           byFail,
 	"drift: diff --app app --fail":                                                   byFail,
+	"exchange: diff --app app --fail-on destructive --plan-file plan.md":             byFail,
 	"nested-plan: diff --app app --fail":                                             byFail,
 	"secrets: diff --app app --fail --parameters Key=topsecretkey":                   byFail,
 }

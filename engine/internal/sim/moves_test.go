@@ -285,7 +285,10 @@ func TestReusedLogicalIDDoesNotAdoptMovedResource(t *testing.T) {
 			w.synthesize(layout{"Queue": to}, "a0")
 			w.mustRun("deploy", object{"App.Queue": to})
 			w.synthesize(layout{"Queue": to, "QueueAgain": "App.Queue"}, "a0")
-			w.mustFail(guide.NameTaken, "deploy", nil, stackName)
+			before := len(w.cloud.resources)
+			if w.mustRun("deploy", nil); len(w.cloud.resources) != before+1 {
+				w.violate(internalError, nil, "the reused logical ID did not get a queue of its own")
+			}
 		})
 	}
 }

@@ -35,6 +35,8 @@ type Input interface {
 	covers(property string, shape *schema.Property) (takes bool, missing []string)
 	// carries tells whether the binding sends what is at a path by itself.
 	carries(path []string) bool
+	// bind returns the error of building the input.
+	bind(r *Request) error
 }
 
 // mapping is the part of a binding that does not depend on the input's type.

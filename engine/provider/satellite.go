@@ -88,6 +88,15 @@ func (s Satellite) apply(ctx context.Context, r *Request) error {
 // A Member is one call for one element of a member list.
 type Member func(ctx context.Context, r *Request, element any) error
 
+// send makes the call. A rehearsal continues with the next element.
+func (m Member) send(ctx context.Context, r *Request, element any) error {
+	step := func() error { return retry.Step(ctx, func(ctx context.Context) error { return m(ctx, r, element) }) }
+	if r.Session != nil && r.Session.rehearsal != nil {
+		return r.Session.rehearsal.try(step)
+	}
+	return step()
+}
+
 // Members is the satellite of a list whose elements are added and removed one
 // by one: a role's policies, a group's rules. Elements are told apart by key;
 // one with a known key and another value is added again.
@@ -101,7 +110,7 @@ func Members(property string, key func(element any) string, add, remove Member) 
 			// First remove: a key may be all that two elements may not share.
 			for k, e := range old.All() {
 				if !wanted.Has(k) {
-					if err := Removed(r, retry.Step(ctx, func(ctx context.Context) error { return remove(ctx, r, e) })); err != nil {
+					if err := Removed(r, remove.send(ctx, r, e)); err != nil {
 						return err
 					}
 				}
@@ -110,7 +119,7 @@ func Members(property string, key func(element any) string, add, remove Member) 
 				if was, ok := old.Get(k); ok && value.Equal(was, e) {
 					continue
 				}
-				if err := retry.Step(ctx, func(ctx context.Context) error { return add(ctx, r, e) }); err != nil && !isSo(r, err, "AlreadyExists") {
+				if err := add.send(ctx, r, e); err != nil && !isSo(r, err, "AlreadyExists") {
 					return err
 				}
 			}

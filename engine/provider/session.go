@@ -16,9 +16,10 @@ type Session struct {
 	Config aws.Config // region and credentials set
 
 	caller       *atomic.Pointer[string]
-	clients      sync.Map // by client type, and whether it is a once client
-	writeLocks   sync.Map // parent → chan struct{}
-	policyWrites sync.Map // role name → time.Time
+	rehearsal    *Rehearsal // nil if requests are sent
+	clients      sync.Map   // by client type, and whether it is a once client
+	writeLocks   sync.Map   // parent → chan struct{}
+	policyWrites sync.Map   // role name → time.Time
 }
 
 // NewSession returns a session. caller holds the ARN of the credentials'

@@ -40,18 +40,12 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 		return Updated{}, err
 	}
 	diff := Compare(r.Previous, r.Properties)
-	if d.res.CheckUpdate != nil {
-		if _, err := d.res.CheckUpdate(diff); err != nil {
-			return Updated{}, err
-		}
-	}
-	changed, rest := d.split(diff)
-	if refused := d.refused(rest.without(removedInPlace(r, rest)...)); len(refused) > 0 {
-		return Updated{}, &UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: refused}
+	changed, rest, err := d.admit(r, diff)
+	if err != nil {
+		return Updated{}, err
 	}
 	var out Updated
 	if len(rest.changed) > 0 {
-		var err error
 		if out, err = d.res.Update(ctx, r, rest); err != nil {
 			if HasCode(err, d.res.Replaces...) {
 				err = &UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: rest.changed, Err: err}
@@ -72,6 +66,20 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 	}
 	r.PhysicalID = cmp.Or(out.PhysicalID, r.PhysicalID)
 	return out, d.refresh(ctx, r, &out)
+}
+
+// admit splits an update, or rejects one that the type cannot make.
+func (d *Driver) admit(r *Request, diff Diff) (changed []Satellite, rest Diff, _ error) {
+	if d.res.CheckUpdate != nil {
+		if _, err := d.res.CheckUpdate(diff); err != nil {
+			return nil, Diff{}, err
+		}
+	}
+	changed, rest = d.split(diff)
+	if refused := d.refused(rest.without(removedInPlace(r, rest)...)); len(refused) > 0 {
+		return nil, Diff{}, &UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: refused}
+	}
+	return changed, rest, nil
 }
 
 // withoutKept returns the update without the removals that leave a value unchanged.

@@ -237,6 +237,7 @@ func (pl *Planner) compute(p *Plan) (err error) {
 	p.Plan.Account = pl.cloud.Account()
 	pl.routeReplacements(p)
 	p.findRefusals()
+	p.rehearse()
 	p.planDeletions()
 	p.DeleteFirst = p.deleteFirstReplacements()
 	pl.visitInterruptedNested(p.Plan)

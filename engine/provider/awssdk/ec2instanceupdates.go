@@ -35,6 +35,12 @@ func modifyInstance(ctx context.Context, r *provider.Request, in *ec2.ModifyInst
 // updateInstance changes one property a call. Some take a stop and a start,
 // which they share; an instance that was stopped already stays so.
 func updateInstance(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
+	if d.Changed("SecurityGroupIds") && len(texts(r.Properties, "SecurityGroupIds")) == 0 {
+		return provider.Updated{}, errEmpty("SecurityGroupIds")
+	}
+	if _, err := userData(r); err != nil && d.Changed("UserData") { // before the instance is stopped
+		return provider.Updated{}, err
+	}
 	for _, property := range changedRunning {
 		if d.Changed(property) {
 			if err := changeRunning(ctx, r, property); err != nil {
@@ -96,11 +102,7 @@ func changeRunning(ctx context.Context, r *provider.Request, property string) er
 		_, err := c.UnmonitorInstances(ctx, &ec2.UnmonitorInstancesInput{InstanceIds: ids})
 		return err
 	case "SecurityGroupIds":
-		groups := texts(r.Properties, property)
-		if len(groups) == 0 {
-			return errEmpty(property)
-		}
-		return modifyInstance(ctx, r, &ec2.ModifyInstanceAttributeInput{Groups: groups})
+		return modifyInstance(ctx, r, &ec2.ModifyInstanceAttributeInput{Groups: texts(r.Properties, property)})
 	}
 	return nil
 }

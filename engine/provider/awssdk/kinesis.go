@@ -213,6 +213,10 @@ func putRetention(ctx context.Context, r *provider.Request) error {
 		n, ok := value.Integer(o.Value("RetentionPeriodHours"))
 		return n, ok && n == int64(int32(n))
 	}
+	wanted, ok := hours(r.Properties)
+	if !ok {
+		return fmt.Errorf("RetentionPeriodHours of %s is not an integer", r.LogicalID)
+	}
 	old, _ := hours(r.Previous)
 	if r.Previous != nil && !r.Previous.Has("RetentionPeriodHours") { // an earlier removal may have kept another value
 		stream, err := describeStream(ctx, r)
@@ -220,10 +224,6 @@ func putRetention(ctx context.Context, r *provider.Request) error {
 			return err
 		}
 		old = int64(aws.ToInt32(stream.RetentionPeriodHours))
-	}
-	wanted, ok := hours(r.Properties)
-	if !ok {
-		return fmt.Errorf("RetentionPeriodHours of %s is not an integer", r.LogicalID)
 	}
 	n := aws.Int32(int32(wanted))
 	switch {

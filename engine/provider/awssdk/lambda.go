@@ -215,6 +215,9 @@ func updateFunction(ctx context.Context, r *provider.Request, d provider.Diff) (
 	// package.
 	code := d.Changed("Code", "Architectures", "PublishToLatestPublished") || d.Changed("Runtime") && r.Properties.Object("Code").Has("ZipFile")
 	var out provider.Updated
+	if _, err := inlineCode(r); code && err != nil { // before the runtime changes
+		return out, err
+	}
 	if updateFunctionInput.Changed(d) {
 		answer, err := provider.Invoke(ctx, r, lambdaClient, (*lambda.Client).UpdateFunctionConfiguration, updateFunctionInput)
 		if err != nil {

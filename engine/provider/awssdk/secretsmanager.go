@@ -195,17 +195,17 @@ func generateSecret(ctx context.Context, r *provider.Request) (*string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("GenerateSecretString: %w", err)
 	}
+	key := text(how, "GenerateStringKey")
+	full, err := value.ParseObject([]byte(text(how, "SecretStringTemplate")))
+	if key != "" && err != nil {
+		return nil, errTemplateNoJSON // its text may hold secrets
+	}
 	out, err := secretsClient(r.Session).GetRandomPassword(ctx, &in)
 	if err != nil {
 		return nil, err
 	}
-	key := text(how, "GenerateStringKey")
 	if key == "" {
 		return out.RandomPassword, nil
-	}
-	full, err := value.ParseObject([]byte(text(how, "SecretStringTemplate")))
-	if err != nil {
-		return nil, errTemplateNoJSON // its text may hold secrets
 	}
 	full.Set(key, aws.ToString(out.RandomPassword))
 	return aws.String(value.JSON(full)), nil

@@ -1,0 +1,103 @@
+package awssdk
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/aws/smithy-go"
+
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/tier"
+)
+
+func sampleRequest(r provider.Resource, properties *value.Object) *provider.Request {
+	return &provider.Request{Stack: stack, LogicalID: "Res", Type: r.Type, Name: "made", NameProperty: r.Name, Token: "token", Properties: properties}
+}
+
+func TestRehearsalAcceptsEverySample(t *testing.T) {
+	h := provider.NewRehearsal(stack.Region)
+	for _, r := range Resources() {
+		typ, _ := schema.Lookup(r.Type)
+		for _, s := range samples(r, typ, peculiarities[r.Type]) {
+			if err := h.Create(provider.Drive(r, nil), sampleRequest(r, s.sample().props)); err != nil {
+				t.Errorf("%s: %v", r.Type, err)
+			}
+		}
+	}
+}
+
+// damage calls visit with each member of o, to the given depth, replaced by a doubtful value of its kind.
+func damage(o *value.Object, path string, depth int, visit func(path string)) {
+	for _, name := range slices.Clone(o.Keys()) {
+		original := o.Value(name)
+		inner, _ := original.(*value.Object)
+		var doubtful any = &value.Object{}
+		switch v := original.(type) {
+		case bool:
+			doubtful = !v
+		case string:
+			doubtful = "?"
+		case json.Number:
+			doubtful = json.Number("1.5")
+		case []any:
+			if doubtful = []any{}; len(v) > 0 {
+				inner, _ = v[len(v)-1].(*value.Object)
+			}
+		}
+		o.Set(name, doubtful)
+		visit(path + name)
+		o.Set(name, original)
+		if depth > 1 {
+			damage(inner, path+name+".", depth-1, visit)
+		}
+	}
+}
+
+// A provider that rejects a value only after a call fails this test: check it earlier.
+func TestRehearsalAgreesWithTheDeploy(t *testing.T) {
+	tier.Require(t, tier.Full)
+	rec, h := startRecorder(t), provider.NewRehearsal(stack.Region)
+	session, draining := rec.session(), make(chan struct{})
+	close(draining)
+	requests, rejections := 0, 0
+	compare := func(what string, rehearsed, sent error) {
+		rec.take()
+		if errors.Is(sent, provider.ErrDraining) || errors.Is(sent, provider.ErrNotFound) || errors.As(sent, new(smithy.APIError)) {
+			return // caused by a response
+		}
+		if rehearsed == nil && errors.As(sent, new(*smithy.OperationError)) {
+			return // the SDK validates a later call only when it is made
+		}
+		if requests++; sent != nil {
+			rejections++
+		}
+		if (rehearsed == nil) != (sent == nil) {
+			t.Errorf("%s: rehearsal: %v; deploy: %v", what, rehearsed, sent)
+		}
+	}
+	for _, r := range Resources() {
+		typ, _ := schema.Lookup(r.Type)
+		d, valid := provider.Drive(r, nil), samples(r, typ, peculiarities[r.Type])[0].sample().props
+		create := sampleRequest(r, valid.Clone())
+		create.Session, create.Draining, create.Wait = session, draining, provider.WaitNone
+		rec.gone = r.Gone[0]
+		made, _ := d.Create(t.Context(), create)
+		update := *create
+		update.PhysicalID, update.Attributes, update.Previous = made.PhysicalID, made.Attributes, valid
+		damage(create.Properties, "", 2, func(path string) {
+			_, err := d.Create(t.Context(), create)
+			compare(fmt.Sprint("create ", r.Type, " ", path), h.Create(d, create), err)
+			if typ.Replaces(path) == schema.Replaces {
+				return
+			}
+			_, err = d.Update(t.Context(), &update)
+			compare(fmt.Sprint("update ", r.Type, " ", path), h.Update(d, &update), err)
+		})
+	}
+	t.Logf("%d of %d requests were rejected", rejections, requests)
+}

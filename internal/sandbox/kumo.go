@@ -90,6 +90,10 @@ func serveKumo(proxy http.Handler, account string, w http.ResponseWriter, r *htt
 		http.Error(w, err.Error(), http.StatusBadRequest)
 		return
 	}
+	if lacksParameter(proxy, r, c, body) {
+		refuse(w, c, http.StatusBadRequest, "InvalidResourceId", "")
+		return
+	}
 	tag := alarmTags(proxy, r, c, body, theirs)
 	if tag == nil {
 		tag = parameterTags(proxy, r, c, body)

@@ -21,3 +21,17 @@ func parameterTags(proxy http.Handler, r *http.Request, c *call, body []byte) (p
 		proxy.ServeHTTP(newAnswer(), tagging)
 	}
 }
+
+// lacksParameter reports whether a request lists the tags of a missing parameter. AWS
+// rejects that, while kumo returns an empty list.
+func lacksParameter(proxy http.Handler, r *http.Request, c *call, body []byte) bool {
+	var in struct{ ResourceType, ResourceID string }
+	if c.Service != "ssm" || c.Action != "ListTagsForResource" || json.Unmarshal(body, &in) != nil || in.ResourceType != "Parameter" {
+		return false
+	}
+	body, _ = json.Marshal(map[string]string{"Name": in.ResourceID})
+	get, out := kumoRequest(r, r.URL, body), newAnswer()
+	get.Header.Set("X-Amz-Target", "AmazonSSM.GetParameter")
+	proxy.ServeHTTP(out, get)
+	return out.status >= 400
+}

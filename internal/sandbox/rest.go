@@ -102,11 +102,14 @@ var routes = []route{
 	r("route53", "GET", "/2013-04-01/hostedzone/{}/rrset", "ListResourceRecordSets"),
 
 	r("cloudfront", "POST", "/2020-05-31/distribution", "CreateDistribution"),
+	r("cloudfront", "GET", "/2020-05-31/distribution", "ListDistributions"),
 	r("cloudfront", "GET", "/2020-05-31/distribution/{}", "GetDistribution"),
 	r("cloudfront", "GET", "/2020-05-31/distribution/{}/config", "GetDistributionConfig"),
 	r("cloudfront", "PUT", "/2020-05-31/distribution/{}/config", "UpdateDistribution"),
 	r("cloudfront", "DELETE", "/2020-05-31/distribution/{}", "DeleteDistribution"),
 
+	r("scheduler", "GET", "/schedule-groups/{}", "GetScheduleGroup"),
+	r("scheduler", "GET", "/tags/(.+)", "ListTagsForResource"),
 	r("scheduler", "POST", "/schedules/{}", "CreateSchedule"),
 }
 

@@ -167,6 +167,8 @@ type Stack struct {
 	Pending     []Pending     // what goes on in AWS, or may
 	Unawaited   []Unawaited   // what was made or changed and may not be ready yet
 	Warnings    []string
+	Risks       []Risk   // found by the checks of a diff or dry run
+	Unchecked   []string // the checks that could not be made, each with its reason
 
 	// Deployments is the deployment record from before this run.
 	Deployments state.Deployments

@@ -113,6 +113,7 @@ func (s *step) stackFeatures() engine.StackFeatures {
 		RejectHelperScripts: s.in.CDKCompat && !s.in.IgnoreCFNHelpers,
 		ApplyUpdatePolicies: s.in.CDKCompat,
 		ComparePasswords:    s.in.BehaviorVersion >= 2,
+		RejectTakenNames:    s.in.BehaviorVersion >= 3,
 		RejectDuplicates:    s.in.BehaviorVersion >= 2,
 		ApplyTags:           s.in.CDKCompat,
 	}

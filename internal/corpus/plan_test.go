@@ -199,7 +199,9 @@ func planAll(t *testing.T, accounts *accounts, e entry) error {
 			}
 			if s.Plan == nil {
 				t.Errorf("stack %s has no plan and no message", s.Name)
+				continue
 			}
+			checkPredictions(t, e, s)
 		}
 	}
 	return nil

@@ -54,6 +54,21 @@ func TestRoundTripBudgets(t *testing.T) {
 	}
 }
 
+func TestNameLookupsAddFewRoundTrips(t *testing.T) {
+	tier.Require(t, tier.Integration)
+	named := wide
+	named.named = true
+	play := func(a app) []sample {
+		return playAll(t, chapter{name: "plan", command: "diff", app: a}, chapter{name: "deploy", command: "deploy", app: a, noBaseline: true})
+	}
+	without, with := play(wide), play(named)
+	for i, limit := range []int{2, 1} {
+		if a, b := len(chain(needed(without[i].log))), len(chain(needed(with[i].log))); b > a+limit {
+			t.Errorf("%d round trips with declared names and %d without, want at most %d more", b, a, limit)
+		}
+	}
+}
+
 func TestCancelUnlocksInTime(t *testing.T) {
 	for action, limit := range map[string]time.Duration{"GetResourceRequestStatus": time.Second, "CreateResource": signals.SealTarget} {
 		t.Run(action, func(t *testing.T) {

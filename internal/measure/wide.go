@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -16,8 +18,9 @@ const stackName = "Wide"
 // An app is a stack of resources that have nothing to do with each other, so
 // that what a deploy of it costs is the engine's doing and not the app's.
 type app struct {
-	each    int // resources of each of the six types
-	changed int // how many of the queues keep messages for longer
+	each    int  // resources of each of the six types
+	changed int  // how many of the queues keep messages for longer
+	named   bool // every resource declares its name
 }
 
 type object = map[string]any
@@ -32,8 +35,12 @@ func (a app) write(dir string) error {
 	for _, kind := range kinds {
 		for i := range a.each {
 			id := fmt.Sprintf("%s%02d", kind.id, i+1)
+			properties := kind.properties(a, i)
+			if rule, _ := plan.NameRuleOf(kind.typ); a.named {
+				properties[rule.Property] = strings.ToLower(id)
+			}
 			resources[id] = object{
-				"Type": kind.typ, "Properties": kind.properties(a, i),
+				"Type": kind.typ, "Properties": properties,
 				"UpdateReplacePolicy": "Delete", "DeletionPolicy": "Delete",
 				"Metadata": object{"aws:cdk:path": stackName + "/" + id + "/Resource"},
 			}

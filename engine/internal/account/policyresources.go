@@ -70,6 +70,9 @@ func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resourc
 		}
 		b.addPasswordHash(r)
 		decision, err := b.route(resource)
+		if err == nil && b.addPrechecks(r, decision.Route.ProvisionedBy) {
+			read[r.Type] = true
+		}
 		switch {
 		case err != nil:
 			b.unknown = run.AppendUnique(b.unknown, fmt.Sprintf("%s of stack %s: %v", r.LogicalID, t.Name, err))
@@ -125,7 +128,9 @@ func (b *policyBuilder) addSDK(t *app.Target, r *template.Resource) {
 	}
 	switch b.opt.For {
 	case permission.Plan, permission.Export:
-		b.policy.Allow("", actions.Plan, permission.Anything)
+		if driver := b.router.Driver(r.Type); driver != nil && driver.Resource().Lookup != nil { // addPrechecks covers declared names
+			b.policy.Allow("", actions.Plan, permission.Anything)
+		}
 	case permission.Import, permission.Drift:
 		b.policy.Allow("", readActions(actions.Deploy), permission.Anything)
 	case permission.Destroy:

@@ -89,6 +89,11 @@ func (s *Stacks) Run(schedule Schedule, limit int, res *result.Run, work Work) {
 				at := t.source(f.Path)
 				f.File, f.Line = at.File, at.Line
 			}
+			for j := range results[i].Risks {
+				r := &results[i].Risks[j]
+				at := t.source(r.Path)
+				r.File, r.Line = at.File, at.Line
+			}
 		}
 		res.Add(results[i])
 	}

@@ -38,6 +38,8 @@ type StackFeatures struct {
 	RejectHelperScripts bool
 	// RejectDuplicates refuses the first deploy of any stack that CloudFormation has.
 	RejectDuplicates bool
+	// RejectTakenNames refuses a create whose declared name belongs to a resource outside all state.
+	RejectTakenNames bool
 	// ApplyUpdatePolicies carries out CodeDeployLambdaAliasUpdate and AutoScalingRollingUpdate.
 	ApplyUpdatePolicies bool
 	// ComparePasswords stores hashes of NoEcho passwords, and sends one only if it changed.

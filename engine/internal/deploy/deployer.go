@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/converge"
 	"github.com/org/cdkd-action/engine/internal/drifts"
 	"github.com/org/cdkd-action/engine/internal/planner"
+	"github.com/org/cdkd-action/engine/internal/precheck"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
 	"github.com/org/cdkd-action/engine/result"
@@ -227,6 +228,9 @@ func (d *deployer) checkPlan(ctx context.Context) error {
 		return exportErr
 	}
 	s.warnOfReaders(ctx, d.plan)
+	if d.parent == nil {
+		precheck.Names(ctx, d.plan)
+	}
 	planned := run.Event{Kind: run.StackPlanned, Plan: p}
 	if !p.Changed() && s.loop.HasUnfinishedWork() {
 		planned.Text = "no changes in the app; resuming unfinished work from an earlier run"

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/converge"
 	"github.com/org/cdkd-action/engine/internal/planner"
+	"github.com/org/cdkd-action/engine/internal/precheck"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
@@ -134,6 +135,10 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 	s.warnOfReaders(ctx, p)
 	p.MarkPending(other.pending)
 	p.WarnOfRefusals()
+	// While CloudFormation has the stack, all of its names are taken.
+	if (v.purpose == forDiff || v.purpose == forDryRun) && cloudFormationErr == nil && other.handover == nil {
+		precheck.Plan(ctx, p, s.session.selected, v.upstream(s))
+	}
 	planned := run.Event{Kind: run.StackPlanned, Plan: p.Plan}
 	if !p.Plan.Changed() && len(s.report.Snapshot().Pending) > 0 && v.purpose != forApproval {
 		s.setPlan(p.Plan, true)

@@ -6,6 +6,7 @@ import "github.com/org/cdkd-action/engine"
 func Newest(opt engine.DeployOptions) engine.DeployOptions {
 	opt.ProtectData, opt.StopAllOnRefusal, opt.FailOnRefusal = true, true, true
 	opt.RefuseExchanges, opt.SchemaOrder = true, true
+	opt.Features.RejectTakenNames = true
 	opt.Features.ComparePasswords, opt.Features.RejectDuplicates = true, true
 	opt.Features.ApplyTags, opt.Features.ApplyUpdatePolicies, opt.Features.RejectHelperScripts = true, true, true
 	return opt

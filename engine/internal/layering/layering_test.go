@@ -19,10 +19,10 @@ const (
 
 // layers lists the packages of engine/internal, lowest first.
 var layers = strings.Fields(`restype staterow move run alarm app inventory checkpoint cloud ownership step repair settle
-	planner drifts converge rollback deploy records account transfer`)
+	planner precheck drifts converge rollback deploy records account transfer`)
 
 // libraries are below all layers, like the engine's public subpackages.
-var libraries = strings.Fields(`catalog iosync layering naming refgraph rollout sim sse stacktags`)
+var libraries = strings.Fields(`catalog iosync layering naming probe refgraph rollout sim sse stacktags`)
 
 // rank returns a package's position in the import order; -1 for a library.
 func rank(pkg string) int {

@@ -279,7 +279,7 @@ func (r *reach) types() map[string]Actions {
 					}
 					actions := slices.Collect(maps.Keys(reached))
 					a.Deploy = append(a.Deploy, actions...)
-					if member == "Lookup" || member == "Lookups" {
+					if member == "Lookup" || member == "Lookups" || member == "Holder" || member == "DeleteWait" && members["Holder"] != nil {
 						a.Plan = append(a.Plan, actions...)
 					}
 					if slices.Contains([]string{"Delete", "DeleteWait", "Unprotect", "Lookup", "Holder"}, member) {

@@ -1,0 +1,37 @@
+package planner
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/ownership"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// Prover returns the Prover of the planned stack.
+func (p *Plan) Prover() *ownership.Prover { return p.prover }
+
+// Refuse marks a change that is certain to fail with err.
+func (p *Plan) Refuse(c *plan.Change, reason string, err error) { p.refuse(c, rejection{err, reason}) }
+
+// MayHaveLeft reports whether an unfinished run may have left a resource outside state, which a
+// deploy resumes or cleans up: a matching instance, or the result of any create of the type.
+func (p *Plan) MayHaveLeft(ctx context.Context, typ string, matches func(*state.Resource) bool) (bool, error) {
+	if slices.ContainsFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool { return matches(in.Row) }) {
+		return true, nil
+	}
+	pending, pendingErr := p.stack.Objects.ReadPending(ctx)
+	if pending != nil && slices.ContainsFunc(pending.Operations, func(op state.OpenOperation) bool { return op.ResourceType == typ }) {
+		return true, nil
+	}
+	entries, err := p.stack.Ledger.Peek(ctx, p.compared)
+	for _, entry := range entries {
+		if entry.Type() == typ {
+			return true, nil
+		}
+	}
+	return false, cmp.Or(pendingErr, err)
+}

@@ -1,0 +1,131 @@
+package precheck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/planner"
+	"github.com/org/cdkd-action/engine/internal/probe"
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// newKey returns the known key that a change asks for, unless the resource has it already.
+func (r *resource) newKey() (probe.Key, bool) {
+	if !r.written() || !r.created() && r.Action != plan.Update {
+		return probe.Key{}, false
+	}
+	key, ok := probe.KeyOf(r.cloud.Router(), r.Type, r.Route.ProvisionedBy, r.new)
+	return key, ok && !planner.Unknown(key.Values(r.new)) && (r.OldType() != r.Type || !plan.Equal(nil, key.Values(r.old), key.Values(r.new)))
+}
+
+// collides compares a key with those of the stack's other resources. It reports whether
+// one has it, so that no lookup is needed.
+func (s *pass) collides(r *resource, key probe.Key) bool {
+	for _, other := range s.byType[r.Type] {
+		has, wants := key.Conflicts(r.new, other.old), other != r && key.Conflicts(r.new, other.new)
+		if has && (other != r || r.created()) || wants && other.order < r.order {
+			s.reportCollision(r, key, other, wants)
+			return true
+		}
+	}
+	return false
+}
+
+// reportCollision warns unless other gives the key up in time. wants is set if the app still declares it for other.
+func (s *pass) reportCollision(r *resource, key probe.Key, other *resource, wants bool) {
+	subject, change := key.Property+" "+key.Text(r.new), "choose another "+key.Property
+	switch {
+	case key.Adopts, other.Refused != "", key.FreedEarly && other.Action == plan.Delete:
+	case wants, other.Action == plan.NoChange:
+		s.likelyToFail(r, fmt.Sprintf("%s conflicts with %s", subject, other.location()), change)
+	case other.deletedFirst(), other.follows((*resource).deletedFirst), !key.IsName && s.followsHandler(r):
+	case other.Gone():
+		fate := "is deleted only after all creates"
+		if other.Action == plan.Retain {
+			fate = "stays in AWS"
+		}
+		if other.Type == r.Type && r.Action == plan.Create && (key.IsName || key.Text(other.old) == key.Text(r.new)) {
+			change = fmt.Sprintf("to keep the existing resource, add %q: %q to the mapping file; or %s", other.location(), r.location(), change)
+		}
+		s.likelyToFail(r, fmt.Sprintf("%s conflicts with %s, which %s", subject, other.location(), fate), change)
+	case other.created():
+		s.likelyToFail(r, fmt.Sprintf("%s conflicts with the current %s, which still exists while it is replaced", subject, other.location()), change)
+	}
+}
+
+// lookUp asks AWS which resource has a key.
+func (s *pass) lookUp(ctx context.Context, r *resource, key probe.Key) {
+	s.read(ctx, "name conflicts of", r.Type, func(ctx context.Context) error {
+		req := r.cloud.Request(r.LogicalID, r.Type)
+		req.Properties, req.PhysicalID = r.new, r.PhysicalID
+		holder, err := key.Holder(ctx, r.cloud.Router().Driver(r.Type), *req)
+		if err != nil || holder.PhysicalID == "" {
+			return err
+		}
+		return s.judge(ctx, r, key, holder)
+	})
+}
+
+// judge decides what the holder of a key means for the change that wants it.
+func (s *pass) judge(ctx context.Context, r *resource, key probe.Key, holder probe.Holder) error {
+	hasID := func(typ, id string) bool {
+		return restype.SharesNames(typ, r.Type) && (strings.EqualFold(id, holder.PhysicalID) || state.SameResource(typ, id, holder.PhysicalID))
+	}
+	holds := func(row *state.Resource) bool {
+		return row != nil && (row.ResourceType == r.Type && key.Conflicts(r.new, row.Sent()) ||
+			hasID(row.ResourceType, row.PhysicalID) && state.Apart(r.Type, r.new, row.Sent()) == "")
+	}
+	if i := slices.IndexFunc(s.resources, func(other *resource) bool { return holds(other.row) }); i >= 0 {
+		s.reportCollision(r, key, s.resources[i], false)
+		return nil
+	}
+	freed := s.inUpstream(func(c *plan.Change) bool {
+		return hasID(c.OldType(), c.PhysicalID) && c.Action != plan.NoChange && c.Action != plan.Retain
+	})
+	if freed || len(key.Scope) > 0 && r.follows((*resource).deletedFirst) {
+		return nil
+	}
+	if own, err := r.plan.MayHaveLeft(ctx, r.Type, holds); own || err != nil {
+		return err
+	}
+	manager, complete, err := r.plan.Prover().Claims.Manager(ctx, r.Type, holds)
+	subject := key.Property + " " + key.Text(r.new)
+	switch managed := manager != (plan.Location{}); {
+	case err != nil:
+		return err
+	case managed && key.Adopts: // it moves here, or the planner has refused it
+	case managed:
+		s.likelyToFail(r, fmt.Sprintf("%s conflicts with %s", subject, manager),
+			fmt.Sprintf("choose another %s; or, if the resource has moved here, add %q: %q to the mapping file", key.Property, manager, r.location()))
+	case holder.Problem != "":
+		s.likelyToFail(r, holder.Problem, holder.Remedy)
+	case key.Adopts:
+		s.add(finding{of: r, kind: result.Adopts,
+			message: key.Text(r.new) + " already exists; the deploy takes it over with the app's settings, or fails if AWS rejects them",
+			remedy:  "check that the app's settings are right for it, or choose another " + key.Property})
+	case key.IsName && r.created():
+		s.reportTaken(ctx, r, subject, holder, complete)
+	case !s.followsHandler(r): // such as the one that deletes an existing DNS record
+		s.likelyToFail(r, fmt.Sprintf("%s conflicts with the existing %s", subject, holder.PhysicalID), "choose another "+key.Property+", or free it before the deploy")
+	}
+	return nil
+}
+
+// reportTaken reports a name whose holder is in no readable state. complete is set if all state is readable.
+func (s *pass) reportTaken(ctx context.Context, r *resource, subject string, holder probe.Holder, complete bool) {
+	err := r.plan.Prover().ExplainTaken(ctx, r.LogicalID, r.Type, holder.PhysicalID, errors.New("a resource with "+subject+" already exists"))
+	f := finding{of: r, kind: result.LikelyToFail, message: err.Error(), remedy: run.Remedy(err)}
+	if s.followsHandler(r) || r.follows(func(d *resource) bool { return restype.IsCustom(d.Type) }) {
+		f.message += ", unless a custom resource deletes it first"
+	} else if complete {
+		f.taken = err
+	}
+	s.add(f)
+}

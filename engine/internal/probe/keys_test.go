@@ -1,0 +1,52 @@
+package probe
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+func TestEveryLookupHasAKey(t *testing.T) {
+	for _, res := range awssdk.Resources() {
+		k := sdkKey(res, nil)
+		if k.Property == "" {
+			if res.Lookup != nil || res.Holder != nil {
+				t.Errorf("%s can be looked up, but has no key", res.Type)
+			}
+			continue
+		}
+		shape, _ := schema.Lookup(res.Type)
+		for _, path := range append([]string{k.Property}, k.Scope...) {
+			if name, _, _ := strings.Cut(path, "."); !shape.Settable(name) {
+				t.Errorf("%s has no property %s", res.Type, name)
+			}
+		}
+	}
+}
+
+func TestCloudControlKeyIsTheOwnName(t *testing.T) {
+	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, nil)
+	for typ, want := range map[string]string{
+		"AWS::Athena::WorkGroup":       "Name",
+		"AWS::Backup::BackupVault":     "BackupVaultName",
+		"AWS::EKS::Addon":              "AddonName",
+		"AWS::Redshift::Cluster":       "ClusterIdentifier",
+		"AWS::AutoScaling::WarmPool":   "",
+		"AWS::Kinesis::ResourcePolicy": "",
+		"AWS::Logs::Transformer":       "",
+	} {
+		shape, _ := schema.Lookup(typ)
+		properties := value.NewObject()
+		for _, name := range shape.PrimaryIdentifier {
+			properties.Set(name, "x")
+		}
+		if k, _ := KeyOf(router, typ, state.ByCloudControl, properties); k.Property != want {
+			t.Errorf("%s: key %q, want %q", typ, k.Property, want)
+		}
+	}
+}

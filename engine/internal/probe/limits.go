@@ -1,0 +1,116 @@
+package probe
+
+import (
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// A Limit is a size quota that cannot be increased.
+type Limit struct {
+	Max        int64
+	what, unit string
+	Remedy     string
+}
+
+// Exceeded describes a size above the limit.
+func (l Limit) Exceeded(size int64) string {
+	return fmt.Sprintf("%s at least %d %s; the limit is %d", l.what, size, l.unit, l.Max)
+}
+
+// See "IAM and AWS STS quotas" and "Lambda quotas".
+var (
+	managedPolicyLimit = Limit{6144, "the policy has", "characters", "split it into several policies"}
+	environmentLimit   = Limit{4096, "the environment variables have", "bytes", "move large values to Parameter Store, Secrets Manager or the package"}
+	packageLimit       = Limit{250 << 20, "the unzipped package has", "bytes", "exclude files from the asset, or use a container image"}
+
+	identities = []struct {
+		typ, list, name string // the last two are the properties by which policies refer to it
+		limit           Limit
+	}{
+		{roleType, "Roles", "RoleName", inlineLimit("role", 10240)},
+		{groupType, "Groups", "GroupName", inlineLimit("group", 5120)},
+		{userType, "Users", "UserName", inlineLimit("user", 2048)},
+	}
+)
+
+func inlineLimit(identity string, max int64) Limit {
+	return Limit{max, "the inline policies of the " + identity + " have", "characters", "move statements to a managed policy"}
+}
+
+// A Usage is a lower bound for what a resource counts against a limit.
+type Usage struct {
+	Limit Limit
+	Of    any    // the name of, or a reference to, the resource that has the limit; nil for itself
+	Part  string // usages of the same part overwrite each other
+	Size  int64
+	Asset string // if set, the object key of the package whose size counts
+}
+
+// Usages returns what a resource counts against limits. Unknown values count as empty.
+func Usages(typ string, properties *value.Object) (all []Usage) {
+	switch typ {
+	case policyType:
+		return []Usage{{Limit: managedPolicyLimit, Size: policySize(properties)}}
+	case "AWS::Lambda::LayerVersion":
+		return []Usage{{Limit: packageLimit, Asset: properties.Object("Content").String("S3Key")}}
+	case "AWS::Lambda::Function":
+		variables := document(knownPart(properties.Object("Environment").Value("Variables"))) // Lambda measures the JSON
+		return []Usage{{Limit: environmentLimit, Size: int64(len(variables))}, {Limit: packageLimit, Asset: properties.Object("Code").String("S3Key")}}
+	}
+	for _, identity := range identities {
+		add := func(of any, policy *value.Object) {
+			all = append(all, Usage{Limit: identity.limit, Of: of, Part: value.JSON(policy.Value("PolicyName")), Size: policySize(policy)})
+		}
+		switch typ {
+		case identity.typ:
+			for _, v := range properties.List("Policies") {
+				policy, _ := v.(*value.Object)
+				add(nil, policy)
+			}
+		case identity.typ + "Policy":
+			add(properties.Value(identity.name), properties)
+		case "AWS::IAM::Policy":
+			for _, of := range properties.List(identity.list) {
+				add(of, properties)
+			}
+		}
+	}
+	return all
+}
+
+// policySize counts as IAM does, without white space.
+func policySize(policy *value.Object) (size int64) {
+	for word := range strings.FieldsSeq(document(knownPart(policy.Value("PolicyDocument")))) {
+		size += int64(utf8.RuneCountInString(word))
+	}
+	return size
+}
+
+// knownPart replaces functions and secrets with the text that they are certain to contain.
+func knownPart(v any) any {
+	if plan.Intrinsic(v) {
+		v, _ = plan.Joined(v, func(any) string { return "" })
+	}
+	switch v := v.(type) {
+	case []any:
+		list := make([]any, len(v))
+		for i, element := range v {
+			list[i] = knownPart(element)
+		}
+		return list
+	case *value.Object:
+		object := &value.Object{}
+		for name, member := range v.All() {
+			object.Set(name, knownPart(member))
+		}
+		return object
+	}
+	if v == nil || hasSecret(v) {
+		return ""
+	}
+	return v
+}

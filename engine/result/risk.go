@@ -1,0 +1,22 @@
+package result
+
+// A RiskKind classifies a Risk.
+type RiskKind string
+
+// The kinds of risk.
+const (
+	LikelyToFail RiskKind = "likely-to-fail"
+	Adopts       RiskKind = "adopts" // a create takes over an existing resource
+)
+
+// A Risk is a warning about a planned change. It can depend on what is in AWS at the
+// time, so it is not part of the plan or its digest.
+type Risk struct {
+	Kind            RiskKind
+	Stack           string // may be a nested stack
+	LogicalID, Type string
+	Path            string // aws:cdk:path, "" if unknown
+	File            string // where the app defines the construct, "" if unknown
+	Line            int
+	Message, Remedy string
+}

@@ -1,0 +1,33 @@
+package corpus
+
+import (
+	"regexp"
+	"testing"
+
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// ofTheAccount matches what is true of the sandbox: it lacks the resources that apps refer to.
+var ofTheAccount = regexp.MustCompile(`does not exist|^logging needs a CloudWatch role`)
+
+// checkPredictions fails if the first plan of a working app predicts a failure of the app's own making.
+func checkPredictions(t *testing.T, e entry, s *result.Stack) {
+	for _, r := range s.Risks {
+		report := t.Errorf
+		if ofTheAccount.MatchString(r.Message) || r.Type == "AWS::SSM::Parameter" { // see putParameters
+			report = t.Logf
+		}
+		report("%s: %s: %s.%s: %s", r.Kind, e.Name, r.Stack, r.LogicalID, r.Message)
+	}
+	for _, text := range s.Unchecked {
+		t.Logf("not checked: %s", text)
+	}
+	for plans := []*plan.Plan{s.Plan}; len(plans) > 0; plans = append(plans[1:], plans[0].Children...) {
+		for _, c := range plans[0].Changes {
+			if c.Refused != "" {
+				t.Errorf("refused: %s.%s: %s", plans[0].Stack, c.LogicalID, c.Refused)
+			}
+		}
+	}
+}

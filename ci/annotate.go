@@ -1,6 +1,7 @@
 package ci
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -63,4 +64,13 @@ func withRemedy(message, remedy string) string {
 		return message
 	}
 	return message + "\nWhat to do: " + remedy
+}
+
+// Locate makes the source files of a run's risks relative to the workspace, where possible.
+func (s *Surface) Locate(run *result.Run) {
+	for _, st := range run.Stacks {
+		for i, r := range st.Risks {
+			st.Risks[i].File = cmp.Or(s.inWorkspace(r.File), r.File)
+		}
+	}
 }

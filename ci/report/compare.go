@@ -43,6 +43,9 @@ func compare(path string, old, new any) []leaf {
 	}
 	if x, ok := old.([]any); ok {
 		if y, ok := new.([]any); ok && len(x)*len(y) <= 1_000_000 {
+			if strings.HasSuffix(path, ".Statement") {
+				return compareStatements(path, x, y)
+			}
 			return compareLists(path, x, y)
 		}
 	}

@@ -15,7 +15,7 @@ func DiffJSON(run *result.Run) (string, error) {
 	tree := tree{rulesOf(run, visible)}
 	for _, s := range visible.Stacks {
 		if s.Plan != nil {
-			nodes = append(nodes, setMoves(tree.node(s.Plan), run, s))
+			nodes = append(nodes, setMoves(setRisks(tree.node(s.Plan), s), run, s))
 		}
 	}
 	b, err := value.MarshalIndent(shownJSON(nodes))

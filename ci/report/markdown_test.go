@@ -40,6 +40,8 @@ func everywhere(text string) *result.Run {
 			Unaddressed: []result.Unaddressed{{Stack: text, LogicalID: text, Type: text, PhysicalID: text, Reason: text, Remedy: text}},
 			Pending:     []result.Pending{{Stack: text, LogicalID: text, Type: text, PhysicalID: text, Change: text, Stage: text}},
 			Unawaited:   []result.Unawaited{{Stack: text, LogicalID: text, Type: text, PhysicalID: text, Command: text}},
+			Risks:       []result.Risk{{Kind: result.LikelyToFail, Stack: text, LogicalID: text, Type: text, Path: text, File: text, Message: text, Remedy: text + "."}},
+			Unchecked:   []string{text},
 			Warnings:    []string{text},
 			After:       map[string][]string{text: {text + "x"}, text + "y": {text}},
 			Chain:       []result.Link{{LogicalID: text, Expected: time.Hour}},

@@ -55,6 +55,7 @@ func body(run *result.Run) string {
 	}
 	p.see(pagesOf(run))
 	if planned(run) {
+		p.risks()
 		p.destructive()
 		p.possibleMoves()
 		p.deletions()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
@@ -82,7 +83,9 @@ func (t *lines) property(c *plan.Change, p plan.PropertyChange, whole bool) {
 	if p.HasOld && p.HasNew && !whole {
 		old, new = plan.Reduce(shape(c.Type, p.Path), old, new)
 	}
-	old, new = sides(p, old, new)
+	removed, unchanged := changedStatements(old, new)
+	added, _ := changedStatements(new, old)
+	old, new = sides(p, removed, added)
 	t.add("      - %s:%s", oneLine(p.Path), propertyMarks(p))
 	t.add("          old: %s", printed(old, p.HasOld, 14))
 	outcome, removals := "(not set)", c.Removals(p)
@@ -92,6 +95,9 @@ func (t *lines) property(c *plan.Change, p plan.PropertyChange, whole bool) {
 		outcome, removals = removalOutcome(removals[0]), nil
 	}
 	t.add("          new: %s%s", outcome, afterNew(p, new))
+	if unchanged > 0 {
+		t.add("          (%s not shown)", amount.Of(unchanged, "unchanged statement"))
+	}
 	for _, r := range removals {
 		t.add("          %s: %s", oneLine(r.Path), removalOutcome(r))
 	}

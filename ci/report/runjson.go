@@ -26,7 +26,7 @@ func JSON(run *result.Run) (string, error) {
 		if run.DryRun && s.Plan != nil {
 			n.Set("plan", tree.node(s.Plan))
 		}
-		stacks = append(stacks, setMoves(n, run, s))
+		stacks = append(stacks, setMoves(setRisks(n, s), run, s))
 	}
 	o := value.NewObject("command", run.Command, "dryRun", run.DryRun, "outcome", string(run.Outcome))
 	setText(o, "runId", run.RunID)

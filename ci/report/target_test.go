@@ -54,13 +54,23 @@ func TestLabeledComment(t *testing.T) {
 	run := &result.Run{Command: "diff"}
 	run.Add(&result.Stack{Name: "Shop", Region: "eu-west-1", Outcome: result.Success, Changed: true, Plan: &plan.Plan{Stack: "Shop", Changes: []*plan.Change{
 		{LogicalID: "CartsF4B7D8A1", Type: "AWS::DynamoDB::Table", Action: plan.Delete},
-		{LogicalID: "OrdersA9B65338", Path: "Shop/Orders/Resource", Type: "AWS::SQS::Queue", Action: plan.Create, Desired: value.NewObject("FifoQueue", true)},
+		{LogicalID: "OrdersA9B65338", Path: "Shop/Orders/Resource", Type: "AWS::SQS::Queue", Action: plan.Create, Desired: value.NewObject("QueueName", "orders")},
 		{LogicalID: "Worker11F36D0F", Path: "Shop/Worker/Resource", Type: "AWS::Lambda::Function", Action: plan.Update,
 			Properties: []plan.PropertyChange{{Path: "Runtime", Old: "nodejs22.x", New: "nodejs24.x", HasOld: true, HasNew: true}}},
 	}}})
 	run.Stacks[0].Deployments.Entries = []state.Deployment{{
 		Origin: state.Origin{Commit: "9b07e3d5a1", PullRequest: 41, RunURL: "https://github.com/acme/shop/actions/runs/7"}, Outcome: state.DeploymentSucceeded,
 	}}
+	run.Stacks[0].Risks = []result.Risk{{
+		Kind: result.LikelyToFail, Stack: "Shop", LogicalID: "CartsF4B7D8A1", Type: "AWS::DynamoDB::Table",
+		Message: "carts cannot be deleted while DeletionProtectionEnabled is on",
+		Remedy:  "to delete it with any data, first deploy it with the protection explicitly off; to keep it, with the removal policy RETAIN",
+	}, {
+		Kind: result.Adopts, Stack: "Shop", LogicalID: "OrdersA9B65338", Path: "Shop/Orders/Resource", Type: "AWS::SQS::Queue", File: "lib/shop.ts", Line: 24,
+		Message: "orders already exists; the deploy takes it over with the app's settings, or fails if AWS rejects them",
+		Remedy:  "check that the app's settings are right for it, or choose another QueueName",
+	}}
+	golden(t, "comment.txt", Text(run))
 	s := NewSection(run)
 	s.Body = Markdown(run)
 	s.Head, s.Targets = "4f2a9c1e07", []Target{{"123456789012", "eu-west-1", "Shop"}}

@@ -18,6 +18,7 @@ func Text(run *result.Run) string {
 	advice := possibleMovesText(run) + deletionsText(run) // before the plans get their display names
 	var b strings.Builder
 	if planned(run) {
+		b.WriteString(risksText(run))
 		for i, s := range run.Stacks {
 			if s.Plan != nil && !onlyResumes(s) {
 				s.Plan.Stack += run.Apart(s)

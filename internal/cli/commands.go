@@ -202,6 +202,8 @@ func (s *step) rollback(ctx context.Context) error {
 func (s *step) finish(run *result.Run) error {
 	end := ci.End(run, s.in)
 	run.ShowValues, run.AppWarnings, run.Synthesis = s.in.ShowValues, s.appWarnings, s.synthesis
+	s.logUnreported(run)
+	s.surface.Locate(run)
 	s.check(s.surface.SetRun(run, end))
 	s.check(s.surface.SetSummary(report.StepSummary(run)))
 	if s.in.JSON {
@@ -212,7 +214,7 @@ func (s *step) finish(run *result.Run) error {
 			s.surface.AnnotateErrors(run)
 		}
 	} else {
-		s.surface.Print(report.Text(run))
+		s.surface.Print(report.Text(s.withoutRepeats(run)))
 	}
 	s.check(s.planFile(run))
 	s.surface.Annotate(run)

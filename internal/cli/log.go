@@ -127,12 +127,16 @@ func (s *step) observe(ev engine.Event) {
 		s.surface.Error(appMessage(ev))
 		return
 	case engine.Warning:
-		log = s.log.Warn()
-		line = ev.Text
+		s.warn(ev, s.logLine(ev, ev.Text))
+		return
 	default:
 		log = s.log.Debug()
 		line = ev.Text
 	}
+	log.Msg(s.logLine(ev, line))
+}
+
+func (s *step) logLine(ev engine.Event, line string) string {
 	subject := ""
 	if ev.Stack != "" {
 		subject = ev.Stack + s.apart(ev) + ": "
@@ -140,7 +144,7 @@ func (s *step) observe(ev engine.Event) {
 	if ev.LogicalID != "" {
 		subject += ev.LogicalID + " (" + ev.Type + ") "
 	}
-	log.Msg(report.Line(subject + awserror.Shorten(line)))
+	return report.Line(subject + awserror.Shorten(line))
 }
 
 // logIsPrivate reports whether the log is on a terminal or in a job of a private repository.

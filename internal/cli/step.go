@@ -44,6 +44,7 @@ type step struct {
 	shown       []review.Plan     // what the comment holds a deploy to
 	allowed     []*assembly.Stack // by allowed-stacks
 	appWarnings []string
+	warnings    warningLog
 	synthesis   time.Duration   // how long the app ran
 	commits     *github.History // see history
 	observing   observing

@@ -1,0 +1,67 @@
+package cli
+
+import (
+	"slices"
+	"sync"
+
+	"github.com/org/cdkd-action/ci"
+	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/result"
+)
+
+// A warningLog keeps the engine's warnings from being printed twice. A plan prints them
+// with its report. Other commands log each when it first occurs.
+type warningLog struct {
+	mu     sync.Mutex
+	logged map[string]bool
+	held   []heldWarning
+}
+
+type heldWarning struct{ text, line string }
+
+// warn logs the line of a warning, or holds it for the report.
+func (s *step) warn(ev engine.Event, line string) {
+	w := &s.warnings
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.logged == nil {
+		w.logged = map[string]bool{}
+	}
+	switch {
+	case w.logged[line]: // a stack can be planned more than once
+	case ev.Stack != "" && s.onlyPlans() && (!s.in.JSON || s.surface.InStep()):
+		w.held = append(w.held, heldWarning{ev.Text, line})
+	default:
+		s.log.Warn().Msg(line)
+	}
+	w.logged[line] = true
+}
+
+func (s *step) onlyPlans() bool {
+	return s.in.Command == ci.Diff || s.in.Command == ci.Check || s.in.Command == ci.Deploy && s.in.DryRun
+}
+
+// logUnreported logs the held warnings that the report of a run lacks.
+func (s *step) logUnreported(run *result.Run) {
+	for _, w := range s.warnings.held {
+		if !slices.ContainsFunc(run.Stacks, func(st *result.Stack) bool { return slices.Contains(st.Warnings, w.text) }) {
+			s.log.Warn().Msg(w.line)
+		}
+	}
+}
+
+// withoutRepeats returns the run to print: without the warnings that reach the same reader
+// as a step's annotations, or in a terminal's log.
+func (s *step) withoutRepeats(run *result.Run) *result.Run {
+	if !s.surface.InStep() && (s.onlyPlans() || !s.surface.Interactive()) {
+		return run
+	}
+	printed := *run
+	printed.Stacks = nil
+	for _, st := range run.Stacks {
+		quiet := *st
+		quiet.Warnings = nil
+		printed.Stacks = append(printed.Stacks, &quiet)
+	}
+	return &printed
+}

@@ -80,13 +80,6 @@ func (op *Operation) Entry() state.OpenOperation {
 	return op.entry
 }
 
-// Written reports whether the operation has been written ahead.
-func (op *Operation) Written() bool {
-	op.pending.mu.Lock()
-	defer op.pending.mu.Unlock()
-	return op.written
-}
-
 // Amend edits the entry in memory, for a create that is sent again in another form.
 func (op *Operation) Amend(edit func(*state.OpenOperation)) {
 	op.pending.mu.Lock()

@@ -25,6 +25,9 @@ type Pending struct {
 	file    atomic.Pointer[state.PendingFile] // nil until it is needed
 	void    bool                              // the loaded entries outlived the stack's state
 
+	planning iosync.Mutex // held while the planned updates are written ahead
+	planned  bool
+
 	mu        sync.Mutex
 	running   map[operationKey]*Operation
 	suspended []state.OpenOperation // without an outcome; Seal stores them

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/customresource"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // WriteAhead stores, in one write, the deletes and reverts that a phase is about to
@@ -63,9 +64,10 @@ func DeleteOf(logicalID string, row *state.Resource) state.OpenOperation {
 	}
 }
 
-// WriteAhead stores an update, so that it is applied again after a kill. It does
-// nothing once the lock is lost, and a failure is only a warning.
-func (op *Operation) WriteAhead(ctx context.Context) {
+// WriteAhead stores an update, so that it is applied again after a kill. The first update
+// also stores the planned ones, which then need no write unless they turn out to differ.
+// It does nothing once the lock is lost, and a failure is only a warning.
+func (op *Operation) WriteAhead(ctx context.Context, planned func() []state.OpenOperation) {
 	p := op.pending
 	ctx, cancel := p.env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -76,9 +78,44 @@ func (op *Operation) WriteAhead(ctx context.Context) {
 	op.written = true
 	entry := op.entry
 	p.mu.Unlock()
+	p.writePlanned(ctx, entry, planned)
+	if slices.ContainsFunc(p.stored().Operations, func(stored state.OpenOperation) bool { return sameUpdate(stored, entry) }) {
+		return
+	}
 	if err := p.change(ctx, func(doc *state.Pending) { doc.Enter(entry) }); err != nil && !run.Cancelled(err) {
 		p.report.Warn("%v; if this run is killed, the next run will not detect the update of %s", err, entry.LogicalID)
 	}
+}
+
+// writePlanned stores the first update and the planned ones. An earlier run's operation
+// stays until the update that supersedes it is sent.
+func (p *Pending) writePlanned(ctx context.Context, first state.OpenOperation, planned func() []state.OpenOperation) {
+	p.planning.Lock()
+	defer p.planning.Unlock()
+	if p.planned {
+		return
+	}
+	p.planned = true
+	entries, others, earlier := []state.OpenOperation{first}, planned(), p.OpenIDs()
+	p.mu.Lock()
+	for _, op := range others {
+		if op = p.startedNow(op); !earlier[op.LogicalID] && op.LogicalID != first.LogicalID {
+			entries, p.closing = append(entries, op), append(p.closing, &Operation{pending: p, entry: op, written: true})
+		}
+	}
+	p.mu.Unlock()
+	_ = p.change(ctx, func(doc *state.Pending) { // each update tries again and reports a failure
+		for _, op := range entries {
+			doc.Enter(op)
+		}
+	})
+}
+
+// sameUpdate reports whether this run has already stored an update as it is about to be sent.
+func sameUpdate(stored, op state.OpenOperation) bool {
+	return keyOf(stored) == keyOf(op) && stored.RunID == "" && stored.PhysicalID == op.PhysicalID && stored.Previous != nil &&
+		value.Equal(stored.Properties, op.Properties) && value.Equal(stored.Previous.Properties, op.Previous.Properties) &&
+		stored.Previous.Overwritten == op.Previous.Overwritten
 }
 
 // Sending stores a request before a custom resource's handler is invoked. From

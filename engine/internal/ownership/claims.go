@@ -218,22 +218,6 @@ func (c *Claims) awaitSaved(ctx context.Context, claim Claim) {
 	}
 }
 
-// RefersToNew reports whether properties name a resource that the run created in another stack.
-func (c *Claims) RefersToNew(properties *value.Object) bool {
-	text := value.JSON(properties)
-	for _, m := range c.peers.members() {
-		if m.ref() == c.stack.Ref() {
-			continue
-		}
-		for _, row := range m.inventory().All() {
-			if m.inventory().Fresh(row.PhysicalID) && staterow.JSONMentions(text, row) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // Transfer notes that another stack now manages a resource. Its row stays until
 // CompleteTransfers.
 func (c *Claims) Transfer(logicalID string, to *ElsewhereError) {

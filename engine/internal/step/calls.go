@@ -3,12 +3,15 @@ package step
 import (
 	"context"
 	"path"
+	"slices"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudcontrol/types"
 
 	"github.com/org/cdkd-action/engine/internal/cloud"
+	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
@@ -109,4 +112,18 @@ func (x *Executor) creator(decision provider.Decision, nameFreed bool) provider.
 // updater returns the provider for an update, which is retried like a create.
 func (x *Executor) updater(decision provider.Decision) provider.Provider {
 	return x.provider(decision, retry.ForCreate(retry.Classifier{}))
+}
+
+// dependsOnNew reports whether a resource, or a stack that contains it, depends on a
+// resource that this run created or restored.
+func dependsOnNew(p *ownership.Prover, logicalID string) bool {
+	if p.Parent != nil && dependsOnNew(p.Parent, p.Stack.Target.ParentLogicalID) {
+		return true
+	}
+	desired := p.Desired()
+	return desired != nil && slices.ContainsFunc(desired.Dependencies[logicalID], func(id string) bool {
+		row := p.Stack.Inventory.Row(id)
+		return row != nil && (p.Stack.Fresh(row.PhysicalID) || p.Stack.Inventory.InheritedRow(id, row, time.Time{}) != nil ||
+			row.ResourceType == restype.NestedStack && desired.Plan.Change(id).Action != plan.NoChange)
+	})
 }

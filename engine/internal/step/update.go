@@ -68,11 +68,10 @@ func (s Update) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	var updated provider.Updated
 	var effect provider.Effect
 	err = x.perform(ctx, eventOf(plan.Update, req), x.updateTimeout(row), func(ctx context.Context, call permit) (string, error) {
-		done, err := x.writeAheadUpdate(ctx, pending)
+		err := x.writeAheadUpdate(ctx, pending)
 		if err != nil {
 			return "", err
 		}
-		defer done()
 		s.recordNestedDependencies(x)
 		if updated, err = s.send(provider.Observing(ctx, &effect), x, call, req); err == nil {
 			err = effects.AfterUpdate(ctx, req)

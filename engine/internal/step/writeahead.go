@@ -5,17 +5,17 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
-	"github.com/org/cdkd-action/engine/internal/ownership"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
 )
 
 // What is in the bucket before each step's call, so that the run after a kill can find
@@ -23,28 +23,24 @@ import (
 //
 //	Create, Adopt,    the ledger entry, and for a Create the instance that it deposes
 //	Recreate, Replay
-//	Update            a pending operation, if the resource gains a dependency, depends on a
-//	                  new resource of any stack, or was restored
+//	Update            a pending operation; the first one is written together with those of
+//	                  all planned updates whose values are known
 //	Delete, Revert    a pending operation, which the caller writes for a whole phase at
 //	                  once; or the deposed instance, the journal or a destroy's lock
 //	Await, Reset,     the row, ledger entry or pending operation that caused the step,
 //	Follow, Cancel,   which stays until the step is done
 //	Sweep
+//	Rewrite           the journal
 //	custom resources  a pending operation, written as the handler is invoked
 //	nested stacks     the row in the parent; the stack writes ahead for itself
 //
 // The exceptions:
 //
-//	any other Update  written only after slowUpdate, or when the run is cancelled
 //	Create            its entry is written with the plan; the properties that identify an
 //	                  untagged result are added while the call is in progress
 //	RevertDrift       written only when the run is cancelled; it sends what state has
 //	Reapply, Reattach not written; they send what state has
 //	ExposeAttributes  not written; it only adds outputs to a CloudFormation stack
-
-// slowUpdate is how long an update may run before it is written as pending. Writing
-// every update ahead would add two round trips to the quickest deploys.
-const slowUpdate = 2 * time.Second
 
 // tracksItself reports whether the provider of a type does its own write-ahead.
 func tracksItself(typ string) bool { return typ == restype.NestedStack || restype.IsCustom(typ) }
@@ -70,7 +66,7 @@ func (x *Executor) writeAheadCreate(ctx context.Context, s Create) error {
 func (x *Executor) dropDeletedNamesakes(ctx context.Context, req *provider.Request) {
 	for _, in := range x.inventory.Inherited() {
 		row := in.Row
-		if row.ResourceType != req.Type || row.OwnerTag == "" || staterow.IsUpsert(x.router, row) ||
+		if row.ResourceType != req.Type || row.OwnerTag == "" ||
 			req.Name == "" || x.prover.Names.Current(in.LogicalID, row).Value != req.Name {
 			continue
 		}
@@ -81,6 +77,7 @@ func (x *Executor) dropDeletedNamesakes(ctx context.Context, req *provider.Reque
 		if exists, err := x.prover.Exists(ctx, in.LogicalID, row); exists || err != nil {
 			continue
 		}
+		x.inventory.Apply(inventory.Freed{LogicalID: in.LogicalID, Row: row})
 		if err := x.stack.Pending.DropDeposed(ctx, row); err != nil {
 			x.report.Warn("%v", err)
 		}
@@ -104,59 +101,29 @@ func (x *Executor) deposeAfterCall(ctx context.Context, instance inventory.Insta
 }
 
 // writeAheadUpdate stores an update as pending, so that it is applied again after a kill
-// even if the app has been reverted. It does so at once if the update may add a reference,
-// which later deletes must respect. After an error the update must not be
-// sent; otherwise done must be called before the operation ends.
-func (x *Executor) writeAheadUpdate(ctx context.Context, op *checkpoint.Operation) (done func(), err error) {
-	req, window := op.Request(), x.env.Config.Window
-	if tracksItself(req.Type) {
-		return func() {}, nil
+// even if the app has been reverted. After an error the update must not be sent.
+func (x *Executor) writeAheadUpdate(ctx context.Context, op *checkpoint.Operation) error {
+	if tracksItself(op.Request().Type) {
+		return nil
 	}
-	// A rollback would take a restored instance for unchanged.
-	before := x.stack.AsRead().Row(req.LogicalID)
-	restored := before != nil && before.PhysicalID != req.PhysicalID
-	if restored || x.addsDependency(req.LogicalID) || dependsOnNew(x.prover, req.LogicalID) || x.prover.Claims.RefersToNew(req.Properties) {
-		if op.WriteAhead(ctx); window.Interrupted() {
-			return nil, fmt.Errorf("%w: %w", run.ErrNotStarted, provider.ErrDraining)
-		}
-		if err := x.stack.CheckLock(ctx); err != nil || op.Written() {
-			return func() {}, err
-		}
+	if op.WriteAhead(ctx, x.plannedUpdates); x.env.Config.Window.Interrupted() {
+		return fmt.Errorf("%w: %w", run.ErrNotStarted, provider.ErrDraining)
 	}
-	finished := make(chan struct{})
-	var wg routine.Group
-	wg.Go(func() {
-		select {
-		case <-finished:
-		case <-window.Draining(): // sealing stores it
-		case <-time.After(slowUpdate):
-			op.WriteAhead(ctx)
-		}
-	})
-	return func() {
-		close(finished)
-		wg.Wait()
-	}, nil
+	return x.stack.CheckLock(ctx)
 }
 
-// addsDependency reports whether the app gives a resource a dependency that its row lacks.
-func (x *Executor) addsDependency(logicalID string) bool {
-	desired, row := x.prover.Desired(), x.inventory.Row(logicalID)
-	return desired != nil && row != nil && slices.ContainsFunc(desired.Dependencies[logicalID], func(id string) bool {
-		return !slices.Contains(row.Dependencies, id)
-	})
-}
-
-// dependsOnNew reports whether a resource, or a stack that contains it, depends on a
-// resource that this run created or restored.
-func dependsOnNew(p *ownership.Prover, logicalID string) bool {
-	if p.Parent != nil && dependsOnNew(p.Parent, p.Stack.Target.ParentLogicalID) {
-		return true
+// plannedUpdates returns the pending operations of the updates that the plan knows in full.
+func (x *Executor) plannedUpdates() (ops []state.OpenOperation) {
+	provisional := func(p plan.PropertyChange) bool { return p.Propagated || p.Carried || p.Stale || p.Secret || p.NoEcho }
+	for _, c := range x.prover.Desired().Plan.Changes {
+		row := staterow.Sent(x.router, x.inventory.Row(c.LogicalID))
+		if c.Action != plan.Update || c.MetadataOnly() || tracksItself(c.Type) || row == nil ||
+			plan.Unresolved(c.Desired) || slices.ContainsFunc(c.Properties, provisional) {
+			continue
+		}
+		op := Update{Definition: x.Define(c, template.Resolved{Stored: x.cloud.Redact(c.Desired)}), Row: row}.pendingUpdate(nil)
+		op.LogicalID, op.ResourceType = c.LogicalID, c.Type
+		ops = append(ops, op)
 	}
-	desired := p.Desired()
-	return desired != nil && slices.ContainsFunc(desired.Dependencies[logicalID], func(id string) bool {
-		row := p.Stack.Inventory.Row(id)
-		return row != nil && (p.Stack.Fresh(row.PhysicalID) || p.Stack.Inventory.InheritedRow(id, row, time.Time{}) != nil ||
-			row.ResourceType == restype.NestedStack && desired.Plan.Change(id).Action != plan.NoChange)
-	})
+	return ops
 }

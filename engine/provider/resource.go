@@ -122,6 +122,9 @@ type Resource struct {
 	// Leads lists the properties of a PutOn type that identify its destination. If the stack created the
 	// destination, this resource cannot predate the stack.
 	Leads []string
+	// Latest is for a type with PutOn whose create returns the newest resource of its host
+	// if nothing has changed. It returns that resource's ID, or "".
+	Latest func(ctx context.Context, r *Request) (physicalID string, err error)
 
 	// Adopt converts CloudFormation's physical ID and the properties to the ID in state, for an import. It is
 	// nil if the IDs are the same.

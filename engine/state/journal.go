@@ -73,6 +73,9 @@ type Operation struct {
 	Properties              *value.Object // applied, or attempted by a failed one; secrets as expressions
 	Previous                *Resource     // the row before an update or a delete
 
+	// Existing is what a create or update found in place without owning it, or nil.
+	Existing *Existing
+
 	// Of a completed replacement.
 	OldRetained     bool  // the old resource still exists
 	OldDeletedFirst bool  // it was deleted before the new one was made
@@ -89,6 +92,11 @@ type Operation struct {
 
 	read *value.Object
 }
+
+// Existing lists the resources that an operation adopted or overwrote, and that its rollback
+// must not delete. The Properties of a row identify its place, such as a role and a policy
+// name. Observed is its previous content, or nil if the operation did not change that.
+type Existing struct{ Rows []*Resource }
 
 // keptByPolicy is what OldRetained is taken for in a journal from before that was written down.
 func (op *Operation) keptByPolicy() bool {

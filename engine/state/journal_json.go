@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"encoding/json"
 
 	"github.com/org/cdkd-action/engine/value"
@@ -78,6 +79,10 @@ func parseOperation(in reader, properties string) *Operation {
 		was := in.flag("wasReplaced")
 		op.WasReplaced = &was
 	}
+	in.objects("existingResources", func(e reader) {
+		op.Existing = cmp.Or(op.Existing, &Existing{})
+		op.Existing.Rows = append(op.Existing.Rows, parseRow(e.where, e.from, e.problems, true))
+	})
 	if v := in.from.Value("previousState"); v != nil {
 		op.Previous = parseRow("previousState of "+in.where, v, in.problems, false)
 	}
@@ -157,6 +162,11 @@ func (op *Operation) object(properties string) *value.Object {
 	} else {
 		w.o.Delete("wasReplaced")
 	}
+	var existing []any
+	for _, row := range cmp.Or(op.Existing, &Existing{}).Rows {
+		existing = append(existing, row.object())
+	}
+	w.list("existingResources", existing)
 	w.text("previousResourceType", op.PreviousType)
 	w.flag("physicalIdRecoveredFromError", op.IDFromError)
 	w.text("deletionPolicy", op.DeletionPolicy)

@@ -149,7 +149,7 @@ func together(names ...string) shape {
 
 var operation = map[string]member{
 	"logicalId": must(filled), "resourceType": must(filled), "changeType": must(change),
-	"physicalId": opt(filled), "previousState": opt(resource), "provisionedBy": opt(layer),
+	"physicalId": opt(filled), "previousState": opt(resource), "provisionedBy": opt(layer), "existingResources": some(object),
 }
 
 func with(base, more map[string]member) map[string]member {

@@ -106,12 +106,14 @@ func (g *Template) applyChange(ctx context.Context, c *plan.Change) error {
 		return g.report.Fail(c, "", err)
 	}
 	defer l.prover.Claims.Serialize(c.Type, row, resolved.Stored.(*value.Object))()
-	vacant, err := l.prover.CheckSlots(ctx, c, resolved.Clear.(*value.Object))
+	occupancy, err := l.prover.CheckSlots(ctx, c, resolved.Clear.(*value.Object))
 	if err != nil {
 		return g.report.Fail(c, "", err)
 	}
-	err = g.perform(ctx, l.executor.Define(c, resolved), g.conditionOf(c))
-	if in, ok := g.inv.Current(c.LogicalID); ok && vacant && row == nil { // a rollback may delete it, whoever owns its host
+	def := l.executor.Define(c, resolved)
+	def.Existing = occupancy.Existing
+	err = g.perform(ctx, def, g.conditionOf(c))
+	if in, ok := g.inv.Current(c.LogicalID); ok && occupancy.Vacant && row == nil { // a rollback may delete it, whoever owns its host
 		g.inv.Apply(inventory.Proven(in.Key))
 	}
 	return err

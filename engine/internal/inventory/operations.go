@@ -20,7 +20,7 @@ func (l *operationLog) add(op *state.Operation) {
 	if op.ChangeType == state.OpCreate {
 		l.created[op.LogicalID] = true
 	}
-	if op.ChangeType == state.OpCreate || staterow.Replaced(op) {
+	if (op.ChangeType == state.OpCreate || staterow.Replaced(op)) && staterow.Existing(op) == nil {
 		l.fresh[op.PhysicalID] = true
 	}
 }

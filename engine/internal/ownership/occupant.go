@@ -1,6 +1,7 @@
 package ownership
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/naming"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -28,37 +30,59 @@ func (e *OccupiedError) Remedy() string { return e.next }
 
 // CheckSlots reads what a change would overwrite. If that has another owner and different
 // content, it returns an *OccupiedError where CloudFormation fails too, and otherwise warns.
-// vacant reports that every slot was found empty, and that no other stack would share it.
-func (p *Prover) CheckSlots(ctx context.Context, c *plan.Change, properties *value.Object) (vacant bool, _ error) {
+func (p *Prover) CheckSlots(ctx context.Context, c *plan.Change, properties *value.Object) (o Occupancy, _ error) {
 	facts, driver := catalog.Of(c.Type).Slot, p.Cloud.Router().Driver(c.Type)
-	if !facts.Defined() || driver == nil || c.Gone() || c.Action == plan.NoChange || p.desired.provisionedBy(c.LogicalID) != state.BySDK {
-		return false, nil
+	if driver == nil || driver.Resource().PutOn == nil || c.Gone() || c.Action == plan.NoChange || p.desired.provisionedBy(c.LogicalID) != state.BySDK {
+		return o, nil
+	}
+	dryRun := p.Stack.Run.Options.DryRun
+	if !facts.Defined() {
+		if !dryRun {
+			o.add(p.findAdoptable(ctx, c, driver, properties))
+		}
+		return o, nil
+	}
+	name := p.Names.New(c.LogicalID, c.Type, properties)
+	if name.Property == "" && !properties.Has(naming.FilterProperty) { // filters have no name rule
+		name = plan.Name{Property: naming.FilterProperty, Value: naming.Filter(p.Stack.Target.Name, c.LogicalID), Generated: true}
+	}
+	generated := name.Generated && slices.Contains(facts.ID, name.Property) && c.Action == plan.Create && !dryRun
+	if generated {
+		properties = staterow.Merge(properties, value.NewObject(name.Property, name.Value))
 	}
 	slots, empty := slotsOf(driver, properties), 0
 	for _, s := range slots {
-		if p.Stack.Fresh(s.host) || p.holdsSlot(s) {
+		resumed := p.sentEarlier(s)
+		if p.Stack.Fresh(s.host) || p.tracksSlot(s) || resumed && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID) {
 			continue
 		}
+		own := generated || resumed // so the slot is read only for a rollback
 		row := staterow.New(c.Type, s.id(), s.key)
 		row.ProvisionedBy = state.BySDK
 		found, err := p.Cloud.Read(ctx, c.LogicalID, row)
-		dryRun := p.Stack.Run.Options.DryRun
 		switch {
 		case errors.Is(err, provider.ErrNotFound):
 			empty++
-		case run.Cancelled(err), provider.Ambiguous(err) && facts.Exclusive && !dryRun:
-			return false, err
+			continue
+		case run.Cancelled(err), provider.Ambiguous(err) && facts.Exclusive && !dryRun && !own:
+			return o, err
 		case err != nil:
-			if !dryRun || !p.hasHost(s) { // the plan role may read only slots on other hosts
+			if !own && (!dryRun || !p.hasHost(s)) { // the plan role may read only slots on other hosts
 				p.Stack.Report.Warn("%s (%s): could not check whether it overwrites an existing resource %s: %v", c.LogicalID, c.Type, s, err)
 			}
+			continue
 		case !sameContent(driver, properties, found):
-			if err := p.contestSlot(ctx, c, s, properties); err != nil {
-				return false, err
+			if row.Observed = p.Cloud.Redact(found); !own {
+				if err := p.contestSlot(ctx, c, s, properties); err != nil {
+					return o, err
+				}
 			}
 		}
+		row.PhysicalID, row.Properties = p.Stack.Run.Env.Mask(cmp.Or(row.PhysicalID, c.LogicalID)), p.Cloud.Redact(row.Properties)
+		o.add(row)
 	}
-	return facts.Exclusive && empty > 0 && empty == len(slots), nil
+	o.Vacant = (facts.Exclusive || len(driver.Resource().PutOn) == 0) && empty > 0 && empty == len(slots)
+	return o, nil
 }
 
 // PredictOverwrites is CheckSlots for a dry run. It marks the changes that would be
@@ -79,7 +103,10 @@ func (p *Prover) PredictOverwrites(ctx context.Context) (map[string]error, error
 }
 
 // holdsSlot reports whether any instance of the stack may be in a slot.
-func (p *Prover) holdsSlot(s slot) bool {
+func (p *Prover) holdsSlot(s slot) bool { return p.tracksSlot(s) || p.sentEarlier(s) }
+
+// tracksSlot is holdsSlot without the unconfirmed instances.
+func (p *Prover) tracksSlot(s slot) bool {
 	v := p.Stack.Inventory
 	for _, row := range v.All() {
 		if s.heldBy(row) {
@@ -91,13 +118,18 @@ func (p *Prover) holdsSlot(s slot) bool {
 			return true
 		}
 	}
-	for _, entry := range v.EarlierCreates() {
+	return s.heldIn(p.Stack.AsRead()) || slices.ContainsFunc(v.Inherited(), func(in inventory.Instance) bool { return s.heldBy(in.Row) })
+}
+
+// sentEarlier reports whether an earlier run's unconfirmed create may have filled a slot.
+func (p *Prover) sentEarlier(s slot) bool {
+	for _, entry := range p.Stack.Inventory.EarlierCreates() {
 		// An entry without properties may never have been sent.
 		if sent := SentProperties(entry); entry.Type() == s.typ && (sent == nil && p.hasHost(s) || sent != nil && s.heldBy(staterow.New(s.typ, "", sent))) {
 			return true
 		}
 	}
-	return s.heldIn(p.Stack.AsRead()) || slices.ContainsFunc(v.Inherited(), func(in inventory.Instance) bool { return s.heldBy(in.Row) })
+	return false
 }
 
 func (p *Prover) hasHost(s slot) bool {
@@ -151,7 +183,7 @@ func (p *Prover) contestSlot(ctx context.Context, c *plan.Change, s slot, proper
 	}
 	switch {
 	case !catalog.Of(s.typ).Slot.Exclusive:
-		p.Stack.Report.Warn("%s: %v; this deploy overwrites it, and neither a rollback nor a destroy restores it", c.LogicalID, conflict)
+		p.Stack.Report.Warn("%s: %v; this deploy overwrites it, and a destroy does not restore it", c.LogicalID, conflict)
 	case p.Stack.Run.Options.DryRun && (plan.Unresolved(properties) || staterow.HasSecret(properties) || p.hasUnconfirmedCreates(ctx)):
 		p.Stack.Report.Warn("%s may fail the deploy: %v", c.LogicalID, conflict)
 	default:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/authorship"
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -94,7 +95,7 @@ func (p *Prover) Verify(ctx context.Context, logicalID string, row *state.Resour
 // After an error the question is still open.
 func (p *Prover) DoubtOf(ctx context.Context, logicalID string, row *state.Resource, create authorship.Create) (string, error) {
 	if p.Cloud.Router().Driver(row.ResourceType).Resource().Lookup == nil {
-		return p.doubtOfAttachment(ctx, row)
+		return p.doubtOfAttachment(ctx, staterow.WithSentTargets(p.Cloud.Router(), row))
 	}
 	held, err := p.holders.lookUp(ctx, logicalID, row)
 	switch {
@@ -157,7 +158,9 @@ func (p *Prover) ownsHost(ctx context.Context, attachment *state.Resource, name 
 	anyType := len(restype.OwnerProperties(router, attachment.ResourceType)) == 0 || strings.Contains(name, ":")
 	hostIn := func(rows map[string]*state.Resource) (string, *state.Resource) {
 		for id, row := range rows {
-			if p.CanHost(row) && staterow.IsNameOf(name, row) && (anyType || staterow.IsAttached(router, attachment, row)) {
+			// An attachment with an ID of its own can be a host too, as a listener is for certificates.
+			ownID := staterow.IsUpsert(router, row) && row.ResourceType != attachment.ResourceType && !catalog.Of(row.ResourceType).Slot.Defined()
+			if (p.CanHost(row) || ownID) && staterow.IsNameOf(name, row) && (anyType || staterow.IsAttached(router, attachment, row)) {
 				return id, row
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -37,6 +38,17 @@ func (r *Repairer) RestoreAssociation(ctx context.Context, logicalID string, row
 		return r.attach(ctx, id, other, subnet, state.Subject(logicalID)+" had been associated with its subnet")
 	}
 	return nil
+}
+
+// RestoreContent undoes the overwrite of a [state.Existing] resource.
+func (r *Repairer) RestoreContent(ctx context.Context, logicalID string, existing *state.Resource) error {
+	row := existing.Clone()
+	row.Properties = staterow.Merge(existing.Properties, existing.Observed)
+	req, decision, err := r.storedRequest(ctx, logicalID, row, nil)
+	if err != nil {
+		return err
+	}
+	return r.executor.Apply(ctx, step.Rewrite{Request: req, Decision: decision, Row: row}).Err
 }
 
 // stageHeir returns the newest remaining deployment or stage that names the same stage as

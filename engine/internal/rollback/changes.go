@@ -183,8 +183,11 @@ func errOtherResource(row *state.Resource) error {
 }
 
 // revert updates a resource back to its previous properties.
-func (g *goal) revert(ctx context.Context, s step.Revert) error {
+func (g *goal) revert(ctx context.Context, s step.Revert) (err error) {
 	op := s.Operation
+	if s.Row, err = g.spareExisting(ctx, op, s.Row); err != nil {
+		return err
+	}
 	s.Leaving = g.leaving
 	out := g.repairer.Apply(ctx, s)
 	for _, reason := range out.Unreverted {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
 	"github.com/org/cdkd-action/engine/internal/staterow"
@@ -91,7 +92,9 @@ func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bo
 	if err != nil {
 		return false, err
 	}
-	if segment := journal.Segment(g.scope.runID); segment != nil && segment.InitialDeploy && !retains && !g.stack.Journal.Live() && g.scope.within(id).orphan == nil {
+	mayHaveAdopted := func(op *state.Operation) bool { return hasExisting(op) || op.ResourceType == restype.NestedStack }
+	if segment := journal.Segment(g.scope.runID); segment != nil && segment.InitialDeploy && !retains && !g.stack.Journal.Live() &&
+		g.scope.within(id).orphan == nil && !slices.ContainsFunc(segment.Operations, mayHaveAdopted) {
 		return true, nil
 	}
 	if _, err := g.undoNested(ctx, g.owner.nested(id)); err != nil {

@@ -172,7 +172,7 @@ func (s *Stack) changeUndoing(op *state.Operation, row *state.Resource) *plan.Ch
 					Replaces: c.Action == plan.Replace && (!known || typ.Replaces(name) != schema.InPlace)})
 			}
 		}
-	case s.retainsCreated(op.LogicalID, row):
+	case s.retainsCreated(op.LogicalID, row), hasExisting(op) && staterow.WithoutShared(row, staterow.Existing(op)) == nil:
 		c.Action = plan.Retain
 	}
 	return c

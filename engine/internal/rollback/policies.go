@@ -119,6 +119,14 @@ func (p createdPolicy) restoreOverwritten(ctx context.Context, by *state.Resourc
 
 func (p createdPolicy) deleteIfOwned(ctx context.Context, row *state.Resource) (converge.Decision, error) {
 	g, id := p.goal, p.op.LogicalID
+	row, err := g.restoreExisting(ctx, p.op, row)
+	if err != nil {
+		return leave, err
+	}
+	if row == nil {
+		p.uncount()
+		return forget, nil
+	}
 	doubt, err := g.prover.Doubt(ctx, id, row, state.RunBegan(g.scope.runID))
 	if err != nil {
 		return leave, err

@@ -48,6 +48,14 @@ func (g *goal) restoreDeposed(ctx context.Context, op *state.Operation, row *sta
 	if err := g.stillNeeded(op.LogicalID); errors.Is(err, errNeeded) { // left to a later rollback
 		return err
 	}
+	row, err := g.restoreExisting(ctx, op, row)
+	if err != nil {
+		return err
+	}
+	if row == nil {
+		g.stack.Commit(restore)
+		return nil
+	}
 	g.keepDependencies(op, row)
 	deletable, err := g.mayDeleteReplacement(ctx, op, op.Previous, row, g.prover.CreateOf(ctx, op.LogicalID, row, state.RunBegan(g.scope.runID)))
 	if !deletable {

@@ -46,7 +46,11 @@ func (w recorder) amendJournal(ctx context.Context, outcomes []outcome) (rollbac
 // the operations that a rollback undoes.
 func amendSegment(segment *state.Segment, o outcome) {
 	segment.Failed = slices.DeleteFunc(segment.Failed, func(op *state.Operation) bool {
-		return op.LogicalID == o.op.LogicalID && op.ChangeType == o.op.ChangeType
+		same := op.LogicalID == o.op.LogicalID && op.ChangeType == o.op.ChangeType
+		if same && o.completed != nil {
+			o.completed.Existing = op.Existing
+		}
+		return same
 	})
 	done := o.completed
 	if done == nil {

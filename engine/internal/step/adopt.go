@@ -30,6 +30,9 @@ func (x *Executor) PrepareAdopt(s Create, physicalID string, earlier bool) Adopt
 		driver := x.router.Driver(s.Change.Type)
 		found.Attributes, found.OwnerTag = driver.Known(s.Request), driver.Marked(s.Request)
 	}
+	if earlier {
+		s.Existing = nil // it is the result of that run's create
+	}
 	return Adopt{Create: s, Found: found, Row: x.IncompleteRow(s.Definition, found), Earlier: earlier}
 }
 

@@ -46,6 +46,10 @@ func (s createSender) send(ctx context.Context, effects SideEffects) (created pr
 	if !tracksItself(c.Type) && s.early.PhysicalID == "" && !retry.NameTaken(err) {
 		err = effect.Unsure(err)
 	}
+	if partial, ok := errors.AsType[*provider.PartialError](err); ok && !effect.Had() && s.leftNothing(err) {
+		s.x.stack.Commit(inventory.Removed{LogicalID: c.LogicalID, PhysicalID: partial.Made.PhysicalID})
+		return provider.Created{}, partial.Err
+	}
 	if retry.NameTaken(err) && created.PhysicalID == "" && s.mayDeleteFirst() {
 		created, err = s.afterDeletingOld(ctx, effects)
 	}
@@ -56,6 +60,15 @@ func (s createSender) send(ctx context.Context, effects SideEffects) (created pr
 		effects.AfterCreate(ctx, s.step, created)
 	}
 	return created, err
+}
+
+// leftNothing reports whether a create that failed without a successful write has no result.
+// An attachment, such as a policy, has its ID before its first request.
+func (s createSender) leftNothing(err error) bool {
+	c := s.step.Change
+	driver := s.x.router.Driver(c.Type)
+	return driver != nil && driver.Resource().PutOn != nil && s.step.ProvisionedBy() == state.BySDK && s.step.Replaces == nil &&
+		!run.Cancelled(err) && !provider.Ambiguous(err) && !s.x.inventory.HasEarlierCreate(c.LogicalID)
 }
 
 // resend repeats an earlier run's Cloud Control create with its token, which returns the
@@ -171,13 +184,13 @@ func (s createSender) reclaimDeposed(ctx context.Context, created *provider.Crea
 	req := *s.step.Request
 	row := staterow.New(req.Type, created.PhysicalID, req.Properties)
 	row.ProvisionedBy = s.step.ProvisionedBy()
-	deposed := s.x.inventory.Inherited()
-	i := slices.IndexFunc(deposed, func(in inventory.Instance) bool { return in.LogicalID == req.LogicalID && in.Row.Is(row) })
-	if i < 0 || !staterow.IsUpsert(s.x.router, row) {
+	deposed := s.x.inventory.InheritedRow(req.LogicalID, row, time.Time{})
+	own := func(in inventory.Instance) bool { return in.LogicalID == req.LogicalID && in.Row.Is(row) }
+	if deposed == nil || !slices.ContainsFunc(s.x.inventory.Inherited(), own) || !staterow.IsUpsert(s.x.router, row) {
 		return nil
 	}
-	created.OwnerTag = deposed[i].Row.OwnerTag
-	req.PhysicalID, req.Attributes, req.Previous = created.PhysicalID, created.Attributes, deposed[i].Row.Properties
+	created.OwnerTag = deposed.OwnerTag
+	req.PhysicalID, req.Attributes, req.Previous = created.PhysicalID, created.Attributes, deposed.Properties
 	if _, err := s.call.update(ctx, s.provider, &req); err != nil {
 		return err
 	}

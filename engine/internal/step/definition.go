@@ -14,6 +14,7 @@ type Definition struct {
 	Resolved     template.Resolved
 	Decision     provider.Decision
 	Dependencies []string
+	Existing     *state.Existing // what it adopts or overwrites, or nil
 
 	DeletionPolicy, UpdateReplacePolicy string
 }
@@ -35,7 +36,7 @@ func (d Definition) plaintext() *value.Object { return d.Resolved.Clear.(*value.
 func (d Definition) journalEntry(changeType, physicalID string, previous *state.Resource) *state.Operation {
 	return &state.Operation{
 		LogicalID: d.Change.LogicalID, ResourceType: d.Change.Type, ChangeType: changeType, PhysicalID: physicalID,
-		Previous: previous, Properties: d.stored(), ProvisionedBy: d.ProvisionedBy(),
+		Previous: previous, Properties: d.stored(), ProvisionedBy: d.ProvisionedBy(), Existing: d.Existing,
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -17,7 +18,9 @@ import (
 func (x *Executor) journalCreate(op *state.Operation, earlier bool) {
 	row := x.inventory.Row(op.LogicalID)
 	recorded := row != nil && row.PhysicalID == op.PhysicalID
-	if earlier && recorded && plan.HoldsData(op.ResourceType) && x.inventory.DeletedFirst(op.LogicalID) == nil {
+	// What a repeated create finds in its place may be the first one's result, or older than both.
+	mayBeInService := earlier && plan.HoldsData(op.ResourceType) || staterow.Existing(op) != nil && x.inventory.HasEarlierCreate(op.LogicalID)
+	if mayBeInService && recorded && x.inventory.DeletedFirst(op.LogicalID) == nil {
 		x.inventory.Apply(inventory.Confirmed{LogicalID: op.LogicalID, Row: row})
 		return
 	}

@@ -96,6 +96,13 @@ func (s Reattach) create(ctx context.Context, x *Executor) (out Outcome) {
 	return out
 }
 
+// Rewrite sends the create of an overwritten resource with its previous content. It records nothing.
+type Rewrite Reattach
+
+func (s Rewrite) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
+	return Reattach(s).create(ctx, x)
+}
+
 // Reset removes settings from the result of an earlier run's create, once that is stable.
 // It is part of the create that takes the resource over, so it reports no progress.
 type Reset struct {

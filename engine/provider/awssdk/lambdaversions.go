@@ -3,6 +3,7 @@ package awssdk
 import (
 	"context"
 	"errors"
+	"strconv"
 	"strings"
 	"time"
 
@@ -117,8 +118,9 @@ func lambdaVersion() provider.Resource {
 			_, err := lambdaClient(r.Session).DeleteFunction(ctx, &lambda.DeleteFunctionInput{FunctionName: name, Qualifier: qualifier})
 			return err
 		},
-		Gone: lambdaGone,
-		Wait: versionActive,
+		Gone:   lambdaGone,
+		Wait:   versionActive,
+		Latest: latestVersion,
 		Known: func(r *provider.Request) *value.Object {
 			if r.PhysicalID == "" {
 				return nil
@@ -126,6 +128,20 @@ func lambdaVersion() provider.Resource {
 			return value.NewObject("FunctionArn", r.PhysicalID, "Version", lastSegment(r.PhysicalID, ":"))
 		},
 	}
+}
+
+func latestVersion(ctx context.Context, r *provider.Request) (id string, _ error) {
+	pages := lambda.NewListVersionsByFunctionPaginator(lambdaClient(r.Session), &lambda.ListVersionsByFunctionInput{
+		FunctionName: aws.String(text(r.Properties, "FunctionName")),
+	})
+	versions, err := everyPage(ctx, pages, func(o *lambda.ListVersionsByFunctionOutput) []types.FunctionConfiguration { return o.Versions })
+	highest := 0
+	for _, v := range versions {
+		if n, _ := strconv.Atoi(aws.ToString(v.Version)); n > highest { // $LATEST is listed too
+			highest, id = n, aws.ToString(v.FunctionArn)
+		}
+	}
+	return id, err
 }
 
 // routing turns the list of weights into the API's map.

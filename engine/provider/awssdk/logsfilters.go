@@ -2,12 +2,12 @@ package awssdk
 
 import (
 	"context"
-	"regexp"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	logs "github.com/aws/aws-sdk-go-v2/service/cloudwatchlogs"
 
+	"github.com/org/cdkd-action/engine/internal/naming"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -25,15 +25,13 @@ var (
 		}))
 )
 
-var notInFilterName = regexp.MustCompile(`[^a-zA-Z0-9_.-]+`)
-
 // filterName is the name declared, or one of stack and logical id, so that a
 // create that is sent again writes the same filter.
 func filterName(r *provider.Request) string {
 	if name := text(r.Properties, "FilterName"); name != "" {
 		return name
 	}
-	return notInFilterName.ReplaceAllString(r.Stack.Name+"-"+r.LogicalID, "-")
+	return naming.Filter(r.Stack.Name, r.LogicalID)
 }
 
 // A subscription filter is known by its name and its log group. Each put is of

@@ -1,0 +1,69 @@
+package ownership
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// Occupancy is what a type with PutOn finds in its place before it is created or updated.
+type Occupancy struct {
+	Vacant   bool            // every slot is empty, and no other stack would share it
+	Existing *state.Existing // what is there and not in the stack's state, or nil
+}
+
+func (o *Occupancy) add(row *state.Resource) {
+	if row != nil {
+		o.Existing = cmp.Or(o.Existing, &state.Existing{})
+		o.Existing.Rows = append(o.Existing.Rows, row)
+	}
+}
+
+// findAdoptable returns what a change of a type without a slot may adopt, or nil. Such a
+// change overwrites nothing, so a failed read does not stop it.
+func (p *Prover) findAdoptable(ctx context.Context, c *plan.Change, driver *provider.Driver, properties *value.Object) *state.Resource {
+	res := driver.Resource()
+	if slices.ContainsFunc(res.PutOn, func(host string) bool { return p.Stack.Fresh(properties.String(host)) }) {
+		return nil
+	}
+	var siblings []*state.Resource // on the same host
+	for _, row := range p.Stack.Inventory.All() {
+		if row.ResourceType == c.Type && staterow.BothHave(row.Sent(), properties, res.PutOn) {
+			siblings = append(siblings, staterow.WithSentTargets(p.Cloud.Router(), row))
+		}
+	}
+	row, req := staterow.New(c.Type, "", nil), p.Cloud.Request(c.LogicalID, c.Type)
+	row.ProvisionedBy, req.Properties = state.BySDK, properties
+	var err error
+	switch _, spreads := restype.SpreadOf(c.Type); {
+	case spreads:
+		row.PhysicalID, row.Properties = c.LogicalID, properties
+		if row = staterow.WithoutShared(row, siblings); row == nil {
+			return nil
+		}
+		if row.Properties, err = p.Cloud.ReadStorable(ctx, c.LogicalID, row); err == nil {
+			return staterow.WithoutShared(row, nil)
+		}
+	case c.Action == plan.Update:
+	case res.Latest == nil:
+		row.PhysicalID, err = driver.Find(ctx, req)
+	case siblings == nil: // otherwise the stack has the latest one
+		row.PhysicalID, err = res.Latest(ctx, req)
+	}
+	if err != nil && !errors.Is(err, provider.ErrNotFound) {
+		p.Stack.Report.Observe(run.Event{Kind: run.Detail, LogicalID: c.LogicalID, Type: c.Type, Text: "could not check whether it already exists: " + err.Error()})
+	}
+	if err != nil || row.PhysicalID == "" || p.Stack.Inventory.AccountsFor(row) {
+		return nil
+	}
+	return row
+}

@@ -1,0 +1,47 @@
+package rollback
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// restoreExisting leaves what an operation adopted or overwrote as it was before. It returns
+// the part of row that remains to be undone, or nil if all of it existed.
+func (g *goal) restoreExisting(ctx context.Context, op *state.Operation, row *state.Resource) (rest *state.Resource, _ error) {
+	existing := staterow.Existing(op)
+	if existing == nil {
+		return row, nil
+	}
+	for _, previous := range existing {
+		if previous.Observed == nil {
+			continue
+		}
+		if err := g.repairer.RestoreContent(ctx, op.LogicalID, previous); err != nil {
+			return nil, fmt.Errorf("restore the content that it overwrote: %w", err)
+		}
+	}
+	g.report.Observe(run.Event{Kind: run.Notice, LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: op.PhysicalID,
+		Text: "not deleted where it existed before the deploy; the stack no longer manages it there"})
+	return staterow.WithoutShared(staterow.WithSentTargets(g.router, row), existing), nil
+}
+
+// spareExisting returns the row from which to revert an update. It lacks the added targets that
+// already had the attachment, so that the revert does not detach them.
+func (g *goal) spareExisting(ctx context.Context, op *state.Operation, row *state.Resource) (*state.Resource, error) {
+	rest, err := g.restoreExisting(ctx, op, row)
+	if rest == nil && err == nil {
+		spread, _ := restype.SpreadOf(row.ResourceType)
+		rest = row.Clone()
+		rest.Properties = provider.Without(row.Properties, spread.Targets)
+	}
+	return rest, err
+}
+
+// hasExisting reports whether an operation adopted or overwrote a resource.
+func hasExisting(op *state.Operation) bool { return staterow.Existing(op) != nil }

@@ -1,0 +1,19 @@
+package staterow
+
+import (
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// Existing returns the parts of an operation's resource that existed before the operation.
+func Existing(op *state.Operation) []*state.Resource {
+	if op.Existing == nil {
+		return nil
+	}
+	_, spreads := restype.SpreadOf(op.ResourceType)
+	if !spreads && !catalog.Of(op.ResourceType).Slot.Defined() && op.Existing.Rows[0].PhysicalID != op.PhysicalID {
+		return nil // the create returned a new one after all
+	}
+	return op.Existing.Rows
+}

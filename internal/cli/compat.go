@@ -111,6 +111,7 @@ func (s *step) stackFeatures() engine.StackFeatures {
 	return engine.StackFeatures{
 		Tags:                s.in.StackTags,
 		RejectHelperScripts: s.in.CDKCompat && !s.in.IgnoreCFNHelpers,
+		HoldForAllConsumers: s.in.BehaviorVersion >= 3,
 		ApplyUpdatePolicies: s.in.CDKCompat,
 		ComparePasswords:    s.in.BehaviorVersion >= 2,
 		RejectTakenNames:    s.in.BehaviorVersion >= 3,

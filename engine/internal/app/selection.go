@@ -44,6 +44,8 @@ type StackFeatures struct {
 	ApplyUpdatePolicies bool
 	// ComparePasswords stores hashes of NoEcho passwords, and sends one only if it changed.
 	ComparePasswords bool
+	// HoldForAllConsumers keeps replaced and removed resources while a stack outside the run uses them.
+	HoldForAllConsumers bool
 }
 
 // A SynthError reports that the app did not produce a usable assembly.

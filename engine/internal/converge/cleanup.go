@@ -28,6 +28,8 @@ type cleanup struct {
 	host    Host
 	started bool
 
+	postponed []inventory.Key // other stacks may still use them
+
 	mu       sync.Mutex
 	deferred []*deferredCleanup
 }
@@ -39,7 +41,7 @@ func (*cleanup) Finish(context.Context) error { return nil }
 func (c *cleanup) Unwanted(ctx context.Context) iter.Seq2[Batch, error] {
 	return func(yield func(Batch, error) bool) {
 		defer c.recordDeferred()
-		deposed, err := c.loop.takeDeposed(ctx)
+		deposed, err := c.loop.takeDeposed(ctx, c.postponed...)
 		if err != nil {
 			yield(Batch{}, err)
 			return
@@ -180,7 +182,7 @@ func (c *cleanup) undeclared(recovered []string) []inventory.Instance {
 			ids = append(ids, change.LogicalID)
 		}
 	}
-	return inventory.CurrentsOf(ids, c.loop.inv.Rows())
+	return without(inventory.CurrentsOf(ids, c.loop.inv.Rows()), c.postponed)
 }
 
 // forgetHeld drops the rows whose resources another logical ID now manages. It comes last,

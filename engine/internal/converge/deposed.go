@@ -16,20 +16,19 @@ import (
 
 // takeDeposed empties the inventory's queues of deposed instances. It returns this run's,
 // and those of earlier runs that may be deleted.
-func (l *Loop) takeDeposed(ctx context.Context) ([]inventory.Instance, error) {
-	inherited, err := l.deletableInherited(ctx)
+func (l *Loop) takeDeposed(ctx context.Context, except ...inventory.Key) ([]inventory.Instance, error) {
+	inherited, err := l.deletableInherited(ctx, without(l.inv.Inherited(), except))
 	if err != nil {
 		return nil, err
 	}
-	deposed := slices.Concat(l.inv.Replaced(), inherited)
+	deposed := slices.Concat(without(l.inv.Replaced(), except), inherited)
 	l.inv.Apply(inventory.CleanupStarted{})
 	return deposed, nil
 }
 
 // deletableInherited returns the deposed instances of earlier runs that no stack manages
 // and no policy retains. It reports the others.
-func (l *Loop) deletableInherited(ctx context.Context) (deletable []inventory.Instance, _ error) {
-	inherited := l.inv.Inherited()
+func (l *Loop) deletableInherited(ctx context.Context, inherited []inventory.Instance) (deletable []inventory.Instance, _ error) {
 	if len(inherited) == 0 {
 		return nil, nil
 	}

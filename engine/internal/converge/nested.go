@@ -42,7 +42,7 @@ func (g *Template) DeferCleanup(previous *state.Resource) {
 func (g *Template) Dependencies(logicalID string) []string {
 	declared := g.plan.Dependencies[logicalID]
 	for _, d := range g.cleanup.nested() {
-		if d.instance.LogicalID == logicalID && !d.complete {
+		if d.instance.LogicalID == logicalID && (!d.complete || d.cleanup.postponesAny()) {
 			return run.AppendUnique(slices.Clone(declared), d.instance.Row.Dependencies...)
 		}
 	}

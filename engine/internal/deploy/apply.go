@@ -18,6 +18,7 @@ import (
 func (d *deployer) apply(ctx context.Context) error {
 	s, cp := d.stack, d.stack.checkpoint
 	cp.State.Open(ctx, d.before.ETag, d.before.Record)
+	s.session.earlier.add(s.target.Node(s.env), d.before.Record)
 	d.plan.Evaluator().BeginApply()
 	changing := d.plan.ChangesResources() || d.hasUnplannedWork()
 	s.setPlan(d.plan.Plan, d.plan.Plan.Changed())

@@ -32,8 +32,12 @@ type session struct {
 	inRun        []refgraph.Stack   // the top-level stacks of all accounts
 	purgeHistory bool               // of destroyed stacks
 
-	usage     *usage     // of all accounts; nil unless templates are planned
-	cleanupOf state.ETag // if set, the session only runs the held cleanup of this version of a state
+	// Of all accounts; nil unless templates are planned.
+	stacks  *app.Stacks
+	earlier *earlierStates
+
+	cleanupOf state.ETag       // if set, the session only runs the held cleanup of this version of a state
+	released  []refgraph.Stack // the stacks that no longer hold that cleanup
 }
 
 // newSession returns a session for a command that works from state alone.
@@ -45,10 +49,10 @@ func newSession(r *run.Run) *session {
 // plans templates.
 func templateSessions(stacks *app.Stacks, runID string, opt run.Options) map[*app.Target]*session {
 	sessions := map[*app.Target]*session{}
-	used := &usage{stacks: stacks, outdated: map[output]string{}}
+	earlier := &earlierStates{records: map[refgraph.Stack]*state.Record{}}
 	for _, a := range stacks.Accounts() {
 		opt.Described = a.Described()
-		s := &session{run: run.New(a.Env, a.Store, runID, opt), peers: ownership.NewPeers(a.Targets, a.Unselected), selected: a, usage: used, inRun: stacks.Nodes()}
+		s := &session{run: run.New(a.Env, a.Store, runID, opt), peers: ownership.NewPeers(a.Targets, a.Unselected), selected: a, stacks: stacks, earlier: earlier, inRun: stacks.Nodes()}
 		for _, t := range a.Targets {
 			sessions[t] = s
 		}

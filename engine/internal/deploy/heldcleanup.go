@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/converge"
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
 	"github.com/org/cdkd-action/engine/internal/restype"
@@ -20,9 +21,10 @@ import (
 var errDeployedAgain = errors.New("another run has changed the stack")
 
 // finishHolds runs the held cleanups after all stacks are deployed, those of consumers
-// first. A stack whose cleanup still has to wait ends as partial.
+// first. A stack that still awaits a consumer ends as partial.
 func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*job, res *result.Run) {
 	targets, nodes, results := stacks.Targets(), stacks.Nodes(), res.Stacks
+	released := slices.Clone(nodes)
 	var complete func(refgraph.Stack) bool
 	complete = func(node refgraph.Stack) bool {
 		i := slices.Index(nodes, node)
@@ -32,10 +34,15 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 		if j := jobs[targets[i]]; j.held != nil {
 			d := j.held
 			j.held = nil // stacks may wait for each other
-			awaited := slices.DeleteFunc(slices.Clone(d.hold.consumers), func(c refgraph.Stack) bool {
+			awaited := slices.DeleteFunc(slices.Clone(d.hold.awaited), func(c refgraph.Stack) bool {
 				return complete(c) && !d.readTooEarly(ctx, targets[slices.Index(nodes, c)], c)
 			})
-			results[i] = d.stack.finish(d.finishHold(ctx, awaited), stackRefs(stacks))
+			if d.hold.awaited != nil {
+				results[i] = d.stack.finish(d.finishHold(ctx, awaited, released), stackRefs(stacks))
+			}
+			if d.hold.consumers != nil { // its old resources may use those of its producers
+				released = where(released, func(other refgraph.Stack) bool { return other != node })
+			}
 		}
 		return results[i].Outcome == result.Success || results[i].Outcome == result.NoChange
 	}
@@ -49,8 +56,8 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 // readTooEarly reports whether a consumer may have read the old outputs in this run: it
 // still refers to the stack, but the assembly does not order the two.
 func (d *deployer) readTooEarly(ctx context.Context, t *app.Target, consumer refgraph.Stack) bool {
-	s, account := d.stack, d.job.session.usage.stacks.AccountOf(t)
-	if !slices.Contains(d.hold.stale, consumer) || slices.Contains(account.Prerequisites(t), s.target.Key()) {
+	s, account := d.stack, d.job.session.stacks.AccountOf(t)
+	if len(d.plan.Plan.Outputs) == 0 || slices.Contains(account.Prerequisites(t), s.target.Key()) {
 		return false
 	}
 	references, err := app.RecordedReferences(ctx, account.Env, consumer.Contains)
@@ -59,14 +66,13 @@ func (d *deployer) readTooEarly(ctx context.Context, t *app.Target, consumer ref
 
 // finishHold runs the cleanup, or reports why it did not. It returns only a cancellation,
 // because the stack is deployed either way.
-func (d *deployer) finishHold(ctx context.Context, awaited []refgraph.Stack) (cancelled error) {
+func (d *deployer) finishHold(ctx context.Context, awaited, released []refgraph.Stack) (cancelled error) {
 	s := d.stack
 	var reason, remedy string
 	if len(awaited) > 0 {
-		stacks := describeStacks(awaited, s.target.Node(s.env))
-		reason = "not deleted yet: " + stacks + " may still use the old outputs"
-		remedy = "deploy " + s.target.Name + " together with " + stacks + "; the resource is deleted once that succeeds"
-	} else if err := d.runHeldCleanup(ctx); err != nil {
+		reason = "not deleted yet: " + describeStacks(awaited, s.target.Node(s.env)) + " may still use the old outputs"
+		remedy = d.releaseRemedy(awaited)
+	} else if err := d.runHeldCleanup(ctx, released); err != nil {
 		reason, remedy = "its cleanup did not finish: "+err.Error(), run.RetryDeleteRemedy
 		if run.Cancelled(err) {
 			cancelled = err
@@ -75,13 +81,13 @@ func (d *deployer) finishHold(ctx context.Context, awaited []refgraph.Stack) (ca
 		return nil
 	}
 	for _, in := range d.hold.deletes {
-		s.report.Skipped(in.LogicalID, in.Row.ResourceType, in.PhysicalID, reason, remedy)
+		s.report.Skipped(in.Path, in.Row.ResourceType, in.PhysicalID, reason, remedy)
 	}
 	return cancelled
 }
 
 // runHeldCleanup deploys the stack again, as the next run would, but only to delete.
-func (d *deployer) runHeldCleanup(ctx context.Context) error {
+func (d *deployer) runHeldCleanup(ctx context.Context, released []refgraph.Stack) error {
 	s := d.stack
 	if s.env.Config.Window.Interrupted() {
 		return run.ErrInterrupted
@@ -90,13 +96,14 @@ func (d *deployer) runHeldCleanup(ctx context.Context) error {
 	t.Replacements.Recreate, t.Replacements.ViaCloudControl, t.Replacements.ViaSDK = nil, nil, nil
 	shared.run = shared.run.With(func(o *run.Options) { o.Baselines = false })
 	shared.run.ID = state.NewRunID(time.Now()) // the deploy's history is closed
-	j.session, shared.cleanupOf = &shared, s.checkpoint.State.ETag()
+	j.session, shared.cleanupOf, shared.released = &shared, s.checkpoint.State.ETag(), released
 	again := newDeployer(&j, &t, nil)
 	err := again.stack.timed(func() error { return again.deploy(ctx, func() {}) })
 
 	done := again.stack.report.Result()
 	for _, in := range d.hold.deletes {
-		if in.Role == inventory.Deposed && !in.Inherited { // counted as a replacement
+		stays := slices.ContainsFunc(again.hold.deletes, func(other *converge.Leaving) bool { return other.Key == in.Key })
+		if in.Role == inventory.Deposed && !in.Inherited && !stays { // counted as a replacement
 			done.Counts.Deleted--
 		}
 	}
@@ -112,6 +119,9 @@ func (d *deployer) runHeldCleanup(ctx context.Context) error {
 		}
 		res.Pending = append(res.Pending, done.Pending...)
 	})
+	if err == nil {
+		d.hold = again.hold
+	}
 	return err
 }
 

@@ -6,12 +6,9 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"sync"
-	"time"
 
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/converge"
-	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -19,100 +16,24 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
-// A hold postpones a stack's cleanup until its consumers no longer use the old values of
-// its outputs. The whole cleanup waits, because an old resource works only with its
-// policies and keys, and with its content.
+// A hold postpones a stack's cleanup while the state of other stacks refers to what it would
+// delete. For a consumer that the run must wait for, the whole cleanup is postponed. A hold for
+// other consumers may last, so it covers only the instances in use and those connected to
+// them: an old resource works only with its policies and keys, and with its content.
 //
 // The instances stay where an interrupted cleanup leaves them. State names the consumers,
 // in the same write that replaces the outputs.
 type hold struct {
 	consumers []refgraph.Stack // top-level stacks
-	stale     []refgraph.Stack // those of them whose values this run changed
-	deletes   []inventory.Instance
+	awaited   []refgraph.Stack // those of them without which the stack ends as partial
+	deletes   []*converge.Leaving
+	whole     bool // nothing is cleaned up
 }
 
-// An output is an output or export of a top-level or nested stack.
-type output struct {
-	stack refgraph.Stack
-	name  string
-}
-
-// usage is what the stacks of a deploy know about each other's outputs.
-type usage struct {
-	stacks *app.Stacks
-
-	mu         sync.Mutex
-	references refgraph.Graph    // as before the run: a consumer may drop one and then roll back
-	outdated   map[output]string // the old values, as JSON, of the outputs that the run changed or removed
-}
-
-// noteUsage records the stack's earlier references and the outputs that it has changed.
-// It follows the creates and updates.
-func (d *deployer) noteUsage(ctx context.Context) {
-	u, before := d.job.session.usage, d.before.Record
-	if before == nil || len(u.stacks.Targets()) < 2 {
-		return
-	}
-	current := &value.Object{}
-	for _, o := range d.plan.Scope.Outputs() {
-		v, export, exported, _ := d.plan.Output(ctx, o.Name) // an unresolved output counts as changed
-		if current.Set(o.Name, v); exported {
-			current.Set(export, v)
-		}
-	}
-	self := d.stack.target.Node(d.stack.env)
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	u.references = append(u.references, refgraph.FromState(self, before)...)
-	for name, old := range before.Outputs.All() {
-		if !value.Equal(old, current.Value(name)) {
-			u.outdated[output{self, name}] = value.JSON(old)
-		}
-	}
-}
-
-// staleConsumers returns the stacks of the run that have read an outdated output of
-// producer, directly or through the output of another stack.
-func (u *usage) staleConsumers(ctx context.Context, producer refgraph.Stack) (consumers []refgraph.Stack, _ error) {
-	outdated := map[output]string{}
-	u.mu.Lock()
-	for o, old := range u.outdated {
-		if producer.Contains(o.stack) {
-			outdated[o] = old
-		}
-	}
-	u.mu.Unlock()
-	if len(outdated) == 0 {
-		return nil, nil
-	}
-	references, err := u.stacks.RecordedReferences(ctx)
-	if err != nil {
-		return nil, err
-	}
-	u.mu.Lock()
-	references = append(references, u.references...)
-	u.mu.Unlock()
-	for known := 0; known < len(outdated); {
-		known = len(outdated)
-		for _, r := range references {
-			old, stale := outdated[output{r.Producer, r.Name}]
-			if !stale || producer.Contains(r.Consumer) {
-				continue
-			}
-			consumers = run.AppendUnique(consumers, r.Consumer.Top())
-			for name, v := range r.State.Outputs.All() {
-				if strings.Contains(value.JSON(v), strings.Trim(old, `"`)) {
-					outdated[output{r.Consumer, name}] = old
-				}
-			}
-		}
-	}
-	return consumers, nil
-}
-
-// heldGoal is the goal of a deploy, without its cleanup if that has to wait.
+// heldGoal is the goal of a deploy, without the part of its cleanup that has to wait.
 type heldGoal struct {
 	*converge.Template
 	deployer *deployer
@@ -120,104 +41,196 @@ type heldGoal struct {
 
 func (g heldGoal) Apply(ctx context.Context) error {
 	d := g.deployer
-	if err := g.Template.Apply(ctx); err != nil || d.parent != nil || d.job.cleanupOnly() {
+	if err := g.Template.Apply(ctx); err != nil || d.parent != nil || !d.mayHaveConsumers() {
 		return err
 	}
 	return d.holdForConsumers(ctx)
 }
 
 func (g heldGoal) Unwanted(ctx context.Context) iter.Seq2[converge.Batch, error] {
-	if g.deployer.hold.consumers == nil {
+	if !g.deployer.hold.whole {
 		return g.Template.Unwanted(ctx)
 	}
 	return func(func(converge.Batch, error) bool) { g.RecordDeferred() }
 }
 
-func (d *deployer) holdForConsumers(ctx context.Context) (err error) {
-	s, h := d.stack, hold{deletes: d.goal.PendingDeletes()}
-	if len(h.deletes) == 0 || d.initial() {
+// mayHaveConsumers spares an app's only stack the search if it shares nothing.
+func (d *deployer) mayHaveConsumers() bool {
+	before, shared := d.before.Record, d.job.session
+	return before != nil && (len(shared.inRun)+len(shared.selected.Unselected) > 1 ||
+		before.Outputs.Len()+len(staterow.NestedIDs(before))+len(before.Siblings)+len(before.CleanupAwaits) > 0)
+}
+
+func (d *deployer) holdForConsumers(ctx context.Context) error {
+	s, self := d.stack, d.stack.target.Node(d.stack.env)
+	leaving, staying := d.goal.Leaving()
+	if len(deletesAmong(leaving)) == 0 {
 		return nil
 	}
-	self := s.target.Node(s.env)
-	if h.stale, err = d.job.session.usage.staleConsumers(ctx, self); err != nil {
-		return err
+	consumers, err := d.findConsumers(ctx, leaving)
+	if err != nil {
+		return fmt.Errorf("find stacks that use stack %s in %s: %w", self.Name, self.Region, err)
 	}
-	h.consumers = run.AppendUnique(slices.Clone(h.stale), d.consumersOfMoved(h.deletes)...)
-	for _, c := range d.before.Record.CleanupAwaits {
-		if !deployedSince(ctx, s.env, refgraph.Stack(c), time.UnixMilli(d.before.Record.LastModified)) {
-			h.consumers = run.AppendUnique(h.consumers, refgraph.Stack(c))
+	var h hold
+	var used, kept []*converge.Leaving
+	identifiers := distinctIdentifiers(leaving, staying)
+	for _, c := range consumers {
+		listed := slices.Contains(d.before.Record.CleanupAwaits, state.StackAddress(c.Stack))
+		inRun := slices.Contains(s.session.inRun, c.Stack) && !d.job.cleanupOnly()
+		uses := where(leaving, func(in *converge.Leaving) bool { return c.unreadable && listed || c.uses(in.Row, identifiers[in]) })
+		needs := closure(uses, leaving, func(a, b *converge.Leaving) bool { return a.DependsOn(b) || b.DependsOn(a) })
+		lasting := s.target.Features.HoldForAllConsumers
+		switch {
+		case inRun && (len(uses) > 0 || listed || d.readsOldOutput(ctx, c)), !lasting && listed && len(uses) > 0:
+			h.awaited, needs = append(h.awaited, c.Stack), leaving
+		case len(deletesAmong(needs)) == 0:
+			continue
+		case !lasting:
+			if !d.readsOldOutput(ctx, c) || len(d.plan.Plan.Outputs) == 0 { // otherwise the plan has warned
+				s.report.Warn("stack %s is not in this run and still uses %s, which this deploy removes; deploy that stack next. Behavior version 3 keeps such resources",
+					c.Describe(self.Account), describeInstances(uses))
+			}
+			continue
 		}
+		h.consumers, used, kept = append(h.consumers, c.Stack), run.AppendUnique(used, uses...), run.AppendUnique(kept, needs...)
 	}
-	if h.consumers == nil {
+	kept = d.withoutConflicts(kept, used, h.consumers)
+	if h.deletes, h.whole = deletesAmong(kept), h.awaited != nil && len(kept) == len(leaving); len(h.deletes) == 0 {
 		return nil
 	}
-	if conflict := d.nameConflict(h); conflict != "" {
-		s.report.Warn("replaced and removed resources are deleted before %s is deployed, because %s", describeStacks(h.consumers, self), conflict)
-		return nil
+	for _, in := range kept {
+		in.Postpone()
 	}
-	d.hold = h
-	s.report.Notice("replaced and removed resources are kept until %s is deployed", describeStacks(h.consumers, self))
+	if d.hold = h; h.awaited != nil {
+		s.report.Notice("replaced and removed resources are kept until %s is deployed", describeStacks(h.consumers, self))
+	} else {
+		s.report.Warn("%s: not deleted yet, because %s may still use the old values; %s",
+			describeInstances(h.deletes), describeStacks(h.consumers, self), d.releaseRemedy(h.consumers))
+	}
 	return nil
 }
 
-// consumersOfMoved returns the stacks of the run that may use instances that were moved here
-// from another stack. Their state has no reference to this stack until they are deployed.
-func (d *deployer) consumersOfMoved(deletes []inventory.Instance) (consumers []refgraph.Stack) {
-	stacks, self := d.job.session.usage.stacks, d.stack.target.Node(d.stack.env)
-	for _, in := range deletes {
-		source := self
-		source.Name, _, _ = strings.Cut(in.Row.MovedFrom, ".")
-		if source.Name == "" || self.Contains(source) {
-			continue
-		}
-		consumers = append(consumers, source.Top())
-		for _, c := range stacks.DeclaredReferences().Into(self).Consumers() {
-			consumers = append(consumers, c.Stack)
+// distinctIdentifiers returns the identifiers of each instance that no remaining resource has.
+func distinctIdentifiers(leaving []*converge.Leaving, staying []*state.Resource) map[*converge.Leaving][]string {
+	current, all := map[string]bool{}, map[*converge.Leaving][]string{}
+	for _, row := range staying {
+		for _, id := range staterow.Identifiers(row) {
+			current[id] = true
 		}
 	}
-	return slices.DeleteFunc(consumers, func(c refgraph.Stack) bool { return !slices.Contains(d.job.session.inRun, c) })
+	for _, in := range leaving {
+		all[in] = slices.DeleteFunc(staterow.Identifiers(in.Row), func(id string) bool { return current[id] })
+	}
+	return all
 }
 
-// nameConflict says why a consumer cannot be deployed before the cleanup, or returns "".
-func (d *deployer) nameConflict(h hold) string {
+// readsOldOutput reports whether a consumer has read an output that no longer exists or that
+// differs from the stored one. It may have transformed the value beyond recognition.
+func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
+	self := d.stack.target.Node(d.stack.env)
+	reads := c.references.Where(func(r refgraph.Reference) bool { return r.Producer == self })
+	for _, o := range d.plan.Scope.Outputs() {
+		if len(reads) == 0 {
+			break
+		}
+		v, export, _, _ := d.plan.Output(ctx, o.Name) // an unresolved output counts as changed
+		reads = reads.Where(func(r refgraph.Reference) bool {
+			return r.Name != o.Name && r.Name != export || !value.Equal(v, d.before.Record.Outputs.Value(r.Name))
+		})
+	}
+	return len(reads) > 0
+}
+
+// withoutConflicts releases the kept instances whose names another stack needs, and those that
+// must be deleted before them, unless they are in use or attached to an instance in use.
+func (d *deployer) withoutConflicts(kept, used []*converge.Leaving, consumers []refgraph.Stack) []*converge.Leaving {
 	s := d.stack
-	for _, in := range h.deletes {
-		typ := in.Row.ResourceType
-		name := plan.PhysicalName(s.target.Name, in.LogicalID, typ, in.Row.Properties)
-		if name.Generated || name.Value == "" || staterow.IsUpsert(s.cloud.Router(), in.Row) { // an upsert takes the resource over
+	for _, in := range deletesAmong(kept) {
+		claimant := d.claimantOfName(in, consumers)
+		if claimant == "" || !slices.Contains(kept, in) {
 			continue
 		}
-		for _, t := range s.session.selected.Targets {
-			if !slices.Contains(h.consumers, t.Node(s.env)) || t.Region != s.target.Region && !restype.IsGlobal(typ) {
-				continue
-			}
-			for _, r := range t.Declared() {
-				if r.Type == typ && r.Properties.String(name.Property) == name.Value && state.Apart(typ, r.Properties, in.Row.Properties) == "" {
-					return fmt.Sprintf("%s of stack %s needs the name of %s", r.LogicalID, t.Name, in.LogicalID)
-				}
+		released := closure([]*converge.Leaving{in}, kept, func(dependent, member *converge.Leaving) bool {
+			return dependent.DependsOn(member) && !slices.ContainsFunc(used, func(u *converge.Leaving) bool {
+				return u != in && (u == dependent || staterow.IsAttached(s.cloud.Router(), dependent.Row, u.Row))
+			})
+		})
+		kept = where(kept, func(other *converge.Leaving) bool { return !slices.Contains(released, other) })
+		s.report.Warn("%s: deleted before %s is deployed, because %s needs the name of %s",
+			describeInstances(deletesAmong(released)), describeStacks(consumers, s.target.Node(s.env)), claimant, in.Path)
+	}
+	return kept
+}
+
+// claimantOfName describes a resource that a consumer or another stack of the run cannot create
+// while the instance exists, or returns "".
+func (d *deployer) claimantOfName(in *converge.Leaving, consumers []refgraph.Stack) string {
+	s, typ := d.stack, in.Row.ResourceType
+	name := plan.PhysicalName(s.target.Name, in.LogicalID, typ, in.Row.Properties)
+	if name.Generated || name.Value == "" || staterow.IsUpsert(s.cloud.Router(), in.Row) { // an upsert takes the resource over
+		return ""
+	}
+	unselected := where(s.session.selected.Unselected, func(t *app.Target) bool { return t.Template != nil && slices.Contains(consumers, t.Node(s.env)) })
+	for _, t := range slices.Concat(s.session.selected.Targets, unselected) {
+		if t.Key() == s.target.Key() || t.Region != s.target.Region && !restype.IsGlobal(typ) {
+			continue
+		}
+		for _, r := range t.Declared() {
+			if r.Type == typ && r.Properties.String(name.Property) == name.Value && state.Apart(typ, r.Properties, in.Row.Properties) == "" {
+				return r.LogicalID + " of stack " + t.Name
 			}
 		}
 	}
 	return ""
 }
 
-// deployedSince reports whether a consumer is known to be destroyed, or to have completed a
-// deploy that started after a time.
-func deployedSince(ctx context.Context, env *run.Env, consumer refgraph.Stack, since time.Time) bool {
-	if env = env.Root().In(consumer.Account); env.AccountID() != consumer.Account {
-		return false
+// releaseRemedy says how to end a hold.
+func (d *deployer) releaseRemedy(consumers []refgraph.Stack) string {
+	s, self := d.stack, d.stack.target.Node(d.stack.env)
+	var inApp []refgraph.Stack
+	var steps []string
+	for _, c := range consumers {
+		declares := func(t *app.Target) bool { return t.Name == c.Name && t.Region == c.Region }
+		switch {
+		case slices.Contains(s.session.inRun, c) || slices.ContainsFunc(s.session.selected.Unselected, declares):
+			inApp = append(inApp, c)
+		case c.Account != self.Account: // a command would act on this account
+			steps = append(steps, fmt.Sprintf("stack %s is not in this app: deploy or destroy it there", c.Describe(self.Account)))
+		default:
+			steps = append(steps, fmt.Sprintf("stack %s is not in this app: deploy it from its own app or, if it is obsolete, delete it and its data with `%s`",
+				c.Name, advice.Command("state destroy", c.Name, "--stack-region", c.Region)))
+		}
 	}
-	store, err := env.Store(ctx)
-	if err != nil {
-		return false
+	last := "deploy " + self.Name + " again"
+	if inApp != nil {
+		last = "deploy " + self.Name + " together with " + describeStacks(inApp, self) + ", or after it,"
 	}
-	objects := store.Stack(consumer.Name, consumer.Region)
-	record, _, err := objects.Read(ctx)
-	if record == nil || err != nil {
-		return err == nil
+	return strings.Join(append(steps, last+" to delete the old resources"), "; then ")
+}
+
+// closure returns the members and those of all that are linked to them, possibly indirectly.
+func closure(members, all []*converge.Leaving, linked func(other, member *converge.Leaving) bool) []*converge.Leaving {
+	members = slices.Clone(members)
+	for i := 0; i < len(members); i++ {
+		members = run.AppendUnique(members, where(all, func(other *converge.Leaving) bool { return linked(other, members[i]) })...)
 	}
-	index, err := objects.RunIndex(ctx)
-	return err == nil && record.CleanupAwaits == nil && index.DeployedSince(since)
+	return members
+}
+
+func deletesAmong(all []*converge.Leaving) []*converge.Leaving {
+	return where(all, func(in *converge.Leaving) bool { return !in.Retained })
+}
+
+func where[T any](all []T, match func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(item T) bool { return !match(item) })
+}
+
+func describeInstances(all []*converge.Leaving) string {
+	var names []string
+	for _, in := range all {
+		names = append(names, fmt.Sprintf("%s (%s)", in.Path, in.PhysicalID))
+	}
+	return strings.Join(names, ", ")
 }
 
 // stored returns the consumers as state lists them.

@@ -15,7 +15,6 @@ var _ converge.Host = (*deployer)(nil)
 
 // HoldExports fails if the updated resources change an export that is in use.
 func (d *deployer) HoldExports(ctx context.Context) error {
-	d.noteUsage(ctx)
 	return d.exports().checkResolved(ctx)
 }
 

@@ -8,6 +8,7 @@ func Newest(opt engine.DeployOptions) engine.DeployOptions {
 	opt.RefuseExchanges, opt.SchemaOrder = true, true
 	opt.Features.RejectTakenNames = true
 	opt.Features.ComparePasswords, opt.Features.RejectDuplicates = true, true
+	opt.Features.HoldForAllConsumers = true
 	opt.Features.ApplyTags, opt.Features.ApplyUpdatePolicies, opt.Features.RejectHelperScripts = true, true, true
 	return opt
 }

@@ -82,7 +82,10 @@ func TestProducerKeepsWhatConsumersUse(t *testing.T) {
 					if data := stackNamed(run, "Data"); data.Outcome != result.Partial || !strings.Contains(fmt.Sprint(data.Unaddressed), "deploy Data together with stack Web") {
 						t.Errorf("%s %s %v", data.Outcome, data.Message, data.Unaddressed)
 					}
-					wantRun(t, v.Deploy(app, "Data"), result.Partial)
+					wantRun(t, deployData(v, app, false), result.Partial)
+					if alone := deployData(v, app, true); alone.Outcome.ExitCode() != 0 {
+						t.Error(alone.Outcome, alone.Stacks[0].Unaddressed)
+					}
 					wantQueues(t, v.AWS, strings.TrimSpace(tt.left+" old"))
 				}
 				v.AWS.ClearLog()
@@ -194,16 +197,20 @@ func TestHoldAcrossAccounts(t *testing.T) {
 	wantQueues(t, o.theirs, "new")
 }
 
-func TestNoHoldIfAConsumerNeedsTheName(t *testing.T) {
+func TestHoldReleasesOnlyTheNameThatAConsumerNeeds(t *testing.T) {
 	t.Parallel()
 	const named = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/moving", "Type": "String", "Value": "v"}}, `
 	v := enginetest.NewMultiStack(t)
 	before, after := sharing("old"), sharing("new")
 	before["Data"], after["Web"] = named+before["Data"], named+after["Web"]
 	wantRun(t, v.Deploy(before), result.Success)
-	if wantRun(t, v.Deploy(after), result.Success); v.CountEvents("P of stack Web needs the name of P") != 1 {
+	failConsumerOnce(v.AWS)
+	if wantRun(t, v.Deploy(after), result.Failed); v.CountEvents("P (/moving): deleted before stack Web in us-east-1 is deployed, because P of stack Web needs the name of P") != 1 {
 		t.Error("no warning")
 	}
+	wantQueues(t, v.AWS, "new old")
+	wantRun(t, v.Deploy(after), result.Success)
+	wantQueues(t, v.AWS, "new")
 }
 
 func TestDeleteFirstWarnsOfConsumers(t *testing.T) {
@@ -250,4 +257,84 @@ func TestMoveOfAnExportedResourceFollowsTheRemedy(t *testing.T) {
 		t.Errorf("deleted %v", got)
 	}
 	wantQueues(t, v.AWS, "old")
+}
+
+// deployData deploys the producer and the given stacks, under behavior version 3 or an earlier one.
+func deployData(v *enginetest.MultiStack, app enginetest.Stacks, version3 bool, with ...string) *result.Run {
+	v.Write(app)
+	opt := enginetest.DeployAll(v.Dir)
+	opt.All, opt.Patterns, opt.Exclusively = false, append(with, "Data"), true
+	opt.Features.HoldForAllConsumers, opt.LoseData = version3, []string{"true"}
+	return enginetest.Must(v.Engine().Deploy(v.T.Context(), opt))
+}
+
+func TestHoldFollowsStateAcrossCommits(t *testing.T) {
+	t.Parallel()
+	const (
+		old    = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "old"}}, `
+		others = `"Unused": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "unused"}},
+			"Policy": {"Type": "AWS::SQS::QueuePolicy", "Properties": {"Queues": [{"Ref": "Q"}], "PolicyDocument": {"Statement": []}}}, `
+	)
+	third := enginetest.Stacks{"Data": sharedQueue("R", "new"), "Web": enginetest.UserOf(readURL)}
+	wantWarning := func(t *testing.T, run *result.Run, text string) {
+		t.Helper()
+		if wantRun(t, run, result.Success); !strings.Contains(fmt.Sprint(run.Stacks[0].Warnings), text) {
+			t.Errorf("no %q in %q", text, run.Stacks[0].Warnings)
+		}
+	}
+	for name, finish := range map[string]func(*testing.T, *enginetest.MultiStack){
+		"the consumer fails": func(t *testing.T, v *enginetest.MultiStack) {
+			failConsumerOnce(v.AWS)
+			wantRun(t, deployData(v, third, false, "Web"), result.Failed)
+			wantQueues(t, v.AWS, "new old unused")
+			wantRun(t, deployData(v, third, false, "Web"), result.Success)
+		},
+		"separate jobs": func(t *testing.T, v *enginetest.MultiStack) {
+			for range 2 {
+				wantWarning(t, deployData(v, third, true), "deploy Data together with stack Web in us-east-1, or after it")
+				wantQueues(t, v.AWS, "new old")
+			}
+			if enginetest.NamesOf(v.AWS.Log(), "SetQueueAttributes") != nil {
+				t.Error("the old queue lost its policy")
+			}
+			wantRun(t, v.Deploy(third, "Web"), result.Success)
+			wantRun(t, deployData(v, third, true), result.Success)
+		},
+		"the consumer left the app": func(t *testing.T, v *enginetest.MultiStack) {
+			app := enginetest.Stacks{"Data": third["Data"]}
+			wantWarning(t, deployData(v, app, true), "state destroy Web")
+			if run := deployData(v, app, false); !strings.Contains(fmt.Sprint(run.Stacks[0].Unaddressed), "state destroy Web") {
+				t.Error(run.Outcome, run.Stacks[0].Unaddressed)
+			}
+			wantQueues(t, v.AWS, "new old")
+			enginetest.Must(v.Engine().StateDestroy(t.Context(), engine.RecordSelection{Stacks: []string{"Web"}}, destroyOptions(v.Dir)))
+			wantRun(t, deployData(v, app, true), result.Success)
+		},
+		"earlier versions warn": func(t *testing.T, v *enginetest.MultiStack) {
+			wantWarning(t, deployData(v, third, false), "stack Web in us-east-1 is not in this run and still uses Q (")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			v := enginetest.NewMultiStack(t)
+			wantRun(t, v.Deploy(enginetest.Stacks{"Data": others + sharedQueue("Q", "old"), "Web": third["Web"]}), result.Success)
+			wantRun(t, deployData(v, enginetest.Stacks{"Data": old + others + third["Data"], "Web": third["Web"]}, true), result.Success)
+			v.AWS.ClearLog()
+			finish(t, v)
+			wantQueues(t, v.AWS, "new")
+			wantRun(t, deployData(v, third, true), result.NoChange)
+		})
+	}
+}
+
+func TestHoldForConsumersInsideAndOutsideTheRun(t *testing.T) {
+	t.Parallel()
+	v, app := enginetest.NewMultiStack(t), sharing("old")
+	app["Jobs"] = app["Web"]
+	wantRun(t, v.Deploy(app), result.Success)
+	app["Data"] = sharedQueue("Q", "new")
+	wantRun(t, deployData(v, app, true, "Web"), result.Success)
+	wantQueues(t, v.AWS, "new old")
+	wantRun(t, deployData(v, app, true, "Jobs"), result.Success)
+	wantQueues(t, v.AWS, "new")
 }

@@ -1,0 +1,77 @@
+package converge
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/step"
+	"github.com/org/cdkd-action/engine/state"
+)
+
+// Leaving is an instance that the cleanup of a stack or one of its nested stacks would remove.
+type Leaving struct {
+	inventory.Instance
+	Path     string // its logical ID, after those of the nested stacks that contain it
+	Retained bool   // it only leaves state
+
+	dependencies []string // as paths, including those of the nested stacks
+	cleanup      *cleanup
+}
+
+// DependsOn reports whether the instance must be deleted before the other.
+func (in *Leaving) DependsOn(other *Leaving) bool {
+	return slices.ContainsFunc(in.dependencies, func(path string) bool { return strings.HasPrefix(other.Path+"/", path+"/") })
+}
+
+// Postpone leaves the instance to a later cleanup.
+func (in *Leaving) Postpone() { in.cleanup.postponed = append(in.cleanup.postponed, in.Key) }
+
+// Leaving returns what the cleanup would remove, and the rows that stay in those stacks. It is
+// valid between Apply and Unwanted.
+func (g *Template) Leaving() (leaving []*Leaving, staying []*state.Resource) {
+	return g.cleanup.leaving("", nil)
+}
+
+func (c *cleanup) leaving(prefix string, inherited []string) (leaving []*Leaving, staying []*state.Resource) {
+	l := c.loop
+	dependencies := func(row *state.Resource) []string {
+		paths := slices.Clone(inherited)
+		for _, id := range row.Dependencies {
+			paths = append(paths, prefix+id)
+		}
+		return paths
+	}
+	unwanted := slices.DeleteFunc(slices.Concat(l.inv.Replaced(), l.inv.Inherited()), func(in inventory.Instance) bool {
+		return l.inv.InUse(in.LogicalID, in.Row)
+	})
+	for _, change := range c.plan.Changes {
+		if in, ok := l.inv.Current(change.LogicalID); ok && change.Gone() {
+			unwanted = append(unwanted, in)
+		} else if ok {
+			staying = append(staying, in.Row)
+		}
+	}
+	removable, _ := l.inv.Removable(l.cloud.Router(), unwanted)
+	for _, in := range removable {
+		verdict := step.DecideLeaving(l.stack, in)
+		if in.Role == inventory.Deposed {
+			verdict = l.decideDeposed(in)
+		}
+		leaving = append(leaving, &Leaving{in, prefix + in.LogicalID, !verdict.Deletes(), dependencies(in.Row), c})
+	}
+	for _, d := range c.nested() {
+		below, rows := d.cleanup.leaving(prefix+d.instance.LogicalID+"/", dependencies(d.instance.Row))
+		leaving, staying = append(leaving, below...), append(staying, rows...)
+	}
+	return leaving, staying
+}
+
+// postponesAny reports whether instances stay in the stack or its nested stacks.
+func (c *cleanup) postponesAny() bool {
+	return c.postponed != nil || slices.ContainsFunc(c.nested(), func(d *deferredCleanup) bool { return d.cleanup.postponesAny() })
+}
+
+func without(instances []inventory.Instance, keys []inventory.Key) []inventory.Instance {
+	return slices.DeleteFunc(slices.Clone(instances), func(in inventory.Instance) bool { return slices.Contains(keys, in.Key) })
+}

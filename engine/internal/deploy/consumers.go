@@ -1,0 +1,203 @@
+package deploy
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/converge"
+	"github.com/org/cdkd-action/engine/internal/inventory"
+	"github.com/org/cdkd-action/engine/internal/move"
+	"github.com/org/cdkd-action/engine/internal/refgraph"
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/routine"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// A consumer is a top-level stack whose state may refer to a producer's resources. Its fields
+// include its nested stacks.
+type consumer struct {
+	refgraph.Stack
+	references refgraph.Graph
+	rows       []*state.Resource
+	values     []string // that its resources and outputs have, may have, or return to in a rollback
+	unreadable bool
+}
+
+// uses reports whether the consumer refers to a resource that it does not manage itself.
+func (c *consumer) uses(row *state.Resource, identifiers []string) bool {
+	return slices.ContainsFunc(identifiers, func(id string) bool { return staterow.RefersTo(c.values, id) }) &&
+		(restype.IsCustom(row.ResourceType) || !slices.ContainsFunc(c.rows, row.Is))
+}
+
+func (c *consumer) addValues(properties *value.Object, row *state.Resource) {
+	c.values = append(c.values, staterow.Strings(properties)...)
+	if row != nil {
+		c.values = append(c.values, staterow.Strings([]any{row.Properties, row.Begun})...)
+	}
+}
+
+func (c *consumer) addRecord(record *state.Record) {
+	if record == nil {
+		return
+	}
+	if len(c.references) > 0 { // it may pass a value on; a former owner's output is merely outdated
+		c.addValues(record.Outputs, nil)
+	}
+	for _, row := range record.Resources {
+		c.rows = append(c.rows, row)
+		c.addValues(nil, row)
+	}
+}
+
+// addUnfinished adds the values that only a stack's unfinished deploys have stored.
+func (c *consumer) addUnfinished(ctx context.Context, objects *state.Stack) error {
+	pending, err := objects.ReadPending(ctx)
+	if err != nil {
+		return err
+	}
+	for _, op := range cmp.Or(pending, &state.Pending{}).Operations {
+		c.addValues(op.Properties, op.Previous)
+	}
+	for _, in := range inventory.DeposedIn(pending) {
+		c.addValues(nil, in.Row)
+	}
+	journal, err := objects.ReadJournal(ctx)
+	for _, op := range staterow.Undoable(cmp.Or(journal, &state.Journal{}).Segments) {
+		c.addValues(nil, op.Previous)
+	}
+	return err
+}
+
+// read loads the consumer's values. For the direct stacks, that includes unfinished deploys.
+func (c *consumer) read(ctx context.Context, env *run.Env, direct []refgraph.Stack, earlier *earlierStates) error {
+	seen := map[*state.Record]bool{}
+	for _, r := range c.references {
+		if !seen[r.State] {
+			seen[r.State] = true
+			c.addRecord(r.State)
+		}
+	}
+	if env = env.Root().In(c.Account); env.AccountID() != c.Account {
+		c.unreadable = true
+		return nil
+	}
+	store, err := env.Store(ctx)
+	for _, s := range direct {
+		if !c.Contains(s) || err != nil {
+			continue
+		}
+		objects := store.Stack(s.Name, s.Region)
+		if !slices.ContainsFunc(c.references, func(r refgraph.Reference) bool { return r.Consumer == s }) {
+			var record *state.Record
+			record, _, err = objects.Read(ctx)
+			c.addRecord(record)
+			c.addRecord(earlier.all()[s])
+		}
+		err = cmp.Or(err, c.addUnfinished(ctx, objects))
+	}
+	if c.unreadable = err != nil; run.Is[*state.RequestError](err) && !run.Is[*state.AccessError](err) || run.Cancelled(err) {
+		return err
+	}
+	return nil
+}
+
+// earlierStates has the state of each stack as the run found it. A consumer that deploys
+// beside its producer may drop a reference and then roll back.
+type earlierStates struct {
+	mu      sync.Mutex
+	records map[refgraph.Stack]*state.Record
+}
+
+func (e *earlierStates) add(s refgraph.Stack, record *state.Record) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if record != nil {
+		e.records[s] = record
+	}
+}
+
+func (e *earlierStates) all() map[refgraph.Stack]*state.Record {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return maps.Clone(e.records)
+}
+
+// findConsumers reads the stacks that refer to this one, directly or through other stacks.
+func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leaving) (all []*consumer, _ error) {
+	shared, self := d.job.session, d.stack.target.Node(d.stack.env)
+	references, err := d.storedReferences(ctx)
+	if err != nil {
+		return nil, err
+	}
+	direct := d.formerOwners(leaving)
+	for _, r := range slices.Concat(references, shared.stacks.DeclaredReferences()).Into(self) {
+		direct = run.AppendUnique(direct, r.Consumer, r.Consumer.Top())
+	}
+	for _, awaited := range d.before.Record.CleanupAwaits {
+		direct = run.AppendUnique(direct, refgraph.Stack(awaited))
+	}
+	seen := map[refgraph.Stack]bool{self: true}
+	for queue := slices.Clone(direct); len(queue) > 0; queue = queue[1:] {
+		top := queue[0].Top()
+		if seen[top] {
+			continue
+		}
+		seen[top] = true
+		for _, r := range references.Into(top) {
+			queue = append(queue, r.Consumer)
+		}
+		if !slices.Contains(shared.released, top) {
+			all = append(all, &consumer{Stack: top, references: references.Where(func(r refgraph.Reference) bool { return top.Contains(r.Consumer) })})
+		}
+	}
+	slices.SortFunc(all, func(a, b *consumer) int { return cmp.Compare(a.Describe(""), b.Describe("")) })
+	var wg routine.Group
+	errs := make([]error, len(all))
+	for i, c := range all {
+		wg.Go(func() { errs[i] = c.read(ctx, d.stack.env, direct, shared.earlier) })
+	}
+	wg.Wait()
+	return all, cmp.Or(errs...)
+}
+
+// storedReferences returns the references of all other stacks in the accounts of the run.
+func (d *deployer) storedReferences(ctx context.Context) (all refgraph.Graph, _ error) {
+	s, self := d.stack, d.stack.target.Node(d.stack.env)
+	for _, env := range s.env.Root().All() {
+		found, err := app.RecordedReferences(ctx, env, func(other refgraph.Stack) bool { return !self.Contains(other) })
+		inRun := slices.ContainsFunc(s.session.inRun, func(other refgraph.Stack) bool { return other.Account == env.AccountID() })
+		switch {
+		case err == nil, run.Is[*state.NoBucketError](err):
+			all = append(all, found...)
+		case inRun && !run.Is[*state.AccessError](err), ctx.Err() != nil:
+			return nil, err
+		default:
+			s.report.Warn("could not check whether stacks in account %s use the resources that this deploy deletes: %v", env.AccountID(), err)
+		}
+	}
+	for stack, record := range s.session.earlier.all() {
+		all = append(all, refgraph.FromState(stack, record)...)
+	}
+	return all, nil
+}
+
+// formerOwners returns the stacks from which instances were moved here. Until they are
+// deployed, they use those instances without a reference.
+func (d *deployer) formerOwners(leaving []*converge.Leaving) (owners []refgraph.Stack) {
+	owner := d.stack.target.Node(d.stack.env)
+	for _, in := range leaving {
+		for _, location := range append(move.Earlier(d.before.Record, in.Path), move.Location(in.Row.MovedFrom)) {
+			if owner.Name = location.Stack; owner.Name != "" {
+				owners = run.AppendUnique(owners, owner, owner.Top())
+			}
+		}
+	}
+	return owners
+}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"path"
+	"regexp"
 	"runtime/debug"
 	"slices"
 	"strings"
@@ -106,6 +107,8 @@ func (w *world) complete(s step, stuck check) bool {
 	return w.violation == nil
 }
 
+var advisedUntrack = regexp.MustCompile(`stop tracking it: cdkd-action state orphan '?([\w~]+)'? .*--pending (\w+)`)
+
 // remedy does what a user would do about a kind of error, and reports whether there was anything.
 func (w *world) remedy(retry *step, f result.Failure) bool {
 	id := path.Base(f.LogicalID)
@@ -117,6 +120,14 @@ func (w *world) remedy(retry *step, f result.Failure) bool {
 		w.cloud.remove(foreign)
 	case kind == guide.ReplacementRefused && f.LogicalID != "" && !slices.Contains(retry.recreate, id):
 		retry.recreate = append(retry.recreate, id)
+	case foreign != nil && w.bucket.current(foreign) == nil && strings.Contains(f.Message, foreign.id+": the resource with this ID lacks") && advisedUntrack.MatchString(f.Remedy):
+		advised := advisedUntrack.FindStringSubmatch(f.Remedy) // it has the name of a deleted instance that is still listed
+		var err error
+		w.execute(step{command: "orphan"}, func(ctx context.Context, e *engine.Engine) *result.Run {
+			_, err = e.StateOrphan(ctx, engine.OrphanOptions{Stacks: advised[1:2], Region: region, Pending: advised[2:]})
+			return &result.Run{}
+		})
+		return err == nil
 	case foreign != nil && (kind == guide.LeftOver || kind == guide.OperationUnresolved) && strings.Contains(f.Message+f.Remedy, foreign.id) && w.bucket.tracks(foreign):
 		w.violate(foreignTouched, foreign, "%s was adopted", foreign.id)
 	case kind == guide.LeftOver:

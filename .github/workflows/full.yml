@@ -5,10 +5,6 @@ on:
     - cron: "23 2 * * 0"
   workflow_dispatch:
   workflow_call:
-    inputs:
-      release:
-        description: "Report violations from new simulation seeds without failing"
-        type: boolean
 
 permissions:
   contents: read
@@ -39,5 +35,3 @@ jobs:
       - if: matrix.part == 'tests'
         run: sudo apt-get update && sudo apt-get install --yes docker-registry
       - run: bash .ci/full ${{ matrix.part }}
-        # New seeds still find rare violations (docs/simulation.md). CI's fixed seeds must pass.
-        continue-on-error: ${{ matrix.part == 'simulation' && inputs.release == true }}

@@ -25,8 +25,6 @@ jobs:
 
   full:
     uses: ./.github/workflows/full.yml
-    with:
-      release: true
 
   version:
     runs-on: ubuntu-24.04

@@ -153,12 +153,27 @@ func (b bucketView) tracks(r *resource) bool {
 			return true
 		}
 	}
-	for _, d := range reachable {
-		for id, e := range d.Sent {
-			if e.Type() == r.typ && (e.Token == path.Base(r.id) && e.ByName() || e.OwnerTag(d.Nonce, id) == r.tags[provider.OwnerTagKey]) {
-				return true
+	return slices.ContainsFunc(reachable, func(d document) bool { return d.creates(r) != nil })
+}
+
+// creates returns the logical IDs of the ledger entries that lead to a resource.
+func (d document) creates(r *resource) (ids []string) {
+	for id, e := range d.Sent {
+		if e.Type() == r.typ && (e.Token == path.Base(r.id) && e.ByName() || e.OwnerTag(d.Nonce, id) == r.tags[provider.OwnerTagKey]) {
+			ids = append(ids, state.Subject(id))
+		}
+	}
+	return ids
+}
+
+func (b bucketView) intendedAs(r *resource) (ids []string) {
+	for _, d := range b {
+		ids = append(ids, d.creates(r)...)
+		for _, e := range d.Operations {
+			if e.names(r) {
+				ids = append(ids, e.LogicalID)
 			}
 		}
 	}
-	return false
+	return ids
 }

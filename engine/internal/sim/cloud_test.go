@@ -27,28 +27,17 @@ const (
 
 // A resource is what really exists, whatever the state says.
 type resource struct {
-	typ, id   string
-	props     properties
-	tags      map[string]string
-	requestID string // of the event that created a custom resource
-	created   time.Time
-	busyUntil time.Time
-	status    string // until busyUntil
-	foreign   bool   // the stack did not create it
-	retained  bool   // it left its stack with its data
-
-	creator, lastWriter *process
-	refersToNew         bool // to a resource of lastWriter, so that its update must be written ahead
-	lastUpdate          properties
-	updaters            map[string]*process // sent the latest update of each property
-}
-
-// forProperty returns a copy whose lastWriter ignores later updates of other properties.
-func (r resource) forProperty(name string) *resource {
-	if p := r.updaters[name]; p != nil {
-		r.lastWriter = p
-	}
-	return &r
+	typ, id    string
+	props      properties
+	tags       map[string]string
+	requestID  string // of the event that created a custom resource
+	created    time.Time
+	busyUntil  time.Time
+	status     string // until busyUntil
+	foreign    bool   // the stack did not create it
+	retained   bool   // it left its stack with its data
+	creator    *process
+	intendedAs []string // the logical IDs under which its create was written ahead
 }
 
 func (r *resource) uses(other *resource) bool {
@@ -113,7 +102,6 @@ func (c *cloud) create(r *resource) *resource {
 
 func (c *cloud) update(r *resource, props properties) {
 	maps.Copy(r.props, props)
-	r.lastUpdate = props
 	c.observe(updated, r)
 }
 

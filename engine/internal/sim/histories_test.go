@@ -30,7 +30,8 @@ func (h history) simpler() (candidates []scenario) {
 	return candidates
 }
 
-// TestHistoryRegressions replays histories that once violated an invariant, in both behavior versions.
+// TestHistoryRegressions replays histories that once violated an invariant, in every behavior
+// version from the one that they name.
 func TestHistoryRegressions(t *testing.T) {
 	files, err := filepath.Glob("testdata/histories/*.txt")
 	if err != nil || len(files) == 0 {
@@ -38,19 +39,25 @@ func TestHistoryRegressions(t *testing.T) {
 	}
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			h, err := parseHistory(string(text))
-			if err != nil {
-				t.Fatal(err)
-			}
-			for h.version = 1; h.version <= 2; h.version++ {
+			h := readHistory(t, file)
+			for h.version = max(h.version, 1); h.version <= 3; h.version++ {
 				if w := simulate(t, t.TempDir(), h); w.violation != nil {
 					t.Fatal(w.report(h))
 				}
 			}
 		})
 	}
+}
+
+func readHistory(t *testing.T, file string) history {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := parseHistory(string(text))
+	if err != nil {
+		t.Fatalf("%s: %v", file, err)
+	}
+	return h
 }

@@ -21,7 +21,7 @@ type history struct {
 //	add STORE LOCATION            remove STORE [listed]
 //	set STORE VARIANT             move STORE LOCATION [mapped]
 //	policy STORE DELETION REPLACE read STORE
-//	checkout N                    deploy [--force] [broken=STACK] [then=keep|delete]
+//	checkout N                    deploy [--force] [only=STACK] [broken=STACK] [then=keep|delete]
 //	rollback STACK                destroy
 //
 // checkout returns to the tree of the Nth deploy. Commands also take the flags and faults of a step.
@@ -84,10 +84,10 @@ func parseHistory(text string) (h history, err error) {
 
 func oneOf[T any](r *rand.Rand, values ...T) T { return values[r.IntN(len(values))] }
 
-// generateHistory uses behavior version 1 for odd seeds and 2 for even ones.
+// generateHistory uses behavior version 3 for even seeds, and 1 and 2 in turn for odd ones.
 func generateHistory(seed int) history {
 	r := rand.New(rand.NewPCG(uint64(seed), 0))
-	h := history{version: 2 - seed%2, timing: r.IntN(100)}
+	h := history{version: []int{3, 1, 3, 2}[seed%4], timing: r.IntN(100)}
 	do := func(command string, arguments ...string) *action {
 		h.actions = append(h.actions, action{step{command: command}, slices.DeleteFunc(arguments, func(s string) bool { return s == "" })})
 		return &h.actions[len(h.actions)-1]
@@ -142,6 +142,11 @@ func generateHistory(seed int) history {
 			disturb(deploy)
 		case 1, 2:
 			deploy.arguments = append(deploy.arguments, "broken="+stack)
+		case 3:
+			if h.version >= 3 && slices.Contains(stacks, otherStackName) { // earlier versions do not wait for App
+				deploy.arguments = append(deploy.arguments, "only="+otherStackName)
+			}
+			continue
 		default:
 			continue
 		}

@@ -34,6 +34,7 @@ const (
 	dataLost       check = "9/data-lost"
 	unlistedDelete check = "10/unlisted-delete"
 	remedyFailed   check = "11/remedy-failed"
+	itemsLost      check = "12/items-lost"
 	internalError  check = "internal-error"
 )
 
@@ -70,12 +71,8 @@ func (w *world) checkLock(p *process, c call) {
 // checkEffect runs after every create, update and delete in the cloud.
 func (w *world) checkEffect(e effect, r *resource) {
 	w.tracef("    %s %s", e, r.id)
-	if r.lastWriter = w.lastWriter; e == created {
-		r.creator, r.updaters = w.lastWriter, map[string]*process{}
-	}
-	r.refersToNew = w.cloud.first(func(o *resource) bool { return r.uses(o) && o.creator == w.lastWriter }) != nil
-	for name := range r.lastUpdate {
-		r.updaters[name] = w.lastWriter
+	if e == created {
+		r.creator, r.intendedAs = w.lastWriter, w.bucket.intendedAs(r)
 	}
 	w.checkServed(e, r)
 	if w.team != nil {
@@ -94,10 +91,11 @@ func (w *world) checkEffect(e effect, r *resource) {
 			w.violate(createdTwice, r, "%s and %s come from one create", twin.id, r.id)
 		}
 	case e == deleted:
+		w.lastWriter.deleted = append(w.lastWriter.deleted, r)
 		if slices.Contains(w.lastWriter.older, r) {
 			w.checkListed(w.lastWriter, r)
 		}
-		if w.recreated(r) || w.lastWriter.warned("resources are deleted before stack") {
+		if w.recreated(r) || w.lastWriter.warned("("+r.id+")", "deleted before stack") {
 			return // delete-first replacement and its rollback are exempt
 		}
 		if user := w.cloud.first(func(o *resource) bool { return o.uses(r) && w.bucket.current(o) != nil }); user != nil {
@@ -149,7 +147,9 @@ func (w *world) checkCommand(p *process) {
 	}
 	for _, r := range w.untracked {
 		switch {
-		case w.team != nil && w.team.contents[r] != nil && (w.team.contents[r].retainable || slices.ContainsFunc(w.processes, func(p *process) bool { return p.reported(r) })):
+		case w.team != nil && w.team.contents[r] != nil && slices.ContainsFunc(w.processes, func(p *process) bool {
+			return p.reported(r) || w.team.contents[r].retainable && slices.Contains(p.retained, r.id)
+		}):
 			r.retained = true
 		case w.bucket.tracks(r) || !slices.Contains(w.cloud.resources, r):
 			w.violate(untracked, r, "a kill could have leaked %s", r.id)
@@ -163,8 +163,11 @@ func (w *world) checkCommand(p *process) {
 	w.untracked = nil
 }
 
-func (p *process) warned(part string) bool {
-	return slices.ContainsFunc(p.warnings, func(text string) bool { return strings.Contains(text, part) })
+// warned reports whether one warning has all the parts.
+func (p *process) warned(parts ...string) bool {
+	return slices.ContainsFunc(p.warnings, func(text string) bool {
+		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
+	})
 }
 
 var deleteAdvice = regexp.MustCompile(`delete (it|them)\b`)
@@ -196,7 +199,7 @@ func (w *world) checkDeployed(a app) {
 		want := props.resolved(ids)
 		for _, name := range slices.Sorted(maps.Keys(want)) {
 			if r.props[name] != want[name] {
-				w.violate(wrongProperty, r.forProperty(name), "%s.%s is %q, want %q", id, name, r.props[name], want[name])
+				w.violate(wrongProperty, r, "%s.%s is %q, want %q", id, name, r.props[name], want[name])
 			}
 		}
 	}
@@ -206,7 +209,7 @@ func (w *world) checkDeployed(a app) {
 			_, want = a.declaration("Policy")
 		}
 		if got := queue.props["Policy"]; got != want["PolicyDocument"] {
-			w.violate(wrongProperty, queue.forProperty("Policy"), "the policy is %q, want %q", got, want["PolicyDocument"])
+			w.violate(wrongProperty, queue, "the policy is %q, want %q", got, want["PolicyDocument"])
 		}
 	}
 	if r := w.cloud.first(func(r *resource) bool { return !r.foreign && !slices.Contains(declared, r) }); r != nil {

@@ -4,24 +4,48 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/org/cdkd-action/engine/result"
 )
 
-// knownFailures are open bugs and documented limits. Each has a sequence that explains it
-// in testdata/known. A condition names the cause as narrowly as the simulation can see it,
+// knownFailures are accepted limits. Each has a minimized scenario that explains it in
+// testdata/known. A condition names the cause as narrowly as the simulation can see it,
 // so that it hides no other bug. Remove entries as they are fixed.
 var knownFailures = []struct {
 	name    string
 	matches func(*violation) bool
 }{
-	{"killed-update-not-reverted", func(v *violation) bool {
-		return v.is(wrongProperty) && v.resource.lastWriter.killed() && !v.resource.refersToNew
+	{"state-write-after-destroy", func(v *violation) bool {
+		return v.is(deployStuck, missing) && slices.ContainsFunc(v.processes, func(p *process) bool {
+			return p.command == "destroy" && p.fault.kind == cancelLate && p.struck != nil && p.struck.operation == "PutObject" &&
+				filepath.Base(p.struck.subject) == stateFile && p.result != nil && p.result.Outcome == result.Success
+		})
 	}},
+	{"import-of-store-that-the-run-deletes", func(v *violation) bool {
+		advised, n := advisedImport.FindStringSubmatch(v.detail), len(v.processes)
+		return v.is(remedyFailed) && advised != nil && v.processes[n-1].command == "import" &&
+			slices.ContainsFunc(v.processes[n-2].deleted, func(r *resource) bool { return r.id == advised[3] && r.creator.struck != nil })
+	}},
+}
+
+// ceiling is how many seeds in 10,000 may end in a tolerable violation.
+const ceiling = 3
+
+// harmful reports whether a violation touches another owner's resource, or loses a resource or data.
+func (v *violation) harmful() bool {
+	return v.is(foreignTouched, createdTwice, deletedInUse, dataLost, unlistedDelete, itemsLost)
+}
+
+// tolerable reports whether a violation is harmless and took several faults.
+func (v *violation) tolerable() bool {
+	faults := slices.DeleteFunc(slices.Clone(v.processes), func(p *process) bool { return p.struck == nil })
+	return !v.harmful() && len(faults) > 1
 }
 
 // knownFailure returns the name of the known failure that explains v, or "".
 func knownFailure(v *violation) string {
 	for _, known := range knownFailures {
-		if known.matches(v) {
+		if !v.harmful() && known.matches(v) {
 			return known.name
 		}
 	}
@@ -35,15 +59,23 @@ func (v *violation) is(checks ...check) bool { return slices.Contains(checks, v.
 func TestKnownFailures(t *testing.T) {
 	for _, known := range knownFailures {
 		t.Run(known.name, func(t *testing.T) {
-			s, dir := readSequence(t, filepath.Join("testdata", "known", known.name+".txt")), t.TempDir()
-			for range 100 {
+			file, dir := filepath.Join("testdata", "known", known.name+".txt"), t.TempDir()
+			for shift := range 100 {
+				var s scenario
+				if h := readHistory(t, file); h.version > 0 {
+					h.timing += shift
+					s = h
+				} else {
+					sequence := readSequence(t, file)
+					sequence.timing += shift
+					s = sequence
+				}
 				if w := simulate(t, dir, s); w.violation != nil && known.matches(w.violation) {
 					t.Log(w.report(s))
 					return
 				}
-				s.timing++
 			}
-			t.Error("no longer fails: remove it from knownFailures and move its sequence to testdata/regressions")
+			t.Error("no longer fails: remove it from knownFailures and move its file to testdata/regressions or testdata/histories")
 		})
 	}
 }

@@ -3,11 +3,13 @@ package sim
 import (
 	"context"
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 )
 
 // diffAndDeploy runs an undisturbed diff, if there is anything to delete, and then the deploy.
@@ -65,7 +67,7 @@ func (w *world) checkListed(p *process, r *resource) {
 		case c.OldType() != r.typ || c.Refused != "":
 		case removes && (c.PhysicalID == r.id || c.PhysicalID == ""): // a create without a response has no ID
 			return
-		case !inState && strings.HasSuffix(c.Pending, "its result may be deleted"):
+		case !inState && slices.Contains(r.intendedAs, state.Subject(c.LogicalID)) && strings.HasSuffix(c.Pending, "its result may be deleted"):
 			return
 		case r.typ == customType && c.Action == plan.Update && c.PhysicalID == r.id: // only the handler knows whether it replaces
 			return

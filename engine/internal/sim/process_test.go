@@ -43,7 +43,9 @@ type process struct {
 	dead     bool
 	live     bool // it has announced its monitoring period
 	changes  int
+	deleted  []*resource
 	warnings []string
+	retained []string    // physical IDs that it reported as retained
 	result   *result.Run // nil if the process was killed
 }
 
@@ -79,12 +81,16 @@ func (p *process) observe(ev engine.Event) {
 		p.live = true
 		p.world.mu.Unlock()
 	}
-	if ev.Kind != engine.Warning || p.command == "diff" {
+	if ev.Kind != engine.Warning && ev.Kind != engine.ResourceRetained || p.command == "diff" {
 		return
 	}
 	p.world.mu.Lock()
 	defer p.world.mu.Unlock()
-	if !p.dead {
+	switch {
+	case p.dead:
+	case ev.Kind == engine.ResourceRetained:
+		p.retained = append(p.retained, ev.PhysicalID)
+	default:
 		p.warnings = append(p.warnings, ev.Text)
 		p.world.tracef("  warning: %s", ev.Text)
 	}

@@ -60,17 +60,23 @@ func explore(t *testing.T, count int, generate func(seed int) scenario) {
 			}
 		case knownFailure(w.violation) != "":
 			verdict = "known failure " + knownFailure(w.violation)
-		case *shrink && !*keepGoing:
+		case *shrink: // only a minimized case shows how many faults it needs
 			s, w = minimize(t, dir, s, w)
 		}
 		mu.Lock()
 		defer mu.Unlock()
 		if counts[verdict]++; verdict == "failed" {
-			if failed[seed] = w.violation; *keepGoing {
-				t.Errorf("seed %d: %s", seed, w.violation)
+			failed[seed] = w.violation
+			report := t.Errorf
+			if w.violation.tolerable() && counts["tolerated"] < count*ceiling/10000 {
+				report = t.Logf
+				counts["tolerated"]++
+			}
+			if *keepGoing {
+				report("seed %d: %s\n%s", seed, w.violation, s)
 			} else {
-				t.Errorf("seed %d: %s", seed, w.report(s))
-				enough.Store(len(failed) >= *maxFailures)
+				report("seed %d: %s", seed, w.report(s))
+				enough.Store(len(failed)-counts["tolerated"] >= *maxFailures)
 			}
 		}
 		for name, n := range w.counts {

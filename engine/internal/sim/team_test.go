@@ -2,6 +2,7 @@ package sim
 
 import (
 	"context"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -23,12 +24,13 @@ type team struct {
 	force    []string // force-stateful-recreation of the current command
 	advised  []string // sources of the entries that a remedy added
 	contents map[*resource]*contents
+	serving  map[string]served // by store ID
 }
 
 func (h history) play(w *world) {
 	w.timing = h.timing
 	m := &team{world: w, version: h.version, tree: commit{stores: map[string]store{}, moves: map[string]string{}}, contents: map[*resource]*contents{}}
-	w.team = m
+	w.team, m.serving = m, map[string]served{}
 	for _, a := range h.actions {
 		if w.violation != nil {
 			return
@@ -43,7 +45,7 @@ func (h history) play(w *world) {
 				m.tree = m.commits[n].clone()
 			}
 		case "deploy":
-			if p := m.deploy(a); a.option("then") != "" && a.option("broken") == "" && p.struck == nil {
+			if p := m.deploy(a); a.option("then") != "" && a.option("broken")+a.option("only") == "" && p.struck == nil {
 				m.followRemedies(p, a.option("then") == "keep")
 			}
 			m.commits = append(m.commits, m.tree.clone())
@@ -53,9 +55,12 @@ func (h history) play(w *world) {
 				return run
 			})))
 		case "destroy":
+			clear(m.serving)
 			m.writeItems(w.runWithMoves(a.step, nil))
 		default:
-			m.tree.edit(a)
+			if m.tree.edit(a); a.command == "remove" { // a store that is added later is another one
+				delete(m.serving, a.arguments[0])
+			}
 		}
 	}
 }
@@ -66,6 +71,10 @@ func (m *team) deploy(a action) *process {
 	options := engine.DeployOptions{NoRollback: a.noRollback, StackConcurrency: 2, ResourceTimeout: resourceTimeout}
 	options.Assembly, options.All, options.LoseData = m.dir, true, m.force
 	options.ProtectData, options.StopAllOnRefusal = m.version >= 2, m.version >= 2
+	options.Features.HoldForAllConsumers, options.RefuseExchanges, options.SchemaOrder = m.version >= 3, m.version >= 3, m.version >= 3
+	if only := a.option("only"); only != "" {
+		options.All, options.Patterns, options.Exclusively = false, []string{only}, true
+	}
 	if len(m.tree.moves)+len(m.tree.deletes) > 0 {
 		var err error
 		m.tracef("  mapping file: %s", m.tree.mappingFile())
@@ -75,6 +84,7 @@ func (m *team) deploy(a action) *process {
 	}
 	m.noteIntent(a)
 	p := m.diffAndDeploy(a.step, options)
+	m.checkItems(a, p)
 	m.writeItems(p)
 	return p
 }
@@ -198,6 +208,7 @@ func (m *team) editState(command string, edit func(context.Context, *engine.Engi
 			c.allow(m.tree.stores[storeOfType[r.typ]])
 		}
 	}
+	maps.DeleteFunc(m.serving, func(_ string, s served) bool { return !m.bucket.tracks(s.resource) })
 	m.untracked = nil // the user asked for it
 	m.writeItems(p)
 	return err == nil

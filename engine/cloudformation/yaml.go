@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"gopkg.in/yaml.v3"
@@ -23,6 +24,9 @@ func parse(text string) (*value.Object, error) {
 	if len(document.Content) != 1 {
 		return nil, fmt.Errorf("it is empty")
 	}
+	if budget := maxExpansion; !expandsWithin(document.Content[0], &budget, maxDepth) {
+		return nil, fmt.Errorf("its YAML aliases are circular or expand to more than %d bytes", maxExpansion)
+	}
 	v, err := fromYAML(document.Content[0])
 	if err != nil {
 		return nil, err
@@ -32,6 +36,23 @@ func parse(text string) (*value.Object, error) {
 		return nil, fmt.Errorf("it is %s, expected an object", value.Kind(v))
 	}
 	return o, nil
+}
+
+// A yaml.Node is not subject to the library's own limits on aliases.
+const (
+	maxExpansion = 2 * atMost
+	maxDepth     = 1000
+)
+
+// expandsWithin subtracts a node's size, with aliases expanded, from a budget.
+func expandsWithin(n *yaml.Node, budget *int, depth int) bool {
+	if *budget -= 1 + len(n.Value); *budget < 0 || depth == 0 {
+		return false
+	}
+	if n.Kind == yaml.AliasNode {
+		return expandsWithin(n.Alias, budget, depth-1)
+	}
+	return !slices.ContainsFunc(n.Content, func(child *yaml.Node) bool { return !expandsWithin(child, budget, depth-1) })
 }
 
 // number is how JSON writes one; what else YAML takes for a number stays text.

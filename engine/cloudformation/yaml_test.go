@@ -1,6 +1,8 @@
 package cloudformation
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -38,6 +40,26 @@ Resources:
 	for _, bad := range []string{"", "- a", "a: [", `{"a"`} {
 		if _, err := parse(bad); err == nil {
 			t.Errorf("%q is taken for a template", bad)
+		}
+	}
+}
+
+func TestAliasesAreBounded(t *testing.T) {
+	if got, err := parse("a: &a [1]\nb: *a"); err != nil || value.JSON(got) != `{"a":[1],"b":[1]}` {
+		t.Errorf("an ordinary alias: %v, %v", got, err)
+	}
+	exponential := "a0: &a0 []\n"
+	for n := range 40 {
+		exponential += fmt.Sprintf("a%d: &a%[1]d [*a%d, *a%[2]d]\n", n+1, n)
+	}
+	for name, text := range map[string]string{
+		"circular":               "a: &a [*a]",
+		"circular in a function": "a: &a !Join [*a]",
+		"exponential":            exponential,
+		"long text":              "a: &a " + strings.Repeat("x", 10000) + "\nb: [" + strings.Repeat("*a,", 1000) + "]",
+	} {
+		if _, err := parse(text); err == nil || !strings.Contains(err.Error(), "YAML aliases") {
+			t.Errorf("%s: got %v", name, err)
 		}
 	}
 }

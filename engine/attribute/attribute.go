@@ -124,7 +124,7 @@ func (r Row) ref() (ref, missing string) {
 		}
 	case "AWS::Route53::RecordSet":
 		if parts := strings.Split(id, "|"); len(parts) == 3 {
-			return parts[1], ""
+			return strings.TrimSuffix(parts[1], "."), ""
 		}
 	case "AWS::EC2::SecurityGroup":
 		if !r.Properties.Has("VpcId") {

@@ -23,7 +23,7 @@ func TestRef(t *testing.T) {
 		{"rule of a bus (T-249)", attribute.Row{Type: "AWS::Events::Rule", PhysicalID: "arn:aws:events:eu-west-1:1:rule/bus/r"}, "bus|r"},
 		{"rule by name", attribute.Row{Type: "AWS::Events::Rule", PhysicalID: "r"}, "r"},
 		{"trail from its ARN (T-249)", attribute.Row{Type: "AWS::CloudTrail::Trail", PhysicalID: "arn:aws:cloudtrail:eu-west-1:1:trail/t"}, "t"},
-		{"second of three (T-249)", attribute.Row{Type: "AWS::Route53::RecordSet", PhysicalID: "Z1|www.example.com.|A"}, "www.example.com."},
+		{"second of three (T-249)", attribute.Row{Type: "AWS::Route53::RecordSet", PhysicalID: "Z1|www.example.com.|A"}, "www.example.com"},
 		{"not three parts (T-249)", attribute.Row{Type: "AWS::Route53::RecordSet", PhysicalID: "www.example.com."}, "www.example.com."},
 		{"recorded ARN (T-249)", attribute.Row{Type: "AWS::AppSync::ApiKey", PhysicalID: "api|key", Attributes: value.NewObject("Arn", "arn:aws:appsync:eu-west-1:1:apis/a/apikeys/k")}, "arn:aws:appsync:eu-west-1:1:apis/a/apikeys/k"},
 		{"placeholder ARN is refused (T-249)", attribute.Row{Type: "AWS::AppSync::ApiKey", PhysicalID: "api|key", Attributes: value.NewObject("Arn", "arn:aws:appsync:*:*:apis/a/apikeys/k")}, "api|key"},

@@ -80,3 +80,30 @@ func adoptRule(_ context.Context, r *provider.Request) (string, error) {
 	named.Name = lastSegment(r.PhysicalID, "|")
 	return ruleARN(&named), nil
 }
+
+// adoptRecord derives a record's ID from its properties. CloudFormation's ID is the domain
+// name, which records of other types share.
+func adoptRecord(ctx context.Context, r *provider.Request) (string, error) {
+	if strings.Count(r.PhysicalID, "|") == 2 {
+		return r.PhysicalID, nil
+	}
+	name := text(r.Properties, "Name")
+	if !sameName(name, r.PhysicalID) {
+		return "", provider.ErrNotFound
+	}
+	zone, err := recordZone(ctx, r)
+	return zone + "|" + name + "|" + text(r.Properties, "Type"), err
+}
+
+// webACLARN converts CloudFormation's name|id|scope, and returns "" for any other ID.
+func webACLARN(r *provider.Request) string {
+	parts := strings.Split(r.PhysicalID, "|")
+	if len(parts) != 3 {
+		return ""
+	}
+	scope := "regional"
+	if parts[2] == "CLOUDFRONT" {
+		scope = "global"
+	}
+	return arn(r, "wafv2", scope+"/webacl/"+parts[0]+"/"+parts[1])
+}

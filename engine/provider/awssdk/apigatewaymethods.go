@@ -109,6 +109,7 @@ var (
 func restMethod() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::ApiGateway::Method",
+		Adopt:   adoptedWhole(methodID), // older stacks have a random ID
 		Inputs:  []provider.Input{putMethodInput},
 		Handled: []string{"MethodResponses", "Integration.IntegrationResponses"},
 		Satellites: []provider.Satellite{{

@@ -58,6 +58,7 @@ var (
 func route() provider.Resource {
 	return provider.Resource{
 		Type:      "AWS::EC2::Route",
+		Adopt:     adoptedWhole(routeID), // older stacks have a random ID
 		Inputs:    []provider.Input{createRouteInput},
 		Updates:   []provider.Input{replaceRouteInput},
 		Exclusive: [][]string{{"DestinationCidrBlock", "DestinationIpv6CidrBlock", "DestinationPrefixListId"}},

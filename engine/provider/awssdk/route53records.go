@@ -89,7 +89,8 @@ func recordSet() provider.Resource {
 			}
 			return recordID(zone, wanted), nil
 		},
-		Read: readRecord,
+		Adopt: adoptRecord,
+		Read:  readRecord,
 	}
 }
 

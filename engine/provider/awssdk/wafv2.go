@@ -180,6 +180,7 @@ func webACL() provider.Resource {
 			set(o, "LabelNamespace", acl.LabelNamespace)
 			return o, nil
 		},
+		Adopt: adoptedBy(webACLARN),
 		Identifier: func(r *provider.Request) string {
 			name, id, scope := webACLOf(r)
 			return aws.ToString(name) + "|" + aws.ToString(id) + "|" + string(scope)

@@ -28,6 +28,7 @@ import (
 func (s *Sandbox) newCloudFormation() *cloudformation.Server {
 	o := cloudformation.Options{
 		AccountID: s.account, Types: s.types, Exists: s.exists, Parameter: s.parameterValue, Invoke: s.requestCustomResource,
+		Create: s.createStackResource, Stale: s.strict != nil,
 		Object: func(bucket, key string) ([]byte, bool) {
 			o, ok := s.S3.Object(bucket, key)
 			return o.Body, ok

@@ -48,6 +48,7 @@ func TestImportIsChecked(t *testing.T) {
 	}{
 		"without a policy":        {strings.Replace(good, `"DeletionPolicy": "Retain", `, "", 1), group, "must have DeletionPolicy"},
 		"with the wrong key":      {good, other, "must have the keys [Name]"},
+		"with another name":       {strings.Replace(good, `"group"`, `"other"`, 1), group, "does not match the identifier value"},
 		"with an output":          {strings.TrimSuffix(good, "}") + `, "Outputs": {"O": {"Value": "v"}}}`, group, "cannot modify or add [Outputs]"},
 		"with something else":     {strings.Replace(good, `{"Group"`, `{"Topic": {"Type": "AWS::SNS::Topic"}, "Group"`, 1), group, "cannot modify or add [Resources]: Topic"},
 		"with a loose reference":  {strings.Replace(good, `"group"`, `{"Ref": "Nobody"}`, 1), group, "Unresolved resource dependencies [Nobody]"},
@@ -63,7 +64,7 @@ func TestImportIsChecked(t *testing.T) {
 	// One that does not exist is found out when it is imported.
 	missing := group
 	missing.ResourceIdentifier = map[string]string{"Name": "nope"}
-	importing(t, cfn, set, good, missing, types.StackStatusImportRollbackComplete)
+	importing(t, cfn, set, strings.Replace(good, `"group"`, `"nope"`, 1), missing, types.StackStatusImportRollbackComplete)
 	importing(t, cfn, set, good, group, types.StackStatusImportComplete)
 
 	// What is in a stack is in no other, and is let go with its policy only.

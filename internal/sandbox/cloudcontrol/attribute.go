@@ -18,6 +18,13 @@ func (s *Server) fill(region string, t *schema.Type, model map[string]any) {
 	if t.Name == "AWS::SecretsManager::SecretTargetAttachment" { // its ID is the secret's ARN
 		model["Id"] = model["SecretId"]
 	}
+	// The recordings show these two.
+	if name, ok := model["PolicyName"]; ok && t.Name == "AWS::IoT::Policy" {
+		model["Id"] = name
+	}
+	if target, _ := model["ScalingTargetId"].(string); strings.Count(target, "|") == 2 {
+		model["ScalableDimension"] = strings.Split(target, "|")[1]
+	}
 	// ARNs and addresses hold the resource's name, if it has one.
 	if name, ok := nameOf(t, model); ok {
 		m.unique = name

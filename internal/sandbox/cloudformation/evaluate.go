@@ -55,12 +55,12 @@ func (k *Stack) resource(logicalID string) *Resource {
 
 func (w *world) row(r *Resource) attribute.Row {
 	properties, _, _ := w.scope.Preview(w.ctx, r.LogicalID)
-	return attribute.Row{Type: r.Type, PhysicalID: r.PhysicalID, Properties: properties, AccountID: w.o.AccountID, Region: w.stack.Region}
+	return attribute.Row{Type: r.Type, PhysicalID: r.PhysicalID, Properties: properties, Attributes: w.models[r.Type+r.PhysicalID], AccountID: w.o.AccountID, Region: w.stack.Region}
 }
 
 func (w *world) Ref(_ context.Context, logicalID string) (any, error) {
 	if r := w.stack.resource(logicalID); r != nil {
-		return w.row(r).Ref(), nil
+		return r.PhysicalID, nil
 	}
 	return nil, template.ErrUnknown
 }
@@ -84,6 +84,9 @@ func (w *world) Attribute(_ context.Context, logicalID, name string) (any, error
 	}
 	if v, ok := w.row(r).Get(name); ok {
 		return v, nil
+	}
+	if strings.HasSuffix(strings.ToLower(name), "arn") { // a policy needs one
+		return fmt.Sprintf("arn:aws:sandbox:%s:%s:%s", w.stack.Region, w.o.AccountID, logicalID), nil
 	}
 	return nil, template.ErrUnknown
 }

@@ -38,8 +38,8 @@ func (c call) requestedUpdate() (*changeSet, error) {
 	if needsConsent(template) && !slices.ContainsFunc(c.members("Capabilities"), func(m map[string]string) bool { return strings.Contains(m[""], "IAM") }) {
 		return nil, &Error{"InsufficientCapabilitiesException", "Requires capabilities : [CAPABILITY_NAMED_IAM]"}
 	}
-	set := &changeSet{stack: k, status: "CREATE_COMPLETE", body: text, template: template, parameters: parameters}
-	if value.Equal(k.template, template) && sameValues(k.Parameters, parameters) {
+	set := &changeSet{stack: k, status: "CREATE_COMPLETE", body: text, template: template, parameters: parameters, tags: c.tags(k)}
+	if value.Equal(k.template, template) && sameValues(k.Parameters, parameters) && sameValues(k.Tags, set.tags) {
 		set.status, set.reason = "FAILED", "The submitted information didn't contain changes. Submit different information to create a change set."
 	}
 	return set, nil
@@ -51,9 +51,11 @@ func (c call) update() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch k := set.stack; {
-	case set.status == "FAILED":
+	if set.status == "FAILED" {
 		return nil, invalid("No updates are to be performed.")
+	}
+	c.begin(set.stack)
+	switch k := set.stack; {
 	case k.policy != nil:
 		return c.updateSimulated(k, set.body, set.template, set.parameters)
 	case k.upstream && !samePlain(section(k.template, "Resources"), section(set.template, "Resources"), k.Parameters, set.parameters):
@@ -130,6 +132,7 @@ func (c call) remove(k *Stack) error {
 	if strings.HasSuffix(k.Status, "_IN_PROGRESS") && k.Status != "REVIEW_IN_PROGRESS" {
 		return invalid("Stack [%s] cannot be deleted while in status %s", k.Name, k.Status)
 	}
+	c.begin(k)
 	if k.policy != nil {
 		c.operate(k, "DELETE", "DELETE_FAILED")
 		return nil
@@ -171,13 +174,25 @@ func (c call) remove(k *Stack) error {
 
 const version = "2010-05-15"
 
-// create has the upstream make a stack, and keeps what came of it.
 func (c call) create() (any, error) {
-	text, _, err := c.document()
+	text, template, err := c.document()
 	if err != nil {
 		return nil, err
 	}
-	return c.upstream(c.form.Get("StackName"), text)
+	k := &Stack{Name: c.form.Get("StackName")}
+	if c.o.Upstream != nil && !strings.Contains(text, nestedType) {
+		return c.upstream(k.Name, text)
+	}
+	parameters, err := c.parameters(template, nil)
+	if err != nil {
+		return nil, err
+	}
+	k.Tags, k.rollback = c.tags(k), &rollbackView{MonitoringTimeInMinutes: c.form.Get("RollbackConfiguration.MonitoringTimeInMinutes")}
+	for _, m := range c.members("RollbackConfiguration.RollbackTriggers") {
+		k.rollback.Triggers = append(k.rollback.Triggers, triggerView{m["Arn"], m["Type"]})
+	}
+	err = c.createStack(k, parameters, Seed{Template: text})
+	return ids{StackId: k.ID}, err
 }
 
 func (c call) updateUpstream(k *Stack, text string) (any, error) { return c.upstream(k.Name, text) }
@@ -240,10 +255,10 @@ func (c call) learn(name string) (*Stack, error) {
 		return nil, err
 	}
 	*k = Stack{ID: stacks.Stack.StackId, Name: stacks.Stack.StackName, Region: c.region, Status: stacks.Stack.StackStatus,
-		Body: template.TemplateBody, template: o, Parameters: map[string]string{}, stored: map[string]string{}, upstream: true, Protected: k.Protected}
+		Body: template.TemplateBody, template: o, Parameters: map[string]string{}, stored: map[string]string{}, upstream: true, Protected: k.Protected, operations: k.operations, stale: k.stale}
 	for _, p := range stacks.Stack.Parameters {
 		k.Parameters[p.ParameterKey] = p.ParameterValue
-		if strings.HasPrefix(o.Object("Parameters").Object(p.ParameterKey).String("Type"), "AWS::SSM::Parameter::Value<") {
+		if readsSSM(o.Object("Parameters").Object(p.ParameterKey)) {
 			// The upstream takes the one for the other.
 			k.Parameters[p.ParameterKey], k.stored[p.ParameterKey] = given[p.ParameterKey], p.ParameterValue
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -53,6 +54,9 @@ func (c call) changes(set *changeSet) (all []changeView, _ error) {
 		details := c.propertyChanges(r.Type, previous, properties)
 		if old.DeletionPolicy != r.DeletionPolicy {
 			details = append(details, detailView{targetView{"DeletionPolicy", "", "Never"}, "Static", "DirectModification"})
+		}
+		if typ := c.schemaOf(r.Type); typ != nil && typ.TagProperty != "" && !maps.Equal(k.Tags, set.tags) { // User Guide, example change sets
+			details = append(details, detailView{targetView{"Tags", "", "Never"}, "Static", ""})
 		}
 		if r.Type == nestedType {
 			details = append(details, detailView{targetView{"Properties", "", "Never"}, "Dynamic", "Automatic"})
@@ -105,9 +109,9 @@ func (c call) applyUpdate(set *changeSet) error {
 		if before[r.LogicalID] != nil {
 			continue
 		}
-		k.Resources = append(k.Resources, Resource{r.LogicalID, r.Type, k.Name + "-" + r.LogicalID, "CREATE_COMPLETE"})
+		k.Resources = append(k.Resources, Resource{r.LogicalID, r.Type, generatedName(k.Name, r.LogicalID), "CREATE_COMPLETE"})
 		k.Created = append(k.Created, r.LogicalID)
-		if failure := c.send(k, scope, "Create", r.LogicalID); failure != nil {
+		if failure := c.createResource(k, scope, k.resource(r.LogicalID)); failure != nil {
 			for _, added := range slices.Backward(k.Resources[kept:]) {
 				if after[added.LogicalID].String("DeletionPolicy") != "Retain" {
 					_ = c.send(k, scope, "Delete", added.LogicalID) // the cleanup continues
@@ -125,6 +129,7 @@ func (c call) applyUpdate(set *changeSet) error {
 		}
 	}
 	k.Resources = slices.DeleteFunc(k.Resources, func(r Resource) bool { return after[r.LogicalID] == nil })
+	k.Tags = set.tags
 	k.Status, k.Reason, k.Body, k.template, k.Parameters = "UPDATE_COMPLETE", "", set.body, set.template, set.parameters
 	return nil
 }
@@ -179,11 +184,15 @@ func (c call) send(k *Stack, scope *template.Scope, requestType, logicalID strin
 	if response.String("Status") != "SUCCESS" {
 		return errors.New(response.String("Reason"))
 	}
+	k.respond(r, response)
+	return nil
+}
+
+func (k *Stack) respond(r *Resource, response *value.Object) {
 	if k.responses == nil {
 		k.responses = map[string]*value.Object{}
 	}
-	r.PhysicalID, k.responses[logicalID] = response.String("PhysicalResourceId"), response
-	return nil
+	r.PhysicalID, k.responses[r.LogicalID] = response.String("PhysicalResourceId"), response
 }
 
 // HandlerRequests returns the requests sent to custom resources so far, as "Create LogicalId".

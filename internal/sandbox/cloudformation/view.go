@@ -3,6 +3,7 @@ package cloudformation
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/org/cdkd-action/engine/value"
 )
@@ -43,11 +44,19 @@ type resourceView struct {
 	LastUpdatedTimestamp, Timestamp                                     string
 }
 
+type rollbackView struct {
+	MonitoringTimeInMinutes string        `xml:",omitempty"`
+	Triggers                []triggerView `xml:"RollbackTriggers>member"`
+}
+
+type triggerView struct{ Arn, Type string }
+
 type stackView struct {
 	StackId, StackName, StackStatus, StackStatusReason, CreationTime string
 
 	EnableTerminationProtection bool
-	ParentId                    string          `xml:",omitempty"`
+	RollbackConfiguration       *rollbackView
+	ParentId, LastUpdatedTime   string          `xml:",omitempty"`
 	Parameters                  []parameterView `xml:"Parameters>member"`
 	Outputs                     []outputView    `xml:"Outputs>member"`
 	Capabilities                []string        `xml:"Capabilities>member"`
@@ -65,23 +74,10 @@ func (c call) describeStacks() (any, error) {
 		if k.Region != c.region || name == "" && k.Status == "DELETE_COMPLETE" || name != "" && k != c.find(c.region, name) {
 			continue
 		}
-		v := stackView{StackId: k.ID, StackName: k.Name, StackStatus: k.Status, StackStatusReason: k.Reason, CreationTime: when,
-			EnableTerminationProtection: k.Protected, ParentId: k.Parent, Capabilities: []string{"CAPABILITY_NAMED_IAM"}}
-		for _, key := range sorted(k.Tags) {
-			v.Tags = append(v.Tags, tagView{key, k.Tags[key]})
-		}
-		declared := section(k.template, "Parameters")
-		for _, p := range sorted(k.Parameters) {
-			text := k.Parameters[p]
-			if noEcho, _ := value.Text(declared[p].Value("NoEcho")); noEcho == "true" {
-				text = "****"
-			}
-			v.Parameters = append(v.Parameters, parameterView{p, lossy(text), lossy(k.stored[p])})
-		}
-		for id, o := range section(k.template, "Outputs") {
-			v.Outputs = append(v.Outputs, outputView{id, lossy(c.text(k, o.Value("Value"))), c.text(k, o.Object("Export").Value("Name")), o.String("Description")})
-		}
-		if k.inProgress != "" {
+		v := c.view(k)
+		if k.stale != nil {
+			v, k.stale = *k.stale, nil
+		} else if k.inProgress != "" {
 			v.StackStatus, v.Outputs, k.inProgress = k.inProgress, nil, ""
 		}
 		slices.SortFunc(v.Outputs, func(a, b outputView) int { return strings.Compare(a.OutputKey, b.OutputKey) })
@@ -91,6 +87,37 @@ func (c call) describeStacks() (any, error) {
 		return nil, invalid("Stack with id %s does not exist", name)
 	}
 	return out, nil
+}
+
+func (c call) view(k *Stack) stackView {
+	v := stackView{StackId: k.ID, StackName: k.Name, StackStatus: k.Status, StackStatusReason: k.Reason, CreationTime: when,
+		EnableTerminationProtection: k.Protected, ParentId: k.Parent, Capabilities: []string{"CAPABILITY_NAMED_IAM"}}
+	for _, key := range sorted(k.Tags) {
+		v.Tags = append(v.Tags, tagView{key, k.Tags[key]})
+	}
+	declared := section(k.template, "Parameters")
+	for _, p := range sorted(k.Parameters) {
+		text := k.Parameters[p]
+		if noEcho, _ := value.Text(declared[p].Value("NoEcho")); noEcho == "true" {
+			text = "****"
+		}
+		v.Parameters = append(v.Parameters, parameterView{p, lossy(text), lossy(k.stored[p])})
+	}
+	for id, o := range section(k.template, "Outputs") {
+		v.Outputs = append(v.Outputs, outputView{id, lossy(c.text(k, o.Value("Value"))), c.text(k, o.Object("Export").Value("Name")), o.String("Description")})
+	}
+	if v.RollbackConfiguration = k.rollback; k.operations > 0 {
+		v.LastUpdatedTime = time.Date(2026, 1, 1, 0, 0, k.operations, 0, time.UTC).Format(time.RFC3339)
+	}
+	return v
+}
+
+// begin precedes every operation on an existing stack.
+func (c call) begin(k *Stack) {
+	if c.o.Stale {
+		k.stale = new(c.view(k))
+	}
+	k.operations++
 }
 
 func (c call) listStacks() (any, error) {
@@ -211,12 +238,12 @@ func (c call) summary() (any, error) {
 	resources := section(template, "Resources")
 	for _, id := range sorted(resources) {
 		typ := resources[id].String("Type")
-		keys := c.identifiers(typ)
+		keys := Identifier(c.schemaOf(typ))
 		if keys == nil {
 			continue
 		}
 		if byType[typ] == nil {
-			byType[typ] = &identifier{ResourceType: typ, Identifiers: keys}
+			byType[typ] = &identifier{ResourceType: typ, Identifiers: []string{strings.Join(keys, ",")}} // aws/aws-cdk#24439
 		}
 		byType[typ].Logical = append(byType[typ].Logical, id)
 	}

@@ -47,10 +47,7 @@ func (c *Client) Import(ctx context.Context, stack string, template *value.Objec
 	if err := begin(ctx); err != nil {
 		return err
 	}
-	if _, err := c.API.ExecuteChangeSet(ctx, &sdk.ExecuteChangeSetInput{ChangeSetName: &set}); err != nil {
-		return fmt.Errorf("execute the import into CloudFormation stack %s: %w", stack, err)
-	}
-	return c.ended(ctx, stack, "import into", types.StackStatusImportComplete)
+	return c.execute(ctx, stack, set, "import into", types.StackStatusImportComplete)
 }
 
 // createChangeSet returns the ID of a change set that is ready to execute.
@@ -111,27 +108,6 @@ func (c *Client) made(ctx context.Context, stack, set string) error {
 	}
 }
 
-// ended waits until an operation has ended, and tells whether it did well.
-func (c *Client) ended(ctx context.Context, stack, what string, well types.StackStatus) error {
-	s, err := c.Settled(ctx, stack)
-	// What was carried out a moment ago may not show yet.
-	for looks := 0; err == nil && s != nil && s.Status == string(types.StackStatusReviewInProgress) && looks < 10; looks++ {
-		if err = c.Wait(ctx, first); err == nil {
-			s, err = c.Settled(ctx, stack)
-		}
-	}
-	if err != nil {
-		return err
-	}
-	if s == nil {
-		return &Failed{stack, what, "gone", ""}
-	}
-	if s.Status != string(well) {
-		return &Failed{s.Name, what, s.Status, s.Reason}
-	}
-	return nil
-}
-
 // Update brings a stack to a template. Parameters that are not given keep their
 // values. That there is nothing to do is no error.
 func (c *Client) Update(ctx context.Context, stack *Stack, template *value.Object, parameters map[string]string) error {
@@ -141,14 +117,17 @@ func (c *Client) Update(ctx context.Context, stack *Stack, template *value.Objec
 		return err
 	}
 	defer done()
-	_, err = c.API.UpdateStack(ctx, in)
+	after, changed, err := c.operate(ctx, stack.ID, func() error {
+		_, err := c.API.UpdateStack(ctx, in)
+		return err
+	})
 	if api, ok := errors.AsType[smithy.APIError](err); ok && noChanges(api.ErrorMessage()) {
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("update CloudFormation stack %s: %w", stack.Name, err)
 	}
-	return c.ended(ctx, stack.ID, "update", types.StackStatusUpdateComplete)
+	return outcome(stack.Name, "update", after, changed, types.StackStatusUpdateComplete)
 }
 
 func updateParameters(stack *Stack, template *value.Object, parameters map[string]string) (all []types.Parameter) {

@@ -62,6 +62,11 @@ type Stack struct {
 	Capabilities   []types.Capability
 	Resources      []Resource
 	Outputs, Tags  map[string]string
+
+	RollbackAlarms    []string // the ARNs of its rollback triggers
+	MonitoringMinutes int
+
+	updated time.Time
 }
 
 // A Resource is one of a Stack.
@@ -126,8 +131,8 @@ func (c *Client) Status(ctx context.Context, name string) (string, error) {
 	}
 }
 
-// Stack reads a stack by name or id. One that is not there, or deleted, is nil.
-func (c *Client) Stack(ctx context.Context, name string) (*Stack, error) {
+// describe is Stack without the resources.
+func (c *Client) describe(ctx context.Context, name string) (*Stack, error) {
 	out, err := c.API.DescribeStacks(ctx, &sdk.DescribeStacksInput{StackName: &name})
 	if absent(err) {
 		return nil, nil
@@ -158,6 +163,22 @@ func (c *Client) Stack(ctx context.Context, name string) (*Stack, error) {
 		if o.ExportName != nil {
 			s.Exports = append(s.Exports, *o.ExportName)
 		}
+	}
+	if r := d.RollbackConfiguration; r != nil {
+		s.MonitoringMinutes = int(aws.ToInt32(r.MonitoringTimeInMinutes))
+		for _, trigger := range r.RollbackTriggers {
+			s.RollbackAlarms = append(s.RollbackAlarms, aws.ToString(trigger.Arn))
+		}
+	}
+	s.updated = aws.ToTime(d.LastUpdatedTime)
+	return s, nil
+}
+
+// Stack reads a stack by name or id. One that is not there, or deleted, is nil.
+func (c *Client) Stack(ctx context.Context, name string) (*Stack, error) {
+	s, err := c.describe(ctx, name)
+	if s == nil {
+		return nil, err
 	}
 	pages := sdk.NewListStackResourcesPaginator(c.API, &sdk.ListStackResourcesInput{StackName: &s.ID})
 	for pages.HasMorePages() {
@@ -318,8 +339,8 @@ func (c *Client) Importers(ctx context.Context, export string) (stacks []string,
 	return stacks, nil
 }
 
-// Identifiers are the keys by which CloudFormation imports resources of types. A
-// type that it cannot import is not among them.
+// Identifiers returns the alternative import identifiers of each type that CloudFormation
+// can import. An alternative is a comma-separated list of keys.
 func (c *Client) Identifiers(ctx context.Context, typs []string) (map[string][]string, error) {
 	all := map[string][]string{}
 	for some := range slices.Chunk(typs, 400) { // of the 500 resources of a template

@@ -19,7 +19,10 @@ const updateSet = "cdkd-update"
 
 // Allowed lists, by logical ID, what an update may change besides policies, metadata and
 // outputs. No update may remove or replace a resource.
-type Allowed struct{ Add, Modify []string }
+type Allowed struct {
+	Add, Modify []string
+	Tags        map[string]string // if set, the stack's new tags, which reach its resources
+}
 
 // An UnsafeChangeError reports a change set that was discarded because it would have
 // changed live resources.
@@ -39,9 +42,13 @@ func (e *UnsafeChangeError) Remedy() string {
 
 // Apply is Update through a change set, which is executed only if its changes are allowed.
 func (c *Client) Apply(ctx context.Context, stack *Stack, template *value.Object, parameters map[string]string, allowed Allowed) error {
+	var tags []types.Tag
+	for _, key := range sorted(allowed.Tags) {
+		tags = append(tags, types.Tag{Key: &key, Value: new(allowed.Tags[key])})
+	}
 	set, err := c.createChangeSet(ctx, stack.Name, "update", template, &sdk.CreateChangeSetInput{
 		StackName: &stack.ID, ChangeSetName: new(updateSet), ChangeSetType: types.ChangeSetTypeUpdate,
-		Capabilities: capabilities, Parameters: updateParameters(stack, template, parameters),
+		Capabilities: capabilities, Parameters: updateParameters(stack, template, parameters), Tags: tags,
 	})
 	if failed, ok := errors.AsType[*Failed](err); ok && noChanges(failed.Reason) {
 		return c.deleteChangeSet(ctx, stack.ID, updateSet)
@@ -57,10 +64,7 @@ func (c *Client) Apply(ctx context.Context, stack *Stack, template *value.Object
 		_ = c.deleteChangeSet(ctx, stack.ID, updateSet) // otherwise the next run deletes it
 		return &UnsafeChangeError{stack.Name, unsafe}
 	}
-	if _, err := c.API.ExecuteChangeSet(ctx, &sdk.ExecuteChangeSetInput{ChangeSetName: &set}); err != nil {
-		return fmt.Errorf("update CloudFormation stack %s: %w", stack.Name, err)
-	}
-	return c.ended(ctx, stack.ID, "update", types.StackStatusUpdateComplete)
+	return c.execute(ctx, stack.Name, set, "update", types.StackStatusUpdateComplete)
 }
 
 func noChanges(reason string) bool {
@@ -116,6 +120,7 @@ func (a Allowed) violation(change *types.ResourceChange, resolved bool) string {
 			// It follows from the change of another resource, which is checked itself.
 		case d.Target.RequiresRecreation == types.RequiresRecreationAlways, d.Target.RequiresRecreation == types.RequiresRecreationConditionally:
 			return fmt.Sprintf("replace %s (%s)", id, property)
+		case a.Tags != nil && property == "Tags":
 		case !modifiable:
 			return fmt.Sprintf("modify %s (%s)", id, property)
 		}

@@ -27,6 +27,8 @@ type Live struct {
 	Nested   map[string]*Live // by logical id; nil for one that is gone
 	// Ambiguous lists the paths in Template whose question marks may stand for non-ASCII text.
 	Ambiguous []string
+	// Abandoned marks the stack of a cancelled export.
+	Abandoned bool
 
 	app     *value.Object // see RecoverText
 	exposed value.Object  // see Expose
@@ -106,14 +108,20 @@ func (c *Client) Obstacles(ctx context.Context, l *Live, deletedFirst func(stack
 
 func (c *Client) obstacles(ctx context.Context, l *Live, deletedFirst func(stack string) bool) (all []error) {
 	add := func(reason, next string) { all = append(all, &NotRetirableError{l.Name, reason, next}) }
+	// A failed stack can still be deleted, if that needs no update and its resources are not read.
+	deletable := l.Abandoned && CheckRetained(l.Template) == nil
 	switch {
 	case l.Busy():
 		add("it is "+l.Status, "wait for the operation to finish")
 		return all
+	case deletable:
 	case l.Status == string(types.StackStatusDeleteFailed) && CheckRetained(l.Template) == nil: // of an earlier run
 	case !slices.Contains(settled, types.StackStatus(l.Status)):
 		add("it is "+l.Status, "deploy or repair it with CloudFormation first, so that it matches its template")
 		return all
+	}
+	if err := CheckQuotas(l.retainedTemplate()); err != nil && l.NeedsUpdate() {
+		add("with Retain on every resource, "+err.Error(), "reduce the template, for example by setting pathMetadata to false in cdk.json, and run cdk deploy")
 	}
 	if l.Protected {
 		add("it has termination protection", fmt.Sprintf("disable it: aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name %s --region %s", l.Name, c.API.Options().Region))
@@ -129,7 +137,7 @@ func (c *Client) obstacles(ctx context.Context, l *Live, deletedFirst func(stack
 	}
 	for _, r := range l.Resources {
 		switch {
-		case !strings.HasSuffix(r.Status, "_COMPLETE"):
+		case !strings.HasSuffix(r.Status, "_COMPLETE") && !deletable:
 			add(r.LogicalID+" is "+r.Status, "repair it with CloudFormation first")
 		case !l.Template.Object("Resources").Has(r.LogicalID): // the next update deletes it
 			add(fmt.Sprintf("it still contains %s (%s), which is no longer in its template", r.LogicalID, r.Type), "deploy it with CloudFormation first, so that it matches its template")
@@ -168,14 +176,7 @@ func (c *Client) Discard(ctx context.Context, s *Stack) error {
 	if len(s.Resources) > 0 {
 		return fmt.Errorf("CloudFormation stack %s has resources", s.Name)
 	}
-	if _, err := c.API.DeleteStack(ctx, &sdk.DeleteStackInput{StackName: &s.ID}); err != nil {
-		return fmt.Errorf("delete CloudFormation stack %s: %w", s.Name, err)
-	}
-	left, err := c.Settled(ctx, s.ID)
-	if err != nil || left == nil {
-		return err
-	}
-	return &Failed{s.Name, "delete", left.Status, left.Reason}
+	return c.deleteStack(ctx, s)
 }
 
 // Deleted tells whether there was a stack of the name, which is gone, as far back as
@@ -281,11 +282,5 @@ func (c *Client) delete(ctx context.Context, l *Live) error {
 	if err := CheckRetained(template); err != nil {
 		return fmt.Errorf("deleting CloudFormation stack %s would also delete resources: %w", l.Name, err)
 	}
-	if _, err := c.API.DeleteStack(ctx, &sdk.DeleteStackInput{StackName: &l.ID}); err != nil {
-		return fmt.Errorf("delete CloudFormation stack %s: %w", l.Name, err)
-	}
-	if s, err = c.Settled(ctx, l.ID); err != nil || s == nil {
-		return err
-	}
-	return &Failed{l.Name, "delete", s.Status, s.Reason}
+	return c.deleteStack(ctx, s)
 }

@@ -69,7 +69,7 @@ func (p *Provider) create(ctx context.Context, r *provider.Request) (provider.Cr
 		created, err := p.resume(ctx, r, earlier)
 		return created, unfinished(name, err)
 	default:
-		if err := deleteStack(ctx, r, *earlier.StackId); err != nil {
+		if err := deleteStack(ctx, r, earlier); err != nil {
 			return provider.Created{}, unfinished(name, err)
 		}
 	}
@@ -95,7 +95,7 @@ func (p *Provider) create(ctx context.Context, r *provider.Request) (provider.Cr
 		return created, unfinished(name, err)
 	}
 	failed := failure(ctx, r, stack)
-	if err := deleteStack(ctx, r, *stack.StackId); err != nil {
+	if err := deleteStack(ctx, r, stack); err != nil {
 		return provider.Created{}, unfinished(name, fmt.Errorf("%s; cleanup: %w", failed.Reason, err))
 	}
 	return provider.Created{}, failed
@@ -182,7 +182,7 @@ func (p *Provider) updateStack(ctx context.Context, r *provider.Request, stack *
 	if err != nil && !provider.HasCode(err, tokenUsed) {
 		return provider.Created{}, fmt.Errorf("update CloudFormation stack %s: %w", *stack.StackName, err)
 	}
-	if stack, err = await(ctx, r, *stack.StackId); err != nil {
+	if stack, err = awaitChange(ctx, r, stack); err != nil {
 		return provider.Created{}, err
 	}
 	if stack.StackStatus != types.StackStatusUpdateComplete {
@@ -200,7 +200,7 @@ func (p *Provider) Delete(ctx context.Context, r *provider.Request) (provider.De
 	if err != nil {
 		return provider.Deleted{}, err
 	}
-	return provider.Deleted{}, deleteStack(ctx, r, *stack.StackId)
+	return provider.Deleted{}, deleteStack(ctx, r, stack)
 }
 
 // Read waits until the stack is idle and reports only whether it still exists:

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
@@ -48,14 +49,25 @@ func awaitRecorded(ctx context.Context, r *provider.Request) (*types.Stack, erro
 }
 
 // await returns a stack once no operation is in progress, or provider.ErrNotFound.
-func await(ctx context.Context, r *provider.Request, nameOrID string) (stack *types.Stack, err error) {
+func await(ctx context.Context, r *provider.Request, nameOrID string) (*types.Stack, error) {
+	return awaitChange(ctx, r, &types.Stack{StackId: &nameOrID})
+}
+
+// awaitChange is await after an operation has started on a stack. DescribeStacks is
+// eventually consistent, so it can still return the stack as it was before.
+func awaitChange(ctx context.Context, r *provider.Request, before *types.Stack) (stack *types.Stack, err error) {
 	const idle = "idle"
+	staleReads := 10 // a delete that fails again changes nothing
 	waiter := provider.Waiter{
 		What: "CloudFormation", OK: []string{idle},
 		Timeout: 24 * time.Hour, // the operation's deadline comes first
 		Read: func(ctx context.Context, r *provider.Request) (status, name string, err error) {
-			if stack, err = describe(ctx, r, nameOrID); err != nil {
+			if stack, err = describe(ctx, r, *before.StackId); err != nil {
 				return "", "", err
+			}
+			if staleReads > 0 && stack.StackStatus == before.StackStatus && aws.ToTime(stack.LastUpdatedTime).Equal(aws.ToTime(before.LastUpdatedTime)) {
+				staleReads--
+				return "starting", *stack.StackName, nil
 			}
 			if status = string(stack.StackStatus); !strings.HasSuffix(status, "_IN_PROGRESS") {
 				status = idle
@@ -82,11 +94,12 @@ func describe(ctx context.Context, r *provider.Request, nameOrID string) (*types
 	return &out.Stacks[0], nil
 }
 
-func deleteStack(ctx context.Context, r *provider.Request, id string) error {
+func deleteStack(ctx context.Context, r *provider.Request, stack *types.Stack) error {
+	id := *stack.StackId
 	if _, err := client(r).DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: &id}); err != nil {
 		return fmt.Errorf("delete CloudFormation stack %s: %w", id, err)
 	}
-	stack, err := await(ctx, r, id)
+	stack, err := awaitChange(ctx, r, stack)
 	if errors.Is(err, provider.ErrNotFound) {
 		return nil
 	}

@@ -373,7 +373,7 @@ func recorded(t *testing.T, ctx context.Context, e *engine.Engine) (all []resour
 // mutates tells whether a request of a deploy changed something other than its
 // own lock and history.
 func mutates(r sandbox.Request) bool {
-	for _, verb := range []string{"Get", "List", "Describe", "Head", "BatchGet"} {
+	for _, verb := range []string{"GET ", "Get", "List", "Describe", "Head", "BatchGet"} {
 		if strings.HasPrefix(r.Action, verb) {
 			return false
 		}

@@ -13,8 +13,6 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
-	"github.com/aws/aws-sdk-go-v2/service/ssm"
-	ssmtypes "github.com/aws/aws-sdk-go-v2/service/ssm/types"
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"github.com/org/cdkd-action/engine"
@@ -194,7 +192,7 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
 		r.imported += x.Count(engine.ExportImported)
 		r.anew += x.Count(engine.ExportCreated)
 	}
-	l.untouched(t, "the export")
+	l.untouched(t, "the export", "PutRolePolicy", "DeleteRolePolicy") // inline policies are recreated
 	if refs, err := newEngine(t, l.s, nil).StateList(ctx); err != nil || len(refs) > 0 {
 		t.Errorf("still recorded: %v, %v", refs, err)
 	}
@@ -235,23 +233,19 @@ func (l *lab) form(t *testing.T, ctx context.Context, s *assembly.Stack, values 
 		if v, ok := values[s.Name+":"+p.Name]; ok {
 			in.Parameters = append(in.Parameters, types.Parameter{ParameterKey: &p.Name, ParameterValue: &v})
 		}
-		if p.Name == "BootstrapVersion" {
-			if _, err := ssm.NewFromConfig(config).PutParameter(ctx, &ssm.PutParameterInput{Name: new(p.Default.(string)), Value: new("30"), Type: ssmtypes.ParameterTypeString, Overwrite: new(true)}); err != nil {
-				t.Fatal(err)
-			}
-		}
 	}
+	l.cdkBootstrap(t, ctx, s)
 	if _, err := cloudformation.NewFromConfig(config).CreateStack(ctx, in); err != nil {
 		t.Fatalf("CloudFormation: create %s: %v", s.Name, err)
 	}
 }
 
 // untouched fails when one of the requests so far changed a resource.
-func (l *lab) untouched(t *testing.T, what string) {
+func (l *lab) untouched(t *testing.T, what string, except ...string) {
 	t.Helper()
 	for _, r := range l.s.Log() {
 		own := r.Service == "cloudformation" || r.Service == "s3" && strings.HasPrefix(r.Resource, bucket+"/")
-		if mutates(r) && !own {
+		if mutates(r) && !own && !slices.Contains(except, r.Action) {
 			t.Errorf("%s sent %s:%s %s", what, r.Service, r.Action, r.Resource)
 		}
 	}

@@ -190,6 +190,7 @@ type Inputs struct {
 	CFNStackName         string
 	FromCloudFormation   bool
 	IncludeNonImportable bool
+	AllowInterruption    bool
 	PublicAttributes     []string
 	CFNChildStackNames   map[string]string // by logical ids, joined by /
 	StrictCrossStack     bool

@@ -147,6 +147,10 @@ inputs:
     description: 'Let CloudFormation recreate resources that it cannot import.'
     required: false
     default: 'false'
+  allow-interruption:
+    description: 'Delete resources that block their own recreation.'
+    required: false
+    default: 'false'
   pending:
     description: 'Logical IDs whose pending operations to discard, or `all`.'
     required: false

@@ -11,13 +11,14 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb"
 	"github.com/aws/aws-sdk-go-v2/service/dynamodb/types"
+	"github.com/aws/aws-sdk-go-v2/service/ssm"
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// The sandbox's CloudFormation creates only custom resources, so the app first gets there
+// The sandbox's CloudFormation creates few types, so the app first gets there
 // by an export. Its assets are in the CDK's buckets, as after cdk deploy.
 func TestMigrationAndBack(t *testing.T) {
 	tier.Require(t, tier.Full)
@@ -26,6 +27,11 @@ func TestMigrationAndBack(t *testing.T) {
 	whole := func(args ...string) []string { return append(args, "**", "--app", app, "--role-arn", Roles) }
 	accounts := map[string]Account{"Dev": c.Dev, "Prod": c.Prod}
 	c.Run(0, whole("deploy", "--yes")...)
+	for _, s := range placedStacks(c) { // cdk bootstrap
+		client := ssm.NewFromConfig(s.account.Config(), func(o *ssm.Options) { o.Region = s.region })
+		_, err := client.PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/cdk-bootstrap/hnb659fds/version"), Value: new("30"), Type: "String", Overwrite: new(true)})
+		check(t, err)
+	}
 	c.Run(0, whole("export", "--yes", "--include-non-importable")...)
 	order := map[string]types.AttributeValue{"id": &types.AttributeValueMemberS{Value: "order"}}
 	for stage, a := range accounts {

@@ -27,7 +27,8 @@ func (s *step) export(ctx context.Context) error {
 	}
 	opt := engine.ExportOptions{
 		Selection: sel, Parameters: s.in.Parameters, Router: router, NoMacros: !s.in.ExpandMacros,
-		StackName: s.in.CFNStackName, ChildNames: s.in.CFNChildStackNames, StrictReferences: s.in.StrictCrossStack, IncludeNonImportable: s.in.IncludeNonImportable, DryRun: s.in.DryRun,
+		StackName: s.in.CFNStackName, ChildNames: s.in.CFNChildStackNames, StrictReferences: s.in.StrictCrossStack,
+		IncludeNonImportable: s.in.IncludeNonImportable, AllowInterruption: s.in.AllowInterruption, DryRun: s.in.DryRun,
 	}
 	describe := func(all []*engine.Exported) (r migrationReport) {
 		for _, x := range all {

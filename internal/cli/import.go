@@ -157,6 +157,10 @@ func importedText(i *engine.Imported, ahead bool) string {
 	switch {
 	case i.AlreadyThere:
 		return fmt.Sprintf("%s: nothing to import: the stack already has state, and CloudFormation stack %s no longer exists\n", refText(i.Ref), report.Line(i.CloudFormation))
+	case i.CancelsExport && i.Saved:
+		return fmt.Sprintf("%s: cancelled the export; the stack can be deployed again\n", refText(i.Ref))
+	case i.CancelsExport:
+		return fmt.Sprintf("%s: would cancel the export, deleting CloudFormation stack %s and retaining its resources\n", refText(i.Ref), report.Line(i.CloudFormation))
 	case i.Ending && i.Saved:
 		return fmt.Sprintf("%s: finished the earlier import; CloudFormation stack %s no longer exists\n", refText(i.Ref), report.Line(i.CloudFormation))
 	case i.Ending:

@@ -24,13 +24,13 @@ import (
 // addCloudControl adds the Cloud Control actions and those of the types'
 // handlers, which run with the caller's permissions.
 func (b *policyBuilder) addCloudControl(ctx context.Context, t *app.Target, types map[string]bool) {
-	if len(types) == 0 || b.opt.For == permission.Plan || b.opt.For == permission.Export {
+	if len(types) == 0 || b.opt.For == permission.Plan {
 		return
 	}
 	api := []string{"cloudformation:DeleteResource", "cloudformation:GetResource", "cloudformation:GetResourceRequestStatus", "cloudformation:CancelResourceRequest",
 		"cloudformation:ListResourceRequests"}
 	operations := []string{"read", "delete"}
-	if b.opt.For == permission.Import || b.opt.For == permission.Drift {
+	if b.opt.For == permission.Import || b.opt.For == permission.Export || b.opt.For == permission.Drift {
 		api, operations = []string{"cloudformation:GetResource"}, []string{"read"}
 	}
 	if b.opt.For == permission.Deploy {
@@ -64,7 +64,7 @@ func (b *policyBuilder) addCloudControl(ctx context.Context, t *app.Target, type
 // addCloudControlReads covers types whose SDK provider reads through Cloud
 // Control. Drift detection and the recovery of interrupted runs depend on these permissions.
 func (b *policyBuilder) addCloudControlReads(ctx context.Context, region string, types map[string]bool) {
-	if len(types) == 0 || b.opt.For == permission.Export {
+	if len(types) == 0 {
 		return
 	}
 	b.policy.Allow("", []string{"cloudformation:GetResource"}, permission.Anything)

@@ -5,8 +5,10 @@ import (
 
 	"github.com/org/cdkd-action/engine/asset"
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/permission"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
 	"github.com/org/cdkd-action/engine/provider/cfnstack"
 	"github.com/org/cdkd-action/engine/remote"
 )
@@ -24,9 +26,10 @@ func (b *policyBuilder) addMigration(t *app.Target) error {
 		b.policy.Allow("CloudFormation", append(both, "cloudformation:GetTemplate", "cloudformation:DeleteStack"), stacks)
 		b.policy.Allow("", []string{"cloudformation:ListImports", "cloudformation:ListStacks", "tag:GetResources"}, permission.Anything)
 	case permission.Export:
-		b.policy.Allow("CloudFormation", both, stacks)
-		b.policy.Allow("", []string{"cloudformation:GetTemplateSummary", "cloudformation:ListExports"}, permission.Anything)
-		b.note("CloudFormation uses the caller's permissions to read, tag and recreate resources during an export; these are not included")
+		b.policy.Allow("CloudFormation", append(both, "cloudformation:GetTemplate", "cloudformation:DeleteStack"), stacks) // to cancel it
+		b.policy.Allow("", []string{"cloudformation:GetTemplateSummary", "cloudformation:ListExports", "cloudformation:ListImports", "cloudformation:DescribeStackResources"}, permission.Anything)
+		b.policy.Allow("BootstrapVersion", []string{"ssm:GetParameters"}, b.place(t).ARN("ssm", "parameter/cdk-bootstrap/*"))
+		b.note("CloudFormation uses the caller's permissions to tag resources and invoke custom resource handlers during an export; these are not included")
 	default:
 		return nil
 	}
@@ -40,6 +43,18 @@ func (b *policyBuilder) addMigration(t *app.Target) error {
 		b.policy.Allow("Assets", []string{"s3:GetObject", "s3:PutObject"}, bucketARN(f.Region, f.Bucket)+"/*")
 	}
 	return err
+}
+
+// addHandover adds the permissions to export a type, given those to deploy it.
+func (b *policyBuilder) addHandover(t *app.Target, typ string, actions []string) {
+	switch catalog.Of(typ).Handover {
+	case 0, catalog.Irreplaceable, catalog.ImportRejected:
+		actions = readActions(actions)
+	case catalog.CopyFirst:
+		b.policy.Allow("PolicyCopies", []string{"iam:CreatePolicy", "iam:DeletePolicy", "iam:GetPolicyVersion"},
+			fmt.Sprintf("arn:%s:iam::%s:policy/%s*", b.place(t).Partition, b.account, awssdk.PolicyCopyPrefix))
+	}
+	b.policy.Allow("", actions, permission.Anything)
 }
 
 // addFallback adds the permissions for a resource of the CloudFormation provider.

@@ -127,7 +127,9 @@ func (b *policyBuilder) addSDK(t *app.Target, r *template.Resource) {
 		actions.Destroy = slices.DeleteFunc(slices.Clone(actions.Destroy), emptying)
 	}
 	switch b.opt.For {
-	case permission.Plan, permission.Export:
+	case permission.Export:
+		b.addHandover(t, r.Type, actions.Deploy)
+	case permission.Plan:
 		if driver := b.router.Driver(r.Type); driver != nil && driver.Resource().Lookup != nil { // addPrechecks covers declared names
 			b.policy.Allow("", actions.Plan, permission.Anything)
 		}

@@ -3,8 +3,9 @@ package catalog
 func init() {
 	register(entries{
 		"AWS::ApiGateway::Account": {
-			Resend: "the request overwrites a single setting",
-			Part:   true,
+			SharedID: true,
+			Resend:   "the request overwrites a single setting",
+			Part:     true,
 			Removals: Removals{
 				"CloudWatchRoleArn": cleared(Unverified),
 			},

@@ -121,6 +121,7 @@ func init() {
 				"StageVariables":                              clearWith(`{}`, Unverified),
 			},
 			ZeroIsSet: []string{"*RouteSettings.*Throttling*Limit"},
+			Handover:  DeleteFirst,
 		},
 	})
 }

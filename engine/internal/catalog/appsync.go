@@ -47,6 +47,7 @@ func init() {
 				"XrayEnabled":                       omitted(Unverified),
 			},
 			Replacement: Replacement{Always: []string{"ApiType", "Visibility"}},
+			Handover:    ImportRejected,
 		},
 		"AWS::AppSync::GraphQLSchema": {
 			Resend: "the request overwrites the API's only schema",
@@ -54,6 +55,7 @@ func init() {
 			Removals: Removals{
 				"*": omitted(Unverified),
 			},
+			Handover: Overwrite,
 		},
 		"AWS::AppSync::Resolver": {
 			RefAttribute: "ResolverArn",

@@ -12,6 +12,7 @@ func init() {
 			},
 			// ACM cannot change the export option of an existing certificate.
 			Replacement: Replacement{Always: []string{"CertificateExport"}},
+			Handover:    Duplicate,
 		},
 	})
 }

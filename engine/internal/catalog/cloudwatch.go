@@ -16,6 +16,7 @@ func init() {
 			Removals: Removals{
 				"Configuration": cleared(Unverified),
 			},
+			Handover: Overwrite,
 		},
 		"AWS::CloudWatch::CompositeAlarm": {
 			Name: Name{Property: "AlarmName", Max: 255},

@@ -33,6 +33,7 @@ func init() {
 				"VpcConfig":                 clearWith(`{}`, Unverified),
 			},
 			PassedRoles: []string{"ServiceRole"},
+			Handover:    DeleteFirst,
 		},
 		"AWS::CodeBuild::ReportGroup": {
 			MayLackHandlers: true,

@@ -43,6 +43,7 @@ func init() {
 			FinalSnapshot: true,
 			Retention:     Retention{Property: "BackupRetentionPeriod", Default: 1},
 			Credentials:   []string{"MasterUserPassword"},
+			Handover:      Irreplaceable,
 		},
 		"AWS::DocDB::DBClusterParameterGroup": {
 			MayLackHandlers: true,
@@ -60,11 +61,13 @@ func init() {
 				"EnablePerformanceInsights":  keptOr(`false`, Unverified),
 				"PreferredMaintenanceWindow": kept(Unverified),
 			},
-			Data: Durable,
+			Data:     Durable,
+			Handover: Irreplaceable,
 		},
 		"AWS::DocDB::DBSubnetGroup": {
 			Name:                Name{Property: "DBSubnetGroupName", Max: 255, Lower: true, Letter: true},
 			UncheckedUniqueName: true,
+			Handover:            Duplicate,
 		},
 		"AWS::DocDB::EventSubscription": {
 			MayLackHandlers: true,

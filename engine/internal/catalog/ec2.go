@@ -89,6 +89,7 @@ func init() {
 			Removals: Removals{
 				"*": cleared(Unverified),
 			},
+			Handover: DeleteFirst,
 		},
 		"AWS::EC2::Route": {
 			Part:    true,

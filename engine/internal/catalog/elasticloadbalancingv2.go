@@ -31,9 +31,10 @@ func init() {
 			},
 		},
 		"AWS::ElasticLoadBalancingV2::ListenerCertificate": {
-			Resend: "adding a certificate twice has no effect",
-			Part:   true,
-			Spread: Spread{Key: "ListenerArn", Targets: []string{"Certificates"}},
+			Resend:   "adding a certificate twice has no effect",
+			Part:     true,
+			Spread:   Spread{Key: "ListenerArn", Targets: []string{"Certificates"}},
+			Handover: Overwrite,
 		},
 		"AWS::ElasticLoadBalancingV2::ListenerRule": {
 			AmbiguousKey: true,

@@ -47,6 +47,7 @@ func init() {
 				"TableInput": {When: MemberDiffers, Member: "Name"},
 			}},
 			Unchangeable: Unchangeable{Properties: []string{"TableInput"}},
+			Handover:     Irreplaceable,
 		},
 		"AWS::Glue::TableOptimizer": {
 			MayLackHandlers: true,

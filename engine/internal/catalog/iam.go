@@ -11,6 +11,7 @@ func init() {
 				"Status": resetTo(`"Active"`, Unverified),
 			},
 			SecretHint: "AWS returns it only for a new key, so increase Serial; if the user already has two keys, delete the unused one first",
+			Handover:   Duplicate,
 		},
 		"AWS::IAM::Group": {
 			Name:             Name{Property: "GroupName", Max: 128},
@@ -63,6 +64,7 @@ func init() {
 				"Roles":  cleared(Unverified),
 				"Users":  cleared(Unverified),
 			},
+			Handover: CopyFirst,
 		},
 		"AWS::IAM::Role": {
 			Name:           Name{Property: "RoleName", Max: 64},
@@ -101,8 +103,9 @@ func init() {
 			Credentials: []string{"LoginProfile"},
 		},
 		"AWS::IAM::UserToGroupAddition": {
-			Resend: "adding an existing member has no effect",
-			Spread: Spread{Key: "GroupName", Targets: []string{"Users"}},
+			Resend:   "adding an existing member has no effect",
+			Spread:   Spread{Key: "GroupName", Targets: []string{"Users"}},
+			Handover: Overwrite,
 		},
 	})
 }

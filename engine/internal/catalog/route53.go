@@ -23,12 +23,14 @@ func init() {
 			},
 			ZeroIsSet: []string{"Weight"},
 			DNSNames:  []string{"Name", "HostedZoneName", "AliasTarget/DNSName", "ResourceRecords/*"},
+			Handover:  AdoptIdentical,
 		},
 		"AWS::Route53::RecordSetGroup": {
 			Removals: Removals{
 				"Comment":    omitted(Unverified),
 				"RecordSets": cleared(Unverified),
 			},
+			Handover: DeleteFirst,
 		},
 	})
 }

@@ -9,6 +9,7 @@ func init() {
 			Removals: Removals{
 				"Description": clearWith(`""`, Measured),
 			},
+			Handover: Irreplaceable,
 		},
 		"AWS::ServiceDiscovery::Instance": {
 			MayLackHandlers: true,
@@ -26,6 +27,7 @@ func init() {
 				"Description": clearWith(`""`, Measured),
 				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 15}}}`, Unverified),
 			},
+			Handover: Irreplaceable,
 		},
 		"AWS::ServiceDiscovery::PublicDnsNamespace": {
 			IDAttribute: "Id",
@@ -39,6 +41,7 @@ func init() {
 				"Description": clearWith(`""`, Measured),
 				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 15}}}`, Unverified),
 			},
+			Handover: Irreplaceable,
 		},
 		"AWS::ServiceDiscovery::Service": {
 			Name:          Name{Property: "Name", Max: 63},
@@ -52,6 +55,7 @@ func init() {
 				"HealthCheckConfig": cleared(Unverified),
 				"ServiceAttributes": cleared(Unverified),
 			},
+			Handover: Irreplaceable,
 		},
 	})
 }

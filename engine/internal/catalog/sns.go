@@ -40,10 +40,11 @@ func init() {
 			NamedARN:    ARN{Service: "sns"},
 		},
 		"AWS::SNS::TopicPolicy": {
-			Slot:   Slot{ID: []string{"Topics"}},
-			Resend: "the request overwrites the topic's only policy",
-			Part:   true,
-			Spread: Spread{Targets: []string{"Topics"}},
+			Slot:     Slot{ID: []string{"Topics"}},
+			Resend:   "the request overwrites the topic's only policy",
+			Part:     true,
+			Spread:   Spread{Targets: []string{"Topics"}},
+			Handover: Overwrite,
 		},
 	})
 }

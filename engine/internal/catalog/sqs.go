@@ -28,10 +28,11 @@ func init() {
 			ID:          QueueURL,
 		},
 		"AWS::SQS::QueuePolicy": {
-			Slot:   Slot{ID: []string{"Queues"}},
-			Resend: "the request overwrites the queue's only policy",
-			Part:   true,
-			Spread: Spread{Targets: []string{"Queues"}},
+			Slot:     Slot{ID: []string{"Queues"}},
+			Resend:   "the request overwrites the queue's only policy",
+			Part:     true,
+			Spread:   Spread{Targets: []string{"Queues"}},
+			Handover: Overwrite,
 		},
 	})
 }

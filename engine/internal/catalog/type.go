@@ -107,6 +107,11 @@ type Type struct {
 	RestrictedTagKeys bool     // the schema forbids the colon in the ownership tag's key
 	JSONText          []string // documents that the handler accepts only as text, despite its schema
 
+	// Exports to CloudFormation.
+
+	Handover Handover
+	SharedID bool // a setting of the region: all resources have one ID in state, and an arbitrary one in CloudFormation
+
 	// Permissions.
 
 	Permissions         []Permission

@@ -15,6 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/timescale"
 )
 
 // MigrationTemplate has a topic, a nested stack and outputs.
@@ -40,12 +41,20 @@ type Migration struct {
 // NewMigration returns an undeployed app.
 func NewMigration(t *testing.T, template string) *Migration {
 	t.Helper()
+	return NewMigrationOn(t, sandbox.Options{Upstream: sandbox.Kumo}, template)
+}
+
+// NewMigrationOn is NewMigration with sandbox options.
+func NewMigrationOn(t *testing.T, options sandbox.Options, template string) *Migration {
+	t.Helper()
 	f := &Migration{T: t, Dir: t.TempDir()}
-	f.Engine, f.AWS = NewEngine(t)
+	f.Engine, f.AWS = NewEngineOn(t, options)
 	f.Write("manifest.json", `{"version": "48.0.0", "artifacts": {"Formed": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "formed.json"}}}}`)
 	f.Write("formed.json", template)
 	f.Write("inner.json", InnerTemplate)
-	f.AWS.S3.AddBucket("x", "us-east-1", "")
+	if options.Upstream != sandbox.Moto { // which rejects so short a name
+		f.AWS.S3.AddBucket("x", "us-east-1", "")
+	}
 	return f
 }
 
@@ -73,7 +82,7 @@ func (f *Migration) Selection() engine.Selection {
 // Deploy deploys the app.
 func (f *Migration) Deploy() {
 	f.T.Helper()
-	if run, err := f.Engine.Deploy(f.T.Context(), DeployAll(f.Dir)); err != nil || run.Outcome.ExitCode() != 0 {
+	if run, err := f.Engine.Deploy(timescale.Faster(f.T.Context(), 1000), DeployAll(f.Dir)); err != nil || run.Outcome.ExitCode() != 0 {
 		f.T.Fatalf("deploy: %v: %+v", err, run)
 	}
 }
@@ -85,7 +94,7 @@ func (f *Migration) Export(edit ...func(*engine.ExportOptions)) (*engine.Exporte
 	for _, e := range edit {
 		e(&opt)
 	}
-	return f.Engine.Export(f.T.Context(), opt)
+	return f.Engine.Export(timescale.Faster(f.T.Context(), 1000), opt)
 }
 
 // MustExport is Export and fails the test on an error.
@@ -102,7 +111,7 @@ func (f *Migration) Import(edit ...func(*engine.ImportOptions)) (*engine.Importe
 	for _, e := range edit {
 		e(&opt)
 	}
-	return f.Engine.Import(f.T.Context(), opt)
+	return f.Engine.Import(timescale.Faster(f.T.Context(), 1000), opt)
 }
 
 // FailOnce fails the nth CloudFormation call of an action, without effect.

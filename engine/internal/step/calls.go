@@ -66,6 +66,14 @@ func (permit) snapshot(ctx context.Context, req *provider.Request, lastRun time.
 	return awssdk.TakeSnapshot(ctx, req, lastRun)
 }
 
+func (permit) copyPolicies(ctx context.Context, policies awssdk.InlinePolicies) error {
+	return policies.Copy(ctx)
+}
+
+func (permit) deletePolicyCopies(ctx context.Context, policies awssdk.InlinePolicies) error {
+	return policies.DeleteCopies(ctx)
+}
+
 func (c permit) cancel(ctx context.Context, req *provider.Request, token string) error {
 	return c.cloud.CloudControl().Cancel(ctx, req, token)
 }

@@ -1,5 +1,6 @@
 // Package transfer implements import and export, which change who manages a
-// resource without changing the resource.
+// resource. Only resources that CloudFormation cannot import are changed, as the
+// catalog's Handover describes.
 //
 // Both plan first and write nothing if a requested resource is rejected. A migration
 // from or to CloudFormation rehearses all its stacks before it changes one. While both

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/checkpoint"
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -28,7 +29,9 @@ type ExportOptions struct {
 	StrictReferences bool
 	// IncludeNonImportable lets CloudFormation recreate resources that it cannot import.
 	IncludeNonImportable bool
-	DryRun               bool
+	// AllowInterruption deletes those of them that must not exist when CloudFormation creates them.
+	AllowInterruption bool
+	DryRun            bool
 
 	// Consent, if set, must approve the export. It is called under the lock.
 	Consent func(*Exported) bool
@@ -104,8 +107,8 @@ func (x *exporter) rehearse(ctx context.Context) error {
 	if err := x.plan(ctx); err != nil || x.out.Already {
 		return err
 	}
-	if refused := x.out.refused(""); refused != nil {
-		return &ExportRefusedError{Stack: t.Name, Region: t.Region, Resources: refused}
+	for _, remedy := range run.SortedKeys(x.refusals) {
+		x.rehearsal.block(&ExportRefusedError{Stack: t.Name, Region: t.Region, Resources: x.refusals[remedy], Next: remedy})
 	}
 	x.rehearsal.skip("whether CloudFormation accepts the import, which takes a change set")
 	if t.UsesOwnStorage() {
@@ -117,9 +120,12 @@ func (x *exporter) rehearse(ctx context.Context) error {
 // exportAll exports stacks that are sorted with producers first. State is removed in the
 // opposite order, so that a resumed export can still resolve its references.
 func exportAll(ctx context.Context, all []*exporter) error {
-	for _, x := range all {
-		if err := x.apply(ctx); err != nil {
-			return &ExportError{Stack: x.out.Stack, Region: x.out.Region, Err: err}
+	// Upload first: a failure there leaves no export to finish.
+	for _, phase := range []func(*exporter, context.Context) error{(*exporter).publishTemplates, (*exporter).apply} {
+		for _, x := range all {
+			if err := phase(x, ctx); err != nil {
+				return &ExportError{Stack: x.out.Stack, Region: x.out.Region, Err: err, Undo: undoCommand(all...)}
+			}
 		}
 	}
 	for _, x := range slices.Backward(all) {
@@ -145,7 +151,9 @@ type exporter struct {
 	out      *Exported
 
 	selected  *app.Stacks
-	rehearsal *Rehearsal // of the top-level stack
+	rehearsal *Rehearsal          // of the top-level stack
+	refusals  map[string][]string // by remedy; also shared with the top-level stack
+	tags      map[string]string   // of a nested stack, as its parent declares them
 
 	imported *value.Object // the template of the import
 	linked   []string      // imported resources that refer to omitted ones
@@ -156,6 +164,7 @@ type exporter struct {
 	parent       *exporter
 	omitted      map[string]bool // logical IDs omitted from the import
 	identifier   map[string]map[string]string
+	handovers    map[string]catalog.Handover // of the resources that CloudFormation creates
 	children     map[string]*exporter
 }
 
@@ -163,8 +172,16 @@ func newExporter(c components, opt ExportOptions, name string) *exporter {
 	return &exporter{
 		components: c, cfn: c.client.CloudFormation(),
 		opt: opt, omitted: map[string]bool{}, identifier: map[string]map[string]string{}, children: map[string]*exporter{},
+		refusals: map[string][]string{}, handovers: map[string]catalog.Handover{},
 		out: &Exported{Ref: c.stack.Ref(), StackName: name},
 	}
+}
+
+func (x *exporter) root() *exporter {
+	if x.parent == nil {
+		return x
+	}
+	return x.parent.root()
 }
 
 // release unlocks the stacks, nested ones first.

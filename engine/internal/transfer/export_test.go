@@ -54,7 +54,7 @@ func TestExportNamesNestedStacks(t *testing.T) {
 	if _, err := f.Export(called("Outer", "x")); err == nil || !strings.Contains(err.Error(), "stack Formed has no nested stack Outer") {
 		t.Errorf("of one that is not there: %v", err)
 	}
-	f.FailOnce("ExecuteChangeSet", 4) // of the stack itself
+	f.FailOnce("ExecuteChangeSet", 5) // of the stack itself
 	if _, err := f.Export(called("Inner", "Network")); err == nil || f.Describe("Network") != "UPDATE_COMPLETE Queue" {
 		t.Fatalf("the first run: %v; CloudFormation has %q", err, f.Describe("Network"))
 	}

@@ -7,25 +7,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/amount"
 	"github.com/org/cdkd-action/engine/cloudformation"
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/step"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
 )
-
-const cancelSteps = "cancel the export by running import --migrate-from-cloudformation on the same stacks"
 
 // apply imports the stack into CloudFormation after its nested stacks, skipping the work
 // of an earlier run.
 func (x *exporter) apply(ctx context.Context) error {
 	if x.stateRemoved {
 		return nil
-	}
-	// Upload first: a failure here leaves no export to finish.
-	for _, id := range run.SortedKeys(x.children) {
-		if err := x.publishTemplate(ctx, id); err != nil {
-			return err
-		}
 	}
 	for _, id := range run.SortedKeys(x.children) {
 		if err := x.children[id].apply(ctx); err != nil {
@@ -36,11 +30,8 @@ func (x *exporter) apply(ctx context.Context) error {
 		return errors.Join(run.ErrLockLost, err)
 	}
 	parameters := x.parameters()
-	if missing := x.missing(); len(missing) > 0 {
-		x.stack.Report.Observe(run.Event{Kind: run.Notice, Text: fmt.Sprintf("importing %s into CloudFormation stack %s", amount.Of(len(missing), "resource"), x.out.StackName)})
-		if err := x.cfn.Import(ctx, x.out.StackName, x.imported, parameters, missing, x.begin); err != nil {
-			return err
-		}
+	if err := x.importMissing(ctx, parameters); err != nil {
+		return err
 	}
 	var err error
 	if x.existing, err = x.cfn.Settled(ctx, x.out.StackName); err != nil {
@@ -54,9 +45,15 @@ func (x *exporter) apply(ctx context.Context) error {
 	}
 	err = x.complete(ctx, parameters)
 	if run.Is[*cloudformation.UnsafeChangeError](err) {
-		return &run.RemedyError{Err: err, Next: cancelSteps + "; replace the reference in the app with its current value, deploy, and export again"}
+		return &run.RemedyError{Err: err, Next: "cancel the export, replace the reference in the app with its current value, deploy, and export again"}
 	}
 	if err != nil {
+		return err
+	}
+	if err := x.deletePolicyCopies(ctx); err != nil {
+		return err
+	}
+	if err := x.prepareNesting(ctx, parameters); err != nil {
 		return err
 	}
 	return x.verify(ctx)
@@ -82,12 +79,7 @@ func (x *exporter) complete(ctx context.Context, parameters map[string]string) e
 	}
 	// The CDK's metadata is not in the scope, and can wait for the last update.
 	if slices.ContainsFunc(absent, func(id string) bool { return x.compared.Scope.Resource(id) != nil }) {
-		x.stack.Report.Notice("CloudFormation is recreating %s", strings.Join(absent, ", "))
-		err := apply(extended, cloudformation.Allowed{Add: absent})
-		if run.Is[*cloudformation.Failed](err) {
-			return &run.RemedyError{Err: err, Next: run.Remedy(err) + "; if a resource cannot be created a second time, " + cancelSteps + ", then " + removalSteps("deploy")}
-		}
-		if err != nil {
+		if err := x.recreate(ctx, extended, parameters, absent); err != nil {
 			return err
 		}
 	}
@@ -100,19 +92,33 @@ func (x *exporter) complete(ctx context.Context, parameters map[string]string) e
 	return apply(final, cloudformation.Allowed{Add: absent})
 }
 
-// missing returns the resources that CloudFormation has yet to import.
-func (x *exporter) missing() (all []cloudformation.Import) {
-	for _, r := range x.out.Resources {
-		if r.Outcome != ExportImported || x.existing != nil && x.existing.Resource(r.LogicalID) != nil {
-			continue
-		}
-		identifier := r.Identifier
-		if child := x.children[r.LogicalID]; child != nil {
-			identifier = map[string]string{"StackId": child.existing.ID}
-		}
-		all = append(all, cloudformation.Import{LogicalID: r.LogicalID, Type: r.Type, Identifier: identifier})
+// recreate has CloudFormation create the resources that it could not import.
+func (x *exporter) recreate(ctx context.Context, template *value.Object, parameters map[string]string, absent []string) error {
+	x.stack.Report.Notice("CloudFormation is recreating %s", strings.Join(run.SortedKeys(x.handovers), ", "))
+	vacate := step.Vacate{Copied: x.pending(catalog.CopyFirst), Interrupted: x.pending(catalog.DeleteFirst)}
+	if err := x.executor.Apply(ctx, vacate).Err; err != nil {
+		return err
 	}
-	return all
+	err := x.cfn.Apply(ctx, x.existing, template, parameters, cloudformation.Allowed{Add: absent})
+	switch {
+	case run.Is[*cloudformation.Failed](err):
+		err = &run.RemedyError{Err: err, Next: run.Remedy(err) + "; if a resource cannot be created a second time, cancel the export, then " + removalSteps("deploy")}
+		return errors.Join(err, x.executor.Apply(ctx, step.Reinstate(vacate)).Err)
+	case err != nil && len(vacate.Interrupted) > 0: // the update may be in progress
+		return fmt.Errorf("%w; %s may be unavailable until the export is resumed or cancelled", err, strings.Join(run.SortedKeys(vacate.Interrupted), ", "))
+	}
+	return err
+}
+
+// deletePolicyCopies also finds the copies of an earlier run.
+func (x *exporter) deletePolicyCopies(ctx context.Context) error {
+	policies := map[string]*state.Resource{}
+	for id, handover := range x.handovers {
+		if handover == catalog.CopyFirst {
+			policies[id] = x.before.Record.Row(id)
+		}
+	}
+	return x.executor.Apply(ctx, step.Reinstate{Copied: policies}).Err
 }
 
 func (x *exporter) parameters() map[string]string {

@@ -13,9 +13,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 
+	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
@@ -90,20 +92,81 @@ func (x *exporter) planNested(ctx context.Context, r *template.Resource) error {
 		return err
 	}
 	child := newExporter(newComponents(x.stack.Run, t, x.components), x.opt, x.childName(r.LogicalID))
-	child.parent, child.selected, child.rehearsal = x, x.selected, x.rehearsal
+	child.parent, child.selected, child.rehearsal, child.refusals = x, x.selected, x.rehearsal, x.refusals
+	// The scope's properties also have the parent's stack tags, which cdk deploy adds later.
+	declared := x.stack.Target.Template.Body.Object("Resources").Object(r.LogicalID).Object("Properties").Value("Tags")
+	tags, err := x.compared.Scope.Resolve(ctx, declared)
+	if err != nil {
+		return err
+	}
+	child.tags = provider.TagMap(tags)
+	x.rehearsal.block(x.checkTemplateBucket(ctx, r.LogicalID))
 	x.children[r.LogicalID] = child
 	x.out.Nested = append(x.out.Nested, child.out)
 	return child.plan(ctx)
 }
 
-// publishTemplate uploads a nested stack's template to its TemplateURL. A deploy skips it,
-// but CloudFormation needs it.
-func (x *exporter) publishTemplate(ctx context.Context, logicalID string) error {
+// prepareNesting meets the conditions for importing the stack into its parent: it must have
+// the declared tags, which an import cannot set, and its last operation must be an update.
+func (x *exporter) prepareNesting(ctx context.Context, parameters map[string]string) error {
+	if x.parent == nil || x.existing.ParentID != "" {
+		return nil
+	}
+	final := x.stack.Target.Template.Body
+	if len(x.tags) > 0 && !maps.Equal(x.tags, x.existing.Tags) {
+		if err := x.cfn.Apply(ctx, x.existing, final, parameters, cloudformation.Allowed{Tags: x.tags}); err != nil {
+			return err
+		}
+	}
+	if status, err := x.cfn.Status(ctx, x.existing.ID); err != nil || status == "UPDATE_COMPLETE" {
+		return err
+	}
+	touched := final.Clone()
+	r := touched.Object("Resources").Object(x.out.Resources[0].LogicalID)
+	r.Set("Metadata", staterow.Merge(value.NewObject("CdkdExport", "nesting"), r.Object("Metadata")))
+	if err := x.cfn.Apply(ctx, x.existing, touched, parameters, cloudformation.Allowed{}); err != nil {
+		return err
+	}
+	return x.cfn.Apply(ctx, x.existing, final, parameters, cloudformation.Allowed{})
+}
+
+func (x *exporter) templateObject(ctx context.Context, logicalID string) (bucket, key string, err error) {
 	v, _ := x.compared.Scope.Property(ctx, logicalID, "TemplateURL")
 	address, _ := v.(string)
-	bucket, key := objectOf(address)
-	if key == "" {
-		return fmt.Errorf("the TemplateURL of nested stack %s is not an S3 object URL: %q", logicalID, address)
+	if bucket, key = objectOf(address); key == "" {
+		err = fmt.Errorf("the TemplateURL of nested stack %s is not an S3 object URL: %q", logicalID, address)
+	}
+	return bucket, key, err
+}
+
+// checkTemplateBucket rejects a missing bucket. A role that may upload need not be allowed this read.
+func (x *exporter) checkTemplateBucket(ctx context.Context, logicalID string) error {
+	bucket, _, err := x.templateObject(ctx, logicalID)
+	if err != nil {
+		return err
+	}
+	_, err = provider.Client(x.stack.Run.Env.Session(x.stack.Target.Region), s3.NewFromConfig).HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &bucket})
+	if app.HTTPStatus(err) == http.StatusNotFound {
+		x.obstacle("create it with cdk bootstrap", "bucket %s, for the template of nested stack %s, does not exist", bucket, logicalID)
+	}
+	return nil
+}
+
+// publishTemplates uploads the templates of nested stacks. A deploy skips them, but
+// CloudFormation needs them.
+func (x *exporter) publishTemplates(ctx context.Context) error {
+	for _, id := range run.SortedKeys(x.children) {
+		if err := x.publishTemplate(ctx, id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (x *exporter) publishTemplate(ctx context.Context, logicalID string) error {
+	bucket, key, err := x.templateObject(ctx, logicalID)
+	if err != nil {
+		return err
 	}
 	body, err := value.Marshal(x.children[logicalID].stack.Target.Template.Body)
 	if err != nil {

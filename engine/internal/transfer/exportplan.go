@@ -9,19 +9,14 @@ import (
 	"time"
 
 	"github.com/org/cdkd-action/engine/cloudformation"
+	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/guide"
-	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/planner"
-	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
-	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
-	"github.com/org/cdkd-action/engine/remote"
-	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/state"
-	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -59,6 +54,10 @@ func (x *exporter) plan(ctx context.Context) (err error) {
 		return err
 	}
 	x.rehearsal.block(x.prepareTemplate(ctx), x.checkExistingStack())
+	x.checkStack()
+	x.checkSSMParameters(ctx)
+	x.checkExportNames(ctx)
+	x.checkResources(ctx)
 	return nil
 }
 
@@ -75,6 +74,9 @@ func (x *exporter) prepareTemplate(ctx context.Context) error {
 	}
 	body, err := cloudformation.ForImport(t.Template.Body, x.omitted, func(id string, reference any) (any, error) {
 		resolved, err := x.compared.Scope.ResolveBoth(ctx, reference)
+		if err != nil && x.readsDisabled(reference) {
+			return value.NewObject("Ref", "AWS::NoValue"), nil
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", id, err)
 		}
@@ -96,6 +98,12 @@ func (x *exporter) prepareTemplate(ctx context.Context) error {
 	}
 	x.imported = cloudformation.Retained(body)
 	return nil
+}
+
+// readsDisabled reports whether a value refers to a resource whose condition is false. In a
+// deployed stack, such a value is in a branch that is not taken.
+func (x *exporter) readsDisabled(v any) bool {
+	return slices.ContainsFunc(graph.Mentioned(v), func(id string) bool { return x.omitted[id] && x.compared.Scope.Resource(id) == nil })
 }
 
 // checkAlreadyExported distinguishes a stack that an earlier run exported from one that
@@ -197,89 +205,6 @@ func (x *exporter) checkDeployed(p *plan.Plan) error {
 	}
 }
 
-// classify determines whether CloudFormation can import each resource.
-func (x *exporter) classify(ctx context.Context) error {
-	var typs []string
-	for _, r := range x.compared.Scope.Resources() {
-		if !remote.Is(r.Type) {
-			typs = run.AppendUnique(typs, r.Type)
-		}
-	}
-	keys, err := x.cfn.Identifiers(ctx, typs)
-	if err != nil {
-		return err
-	}
-	for _, r := range x.stack.Target.Template.Resources {
-		if r.Type == template.MetadataType {
-			x.omitted[r.LogicalID] = true // not an AWS resource
-		}
-	}
-	for _, r := range x.compared.Scope.Resources() {
-		row := x.before.Record.Row(r.LogicalID)
-		found := ExportedResource{LogicalID: r.LogicalID, Type: r.Type, PhysicalID: row.PhysicalID, Outcome: ExportImported}
-		switch {
-		case r.Type == restype.NestedStack:
-			found.PhysicalID = ""
-			if err := x.planNested(ctx, r); err != nil {
-				return err
-			}
-		case row.ProvisionedBy == state.ByCloudFormation:
-			found.Outcome, found.Reason = ExportRefused, cloud.ViaCloudFormation+", which include-non-importable does not cover"
-		case keys[r.Type] != nil:
-			if found.Identifier = x.identifierOf(r, row, keys[r.Type]); found.Identifier == nil {
-				found.Outcome, found.Reason = ExportRefused, "its state lacks "+strings.Join(keys[r.Type], " and ")+", which CloudFormation needs to import it"
-			}
-			x.identifier[r.LogicalID] = found.Identifier
-		case !x.opt.IncludeNonImportable:
-			found.Outcome, found.Reason = ExportRefused, "CloudFormation cannot import it"
-		case restype.IsCustom(r.Type):
-			found.Outcome, found.Reason = ExportCreated, "its handler will receive another Create request, and no Delete request for the existing resource"
-		default:
-			found.Outcome, found.Reason = ExportCreated, "CloudFormation will recreate it; the existing resource remains in AWS and may conflict"
-		}
-		x.omitted[r.LogicalID] = found.Outcome == ExportCreated
-		x.out.Resources = append(x.out.Resources, found)
-	}
-	return nil
-}
-
-// identifierOf returns a resource's import identifier, or nil if state lacks part of it.
-func (x *exporter) identifierOf(r *template.Resource, row *state.Resource, keys []string) map[string]string {
-	req := x.client.Request(r.LogicalID, r.Type)
-	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
-	id := cloudcontrol.Identifier(req)
-	names := keys
-	if typ, ok := schema.Lookup(r.Type); ok && len(typ.PrimaryIdentifier) > 0 {
-		names = typ.PrimaryIdentifier
-	}
-	parts := []string{id}
-	if len(names) > 1 {
-		parts = strings.Split(id, "|")
-	}
-	identifier := map[string]string{}
-	for n, name := range names {
-		if n < len(parts) && parts[n] != "" && slices.Contains(keys, name) {
-			identifier[name] = parts[n]
-		}
-	}
-	if len(identifier) != len(keys) || len(parts) != len(names) || staterow.Masked(id) {
-		return identifierFromProperties(row, keys)
-	}
-	return identifier
-}
-
-// identifierFromProperties serves types whose identifier AWS has changed since the embedded
-// schema, such as the stage of an HTTP API.
-func identifierFromProperties(row *state.Resource, keys []string) map[string]string {
-	identifier := map[string]string{}
-	for _, key := range keys {
-		if identifier[key] = row.Properties.String(key); identifier[key] == "" || staterow.HasSecret(identifier[key]) {
-			return nil
-		}
-	}
-	return identifier
-}
-
 // checkExistingStack rejects a CloudFormation stack of the same name unless an earlier
 // export created it.
 func (x *exporter) checkExistingStack() error {
@@ -296,33 +221,4 @@ func (x *exporter) checkExistingStack() error {
 		}
 	}
 	return nil
-}
-
-// same reports whether a CloudFormation resource is the one being exported.
-func (x *exporter) same(have cloudformation.Resource) bool {
-	r := x.stack.Target.Template.Resource(have.LogicalID)
-	if r == nil || r.Type != have.Type {
-		return false
-	}
-	if child := x.children[have.LogicalID]; child != nil {
-		return child.existing != nil && child.existing.ID == have.PhysicalID
-	}
-	identifier := x.identifier[have.LogicalID]
-	if identifier == nil {
-		return true // created by CloudFormation
-	}
-	if row := x.before.Record.Row(have.LogicalID); row.PhysicalID == have.PhysicalID {
-		return true
-	}
-	var parts []string
-	for _, part := range identifier {
-		if part == have.PhysicalID {
-			return true
-		}
-		parts = append(parts, part)
-	}
-	of := strings.Split(have.PhysicalID, "|")
-	slices.Sort(parts)
-	slices.Sort(of)
-	return slices.Equal(parts, of)
 }

@@ -1,6 +1,7 @@
 package transfer
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -52,25 +53,12 @@ func (x *Exported) Count(o ExportOutcome) (n int) {
 	return n
 }
 
-// refused describes the resources that block the export, by their path from the top-level
-// stack.
-func (x *Exported) refused(below string) (all []string) {
-	for _, r := range x.Resources {
-		if r.Outcome == ExportRefused {
-			all = append(all, fmt.Sprintf("%s%s (%s): %s", below, r.LogicalID, r.Type, r.Reason))
-		}
-	}
-	for _, child := range x.Nested {
-		all = append(all, child.refused(below+child.Stack[strings.LastIndex(child.Stack, "~")+1:]+"/")...)
-	}
-	return all
-}
-
 // An ExportRefusedError reports that nothing was exported because CloudFormation cannot
 // import some resources.
 type ExportRefusedError struct {
 	Stack, Region string
 	Resources     []string
+	Next          string
 }
 
 func (e *ExportRefusedError) Error() string {
@@ -78,14 +66,13 @@ func (e *ExportRefusedError) Error() string {
 }
 
 // Remedy returns the suggested fix.
-func (e *ExportRefusedError) Remedy() string {
-	return "set include-non-importable to let CloudFormation recreate these resources (the existing ones remain in AWS); where that does not apply, " + removalSteps("deploy")
-}
+func (e *ExportRefusedError) Remedy() string { return cmp.Or(e.Next, includeRemedy) }
 
 // An ExportError reports an export that started but did not finish.
 type ExportError struct {
 	Stack, Region string
 	Err           error
+	Undo          string // the command that cancels the export; "" if CloudFormation has nothing yet
 }
 
 func (e *ExportError) Error() string {
@@ -96,8 +83,9 @@ func (e *ExportError) Unwrap() error { return e.Err }
 
 // Remedy returns the suggested fix.
 func (e *ExportError) Remedy() string {
-	if r := run.Remedy(e.Err); r != "" {
-		return r
+	remedy := cmp.Or(run.Remedy(e.Err), "fix the cause and rerun the command")
+	if e.Undo == "" {
+		return remedy
 	}
-	return "rerun the command to resume; do not deploy the stack with either tool until the export completes"
+	return remedy + ". Deploys are blocked meanwhile, and cdk deploy must not run. To cancel the export: " + e.Undo
 }

@@ -107,23 +107,27 @@ func (i *importer) candidates(r *template.Resource, req *provider.Request) (ids 
 
 // readLive reads a resource by ID. It returns provider.ErrNotFound if there is none.
 func (i *importer) readLive(ctx context.Context, req *provider.Request, driver *provider.Driver, id string) (liveResource, error) {
-	if err := i.checkLocation(req.Type, id); err != nil {
+	if err := i.checkLocation(req.Type, id); err != nil && i.live == nil { // a stack can subscribe to a topic elsewhere
 		return liveResource{}, err
 	}
+	return i.readByID(ctx, req, driver, id)
+}
+
+func (c components) readByID(ctx context.Context, req *provider.Request, driver *provider.Driver, id string) (liveResource, error) {
 	req.PhysicalID = id
 	if driver == nil {
-		found, made, err := i.client.CloudControl().Existing(ctx, req)
-		return liveResource{ownID(req.Type, made.PhysicalID, found), made.Attributes, found}, i.withID(req, err)
+		found, made, err := c.client.CloudControl().Existing(ctx, req)
+		return liveResource{ownID(req.Type, made.PhysicalID, found), made.Attributes, found}, c.withID(req, err)
 	}
 	own, err := driver.Adopt(ctx, req)
 	if err != nil {
-		return liveResource{}, i.withID(req, err)
+		return liveResource{}, c.withID(req, err)
 	}
 	if own == "" {
 		return liveResource{}, fmt.Errorf("%w: its ID cannot be determined", provider.ErrNotFound)
 	}
 	req.PhysicalID = own
-	i.prover.Names.Set(req)
+	c.prover.Names.Set(req)
 	s := liveResource{id: own}
 	res := driver.Resource()
 	switch {
@@ -134,18 +138,18 @@ func (i *importer) readLive(ctx context.Context, req *provider.Request, driver *
 			err = provider.ErrNotFound
 		}
 		if err != nil {
-			return s, i.withID(req, err)
+			return s, c.withID(req, err)
 		}
 		s.id = held.PhysicalID
 		req.PhysicalID = s.id
 	case res.Read == nil && res.Attributes != nil:
 	default:
 		if s.properties, err = driver.Read(ctx, req); err != nil {
-			return s, i.withID(req, err)
+			return s, c.withID(req, err)
 		}
 	}
 	if s.attributes, err = driver.Existing(ctx, req); err != nil {
-		return s, i.withID(req, err)
+		return s, c.withID(req, err)
 	}
 	if s.properties == nil {
 		// The resource exists. If it cannot be read, drift uses the declared properties.
@@ -159,9 +163,9 @@ func (i *importer) readLive(ctx context.Context, req *provider.Request, driver *
 }
 
 // withID adds the ID and region to a not-found error.
-func (i *importer) withID(req *provider.Request, err error) error {
+func (c components) withID(req *provider.Request, err error) error {
 	if errors.Is(err, provider.ErrNotFound) {
-		return fmt.Errorf("%w: %s in %s", provider.ErrNotFound, req.PhysicalID, i.stack.Target.Region)
+		return fmt.Errorf("%w: %s in %s", provider.ErrNotFound, req.PhysicalID, c.stack.Target.Region)
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 )
 
@@ -51,10 +52,18 @@ func (m *migration) rehearse(ctx context.Context, all []*migration) *importer {
 		return nil
 	}
 	m.checkReaders(ctx)
+	if m.cancelling() {
+		return nil
+	}
+	m.warnOfRollbackTriggers()
 	opt := m.opt
 	opt.DryRun = true
 	i := newImporter(m.dryRun(), new(*m.declared), components{}, opt)
 	i.out = m.out
+	if err := m.surveyRehearsed(ctx, i, all); err != nil {
+		m.out.block(err)
+		return nil
+	}
 	if err := m.planDeployed(ctx, i); err != nil {
 		m.out.block(err)
 		return nil
@@ -64,6 +73,7 @@ func (m *migration) rehearse(ctx context.Context, all []*migration) *importer {
 	}
 	m.out.block(i.resourceObstacles()...)
 	for _, stack := range i.tree() {
+		m.rehearsed = append(m.rehearsed, state.Surveyed{Ref: stack.out.Ref, Record: stack.next})
 		m.out.block(stack.exposeAttributes())
 		if !stack.live.NeedsUpdate() {
 			continue
@@ -75,6 +85,25 @@ func (m *migration) rehearse(ctx context.Context, all []*migration) *importer {
 		}
 	}
 	return i
+}
+
+// surveyRehearsed shows i the state that the account will have once the preceding stacks are saved.
+func (m *migration) surveyRehearsed(ctx context.Context, i *importer, all []*migration) (err error) {
+	i.otherStacks, err = m.account.Store.Survey(ctx)
+	for _, other := range all {
+		if other.account == m.account {
+			i.otherStacks = append(i.otherStacks, other.rehearsed...)
+		}
+	}
+	return err
+}
+
+// warnOfRollbackTriggers prints the inputs that replace the stack's rollback configuration.
+func (m *migration) warnOfRollbackTriggers() {
+	if alarms := m.live.RollbackAlarms; alarms != nil {
+		m.stack.Report.Warn("CloudFormation stack %s has rollback triggers, which are not migrated; to keep them, set these inputs on every deploy: `rollback-trigger-alarm-arns: %s` and `monitoring-time-minutes: %d`",
+			m.live.Name, strings.Join(alarms, ","), m.live.MonitoringMinutes)
+	}
 }
 
 func (m *migration) dryRun() *run.Run {

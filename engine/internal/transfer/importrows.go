@@ -10,6 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/drift"
 	"github.com/org/cdkd-action/engine/graph"
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/cloud"
 	"github.com/org/cdkd-action/engine/internal/deploy"
 	"github.com/org/cdkd-action/engine/internal/drifts"
@@ -223,7 +224,7 @@ func resolveProperties(ctx context.Context, scope *template.Scope, logicalID str
 
 // claim fails if another stack or logical ID already manages the resource.
 func (i *importer) claim(logicalID string, what *state.Resource) error {
-	if restype.IsCustom(what.ResourceType) {
+	if restype.IsCustom(what.ResourceType) || catalog.Of(what.ResourceType).SharedID {
 		return nil // its ID is arbitrary
 	}
 	if other := i.prover.Claims.RecordedBy(i.otherStacks, what); other != "" {

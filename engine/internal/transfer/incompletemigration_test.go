@@ -226,7 +226,8 @@ func TestExportHalfWay(t *testing.T) {
 		there        string
 	}{
 		{"CloudFormation has a nested stack of it", "ExecuteChangeSet", 3, "REVIEW_IN_PROGRESS"},
-		{"CloudFormation has all of it", "ExecuteChangeSet", 4, "IMPORT_COMPLETE Topic Inner"},
+		{"CloudFormation has yet to nest it", "ExecuteChangeSet", 4, "IMPORT_COMPLETE Topic"},
+		{"CloudFormation has all of it", "ExecuteChangeSet", 5, "IMPORT_COMPLETE Topic Inner"},
 	} {
 		half := func(t *testing.T) *enginetest.Migration {
 			f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/cloudformation"
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/app"
@@ -44,9 +43,10 @@ type migration struct {
 	account   *app.AccountStacks
 	declared  *app.Target // the app's stack, with assets where the deployed one has them
 	cfn       *cloudformation.Client
-	begun     *state.Handover // the progress of an earlier run, if any
-	upstream  []*plan.Plan    // during the rehearsal, the outputs of the preceding stacks
-	importers []*migration    // these must leave CloudFormation first
+	begun     *state.Handover  // the progress of an earlier run, if any
+	upstream  []*plan.Plan     // during the rehearsal, the outputs of the preceding stacks
+	rehearsed []state.Surveyed // the future state of the stack and its nested stacks
+	importers []*migration     // these must leave CloudFormation first
 }
 
 // ImportStacks migrates the selected stacks from CloudFormation. Each phase finishes for all
@@ -131,6 +131,13 @@ func (m *migration) open(ctx context.Context, several bool) error {
 	}
 	recoverText(live, m.declared.InApp())
 	m.live = live
+	if m.cancelling() {
+		for _, stack := range live.Tree() {
+			stack.Abandoned = true
+		}
+		m.warnOfDuplicates(live)
+		return m.checkWithoutStack(ctx, several)
+	}
 	return nil
 }
 
@@ -150,7 +157,7 @@ func (m *migration) awaitIdle(ctx context.Context, live *cloudformation.Live) (*
 
 // migrateAll runs the phases that follow the rehearsal. all has producers first.
 func migrateAll(ctx context.Context, all []*migration) error {
-	existing := slices.DeleteFunc(slices.Clone(all), func(m *migration) bool { return m.live == nil })
+	existing := slices.DeleteFunc(slices.Clone(all), func(m *migration) bool { return m.live == nil || m.cancelling() })
 	for _, m := range existing {
 		m.stack.Report.Notice("setting the resources of CloudFormation stack %s to Retain", m.live.Name)
 		if err := m.cfn.Retain(ctx, m.live); err != nil {
@@ -210,7 +217,7 @@ func (m *migration) retire(ctx context.Context) (err error) {
 		return nil
 	}
 	if m.live != nil {
-		m.stack.Report.Notice("state saved; deleting CloudFormation stack %s and retaining its resources", m.live.Name)
+		m.stack.Report.Notice("deleting CloudFormation stack %s and retaining its resources", m.live.Name)
 		err = m.cfn.Retire(ctx, m.live, func(ctx context.Context) error { return m.advance(ctx, state.Retiring) })
 	}
 	if err == nil {
@@ -236,7 +243,7 @@ func (i *importer) advance(ctx context.Context, step state.HandoverStep) error {
 
 // end completes the migration once the CloudFormation stack is gone.
 func (m *migration) end(ctx context.Context) error {
-	if m.begun != nil {
+	if m.begun != nil && len(m.begun.Stacks) > 0 {
 		if err := m.cancelExport(ctx); err != nil {
 			return err
 		}
@@ -246,43 +253,6 @@ func (m *migration) end(ctx context.Context) error {
 	}
 	m.out.Saved, m.out.Retired = true, true
 	return nil
-}
-
-// cancelExport removes the stacks that an abandoned export left in CloudFormation: empty
-// ones, and those not yet nested.
-func (m *migration) cancelExport(ctx context.Context) error {
-	cfn, declared := m.cfn, nestedFirst(m.declared.InApp())
-	for n, name := range slices.Backward(m.begun.Stacks) {
-		live, err := cfn.Settled(ctx, name)
-		switch {
-		case err != nil:
-			return err
-		case live == nil || live.ParentID != "":
-			continue
-		case len(live.Resources) == 0:
-			err = cfn.Discard(ctx, live)
-		default:
-			var all *cloudformation.Live
-			if all, err = cfn.Live(ctx, live.ID); err == nil {
-				if n < len(declared) {
-					recoverText(all, declared[n])
-				}
-				err = cfn.Retire(ctx, all, func(context.Context) error { return nil })
-			}
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// nestedFirst returns a stack and its nested stacks in the order of an export.
-func nestedFirst(n *assembly.Nested) (all []*assembly.Nested) {
-	for _, id := range run.SortedKeys(n.Nested) {
-		all = append(all, nestedFirst(n.Nested[id])...)
-	}
-	return append(all, n)
 }
 
 // checkWithoutStack distinguishes a finished or nearly finished migration from a stack that
@@ -310,7 +280,7 @@ func (m *migration) checkWithoutStack(ctx context.Context, several bool) error {
 		if m.begun.Direction == state.FromCloudFormation && m.begun.Step != state.Retiring {
 			m.stack.Report.Warn("CloudFormation stack %s was deleted outside this import; run drift to see which resources remain", m.begun.Stack)
 		}
-		m.out.Ending = true
+		m.out.Ending, m.out.CancelsExport = true, len(m.begun.Stacks) > 0
 		return nil
 	case !several:
 		if was, err := m.cfn.Deleted(ctx, m.out.CloudFormation); err != nil || !was {

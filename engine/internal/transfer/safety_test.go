@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	sdk "github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
@@ -55,12 +56,12 @@ func respond(f *enginetest.Migration, response map[string]any) {
 // cdkDeploy updates the CloudFormation stack directly.
 func cdkDeploy(f *enginetest.Migration, template string) {
 	f.T.Helper()
-	must(sdk.NewFromConfig(f.AWS.Config()).UpdateStack(f.T.Context(), &sdk.UpdateStackInput{StackName: new("Formed"), TemplateBody: &template}))(f.T)
+	must(sdk.NewFromConfig(f.AWS.Config()).UpdateStack(f.T.Context(), &sdk.UpdateStackInput{StackName: new("Formed"), TemplateBody: &template, Capabilities: types.Capability("").Values()}))(f.T)
 }
 
 func wantOnlyReads(f *enginetest.Migration) {
 	f.T.Helper()
-	reads := regexp.MustCompile(`^(Get|List|Describe|Head)`)
+	reads := regexp.MustCompile(`^(GET |Get|List|Describe|Head)`)
 	for _, r := range f.AWS.Log() {
 		if !reads.MatchString(r.Action) {
 			f.T.Errorf("sent %s:%s %s", r.Service, r.Action, r.Resource)

@@ -50,10 +50,11 @@ func producersFirst(stacks *app.Stacks) []*app.Target {
 
 // components are the engine's parts for one stack.
 type components struct {
-	stack   *checkpoint.Stack
-	client  *cloud.Client
-	prover  *ownership.Prover
-	settler *settle.Settler
+	stack    *checkpoint.Stack
+	client   *cloud.Client
+	prover   *ownership.Prover
+	executor *step.Executor
+	settler  *settle.Settler
 }
 
 func newComponents(r *run.Run, t *app.Target, parent components) components {
@@ -61,7 +62,8 @@ func newComponents(r *run.Run, t *app.Target, parent components) components {
 	stack.Registry.UseTopLevel()
 	client := cloud.New(stack)
 	prover := ownership.New(client, nil, parent.prover)
-	return components{stack, client, prover, settle.New(repair.New(step.New(prover, nil), nil))}
+	executor := step.New(prover, nil)
+	return components{stack, client, prover, executor, settle.New(repair.New(executor, nil))}
 }
 
 // childTarget returns a nested stack with the parameters that its resource passes to it.

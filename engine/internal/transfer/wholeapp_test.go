@@ -107,6 +107,9 @@ func TestMigrateAroundCloudFormationOnlyType(t *testing.T) {
 	f := enginetest.DeployMigration(t, with)
 	_, err := f.Export(includeAll)
 	wantError(t, err, "Budget", "remove the resource from the app and run deploy")
+	if strings.Contains(fmt.Sprint(err, engine.Remedy(err)), "include-non-importable") {
+		t.Errorf("the advice does not apply: %s", engine.Remedy(err))
+	}
 	f.Write("formed.json", without)
 	f.Deploy()
 	f.MustExport()

@@ -1,0 +1,97 @@
+package step
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
+	"github.com/org/cdkd-action/engine/retry"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// Vacate deletes resources so that CloudFormation can create them during an export. It
+// records nothing: the export's progress blocks deploys, and the rows stay for Reinstate.
+type Vacate struct {
+	Copied      map[string]*state.Resource // inline policies, which are copied first
+	Interrupted map[string]*state.Resource
+}
+
+func (s Vacate) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
+	call, err := x.checkLock(ctx)
+	if err == nil {
+		err = call.copyPolicies(ctx, x.inlinePolicies(s.Copied))
+	}
+	for _, rows := range []map[string]*state.Resource{s.Copied, s.Interrupted} {
+		for _, id := range run.SortedKeys(rows) {
+			if err == nil {
+				err = x.vacate(ctx, id, rows[id])
+			}
+		}
+	}
+	return Outcome{Err: err}
+}
+
+func (x *Executor) vacate(ctx context.Context, logicalID string, row *state.Resource) error {
+	decision, err := x.router.Recorded(logicalID, row.ResourceType, row.ProvisionedBy)
+	if err != nil {
+		return err
+	}
+	call, err := x.checkLock(ctx)
+	if err == nil {
+		_, err = call.delete(ctx, x.provider(decision, retry.ForDelete(retry.Classifier{})), x.cloud.RowRequest(logicalID, row))
+	}
+	return err
+}
+
+// Reinstate follows a Vacate that ended at any point. It restores the resources that
+// CloudFormation has not created, and deletes the copies.
+type Reinstate Vacate
+
+func (s Reinstate) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
+	call, err := x.checkLock(ctx)
+	if err == nil {
+		err = call.deletePolicyCopies(ctx, x.inlinePolicies(s.Copied))
+	}
+	if err != nil {
+		return Outcome{Err: err}
+	}
+	for _, id := range run.SortedKeys(s.Interrupted) {
+		if failure := x.reinstate(ctx, id, s.Interrupted[id]); failure != nil {
+			err = errors.Join(err, fmt.Errorf("restore %s: %w", id, failure))
+		}
+	}
+	return Outcome{Err: err}
+}
+
+func (x *Executor) reinstate(ctx context.Context, logicalID string, row *state.Resource) error {
+	if _, err := x.cloud.Read(ctx, logicalID, row); !errors.Is(err, provider.ErrNotFound) {
+		return err
+	}
+	decision, err := x.router.Recorded(logicalID, row.ResourceType, row.ProvisionedBy)
+	if err != nil {
+		return err
+	}
+	resolved, err := x.cloud.ResolveForSend(ctx, row.Properties)
+	if err != nil {
+		return err
+	}
+	req := x.cloud.Request(logicalID, row.ResourceType)
+	req.Properties, req.Token, req.OwnerTag = resolved.Clear.(*value.Object), run.NewToken(), row.OwnerTag
+	call, err := x.checkLock(ctx)
+	if err == nil {
+		x.report.Notice("restoring %s (%s)", logicalID, row.ResourceType)
+		_, err = call.create(ctx, x.creator(decision, true), req)
+	}
+	return err
+}
+
+func (x *Executor) inlinePolicies(rows map[string]*state.Resource) (all awssdk.InlinePolicies) {
+	for _, id := range run.SortedKeys(rows) {
+		all = append(all, x.cloud.RowRequest(id, rows[id]))
+	}
+	return all
+}

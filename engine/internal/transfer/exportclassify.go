@@ -1,0 +1,211 @@
+package transfer
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/cloud"
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/internal/run"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/plan"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/awssdk"
+	"github.com/org/cdkd-action/engine/remote"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/template"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+const (
+	notImportable    = "CloudFormation cannot import it"
+	includeRemedy    = "set include-non-importable to let CloudFormation recreate these resources; a dry run with it describes the effect on each"
+	interruptRemedy  = "set include-non-importable and allow-interruption to accept the interruption"
+	interruptionText = "it is deleted first, and is unavailable until CloudFormation has recreated it"
+)
+
+// classify determines how each resource gets to CloudFormation.
+func (x *exporter) classify(ctx context.Context) error {
+	var typs []string
+	for _, r := range x.compared.Scope.Resources() {
+		if !remote.Is(r.Type) && catalog.Of(r.Type).Handover != catalog.ImportRejected {
+			typs = run.AppendUnique(typs, r.Type)
+		}
+	}
+	keys, err := x.cfn.Identifiers(ctx, typs)
+	if err != nil {
+		return err
+	}
+	for _, r := range x.stack.Target.Template.Resources {
+		x.omitted[r.LogicalID] = x.compared.Scope.Resource(r.LogicalID) == nil // the CDK's metadata, or a false condition
+	}
+	for _, r := range x.compared.Scope.Resources() {
+		row := x.before.Record.Row(r.LogicalID)
+		x.out.Resources = append(x.out.Resources, ExportedResource{LogicalID: r.LogicalID, Type: r.Type, PhysicalID: row.PhysicalID, Outcome: ExportImported})
+		switch found := &x.out.Resources[len(x.out.Resources)-1]; {
+		case r.Type == restype.NestedStack:
+			found.PhysicalID = ""
+			if err := x.planNested(ctx, r); err != nil {
+				return err
+			}
+		case row.ProvisionedBy == state.ByCloudFormation:
+			x.refuse(found, cloud.ViaCloudFormation, removalSteps("deploy"))
+		default:
+			x.identify(ctx, found, keys[r.Type])
+		}
+	}
+	x.checkPolicyQuotas(ctx)
+	for n, r := range x.out.Resources {
+		if r.Outcome == ExportCreated {
+			x.checkRecreation(&x.out.Resources[n])
+		}
+	}
+	return nil
+}
+
+func (x *exporter) refuse(r *ExportedResource, reason, remedy string) {
+	r.Outcome, r.Reason = ExportRefused, reason
+	x.refusals[remedy] = append(x.refusals[remedy], fmt.Sprintf("%s (%s): %s", strings.TrimPrefix(x.path()+"/"+r.LogicalID, "/"), r.Type, reason))
+}
+
+// identify gives a resource its import identifier, or else its handover.
+func (x *exporter) identify(ctx context.Context, r *ExportedResource, alternatives []string) {
+	row, req := x.before.Record.Row(r.LogicalID), x.request(r.LogicalID)
+	driver := x.driver(row)
+	if r.Identifier = importIdentifier(req, driver, alternatives); r.Identifier == nil && alternatives != nil {
+		read, _ := x.client.Attributes(ctx, r.LogicalID, row) // a failure is logged, and the resource refused
+		req.Attributes = staterow.Merge(x.client.Redact(read), req.Attributes)
+		r.Identifier = importIdentifier(req, driver, alternatives)
+	}
+	x.identifier[r.LogicalID] = r.Identifier
+	name := plan.PhysicalName(x.out.Stack, r.LogicalID, r.Type, row.Properties)
+	switch actual := r.Identifier[name.Property]; {
+	case !name.Generated && actual == x.out.Stack+"-"+name.Value: // deployed by an early cdkd
+		x.refuse(r, fmt.Sprintf("its %s is %s, but the template declares %s", name.Property, actual, name.Value), removalSteps("deploy"))
+	case r.Identifier != nil:
+		x.checkStableIdentifier(r)
+	case alternatives != nil && catalog.Of(r.Type).Handover == 0:
+		x.refuse(r, "its state lacks "+strings.Join(alternatives, " or ")+", which CloudFormation needs to import it", removalSteps("deploy"))
+	default:
+		r.Outcome, x.omitted[r.LogicalID], x.handovers[r.LogicalID] = ExportCreated, true, handoverOf(row)
+	}
+}
+
+// checkStableIdentifier refuses a name that would have another value in the new stack.
+func (x *exporter) checkStableIdentifier(r *ExportedResource) {
+	changing := []string{"AWS::StackId"}
+	if x.client.Environment().StackName != x.out.StackName {
+		changing = append(changing, "AWS::StackName")
+	}
+	for _, key := range run.SortedKeys(r.Identifier) {
+		declared := value.JSON(x.compared.Scope.Resource(r.LogicalID).Properties.Value(key))
+		if n := slices.IndexFunc(changing, func(name string) bool { return strings.Contains(declared, name) }); n >= 0 && !x.exported(r.LogicalID) {
+			x.refuse(r, fmt.Sprintf("its %s, %s, depends on %s, which the export changes", key, r.Identifier[key], changing[n]),
+				"declare the current name as a literal, for example with addPropertyOverride")
+		}
+	}
+}
+
+// driver returns a resource's SDK provider, or nil.
+func (x *exporter) driver(row *state.Resource) *provider.Driver {
+	if row.ProvisionedBy == state.ByCloudControl {
+		return nil
+	}
+	return x.client.Router().Driver(row.ResourceType)
+}
+
+// handoverOf returns how a resource that is not imported gets to CloudFormation.
+func handoverOf(row *state.Resource) catalog.Handover {
+	entry := catalog.Of(row.ResourceType)
+	if entry.Handover == catalog.DeleteFirst && entry.Name.Property != "" && !row.Properties.Has(entry.Name.Property) {
+		return catalog.Duplicate
+	}
+	return cmp.Or(entry.Handover, catalog.Duplicate)
+}
+
+// pending returns the resources with a handover that CloudFormation has yet to create.
+func (x *exporter) pending(h catalog.Handover) map[string]*state.Resource {
+	rows := map[string]*state.Resource{}
+	for id, handover := range x.handovers {
+		if handover == h && !x.exported(id) {
+			rows[id] = x.before.Record.Row(id)
+		}
+	}
+	return rows
+}
+
+// exported reports whether CloudFormation already has a resource.
+func (x *exporter) exported(logicalID string) bool {
+	return x.existing != nil && x.existing.Resource(logicalID) != nil
+}
+
+// checkPolicyQuotas finds the inline policies that cannot be handed over without an interruption.
+func (x *exporter) checkPolicyQuotas(ctx context.Context) {
+	var policies awssdk.InlinePolicies
+	for _, id := range run.SortedKeys(x.pending(catalog.CopyFirst)) {
+		policies = append(policies, x.request(id))
+	}
+	ids, err := policies.OverQuota(ctx)
+	if err != nil { // the export cannot copy them either
+		x.rehearsal.block(&run.RemedyError{Err: err, Next: "grant the permissions printed by `cdkd-action permissions --for export`, and check that the principal exists"})
+	}
+	for _, id := range ids {
+		x.handovers[id] = catalog.DeleteFirst
+	}
+}
+
+// checkRecreation describes what happens to a resource that is not imported, or refuses it.
+func (x *exporter) checkRecreation(r *ExportedResource) {
+	row, handover := x.before.Record.Row(r.LogicalID), x.handovers[r.LogicalID]
+	var obstacle string
+	switch {
+	case restype.IsCustom(r.Type):
+		r.Reason = "its handler will receive another Create request, and no Delete request for the existing resource"
+	case handover == catalog.Irreplaceable, handover == catalog.ImportRejected, plan.HoldsData(r.Type):
+		obstacle = "a new one would not have its data or its address"
+	case handover == catalog.Overwrite, handover == catalog.AdoptIdentical:
+		r.Reason = "CloudFormation writes the same settings again, without an interruption"
+	case handover == catalog.CopyFirst:
+		r.Reason = "a temporary copy keeps its permissions in effect until CloudFormation has recreated it"
+	case handover == catalog.Duplicate:
+		r.Reason, obstacle = "CloudFormation creates a second one; delete "+row.PhysicalID+" once nothing uses it", x.duplicateObstacle(r.LogicalID, row)
+	case staterow.Masked(row.Properties):
+		obstacle = "it has NoEcho values, so it could not be restored after being deleted"
+	case handoverOf(row) == catalog.CopyFirst:
+		r.Reason = "IAM's quotas leave no room for a temporary copy, so " + interruptionText
+	default:
+		r.Reason = interruptionText
+	}
+	switch {
+	case x.exported(r.LogicalID):
+	case obstacle != "":
+		x.refuse(r, notImportable+", and "+obstacle, removalSteps("deploy"))
+	case handover == catalog.DeleteFirst && !x.opt.AllowInterruption:
+		x.refuse(r, notImportable+": "+r.Reason, interruptRemedy)
+	case !x.opt.IncludeNonImportable:
+		x.refuse(r, notImportable, includeRemedy)
+	}
+}
+
+// duplicateObstacle explains why CloudFormation cannot switch to a second resource, or returns "".
+func (x *exporter) duplicateObstacle(logicalID string, row *state.Resource) string {
+	for _, property := range []string{catalog.Of(row.ResourceType).Name.Property, restype.Identifier(row.ResourceType)} {
+		if row.Properties.Has(property) {
+			return "a second one cannot have the same " + property
+		}
+	}
+	for _, r := range x.compared.Scope.Resources() {
+		typ, known := schema.Lookup(r.Type)
+		if known && !x.omitted[r.LogicalID] && slices.ContainsFunc(x.compared.Scope.References(r.LogicalID), func(ref template.Reference) bool {
+			return ref.LogicalID == logicalID && typ.Replaces(ref.Property) != schema.InPlace
+		}) {
+			return "switching to a second one could replace " + r.LogicalID
+		}
+	}
+	return ""
+}

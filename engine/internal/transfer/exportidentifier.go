@@ -1,0 +1,95 @@
+package transfer
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/org/cdkd-action/engine/attribute"
+	"github.com/org/cdkd-action/engine/cloudformation"
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/provider/cloudcontrol"
+	"github.com/org/cdkd-action/engine/schema"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// importIdentifier returns the first of CloudFormation's alternative identifiers that state
+// can fill, or nil. Each alternative is a comma-separated list of keys. driver may be nil.
+func importIdentifier(req *provider.Request, driver *provider.Driver, alternatives []string) map[string]string {
+	primary := primaryIdentifier(req, driver)
+	for _, alternative := range alternatives {
+		identifier := map[string]string{}
+		for key := range strings.SplitSeq(alternative, ",") {
+			key = strings.TrimSpace(key)
+			v, _ := attributesOf(req).Get(key)
+			assigned, _ := value.Text(v)
+			declared, _ := value.Text(req.Properties.Value(key))
+			// CloudFormation compares the identifier with the template, which may have an ARN for a name.
+			if identifier[key] = cmp.Or(primary[key], assigned, declared); declared != "" && sameName(declared, identifier[key]) {
+				identifier[key] = declared
+			}
+			// A type that joins the registry replaces the placeholder Id with a key for its Ref.
+			if identifier[key] == "" && len(alternatives) == 1 && key == alternative && strings.HasSuffix(strings.ToLower(key), "arn") == strings.HasPrefix(primary["Id"], "arn:") {
+				identifier[key] = primary["Id"]
+			}
+		}
+		if !slices.ContainsFunc(slices.Collect(maps.Values(identifier)), func(v string) bool { return v == "" || staterow.HasSecret(v) }) {
+			return identifier
+		}
+	}
+	return nil
+}
+
+// primaryIdentifier returns the identifier of the embedded schema, which AWS may have changed since.
+func primaryIdentifier(req *provider.Request, driver *provider.Driver) map[string]string {
+	typ, ok := schema.Lookup(req.Type)
+	if !ok {
+		return nil
+	}
+	id := cloudcontrol.Identifier(req)
+	if driver != nil && driver.Resource().Identifier != nil {
+		id = driver.Resource().Identifier(req)
+	}
+	if catalog.Of(req.Type).SharedID { // two stacks cannot import the same identifier
+		id = strings.ReplaceAll(req.Stack.Name, "~", "-") + "-" + req.LogicalID
+	}
+	parts := strings.SplitN(id, "|", len(typ.PrimaryIdentifier))
+	if len(parts) != len(typ.PrimaryIdentifier) || driver != nil && len(parts) == 1 && id == req.PhysicalID && strings.Contains(id, "|") && !typ.Settable(typ.PrimaryIdentifier[0]) {
+		return nil // the provider's own form of ID
+	}
+	identifier := map[string]string{}
+	for n, key := range typ.PrimaryIdentifier {
+		identifier[key] = parts[n]
+	}
+	return identifier
+}
+
+func attributesOf(req *provider.Request) attribute.Row {
+	return attribute.Row{Type: req.Type, PhysicalID: req.PhysicalID, Properties: req.Properties, Attributes: req.Attributes, AccountID: req.Stack.AccountID, Region: req.Stack.Region}
+}
+
+// same reports whether a CloudFormation resource is the one being exported.
+func (x *exporter) same(have cloudformation.Resource) bool {
+	r := x.stack.Target.Template.Resource(have.LogicalID)
+	if r == nil || r.Type != have.Type {
+		return false
+	}
+	if child := x.children[have.LogicalID]; child != nil {
+		return child.existing != nil && child.existing.ID == have.PhysicalID
+	}
+	identifier := x.identifier[have.LogicalID]
+	if identifier == nil {
+		return true // created by CloudFormation
+	}
+	row := attributesOf(x.request(have.LogicalID))
+	parts := slices.Sorted(maps.Values(identifier))
+	return slices.Equal(parts, slices.Sorted(strings.SplitSeq(have.PhysicalID, "|"))) ||
+		slices.Contains(append(parts, row.PhysicalID, row.Ref()), have.PhysicalID)
+}
+
+func (x *exporter) request(logicalID string) *provider.Request {
+	return x.client.RowRequest(logicalID, x.before.Record.Row(logicalID))
+}

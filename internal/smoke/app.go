@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -9,16 +10,21 @@ import (
 	"github.com/org/cdkd-action/examples"
 )
 
-// writeApp copies the example's assemblies with this run's names. Generated
+// writeApp copies the assemblies with this run's names. Generated
 // resource names and export names derive from the stack names.
 func (s smokeTest) writeApp() error {
+	return errors.Join(s.copyApp(examples.Shop, "shop"), s.copyApp(migrationApp, "migration"))
+}
+
+func (s smokeTest) copyApp(files fs.FS, root string) error {
 	rename := strings.NewReplacer(
 		"ShopStorage", s.name+"Storage",
 		"ShopOrders", s.name+"Orders",
+		"ShopMigration", s.migrationStack(),
 		"/shop/", "/"+s.name+"/",
 		"cdk-hnb659fds-assets-${AWS::AccountId}-${AWS::Region}", s.bucket(),
 	)
-	return fs.WalkDir(examples.Shop, "shop", func(path string, d fs.DirEntry, err error) error {
+	return fs.WalkDir(files, root, func(path string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
@@ -26,7 +32,7 @@ func (s smokeTest) writeApp() error {
 		if d.IsDir() {
 			return os.Mkdir(target, 0o755)
 		}
-		text, err := examples.Shop.ReadFile(path)
+		text, err := fs.ReadFile(files, path)
 		if err != nil {
 			return err
 		}

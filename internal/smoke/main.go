@@ -3,9 +3,10 @@
 //	go run ./internal/smoke -account 123456789012
 //
 // It deploys, updates, drift-checks and destroys examples/shop under a unique
-// name, then lists the resources that are left. State and assets go to a
-// temporary bucket, so the account needs no bootstrap. Credentials and region
-// come from the environment; nothing is created unless they match -account.
+// name, and migrates a stack from CloudFormation and back. It then lists the
+// resources that are left. State and assets go to a temporary bucket, so the
+// account needs no bootstrap. Credentials and region come from the environment;
+// nothing is created unless they match -account.
 package main
 
 import (

@@ -42,7 +42,7 @@ func (s smokeTest) run(ctx context.Context, account string) (err error) {
 	if err := s.createBucket(ctx); err != nil {
 		return fmt.Errorf("create bucket %s: %w", s.bucket(), err)
 	}
-	err = s.exercise(ctx)
+	err = errors.Join(s.exercise(ctx), s.migrate(ctx))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	return errors.Join(err, s.cleanUp(ctx))
@@ -63,13 +63,17 @@ func (s smokeTest) checkTarget(ctx context.Context, account string) error {
 }
 
 func (s smokeTest) exercise(ctx context.Context) error {
-	for _, command := range []string{
+	return s.each(ctx,
 		"deploy --app shop/cdk.out --yes --use-cdk-bootstrap-assets",
 		"diff --app shop/cdk.out --fail --use-cdk-bootstrap-assets",
 		"deploy --app shop/cdk.out.changed --yes --use-cdk-bootstrap-assets",
 		"diff --app shop/cdk.out.changed --fail --use-cdk-bootstrap-assets",
 		"drift",
-	} {
+	)
+}
+
+func (s smokeTest) each(ctx context.Context, commands ...string) error {
+	for _, command := range commands {
 		if err := s.cdkd(ctx, command); err != nil {
 			return err
 		}
@@ -79,7 +83,7 @@ func (s smokeTest) exercise(ctx context.Context) error {
 
 // cleanUp keeps the bucket unless everything else is gone: a second attempt needs the state.
 func (s smokeTest) cleanUp(ctx context.Context) error {
-	if err := errors.Join(s.cdkd(ctx, "destroy --app shop/cdk.out.changed --yes"), s.checkLeftovers(ctx)); err != nil {
+	if err := errors.Join(s.cdkd(ctx, "destroy --app shop/cdk.out.changed --yes"), s.cdkd(ctx, "destroy --app migration --yes"), s.checkLeftovers(ctx)); err != nil {
 		return fmt.Errorf("%w\nBucket %s was kept. Delete it after running:\n  %s", err, s.bucket(), s.cleanupCommand())
 	}
 	if err := s.deleteBucket(ctx); err != nil {

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+)
+
+//go:embed migration
+var migrationApp embed.FS
+
+const (
+	importCommand = "import --app migration --migrate-from-cloudformation --yes"
+	exportCommand = "export --app migration --include-non-importable --yes"
+	stackTimeout  = 10 * time.Minute
+)
+
+func (s smokeTest) migrationStack() string { return s.name + "Migration" }
+
+// migrate takes a stack that CloudFormation created through an import and an export. A second
+// import covers the IDs that CloudFormation gives to imported resources.
+func (s smokeTest) migrate(ctx context.Context) error {
+	if err := s.createStack(ctx); err != nil {
+		return errors.Join(fmt.Errorf("create CloudFormation stack %s: %w", s.migrationStack(), err), s.deleteStack(ctx))
+	}
+	const diff = "diff --app migration --fail"
+	err := s.each(ctx, importCommand+" --dry-run", importCommand, diff, exportCommand+" --dry-run", exportCommand, importCommand, diff)
+	// The import also cancels an export, and leaves the resources for the final destroy.
+	if err != nil && s.cdkd(context.WithoutCancel(ctx), importCommand) != nil {
+		return errors.Join(err, s.deleteStack(ctx))
+	}
+	return err
+}
+
+func (s smokeTest) createStack(ctx context.Context) error {
+	parent, parentErr := os.ReadFile(filepath.Join(s.dir, "migration", "parent.json"))
+	nested, err := migrationApp.ReadFile("migration/nested.json")
+	if err := errors.Join(parentErr, err); err != nil {
+		return err
+	}
+	fmt.Fprintf(s.out, "\nCreating CloudFormation stack %s.\n", s.migrationStack())
+	if _, err := s3.NewFromConfig(s.aws).PutObject(ctx, &s3.PutObjectInput{Bucket: new(s.bucket()), Key: new("nested.json"), Body: bytes.NewReader(nested)}); err != nil {
+		return err
+	}
+	client := cloudformation.NewFromConfig(s.aws)
+	out, err := client.CreateStack(ctx, &cloudformation.CreateStackInput{
+		StackName: new(s.migrationStack()), TemplateBody: new(string(parent)), Capabilities: []types.Capability{types.CapabilityCapabilityIam},
+	})
+	if err != nil {
+		return err
+	}
+	return cloudformation.NewStackCreateCompleteWaiter(client).Wait(ctx, &cloudformation.DescribeStacksInput{StackName: out.StackId}, stackTimeout)
+}
+
+func (s smokeTest) deleteStack(ctx context.Context) error {
+	ctx = context.WithoutCancel(ctx)
+	client, name := cloudformation.NewFromConfig(s.aws), new(s.migrationStack())
+	if _, err := client.DeleteStack(ctx, &cloudformation.DeleteStackInput{StackName: name}); err != nil {
+		return err
+	}
+	return cloudformation.NewStackDeleteCompleteWaiter(client).Wait(ctx, &cloudformation.DescribeStacksInput{StackName: name}, stackTimeout)
+}

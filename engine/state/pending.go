@@ -276,6 +276,9 @@ func (k *Stack) OpenPending(ctx context.Context, there bool) (*PendingFile, erro
 // End returns when nothing is being written. What is when ctx ends is called off.
 func (f *PendingFile) End(ctx context.Context) { f.series.end(ctx) }
 
+// KeepVersions sets whether the object's earlier versions stay in the bucket when it is removed.
+func (f *PendingFile) KeepVersions(keep bool) { f.series.keepVersions.Store(keep) }
+
 // Current is what is open as last written. It is the caller's.
 func (f *PendingFile) Current() *Pending { return f.series.current().clone() }
 

@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/org/cdkd-action/engine/routine"
@@ -41,6 +42,8 @@ type series[D document[D]] struct {
 	busy    chan struct{} // closes when nothing is under way; nil when nothing is
 	callOff func()        // what is under way
 	refused error         // sticky
+
+	keepVersions atomic.Bool // removing the object does not purge them
 
 	// Of the goroutine that writes.
 	writing    context.Context
@@ -239,7 +242,7 @@ func (s *series[D]) send(next D, body []byte, etag ETag) (ETag, error) {
 	if errors.Is(err, errAbsent) {
 		err = nil
 	}
-	if name := path.Base(s.key); err == nil && name != ledgerName && slices.Contains(withProperties[:], name) { // the ledger's stay, as the record's do
+	if name := path.Base(s.key); err == nil && !s.keepVersions.Load() && name != ledgerName && slices.Contains(withProperties[:], name) { // the ledger's stay, as the record's do
 		s.store.Purge(s.writing, s.key)
 	}
 	return Absent, err

@@ -74,6 +74,12 @@ func (p *Pending) prepareSeal() (s seal, needed bool) {
 	obsolete := slices.ContainsFunc(p.stored().Operations, func(op state.OpenOperation) bool {
 		return op.ChangeType == state.OpUpdate && v.Concluded(op.LogicalID) == state.OpDelete
 	})
+	// The versions of the state file already have the values of successful updates, and a
+	// purge would add two round trips to the most common deploy.
+	if file := p.file.Load(); file != nil {
+		file.KeepVersions(!p.stack.Presence().Pending && !p.dirty && len(v.Failed()) == 0 &&
+			!slices.ContainsFunc(p.closing, func(op *Operation) bool { return op.entry.ChangeType != state.OpUpdate }))
+	}
 	return s, obsolete || p.dirty || !s.Empty() || len(s.suspended)+len(s.saved) > 0 || p.Loaded() && len(v.Inherited()) > 0
 }
 

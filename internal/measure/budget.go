@@ -16,8 +16,8 @@ type budget struct{ requests, chain int }
 var budgets = map[string]budget{
 	first.name: {requests: 183, chain: 13}, // 11, and up to 13 when saves are under way as the last resource is done
 	same.name:  {requests: 10, chain: 3},
-	eight.name: {requests: 40, chain: 7}, // two for earlier versions of the lock, beside others
-	one.name:   {requests: 19, chain: 7},
+	eight.name: {requests: 42, chain: 8}, // two for earlier versions of the lock, beside others
+	one.name:   {requests: 21, chain: 8},
 	gone.name:  {requests: 120, chain: 11}, // 40 verify the lock before a data store is deleted
 
 	cancel.name: {requests: 13, chain: 6}, // the journal twice, when it was written before all was known

@@ -186,8 +186,8 @@ func Ambiguous(err error) bool {
 		error
 		HTTPStatusCode() int
 	}](err); ok {
-		code := status.HTTPStatusCode() // 0: no response at all
-		return code == 0 || code == 408 || code >= 500
+		code := status.HTTPStatusCode() // 0: no response at all; 2xx: its body was cut off
+		return code < 300 || code == 408 || code >= 500
 	}
 	if _, ok := errors.AsType[net.Error](err); ok {
 		return true

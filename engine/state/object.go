@@ -72,17 +72,19 @@ func (s *Store) getUnless(ctx context.Context, key string, known ETag) (body []b
 	if known != Absent {
 		in.IfNoneMatch = aws.String(string(known))
 	}
-	out, err := s.client.GetObject(ctx, in)
+	for range 3 { // the SDK does not retry a body that stalls or is cut off
+		var out *s3.GetObjectOutput
+		if out, err = s.client.GetObject(ctx, in); err != nil {
+			break
+		}
+		if body, err = readAll(out.Body); err == nil {
+			return body, ETag(aws.ToString(out.ETag)), false, nil
+		}
+	}
 	if status(err) == http.StatusNotModified {
 		return nil, known, true, nil
 	}
-	if err != nil {
-		return nil, "", false, s.failed("read", key, "s3:GetObject", Absent, err)
-	}
-	if body, err = readAll(out.Body); err != nil {
-		return nil, "", false, s.failed("read", key, "s3:GetObject", Absent, err)
-	}
-	return body, ETag(aws.ToString(out.ETag)), false, nil
+	return nil, "", false, s.failed("read", key, "s3:GetObject", Absent, err)
 }
 
 func readAll(body io.ReadCloser) ([]byte, error) {

@@ -6,8 +6,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"net/http"
-	"net/url"
 	"os/exec"
 	"slices"
 	"strings"
@@ -123,11 +121,8 @@ func (s *step) checkedOut() string {
 }
 
 func (s *step) githubClient() github.ClientOptions {
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	proxy := proxyFromEnv()
-	transport.Proxy = func(r *http.Request) (*url.URL, error) { return proxy(r.URL) }
 	// On a terminal there are no inputs of a workflow.
-	return github.ClientOptions{Token: cmp.Or(s.in.GitHubToken, s.surface.Getenv("GITHUB_TOKEN")), Transport: transport}
+	return github.ClientOptions{Token: cmp.Or(s.in.GitHubToken, s.surface.Getenv("GITHUB_TOKEN")), Transport: githubTransport()}
 }
 
 // app tells apart the apps of a repository.

@@ -17,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/smithy-go/logging"
+	"github.com/aws/smithy-go/middleware"
 	"github.com/gofrs/flock"
 
 	"github.com/org/cdkd-action/ci"
@@ -26,6 +27,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/synth"
+	"github.com/org/cdkd-action/internal/stall"
 )
 
 // newEngine builds the engine that the inputs ask for. It sends no request.
@@ -101,6 +103,7 @@ func (s *step) accounts(ctx context.Context) (all []engine.Account, err error) {
 func (s *step) sourceConfig(ctx context.Context) (aws.Config, error) {
 	options := []func(*config.LoadOptions) error{
 		config.WithHTTPClient(httpClient()),
+		config.WithAPIOptions([]func(*middleware.Stack) error{stall.Middleware}),
 		config.WithLogger(logging.LoggerFunc(func(_ logging.Classification, format string, v ...any) { s.log.Debug().Msgf(format, v...) })),
 	}
 	if s.in.Region != "" {

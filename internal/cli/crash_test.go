@@ -283,6 +283,9 @@ func (w *crashWorld) disturb(s crashStory, d disturbance) bool {
 	}
 	w.aws.AddFault(f)
 	cmd, out := w.command(s.run)
+	if d.name == "stalled" {
+		cmd.Env = append(cmd.Env, shortStalls)
+	}
 	others := w.aws.Connections()
 	if err := cmd.Start(); err != nil {
 		w.t.Fatal(err)

@@ -3,12 +3,14 @@ package cli
 import (
 	"fmt"
 	"net/http"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/stall"
 )
 
 // A disturbance is what happens to one request of a run.
@@ -21,10 +23,20 @@ type disturbance struct {
 	ends time.Duration
 }
 
+// shortStalls in the program's environment shortens its wait for a silent connection.
+const shortStalls = "TEST_SHORT_STALLS=true"
+
+func init() {
+	if slices.Contains(os.Environ(), shortStalls) {
+		stall.Limit = 5 * time.Second
+	}
+}
+
 var disturbances = []disturbance{
 	{name: "killed before", fault: sandbox.Fault{Hold: true, Drop: true}, kill: true},
 	{name: "killed after", fault: sandbox.Fault{Hold: true, Drop: true, After: true}, kill: true},
 	{name: "answer lost", fault: sandbox.Fault{Drop: true, After: true}},
+	{name: "stalled", fault: sandbox.Fault{Hold: true, Drop: true, After: true}},
 	{name: "answered 500", fault: sandbox.Fault{Status: http.StatusInternalServerError, Code: "InternalFailure", Message: "as the test wants it"}},
 	{name: "throttled", fault: sandbox.Fault{Status: http.StatusBadRequest, Code: "ThrottlingException", Message: "as the test wants it"}},
 	{name: "denied", fault: sandbox.Fault{Status: http.StatusForbidden, Code: "AccessDenied", Message: "as the test wants it"}},

@@ -203,7 +203,7 @@ func (t *idToken) GetIdentityToken() ([]byte, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.ctx), 30*time.Second) // a save after a signal needs credentials too
 	defer cancel()
-	github := githubactions.New(githubactions.WithGetenv(t.s.surface.Getenv), githubactions.WithHTTPClient(&http.Client{Transport: patient{proxied().Transport}}))
+	github := githubactions.New(githubactions.WithGetenv(t.s.surface.Getenv), githubactions.WithHTTPClient(&http.Client{Transport: patient{githubTransport()}}))
 	token, err := github.GetIDToken(ctx, audience)
 	if err != nil {
 		err = fmt.Errorf("get the job's OIDC token from GitHub: %w", err)
@@ -243,11 +243,6 @@ func describeClaims(token string) string {
 		return ""
 	}
 	return fmt.Sprintf("sub %q, aud %q, ref %q, workflow %q and repository_id %q", c.Sub, c.Aud, c.Ref, c.Workflow, c.RepositoryID)
-}
-
-// proxied is a client for what is not AWS.
-func proxied() *http.Client {
-	return &http.Client{Transport: httpClient().GetTransport()}
 }
 
 // patient sends a request without a body up to three times, while the fault may pass.

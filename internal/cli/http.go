@@ -10,6 +10,8 @@ import (
 
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"golang.org/x/net/http/httpproxy"
+
+	"github.com/org/cdkd-action/internal/stall"
 )
 
 // httpClient is what every request to AWS goes through.
@@ -18,7 +20,14 @@ func httpClient() *awshttp.BuildableClient {
 	return awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
 		t.Proxy = func(r *http.Request) (*url.URL, error) { return proxy(r.URL) }
 		t.MaxIdleConnsPerHost = 64 // a wide stack talks to one service at once
+		// Cancelling a stalled HTTP/2 request leaves its connection in the pool, where a retry would find it.
+		t.HTTP2 = &http.HTTP2Config{SendPingTimeout: stall.Limit / 2}
 	})
+}
+
+// githubTransport is what every request to GitHub goes through.
+func githubTransport() http.RoundTripper {
+	return stall.Transport{Base: httpClient().GetTransport()}
 }
 
 // proxyFromEnv follows the proxy variables. Unlike in Go's own reading of them

@@ -28,10 +28,11 @@ import (
 
 // buckets is as much of S3 as publishing uses.
 type buckets struct {
-	mu       sync.Mutex
-	objects  map[string][]byte // by /bucket/key
-	requests []string          // method, path and expected owner
-	status   map[string]int    // by method: what to answer instead
+	mu          sync.Mutex
+	objects     map[string][]byte // by /bucket/key
+	requests    []string          // method, path and expected owner
+	status      map[string]int    // by method: what to answer instead
+	contentType string            // of the last upload
 }
 
 func (b *buckets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -52,7 +53,7 @@ func (b *buckets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 	case http.MethodPut:
 		body, _ := io.ReadAll(r.Body)
-		b.objects[r.URL.Path] = body
+		b.objects[r.URL.Path], b.contentType = body, r.Header.Get("Content-Type")
 	}
 }
 
@@ -268,12 +269,28 @@ func TestPublishRunsTheCommandThatMakesAnAsset(t *testing.T) { // T-113, T-114
 	p := publisher(t, b)
 	var logged string
 	p.Progress = func(text string) { logged += text }
-	a := assembly.FileAsset{ID: "abc", Packaging: "file", Executable: []string{"echo", "made.txt"}, Destinations: file("", "").Destinations}
+	a := assembly.FileAsset{ID: "abc", Packaging: "zip", Executable: []string{"echo", "made.txt"}, Destinations: file("", "").Destinations}
 	if err := p.Publish(t.Context(), one(t, manifest(dir, a))); err != nil {
 		t.Fatal(err)
 	}
 	if got := string(b.objects["/cdk-assets-123456789012-eu-west-1/abc.zip"]); got != "made" || !strings.Contains(logged, `"echo" "made.txt"`) {
 		t.Errorf("got %q, logged %q", got, logged)
+	}
+}
+
+func TestContentType(t *testing.T) {
+	for _, c := range []struct{ path, packaging, want string }{
+		{"logo.SVG", "file", "image/svg+xml"},
+		{"index.html", "file", "text/html"},
+		{"api.yaml", "file", "text/yaml"},
+		{"data", "file", "application/octet-stream"},
+		{"index.html", "zip", "application/zip"},
+	} {
+		dir, b := t.TempDir(), &buckets{}
+		write(t, dir, c.path, "content")
+		if err := publisher(t, b).Publish(t.Context(), one(t, manifest(dir, file(c.path, c.packaging)))); err != nil || b.contentType != c.want {
+			t.Errorf("%v: got %q, %v", c, b.contentType, err)
+		}
 	}
 }
 

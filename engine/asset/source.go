@@ -34,12 +34,10 @@ func (p *Publisher) open(ctx context.Context, f *File) (content, error) {
 		return nil, fmt.Errorf("its source %s does not exist", path)
 	case err != nil:
 		return nil, err
-	case f.packaging == "zip":
-		root := f.manifest.Root
-		if len(f.executable) > 0 {
-			root = "" // the app's own command chose what to pack
-		}
-		return func(w io.Writer) error { return writeZip(w, path, root) }, nil
+	case f.isArchive():
+		return func(w io.Writer) error { return writeZip(w, path, f.manifest.Root) }, nil
+	case f.packaging == "zip" && info.IsDir(): // from the app's command; a file is already packaged
+		return func(w io.Writer) error { return writeZip(w, path, "") }, nil
 	case info.IsDir():
 		return nil, fmt.Errorf("its source %s is a directory, expected a file", path)
 	}

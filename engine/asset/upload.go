@@ -60,7 +60,7 @@ func (u *upload) stream(ctx context.Context, write content) error {
 		o.FailTimeout = abortTimeout
 		o.RequestChecksumCalculation = u.Options().RequestChecksumCalculation
 	}).UploadObject(ctx, &transfermanager.UploadObjectInput{
-		Bucket: &u.file.Bucket, Key: &u.file.Key, ExpectedBucketOwner: u.publisher.owner(u.file), Body: r,
+		Bucket: &u.file.Bucket, Key: &u.file.Key, ExpectedBucketOwner: u.publisher.owner(u.file), Body: r, ContentType: new(u.file.contentType()),
 	})
 	r.Close()
 	if writeErr := <-written; writeErr != nil && !errors.Is(writeErr, io.ErrClosedPipe) {
@@ -83,7 +83,7 @@ func (u *upload) putWhole(ctx context.Context, write content) error {
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), err)
 	}
-	_, err = u.PutObject(ctx, &s3.PutObjectInput{Bucket: &u.file.Bucket, Key: &u.file.Key, ExpectedBucketOwner: u.publisher.owner(u.file), Body: file})
+	_, err = u.PutObject(ctx, &s3.PutObjectInput{Bucket: &u.file.Bucket, Key: &u.file.Key, ExpectedBucketOwner: u.publisher.owner(u.file), Body: file, ContentType: new(u.file.contentType())})
 	return explain(err, u.file, "upload")
 }
 

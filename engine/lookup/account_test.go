@@ -204,7 +204,7 @@ func TestAccount(t *testing.T) {
 		{"no parameter (T-32)", "ssm", `{"parameterName":"/none","ignoreErrorOnMissingContext":true,"dummyValue":"d"}`, nil, `"d"`, ""},
 		{"hosted zone (T-33)", "hosted-zone", `{"domainName":"example.com"}`, nil, fmt.Sprintf(`{"Id":%q,"Name":"example.com."}`, zoneID), ""},
 		{"image (T-36)", "ami", `{"filters":{"name":["amzn*"]}}`, nil, fmt.Sprintf("%q", *newest.ImageId), ""},
-		{"security group (T-37)", "security-group", fmt.Sprintf(`{"securityGroupId":%q}`, group), nil, fmt.Sprintf(`{"securityGroupId":%q,"allowAllOutbound":true}`, group), ""},
+		{"security group (T-37)", "security-group", fmt.Sprintf(`{"securityGroupId":%q}`, group), nil, fmt.Sprintf(`{"securityGroupId":%q,"allowAllOutbound":false}`, group), ""},
 		{"load balancer (T-38)", "load-balancer", `{"loadBalancerType":"application","loadBalancerTags":[{"key":"app","value":"shop"}]}`, nil,
 			fmt.Sprintf(`{"loadBalancerArn":%q,"loadBalancerCanonicalHostedZoneId":%q,"loadBalancerDnsName":%q,"vpcId":%q,"securityGroupIds":[%q],"ipAddressType":"ipv4"}`,
 				*lb.LoadBalancerArn, *lb.CanonicalHostedZoneId, *lb.DNSName, n.vpc, group), ""},

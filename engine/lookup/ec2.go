@@ -113,9 +113,12 @@ func securityGroup(ctx context.Context, cfg aws.Config, props *value.Object) (an
 		return nil, &NotFoundError{what}
 	}
 	group := out.SecurityGroups[0]
-	all := slices.ContainsFunc(group.IpPermissionsEgress, func(p types.IpPermission) bool {
-		return aws.ToString(p.IpProtocol) == "-1" &&
-			slices.ContainsFunc(p.IpRanges, func(r types.IpRange) bool { return aws.ToString(r.CidrIp) == "0.0.0.0/0" })
-	})
-	return value.NewObject("securityGroupId", aws.ToString(group.GroupId), "allowAllOutbound", all), nil
+	var ipv4, ipv6 bool
+	for _, p := range group.IpPermissionsEgress {
+		if aws.ToString(p.IpProtocol) == "-1" {
+			ipv4 = ipv4 || slices.ContainsFunc(p.IpRanges, func(r types.IpRange) bool { return aws.ToString(r.CidrIp) == "0.0.0.0/0" })
+			ipv6 = ipv6 || slices.ContainsFunc(p.Ipv6Ranges, func(r types.Ipv6Range) bool { return aws.ToString(r.CidrIpv6) == "::/0" })
+		}
+	}
+	return value.NewObject("securityGroupId", aws.ToString(group.GroupId), "allowAllOutbound", ipv4 && ipv6), nil
 }

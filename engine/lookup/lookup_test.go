@@ -215,9 +215,14 @@ func TestAnswers(t *testing.T) {
 		{"image: none (T-36)", "ami", `{"filters":{"name":["x"]}}`,
 			[]reply{{[]string{"Action=DescribeImages"}, 0, xmlOf("DescribeImages", "<imagesSet/>")}}, "", `no image that matches {"name":["x"]}`},
 
-		{"security group: all traffic out (T-37)", "security-group", `{"securityGroupName":"web","vpcId":"vpc-1"}`,
+		{"security group: open to IPv4 only", "security-group", `{"securityGroupName":"web","vpcId":"vpc-1"}`,
 			[]reply{{[]string{"Filter.1.Name=group-name", "Filter.1.Value.1=web", "Filter.2.Name=vpc-id"}, 0, xmlOf("DescribeSecurityGroups",
 				`<securityGroupInfo><item><groupId>sg-1</groupId><ipPermissionsEgress><item><ipProtocol>-1</ipProtocol><ipRanges><item><cidrIp>0.0.0.0/0</cidrIp></item></ipRanges></item></ipPermissionsEgress></item></securityGroupInfo>`)}},
+			`{"securityGroupId":"sg-1","allowAllOutbound":false}`, ""},
+		{"security group: open to IPv4 and IPv6", "security-group", `{"securityGroupId":"sg-1"}`,
+			[]reply{{[]string{"Filter.1.Name=group-id"}, 0, xmlOf("DescribeSecurityGroups",
+				`<securityGroupInfo><item><groupId>sg-1</groupId><ipPermissionsEgress><item><ipProtocol>-1</ipProtocol><ipRanges><item><cidrIp>0.0.0.0/0</cidrIp></item></ipRanges></item>
+				<item><ipProtocol>-1</ipProtocol><ipv6Ranges><item><cidrIpv6>::/0</cidrIpv6></item></ipv6Ranges></item></ipPermissionsEgress></item></securityGroupInfo>`)}},
 			`{"securityGroupId":"sg-1","allowAllOutbound":true}`, ""},
 		{"security group: some traffic out (T-37)", "security-group", `{"securityGroupId":"sg-1"}`,
 			[]reply{{[]string{"Filter.1.Name=group-id"}, 0, xmlOf("DescribeSecurityGroups",

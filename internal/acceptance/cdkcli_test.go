@@ -46,6 +46,7 @@ func TestLookupsAndAssetsMatchTheCDKCLI(t *testing.T) {
 	execute(t, c.Dir, c.Env, "python3", "lookups.py")
 	execute(t, filepath.Join(c.Dir, "site"), c.Env, "sh", "-ec", `
 		mkdir -p empty lib/deep; echo a > .hidden; echo b > 'lib/deep/ü x'; : > zero
+		for name in logo.svg api.yaml app.js; do echo $name > $name; done
 		echo c > run; chmod 755 run; ln -s run file-link; ln -s lib directory-link; ln -s missing dangling-link`)
 
 	cdk(t, c, "publish-assets", "--unstable=publish-assets", "--app", "node lookups.js", "--output", "theirs")
@@ -56,8 +57,8 @@ func TestLookupsAndAssetsMatchTheCDKCLI(t *testing.T) {
 	}
 }
 
-// takeResults returns the template and the published archive's files, and removes
-// the archive and the saved lookups.
+// takeResults returns the template, the published assets and the archive's files, and removes
+// the assets and the saved lookups.
 func takeResults(t *testing.T, c *Cloud, output string) map[string]string {
 	t.Helper()
 	check(t, os.Remove(filepath.Join(c.Dir, "cdk.context.json")))
@@ -73,8 +74,15 @@ func takeResults(t *testing.T, c *Cloud, output string) map[string]string {
 		body, _ := fs.ReadFile(archive, file.Name) // a directory has none
 		results[file.Name] = fmt.Sprintf("%s %q", file.Mode(), body)
 	}
-	_, err = s3.NewFromConfig(c.Dev.Config()).DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: &bucket, Key: &key})
-	check(t, err)
+	for _, object := range c.Dev.S3.Objects(bucket) {
+		if object.Key == key {
+			results[key] = object.ContentType
+		} else if !strings.HasSuffix(object.Key, ".json") { // the template
+			results[object.Key] = fmt.Sprintf("%s %q", object.ContentType, object.Body)
+		}
+		_, err = s3.NewFromConfig(c.Dev.Config()).DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: &bucket, Key: &object.Key})
+		check(t, err)
+	}
 	return results
 }
 

@@ -1,4 +1,4 @@
-// Puts the result of each kind of lookup into the template, and has one asset.
+// Puts the result of each kind of lookup into the template, and has an asset of each kind.
 const cdk = require('aws-cdk-lib');
 
 const { aws_ec2: ec2, aws_elasticloadbalancingv2: elb } = cdk;
@@ -12,6 +12,7 @@ const subnets = (all) => all.map((s) => [s.ipv4CidrBlock, s.subnetId, s.availabi
 const zone = (id, privateZone) => cdk.aws_route53.HostedZone.fromLookup(stack, id, { domainName: 'example.com', privateZone }).hostedZoneId;
 const loadBalancerTags = { Name: 'main' };
 const balancer = elb.ApplicationLoadBalancer.fromLookup(stack, 'Balancer', { loadBalancerTags });
+const group = ec2.SecurityGroup.fromLookupByName(stack, 'Group', 'web', vpc);
 
 new cdk.CfnWaitConditionHandle(stack, 'Handle');
 stack.addMetadata('Results', {
@@ -21,10 +22,12 @@ stack.addMetadata('Results', {
   private: subnets(vpc.privateSubnets),
   isolated: subnets(vpc.isolatedSubnets),
   hostedZones: [zone('Public'), zone('Private', true)],
-  group: ec2.SecurityGroup.fromLookupByName(stack, 'Group', 'web', vpc).securityGroupId,
+  group: [group.securityGroupId, group.allowAllOutbound],
   balancer: [balancer.loadBalancerDnsName, balancer.loadBalancerCanonicalHostedZoneId, balancer.ipAddressType],
   listener: elb.ApplicationListener.fromLookup(stack, 'Listener', { loadBalancerTags, listenerPort: 80 }).listenerArn,
   key: cdk.aws_kms.Key.fromLookup(stack, 'Key', { aliasName: 'alias/main' }).keyId,
   parameters: ['/present', '/absent'].map((name) => cdk.aws_ssm.StringParameter.valueFromLookup(stack, name, 'default')),
   asset: new cdk.aws_s3_assets.Asset(stack, 'Asset', { path: 'site' }).s3ObjectKey,
+  files: ['logo.svg', 'api.yaml', 'app.js', 'run'].map((name) => new cdk.aws_s3_assets.Asset(stack, name, { path: `site/${name}` }).s3ObjectKey),
+  built: stack.synthesizer.addFileAsset({ sourceHash: 'built', packaging: 'zip', executable: ['echo', `${__dirname}/site/run`] }).objectKey,
 });

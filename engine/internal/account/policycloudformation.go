@@ -19,7 +19,7 @@ func (b *policyBuilder) addMigration(t *app.Target) error {
 	both := []string{
 		"cloudformation:DescribeStacks", "cloudformation:ListStackResources",
 		"cloudformation:CreateChangeSet", "cloudformation:DescribeChangeSet", "cloudformation:ExecuteChangeSet", "cloudformation:DeleteChangeSet",
-		"cloudformation:UpdateStack", // CloudFormation calls it for nested stacks
+		"cloudformation:UpdateStack", "cloudformation:CancelUpdateStack", // CloudFormation calls these for nested stacks
 	}
 	switch b.opt.For {
 	case permission.Import:
@@ -66,7 +66,7 @@ func (b *policyBuilder) addFallback(t *app.Target, typ string) {
 	}
 	place := b.place(t)
 	if b.opt.For == permission.Deploy {
-		actions = append(actions, "cloudformation:CreateStack", "cloudformation:UpdateStack", "cloudformation:SetStackPolicy")
+		actions = append(actions, "cloudformation:CreateStack", "cloudformation:UpdateStack", "cloudformation:CancelUpdateStack", "cloudformation:SetStackPolicy")
 		b.policy.Allow("ResourceTemplates", []string{"s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion"},
 			b.bucket+"/cdkd-migrate-tmp/"+cfnstack.NamePrefix+"*")
 		if typ == remote.Application {

@@ -58,7 +58,7 @@ func (p Path) String() string {
 func (p Path) to(step any) Path { return append(p[:len(p):len(p)], step) }
 
 // A Difference is a place at which a resource is not what was recorded. Of
-// lists it has only the elements that differ.
+// lists it has only the elements that differ, unless their order matters.
 type Difference struct {
 	Path             Path
 	Expected, Actual any  // nil: not there
@@ -331,7 +331,12 @@ func (c *comparer) list(shape *schema.Property, at place, want, is []any) {
 		return
 	}
 	item := shape.Member("*")
-	ordered := !(shape != nil && shape.Unordered) && !scalars(want) && (c.observed || !reorderable(shape, at, want))
+	positional := c.positional(shape, at)
+	if positional && len(want) > 0 && scalars(want) {
+		c.sequence(item, at, want, is)
+		return
+	}
+	ordered := positional || !(shape != nil && shape.Unordered) && !scalars(want) && (c.observed || !reorderable(shape, at, want))
 	if ordered && len(want) == len(is) {
 		for i := range want {
 			c.value(item, at.element(i), want[i], is[i])

@@ -8,7 +8,8 @@ func init() {
 			},
 		},
 		"AWS::AutoScaling::AutoScalingGroup": {
-			Name: Name{Property: "AutoScalingGroupName", Max: 255},
+			OrderedLists: []string{"TerminationPolicies"},
+			Name:         Name{Property: "AutoScalingGroupName", Max: 255},
 			Permissions: []Permission{
 				{If: "LaunchTemplate", Actions: "ec2:CreateTags ec2:DescribeLaunchTemplateVersions ec2:DescribeLaunchTemplates ec2:RunInstances"},
 			},

@@ -57,6 +57,7 @@ func init() {
 			},
 		},
 		"AWS::Lambda::Function": {
+			OrderedLists:   []string{"Layers"},
 			Name:           Name{Property: "FunctionName", Max: 64},
 			ARN:            ARN{Service: "lambda", Prefix: "function:"},
 			CreateDefaults: map[string]string{"PackageType": "Zip"},

@@ -63,7 +63,7 @@ type Type struct {
 
 	// Comparing values. These are schema paths, separated by "/".
 
-	OrderedLists []string // the service reads them in order, although the schema calls them unordered
+	OrderedLists []string // the service reads them in order, whatever the schema says
 	DNSNames     []string // case and a final dot do not matter
 
 	// Finding the result of an unanswered create.

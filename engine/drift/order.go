@@ -1,0 +1,30 @@
+package drift
+
+import (
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/catalog"
+	"github.com/org/cdkd-action/engine/schema"
+)
+
+// commandLines end the names of lists that hold a command or its arguments, in any type.
+var commandLines = []string{"Command", "Commands", "EntryPoint", "Entrypoint", "Args", "Arguments"}
+
+// positional reports whether the order of a list is known to matter. The schemas cannot
+// decide that: they call a list ordered by default, and AWS returns many of those sorted.
+func (c *comparer) positional(shape *schema.Property, at place) bool {
+	return shape != nil && !shape.Unordered && at.named(commandLines...) || slices.Contains(catalog.Of(c.typ.Name).OrderedLists, at.schema)
+}
+
+// sequence compares lists of scalars by position, and reports them whole.
+func (c *comparer) sequence(item *schema.Property, at place, want, is []any) {
+	try := c.try()
+	for i := range min(len(want), len(is)) {
+		try.value(item, at.element(i), want[i], is[i])
+	}
+	if len(want) != len(is) || len(try.Differences) > 0 {
+		c.differ(at, want, is)
+		return
+	}
+	c.Gaps = append(c.Gaps, try.Gaps...)
+}

@@ -40,7 +40,7 @@ func (c *comparer) normalized(shape *schema.Property, at place, declared, actual
 	switch {
 	case c.observed:
 		return false
-	case sameAPIResource(want, is):
+	case sameAPIResource(want, is), at.named("BinaryMediaTypes") && want != "" && strings.ReplaceAll(want, "~1", "/") == is:
 		return true
 	case shape == nil || at.userKey || at.named(verbatim...):
 		return false

@@ -36,3 +36,10 @@ func TestOrderIsDriftOnlyWhereItMatters(t *testing.T) {
 		}
 	}
 }
+
+func TestEscapedMediaTypeIsNotDrift(t *testing.T) {
+	row := &state.Resource{ResourceType: "AWS::ApiGateway::RestApi", Properties: value.NewObject("BinaryMediaTypes", []any{"*~1*"})}
+	if got := drift.Compare(row, value.NewObject("BinaryMediaTypes", []any{"*/*"})).Differences; got != nil {
+		t.Error(got)
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/apigateway"
@@ -35,8 +36,18 @@ var createRestAPIInput = provider.Bind[apigateway.CreateRestApiInput](
 		if in.Name == nil { // a definition may name the API, but it is put later
 			in.Name = aws.String(nameOfDefinition(r))
 		}
+		in.BinaryMediaTypes = mediaTypes(r.Properties)
 		return nil
 	}))
+
+// mediaTypes returns an API's binary media types. CloudFormation accepts ~1 for a slash.
+func mediaTypes(properties *value.Object) []string {
+	all := texts(properties, "BinaryMediaTypes")
+	for i, name := range all {
+		all[i] = strings.ReplaceAll(name, "~1", "/")
+	}
+	return all
+}
 
 // nameOfDefinition is the name of an API that only its OpenAPI definition names.
 func nameOfDefinition(r *provider.Request) string {
@@ -129,7 +140,7 @@ func restAPIPatch(old, new *value.Object) patch {
 			p[len(p)-1].Value = nil // switches compression off
 		}
 	}
-	p.keys("/binaryMediaTypes", texts(old, "BinaryMediaTypes"), texts(new, "BinaryMediaTypes"))
+	p.keys("/binaryMediaTypes", mediaTypes(old), mediaTypes(new))
 	was, is := old.Object("EndpointConfiguration"), new.Object("EndpointConfiguration")
 	if kinds := texts(is, "Types"); len(kinds) > 0 && !value.Equal(was.Value("Types"), is.Value("Types")) {
 		p.op(types.OpReplace, "/endpointConfiguration/types/0", kinds[0])

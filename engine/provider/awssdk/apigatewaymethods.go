@@ -126,6 +126,11 @@ func restMethod() provider.Resource {
 			_, err := restClient(r.Session).UpdateMethod(ctx, &apigateway.UpdateMethodInput{
 				RestApiId: &m.api, ResourceId: &m.resource, HttpMethod: &m.verb, PatchOperations: p,
 			})
+			// Patching a parameter drops it from the integration's cache keys.
+			// If the other parts change too, their satellite puts them next.
+			if err == nil && d.Changed("RequestParameters") && !provider.Compare(d.Old, d.New).Changed("Integration", "MethodResponses") {
+				err = putMethodParts(ctx, r)
+			}
 			return provider.Updated{}, err
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {

@@ -2,6 +2,8 @@ package awssdk
 
 import (
 	"context"
+	"strings"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
@@ -16,6 +18,9 @@ var subnetGone = []string{"InvalidSubnetID.NotFound"}
 var (
 	createSubnetInput = bindTagged[ec2.CreateSubnetInput](types.ResourceTypeSubnet)
 	subnetBlock       = provider.Bind[ec2.AssociateSubnetCidrBlockInput](provider.ID("SubnetId"), provider.Only("Ipv6CidrBlock"))
+
+	assignIPv6 = subnetSwitch("AssignIpv6AddressOnCreation", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.AssignIpv6AddressOnCreation = boxedBool(on) })
+	dns64      = subnetSwitch("EnableDns64", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.EnableDns64 = boxedBool(on) })
 )
 
 // A subnet's switches are changed one a call, and one after the other.
@@ -27,8 +32,7 @@ func subnet() provider.Resource {
 		Updates: []provider.Input{subnetBlock},
 		Satellites: []provider.Satellite{
 			subnetSwitch("MapPublicIpOnLaunch", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.MapPublicIpOnLaunch = boxedBool(on) }),
-			subnetSwitch("AssignIpv6AddressOnCreation", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.AssignIpv6AddressOnCreation = boxedBool(on) }),
-			subnetSwitch("EnableDns64", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.EnableDns64 = boxedBool(on) }),
+			assignIPv6, dns64,
 			{Properties: []string{"EnableLniAtDeviceIndex"}, Serial: true, Put: putLocalInterfaces},
 			{Properties: []string{"PrivateDnsNameOptionsOnLaunch"}, Serial: true, Put: putSubnetNames},
 		},
@@ -160,23 +164,89 @@ func blockAssociation(s *types.Subnet, block string) *types.SubnetIpv6CidrBlockA
 }
 
 // updateSubnet changes the IPv6 block; a subnet has room for one.
-func updateSubnet(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-	c := ec2Client(r.Session)
-	if old := text(r.Previous, "Ipv6CidrBlock"); old != "" {
-		s, err := describeSubnet(ctx, r)
-		if err != nil {
-			return provider.Updated{}, err
-		}
-		if a := blockAssociation(s, old); a != nil {
-			if _, err := c.DisassociateSubnetCidrBlock(ctx, &ec2.DisassociateSubnetCidrBlockInput{AssociationId: a.AssociationId}); err != nil {
-				return provider.Updated{}, err
-			}
-		}
+func updateSubnet(ctx context.Context, r *provider.Request, _ provider.Diff) (provider.Updated, error) {
+	if err := removeSubnetBlock(ctx, r); err != nil {
+		return provider.Updated{}, err
 	}
 	block := text(r.Properties, "Ipv6CidrBlock")
 	if block == "" {
 		return provider.Updated{Attributes: value.NewObject("Ipv6CidrBlocks", []any{})}, nil
 	}
-	_, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).AssociateSubnetCidrBlock, subnetBlock)
-	return provider.Updated{Attributes: value.NewObject("Ipv6CidrBlocks", list([]string{block}))}, err
+	if err := addSubnetBlock(ctx, r, block); err != nil {
+		return provider.Updated{}, err
+	}
+	return provider.Updated{Attributes: value.NewObject("Ipv6CidrBlocks", []any{block})}, putIPv6Switches(ctx, r)
+}
+
+// putIPv6Switches writes the settings that need an IPv6 block and were on before the update.
+func putIPv6Switches(ctx context.Context, r *provider.Request) error {
+	for _, s := range []provider.Satellite{assignIPv6, dns64} {
+		if isTrue(r.Previous, s.Properties[0]) {
+			if err := s.Put(ctx, r); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func removeSubnetBlock(ctx context.Context, r *provider.Request) error {
+	block := text(r.Previous, "Ipv6CidrBlock")
+	if block == "" {
+		return nil
+	}
+	s, err := describeSubnet(ctx, r)
+	if err != nil {
+		return err
+	}
+	association := blockAssociation(s, block)
+	if association == nil {
+		return nil
+	}
+	off := *r
+	off.Properties = nil
+	if err := putIPv6Switches(ctx, &off); err != nil { // or EC2 reports the block as in use
+		return err
+	}
+	out, err := ec2Client(r.Session).DisassociateSubnetCidrBlock(ctx, &ec2.DisassociateSubnetCidrBlockInput{AssociationId: association.AssociationId})
+	if err != nil {
+		return err
+	}
+	return awaitSubnetBlock(ctx, r, out.Ipv6CidrBlockAssociation, "disassociated")
+}
+
+func addSubnetBlock(ctx context.Context, r *provider.Request, block string) error {
+	if r.Unsure { // a rollback finds the block if EC2 refused to remove it
+		if s, err := describeSubnet(ctx, r); err != nil || blockAssociation(s, block) != nil {
+			return err
+		}
+	}
+	out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).AssociateSubnetCidrBlock, subnetBlock)
+	if err != nil {
+		return err
+	}
+	return awaitSubnetBlock(ctx, r, out.Ipv6CidrBlockAssociation, "associated")
+}
+
+func awaitSubnetBlock(ctx context.Context, r *provider.Request, changing *types.SubnetIpv6CidrBlockAssociation, want string) error {
+	state := func(a *types.SubnetIpv6CidrBlockAssociation) string {
+		if a == nil || a.Ipv6CidrBlockState == nil {
+			return "disassociated"
+		}
+		return string(a.Ipv6CidrBlockState.State)
+	}
+	if !strings.HasSuffix(state(changing), "associating") {
+		return nil
+	}
+	waiter := provider.Waiter{
+		What: "the subnet's IPv6 block to be " + want, OK: []string{want}, Failed: []string{"failed"}, Timeout: 3 * time.Minute,
+		Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
+			s, err := describeSubnet(ctx, r)
+			if err != nil {
+				return "", "", err
+			}
+			return state(blockAssociation(s, aws.ToString(changing.Ipv6CidrBlock))), "", nil
+		},
+	}
+	return waiter.Wait(ctx, r)
 }

@@ -218,6 +218,11 @@ func updateFunction(ctx context.Context, r *provider.Request, d provider.Diff) (
 	if _, err := inlineCode(r); code && err != nil { // before the runtime changes
 		return out, err
 	}
+	if d.Changed("CodeSigningConfigArn") { // first, because it validates the new code and layers
+		if err := putCodeSigning(ctx, r); err != nil {
+			return out, err
+		}
+	}
 	if updateFunctionInput.Changed(d) {
 		answer, err := provider.Invoke(ctx, r, lambdaClient, (*lambda.Client).UpdateFunctionConfiguration, updateFunctionInput)
 		if err != nil {
@@ -241,19 +246,17 @@ func updateFunction(ctx context.Context, r *provider.Request, d provider.Diff) (
 			}
 		}
 	}
-	c := lambdaClient(r.Session)
-	switch config := text(r.Properties, "CodeSigningConfigArn"); {
-	case !d.Changed("CodeSigningConfigArn"):
-	case config == "":
-		_, err := c.DeleteFunctionCodeSigningConfig(ctx, &lambda.DeleteFunctionCodeSigningConfigInput{FunctionName: &r.PhysicalID})
-		return out, err
-	default:
-		_, err := c.PutFunctionCodeSigningConfig(ctx, &lambda.PutFunctionCodeSigningConfigInput{
-			FunctionName: &r.PhysicalID, CodeSigningConfigArn: &config,
-		})
-		return out, err
-	}
 	return out, nil
+}
+
+func putCodeSigning(ctx context.Context, r *provider.Request) (err error) {
+	c := lambdaClient(r.Session)
+	if config := text(r.Properties, "CodeSigningConfigArn"); config != "" {
+		_, err = c.PutFunctionCodeSigningConfig(ctx, &lambda.PutFunctionCodeSigningConfigInput{FunctionName: &r.PhysicalID, CodeSigningConfigArn: &config})
+	} else {
+		_, err = c.DeleteFunctionCodeSigningConfig(ctx, &lambda.DeleteFunctionCodeSigningConfigInput{FunctionName: &r.PhysicalID})
+	}
+	return err
 }
 
 func lambdaTags(of func(*provider.Request) string) provider.Tags {

@@ -50,6 +50,9 @@ var (
 			in.DBSubnetGroupName = nil
 		}
 		gone := func(property string) bool { return r.Previous.Has(property) && !r.Properties.Has(property) }
+		if gone("DomainFqdn") && part(r.Properties, domainProperties...).Len() == 0 {
+			in.DisableDomain = aws.Bool(true)
+		}
 		if gone("ProcessorFeatures") {
 			in.UseDefaultProcessorFeatures = aws.Bool(true)
 		}

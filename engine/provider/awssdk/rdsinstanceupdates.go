@@ -16,6 +16,8 @@ import (
 // RDS validates these together, so a change of one sends them all.
 var storageProperties = []string{"AllocatedStorage", "Iops", "StorageThroughput", "StorageType"}
 
+var domainProperties = []string{"Domain", "DomainIAMRoleName", "DomainFqdn", "DomainOu", "DomainAuthSecretArn", "DomainDnsIps"}
+
 // updateDatabase returns the Update of an RDS, DocumentDB or Neptune instance.
 func updateDatabase(modify *provider.Binding[rds.ModifyDBInstanceInput]) func(context.Context, *provider.Request, provider.Diff) (provider.Updated, error) {
 	return func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {

@@ -143,6 +143,14 @@ func TestRemovalsThatWouldWeakenAResource(t *testing.T) {
 
 func TestRemovalsWithSideEffects(t *testing.T) {
 	runExchanges(t, map[string]exchange{
+		"a database leaves its self-managed directory": {
+			typ: "RDS::DBInstance", before: `{"DomainFqdn": "f", "DomainOu": "o"}`, after: `{}`, wait: provider.WaitNone,
+			responses: responses{"DescribeDBInstances": {`{"DBInstances": [{}]}`}}, has: []string{"DisableDomain=true"}, lacks: []string{"unchanged"},
+		},
+		"unless it joins another": {
+			typ: "RDS::DBInstance", before: `{"DomainFqdn": "f"}`, after: `{"Domain": "d"}`, wait: provider.WaitNone,
+			responses: responses{"DescribeDBInstances": {`{"DBInstances": [{}]}`}}, lacks: []string{"DisableDomain"},
+		},
 		"a queue without its key is still encrypted": {
 			typ: "SQS::Queue", before: `{"KmsMasterKeyId": "k"}`, after: `{}`,
 			has: []string{`"KmsMasterKeyId":""`, `"SqsManagedSseEnabled":"true"`},

@@ -56,6 +56,10 @@ type mapping struct {
 
 	textBytes bool
 
+	sparse   bool
+	required []string
+	together [][]string
+
 	fields sync.Map // reflect.Type → map[string][]int
 }
 
@@ -223,7 +227,7 @@ func (b *Binding[In]) Input(r *Request) (*In, error) {
 	in := new(In)
 	v := reflect.ValueOf(in).Elem()
 	d := decoder{mapping: &b.mapping, request: r}
-	d.members(v, "", b.cleared(r))
+	d.members(v, "", b.toSend(r))
 	d.text(v, b.id, r.PhysicalID)
 	d.text(v, b.token, r.Token)
 	if d.err != nil {

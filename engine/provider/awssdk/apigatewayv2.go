@@ -37,6 +37,8 @@ var (
 			return nil
 		}))
 	updateHTTPAPIInput = provider.Bind[apigatewayv2.UpdateApiInput](
+		provider.Sparse(),
+		provider.Together("Target", "RouteKey", "CredentialsArn"),
 		provider.ID("ApiId"),
 		defaults("AWS::ApiGatewayV2::Api"))
 	reimportInput = provider.Bind[apigatewayv2.ReimportApiInput](provider.ID("ApiId"), provider.Only("BasePath", "FailOnWarnings"))
@@ -154,11 +156,13 @@ func httpAPIOf(r *provider.Request) *string { return aws.String(text(r.Propertie
 var (
 	createHTTPStageInput = provider.Bind[apigatewayv2.CreateStageInput]()
 	updateHTTPStageInput = provider.Bind[apigatewayv2.UpdateStageInput](
+		provider.Sparse("ApiId"),
+		provider.Together("AutoDeploy", "DeploymentId"),
 		defaults("AWS::ApiGatewayV2::Stage"),
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.UpdateStageInput) error {
 			in.StageName = ownID(r)
 			for name := range r.Previous.Object("StageVariables").All() {
-				if _, stays := in.StageVariables[name]; !stays {
+				if !r.Properties.Object("StageVariables").Has(name) {
 					in.StageVariables[name] = "" // takes it away
 				}
 			}

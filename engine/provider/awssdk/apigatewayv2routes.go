@@ -117,11 +117,13 @@ func belowHTTPAPI(r *provider.Request) string {
 var (
 	createHTTPRouteInput = provider.Bind[apigatewayv2.CreateRouteInput]()
 	updateHTTPRouteInput = provider.Bind[apigatewayv2.UpdateRouteInput](
+		provider.Sparse("ApiId"),
+		provider.Together("AuthorizationType", "AuthorizerId", "AuthorizationScopes"),
 		defaults("AWS::ApiGatewayV2::Route"),
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.UpdateRouteInput) error {
 			in.RouteId = ownID(r)
 			for k := range r.Previous.Object("RequestModels").All() {
-				if _, stays := in.RequestModels[k]; !stays {
+				if !r.Properties.Object("RequestModels").Has(k) {
 					in.RequestModels[k] = ""
 				}
 			}
@@ -191,6 +193,7 @@ var (
 			return nil
 		}))
 	updateHTTPAuthorizerInput = provider.Bind[apigatewayv2.UpdateAuthorizerInput](
+		provider.Sparse("ApiId"),
 		defaults("AWS::ApiGatewayV2::Authorizer"),
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.UpdateAuthorizerInput) error {
 			in.AuthorizerId = authorizerOf(r)

@@ -42,22 +42,16 @@ var (
 		in.Tags = groupTags(r, text(r.Properties, "AutoScalingGroupName"), r.Properties.List("Tags"))
 		return nil
 	}, "Tags"))
-	updateScalingInput = provider.Bind[autoscaling.UpdateAutoScalingGroupInput](groupShape, provider.ID("AutoScalingGroupName"), defaults("AWS::AutoScaling::AutoScalingGroup"), provider.Finish(keepSizes))
-	hookInput          = provider.Shape[autoscaling.PutLifecycleHookInput](asIs)
-	metricsInput       = provider.Shape[autoscaling.EnableMetricsCollectionInput](asIs)
-	sourceInput        = provider.Shape[types.TrafficSourceIdentifier](asIs)
+	updateScalingInput = provider.Bind[autoscaling.UpdateAutoScalingGroupInput](
+		provider.Sparse(),
+		provider.Together("AvailabilityZones", "VPCZoneIdentifier"),
+		provider.Together("HealthCheckType", "HealthCheckGracePeriod"),
+		provider.Together("AvailabilityZoneImpairmentPolicy", "SkipZonalShiftValidation"),
+		groupShape, provider.ID("AutoScalingGroupName"), defaults("AWS::AutoScaling::AutoScalingGroup"))
+	hookInput    = provider.Shape[autoscaling.PutLifecycleHookInput](asIs)
+	metricsInput = provider.Shape[autoscaling.EnableMetricsCollectionInput](asIs)
+	sourceInput  = provider.Shape[types.TrafficSourceIdentifier](asIs)
 )
-
-// keepSizes leaves out the sizes that the template did not change: the group may
-// have been scaled since, and its instances are at work.
-func keepSizes(r *provider.Request, in *autoscaling.UpdateAutoScalingGroupInput) error {
-	for property, size := range map[string]**int32{"MinSize": &in.MinSize, "MaxSize": &in.MaxSize, "DesiredCapacity": &in.DesiredCapacity} {
-		if value.Equal(r.Previous.Value(property), r.Properties.Value(property)) {
-			*size = nil
-		}
-	}
-	return nil
-}
 
 func groupTags(r *provider.Request, group string, tags []any) []types.Tag {
 	var out []types.Tag

@@ -33,7 +33,10 @@ var (
 		}
 		return nil
 	}))
-	updateTrailInput      = provider.Bind[cloudtrail.UpdateTrailInput](trailShape, provider.ID("Name"), defaults("AWS::CloudTrail::Trail"))
+	updateTrailInput = provider.Bind[cloudtrail.UpdateTrailInput](
+		provider.Sparse(),
+		provider.Together("CloudWatchLogsLogGroupArn", "CloudWatchLogsRoleArn"),
+		trailShape, provider.ID("Name"), defaults("AWS::CloudTrail::Trail"))
 	eventSelectorsInput   = provider.Bind[cloudtrail.PutEventSelectorsInput](provider.ID("TrailName"), provider.Only("EventSelectors", "AdvancedEventSelectors"))
 	insightSelectorsInput = provider.Bind[cloudtrail.PutInsightSelectorsInput](provider.ID("TrailName"), provider.Only("InsightSelectors"))
 	eventSettingsInput    = provider.Bind[cloudtrail.PutEventConfigurationInput](provider.ID("TrailName"), provider.Only("AggregationConfigurations"))

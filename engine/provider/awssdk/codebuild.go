@@ -24,7 +24,10 @@ func codeBuildResources() []provider.Resource { return []provider.Resource{build
 
 var (
 	createProjectInput = provider.Bind[codebuild.CreateProjectInput]()
-	updateProjectInput = provider.Bind[codebuild.UpdateProjectInput](defaults("AWS::CodeBuild::Project"))
+	updateProjectInput = provider.Bind[codebuild.UpdateProjectInput](
+		provider.Sparse("Name", "Tags"),
+		provider.Together("Source", "Artifacts"),
+		defaults("AWS::CodeBuild::Project"))
 	createWebhookInput = provider.Bind[codebuild.CreateWebhookInput](provider.Only("Triggers"), provider.Rename{"Triggers": "."}, provider.Skip("Triggers.Webhook"), provider.ID("ProjectName"))
 	updateWebhookInput = provider.Bind[codebuild.UpdateWebhookInput](provider.Only("Triggers"), provider.Rename{"Triggers": "."}, provider.Skip("Triggers.Webhook"), provider.ID("ProjectName"))
 )

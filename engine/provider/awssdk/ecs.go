@@ -27,6 +27,7 @@ const clusterGone = "ClusterNotFoundException"
 var (
 	createClusterInput = provider.Bind[ecs.CreateClusterInput](provider.Rename{"ClusterSettings": "Settings"})
 	updateClusterInput = provider.Bind[ecs.UpdateClusterInput](
+		provider.Sparse(),
 		provider.ID("Cluster"),
 		provider.Rename{"ClusterSettings": "Settings"},
 		defaults("AWS::ECS::Cluster"))

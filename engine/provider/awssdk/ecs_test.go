@@ -150,7 +150,7 @@ func TestUpdateServiceInput(t *testing.T) {
 	new := object(t, `{"Cluster": "c", "TaskDefinition": "t:2", "LoadBalancers": [{"ContainerName": "w"}], "DesiredCount": 3,
 		"ForceNewDeployment": {"EnableForceNewDeployment": true, "ForceNewDeploymentNonce": "1"}}`)
 	r := &provider.Request{PhysicalID: "arn:aws:ecs:eu-west-1:1:service/c/s|c", Properties: new, Previous: old}
-	in, err := updateServiceInput.Input(onlyChanged(r, provider.Compare(old, new), "Cluster"))
+	in, err := updateServiceInput.Input(r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,11 +160,11 @@ func TestUpdateServiceInput(t *testing.T) {
 		t.Errorf("the update is %+v, deployment %+v", in, d)
 	}
 	new.Set("ForceNewDeployment", object(t, `{"EnableForceNewDeployment": true, "ForceNewDeploymentNonce": "2"}`))
-	if in, err := updateServiceInput.Input(onlyChanged(r, provider.Compare(old, new), "Cluster")); err != nil || !in.ForceNewDeployment {
+	if in, err := updateServiceInput.Input(r); err != nil || !in.ForceNewDeployment {
 		t.Errorf("another nonce: %+v, %v, want a new deployment", in, err)
 	}
 	new.Set("CapacityProviderStrategy", object(t, `{"l": [{"CapacityProvider": "FARGATE"}]}`).Value("l"))
-	if in, err := updateServiceInput.Input(onlyChanged(r, provider.Compare(old, new), "Cluster")); err != nil || !in.ForceNewDeployment || len(in.CapacityProviderStrategy) != 1 {
+	if in, err := updateServiceInput.Input(r); err != nil || !in.ForceNewDeployment || len(in.CapacityProviderStrategy) != 1 {
 		t.Errorf("other capacity providers: %+v, %v, want a new deployment", in, err)
 	}
 }

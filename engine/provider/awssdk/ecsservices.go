@@ -29,6 +29,7 @@ var (
 		}))
 
 	updateServiceInput = provider.Bind[ecs.UpdateServiceInput](
+		provider.Sparse("Cluster"),
 		provider.ID("Service"),
 		provider.Rename{
 			"PlacementStrategies":                         "PlacementStrategy",
@@ -76,7 +77,7 @@ func ecsService() provider.Resource {
 			if d.Changed("LaunchType") && !d.Changed("CapacityProviderStrategy") {
 				return provider.Updated{}, &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: []string{"LaunchType"}}
 			}
-			out, err := provider.Invoke(ctx, onlyChanged(r, d, "Cluster"), ecsClient, (*ecs.Client).UpdateService, updateServiceInput)
+			out, err := provider.Invoke(ctx, r, ecsClient, (*ecs.Client).UpdateService, updateServiceInput)
 			if err != nil || out.Service == nil {
 				return provider.Updated{}, err
 			}
@@ -122,16 +123,6 @@ func ecsService() provider.Resource {
 			},
 		},
 	}
-}
-
-// onlyChanged returns the request with the properties that change, and some
-// that its call needs, for calls that keep what they are not told and refuse
-// some of it in some states.
-func onlyChanged(r *provider.Request, d provider.Diff, needed ...string) *provider.Request {
-	c := *r
-	names := append(d.Properties(), needed...)
-	c.Properties, c.Previous = part(r.Properties, names...), part(r.Previous, names...)
-	return &c
 }
 
 // serviceARN is the service's ARN; Cloud Control has the cluster after it.

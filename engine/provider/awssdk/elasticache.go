@@ -128,7 +128,10 @@ func cacheSubnetGroup() provider.Resource {
 var (
 	cacheNames              = provider.Rename{"ClusterName": "CacheClusterId", "VpcSecurityGroupIds": "SecurityGroupIds"}
 	createCacheClusterInput = provider.Bind[elasticache.CreateCacheClusterInput](cacheNames)
-	modifyCacheClusterInput = provider.Bind[elasticache.ModifyCacheClusterInput](provider.ID("CacheClusterId"), cacheNames,
+	modifyCacheClusterInput = provider.Bind[elasticache.ModifyCacheClusterInput](
+		provider.Sparse(),
+		provider.Together("NumCacheNodes", "AZMode", "PreferredAvailabilityZones"),
+		provider.ID("CacheClusterId"), cacheNames,
 		provider.Rename{"PreferredAvailabilityZones": "NewAvailabilityZones"},
 		defaults("AWS::ElastiCache::CacheCluster"),
 		provider.Finish(func(r *provider.Request, in *elasticache.ModifyCacheClusterInput) error {
@@ -136,14 +139,8 @@ var (
 			same := func(property string) bool {
 				return value.Equal(r.Properties.Value(property), r.Previous.Value(property))
 			}
-			if same("EngineVersion") || r.Rollback {
-				in.EngineVersion = nil // AWS may have gone on to a later one
-			}
-			if same("Engine") {
-				in.Engine = nil
-			}
-			if same("CacheNodeType") {
-				in.CacheNodeType = nil
+			if r.Rollback {
+				in.EngineVersion = nil // it cannot be downgraded
 			}
 			if r.Previous.Has("NotificationTopicArn") && !r.Properties.Has("NotificationTopicArn") {
 				in.NotificationTopicStatus = aws.String("inactive")

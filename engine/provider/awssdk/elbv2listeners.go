@@ -14,6 +14,8 @@ import (
 var (
 	createListenerInput = provider.Bind[elbv2.CreateListenerInput]()
 	modifyListenerInput = provider.Bind[elbv2.ModifyListenerInput](
+		provider.Sparse("Protocol"),
+		provider.Together("Protocol", "Certificates", "SslPolicy", "AlpnPolicy", "MutualAuthentication"),
 		provider.ID("ListenerArn"),
 		defaults("AWS::ElasticLoadBalancingV2::Listener"),
 		provider.Finish(func(r *provider.Request, in *elbv2.ModifyListenerInput) error {
@@ -80,6 +82,7 @@ func listener() provider.Resource {
 var (
 	createRuleInput = provider.Bind[elbv2.CreateRuleInput]()
 	modifyRuleInput = provider.Bind[elbv2.ModifyRuleInput](
+		provider.Sparse(),
 		provider.ID("RuleArn"),
 		provider.Finish(func(r *provider.Request, in *elbv2.ModifyRuleInput) error {
 			if r.Previous.Has("Transforms") && len(in.Transforms) == 0 {

@@ -61,6 +61,7 @@ var (
 		}, "Code.ZipFile"))
 
 	updateFunctionInput = provider.Bind[lambda.UpdateFunctionConfigurationInput](
+		provider.Sparse(),
 		provider.ID("FunctionName"),
 		defaults("AWS::Lambda::Function"),
 		provider.Finish(func(r *provider.Request, in *lambda.UpdateFunctionConfigurationInput) error {

@@ -21,10 +21,12 @@ var (
 			return nil
 		}))
 	updateMappingInput = provider.Bind[lambda.UpdateEventSourceMappingInput](
+		provider.Sparse("FunctionName"),
+		provider.Together("BatchSize", "MaximumBatchingWindowInSeconds"),
 		provider.ID("UUID"),
 		defaults("AWS::Lambda::EventSourceMapping"),
 		provider.Finish(func(r *provider.Request, in *lambda.UpdateEventSourceMappingInput) error {
-			if r.Previous.Has("BatchSize") && in.BatchSize == nil {
+			if r.Previous.Has("BatchSize") && !r.Properties.Has("BatchSize") {
 				in.BatchSize = aws.Int32(100)
 				if strings.Contains(text(r.Properties, "EventSourceArn"), ":sqs:") {
 					in.BatchSize = aws.Int32(10)

@@ -86,6 +86,7 @@ func splitLayer(versionARN string) (layer string, number int64, err error) {
 var (
 	createURLInput = provider.Bind[lambda.CreateFunctionUrlConfigInput](provider.Rename{"TargetFunctionArn": "FunctionName"})
 	updateURLInput = provider.Bind[lambda.UpdateFunctionUrlConfigInput](
+		provider.Sparse("TargetFunctionArn", "Qualifier"),
 		provider.Rename{"TargetFunctionArn": "FunctionName"},
 		defaults("AWS::Lambda::Url"))
 )

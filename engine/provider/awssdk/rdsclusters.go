@@ -26,7 +26,7 @@ var (
 	rewindClusterInput   = provider.Bind[rds.RestoreDBClusterToPointInTimeInput](clusterShape, sameAsItsPast)
 	modifyDBClusterInput = provider.Bind[rds.ModifyDBClusterInput](clusterShape, masterSecret, provider.ID("DBClusterIdentifier"),
 		defaults("AWS::RDS::DBCluster"),
-		clusterChange)
+		changedSettings, clusterChange)
 
 	// clusterChange is what an update of a cluster sends of properties that it must
 	// not send again.
@@ -39,12 +39,6 @@ var (
 			in.AllowMajorVersionUpgrade = aws.Bool(true) // a cluster has no property for it
 		}
 		in.CloudwatchLogsExportConfiguration = exports(r)
-		if value.Equal(r.Properties.Value("MasterUserPassword"), r.Previous.Value("MasterUserPassword")) {
-			in.MasterUserPassword = nil
-		}
-		if !provider.Compare(r.Previous, r.Properties).Changed("Port", "DBPort") {
-			in.Port = nil
-		}
 		return nil
 	}, "EnableCloudwatchLogsExports")
 )

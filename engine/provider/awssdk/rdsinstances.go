@@ -24,7 +24,7 @@ var (
 	modifyDatabaseInput = provider.Bind[rds.ModifyDBInstanceInput](instanceShape, masterSecret, provider.ID("DBInstanceIdentifier"),
 		provider.Rename{"Port": "DBPortNumber"},
 		defaults("AWS::RDS::DBInstance"),
-		databaseChange)
+		changedSettings, databaseChange)
 
 	// databaseChange is what an update of an instance sends of properties that it
 	// must not send again.
@@ -34,20 +34,11 @@ var (
 		same := func(property string) bool {
 			return value.Equal(r.Properties.Value(property), r.Previous.Value(property))
 		}
-		if same("MasterUserPassword") {
-			in.MasterUserPassword = nil
-		}
 		if same("EngineVersion") {
 			in.EngineVersion = nil // AWS may have gone on to a later one
 		}
 		if same("Engine") {
 			in.Engine = nil
-		}
-		if same("Port") {
-			in.DBPortNumber = nil // naming it restarts the database
-		}
-		if same("DBSubnetGroupName") {
-			in.DBSubnetGroupName = nil
 		}
 		gone := func(property string) bool { return r.Previous.Has(property) && !r.Properties.Has(property) }
 		if gone("DomainFqdn") && part(r.Properties, domainProperties...).Len() == 0 {

@@ -18,6 +18,19 @@ var storageProperties = []string{"AllocatedStorage", "Iops", "StorageThroughput"
 
 var domainProperties = []string{"Domain", "DomainIAMRoleName", "DomainFqdn", "DomainOu", "DomainAuthSecretArn", "DomainDnsIps"}
 
+// changedSettings selects the properties of a modification of an instance or cluster.
+var changedSettings = provider.Options(
+	provider.Sparse("ApplyImmediately", "AllowMajorVersionUpgrade", "CertificateRotationRestart", "DBInstanceParameterGroupName"),
+	provider.Together(storageProperties...),
+	provider.Together(domainProperties...),
+	provider.Together("Engine", "EngineVersion", "LicenseModel", "DBParameterGroupName", "DBClusterParameterGroupName", "OptionGroupName"),
+	provider.Together("DBInstanceClass", "ProcessorFeatures", "UseDefaultProcessorFeatures"),
+	provider.Together("EnablePerformanceInsights", "PerformanceInsightsEnabled", "PerformanceInsightsKMSKeyId", "PerformanceInsightsKmsKeyId",
+		"PerformanceInsightsRetentionPeriod", "DatabaseInsightsMode"),
+	provider.Together("MonitoringInterval", "MonitoringRoleArn"),
+	provider.Together("ManageMasterUserPassword", "MasterUserSecret"),
+	provider.Together("TdeCredentialArn", "TdeCredentialPassword"))
+
 // updateDatabase returns the Update of an RDS, DocumentDB or Neptune instance.
 func updateDatabase(modify *provider.Binding[rds.ModifyDBInstanceInput]) func(context.Context, *provider.Request, provider.Diff) (provider.Updated, error) {
 	return func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {

@@ -35,7 +35,7 @@ func clusterOfEngine(typ, engine string, named provider.Option) relatedClusterIn
 			rewind: provider.Bind[rds.RestoreDBClusterToPointInTimeInput](named),
 		},
 		modify: provider.Bind[rds.ModifyDBClusterInput](named, provider.ID("DBClusterIdentifier"),
-			defaults(typ), clusterChange),
+			defaults(typ), changedSettings, clusterChange),
 		named: named,
 	}
 }
@@ -99,7 +99,7 @@ func instanceOfEngine(typ, engine string) relatedInstanceInputs {
 			return nil
 		})),
 		modify: provider.Bind[rds.ModifyDBInstanceInput](provider.ID("DBInstanceIdentifier"),
-			defaults(typ), databaseChange),
+			defaults(typ), changedSettings, databaseChange),
 	}
 }
 

@@ -36,6 +36,8 @@ A test generates this page by setting every property and finding its value in th
 requests. "Sent" counts the supported properties. The other columns count the
 requests for a minimal create, the most expensive single change, and a delete.
 A number in parentheses excludes status polls and other reads.
+"Resent" lists the unchanged properties that an update can send along with a
+change, which [overwrites drift](drift.md#deploying-over-drift).
 
 `
 
@@ -97,8 +99,8 @@ func TestEveryPropertyIsSent(t *testing.T) {
 			}
 			c := measure(t, rec, r, typ)
 			inTable(t, r.Type, asked(t, rec, r, typ))
-			fmt.Fprintf(&table, "| %s | %s | %s | %s | %s |\n", r.Type, ratio(handled, settable),
-				requestCount(c.create), requestCount(c.update[c.most()]), requestCount(c.remove))
+			fmt.Fprintf(&table, "| %s | %s | %s | %s | %s | %s |\n", r.Type, ratio(handled, settable),
+				requestCount(c.create), requestCount(c.update[c.most()]), requestCount(c.remove), resentCell(resent(t, rec, r, typ)))
 		})
 	}
 	for _, key := range slices.Sorted(maps.Keys(leftOut)) {
@@ -110,7 +112,7 @@ func TestEveryPropertyIsSent(t *testing.T) {
 		t.Errorf("of the most used types %d of %d properties are sent, want 99%%", sentOfMostUsed, ofMostUsed)
 	}
 	text := resourceTypesHead + fmt.Sprintf("Of the fifty types that CDK apps use most, %d of %d properties are sent. AWS added %d of the others recently.\n\n", sentOfMostUsed, ofMostUsed, lately) +
-		"| Type | Sent | Create | Update | Delete |\n| --- | --- | --- | --- | --- |\n" + table.String() +
+		"| Type | Sent | Create | Update | Delete | Resent |\n| --- | --- | --- | --- | --- | --- |\n" + table.String() +
 		"\n## Properties that route a resource to Cloud Control\n\nIf Cloud Control does not support the type, they are rejected.\n\n" + left.String()
 	golden(t, "../../../docs/resource-types.md", text)
 }

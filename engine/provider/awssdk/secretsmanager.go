@@ -29,6 +29,7 @@ var (
 		provider.Token("ClientRequestToken"),
 		provider.Rename{"ReplicaRegions": "AddReplicaRegions"})
 	updateSecretInput = provider.Bind[secretsmanager.UpdateSecretInput](
+		provider.Sparse(),
 		provider.ID("SecretId"),
 		defaults("AWS::SecretsManager::Secret"))
 	randomPassword    = provider.Shape[secretsmanager.GetRandomPasswordInput](asIs)

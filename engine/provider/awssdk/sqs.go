@@ -41,6 +41,9 @@ var (
 		}))
 
 	setQueueInput = provider.Bind[sqs.SetQueueAttributesInput](
+		provider.Sparse(),
+		provider.Together("KmsMasterKeyId", "KmsDataKeyReusePeriodSeconds", "SqsManagedSseEnabled"),
+		provider.Together("DeduplicationScope", "FifoThroughputLimit"),
 		provider.ID("QueueUrl"),
 		provider.Bag("Attributes", queueAttributes...),
 		defaults("AWS::SQS::Queue"),
@@ -49,7 +52,7 @@ var (
 			// off, and clearing the key does not turn it back on.
 			switch {
 			case r.Properties.Has("SqsManagedSseEnabled"):
-			case in.Attributes["KmsMasterKeyId"] != "":
+			case text(r.Properties, "KmsMasterKeyId") != "":
 				delete(in.Attributes, "SqsManagedSseEnabled")
 			case text(r.Previous, "KmsMasterKeyId") != "":
 				in.Attributes["SqsManagedSseEnabled"] = "true"

@@ -23,6 +23,7 @@ var (
 	createMachineInput = provider.Bind[sfn.CreateStateMachineInput](
 		provider.Rename{"StateMachineName": "Name", "StateMachineType": "Type"}, provider.Skip("Definition"))
 	updateMachineInput = provider.Bind[sfn.UpdateStateMachineInput](
+		provider.Sparse("RoleArn"),
 		provider.ID("StateMachineArn"), provider.Skip("Definition"),
 		defaults("AWS::StepFunctions::StateMachine"))
 )

@@ -146,7 +146,7 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Up
 		if err != nil {
 			return provider.Updated{}, err
 		}
-		previous = limit(live, r.Previous, want)
+		previous = limit(live, conform(r.Previous, typ), want)
 	}
 	diff := compare(typ, conform(previous, typ), want)
 	out := provider.Updated{Partial: diff.partial()}
@@ -171,7 +171,7 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Up
 		if readErr != nil {
 			return out, errors.Join(err, readErr)
 		}
-		diff = compare(typ, conform(limit(live, r.Previous, want), typ), want)
+		diff = compare(typ, conform(limit(live, conform(r.Previous, typ), want), typ), want)
 		if len(diff.ops) > 0 {
 			event, err = p.patch(ctx, r, keepingTags(diff))
 		} else {

@@ -155,12 +155,17 @@ func operation(op, path string, v any) *value.Object {
 	return value.NewObject("op", op, "path", path, "value", v)
 }
 
-// limit returns of the live model what the record or the template speaks of:
-// what AWS added by itself is not ours to take away.
+// limit returns the live values of the properties that an update changes, and the
+// recorded values of the others, so that a patch leaves drift and AWS's defaults alone.
 func limit(live, recorded, want *value.Object) *value.Object {
 	o := value.NewObject()
 	for name, v := range live.All() {
 		if recorded.Has(name) || want.Has(name) {
+			o.Set(name, v)
+		}
+	}
+	for name, v := range recorded.All() {
+		if value.Equal(v, want.Value(name)) {
 			o.Set(name, v)
 		}
 	}

@@ -168,3 +168,21 @@ func TestOnlyRejectedUndeclaredListsAreRemoved(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestRepeatedUpdateLeavesDriftAlone(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		w := newWorld(t, 0)
+		id, err := w.Put(region, workgroup, map[string]any{"Name": "w", "Description": "a", "State": "DISABLED"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		r := w.request(t, workgroup, `{"Name":"w","Description":"b","State":"ENABLED"}`, `{"Name":"w","Description":"a","State":"ENABLED"}`)
+		r.PhysicalID, r.Unsure = id, true
+		if _, err := New(Options{}).Update(t.Context(), r); err != nil {
+			t.Fatal(err)
+		}
+		if got := w.bodies("UpdateResource")[0].String("PatchDocument"); got != `[{"op":"replace","path":"/Description","value":"b"}]` {
+			t.Error(got)
+		}
+	})
+}

@@ -1,0 +1,24 @@
+package state
+
+import (
+	"io"
+	"net/http"
+	"testing"
+)
+
+func TestPartialBodyIsReadAgain(t *testing.T) {
+	c := newCloud(t)
+	s := open(t, c.overHTTP(t))
+	if _, err := s.put(t.Context(), "key", []byte("whole"), typeJSON, always); err != nil {
+		t.Fatal(err)
+	}
+	cut := make(chan bool, 1)
+	c.on("GetObject", "key", 0, 1, func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
+		cut <- true
+		w.Header().Set("Content-Length", "5")
+		io.WriteString(w, "wh")
+	})
+	if body, _, err := s.get(t.Context(), "key"); string(body) != "whole" || len(cut) != 1 {
+		t.Errorf("got %q after %d partial bodies: %v", body, len(cut), err)
+	}
+}

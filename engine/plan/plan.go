@@ -147,6 +147,8 @@ type Change struct {
 	// AtStake are the resources below such a row that hold data and may or may not stay, with
 	// their paths for logical ids. What is sure to go is in the child's plan.
 	AtStake []*Change `json:"-"`
+	// MinimalUpdates selects the outcomes of [Change.Removals], as in provider.Request.
+	MinimalUpdates bool `json:"-"`
 	// Retyped is the type that the existing resource has, where that is not Type.
 	Retyped string
 	// ChildChanged is set on a nested stack's row when the stack below differs,

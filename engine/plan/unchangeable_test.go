@@ -1,7 +1,6 @@
 package plan
 
 import (
-	"maps"
 	"slices"
 	"testing"
 
@@ -9,17 +8,19 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// A rule may replace a data store against its schema only if that needs consent, or if the
+// A rule may replace a resource against its schema only if that needs consent, or if the
 // CloudFormation reference documents the replacement.
-func TestRulesReplaceDataStoresOnlyAsCloudFormationDoes(t *testing.T) {
+func TestRulesReplaceOnlyAsCloudFormationDoes(t *testing.T) {
 	documented := []string{"AWS::DynamoDB::Table AttributeDefinitions"}
 	for typ, entry := range catalog.All() {
 		shape, ok := schema.Lookup(typ)
-		if !ok || !HoldsData(typ) {
+		if !ok {
 			continue
 		}
-		for _, name := range slices.AppendSeq(slices.Clone(entry.Replacement.Always), maps.Keys(entry.Replacement.If)) {
-			against := shape.Replaces(name) == schema.InPlace && !slices.Contains(documented, typ+" "+name)
+		for name := range shape.Properties {
+			_, conditional := entry.Replacement.If[name]
+			replaces := shape.Settable(name) && (conditional || entry.Replacement.Replaces(name))
+			against := replaces && shape.Replaces(name) == schema.InPlace && !slices.Contains(documented, typ+" "+name)
 			if listed := slices.Contains(entry.Unchangeable.Properties, name); listed != against {
 				t.Errorf("%s %s: updatable in the schema: %t, listed as unchangeable: %t", typ, name, against, listed)
 			}

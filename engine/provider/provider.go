@@ -67,6 +67,8 @@ type Request struct {
 	Stays func(what string)
 	// Rollback says that the resource is brought back to what it was, or that its create is undone.
 	Rollback bool
+	// MinimalUpdates keeps a removed setting whose reset could restart or slow the resource.
+	MinimalUpdates bool
 	// Heir, when set, is for a Delete the resource that stays and gets back what this one took from it.
 	// It is Unsure where its settings are not known.
 	Heir *Request

@@ -115,6 +115,8 @@ func (s *step) stackFeatures() engine.StackFeatures {
 		ApplyUpdatePolicies: s.in.CDKCompat,
 		ComparePasswords:    s.in.BehaviorVersion >= 2,
 		RejectTakenNames:    s.in.BehaviorVersion >= 3,
+		MinimalUpdates:      s.in.BehaviorVersion >= 3,
+		RejectUnchangeable:  s.in.BehaviorVersion >= 3,
 		RejectDuplicates:    s.in.BehaviorVersion >= 2,
 		ApplyTags:           s.in.CDKCompat,
 	}

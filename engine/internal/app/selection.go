@@ -46,6 +46,12 @@ type StackFeatures struct {
 	ComparePasswords bool
 	// HoldForAllConsumers keeps replaced and removed resources while a stack outside the run uses them.
 	HoldForAllConsumers bool
+	// MinimalUpdates does not resend unchanged properties that refer to secrets, and
+	// keeps a removed setting whose reset could restart or slow the resource.
+	MinimalUpdates bool
+	// RejectUnchangeable refuses to replace a resource without data for a change
+	// that CloudFormation would attempt in place.
+	RejectUnchangeable bool
 }
 
 // A SynthError reports that the app did not produce a usable assembly.

@@ -46,8 +46,9 @@ func init() {
 				"UserPoolConfig":                    omitted(Unverified),
 				"XrayEnabled":                       omitted(Unverified),
 			},
-			Replacement: Replacement{Always: []string{"ApiType", "Visibility"}},
-			Handover:    ImportRejected,
+			Replacement:  Replacement{Always: []string{"ApiType", "Visibility"}},
+			Handover:     ImportRejected,
+			Unchangeable: Unchangeable{Properties: []string{"ApiType", "Visibility"}},
 		},
 		"AWS::AppSync::GraphQLSchema": {
 			Resend: "the request overwrites the API's only schema",

@@ -11,8 +11,9 @@ func init() {
 				"CertificateTransparencyLoggingPreference": resetTo(`"ENABLED"`, Documented),
 			},
 			// ACM cannot change the export option of an existing certificate.
-			Replacement: Replacement{Always: []string{"CertificateExport"}},
-			Handover:    Duplicate,
+			Replacement:  Replacement{Always: []string{"CertificateExport"}},
+			Handover:     Duplicate,
+			Unchangeable: Unchangeable{Properties: []string{"CertificateExport"}},
 		},
 	})
 }

@@ -17,7 +17,7 @@ func init() {
 				"LifecyclePolicies":              cleared(Unverified),
 				"ProvisionedThroughputInMibps":   omitted(Unverified),
 				"ReplicationConfiguration":       cleared(Unverified),
-				"ThroughputMode":                 resetTo(`"bursting"`, Differs),
+				"ThroughputMode":                 resetTo(`"bursting"`, Disruptive),
 			},
 			Data: Durable,
 		},

@@ -96,7 +96,7 @@ func init() {
 				"AllowMajorVersionUpgrade":            omitted(Handler),
 				"ApplyImmediately":                    omitted(Unverified),
 				"AssociatedRoles":                     cleared(Unverified),
-				"AutoMinorVersionUpgrade":             resetTo(`true`, Differs),
+				"AutoMinorVersionUpgrade":             resetTo(`true`, Disruptive),
 				"AvailabilityZone":                    omitted(Unverified),
 				"BackupRetentionPeriod":               keptOr(`1`, Handler),
 				"CACertificateIdentifier":             kept(Handler),
@@ -179,6 +179,7 @@ func init() {
 		"AWS::RDS::DBProxyEndpoint": {
 			CreateDefaults: map[string]string{"TargetRole": "READ_WRITE"},
 			Replacement:    Replacement{Always: []string{"DBProxyName", "DBProxyEndpointName", "VpcSubnetIds", "TargetRole"}},
+			Unchangeable:   Unchangeable{Properties: []string{"TargetRole"}},
 		},
 		"AWS::RDS::DBProxyTargetGroup": {
 			Permissions: []Permission{

@@ -57,6 +57,8 @@ const (
 	// Differs means that by one of those sources CloudFormation can keep the value. It is
 	// reset here, which loses no data and matches a new deployment of the same template.
 	Differs
+	// Disruptive is like Differs, but the reset can restart or slow the resource.
+	Disruptive
 )
 
 func resetTo(v JSON, s Source) Removal   { return Removal{Reset, v, s} }
@@ -71,6 +73,14 @@ func rejected(s Source) Removal          { return Removal{Reject, "", s} }
 
 // Stays reports whether a deploy leaves the value unchanged.
 func (r Removal) Stays() bool { return r.Effect == Keep || r.Effect == Irreversible }
+
+// Under returns the row that applies. Minimal updates keep the value of a Disruptive row.
+func (r Removal) Under(minimalUpdates bool) Removal {
+	if minimalUpdates && r.Source == Disruptive {
+		r.Effect = Keep
+	}
+	return r
+}
 
 // For returns the row of a top-level property, or the zero Removal.
 func (rows Removals) For(property string) Removal { return cmp.Or(rows[property], rows["*"]) }

@@ -36,8 +36,8 @@ func (r Replacement) Replaces(property string) bool {
 	return slices.Contains(r.Always, property) || r.AllExcept != nil && !slices.Contains(r.AllExcept, property)
 }
 
-// Unchangeable lists the properties for which a Replacement replaces a data store although
-// CloudFormation does not: the schema has them as updatable, and the update fails.
+// Unchangeable lists the properties for which a Replacement replaces a resource although
+// CloudFormation does not: the schema has them as updatable, but the service cannot change them.
 type Unchangeable struct {
 	Properties []string
 	Always     bool // the replacement is refused even where data is not protected

@@ -25,6 +25,8 @@ func (c *Client) Request(logicalID, typ string) *provider.Request {
 		ShowLog:      c.logViewer(logicalID, typ),
 		Aborted:      c.stack.Aborted,
 		Draining:     c.env.Config.Window.Draining(),
+
+		MinimalUpdates: c.stack.Target.Features.MinimalUpdates,
 		Notice: func(text string) {
 			c.report.Observe(run.Event{Kind: run.Notice, LogicalID: logicalID, Type: typ, Text: withoutName(text)})
 		},

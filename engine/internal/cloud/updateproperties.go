@@ -2,6 +2,7 @@ package cloud
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/catalog"
 	"github.com/org/cdkd-action/engine/internal/restype"
@@ -17,9 +18,9 @@ import (
 
 // PreviousProperties returns the properties that an update is compared with.
 //
-// A secret's reference differs from its value, so the value is normally sent
-// again and a rotation reaches the resource. For credentials, and for properties
-// that could replace the resource, an unchanged reference is no change instead.
+// State holds a secret's reference, which differs from its value. With MinimalUpdates, an
+// unchanged reference is no change. Without, that holds only for credentials and for
+// properties that could replace the resource; the others are sent again.
 // planned holds the plan's changes, which masks could otherwise hide.
 func (c *Client) PreviousProperties(row *state.Resource, wanted template.Resolved, planned []plan.PropertyChange) *value.Object {
 	typ, known := c.router.Schema(row.ResourceType)
@@ -33,11 +34,23 @@ func (c *Client) PreviousProperties(row *state.Resource, wanted template.Resolve
 		case !previous.Has(name) || !plain.Has(name):
 		case catalog.Of(row.ResourceType).IsCredential(name):
 			previous.Set(name, withUnchangedSecrets(previous.Value(name), stored, plain.Value(name), changes))
-		case (fixed == schema.Replaces || fixed == schema.MayReplace) && !changes && value.Equal(stored, previous.Value(name)):
+		case changes || !value.Equal(stored, previous.Value(name)):
+		case fixed == schema.Replaces, fixed == schema.MayReplace, c.stack.Target.Features.MinimalUpdates && staterow.MaskedLeaves(stored, nil) == nil:
 			previous.Set(name, plain.Value(name))
 		}
 	}
 	return previous
+}
+
+// NoticeResent names the properties that an update sends only because they refer to secrets.
+func NoticeResent(req *provider.Request, planned []plan.PropertyChange) {
+	names := slices.DeleteFunc(provider.Compare(req.Previous, req.Properties).Properties(), func(name string) bool {
+		return !strings.Contains(value.JSON(req.Previous.Value(name)), "{{resolve:") ||
+			slices.ContainsFunc(planned, func(p plan.PropertyChange) bool { return p.Path == name })
+	})
+	if len(names) > 0 && !req.Unsure && !restype.IsCustom(req.Type) {
+		req.Notice("resending " + strings.Join(names, ", ") + " with current secret values, which overwrites manual changes; behavior version 3 does not")
+	}
 }
 
 // withUnchangedSecrets substitutes the plaintext wherever recorded equals stored.

@@ -49,7 +49,7 @@ func rebase(rows map[string]*state.Resource, previous, row *state.Resource, actu
 	before := plan.WithoutDefaults(row.ResourceType, previous.Properties)
 	if row.ProvisionedBy == state.BySDK {
 		for path, removal := range catalog.Of(row.ResourceType).Removals.Between(previous.Properties, row.Properties) {
-			if removal.Stays() { // the update has said so
+			if removal.Under(true).Stays() { // the update has said so, or has reset it
 				before = provider.Without(before, []string{path})
 			}
 		}

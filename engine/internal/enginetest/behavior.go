@@ -9,6 +9,7 @@ func Newest(opt engine.DeployOptions) engine.DeployOptions {
 	opt.Features.RejectTakenNames = true
 	opt.Features.ComparePasswords, opt.Features.RejectDuplicates = true, true
 	opt.Features.HoldForAllConsumers = true
+	opt.Features.MinimalUpdates, opt.Features.RejectUnchangeable = true, true
 	opt.Features.ApplyTags, opt.Features.ApplyUpdatePolicies, opt.Features.RejectHelperScripts = true, true, true
 	return opt
 }

@@ -107,6 +107,10 @@ func (p *Plan) checkConsent(c *plan.Change, in inventory.Instance, v inventory.V
 
 // warnUnprotected warns of a change that would be refused if data were protected.
 func (p *Plan) warnUnprotected(c *plan.Change, what string) {
+	version := 2
+	if names, _ := c.Unchangeable(); names != nil && !plan.HoldsData(c.Type) {
+		version = 3
+	}
 	p.unprotected = run.AppendUnique(p.unprotected,
-		fmt.Sprintf("%s.%s (%s) %s; behavior-version 2 requires consent for this", p.target.Name, c.LogicalID, c.OldType(), what))
+		fmt.Sprintf("%s.%s (%s) %s; behavior-version %d requires consent for this", p.target.Name, c.LogicalID, c.OldType(), what, version))
 }

@@ -235,6 +235,9 @@ func (pl *Planner) compute(p *Plan) (err error) {
 		return pl.compute(p)
 	}
 	p.Plan.Account = pl.cloud.Account()
+	for _, c := range p.Plan.Changes {
+		c.MinimalUpdates = p.target.Features.MinimalUpdates
+	}
 	pl.routeReplacements(p)
 	p.findRefusals()
 	p.rehearse()

@@ -135,7 +135,11 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 // not lift the refusal, because the app would still switch to an empty resource.
 func (p *Plan) checkUnchangeable(c *plan.Change, old *state.Resource) error {
 	names, always := c.Unchangeable()
-	if names == nil || p.target.MayLoseData(c.LogicalID) || !always && !p.target.Replacements.ProtectData {
+	enforced := p.target.Features.RejectUnchangeable
+	if plan.HoldsData(c.Type) {
+		enforced = always || p.target.Replacements.ProtectData
+	}
+	if names == nil || p.target.MayLoseData(c.LogicalID) || !enforced {
 		return nil
 	}
 	next := "revert the change; or list the resource in force-stateful-recreation to switch to a new, empty one"

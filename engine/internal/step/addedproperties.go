@@ -30,7 +30,7 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resourc
 	}
 	overwritten := value.NewObject()
 	for path, row := range catalog.Of(s.Change.Type).Removals.Between(s.plaintext(), s.Row.Properties) {
-		if row.Effect != catalog.Keep && row.Effect != catalog.Preset {
+		if row.Under(x.stack.Target.Features.MinimalUpdates).Effect != catalog.Keep && row.Effect != catalog.Preset {
 			continue
 		}
 		if v, ok := earlier.Get(path); ok {

@@ -61,6 +61,7 @@ func (s Update) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	s.Row = s.withOverwritten(ctx, x)
 	c, row := s.Change, s.Row
 	req := s.request(x)
+	cloud.NoticeResent(req, c.Properties)
 	if err := effects.BeforeUpdate(ctx, req, row); err != nil {
 		return outcome(row.PhysicalID, err)
 	}

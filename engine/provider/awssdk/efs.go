@@ -147,7 +147,13 @@ func fileSystem() provider.Resource {
 		},
 		Tags:   efsTags("FileSystemTags"),
 		Create: createBy(efsOnce, (*efs.Client).CreateFileSystem, createFileSystemInput, func(o *efs.CreateFileSystemOutput) *string { return o.FileSystemId }),
-		Update: updateBy(efsClient, (*efs.Client).UpdateFileSystem, updateFileSystemInput),
+		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
+			if !d.Changed("ThroughputMode") && d.Removed("ProvisionedThroughputInMibps") { // it stays with its mode
+				return provider.Updated{}, nil
+			}
+			_, err := provider.Invoke(ctx, r, efsClient, (*efs.Client).UpdateFileSystem, updateFileSystemInput)
+			return provider.Updated{}, err
+		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			if r.Properties.Has("ReplicationConfiguration") {
 				if err := stopReplication(ctx, r); err != nil {

@@ -116,6 +116,8 @@ func TestRemovalsThatWouldWeakenAResource(t *testing.T) {
 	cases := map[string]exchange{}
 	for _, c := range [][3]string{
 		{"RDS::DBInstance", "BackupRetentionPeriod", "35"},
+		{"RDS::DBInstance", "AutoMinorVersionUpgrade", "false"},
+		{"EFS::FileSystem", "ThroughputMode", `"provisioned", "ProvisionedThroughputInMibps": 9`},
 		{"RDS::DBInstance", "MultiAZ", "true"},
 		{"RDS::DBInstance", "DeletionProtection", "true"},
 		{"Kinesis::Stream", "RetentionPeriodHours", "168"},
@@ -135,6 +137,9 @@ func TestRemovalsThatWouldWeakenAResource(t *testing.T) {
 		}
 		if e.typ == "RDS::DBInstance" { // its attributes are refreshed
 			e.responses = responses{"DescribeDBInstances": {`{"DBInstances": [{}]}`}}
+		}
+		if e.typ == "EFS::FileSystem" {
+			e.wait, e.responses = provider.WaitNone, responses{"DescribeFileSystems": {`{"FileSystems": [{"LifeCycleState": "available"}]}`}}
 		}
 		cases[c[0]+" "+c[1]] = e
 	}

@@ -1,0 +1,67 @@
+package lifecycle_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/service/secretsmanager"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/internal/sandbox"
+)
+
+func TestUnchangedSecretReferenceIsNotResent(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	enginetest.Must(secretsmanager.NewFromConfig(s.Config()).CreateSecret(t.Context(), &secretsmanager.CreateSecretInput{Name: new("key"), SecretString: new("hidden-value")}))
+	s.Declare(
+		`"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {}}}`,
+		`"Function": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Runtime": "python3.12", "Handler": "index.main",
+			"Code": {"ZipFile": "code"}, "Environment": {"Variables": {"KEY": "{{resolve:secretsmanager:key}}"}}}}`,
+		`"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "w", "Description": "{{resolve:secretsmanager:key}}", "Tags": [{"Key": "k", "Value": "tag"}]}}`)
+	s.Want(s.Process().Deploy(), result.Success)
+	watch := s.AddFault(sandbox.Fault{Mentions: "hidden-value"})
+	for _, c := range []struct {
+		minimal bool
+		resent  int
+	}{{true, 0}, {false, 2}} {
+		s.ClearLog()
+		s.Edit(`"code`, `"code2`)
+		s.Edit(`"tag`, `"tag2`)
+		options := enginetest.DeployAll(s.Dir)
+		options.Features.MinimalUpdates = c.minimal
+		s.Want(enginetest.Must(s.Process().Engine.Deploy(t.Context(), options)).Stacks[0], result.Success)
+		sent := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Fault != watch })
+		if len(sent) != c.resent || strings.Count(s.Output.String(), "resending ") != c.resent {
+			t.Errorf("%+v: sent in %v\n%s", c, sent, &s.Output)
+		}
+	}
+}
+
+func TestUnchangeablePropertyWithoutDataNeedsConsent(t *testing.T) {
+	t.Parallel()
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
+	s.Declare(`"Api": {"Type": "AWS::AppSync::GraphQLApi", "Properties": {"Name": "api", "AuthenticationType": "API_KEY", "Visibility": "GLOBAL"}}`)
+	options := enginetest.Newest(enginetest.DeployAll(s.Dir))
+	deploy := func(creates int) {
+		t.Helper()
+		_, err := s.Process().Engine.Deploy(t.Context(), options)
+		if got := s.CountRequests("CreateGraphqlApi"); got != creates {
+			t.Fatalf("%d creates, want %d: %v\n%s", got, creates, err, &s.Output)
+		}
+	}
+	deploy(1)
+	s.Edit("GLOBAL", "PRIVATE")
+	deploy(1)
+	options.LoseData = []string{"Api"}
+	deploy(2)
+
+	s.Edit("PRIVATE", "GLOBAL")
+	options.LoseData, options.Features.RejectUnchangeable = nil, false
+	deploy(3)
+	if !strings.Contains(s.Output.String(), "behavior-version 3 requires consent") {
+		t.Errorf("no warning in\n%s", &s.Output)
+	}
+}

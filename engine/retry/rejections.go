@@ -23,6 +23,9 @@ var rejections = []rejection{
 	{service: "API Gateway", code: "TooManyRequests", wait: quotaWait},
 	{service: "ApiGatewayV2", code: "TooManyRequests", wait: quotaWait},
 
+	{service: "API Gateway", code: "Conflict", message: "try again later", wait: conflictWait},
+	{service: "ApiGatewayV2", code: "Conflict", message: "try again later", wait: conflictWait},
+
 	{service: "AppSync", message: "Schema is currently being altered", wait: busyWait},
 
 	{service: "DynamoDB", operation: "CreateTable", code: "ResourceInUse"}, // the name exists
@@ -31,12 +34,18 @@ var rejections = []rejection{
 	{service: "DynamoDB", code: "LimitExceeded", message: "tags are being updated", wait: conflictWait},
 	{service: "DynamoDB", code: "LimitExceeded", message: "simultaneously", wait: quotaWait},
 
+	{service: "EC2", code: "InvalidParameterValue", message: "pending VPNs or Virtual Interfaces", wait: busyWait},
+	{service: "EC2", operation: "AssociateAddress", code: "InvalidInstanceID", message: "pending instance", wait: busyWait},
+	{service: "EC2", operation: "CreateVpc", code: "UnsupportedOperation", message: "is not monitored by IPAM", wait: visibilityWait},
+
 	{service: "ECS", code: "UpdateInProgress", wait: busyWait},
 
 	{service: "EFS", code: "IncorrectFileSystemLifeCycleState", wait: conflictWait},
 
 	{service: "Firehose", operation: "CreateDeliveryStream", code: "ResourceInUse"},
 	{service: "Firehose", code: "ResourceInUse", wait: busyWait},
+	{service: "Firehose", code: "InvalidArgument", message: "Access was denied", wait: visibilityWait},
+	{service: "Firehose", code: "InvalidArgument", message: "is not authorized to", wait: visibilityWait},
 
 	{service: "IAM", code: "EntityTemporarilyUnmodifiable", wait: conflictWait},
 
@@ -53,11 +62,18 @@ var rejections = []rejection{
 	{service: "Lambda", code: "ResourceConflict", message: "Pending", wait: busyWait},
 	{service: "Lambda", code: "ResourceConflict", message: "concurrent update", wait: conflictWait},
 	{service: "Lambda", code: "ResourceInUse", wait: busyWait},
+	{service: "Lambda", code: "InvalidParameterValue", message: "throttled by EC2", wait: quotaWait},
+	{service: "Lambda", operation: "PutFunctionEventInvokeConfig", code: "InvalidParameterValue", message: "destination ARN", wait: visibilityWait},
+
+	{service: "RDS", operation: "ModifyDBInstance", code: "InvalidDBInstanceState", message: "your request later", wait: busyWait},
 
 	// Switching accelerated recovery locks a zone for up to ten minutes.
 	{service: "Route 53", message: "is marked disabled for mutation", wait: busyWait},
 
 	{service: "S3", operation: "CreateBucket"}, // OperationAborted is a name cooldown here
+	{service: "S3", operation: "PutBucketReplication", code: "InvalidRequest", message: "Versioning must be 'Enabled'", wait: visibilityWait},
+
+	{service: "Secrets Manager", operation: "CreateSecret", code: "InvalidRequest", message: "was deleted", wait: visibilityWait},
 
 	{service: "SFN", operation: "CreateStateMachine", code: "StateMachineDeleting", wait: busyWait},
 	{service: "SFN", operation: "UpdateStateMachine", code: "Conflict", wait: conflictWait},

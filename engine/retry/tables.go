@@ -121,6 +121,11 @@ var propagationPatterns = []string{
 	"contains an unsupported principal",
 	"Unable to validate the following destination configurations",
 	"Secrets Manager cannot invoke the specified Lambda function",
+	"ECS service role being passed",
+	"could not successfully write to CloudWatch Logs",
+	"Not authorized to perform DescribeSecurityGroups",
+	"role specified in VpcConfiguration has permissions",
+	"Verify that the IAM role has access",
 }
 
 // cooldownPatterns are codes and texts of a name that was freed moments ago.

@@ -1,0 +1,132 @@
+package retry
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// retriedFor returns how long an operation with a new dependency repeats a call that always fails.
+func retriedFor(t *testing.T, call Call, code, message string) (d time.Duration) {
+	synctest.Test(t, func(t *testing.T) {
+		deleting := strings.HasPrefix(call.Operation, "Delete")
+		task := Task{Classifier: Classifier{Deleting: deleting, NewDependency: func() bool { return true }}}
+		send := func(ctx context.Context) error {
+			return call.Do(ctx, func(context.Context) error { return awsError(code, message, 400) })
+		}
+		start := time.Now()
+		err := Do(InSteps(t.Context(), task), Policy{}, task, func(ctx context.Context) error {
+			if deleting {
+				return WhileBlocked(ctx, send)
+			}
+			return send(ctx)
+		})
+		if err == nil {
+			t.Error("the error was lost")
+		}
+		d = time.Since(start)
+	})
+	return d
+}
+
+// Each source is a file in internal/service of hashicorp/terraform-provider-aws that retries the error.
+// Where it retries a whole code that also reports permanent errors, the row has the temporary message.
+func TestErrorsThatTerraformRetries(t *testing.T) {
+	const brief, long = 30 * time.Second, 20 * time.Minute
+	for _, c := range []struct {
+		source, service, operation, code string
+		message                          string        // "": any
+		atLeast                          time.Duration // 0: deliberately not retried
+	}{
+		{"apigateway/account.go", "API Gateway", "UpdateAccount", "BadRequestException", "could not successfully write to CloudWatch Logs", brief},
+		{"apigateway/account.go", "API Gateway", "UpdateAccount", "BadRequestException", "does not have required permissions", brief},
+		{"apigateway/service_package.go", "API Gateway", "PutMethod", "ConflictException", "try again later", brief},
+		{"apigatewayv2/service_package.go", "ApiGatewayV2", "CreateRoute", "ConflictException", "try again later", brief},
+		{"appsync/resolver.go", "AppSync", "CreateResolver", "ConcurrentModificationException", "", brief},
+		{"cloudfront/distribution.go", "CloudFront", "CreateDistribution", "InvalidViewerCertificate", "", brief},
+		{"cloudfront/distribution.go", "CloudFront", "DeleteDistribution", "DistributionNotDisabled", "", brief},
+		{"codebuild/project.go", "CodeBuild", "CreateProject", "InvalidInputException", "is not authorized to perform", brief},
+		{"codebuild/project.go", "CodeBuild", "CreateProject", "InvalidInputException", "Not authorized to perform DescribeSecurityGroups", brief},
+		{"cognitoidp/user_pool.go", "Cognito Identity Provider", "CreateUserPool", "InvalidSmsRoleAccessPolicyException", "", brief},
+		{"cognitoidp/user_pool.go", "Cognito Identity Provider", "CreateUserPool", "InvalidSmsRoleTrustRelationshipException", "", brief},
+		{"dynamodb/table.go", "DynamoDB", "DeleteTable", "LimitExceededException", "simultaneously", long},
+		{"dynamodb/table.go", "DynamoDB", "DeleteTable", "ResourceInUseException", "", long},
+		{"dynamodb/table.go", "DynamoDB", "UpdateContinuousBackups", "ContinuousBackupsUnavailableException", "", long},
+		{"ec2/ec2_eip.go", "EC2", "AssociateAddress", "InvalidInstanceID", "pending instance", long},
+		{"ec2/ec2_eip.go", "EC2", "AssociateAddress", "InvalidAllocationID.NotFound", "", brief},
+		{"ec2/ec2_instance.go", "EC2", "RunInstances", "InvalidParameterValue", "Invalid IAM Instance Profile", brief},
+		{"ec2/service_package.go", "EC2", "AttachVpnGateway", "InvalidParameterValue", "pending VPNs or Virtual Interfaces", long},
+		{"ec2/vpc_.go", "EC2", "CreateVpc", "UnsupportedOperation", "is not monitored by IPAM", brief},
+		{"ec2/vpc_.go", "EC2", "DeleteVpc", "DependencyViolation", "", long},
+		{"ec2/vpc_flow_log.go", "EC2", "CreateFlowLogs", "InvalidParameter", "Unable to assume given IAM role", brief},
+		{"ec2/vpc_internet_gateway.go", "EC2", "AttachInternetGateway", "InvalidInternetGatewayID.NotFound", "", brief},
+		{"ec2/vpc_route.go", "EC2", "CreateRoute", "InvalidTransitGatewayID.NotFound", "", brief},
+		{"ec2/vpc_route_table_association.go", "EC2", "AssociateRouteTable", "InvalidRouteTableID.NotFound", "", brief},
+		{"ec2/vpc_security_group.go", "EC2", "DeleteSecurityGroup", "DependencyViolation", "", long},
+		{"ec2/vpc_security_group.go", "EC2", "DeleteSecurityGroup", "InvalidGroup.InUse", "", brief},
+		{"ec2/vpc_subnet.go", "EC2", "DeleteSubnet", "DependencyViolation", "", long},
+		{"ecs/cluster.go", "ECS", "DeleteCluster", "ClusterContainsServicesException", "", long},
+		{"ecs/cluster.go", "ECS", "DeleteCluster", "UpdateInProgressException", "", long},
+		{"ecs/service.go", "ECS", "CreateService", "ClusterNotFoundException", "", brief},
+		{"ecs/service.go", "ECS", "CreateService", "InvalidParameterException", "ECS service role being passed", brief},
+		{"ecs/service.go", "ECS", "CreateService", "InvalidParameterException", "does not have an associated load balancer", brief},
+		{"ecs/service.go", "ECS", "CreateService", "InvalidParameterException", "Unable to assume the service linked role", brief},
+		{"elbv2/listener.go", "Elastic Load Balancing v2", "CreateListener", "CertificateNotFound", "", brief},
+		{"elbv2/target_group.go", "Elastic Load Balancing v2", "DeleteTargetGroup", "ResourceInUse", "", brief},
+		{"events/rule.go", "EventBridge", "PutRule", "ValidationException", "cannot be assumed by principal", brief},
+		{"events/rule.go", "EventBridge", "DeleteRule", "ValidationException", "Rule can't be deleted since it has targets", brief},
+		{"firehose/delivery_stream.go", "Firehose", "CreateDeliveryStream", "InvalidArgumentException", "Access was denied", brief},
+		{"firehose/delivery_stream.go", "Firehose", "CreateDeliveryStream", "InvalidArgumentException", "is not authorized to", brief},
+		{"firehose/delivery_stream.go", "Firehose", "CreateDeliveryStream", "InvalidArgumentException", "role specified in VpcConfiguration has permissions", brief},
+		{"firehose/delivery_stream.go", "Firehose", "CreateDeliveryStream", "InvalidArgumentException", "Verify that the IAM role has access", brief},
+		{"firehose/delivery_stream.go", "Firehose", "CreateDeliveryStream", "InvalidArgumentException", "Firehose is unable to assume role", brief},
+		{"iam/instance_profile.go", "IAM", "AddRoleToInstanceProfile", "NoSuchEntity", "", brief},
+		{"iam/role.go", "IAM", "CreateRole", "MalformedPolicyDocument", "Invalid principal in policy", brief},
+		{"iam/role.go", "IAM", "DeleteRole", "DeleteConflict", "Cannot delete", brief},
+		{"kms/key.go", "KMS", "CreateKey", "MalformedPolicyDocumentException", "Policy contains a statement with one or more invalid principals", brief},
+		{"kms/key.go", "KMS", "EnableKeyRotation", "DisabledException", "", brief},
+		{"lambda/event_source_mapping.go", "Lambda", "CreateEventSourceMapping", "InvalidParameterValueException", "Please ensure the role can perform", brief},
+		{"lambda/event_source_mapping.go", "Lambda", "UpdateEventSourceMapping", "ResourceInUseException", "", long},
+		{"lambda/function.go", "Lambda", "CreateFunction", "InvalidParameterValueException", "cannot be assumed", brief},
+		{"lambda/function.go", "Lambda", "CreateFunction", "InvalidParameterValueException", "execution role does not have permissions", brief},
+		{"lambda/function.go", "Lambda", "CreateFunction", "InvalidParameterValueException", "KMS key is invalid for CreateGrant", brief},
+		{"lambda/function.go", "Lambda", "CreateFunction", "InvalidParameterValueException", "throttled by EC2", long},
+		{"lambda/function.go", "Lambda", "PublishVersion", "ResourceConflictException", "in progress", long},
+		{"lambda/function_event_invoke_config.go", "Lambda", "PutFunctionEventInvokeConfig", "InvalidParameterValueException", "destination ARN", brief},
+		{"lambda/permission.go", "Lambda", "AddPermission", "ResourceConflictException", "concurrent update", brief},
+		{"logs/group.go", "CloudWatch Logs", "DeleteLogGroup", "OperationAbortedException", "", brief},
+		{"rds/cluster.go", "RDS", "DeleteDBCluster", "InvalidDBClusterStateFault", "", long},
+		{"rds/instance.go", "RDS", "ModifyDBInstance", "InvalidDBInstanceState", "your request later", long},
+		{"rds/instance.go", "RDS", "ModifyDBInstance", "InvalidParameterValue", "IAM role ARN value is invalid", brief},
+		{"route53/record.go", "Route 53", "ChangeResourceRecordSets", "NoSuchHostedZone", "", brief},
+		{"s3/bucket.go", "S3", "CreateBucket", "OperationAborted", "conflicting conditional operation", brief},
+		{"s3/bucket.go", "S3", "PutBucketReplication", "InvalidRequest", "Versioning must be 'Enabled'", brief},
+		{"s3/bucket_policy.go", "S3", "PutBucketPolicy", "MalformedPolicy", "Invalid principal in policy", brief},
+		{"s3/bucket_policy.go", "S3", "PutBucketPolicy", "NoSuchBucket", "", brief},
+		{"secretsmanager/secret.go", "Secrets Manager", "CreateSecret", "InvalidRequestException", "scheduled for deletion", brief},
+		{"secretsmanager/secret.go", "Secrets Manager", "CreateSecret", "InvalidRequestException", "was deleted", brief},
+		{"secretsmanager/secret.go", "Secrets Manager", "PutResourcePolicy", "MalformedPolicyDocumentException", "contains an unsupported principal", brief},
+		{"sfn/state_machine.go", "SFN", "CreateStateMachine", "StateMachineDeleting", "", long},
+		{"sfn/state_machine.go", "SFN", "CreateStateMachine", "AccessDeniedException", "authorized to assume the provided role", brief},
+		{"sqs/queue.go", "SQS", "CreateQueue", "AWS.SimpleQueueService.QueueDeletedRecently", "", brief},
+		{"sqs/attribute_funcs.go", "SQS", "SetQueueAttributes", "InvalidAttributeValue", "Invalid value for the parameter Policy", brief},
+
+		{"dynamodb/table.go", "DynamoDB", "DeleteTable", "LimitExceededException", "Subscriber limit exceeded", 0},                     // a quota, unless it counts simultaneous operations
+		{"ec2/vpc_route.go", "EC2", "CreateRoute", "InvalidParameterException", "", 0},                                                 // no message distinguishes it from a template error
+		{"sns/topic.go", "SNS", "SetTopicAttributes", "InvalidParameter", "", 0},                                                       // the same
+		{"rds/instance.go", "RDS", "ModifyDBInstance", "InvalidParameterCombination", "previous storage change is being optimized", 0}, // takes hours
+		{"lambda/function.go", "Lambda", "DeleteFunction", "InvalidParameterValueException", "because it is a replicated function", 0}, // takes hours; the next deploy retries
+		{"rds/cluster.go", "RDS", "DeleteDBCluster", "InvalidDBClusterStateFault", "cluster is a part of a global cluster", 0},         // we do not detach it first
+		{"ssm/parameter.go", "SSM", "PutParameter", "ValidationException", "Tier is not supported", 0},                                 // succeeds only by dropping a declared property
+	} {
+		call := Call{c.service, c.operation}
+		if got := retriedFor(t, call, c.code, c.message); got < c.atLeast || c.atLeast == 0 && got > 0 {
+			t.Errorf("%+v: retried for %s", c, got)
+		}
+		if c.message != "" && c.atLeast > 0 && retriedFor(t, call, c.code, "The value is not allowed") > 0 {
+			t.Errorf("%+v: a permanent error with the same code is retried", c)
+		}
+	}
+}

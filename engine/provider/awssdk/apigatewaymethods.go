@@ -162,6 +162,11 @@ func methodPatch(old, new *value.Object) patch {
 		patched{"AuthorizerId", "/authorizerId", ""},
 		patched{"OperationName", "/operationName", ""},
 		patched{"RequestValidatorId", "/requestValidatorId", ""})
+	for i, op := range p {
+		if *op.Value == "" && (*op.Path == "/operationName" || *op.Path == "/requestValidatorId") {
+			p[i].Value = nil // these are cleared by a patch without a value
+		}
+	}
 	p.values("/authorizationScopes", texts(old, "AuthorizationScopes"), texts(new, "AuthorizationScopes"))
 	p.entries("/requestParameters", old.Object("RequestParameters"), new.Object("RequestParameters"), types.OpAdd)
 	p.entries("/requestModels", old.Object("RequestModels"), new.Object("RequestModels"), types.OpAdd)

@@ -203,9 +203,6 @@ func httpStage() provider.Resource {
 
 func updateHTTPStage(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 	c := httpClient(r.Session)
-	if _, err := provider.Invoke(ctx, r, httpClient, (*apigatewayv2.Client).UpdateStage, updateHTTPStageInput); err != nil {
-		return provider.Updated{}, err
-	}
 	if d.Removed("AccessLogSettings") {
 		_, err := c.DeleteAccessLogSettings(ctx, &apigatewayv2.DeleteAccessLogSettingsInput{ApiId: httpAPIOf(r), StageName: ownID(r)})
 		if unlessGone(err, httpGone) != nil {
@@ -221,5 +218,6 @@ func updateHTTPStage(ctx context.Context, r *provider.Request, d provider.Diff) 
 			return provider.Updated{}, err
 		}
 	}
-	return provider.Updated{}, nil
+	_, err := provider.Invoke(ctx, r, httpClient, (*apigatewayv2.Client).UpdateStage, updateHTTPStageInput)
+	return provider.Updated{}, err
 }

@@ -33,6 +33,8 @@ var (
 	createHTTPIntegrationInput = provider.Bind[apigatewayv2.CreateIntegrationInput](
 		provider.Custom("ResponseParameters", responseParameters))
 	updateHTTPIntegrationInput = provider.Bind[apigatewayv2.UpdateIntegrationInput](
+		provider.Sparse("ApiId", "IntegrationType", "IntegrationSubtype", "RequestParameters", "RequestTemplates", "ResponseParameters"),
+		provider.Together("IntegrationType", "IntegrationUri", "IntegrationMethod", "ConnectionType", "ConnectionId"),
 		provider.Custom("ResponseParameters", responseParameters),
 		defaults("AWS::ApiGatewayV2::Integration"),
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.UpdateIntegrationInput) error {
@@ -139,10 +141,6 @@ func httpRoute() provider.Resource {
 		Updates: []provider.Input{updateHTTPRouteInput},
 		Create:  createBy(httpOnce, (*apigatewayv2.Client).CreateRoute, createHTTPRouteInput, func(o *apigatewayv2.CreateRouteOutput) *string { return o.RouteId }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			_, err := provider.Invoke(ctx, r, httpClient, (*apigatewayv2.Client).UpdateRoute, updateHTTPRouteInput)
-			if err != nil {
-				return provider.Updated{}, err
-			}
 			for k := range d.Old.Object("RequestParameters").All() {
 				if d.New.Object("RequestParameters").Has(k) {
 					continue
@@ -154,7 +152,8 @@ func httpRoute() provider.Resource {
 					return provider.Updated{}, err
 				}
 			}
-			return provider.Updated{}, nil
+			_, err := provider.Invoke(ctx, r, httpClient, (*apigatewayv2.Client).UpdateRoute, updateHTTPRouteInput)
+			return provider.Updated{}, err
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := httpClient(r.Session).DeleteRoute(ctx, &apigatewayv2.DeleteRouteInput{ApiId: httpAPIOf(r), RouteId: ownID(r)})

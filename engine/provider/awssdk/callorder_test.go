@@ -31,6 +31,50 @@ func TestOrderOfCalls(t *testing.T) {
 			responses: responses{"GetFunctionConfiguration": {`{"LastUpdateStatus": "Successful"}`}},
 			calls:     "PutFunctionCodeSigningConfig UpdateFunctionConfiguration GetFunctionConfiguration UpdateFunctionCode",
 		},
+		"lambda/function.go: a new key encrypts the variables again": {
+			typ: "Lambda::Function", before: `{"Environment": {"Variables": {"A": "1"}}}`, after: `{"Environment": {"Variables": {"A": "1"}}, "KmsKeyArn": "k"}`, wait: provider.WaitNone,
+			responses: responses{"GetFunctionConfiguration": {`{"LastUpdateStatus": "Successful"}`}}, has: []string{`"A":"1"`},
+		},
+		"apigateway/method.go: a validator is removed without a value": {
+			typ: "ApiGateway::Method", id: "a|r|GET", before: `{"RequestValidatorId": "v"}`, after: `{}`, has: []string{`"path":"/requestValidatorId"}`},
+		},
+		"apigateway/authorizer.go: the list of pools is never empty": {
+			typ: "ApiGateway::Authorizer", before: `{"RestApiId": "a", "ProviderARNs": ["x"]}`, after: `{"RestApiId": "a", "ProviderARNs": ["y"]}`,
+			has: []string{`"value":"y"},{"op":"remove"`},
+		},
+		"apigatewayv2/stage.go: route settings are deleted first": {
+			typ: "ApiGatewayV2::Stage", before: `{"ApiId": "a", "RouteSettings": {"GET /": {}}}`, after: `{"ApiId": "a"}`, calls: "DeleteRouteSettings UpdateStage",
+		},
+		"apigatewayv2/route.go: parameters are deleted first": {
+			typ: "ApiGatewayV2::Route", before: `{"ApiId": "a", "RequestParameters": {"p": {"Required": true}}}`, after: `{"ApiId": "a"}`,
+			calls: "DeleteRouteRequestParameter UpdateRoute",
+		},
+		"cognitoidp/user_pool.go: only an empty list ends verification": {
+			typ: "Cognito::UserPool", before: `{"UserAttributeUpdateSettings": {"AttributesRequireVerificationBeforeUpdate": ["email"]}}`, after: `{}`,
+			responses: responses{"DescribeUserPool": {`{"UserPool": {}}`}}, has: []string{`"AttributesRequireVerificationBeforeUpdate":[]`},
+		},
+		"elbv2/target_group.go: tags follow a create that rejects them": {
+			typ: "ElasticLoadBalancingV2::TargetGroup", after: `{"Name": "n", "Protocol": "GENEVE", "Tags": [{"Key": "k", "Value": "v"}]}`,
+			responses: responses{"CreateTargetGroup": {"ValidationError: You cannot specify tags on creation of a GENEVE target group", `{"TargetGroups": [{"TargetGroupArn": "g"}]}`}},
+			calls:     "CreateTargetGroup CreateTargetGroup AddTags", has: []string{"Protocol=GENEVE&Version"},
+		},
+		"iam/instance_profile.go: a profile has one role at a time": {
+			typ: "IAM::InstanceProfile", before: `{"Roles": ["a"]}`, after: `{"Roles": ["b"]}`, calls: "RemoveRoleFromInstanceProfile AddRoleToInstanceProfile",
+		},
+		"kms/key.go: a key is enabled first": {
+			typ: "KMS::Key", before: `{"Enabled": false}`, after: `{"Enabled": true, "EnableKeyRotation": true}`, calls: "EnableKey EnableKeyRotation",
+		},
+		"kms/key.go: and disabled last": {
+			typ: "KMS::Key", before: `{}`, after: `{"Enabled": false, "EnableKeyRotation": true}`, calls: "EnableKeyRotation DisableKey",
+		},
+		"secretsmanager/secret.go: replicas are removed first": {
+			typ: "SecretsManager::Secret", before: `{"ReplicaRegions": [{"Region": "a"}]}`, after: `{"ReplicaRegions": [{"Region": "b"}]}`,
+			calls: "RemoveRegionsFromReplication ReplicateSecretToRegions",
+		},
+		"ec2/vpc_endpoint.go: private DNS is enabled with its options": {
+			typ: "EC2::VPCEndpoint", before: `{"DnsOptions": {"DnsRecordIpType": "ipv4"}}`, after: `{"DnsOptions": {"DnsRecordIpType": "ipv4"}, "PrivateDnsEnabled": true}`,
+			responses: responses{"DescribeVpcEndpoints": {`{"VpcEndpoints": [{"State": "available"}]}`}}, has: []string{"DnsRecordIpType=ipv4"},
+		},
 		"ec2/vpc_subnet.go: assignment and DNS64 end before the block is removed": {
 			typ: "EC2::Subnet", before: `{"Ipv6CidrBlock": "a", "AssignIpv6AddressOnCreation": true, "EnableDns64": true}`, after: `{}`,
 			responses: responses{"DescribeSubnets": {f(subnet, "a", "associated")}},
@@ -62,5 +106,12 @@ func TestEscapedMediaTypes(t *testing.T) {
 			has: []string{`"remove","path":"/binaryMediaTypes/*~1*"`, `"add","path":"/binaryMediaTypes/application~1pdf"`},
 		},
 		"another spelling": {typ: "ApiGateway::RestApi", before: escaped, after: `{"BinaryMediaTypes": ["*/*"]}`, lacks: []string{"UpdateRestApi"}},
+	})
+}
+
+func TestDeletingASchemaDocumentNeedsForce(t *testing.T) {
+	runExchanges(t, map[string]exchange{
+		"schema":  {typ: "SSM::Document", before: `{"DocumentType": "ApplicationConfigurationSchema"}`, has: []string{`"Force":true`}},
+		"command": {typ: "SSM::Document", before: `{"DocumentType": "Command"}`, lacks: []string{"Force"}},
 	})
 }

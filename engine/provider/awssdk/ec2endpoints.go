@@ -35,7 +35,7 @@ var (
 // kinds of endpoint.
 func modifyEndpoint(r *provider.Request, in *ec2.ModifyVpcEndpointInput) error {
 	d := provider.Compare(r.Previous, r.Properties)
-	if !d.Changed("DnsOptions") {
+	if !d.Changed("DnsOptions") && !(d.Changed("PrivateDnsEnabled") && aws.ToBool(in.PrivateDnsEnabled)) {
 		in.DnsOptions = nil
 	}
 	if !d.Changed("IpAddressType") {

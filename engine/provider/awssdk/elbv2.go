@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2/types"
 
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -260,4 +261,27 @@ func elbTagsOf(ctx context.Context, r *provider.Request, id string) (map[string]
 		return nil, err
 	}
 	return tagMap(out.TagDescriptions[0].Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value }), nil
+}
+
+type createFunc = func(context.Context, *provider.Request) (provider.Created, error)
+
+// orTaggedLater adds the tags in a second call if the create rejects them, as it can
+// for the listeners and target groups of a Gateway Load Balancer.
+func orTaggedLater(create createFunc) createFunc {
+	return func(ctx context.Context, r *provider.Request) (provider.Created, error) {
+		created, err := create(ctx, r)
+		if !provider.HasCode(err, "ValidationError") || !strings.Contains(err.Error(), "cannot specify tags on creation") {
+			return created, err
+		}
+		untagged := *r
+		untagged.Properties = r.Properties.Clone()
+		untagged.Properties.Delete("Tags")
+		if created, err = create(ctx, &untagged); err != nil {
+			return created, err
+		}
+		untagged.PhysicalID = created.PhysicalID
+		return created, retry.Step(ctx, func(ctx context.Context) error {
+			return elbTags().Add(ctx, &untagged, provider.TagMap(r.Properties.Value("Tags")))
+		})
+	}
 }

@@ -14,8 +14,8 @@ import (
 var (
 	createListenerInput = provider.Bind[elbv2.CreateListenerInput]()
 	modifyListenerInput = provider.Bind[elbv2.ModifyListenerInput](
-		provider.Sparse("Protocol"),
-		provider.Together("Protocol", "Certificates", "SslPolicy", "AlpnPolicy", "MutualAuthentication"),
+		provider.Sparse("Protocol", "Port", "Certificates", "SslPolicy", "AlpnPolicy"),
+		provider.Together("Protocol", "MutualAuthentication"),
 		provider.ID("ListenerArn"),
 		defaults("AWS::ElasticLoadBalancingV2::Listener"),
 		provider.Finish(func(r *provider.Request, in *elbv2.ModifyListenerInput) error {
@@ -40,13 +40,13 @@ func listener() provider.Resource {
 			}, func(k, v string) types.ListenerAttribute { return types.ListenerAttribute{Key: &k, Value: &v} }),
 		},
 		Tags: elbTags(),
-		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
+		Create: orTaggedLater(func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, elbOnce, (*elbv2.Client).CreateListener, createListenerInput)
 			if err != nil {
 				return provider.Created{}, err
 			}
 			return provider.Created{PhysicalID: *out.Listeners[0].ListenerArn}, nil
-		},
+		}),
 		Update: updateBy(elbClient, (*elbv2.Client).ModifyListener, modifyListenerInput),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := elbClient(r.Session).DeleteListener(ctx, &elbv2.DeleteListenerInput{ListenerArn: &r.PhysicalID})

@@ -42,14 +42,14 @@ func targetGroup() provider.Resource {
 			{Properties: []string{"Targets"}, Put: registerTargets},
 		},
 		Tags: elbTags(),
-		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
+		Create: orTaggedLater(func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, elbOnce, (*elbv2.Client).CreateTargetGroup, createTargetGroupInput)
 			if err != nil {
 				return provider.Created{}, err
 			}
 			g := out.TargetGroups[0]
 			return provider.Created{PhysicalID: *g.TargetGroupArn, Attributes: value.NewObject("LoadBalancerArns", list(g.LoadBalancerArns))}, nil
-		},
+		}),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			_, err := provider.Invoke(ctx, modified(r), elbClient, (*elbv2.Client).ModifyTargetGroup, modifyTargetGroupInput)
 			return provider.Updated{}, err

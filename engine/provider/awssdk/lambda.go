@@ -62,6 +62,7 @@ var (
 
 	updateFunctionInput = provider.Bind[lambda.UpdateFunctionConfigurationInput](
 		provider.Sparse(),
+		provider.Together("KmsKeyArn", "Environment"),
 		provider.ID("FunctionName"),
 		defaults("AWS::Lambda::Function"),
 		provider.Finish(func(r *provider.Request, in *lambda.UpdateFunctionConfigurationInput) error {

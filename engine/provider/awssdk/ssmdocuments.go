@@ -57,7 +57,7 @@ func ssmDocument() provider.Resource {
 		Tags:    ssmTags(types.ResourceTypeForTaggingDocument),
 		Create:  createBy(ssmOnce, (*ssm.Client).CreateDocument, createDocumentInput, func(o *ssm.CreateDocumentOutput) *string { return o.DocumentDescription.Name }),
 		Update:  updateDocument,
-		Delete:  provider.Call(ssmClient, (*ssm.Client).DeleteDocument, byID[ssm.DeleteDocumentInput]("Name")),
+		Delete:  provider.Call(ssmClient, (*ssm.Client).DeleteDocument, deleteDocumentInput),
 		Gone:    []string{"InvalidDocument"},
 		Wait:    documentActive,
 		Holder:  ssmHolder(types.ResourceTypeForTaggingDocument),
@@ -102,3 +102,9 @@ func updateDocument(ctx context.Context, r *provider.Request, d provider.Diff) (
 	_, err = ssmClient(r.Session).UpdateDocumentDefaultVersion(ctx, &ssm.UpdateDocumentDefaultVersionInput{Name: &r.PhysicalID, DocumentVersion: version})
 	return provider.Updated{}, err
 }
+
+var deleteDocumentInput = provider.Bind[ssm.DeleteDocumentInput](provider.Only(), provider.ID("Name"),
+	provider.Finish(func(r *provider.Request, in *ssm.DeleteDocumentInput) error {
+		in.Force = text(r.Properties, "DocumentType") == "ApplicationConfigurationSchema" // required for this type
+		return nil
+	}))

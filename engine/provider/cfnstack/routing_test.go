@@ -130,6 +130,7 @@ func TestPolicyCoversTakeover(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.contains(value.JSON(p.Documents[0]), "cloudformation:CreateStack")
+	a.contains(value.JSON(p.Documents[0]), "cloudformation:CancelUpdateStack")
 	a.contains(strings.Join(p.Unknown, " "), "service permissions for AWS::Athena::WorkGroup")
 }
 

@@ -63,7 +63,6 @@ var rejections = []rejection{
 	{service: "Lambda", code: "ResourceConflict", message: "concurrent update", wait: conflictWait},
 	{service: "Lambda", code: "ResourceInUse", wait: busyWait},
 	{service: "Lambda", code: "InvalidParameterValue", message: "throttled by EC2", wait: quotaWait},
-	{service: "Lambda", operation: "PutFunctionEventInvokeConfig", code: "InvalidParameterValue", message: "destination ARN", wait: visibilityWait},
 
 	{service: "RDS", operation: "ModifyDBInstance", code: "InvalidDBInstanceState", message: "your request later", wait: busyWait},
 

@@ -12,12 +12,15 @@ import (
 func retriedFor(t *testing.T, call Call, code, message string) (d time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		deleting := strings.HasPrefix(call.Operation, "Delete")
-		task := Task{Classifier: Classifier{Deleting: deleting, NewDependency: func() bool { return true }}}
+		policy := ForCreate(Classifier{NewDependency: func() bool { return true }})
+		if deleting {
+			policy = ForDelete(Classifier{})
+		}
 		send := func(ctx context.Context) error {
 			return call.Do(ctx, func(context.Context) error { return awsError(code, message, 400) })
 		}
 		start := time.Now()
-		err := Do(InSteps(t.Context(), task), Policy{}, task, func(ctx context.Context) error {
+		err := Do(InSteps(t.Context(), Task{}), policy, Task{}, func(ctx context.Context) error {
 			if deleting {
 				return WhileBlocked(ctx, send)
 			}
@@ -94,7 +97,6 @@ func TestErrorsThatTerraformRetries(t *testing.T) {
 		{"lambda/function.go", "Lambda", "CreateFunction", "InvalidParameterValueException", "KMS key is invalid for CreateGrant", brief},
 		{"lambda/function.go", "Lambda", "CreateFunction", "InvalidParameterValueException", "throttled by EC2", long},
 		{"lambda/function.go", "Lambda", "PublishVersion", "ResourceConflictException", "in progress", long},
-		{"lambda/function_event_invoke_config.go", "Lambda", "PutFunctionEventInvokeConfig", "InvalidParameterValueException", "destination ARN", brief},
 		{"lambda/permission.go", "Lambda", "AddPermission", "ResourceConflictException", "concurrent update", brief},
 		{"logs/group.go", "CloudWatch Logs", "DeleteLogGroup", "OperationAbortedException", "", brief},
 		{"rds/cluster.go", "RDS", "DeleteDBCluster", "InvalidDBClusterStateFault", "", long},
@@ -113,13 +115,14 @@ func TestErrorsThatTerraformRetries(t *testing.T) {
 		{"sqs/queue.go", "SQS", "CreateQueue", "AWS.SimpleQueueService.QueueDeletedRecently", "", brief},
 		{"sqs/attribute_funcs.go", "SQS", "SetQueueAttributes", "InvalidAttributeValue", "Invalid value for the parameter Policy", brief},
 
-		{"dynamodb/table.go", "DynamoDB", "DeleteTable", "LimitExceededException", "Subscriber limit exceeded", 0},                     // a quota, unless it counts simultaneous operations
-		{"ec2/vpc_route.go", "EC2", "CreateRoute", "InvalidParameterException", "", 0},                                                 // no message distinguishes it from a template error
-		{"sns/topic.go", "SNS", "SetTopicAttributes", "InvalidParameter", "", 0},                                                       // the same
-		{"rds/instance.go", "RDS", "ModifyDBInstance", "InvalidParameterCombination", "previous storage change is being optimized", 0}, // takes hours
-		{"lambda/function.go", "Lambda", "DeleteFunction", "InvalidParameterValueException", "because it is a replicated function", 0}, // takes hours; the next deploy retries
-		{"rds/cluster.go", "RDS", "DeleteDBCluster", "InvalidDBClusterStateFault", "cluster is a part of a global cluster", 0},         // we do not detach it first
-		{"ssm/parameter.go", "SSM", "PutParameter", "ValidationException", "Tier is not supported", 0},                                 // succeeds only by dropping a declared property
+		{"dynamodb/table.go", "DynamoDB", "DeleteTable", "LimitExceededException", "Subscriber limit exceeded", 0},                                   // a quota, unless it counts simultaneous operations
+		{"ec2/vpc_route.go", "EC2", "CreateRoute", "InvalidParameterException", "", 0},                                                               // no message distinguishes it from a template error
+		{"sns/topic.go", "SNS", "SetTopicAttributes", "InvalidParameter", "", 0},                                                                     // the same
+		{"rds/instance.go", "RDS", "ModifyDBInstance", "InvalidParameterCombination", "previous storage change is being optimized", 0},               // takes hours
+		{"lambda/function.go", "Lambda", "DeleteFunction", "InvalidParameterValueException", "because it is a replicated function", 0},               // takes hours; the next deploy retries
+		{"rds/cluster.go", "RDS", "DeleteDBCluster", "InvalidDBClusterStateFault", "cluster is a part of a global cluster", 0},                       // we do not detach it first
+		{"ssm/parameter.go", "SSM", "PutParameter", "ValidationException", "Tier is not supported", 0},                                               // succeeds only by dropping a declared property
+		{"lambda/function_event_invoke_config.go", "Lambda", "PutFunctionEventInvokeConfig", "InvalidParameterValueException", "destination ARN", 0}, // also the message for a wrong ARN
 	} {
 		call := Call{c.service, c.operation}
 		if got := retriedFor(t, call, c.code, c.message); got < c.atLeast || c.atLeast == 0 && got > 0 {

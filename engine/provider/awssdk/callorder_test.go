@@ -33,7 +33,7 @@ func TestOrderOfCalls(t *testing.T) {
 		},
 		"lambda/function.go: a new key encrypts the variables again": {
 			typ: "Lambda::Function", before: `{"Environment": {"Variables": {"A": "1"}}}`, after: `{"Environment": {"Variables": {"A": "1"}}, "KmsKeyArn": "k"}`, wait: provider.WaitNone,
-			responses: responses{"GetFunctionConfiguration": {`{"LastUpdateStatus": "Successful"}`}}, has: []string{`"A":"1"`},
+			has: []string{`"A":"1"`},
 		},
 		"apigateway/method.go: a validator is removed without a value": {
 			typ: "ApiGateway::Method", id: "a|r|GET", before: `{"RequestValidatorId": "v"}`, after: `{}`, has: []string{`"path":"/requestValidatorId"}`},
@@ -51,11 +51,11 @@ func TestOrderOfCalls(t *testing.T) {
 		},
 		"cognitoidp/user_pool.go: only an empty list ends verification": {
 			typ: "Cognito::UserPool", before: `{"UserAttributeUpdateSettings": {"AttributesRequireVerificationBeforeUpdate": ["email"]}}`, after: `{}`,
-			responses: responses{"DescribeUserPool": {`{"UserPool": {}}`}}, has: []string{`"AttributesRequireVerificationBeforeUpdate":[]`},
+			has: []string{`"AttributesRequireVerificationBeforeUpdate":[]`},
 		},
 		"elbv2/target_group.go: tags follow a create that rejects them": {
 			typ: "ElasticLoadBalancingV2::TargetGroup", after: `{"Name": "n", "Protocol": "GENEVE", "Tags": [{"Key": "k", "Value": "v"}]}`,
-			responses: responses{"CreateTargetGroup": {"ValidationError: You cannot specify tags on creation of a GENEVE target group", `{"TargetGroups": [{"TargetGroupArn": "g"}]}`}},
+			responses: responses{"CreateTargetGroup": {"!ValidationError: You cannot specify tags on creation of a GENEVE target group", `{"TargetGroups": [{"TargetGroupArn": "g"}]}`}},
 			calls:     "CreateTargetGroup CreateTargetGroup AddTags", has: []string{"Protocol=GENEVE&Version"},
 		},
 		"iam/instance_profile.go: a profile has one role at a time": {
@@ -73,7 +73,7 @@ func TestOrderOfCalls(t *testing.T) {
 		},
 		"ec2/vpc_endpoint.go: private DNS is enabled with its options": {
 			typ: "EC2::VPCEndpoint", before: `{"DnsOptions": {"DnsRecordIpType": "ipv4"}}`, after: `{"DnsOptions": {"DnsRecordIpType": "ipv4"}, "PrivateDnsEnabled": true}`,
-			responses: responses{"DescribeVpcEndpoints": {`{"VpcEndpoints": [{"State": "available"}]}`}}, has: []string{"DnsRecordIpType=ipv4"},
+			has: []string{"DnsRecordIpType=ipv4"},
 		},
 		"ec2/vpc_subnet.go: assignment and DNS64 end before the block is removed": {
 			typ: "EC2::Subnet", before: `{"Ipv6CidrBlock": "a", "AssignIpv6AddressOnCreation": true, "EnableDns64": true}`, after: `{}`,

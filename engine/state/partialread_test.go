@@ -9,9 +9,7 @@ import (
 func TestPartialBodyIsReadAgain(t *testing.T) {
 	c := newCloud(t)
 	s := open(t, c.overHTTP(t))
-	if _, err := s.put(t.Context(), "key", []byte("whole"), typeJSON, always); err != nil {
-		t.Fatal(err)
-	}
+	c.PutObject(bucket, "key", []byte("whole"))
 	cut := make(chan bool, 1)
 	c.on("GetObject", "key", 0, 1, func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 		cut <- true

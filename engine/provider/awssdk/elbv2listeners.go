@@ -83,6 +83,7 @@ var (
 	createRuleInput = provider.Bind[elbv2.CreateRuleInput]()
 	modifyRuleInput = provider.Bind[elbv2.ModifyRuleInput](
 		provider.Sparse(),
+		provider.Together("Conditions", "Transforms"),
 		provider.ID("RuleArn"),
 		provider.Finish(func(r *provider.Request, in *elbv2.ModifyRuleInput) error {
 			if r.Previous.Has("Transforms") && len(in.Transforms) == 0 {

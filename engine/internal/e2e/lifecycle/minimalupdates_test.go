@@ -48,7 +48,7 @@ func TestUnchangeablePropertyWithoutDataNeedsConsent(t *testing.T) {
 	deploy := func(creates int) {
 		t.Helper()
 		_, err := s.Process().Engine.Deploy(t.Context(), options)
-		if got := s.CountRequests("CreateGraphqlApi"); got != creates {
+		if got := s.CountRequests("POST /v1/apis"); got != creates {
 			t.Fatalf("%d creates, want %d: %v\n%s", got, creates, err, &s.Output)
 		}
 	}

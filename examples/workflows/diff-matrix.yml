@@ -15,7 +15,7 @@ env:
   CDK_DEFAULT_ACCOUNT: "123456789012" # without credentials, cdk synth cannot look it up
 
 jobs:
-  # The app and its dependencies run without id-token, so they cannot assume the role.
+  # The app and its dependencies run without id-token, so this job cannot assume the role.
   stacks:
     if: github.event.pull_request.head.repo.full_name == github.repository
     runs-on: ubuntu-latest

@@ -15,7 +15,7 @@ env:
   CDK_DEFAULT_ACCOUNT: "[[Account]]"
 
 jobs:
-  # The app and its dependencies run here, without id-token, so they cannot assume a role.
+  # The app and its dependencies run here, without id-token, so this job cannot assume a role.
   synth:
     runs-on: ubuntu-latest
     timeout-minutes: 30

@@ -18,7 +18,7 @@ env:
   CDK_DEFAULT_ACCOUNT: "[[Account]]"
 
 jobs:
-  # The app and its dependencies run here, without id-token, so they cannot assume a role.
+  # The app and its dependencies run here, without id-token, so this job cannot assume a role.
   synth:
     # Pull requests from forks cannot assume the role.
     if: github.event_name == 'merge_group' || github.event.pull_request.head.repo.full_name == github.repository

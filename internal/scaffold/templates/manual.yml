@@ -49,7 +49,7 @@ env:
   CDK_DEFAULT_ACCOUNT: "[[Account]]"
 
 jobs:
-  # The app and its dependencies run here, without id-token, so they cannot assume a role.
+  # The app and its dependencies run here, without id-token, so this job cannot assume a role.
   synth:
     if: [[NeedsApp]]
     runs-on: ubuntu-latest

@@ -82,6 +82,9 @@ func (m *team) deploy(a action) *process {
 			m.t.Fatal(err)
 		}
 	}
+	if resources, _ := m.tree.templates(""); len(resources[otherStackName]) == 0 && m.bucket.get(stackName, stateFile).Resources == nil {
+		clear(m.serving) // no stack of the app has state, so it looks like a new app
+	}
 	m.noteIntent(a)
 	p := m.diffAndDeploy(a.step, options)
 	m.checkItems(a, p)

@@ -36,7 +36,7 @@ var budgets = map[string]budget{
 	crowdedBucket[1].name: {requests: 380, chain: 30},
 	crowdedBucket[3].name: {requests: 430, chain: 40},
 
-	"5,000 resources, plan":                      {requests: 7, chain: 5}, // the other records of the bucket, for who has a declared name, beside the planning
+	"5,000 resources, plan":                      {requests: 8, chain: 5}, // one lists the other stacks, and one checks the managed policy of all roles
 	"5,000 resources, plan of a change of 1,000": {requests: 4, chain: 3},
 	"150 resources, no change":                   {requests: 10, chain: 4},
 }

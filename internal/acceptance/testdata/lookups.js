@@ -29,5 +29,5 @@ stack.addMetadata('Results', {
   parameters: ['/present', '/absent'].map((name) => cdk.aws_ssm.StringParameter.valueFromLookup(stack, name, 'default')),
   asset: new cdk.aws_s3_assets.Asset(stack, 'Asset', { path: 'site' }).s3ObjectKey,
   files: ['logo.svg', 'api.yaml', 'app.js', 'run'].map((name) => new cdk.aws_s3_assets.Asset(stack, name, { path: `site/${name}` }).s3ObjectKey),
-  built: stack.synthesizer.addFileAsset({ sourceHash: 'built', packaging: 'zip', executable: ['echo', `${__dirname}/site/run`] }).objectKey,
+  built: stack.synthesizer.addFileAsset({ sourceHash: 'built', executable: ['echo', `${__dirname}/site/run`] }).objectKey,
 });

@@ -197,3 +197,15 @@ func TestDNSRecordsOfOneName(t *testing.T) {
 	}
 	f.WantUnchanged()
 }
+
+// CloudFormation knows a trail by its name, but tagging it takes the ARN.
+func TestTrailIsImportedByItsARN(t *testing.T) {
+	t.Parallel()
+	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, resources(`"Logs": {"Type": "AWS::S3::Bucket"}`,
+		`"Trail": {"Type": "AWS::CloudTrail::Trail", "Properties": {"TrailName": "audit", "IsLogging": true, "S3BucketName": {"Ref": "Logs"}}}`))
+	f.Deploy()
+	f.MustExport()
+	if id := fetch(f.Import())(t).Mapping()["Trail"]; !strings.HasSuffix(id, ":trail/audit") {
+		t.Errorf("imported as %s", id)
+	}
+}

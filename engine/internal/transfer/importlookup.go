@@ -158,7 +158,9 @@ func (c components) readByID(ctx context.Context, req *provider.Request, driver 
 	if name := attribute.RefSource(req.Type, req.Properties); s.properties.Has(name) && !req.Properties.Has(name) {
 		s.attributes = staterow.Merge(value.NewObject(name, s.properties.Value(name)), s.attributes)
 	}
-	s.id = ownID(req.Type, s.id, s.properties)
+	if res.Identifier == nil { // otherwise the provider's ID is not the primary identifier
+		s.id = ownID(req.Type, s.id, s.properties)
+	}
 	return s, nil
 }
 

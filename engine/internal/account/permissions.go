@@ -85,11 +85,15 @@ func RequiredPermissions(ctx context.Context, env *run.Env, opt PermissionsOptio
 	if credentialsErr == nil {
 		b.addBucketKeys(ctx)
 	}
-	out := b.finish()
+	out, required := b.finish()
 	if !opt.Check {
 		return out, credentialsErr
 	}
 	out.Caller, out.Missing, err = simulate(ctx, env, b.policy.Statements())
+	var optional []string
+	if out.Missing, optional = splitMissing(out.Missing, required); optional != nil {
+		out.Notes = append(out.Notes, "some checks and diagnostics are skipped without "+strings.Join(optional, ", "))
+	}
 	return out, err
 }
 
@@ -104,6 +108,7 @@ type policyBuilder struct {
 
 	policy         permission.Policy
 	buckets        map[string]string // regions of the state and asset buckets
+	optional       permission.Policy // reads that a run skips if they are denied
 	passedRoles    []string
 	notes, unknown []string
 }
@@ -200,14 +205,18 @@ func (b *policyBuilder) addAssets(t *app.Target) error {
 	return nil
 }
 
-func (b *policyBuilder) finish() *Permissions {
+func (b *policyBuilder) finish() (_ *Permissions, required []permission.Statement) {
 	if slices.Contains(b.passedRoles, permission.Anything) {
 		b.passedRoles = []string{permission.Anything}
 	}
 	b.policy.Allow("PassRole", []string{"iam:PassRole"}, b.passedRoles...)
+	required = b.policy.Statements()
+	for _, s := range b.optional.Statements() {
+		b.policy.Allow("", s.Actions, s.Resources...)
+	}
 	documents := b.policy.Documents()
 	if len(documents) > 1 {
 		b.note("one managed policy would be too long; attach all %d, which --json prints as the list \"policies\"", len(documents))
 	}
-	return &Permissions{Documents: documents, Notes: b.notes, Unknown: b.unknown}
+	return &Permissions{Documents: documents, Notes: b.notes, Unknown: b.unknown}, required
 }

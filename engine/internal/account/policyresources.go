@@ -62,7 +62,7 @@ func (b *policyBuilder) route(r policyResource) (provider.Decision, error) {
 }
 
 func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resources []policyResource) {
-	cloud, read := map[string]bool{}, map[string]bool{}
+	cloud, read, checked := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, resource := range resources {
 		r := resource.Resource
 		if catalog.Of(r.Type).MayLackHandlers {
@@ -71,7 +71,7 @@ func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resourc
 		b.addPasswordHash(r)
 		decision, err := b.route(resource)
 		if err == nil && b.addPrechecks(r, decision.Route.ProvisionedBy) {
-			read[r.Type] = true
+			checked[r.Type] = true
 		}
 		switch {
 		case err != nil:
@@ -112,6 +112,7 @@ func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resourc
 	}
 	b.addCloudControl(ctx, t, cloud)
 	b.addCloudControlReads(ctx, t.Region, read)
+	b.addPrecheckReads(ctx, t.Region, checked)
 }
 
 func (b *policyBuilder) addSDK(t *app.Target, r *template.Resource) {
@@ -164,7 +165,7 @@ func (b *policyBuilder) addPasswordHash(r *template.Resource) {
 func readActions(actions []string) []string {
 	return slices.DeleteFunc(slices.Clone(actions), func(a string) bool {
 		_, name, _ := strings.Cut(a, ":")
-		return !slices.ContainsFunc([]string{"GET", "Get", "List", "Describe", "Head", "BatchGet"}, func(verb string) bool { return strings.HasPrefix(name, verb) })
+		return !slices.ContainsFunc([]string{"GET", "Get", "List", "Describe", "Head", "BatchGet", "Validate"}, func(verb string) bool { return strings.HasPrefix(name, verb) })
 	})
 }
 

@@ -169,3 +169,16 @@ func TestPermissionsAreChecked(t *testing.T) {
 		t.Errorf("a refused simulation: %v, want the policy and what to do", err)
 	}
 }
+
+func TestPlanChecksNeedOnlyOptionalReads(t *testing.T) {
+	t.Parallel()
+	e, aws := enginetest.NewEngine(t)
+	dir := t.TempDir()
+	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Trail": {"Type": "AWS::CloudTrail::Trail",
+		"Properties": {"TrailName": "audit", "S3BucketName": "logs", "IsLogging": true}}`})
+	aws.Deny("cloudtrail:GetTrail", "cloudtrail:CreateTrail")
+	p := enginetest.Must(e.Permissions(t.Context(), engine.PermissionsOptions{Selection: engine.Selection{Assembly: dir}, For: permission.Plan, Check: true}))
+	if len(p.Missing) > 0 || !slices.Contains(p.Notes, "some checks and diagnostics are skipped without cloudtrail:GetTrail") {
+		t.Errorf("missing %q, notes %q", p.Missing, p.Notes)
+	}
+}

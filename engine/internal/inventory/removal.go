@@ -83,6 +83,9 @@ func DeletionOrder(all []Instance) (keys []string, waits graph.Edges) {
 	for i, in := range all {
 		keys = append(keys, in.LogicalID+" "+strconv.Itoa(i))
 		byID[in.LogicalID] = append(byID[in.LogicalID], i)
+		if id := state.Subject(in.LogicalID); id != in.LogicalID { // a recovered replacement has a key of its own
+			byID[id] = append(byID[id], i)
+		}
 	}
 	type use struct{ user, used string }
 	var named, sole, possible []use
@@ -91,7 +94,7 @@ func DeletionOrder(all []Instance) (keys []string, waits graph.Edges) {
 			several := len(byID[id]) > 1
 			for _, j := range byID[id] {
 				switch u := (use{keys[i], keys[j]}); {
-				case id == in.LogicalID:
+				case id == in.LogicalID, i == j:
 				case (several || all[j].Role == Deposed) && staterow.Mentions(in.Row.Properties, all[j].Row):
 					named = append(named, u)
 				case !several:

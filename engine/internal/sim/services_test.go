@@ -136,6 +136,15 @@ func (c *cloud) serveSubnets(input any) (any, error) {
 			return &ec2.CreateSubnetOutput{Subnet: new(describe(r))}, nil
 		})
 	case *ec2.DescribeSubnetsInput:
+		if len(in.Filters) == 1 && *in.Filters[0].Name == "vpc-id" {
+			out := &ec2.DescribeSubnetsOutput{}
+			for _, r := range c.resources {
+				if r.typ == subnetType && r.props["VpcId"] == in.Filters[0].Values[0] {
+					out.Subnets = append(out.Subnets, describe(r))
+				}
+			}
+			return out, nil
+		}
 		return c.with(subnetType, in.SubnetIds[0], func(r *resource) (any, error) {
 			return &ec2.DescribeSubnetsOutput{Subnets: []ec2types.Subnet{describe(r)}}, nil
 		})

@@ -7,6 +7,7 @@ import (
 
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/ownership"
+	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 )
@@ -27,11 +28,17 @@ func (p *Plan) MayHaveLeft(ctx context.Context, typ string, matches func(*state.
 	if pending != nil && slices.ContainsFunc(pending.Operations, func(op state.OpenOperation) bool { return op.ResourceType == typ }) {
 		return true, nil
 	}
+	journal, journalErr := p.stack.Objects.ReadJournal(ctx)
+	if journal != nil && slices.ContainsFunc(journal.Segments, func(s *state.Segment) bool {
+		return slices.ContainsFunc(s.Failed, func(op *state.Operation) bool { return op.ResourceType == typ && staterow.IsPartialCreate(op) })
+	}) {
+		return true, nil
+	}
 	entries, err := p.stack.Ledger.Peek(ctx, p.compared)
 	for _, entry := range entries {
 		if entry.Type() == typ {
 			return true, nil
 		}
 	}
-	return false, cmp.Or(pendingErr, err)
+	return false, cmp.Or(pendingErr, journalErr, err)
 }

@@ -55,7 +55,7 @@ func TestOnlyTheExecutorChangesResources(t *testing.T) {
 		guarded: func(callee string) bool { return strings.HasPrefix(callee, "provider") },
 		owner:   "step/calls.go",
 		reads: `Adopt Attributes AwaitCreates AwaitDelete AwaitDeleted AwaitIdle Candidates Deleting Existing FailedSince Find
-			FindOwned Holder Lookup Lookups Observing OverQuota Owner Read Remains Sleep Verify`,
+			FindOwned Holder Latest Lookup Lookups Observing OverQuota Owner Read Remains Sleep Verify`,
 		exceptions: map[string]string{
 			"checkpoint provider/customresource.Provider.Discard": "deletes a handler's response object, not a resource",
 			"settle provider/customresource.Provider.Discard":     "deletes a handler's response object, not a resource",

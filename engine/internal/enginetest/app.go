@@ -34,11 +34,11 @@ func WriteApp(t *testing.T, dir string, stacks map[string]string) {
 }
 
 // DeployAll returns the options to deploy every stack of an assembly.
-func DeployAll(dir string) engine.DeployOptions {
-	return engine.DeployOptions{
+func DeployAll(t testing.TB, dir string) engine.DeployOptions {
+	return withBehavior(t, engine.DeployOptions{
 		Selection:       engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}},
 		ResourceTimeout: time.Minute, StackConcurrency: 2,
-	}
+	})
 }
 
 // RecreateOptions returns the options to recreate a resource.
@@ -49,7 +49,7 @@ func RecreateOptions(logicalID string) engine.DeployOptions {
 // DeployOne deploys one stack without its dependencies.
 func DeployOne(t *testing.T, e *engine.Engine, dir, stack string) *result.Stack {
 	t.Helper()
-	opt := DeployAll(dir)
+	opt := DeployAll(t, dir)
 	opt.Selection.Selection = assembly.Selection{Patterns: []string{stack}, Exclusively: true}
 	run, err := e.Deploy(t.Context(), opt)
 	if err != nil || len(run.Stacks) != 1 {

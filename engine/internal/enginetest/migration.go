@@ -13,7 +13,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 
 	"github.com/org/cdkd-action/engine"
-	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/timescale"
 )
@@ -76,13 +75,13 @@ func (f *Migration) Write(name, text string) {
 
 // Selection selects the app's stack.
 func (f *Migration) Selection() engine.Selection {
-	return engine.Selection{Assembly: f.Dir, Selection: assembly.Selection{All: true}}
+	return DeployAll(f.T, f.Dir).Selection
 }
 
 // Deploy deploys the app.
 func (f *Migration) Deploy() {
 	f.T.Helper()
-	if run, err := f.Engine.Deploy(timescale.Faster(f.T.Context(), 1000), DeployAll(f.Dir)); err != nil || run.Outcome.ExitCode() != 0 {
+	if run, err := f.Engine.Deploy(timescale.Faster(f.T.Context(), 1000), DeployAll(f.T, f.Dir)); err != nil || run.Outcome.ExitCode() != 0 {
 		f.T.Fatalf("deploy: %v: %+v", err, run)
 	}
 }
@@ -182,7 +181,7 @@ func (f *Migration) Existing(name string) map[string]string {
 // WantUnchanged fails unless a deploy has no changes.
 func (f *Migration) WantUnchanged() {
 	f.T.Helper()
-	run, err := f.Engine.Deploy(f.T.Context(), DeployAll(f.Dir))
+	run, err := f.Engine.Deploy(f.T.Context(), DeployAll(f.T, f.Dir))
 	if err != nil || run.Outcome.ExitCode() != 0 || run.Stacks[0].Counts.Unchanged == 0 || run.Stacks[0].Counts.Created+run.Stacks[0].Counts.Updated+run.Stacks[0].Counts.Deleted > 0 {
 		f.T.Errorf("a deploy afterwards: %v: %+v", err, run.Stacks[0].Counts)
 	}

@@ -47,7 +47,7 @@ func NewMultiStack(t *testing.T) *MultiStack {
 func (v *MultiStack) Deploy(app Stacks, only ...string) *result.Run {
 	v.T.Helper()
 	v.Write(app)
-	opt := DeployAll(v.Dir)
+	opt := DeployAll(v.T, v.Dir)
 	if only != nil {
 		opt.Selection.Selection = assembly.Selection{Patterns: only, Exclusively: true}
 	}

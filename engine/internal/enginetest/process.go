@@ -53,13 +53,7 @@ func (s *Stack) process(actions bool) *Process {
 // Deploy deploys the stack.
 func (r *Process) Deploy() *result.Stack {
 	r.s.T.Helper()
-	run, err := r.Engine.Deploy(r.s.T.Context(), engine.DeployOptions{
-		Selection: engine.Selection{Assembly: r.s.Dir, Selection: assembly.Selection{All: true}}, ResourceTimeout: time.Hour, NoRollback: true,
-	})
-	if err != nil {
-		r.s.T.Fatal(err)
-	}
-	return run.Stacks[0]
+	return r.DeployWith(engine.DeployOptions{NoRollback: true})
 }
 
 // DeployWith deploys the stack with options.
@@ -67,7 +61,7 @@ func (r *Process) DeployWith(opt engine.DeployOptions) *result.Stack {
 	r.s.T.Helper()
 	opt.Selection = engine.Selection{Assembly: r.s.Dir, Selection: assembly.Selection{All: true}}
 	opt.ResourceTimeout = time.Hour
-	run, err := r.Engine.Deploy(r.s.T.Context(), opt)
+	run, err := r.Engine.Deploy(r.s.T.Context(), withBehavior(r.s.T, opt))
 	if err != nil {
 		r.s.T.Fatal(err)
 	}

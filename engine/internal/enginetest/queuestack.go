@@ -48,14 +48,14 @@ func (f *QueueStack) TryDeploy(fails, keep bool, resources ...string) (*result.R
 	if fails {
 		defer f.AWS.RemoveFault(f.AWS.AddFault(sandbox.Fault{Service: "ssm", Action: "PutParameter", Status: 400, Code: "ValidationException"}))
 	}
-	opt := DeployAll(f.Dir)
+	opt := DeployAll(f.T, f.Dir)
 	opt.NoRollback = keep
 	return f.Engine().Deploy(f.T.Context(), opt)
 }
 
 // Destroy destroys the stack.
 func (f *QueueStack) Destroy(e *engine.Engine) (*result.Run, error) {
-	return e.Destroy(f.T.Context(), engine.DestroyOptions{Selection: DeployAll(f.Dir).Selection, ResourceTimeout: time.Minute})
+	return e.Destroy(f.T.Context(), engine.DestroyOptions{Selection: DeployAll(f.T, f.Dir).Selection, ResourceTimeout: time.Minute})
 }
 
 // KillAfter runs work until the nth queue action has taken effect.

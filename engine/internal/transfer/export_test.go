@@ -153,7 +153,7 @@ func TestExportAsksForSecrets(t *testing.T) {
 	f.Engine, f.AWS = enginetest.NewEngine(t)
 	f.Write("manifest.json", `{"version": "48.0.0", "artifacts": {"Formed": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "formed.json"}}}}`)
 	f.Write("formed.json", `{"Parameters": {"Word": {"Type": "String", "NoEcho": true}}, "Resources": {"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Ref": "Word"}}}}}`)
-	opt := enginetest.DeployAll(f.Dir)
+	opt := enginetest.DeployAll(t, f.Dir)
 	opt.Parameters = map[string]string{"Word": "hunter2!"}
 	if run, err := f.Engine.Deploy(t.Context(), opt); err != nil || run.Outcome.ExitCode() != 0 {
 		t.Fatalf("deploy: %v", err)
@@ -175,6 +175,7 @@ func TestExportAsksForSecrets(t *testing.T) {
 // nor is one exported whose imports nobody exports there (S-316).
 func TestExportRefusals(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
 	if _, err := f.Export(); err != nil {
 		t.Fatal(err)
@@ -194,7 +195,7 @@ func TestExportRefusals(t *testing.T) {
 func TestExportNestedWithStackTags(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigration(t, enginetest.MigrationTemplate)
-	opt := enginetest.DeployAll(f.Dir)
+	opt := enginetest.DeployAll(t, f.Dir)
 	opt.Features.Tags = map[string]string{"team": "shop"}
 	if run, err := f.Engine.Deploy(t.Context(), opt); err != nil || run.Outcome.ExitCode() != 0 {
 		t.Fatalf("deploy: %v: %+v", err, run)

@@ -211,7 +211,7 @@ func TestTakeOverOfWhatCloudFormationMade(t *testing.T) {
 	if err != nil || !i.Retired || i.Count(engine.ImportDone) != 4 {
 		t.Fatalf("%v: %+v", err, i)
 	}
-	opt := enginetest.DeployAll(f.Dir)
+	opt := enginetest.DeployAll(t, f.Dir)
 	opt.Parameters = map[string]string{"Word": "given"}
 	if run, err := f.Engine.Deploy(t.Context(), opt); err != nil || run.Stacks[0].Counts.Unchanged != 4 {
 		t.Errorf("a deploy with the same parameters: %v: %+v", err, run.Stacks[0].Counts)
@@ -256,7 +256,7 @@ func TestTakeOverOfStoredParameters(t *testing.T) {
 		t.Fatalf("%v: %+v", err, i)
 	}
 	store("after")
-	run, err := engine.New(enginetest.ConfigOn(t, f.AWS)).Deploy(t.Context(), enginetest.DeployAll(f.Dir))
+	run, err := engine.New(enginetest.ConfigOn(t, f.AWS)).Deploy(t.Context(), enginetest.DeployAll(t, f.Dir))
 	if err != nil || run.Stacks[0].Counts.Updated != 1 || run.Stacks[0].Counts.Unchanged != 1 {
 		t.Fatalf("%v: %+v", err, run.Stacks[0].Counts)
 	}

@@ -124,7 +124,7 @@ func TestDeeplyNestedStacks(t *testing.T) {
 
 	f.Write("formed.json", resources(deep, nested("Inner", "flat.json", "")))
 	f.Write("flat.json", resources(topic))
-	opt := enginetest.DeployAll(f.Dir)
+	opt := enginetest.DeployAll(t, f.Dir)
 	opt.Moves = fetch(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Formed~Inner~Deep.Queue": "Formed~Deep.Queue"}}]}`)))(t)
 	must(f.Engine.Deploy(t.Context(), opt))(t)
 	if got := fetch(f.Export())(t).Nested[0].Resources[0].PhysicalID; got != queue {
@@ -135,6 +135,7 @@ func TestDeeplyNestedStacks(t *testing.T) {
 // One rehearsal finds all of these, and the export succeeds after their remedies.
 func TestExportObstacles(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	long := strings.Repeat("N", 125)
 	const gone = `"Gone": {"Type": "AWS::SQS::Queue"},`
 	const outputs = `"Outputs": {"O": {"Value": "v", "Export": {"Name": "taken"}}}`

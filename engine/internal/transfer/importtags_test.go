@@ -42,7 +42,7 @@ func TestImportByTag(t *testing.T) {
 	e, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, taggedApp())
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome.ExitCode() != 0 {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome.ExitCode() != 0 {
 		t.Fatalf("deploy: %v: %+v", err, run.Stacks[0].Failures)
 	}
 	ids := func() map[string]string {
@@ -65,7 +65,7 @@ func TestImportByTag(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	opt := engine.ImportOptions{Selection: enginetest.DeployAll(dir).Selection, Tagged: &engine.Tagged{With: map[string]string{"app": "shop"}, By: component}}
+	opt := engine.ImportOptions{Selection: enginetest.DeployAll(t, dir).Selection, Tagged: &engine.Tagged{With: map[string]string{"app": "shop"}, By: component}}
 	p, err := e.Permissions(t.Context(), engine.PermissionsOptions{Selection: opt.Selection, For: permission.Import})
 	if err != nil {
 		t.Fatal(err)
@@ -79,7 +79,7 @@ func TestImportByTag(t *testing.T) {
 	if diff := cmp.Diff(want, ids()); diff != "" {
 		t.Errorf("recorded (-deployed +imported):\n%s", diff)
 	}
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Stacks[0].Counts.Unchanged != len(want) {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Stacks[0].Counts.Unchanged != len(want) {
 		t.Errorf("a deploy afterwards: %v: %+v", err, run.Stacks[0].Counts)
 	}
 

@@ -49,7 +49,7 @@ func refusedAll(f *enginetest.Migration, remedy string) {
 		return err.Error(), engine.Remedy(err)
 	}
 	for name, do := range map[string]func() (string, string){
-		"deploy": func() (string, string) { return run(f.Engine.Deploy(ctx, enginetest.DeployAll(f.Dir))) },
+		"deploy": func() (string, string) { return run(f.Engine.Deploy(ctx, enginetest.DeployAll(f.T, f.Dir))) },
 		"destroy": func() (string, string) {
 			return run(f.Engine.Destroy(ctx, engine.DestroyOptions{Selection: f.Selection()}))
 		},
@@ -284,7 +284,7 @@ func TestExportFinishesWithoutARecord(t *testing.T) {
 		t.Fatalf("the first run: %v; half way: %q", err, f.Step())
 	}
 	f.AWS.RemoveFault("stays")
-	run, err := f.Engine.Deploy(t.Context(), enginetest.DeployAll(f.Dir))
+	run, err := f.Engine.Deploy(t.Context(), enginetest.DeployAll(t, f.Dir))
 	if err == nil && run.Outcome.ExitCode() == 0 || !strings.Contains(run.Stacks[0].Message, "is being exported to CloudFormation stack Formed") {
 		t.Errorf("a deploy: %v: %+v", err, run.Stacks[0])
 	}
@@ -327,7 +327,7 @@ func TestHandoverOfANewerRelease(t *testing.T) {
 	if _, err := f.Export(); !errors.As(err, &version) {
 		t.Errorf("export: %v", err)
 	}
-	if run, _ := f.Engine.Deploy(t.Context(), enginetest.DeployAll(f.Dir)); run.Outcome.ExitCode() == 0 {
+	if run, _ := f.Engine.Deploy(t.Context(), enginetest.DeployAll(t, f.Dir)); run.Outcome.ExitCode() == 0 {
 		t.Error("deployed")
 	}
 }

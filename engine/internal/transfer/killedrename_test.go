@@ -38,13 +38,13 @@ func TestDeployKilledBeforeARename(t *testing.T) {
 				config := enginetest.ConfigOn(t, f.AWS)
 				config.NoOwnerTag = untagged
 				f.Engine = engine.New(config)
-				if !killedAt(f, n, true, func() { f.Engine.Deploy(t.Context(), enginetest.DeployAll(f.Dir)) }) {
+				if !killedAt(f, n, true, func() { f.Engine.Deploy(t.Context(), enginetest.DeployAll(t, f.Dir)) }) {
 					break
 				}
 				kills++
 				made := f.Existing("before")
 				f.Write("formed.json", allCalled("after"))
-				opt := enginetest.DeployAll(f.Dir)
+				opt := enginetest.DeployAll(t, f.Dir)
 				opt.DeleteFirst, opt.LoseData = true, []string{"true"}
 				run, err := f.Engine.Deploy(t.Context(), opt)
 				if err != nil || run.Outcome != result.Success && run.Outcome != result.Partial {

@@ -191,7 +191,7 @@ func TestImportKeepsNonASCIIText(t *testing.T) {
 func TestImportKeepsParametersAndStackTags(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigration(t, `{"Parameters": {"Word": {"Type": "String"}}, "Resources": {"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Ref": "Word"}}}}}`)
-	opt := enginetest.DeployAll(f.Dir)
+	opt := enginetest.DeployAll(t, f.Dir)
 	opt.Parameters, opt.Features.Tags = map[string]string{"Word": "Grüße"}, map[string]string{"team": "shop"}
 	must(f.Engine.Deploy(t.Context(), opt))(t)
 	must(f.Export(func(o *engine.ExportOptions) { o.Parameters, o.Features = opt.Parameters, opt.Features }))(t)

@@ -18,7 +18,7 @@ func TestImportedStackKeepsItsStackID(t *testing.T) {
 	enginetest.Must(f.Import())
 	for _, output := range []string{"First", "Second"} { // the id survives a save
 		f.Write("formed.json", strings.Replace(template, "{", `{"Outputs": {"`+output+`": {"Value": {"Ref": "AWS::StackId"}}},`, 1))
-		got := enginetest.Must(f.Engine.Deploy(t.Context(), enginetest.DeployAll(f.Dir))).Stacks[0].Outputs.String(output)
+		got := enginetest.Must(f.Engine.Deploy(t.Context(), enginetest.DeployAll(t, f.Dir))).Stacks[0].Outputs.String(output)
 		if want := *stacks.Stacks[0].StackId; got != want {
 			t.Errorf("AWS::StackId = %q, want %q", got, want)
 		}

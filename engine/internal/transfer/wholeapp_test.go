@@ -58,7 +58,7 @@ func wantImported(f *enginetest.Migration) {
 	if left := f.Describe("Formed") + f.Describe("Strong") + f.Describe("Weak"); left != "" {
 		f.T.Fatalf("CloudFormation still has %s", left)
 	}
-	if run, err := f.Engine.Deploy(f.T.Context(), enginetest.DeployAll(f.Dir)); err != nil || run.Outcome != result.NoChange {
+	if run, err := f.Engine.Deploy(f.T.Context(), enginetest.DeployAll(f.T, f.Dir)); err != nil || run.Outcome != result.NoChange {
 		f.T.Fatalf("the next deploy: %v: %+v", err, run)
 	}
 }
@@ -161,7 +161,7 @@ func TestDeployDoesNotDuplicateSilently(t *testing.T) {
 	t.Parallel()
 	f := deployThree(t)
 	must(exportStacks(f, "*"))(t)
-	opt := enginetest.DeployAll(f.Dir)
+	opt := enginetest.DeployAll(t, f.Dir)
 	opt.Features.RejectDuplicates = true
 	f.AWS.ClearLog()
 	_, err := f.Engine.Deploy(t.Context(), opt)

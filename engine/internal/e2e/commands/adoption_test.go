@@ -64,7 +64,7 @@ func TestRollbackLeavesEachQueueItsPolicy(t *testing.T) {
 				app = stacks{"Web": queues + "," + enginetest.NestedStack("P", "Web~P.json") + failsAfterP, "Web~P": all}
 			}
 			v.Write(app)
-			opt := enginetest.DeployAll(v.Dir)
+			opt := enginetest.DeployAll(t, v.Dir)
 			opt.NoRollback = variant == "rollback command"
 			run := enginetest.Must(v.Engine().Deploy(t.Context(), opt))
 			if wantRun(t, run, result.Failed); opt.NoRollback {
@@ -151,7 +151,7 @@ func TestRollbackDeletesOnlyNewAttachments(t *testing.T) {
 			deploy := func(resources string) *result.Run {
 				dir := t.TempDir()
 				enginetest.WriteApp(t, dir, map[string]string{name: resources})
-				return enginetest.Must(engine.New(config).Deploy(t.Context(), enginetest.DeployAll(dir)))
+				return enginetest.Must(engine.New(config).Deploy(t.Context(), enginetest.DeployAll(t, dir)))
 			}
 			host := `"H": {"Type": ` + tt.host + `}`
 			both := host + `, "P": {"Type": "` + res.Type + `", "Properties": {` + strings.ReplaceAll(tt.properties, "HOST", `{"Ref": "H"}`) + `}}`

@@ -16,6 +16,7 @@ import (
 // Who approves a nested stack that cannot be planned sees what goes and what may, and approves its template.
 func TestApprovalOfAnUntoldStack(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, "{}")
 	child := func(more string) {
 		s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Conditions": {"Is": {"Fn::Not": [{"Fn::Equals": [{"Ref": "It"}, ""]}]}},
@@ -68,7 +69,7 @@ func TestApprovalOfAnExportThatMoves(t *testing.T) {
 	s := enginetest.StartStack(t, "{}")
 	const stack = `"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": `
 	s.Write("manifest.json", `{"version": "48.0.0", "artifacts": {"A": {`+stack+`{"templateFile": "A.json"}}, "B": {`+stack+`{"templateFile": "B.json"}, "dependencies": ["A"]}}}`)
-	opt := enginetest.DeployAll(s.Dir)
+	opt := enginetest.DeployAll(t, s.Dir)
 	opt.Approve = func(*result.Run) error { return nil }
 	for _, tt := range []struct {
 		from, to string

@@ -34,7 +34,7 @@ func TestAttachedIsNoDrift(t *testing.T) {
 	for _, resources := range []string{given, bare, given} {
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})
 		e := engine.New(enginetest.ConfigOn(t, cloud))
-		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Stacks[0].Outcome != result.Success {
+		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Stacks[0].Outcome != result.Success {
 			t.Fatalf("%+v: %v", run, err)
 		}
 		e.CaptureBaselines(t.Context())
@@ -42,7 +42,7 @@ func TestAttachedIsNoDrift(t *testing.T) {
 	}
 	// A record that cannot be read does not matter where every rule is accounted for.
 	enginetest.WriteApp(t, dir, map[string]string{"Other": `"Jobs": {"Type": "AWS::SQS::Queue"}`})
-	if _, err := engine.New(enginetest.ConfigOn(t, cloud)).Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil {
+	if _, err := engine.New(enginetest.ConfigOn(t, cloud)).Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil {
 		t.Fatal(err)
 	}
 	cloud.AddFault(sandbox.Fault{Service: "s3", Action: "GetObject", Mentions: "Other/us-east-1/state.json", Status: 403, Code: "AccessDenied"})

@@ -24,7 +24,7 @@ func TestBaselineIsReadBesideTheDeploy(t *testing.T) {
 		"T": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": "t"}},
 		"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "T"}}},
 		"L": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 6, "Tags": [{"Key": "p", "Value": {"Ref": "P"}}]}}`})
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	opt.Baselines = true
 	making := aws.AddFault(sandbox.Fault{Service: "sns", Action: "CreateTopic", Hold: true})
 	deployed := make(chan error, 1)
@@ -62,7 +62,7 @@ func TestSlowBaselineIsSavedLater(t *testing.T) {
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": 5}}`})
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	opt.Baselines = true
 	reading := aws.AddFault(sandbox.Fault{Service: "sqs", Action: "GetQueueAttributes", Hold: true})
 	if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome.ExitCode() != 0 {
@@ -90,7 +90,7 @@ func TestBaselineIsReadAfterWhatChangesIt(t *testing.T) {
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `
 		"R": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}},
 		"P": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "p", "Roles": [{"Ref": "R"}], "PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sqs:SendMessage", "Resource": "*"}]}}}`})
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	opt.Baselines = true
 	if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome.ExitCode() != 0 {
 		t.Fatalf("%v: %+v", err, run)

@@ -41,7 +41,7 @@ func TestDestroyGoesByPolicy(t *testing.T) {
 			e, cloud := enginetest.NewEngine(t)
 			dir := t.TempDir()
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": tt.resources})
-			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 				t.Fatalf("%v %+v", err, run.Stacks)
 			}
 			if from, to, ok := strings.Cut(tt.member, " => "); ok {
@@ -95,7 +95,7 @@ func TestRemoveProtectionReachesCloudControl(t *testing.T) {
 			e, cloud := enginetest.NewEngine(t)
 			dir := t.TempDir()
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": `"R": ` + tt.resource})
-			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 				t.Fatalf("%v %+v", err, run.Stacks)
 			}
 			cloud.CloudControl.Fail(cloudcontrol.Failure{Operation: "DELETE", Code: "InvalidRequest", Message: "it stays"})
@@ -135,7 +135,7 @@ func TestDestroySaysWhatKeepsWhatIsLeft(t *testing.T) {
 			e, cloud := enginetest.NewEngine(t)
 			dir := t.TempDir()
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": `"R": ` + tt.resource})
-			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 				t.Fatalf("%v %+v", err, run.Stacks)
 			}
 			cloud.AddFault(sandbox.Fault{Service: tt.service, Action: tt.call, Status: 400, Code: tt.code, Count: 1})

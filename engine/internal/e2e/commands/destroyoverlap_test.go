@@ -51,7 +51,7 @@ func TestEndsOfDestroysOverlap(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "manifest.json"), []byte(manifest), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks)
 	}

@@ -22,7 +22,7 @@ func TestDiffFailsWhereDeployMust(t *testing.T) {
 		s.Write("Slow.template.json", `{"Parameters": {"Env": {"Type": "String", "Default": "dev"}, "Login": {"Type": "String", "NoEcho": true, "Default": ""}},
 			"Conditions": {"Prod": {"Fn::Equals": [{"Ref": "Env"}, "prod"]}}, "Mappings": {"Sizes": {"prod": {"size": "large"}}},
 			"Resources": {"Optional": {"Type": "AWS::SNS::Topic", "Condition": "Prod"}, "Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": `+tt.value+`}}}}`)
-		st := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(s.Dir).Selection})).Stacks[0]
+		st := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection})).Stacks[0]
 		if failed := st.Outcome.ExitCode() != 0; failed != (tt.fails != "") || !strings.Contains(st.Message, tt.fails) {
 			t.Errorf("%s: %s: %s", name, st.Outcome, st.Message)
 		}

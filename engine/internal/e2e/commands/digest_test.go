@@ -16,7 +16,7 @@ func TestDigestCoversWhatIsNotEvaluated(t *testing.T) {
 	s := enginetest.StartStack(t, `{"Parameters": {"X": {"Type": "String", "Default": "x"}}, "Resources": {"A": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}},
 		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Sub": "${A.Value}-${X}"}}}}}`)
 	digest := func(x string) string {
-		opt := enginetest.DeployAll(s.Dir)
+		opt := enginetest.DeployAll(t, s.Dir)
 		opt.DryRun, opt.Parameters = true, map[string]string{"X": x}
 		return enginetest.Must(s.Process().Engine.Deploy(t.Context(), opt)).Stacks[0].Plan.Digest()
 	}
@@ -44,7 +44,7 @@ func TestDigestCoversOutputsAndImports(t *testing.T) {
 	}
 	digest := func(old, new string) string {
 		s.Write("Slow.template.json", strings.Replace(app, old, new, 1))
-		opt := enginetest.DeployAll(s.Dir)
+		opt := enginetest.DeployAll(t, s.Dir)
 		opt.DryRun = true
 		return enginetest.Must(s.Process().Engine.Deploy(t.Context(), opt)).Stacks[0].Plan.Digest()
 	}
@@ -83,7 +83,7 @@ func TestPermissionThatReadsWhatChanges(t *testing.T) {
 				"P": {"Type": "AWS::IAM::ManagedPolicy", "Properties": {"PolicyDocument": {"Version": "2012-10-17", "Statement": [`+other+`
 					{"Fn::If": ["Yes", {"Effect": "Allow", "Action": "s3:*", "Resource": `+resource+`}, {"Ref": "AWS::NoValue"}]}]}}}}}`)
 			s.Want(s.Process().Deploy(), result.Success)
-			opt := enginetest.DeployAll(s.Dir)
+			opt := enginetest.DeployAll(t, s.Dir)
 			opt.DryRun = true
 			for _, edit := range [][2]string{{"arn:aws:s3:::one", "*"}, {other, ""}} {
 				if s.Edit(edit[0], edit[1]); !exposure.Broadens(enginetest.Must(s.Process().Engine.Deploy(t.Context(), opt)).Stacks[0].Plan) {

@@ -29,14 +29,14 @@ func (s restrictedStack) engine(purpose permission.Purpose) *engine.Engine {
 }
 
 func (s restrictedStack) deployAs(purpose permission.Purpose) *result.Stack {
-	run, _ := s.engine(purpose).Deploy(timescale.Faster(s.T.Context(), 100), enginetest.DeployAll(s.Dir))
+	run, _ := s.engine(purpose).Deploy(timescale.Faster(s.T.Context(), 100), enginetest.DeployAll(s.T, s.Dir))
 	return run.Stacks[0]
 }
 
 func (s restrictedStack) deploy() *result.Stack { return s.deployAs(permission.Deploy) }
 
 func (s restrictedStack) destroy() *result.Stack {
-	options := engine.DestroyOptions{Selection: enginetest.DeployAll(s.Dir).Selection, RemoveProtection: true, ResourceTimeout: time.Minute}
+	options := engine.DestroyOptions{Selection: enginetest.DeployAll(s.T, s.Dir).Selection, RemoveProtection: true, ResourceTimeout: time.Minute}
 	return enginetest.Must(s.engine(permission.Destroy).Destroy(timescale.Faster(s.T.Context(), 100), options)).Stacks[0]
 }
 
@@ -65,6 +65,7 @@ func TestSandboxEnforcesThePolicy(t *testing.T) {
 
 func TestPrintedPoliciesCoverAStacksLife(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	const (
 		pool     = `"Pool": {"Type": "AWS::Cognito::UserPool", "Properties": {"UserPoolTags": {"k": "v1"}}}`
 		function = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17",
@@ -131,7 +132,7 @@ func TestPlanPolicyCoversTheChecksOfAPlan(t *testing.T) {
 		t.Helper()
 		e := s.engine(permission.Plan)
 		s.ClearLog()
-		enginetest.Must(e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(s.Dir).Selection}))
+		enginetest.Must(e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection}))
 		s.WantOnce(wantAction)
 		if denials := s.Denials(); denials != nil {
 			t.Error(strings.Join(denials, "\n"))

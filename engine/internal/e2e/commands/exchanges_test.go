@@ -18,7 +18,7 @@ func withRetain(resources string) string {
 // deployNewest deploys under the newest behavior version, with options that the edits may change.
 func (r *refactoring) deployNewest(app revision, m mapping, exitCode int, edits ...func(*engine.DeployOptions)) *result.Run {
 	r.T.Helper()
-	opt := enginetest.Newest(r.options(app, m))
+	opt := r.options(app, m)
 	for _, edit := range edits {
 		edit(&opt)
 	}

@@ -5,9 +5,12 @@ import (
 	"testing"
 
 	"github.com/org/cdkd-action/engine/result"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
 )
 
 func TestRefusalStopsMovesAndTheirStacks(t *testing.T) {
+	enginetest.UseVersion1(t)
 	first := revision{"A": declare("Q"), "B": "", "C": declare("T")}
 	r := newRefactoring(t, first)
 	run := r.deploy(revision{"A": "", "B": declare("Q"), "C<A": rekeyed, "D": declare("S")}, mapping{"A.Q": "B.Q"}, 1)

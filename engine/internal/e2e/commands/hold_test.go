@@ -41,6 +41,7 @@ func sharing(queue string) enginetest.Stacks {
 
 func TestProducerKeepsWhatConsumersUse(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	type stacks = enginetest.Stacks
 	const bystander = `"T": {"Type": "AWS::SNS::Topic"}`
 	nested := enginetest.NestedStack("Inner", "Data~Inner.json") + `}, "Outputs": {"Url": {"Value": {"Fn::GetAtt": ["Inner", "Outputs.Url"]}}`
@@ -72,7 +73,7 @@ func TestProducerKeepsWhatConsumersUse(t *testing.T) {
 				wantRun(t, v.Deploy(app), result.Success)
 				maps.Copy(app, tt.edit)
 				v.Write(app)
-				opt := enginetest.DeployAll(v.Dir)
+				opt := enginetest.DeployAll(t, v.Dir)
 				opt.GiveUpExports, opt.Approve = true, func(*result.Run) error { return nil }
 				deploy := func() *result.Run { return enginetest.Must(v.Engine().Deploy(t.Context(), opt)) }
 				for range failures {
@@ -109,6 +110,7 @@ func TestProducerKeepsWhatConsumersUse(t *testing.T) {
 
 func TestWaysOutOfAHold(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	for name, tt := range map[string]struct {
 		do   func(*enginetest.MultiStack) *result.Run
 		left string
@@ -141,6 +143,7 @@ func TestWaysOutOfAHold(t *testing.T) {
 
 func TestHeldCleanupYieldsToANewerDeploy(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
 	v.Deploy(sharing("old"))
 	v.Write(sharing("new"))
@@ -150,12 +153,13 @@ func TestHeldCleanupYieldsToANewerDeploy(t *testing.T) {
 			v.Deploy(enginetest.Stacks{"Data": `"Later": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "later"}}, ` + sharedQueue("Q", "new")})
 		}
 	}
-	wantRun(t, enginetest.Must(engine.New(config).Deploy(t.Context(), enginetest.DeployAll(v.Dir))), result.Partial)
+	wantRun(t, enginetest.Must(engine.New(config).Deploy(t.Context(), enginetest.DeployAll(t, v.Dir))), result.Partial)
 	wantQueues(t, v.AWS, "later new old")
 }
 
 func TestHeldCleanupOnlyDeletes(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
 	app := func(queue string) enginetest.Stacks {
 		stacks := sharing(queue)
@@ -166,7 +170,7 @@ func TestHeldCleanupOnlyDeletes(t *testing.T) {
 	var opt engine.DeployOptions
 	for queue, recreate := range [][]string{nil, {"T"}} {
 		v.Write(app(fmt.Sprint("q", queue)))
-		opt = enginetest.DeployAll(v.Dir)
+		opt = enginetest.DeployAll(t, v.Dir)
 		opt.Parameters, opt.Recreate = map[string]string{"Word": "password"}, recreate
 		wantRun(t, enginetest.Must(v.Engine().Deploy(t.Context(), opt)), result.Success)
 	}
@@ -182,9 +186,10 @@ func TestHeldCleanupOnlyDeletes(t *testing.T) {
 
 func TestHoldAcrossAccounts(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	e, o := newOrganization(t)
 	deploy := func(queue string) *result.Run {
-		return enginetest.Must(e.Deploy(t.Context(), enginetest.DeployAll(appOf(t,
+		return enginetest.Must(e.Deploy(t.Context(), enginetest.DeployAll(t, appOf(t,
 			madeFor{id: "Api", name: "Api", account: ours, resources: enginetest.UserOf(readURLOf(theirs, "Data"))},
 			madeFor{id: "Data", name: "Data", account: theirs, resources: sharedQueue("Q", queue)},
 		))))
@@ -199,6 +204,7 @@ func TestHoldAcrossAccounts(t *testing.T) {
 
 func TestHoldReleasesOnlyTheNameThatAConsumerNeeds(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	const named = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/moving", "Type": "String", "Value": "v"}}, `
 	v := enginetest.NewMultiStack(t)
 	before, after := sharing("old"), sharing("new")
@@ -218,7 +224,7 @@ func TestDeleteFirstWarnsOfConsumers(t *testing.T) {
 	v := enginetest.NewMultiStack(t)
 	v.Deploy(sharing("old"))
 	run := enginetest.Must(v.Engine().Diff(t.Context(), engine.DiffOptions{
-		Selection: enginetest.DeployAll(v.Dir).Selection, Replacements: enginetest.RecreateOptions("Q").Replacements,
+		Selection: enginetest.DeployAll(t, v.Dir).Selection, Replacements: enginetest.RecreateOptions("Q").Replacements,
 	}))
 	if got := fmt.Sprint(stackNamed(run, "Data").Warnings); !strings.Contains(got, "Q is deleted before its replacement is created, while stack Web in us-east-1 still uses it") {
 		t.Error(got)
@@ -227,10 +233,11 @@ func TestDeleteFirstWarnsOfConsumers(t *testing.T) {
 
 func TestHoldOfAResourceThatLeftItsConsumer(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
 	v.Deploy(enginetest.Stacks{"Web": enginetest.UserOf(`{"Ref": "Q"}`) + "," + sharedQueue("Q", "old")})
 	v.Write(sharing("new"))
-	opt := enginetest.DeployAll(v.Dir)
+	opt := enginetest.DeployAll(t, v.Dir)
 	opt.Moves = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Web.Q": "Data.Q"}}]}`)))
 	failConsumerOnce(v.AWS)
 	wantRun(t, enginetest.Must(v.Engine().Deploy(t.Context(), opt)), result.Failed)
@@ -245,7 +252,7 @@ func TestMoveOfAnExportedResourceFollowsTheRemedy(t *testing.T) {
 	exported := strings.Replace(sharedQueue("Q", "old"), `"Value"`, `"Export": {"Name": "shared"}, "Value"`, 1)
 	wantRun(t, v.Deploy(enginetest.Stacks{"Data": exported, "Web<Data": enginetest.UserOf(`{"Fn::ImportValue": "shared"}`)}), result.Success)
 	v.Write(enginetest.Stacks{"Data": `"T": {"Type": "AWS::SNS::Topic"}`, "Web<Data": enginetest.UserOf(`{"Ref": "Q"}`) + "," + sharedQueue("Q", "old")})
-	opt := enginetest.DeployAll(v.Dir)
+	opt := enginetest.DeployAll(t, v.Dir)
 	opt.Moves, opt.GiveUpExports = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Data.Q": "Web.Q"}}]}`))), false
 	if run, _ := v.Engine().Deploy(t.Context(), opt); !strings.Contains(stackNamed(run, "Data").Remedy, "exports-in-use: warn") {
 		t.Fatal(stackNamed(run, "Data"))
@@ -262,7 +269,7 @@ func TestMoveOfAnExportedResourceFollowsTheRemedy(t *testing.T) {
 // deployData deploys the producer and the given stacks, under behavior version 3 or an earlier one.
 func deployData(v *enginetest.MultiStack, app enginetest.Stacks, version3 bool, with ...string) *result.Run {
 	v.Write(app)
-	opt := enginetest.DeployAll(v.Dir)
+	opt := enginetest.DeployAll(v.T, v.Dir)
 	opt.All, opt.Patterns, opt.Exclusively = false, append(with, "Data"), true
 	opt.Features.HoldForAllConsumers, opt.LoseData = version3, []string{"true"}
 	return enginetest.Must(v.Engine().Deploy(v.T.Context(), opt))

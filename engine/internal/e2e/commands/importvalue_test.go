@@ -19,6 +19,7 @@ import (
 // exported then (S-142, S-153).
 func TestImportOfWhatIsWithdrawn(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	const (
 		queue    = `"Old": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "old"}}, "Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "q"}}`
 		export   = `}, "Outputs": {"Q": {"Value": "VALUE", "Export": {"Name": "q"}}`
@@ -138,7 +139,7 @@ func TestImportsThatCross(t *testing.T) {
 		return queue(name) + `, "P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/` + name + `", "Value": {"Fn::ImportValue": "` + other + `"}}}`
 	}
 	enginetest.WriteApp(t, dir, map[string]string{"A": exports("a"), "B": exports("b")})
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run)
 	}
 	enginetest.WriteApp(t, dir, map[string]string{"A": imports("a", "b"), "B": imports("b", "a")})
@@ -177,7 +178,7 @@ func TestImportAfterAnIndexThatWasNotWritten(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	for _, v := range []string{"old", "new"} {
-		opt := enginetest.DeployAll(appOf(t,
+		opt := enginetest.DeployAll(t, appOf(t,
 			madeFor{id: "Net", name: "Net", resources: enginetest.OldTopic + fmt.Sprintf(`}, "Outputs": {"It": {"Value": %q, "Export": {"Name": "it"}}`, v)},
 			madeFor{id: "Shop", name: "Shop", after: "Net", resources: enginetest.UserOf(`{"Fn::ImportValue": "it"}`)}))
 		opt.GiveUpExports = true

@@ -12,6 +12,7 @@ import (
 )
 
 func TestInfrastructureIsEditedInPlace(t *testing.T) {
+	enginetest.ConsentToDataLoss(t)
 	tier.Require(t, tier.Integration)
 	t.Parallel()
 	const app = `
@@ -35,7 +36,7 @@ func TestInfrastructureIsEditedInPlace(t *testing.T) {
 	deploy := func(resources string, wait provider.WaitMode) result.Counts {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})
-		opt := enginetest.DeployAll(dir)
+		opt := enginetest.DeployAll(t, dir)
 		opt.Wait = wait
 		run, err := e.Deploy(t.Context(), opt)
 		if err != nil {

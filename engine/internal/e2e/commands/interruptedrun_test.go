@@ -32,7 +32,7 @@ func TestInterruptedBeforeAStack(t *testing.T) {
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"A": `"Q": {"Type": "AWS::SQS::Queue"}`, "B": `"Q": {"Type": "AWS::SQS::Queue"}`})
 	held := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true})
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	opt.StackConcurrency = 1
 	done := make(chan *result.Run)
 	go func() {

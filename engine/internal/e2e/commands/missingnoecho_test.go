@@ -76,7 +76,7 @@ func TestNoEchoParameterNotGiven(t *testing.T) {
 					"Pw": {"Type": "String", "NoEcho": true, "Default": "default"}, "New": {"Type": "String", "NoEcho": true, "Default": "new"}}, "Conditions": {
 					"Has": {"Fn::Not": [{"Fn::Equals": [{"Ref": "Pw"}, "default"]}]}, "Also": {"Fn::And": [{"Condition": "Has"}, {"Fn::Equals": ["a", "a"]}]}`})
 			}
-			opt := enginetest.DeployAll(dir)
+			opt := enginetest.DeployAll(t, dir)
 			if tt.before != "" {
 				write(tt.before)
 				opt.Parameters = map[string]string{"Pw": "deployed"}

@@ -10,6 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
+
+	"github.com/org/cdkd-action/engine/internal/enginetest"
 )
 
 // overtaken deploys with opt, and calls other before that deploy gets its first lock.
@@ -62,6 +64,7 @@ func TestOneJobPerStackSharesAMove(t *testing.T) {
 }
 
 func TestRefusedOlderCommitMovesNothing(t *testing.T) {
+	enginetest.ConsentToDataLoss(t)
 	original := revision{"A": declare("T")}
 	r := newRefactoring(t, original)
 	older, newer := r.options(revision{"A": declare("T2")}, mapping{"A.T": "A.T2"}), r.options(original, nil)

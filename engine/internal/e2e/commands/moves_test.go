@@ -58,7 +58,7 @@ func newRefactoring(t *testing.T, first revision) *refactoring {
 
 func (r *refactoring) options(app revision, m mapping) engine.DeployOptions {
 	r.Write(app)
-	opt, resources := enginetest.DeployAll(r.Dir), mapping{}
+	opt, resources := enginetest.DeployAll(r.T, r.Dir), mapping{}
 	maps.Copy(resources, m)
 	file := fmt.Appendf(nil, `{"environments": [{"resources": %s, "delete": %s}]}`, enginetest.Must(json.Marshal(resources)), enginetest.Must(json.Marshal(r.deletions)))
 	opt.Moves, opt.StopAllOnRefusal = enginetest.Must(engine.ParseMoves(file)), r.stopAll
@@ -209,6 +209,7 @@ func TestRemovalAfterTheOldLocationWasReused(t *testing.T) {
 }
 
 func TestDeleteList(t *testing.T) {
+	enginetest.UseVersion1(t)
 	r := newRefactoring(t, revision{"A": declare("Q")})
 	r.deletions = []string{"*.Q"}
 	r.wantSaid(r.deploy(revision{"A": declare("Q")}, nil, 1), "A.Q, which the app still declares")
@@ -380,6 +381,7 @@ func TestOtherEnvironmentsHaveNotLeftTheApp(t *testing.T) {
 }
 
 func TestNamedTableMovedWithoutMapping(t *testing.T) {
+	enginetest.ConsentToDataLoss(t)
 	named := func(id, name string) string {
 		return strings.Replace(declare(id), `"BillingMode"`, `"TableName": "`+name+`", "BillingMode"`, 1)
 	}

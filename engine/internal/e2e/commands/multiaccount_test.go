@@ -134,7 +134,7 @@ func TestStacksOfSeveralAccounts(t *testing.T) {
 	t.Parallel()
 	e, o := newOrganization(t)
 	dir := threeOfTwo(t)
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run)
 	}
@@ -168,7 +168,7 @@ func TestStacksOfSeveralAccounts(t *testing.T) {
 	}
 	e.CaptureBaselines(t.Context())
 
-	diff, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(dir).Selection, StackConcurrency: 2})
+	diff, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, dir).Selection, StackConcurrency: 2})
 	if err != nil || diff.Outcome != result.NoChange || len(diff.Stacks) != 3 {
 		t.Errorf("after the deploy: %v %+v", err, diff)
 	}
@@ -182,7 +182,7 @@ func TestStacksOfSeveralAccounts(t *testing.T) {
 	}
 
 	o.order("")
-	run, err = e.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(dir).Selection, ResourceTimeout: time.Minute, StackConcurrency: 2})
+	run, err = e.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(t, dir).Selection, ResourceTimeout: time.Minute, StackConcurrency: 2})
 	if err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run)
 	}
@@ -202,7 +202,7 @@ func TestStacksOfOneNameInTwoAccounts(t *testing.T) {
 		madeFor{id: "ShopTest", name: "Shop", account: ours, resources: queueNamed("test")},
 		madeFor{id: "ShopProduction", name: "Shop", account: theirs, resources: queueNamed("production")},
 	)
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Outcome != result.Success || len(run.Stacks) != 2 {
 		t.Fatalf("%v %+v", err, run)
 	}
@@ -238,7 +238,7 @@ func TestFailureInOneOfSeveralAccounts(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			e, o := newOrganization(t, tt.without...)
 			tt.prepare(o)
-			run, err := e.Deploy(t.Context(), enginetest.DeployAll(threeOfTwo(t)))
+			run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, threeOfTwo(t)))
 			if tt.refused != "" {
 				if err == nil || !strings.Contains(err.Error(), tt.refused) {
 					t.Errorf("%v %+v", err, run)
@@ -271,7 +271,7 @@ func TestSeveralAccountsWithOneBucket(t *testing.T) {
 	_, o := newOrganization(t)
 	config := o.config(t)
 	config.Bucket = state.Wanted{Environment: "cdkd-state-" + ours}
-	run, err := engine.New(config).Deploy(t.Context(), enginetest.DeployAll(threeOfTwo(t)))
+	run, err := engine.New(config).Deploy(t.Context(), enginetest.DeployAll(t, threeOfTwo(t)))
 	if err == nil || !strings.Contains(err.Error(), "stack Shop belongs to another account ("+theirs+")") || !strings.Contains(run.Remedy, "CDKD_STATE_BUCKET") {
 		t.Errorf("%v %+v", err, run)
 	}
@@ -284,7 +284,7 @@ func TestSeveralAccountsWithOneBucket(t *testing.T) {
 func TestStacksOfTheOtherAccountAlone(t *testing.T) {
 	t.Parallel()
 	e, _ := newOrganization(t, ours)
-	opt := enginetest.DeployAll(threeOfTwo(t))
+	opt := enginetest.DeployAll(t, threeOfTwo(t))
 	opt.Selection.Selection = assembly.Selection{Patterns: []string{"Shop"}, Exclusively: true}
 	run, err := e.Deploy(t.Context(), opt)
 	if err != nil || run.Outcome != result.Success {
@@ -312,7 +312,7 @@ func TestLocksOfSeveralAccounts(t *testing.T) {
 	}
 	done := make(chan *result.Run, 1)
 	go func() {
-		run, _ := e.Deploy(context.WithoutCancel(t.Context()), enginetest.DeployAll(dir))
+		run, _ := e.Deploy(context.WithoutCancel(t.Context()), enginetest.DeployAll(t, dir))
 		done <- run
 	}()
 	for _, aws := range clouds {
@@ -360,7 +360,7 @@ func TestLocksOfSeveralAccounts(t *testing.T) {
 func TestDriftBesideAnAccountThatFails(t *testing.T) {
 	t.Parallel()
 	e, o := newOrganization(t, theirs)
-	if _, err := e.Deploy(t.Context(), enginetest.DeployAll(appOf(t, madeFor{id: "Shop", name: "Shop", resources: queueNamed("shop")}))); err != nil {
+	if _, err := e.Deploy(t.Context(), enginetest.DeployAll(t, appOf(t, madeFor{id: "Shop", name: "Shop", resources: queueNamed("shop")}))); err != nil {
 		t.Fatal(err)
 	}
 	run := engine.New(o.config(t)).Drift(t.Context(), engine.DriftOptions{Recorded: engine.RecordSelection{All: true}})
@@ -376,14 +376,14 @@ func TestStacksOfOneNameAreNotMistaken(t *testing.T) {
 	config := o.config(t)
 	config.Prefix = "pr 7"
 	e := engine.New(config)
-	opt := enginetest.DeployAll(appOf(t, madeFor{id: "A", name: "Shop", account: ours, resources: queueNamed("shop")}, madeFor{id: "B", name: "Shop", account: theirs, resources: queueNamed("shop")}))
+	opt := enginetest.DeployAll(t, appOf(t, madeFor{id: "A", name: "Shop", account: ours, resources: queueNamed("shop")}, madeFor{id: "B", name: "Shop", account: theirs, resources: queueNamed("shop")}))
 	run, err := e.Deploy(t.Context(), opt)
 	if err != nil || run.Stacks[0].Plan.Digest() == run.Stacks[1].Plan.Digest() {
 		t.Fatalf("one digest for both accounts: %v", err)
 	}
 	o.theirs.AddFault(sandbox.Fault{Service: "sqs", Action: "DeleteQueue", Status: 400, Code: "Refused"})
 	run, _ = engine.New(config).Destroy(t.Context(), engine.DestroyOptions{Selection: opt.Selection, ResourceTimeout: time.Minute})
-	if got := fmt.Sprint(run.Stacks[1].Unaddressed); !strings.Contains(got, "state orphan Shop --role-arn arn:aws:iam::"+theirs+":role/deploy --state-prefix 'pr 7' ") {
+	if got := fmt.Sprint(run.Stacks[1].Unaddressed); !strings.Contains(got, "state orphan Shop --stack-region us-east-1 --resource Queue --yes --role-arn arn:aws:iam::"+theirs+":role/deploy --state-prefix 'pr 7'") {
 		t.Errorf("advised is %s", got)
 	}
 }
@@ -396,7 +396,7 @@ func TestPlanFollowsAnOutputAcrossAccounts(t *testing.T) {
 	reads := func(role string) string {
 		return `{"Fn::GetStackOutput": {"StackName": "Net", "OutputName": "Days"` + role + `}}`
 	}
-	opt := enginetest.DeployAll(appOf(t,
+	opt := enginetest.DeployAll(t, appOf(t,
 		madeFor{id: "Ours", name: "Net", account: ours, resources: puts("1")},
 		madeFor{id: "Theirs", name: "Net", account: theirs, after: "Ours", resources: puts("365")},
 		madeFor{id: "Shop", name: "Shop", account: theirs, after: "Theirs",

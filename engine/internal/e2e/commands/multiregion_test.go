@@ -34,7 +34,7 @@ func TestStacksOfOneNameInTwoRegions(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	opt.Parameters = map[string]string{"Near:Words": "near", "Far:Words": "far"}
 	outcomes := func(run *result.Run) (all []string) {
 		for _, s := range run.Stacks {

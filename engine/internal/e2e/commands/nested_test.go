@@ -32,7 +32,7 @@ func TestNestedStack(t *testing.T) {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})
 		cloud.ClearLog()
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Stacks[0].Outcome != want {
 			t.Fatalf("%v %+v, want %s", err, run.Stacks[0], want)
 		}

@@ -69,7 +69,7 @@ func TestStackThatWaitsForALockedOne(t *testing.T) {
 	s.Write("manifest.json", `{"version": "48.0.0", "artifacts": {"Slow": `+stack+`}, "Next": `+stack+`, "dependencies": ["Slow"]}}}`)
 	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"lock.json", fmt.Appendf(nil, `{"owner": "another", "timestamp": %d, "expiresAt": %d, "operation": "deploy"}`,
 		time.Now().UnixMilli(), time.Now().Add(20*time.Minute).UnixMilli()))
-	if run := enginetest.Must(s.Process().Engine.Deploy(t.Context(), enginetest.DeployAll(s.Dir))); run.Outcome != result.Locked || run.Reason != result.ReasonLock || !run.Stacks[1].NotStarted {
+	if run := enginetest.Must(s.Process().Engine.Deploy(t.Context(), enginetest.DeployAll(t, s.Dir))); run.Outcome != result.Locked || run.Reason != result.ReasonLock || !run.Stacks[1].NotStarted {
 		t.Errorf("%+v", run)
 	}
 }
@@ -77,6 +77,7 @@ func TestStackThatWaitsForALockedOne(t *testing.T) {
 // What goes because another type takes its logical id is named as a loss, in a nested stack too.
 func TestLossByAnotherType(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	const queue = `"Jobs": {"Type": "AWS::SQS::Queue"}`
 	s := enginetest.StartStack(t, "{}")
 	s.Write("a.json", `{"Resources": {`+queue+`}}`)

@@ -47,7 +47,7 @@ func TestNoEchoOutputOfANestedStack(t *testing.T) {
 					` + nested("Other", "other.template.json", `{"K": {"Fn::GetAtt": ["Inner", "Outputs.Key"]}}`) + `,
 					"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/reader", "Description": "` + description + `", "Value": {"Fn::Sub": "key=${Inner.Outputs.Key}"}}}
 					}, "Parameters": {"Pw": {"Type": "String", "NoEcho": true, "Default": "none"}`})
-				opt := enginetest.DeployAll(dir)
+				opt := enginetest.DeployAll(t, dir)
 				opt.Parameters = parameters
 				run, err := e.Deploy(t.Context(), opt)
 				if err != nil || run.Stacks[0].Outcome != want {

@@ -50,7 +50,7 @@ func TestForeignBucketPolicyIsRefusedUntilImported(t *testing.T) {
 			t.Error(run.Stacks[0].Failures)
 		}
 	}
-	selection := enginetest.DeployAll(v.Dir).Selection
+	selection := enginetest.DeployAll(t, v.Dir).Selection
 	if diff := enginetest.Must(v.Engine().Diff(t.Context(), engine.DiffOptions{Selection: selection})); diff.Stacks[0].Plan.Change("P").Refused == "" {
 		t.Error("the plan does not show the refusal")
 	}

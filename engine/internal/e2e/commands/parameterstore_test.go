@@ -34,7 +34,7 @@ func stored(t *testing.T, cloud *sandbox.Sandbox, name string) string {
 func TestNoEchoParameterOfTheStore(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
-	opt := enginetest.DeployAll(t.TempDir())
+	opt := enginetest.DeployAll(t, t.TempDir())
 	enginetest.WriteApp(t, opt.Assembly, map[string]string{"Shop": `"S": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/s", "Value": {"Ref": "Pw"}}}},
 		"Parameters": {"Pw": {"Type": "AWS::SSM::Parameter::Value<String>", "NoEcho": true, "Default": "/source"}`})
 	store(t, cloud, "/source", "the first")
@@ -58,7 +58,7 @@ func TestNoEchoParameterOfTheStore(t *testing.T) {
 func TestBroadeningAfterApproval(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
-	opt := enginetest.DeployAll(t.TempDir())
+	opt := enginetest.DeployAll(t, t.TempDir())
 	enginetest.WriteApp(t, opt.Assembly, map[string]string{"Shop": `"R": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument":
 		{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": {"Ref": "Who"}}}]}}}},
 		"Parameters": {"Who": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/who"}`})
@@ -81,7 +81,7 @@ func TestBroadeningAfterApproval(t *testing.T) {
 func TestParameterWrittenBetweenTwoReads(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
-	opt := enginetest.DeployAll(t.TempDir())
+	opt := enginetest.DeployAll(t, t.TempDir())
 	opt.StackConcurrency = 1
 	parameter := func(name, text string) string {
 		return `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "` + name + `", "Value": "` + text + `"}}`
@@ -99,7 +99,7 @@ func TestParameterWrittenBetweenTwoReads(t *testing.T) {
 func TestApprovedWithAParameterToCome(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
-	opt := enginetest.DeployAll(t.TempDir())
+	opt := enginetest.DeployAll(t, t.TempDir())
 	opt.StackConcurrency, opt.Approve = 1, func(*result.Run) error { return nil }
 	enginetest.WriteApp(t, opt.Assembly, map[string]string{
 		"A": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/who", "Value": "lambda.amazonaws.com"}}`,
@@ -113,7 +113,7 @@ func TestApprovedWithAParameterToCome(t *testing.T) {
 func TestParameterWrittenAfterApproval(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
-	opt := enginetest.DeployAll(t.TempDir())
+	opt := enginetest.DeployAll(t, t.TempDir())
 	enginetest.WriteApp(t, opt.Assembly, map[string]string{"Shop": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/copy", "Value": "{{resolve:ssm:/source}}"}}`})
 	store(t, cloud, "/source", "one")
 	opt.Approve = func(*result.Run) error {

@@ -26,13 +26,14 @@ import (
 // but what this run made (T-338, T-339, T-850).
 func TestPhases(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	deploy := func(resources string, want result.Outcome) enginetest.Trace {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})
 		cloud.ClearLog()
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Stacks[0].Outcome != want {
 			t.Fatalf("%v %+v, want %s", err, run.Stacks[0], want)
 		}
@@ -68,7 +69,7 @@ func TestFirstDeployRecordsAtOnce(t *testing.T) {
 	held := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true})
 	var wg routine.Group
 	wg.Go(func() {
-		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 			t.Errorf("%v %+v", err, run)
 		}
 	})
@@ -91,7 +92,7 @@ func TestResourceDeadline(t *testing.T) {
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Later": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "later"}}`})
 	held := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true})
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	opt.TypeTimeouts = map[string]time.Duration{"AWS::SQS::Queue": 100 * time.Millisecond} // nothing but the held call can take longer
 	run, err := e.Deploy(t.Context(), opt)
 	cloud.Release(held)
@@ -125,7 +126,7 @@ func TestStackThatOthersWaitFor(t *testing.T) {
 		}
 	}
 	cloud.AddFault(sandbox.Fault{Service: "sns", Action: "CreateTopic", Status: 400, Code: "InvalidParameter"})
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Outcome != result.Failed {
 		t.Fatalf("%v %+v", err, run)
 	}
@@ -163,7 +164,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	opt.DryRun, opt.MakeStorage = true, true
 	run, err := e.Deploy(t.Context(), opt)
 	if err != nil || run.Stacks[0].Plan.Change("Made") == nil {
@@ -183,6 +184,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 // T-813).
 func TestFollowedChangeThatIsNone(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	deploy := func(queue, policy string) *result.Stack {
@@ -192,7 +194,7 @@ func TestFollowedChangeThatIsNone(t *testing.T) {
 			"P": {"Type": "AWS::SSM::Parameter", ` + policy + ` "Properties": {"Type": "String", "Value": "v",
 				"Name": {"Fn::Select": [0, {"Fn::Split": ["-", {"Fn::GetAtt": ["Q", "QueueName"]}]}]}}}`})
 		cloud.ClearLog()
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Outcome != result.Success {
 			t.Fatalf("%v %+v", err, run.Stacks[0])
 		}
@@ -236,7 +238,7 @@ func TestNestedStackThatCannotBeToldBefore(t *testing.T) {
 	}
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": enginetest.Topic + `, "Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json", "Parameters": {"Of": {"Fn::GetAtt": ["Made", "TopicName"]}}}}`})
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	opt.DryRun = true
 	run, err := e.Deploy(t.Context(), opt)
 	if err != nil {
@@ -245,7 +247,7 @@ func TestNestedStackThatCannotBeToldBefore(t *testing.T) {
 	if c := run.Stacks[0].Plan.Change("Inner"); !c.Untold || len(run.Stacks[0].Plan.Children) != 0 {
 		t.Errorf("the plan takes it for told: %+v", c)
 	}
-	if run, err = e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err = e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks[0])
 	}
 	if r := enginetest.RecordOf(t, cloud, "cdkd/Shop~Inner/us-east-1/"); r.Row("P") == nil {
@@ -262,12 +264,13 @@ func TestNestedStackThatCannotBeToldBefore(t *testing.T) {
 // a warning of the run (T-353, T-922, T-924, T-935, T-936).
 func TestWhatIsTriedAgain(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	deploy := func(resources string, want result.Outcome) *result.Stack {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Stacks[0].Outcome != want {
 			t.Fatalf("%v %+v, want %s", err, run.Stacks[0], want)
 		}
@@ -320,14 +323,14 @@ func TestDiffAsksNoResource(t *testing.T) {
 	}
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"S": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": "{{resolve:secretsmanager:db}}"}},
 		"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": {"Fn::GetAtt": ["S", "TopicName"]}}}`})
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks[0])
 	}
 	if _, err := secrets.PutSecretValue(t.Context(), &secretsmanager.PutSecretValueInput{SecretId: aws.String("db"), SecretString: aws.String("rotated")}); err != nil {
 		t.Fatal(err)
 	}
 	cloud.ClearLog()
-	run, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(dir).Selection, StackConcurrency: 1})
+	run, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, dir).Selection, StackConcurrency: 1})
 	if err != nil || run.Stacks[0].Plan.Changed() {
 		t.Errorf("%v %+v", err, run.Stacks[0].Plan.Changes)
 	}
@@ -336,7 +339,7 @@ func TestDiffAsksNoResource(t *testing.T) {
 			t.Errorf("%s %s was asked", r.Service, r.Action)
 		}
 	}
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.NoChange {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.NoChange {
 		t.Errorf("a deploy of a rotated secret: %v %s", err, run.Outcome)
 	}
 }
@@ -345,6 +348,7 @@ func TestDiffAsksNoResource(t *testing.T) {
 // record, and is named with AWS's own error (T-851).
 func TestProtectedResourceStays(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	const protected = `"T": {"Type": "AWS::DynamoDB::Table", "Properties": {"TableName": "kept", "DeletionProtectionEnabled": true, "BillingMode": "PAY_PER_REQUEST",
@@ -355,7 +359,7 @@ func TestProtectedResourceStays(t *testing.T) {
 	}{{enginetest.Topic + "," + protected, result.Success}, {enginetest.Topic, result.Partial}} {
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": tt.resources})
 		cloud.ClearLog()
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Outcome != tt.want {
 			t.Fatalf("%v %+v, want %s", err, run.Stacks[0], tt.want)
 		}
@@ -388,7 +392,7 @@ func TestOneOperation(t *testing.T) {
 	for service, action := range map[string]string{"sqs": "CreateQueue", "ssm": "PutParameter"} {
 		cloud.AddFault(sandbox.Fault{Service: service, Action: action, Count: 1, Status: 400, Code: "InvalidParameterValue", Message: "the role is not authorized to perform: x"})
 	}
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks[0])
 	}

@@ -28,7 +28,7 @@ func newCheckedApp(t *testing.T) *checkedApp {
 }
 
 func checkedAppOn(t *testing.T, aws *sandbox.Sandbox, stack string) *checkedApp {
-	opt := enginetest.Newest(enginetest.DeployAll(t.TempDir()))
+	opt := enginetest.DeployAll(t, t.TempDir())
 	opt.ProtectData = false
 	return &checkedApp{t, aws, stack, opt}
 }

@@ -15,6 +15,7 @@ import (
 // that was nothing: else somebody would wait for it.
 func TestWhateverIsPlannedIsOver(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	const changed = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q", "VisibilityTimeout": 7}},
 		"T": {"Type": "AWS::SNS::Topic", "UpdateReplacePolicy": "Retain", "Properties": {"TopicName": "van-t"}},
 		"N": {"Type": "AWS::SQS::Queue"}`

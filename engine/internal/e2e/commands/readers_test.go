@@ -53,7 +53,7 @@ func TestCrossAccountReferenceUsesTheRunsCredentials(t *testing.T) {
 		for _, cloud := range []*sandbox.Sandbox{o.ours, o.theirs} {
 			cloud.AddFault(sandbox.Fault{Action: "AssumeRole", Status: 403, Code: "AccessDenied"})
 		}
-		opt := enginetest.DeployAll(appOf(t,
+		opt := enginetest.DeployAll(t, appOf(t,
 			madeFor{id: "Api", name: "Api", account: consumer, resources: enginetest.UserOf(readURLOf(producer, "Data"))},
 			madeFor{id: "Data", name: "Data", account: producer, resources: sharedQueue("Q", "jobs")},
 		))
@@ -138,12 +138,13 @@ func TestDestroyFollowsRecordedReads(t *testing.T) {
 
 func TestDeployWarnsOfReadersOutsideTheRun(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	const warning = "stack Web in us-east-1 is not in this run and reads outputs that this deploy removes or changes: Url"
 	for name, data := range map[string]string{"removed": queueNamed("other"), "replaced": sharedQueue("Shared", "new")} {
 		v := enginetest.NewMultiStack(t)
 		wantRun(t, v.Deploy(enginetest.Stacks{"Data": sharedQueue("Shared", "jobs"), "Web": enginetest.UserOf(readURL)}), result.Success)
 		v.Write(enginetest.Stacks{"Data": data})
-		diff := enginetest.Must(v.Engine().Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(v.Dir).Selection}))
+		diff := enginetest.Must(v.Engine().Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, v.Dir).Selection}))
 		run := v.Deploy(enginetest.Stacks{"Data": data})
 		wantRun(t, run, result.Success)
 		for _, r := range []*result.Run{diff, run} {

@@ -14,7 +14,10 @@ func TestRefOfRecoveredResourceIsRead(t *testing.T) {
 	s := enginetest.StartStackOn(t, sandbox.Options{}, `{"Resources": {
 		"Job": {"Type": "AWS::Batch::JobDefinition", "Properties": {"Type": "container", "JobDefinitionName": "job"}},
 		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "Job"}}}}}`)
-	s.KillAfter("CreateResource", func() *result.Stack { s.Process().Engine.Deploy(t.Context(), enginetest.DeployAll(s.Dir)); return nil })
+	s.KillAfter("CreateResource", func() *result.Stack {
+		s.Process().Engine.Deploy(t.Context(), enginetest.DeployAll(t, s.Dir))
+		return nil
+	})
 	s.Want(s.Process().Deploy(), result.Success)
 	if got := s.Parameter("Reader"); !strings.HasPrefix(got, "arn:") {
 		t.Errorf("Ref is %q, want an ARN", got)

@@ -47,7 +47,7 @@ func TestTypesThatOnlyAWSKnows(t *testing.T) {
 				cloud.ClearLog()
 				enginetest.WriteApp(t, dir, map[string]string{"Shop": `"A": {"Type": "` + typ + `", "Properties": {"Name": "` + name + `", "Size": "` + size + `"}}, "B": {"Type": "` + typ + `"},
 					"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/shop/p", "Type": "String", "Value": {"Fn::GetAtt": ["A", "Arn"]}}}`})
-				run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+				run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 				if err != nil || len(run.Stacks) != 1 || run.Stacks[0].Outcome != result.Success {
 					t.Fatalf("%v, %+v", err, run.Stacks[0])
 				}
@@ -73,7 +73,7 @@ func TestTypesThatOnlyAWSKnows(t *testing.T) {
 			if p, err := ssm.NewFromConfig(cloud.Config()).GetParameter(t.Context(), &ssm.GetParameterInput{Name: new("/shop/p")}); err != nil || !strings.Contains(*p.Parameter.Value, "b") {
 				t.Errorf("%v, %v", p, err)
 			}
-			run, err := e.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(dir).Selection, ResourceTimeout: time.Minute})
+			run, err := e.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(t, dir).Selection, ResourceTimeout: time.Minute})
 			if err != nil || run.Stacks[0].Outcome != result.Success {
 				t.Errorf("destroy: %v, %+v", err, run.Stacks[0])
 			}
@@ -86,7 +86,7 @@ func TestNewerTypeWithoutHandlersUsesCloudFormation(t *testing.T) {
 	e, _ := enginetest.NewEngineOn(t, sandbox.Options{Types: registry})
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"A": {"Type": "AWS::Younger::Frozen"}`})
-	run, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(dir).Selection})
+	run, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, dir).Selection})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,7 +108,7 @@ func TestTypesThatNobodyHas(t *testing.T) {
 			e, cloud := enginetest.NewEngineOn(t, sandbox.Options{Types: registry})
 			dir := t.TempDir()
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}}, "A": {"Type": "` + c.typ + `"}`})
-			run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+			run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 			if err == nil || !strings.Contains(run.Message, c.want) {
 				t.Errorf("want %q, got %v", c.want, err)
 			}
@@ -141,7 +141,7 @@ func TestTypesThatMayNotBeDescribed(t *testing.T) {
 		cloud.AddFault(sandbox.Fault{Service: "cloudformation", Action: "DescribeType", Status: 403, Code: "AccessDenied"})
 		dir := t.TempDir()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": `"A": {"Type": "` + typ + `", "Properties": {"Name": "a"}}`})
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if want == "" {
 			if err != nil || !strings.Contains(strings.Join(warned, "\n"), "cloudformation:DescribeType") {
 				t.Errorf("%v, warned of %q", err, warned)

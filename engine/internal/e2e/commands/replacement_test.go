@@ -21,7 +21,7 @@ func TestRenamingIsAGuardedAndCountedReplacement(t *testing.T) {
 		var last *result.Stack
 		for _, name := range []string{"one", "two"} {
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": `"R": {` + fmt.Sprintf(resource, name) + `}`})
-			run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+			run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 			if err != nil {
 				t.Fatal(err)
 			}

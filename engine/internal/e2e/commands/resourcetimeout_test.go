@@ -27,7 +27,7 @@ func TestCloudControlHonoursResourceTimeout(t *testing.T) {
 				for _, timeout := range timeouts {
 					config := enginetest.ConfigOn(t, cloud)
 					config.AWS.HTTPClient = &http.Client{Transport: enginetest.DirectTransport{AWS: cloud}}
-					opt := enginetest.DeployAll(dir)
+					opt := enginetest.DeployAll(t, dir)
 					opt.TypeTimeouts = map[string]time.Duration{typ: timeout}
 					run, err := engine.New(config).Deploy(t.Context(), opt)
 					if err != nil {

@@ -25,6 +25,6 @@ func TestSecurityGroupInDefaultVPCGoesByName(t *testing.T) {
 	}
 	check("deploy")
 	s.DeleteObjects("state.json")
-	enginetest.Must(s.Process().Engine.Import(t.Context(), engine.ImportOptions{Selection: enginetest.DeployAll(s.Dir).Selection, Resources: map[string]string{"Group": name}}))
+	enginetest.Must(s.Process().Engine.Import(t.Context(), engine.ImportOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection, Resources: map[string]string{"Group": name}}))
 	check("import")
 }

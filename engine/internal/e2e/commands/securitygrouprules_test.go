@@ -40,7 +40,7 @@ func TestDriftOfSecurityGroupRules(t *testing.T) {
 	deploy := func(stack, resources string) {
 		dir := t.TempDir()
 		enginetest.WriteApp(t, dir, map[string]string{stack: resources})
-		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 			t.Fatalf("%v %+v", err, run.Stacks)
 		}
 		e.CaptureBaselines(t.Context())

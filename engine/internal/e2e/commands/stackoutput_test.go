@@ -112,7 +112,7 @@ func TestSecretOutputOfAnotherRegion(t *testing.T) {
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/shop/p", "Type": "String",
 		"Value": {"Fn::GetStackOutput": {"StackName": "Net", "Region": "eu-west-1", "OutputName": "Key"}}}}`})
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks)
 	}
 	out, err := ssm.NewFromConfig(cloud.Config()).GetParameter(t.Context(), &ssm.GetParameterInput{Name: aws.String("/shop/p")})

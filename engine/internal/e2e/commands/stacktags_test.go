@@ -17,6 +17,7 @@ import (
 // tags. That they are not put on anything is said, and not where the app has done so.
 func TestTagsOfAStackThatNothingHas(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	const (
 		queue = `{"Type": "AWS::SQS::Queue"`
 		topic = `"T": {"Type": "AWS::SNS::Topic", "Properties": {"Tags": [{"Key": "team", "Value": {"Ref": "AWS::StackName"}}]}}`
@@ -34,7 +35,7 @@ func TestTagsOfAStackThatNothingHas(t *testing.T) {
 			resources: topic + `, "A": ` + queue + `}, "B": ` + queue + `}, "C": ` + queue + `}`,
 			want:      []string{"stack tags cost, team are not applied to T, A and 2 more; set cdk-compat, or add them with Tags.of(stack).add()"}},
 		"what the app has put on all of them is not talked about": {tags: `{"team": "other value"}`, resources: topic},
-		"a type that takes no tags is not either":                 {tags: `{"team": "a"}`, resources: `"P": {"Type": "AWS::SNS::TopicPolicy", "Properties": {"Topics": [], "PolicyDocument": {}}}`},
+		"a type that takes no tags is not either":                 {tags: `{"team": "a"}`, resources: `"P": {"Type": "AWS::SNS::TopicPolicy", "Properties": {"Topics": ["arn:aws:sns:us-east-1:123456789012:news"], "PolicyDocument": {}}}`},
 		"nor is what depends on a condition that is false":        {tags: `{"team": "a"}`, resources: `"Q": ` + queue + `, "Condition": "Never"}`},
 		"nor are tags of a resource that cannot be told yet":      {tags: `{"team": "a"}`, resources: topic + `, "Q": ` + queue + `, "Properties": {"Tags": [{"Key": {"Ref": "T"}, "Value": "x"}]}}`},
 		"nor is what the CDK adds where its Tags do not reach":    {tags: `{"team": "a"}`, resources: topic + `, "CustomS3AutoDeleteObjectsCustomResourceProviderRole3B1BD092": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": []}}}`},
@@ -63,7 +64,7 @@ func TestTagsOfAStackThatNothingHas(t *testing.T) {
 			if err != nil || diff.Stacks[0].Outcome.ExitCode() != 0 {
 				t.Fatalf("diff: %v, %+v", err, diff.Stacks)
 			}
-			deploy, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+			deploy, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 			if err != nil {
 				t.Fatalf("deploy: %v", err)
 			}

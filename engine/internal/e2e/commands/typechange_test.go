@@ -12,6 +12,7 @@ import (
 // deploy: who refers to it is not shown what the old one gives (T-415).
 func TestReferenceToAnotherTypeIsUnknown(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	const (
 		queue = `"X": {"Type": "AWS::SQS::Queue"}, "D": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/d", "Value": {"Fn::GetAtt": ["X", "Arn"]}}}`
 		topic = `"X": {"Type": "AWS::SNS::Topic"}, "D": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/d", "Value": {"Ref": "X"}}}`
@@ -19,11 +20,11 @@ func TestReferenceToAnotherTypeIsUnknown(t *testing.T) {
 	e, _ := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": queue})
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks)
 	}
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": topic})
-	run, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(dir).Selection, StackConcurrency: 1})
+	run, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, dir).Selection, StackConcurrency: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,10 +32,10 @@ func TestReferenceToAnotherTypeIsUnknown(t *testing.T) {
 	if len(d.Properties) != 1 || d.Properties[0].Path != "Value" || !d.Properties[0].Unresolved {
 		t.Errorf("%+v", d.Properties)
 	}
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks)
 	}
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.NoChange {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.NoChange {
 		t.Errorf("a deploy after it: %v %+v", err, run.Stacks)
 	}
 }

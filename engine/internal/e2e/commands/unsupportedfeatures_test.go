@@ -17,6 +17,7 @@ import (
 // plan in which it would be says so; one in which it would not be does not.
 func TestPoliciesThatAreNotFollowed(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	e, _ := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	dir := t.TempDir()
 	warnings := func(of func() (*result.Run, error)) []string {
@@ -30,7 +31,7 @@ func TestPoliciesThatAreNotFollowed(t *testing.T) {
 	diff := func() (*result.Run, error) {
 		return e.Diff(t.Context(), engine.DiffOptions{Selection: engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}, StackConcurrency: 1})
 	}
-	deploy := func() (*result.Run, error) { return e.Deploy(t.Context(), enginetest.DeployAll(dir)) }
+	deploy := func() (*result.Run, error) { return e.Deploy(t.Context(), enginetest.DeployAll(t, dir)) }
 	const app = `
 		"Key": {"Type": "AWS::EC2::LaunchTemplate", "Properties": {"LaunchTemplateName": "k", "LaunchTemplateData": {"ImageId": "ami-12345678", "InstanceType": "t3.micro"}}},
 		"Group": {"Type": "AWS::AutoScaling::AutoScalingGroup",
@@ -73,7 +74,7 @@ func TestRulesRefuseThePlanAndTheDeploy(t *testing.T) {
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Q": {"Type": "AWS::SQS::Queue"}},
 		"Parameters": {"Stage": {"Type": "String", "Default": "prod"}},
 		"Rules": {"Stages": {"Assertions": [{"Assert": {"Fn::Contains": [["dev"], {"Ref": "Stage"}]}, "AssertDescription": "only dev"}]}`})
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	diff := engine.DiffOptions{Selection: opt.Selection, StackConcurrency: 1}
 	for command, run := range map[string]func() (*result.Run, error){
 		"diff":   func() (*result.Run, error) { return e.Diff(t.Context(), diff) },
@@ -101,11 +102,12 @@ func TestRulesRefuseThePlanAndTheDeploy(t *testing.T) {
 
 func TestPlanWarnsAboutCfnInit(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	e, _ := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.None})
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Host": {"Type": "AWS::EC2::Instance", "Properties": {"ImageId": "ami-1"},
 		"Metadata": {"AWS::CloudFormation::Init": {"config": {}}}}`})
-	run, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(dir).Selection, StackConcurrency: 1})
+	run, err := e.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, dir).Selection, StackConcurrency: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 // No handler is asked to empty a bucket that stays, or to clear the notifications that another has put (P-35).
 func TestAttendantsOfABucket(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	app := func(id string, types ...string) []string {
 		all := []string{`"` + id + `": {"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "things", "Tags": [{"Key": "aws-cdk:auto-delete-objects", "Value": "true"}]}}`}
 		for _, typ := range append(types, "S3AutoDeleteObjects") {

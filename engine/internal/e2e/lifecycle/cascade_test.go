@@ -116,7 +116,7 @@ func TestCascadeKilledAtAnyRequest(t *testing.T) {
 		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
 		revive := s.KillAt(n, true, enginetest.AnyRequest)
 		opt := enginetest.RecreateOptions("Fn")
-		opt.Selection, opt.ResourceTimeout = enginetest.DeployAll(s.Dir).Selection, time.Hour
+		opt.Selection, opt.ResourceTimeout = enginetest.DeployAll(t, s.Dir).Selection, time.Hour
 		s.Process().Engine.Deploy(t.Context(), opt)
 		if !revive() {
 			if s.CountRequests("DeleteAlias") == 0 {

@@ -21,6 +21,7 @@ import (
 // Nothing is asked for that where nothing is refused.
 func TestCreateOfWhatCloudFormationHas(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	tier.Require(t, tier.Integration)
 	const (
 		parameter = `"Word": {"Type": "AWS::SSM::Parameter", "DeletionPolicy": "Retain", "Properties": {"Name": "/formed/word", "Type": "String", "Value": "x"}}`
@@ -81,7 +82,7 @@ func TestCreateOfWhatCloudFormationHas(t *testing.T) {
 			}
 			f.Write("formed.json", `{"Resources": {`+tt.resource+", "+topic+`}}`)
 			f.AWS.ClearLog()
-			run, err := f.Engine.Deploy(t.Context(), enginetest.DeployAll(f.Dir))
+			run, err := f.Engine.Deploy(t.Context(), enginetest.DeployAll(t, f.Dir))
 			if err != nil || run.Outcome != result.Failed {
 				t.Fatalf("%v: %+v", err, run)
 			}

@@ -16,6 +16,7 @@ import (
 // (S-200, S-263).
 func TestFirstDeployOfAStackOfCloudFormation(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	const declared = `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "formed"}}}}`
 	for name, tt := range map[string]struct {
 		before  func(*enginetest.Migration)
@@ -35,12 +36,12 @@ func TestFirstDeployOfAStackOfCloudFormation(t *testing.T) {
 				t.Fatalf("export: %v", err)
 			}
 			tt.before(f)
-			diff, err := f.Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(f.Dir).Selection})
+			diff, err := f.Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, f.Dir).Selection})
 			if err != nil || strings.Contains(strings.Join(diff.Stacks[0].Warnings, " "), "--migrate-from-cloudformation") != tt.refused {
 				t.Errorf("the diff before: %v, %+v", err, diff.Stacks)
 			}
 			f.AWS.ClearLog()
-			run, err := f.Engine.Deploy(t.Context(), enginetest.DeployAll(f.Dir))
+			run, err := f.Engine.Deploy(t.Context(), enginetest.DeployAll(t, f.Dir))
 			if err != nil {
 				t.Fatal(err)
 			}

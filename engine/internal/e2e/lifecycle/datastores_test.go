@@ -84,6 +84,7 @@ func withPrintedConsent(s *enginetest.Stack) engine.DeployOptions {
 
 func TestRemovalNeedsConsent(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	for name, remove := range map[string]func(*enginetest.Stack, func(...string)){
 		"resource":       func(_ *enginetest.Stack, declare func(...string)) { declare(enginetest.UserOf(`"x"`)) },
 		"with its stack": func(s *enginetest.Stack, _ func(...string)) { s.Declare(enginetest.UserOf(`"x"`)) },
@@ -257,6 +258,7 @@ func TestRecoveredStoreThatLeftTheApp(t *testing.T) {
 
 func TestRunWithoutItsLockDeletesNoStore(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	for name, remove := range map[string]func(*enginetest.Process) *result.Stack{"destroy": (*enginetest.Process).Destroy, "deploy": (*enginetest.Process).Deploy} {
 		t.Run(name, func(t *testing.T) {
 			atEachDepth(t, func(t *testing.T, s *enginetest.Stack, declare func(...string)) {
@@ -279,6 +281,7 @@ func TestRunWithoutItsLockDeletesNoStore(t *testing.T) {
 
 func TestChangeThatCloudFormationRejects(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	for name, tt := range map[string]struct {
 		typ, properties, old, new string
 		always                    bool

@@ -22,6 +22,7 @@ const twoACLs = `"A": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {
 // A replacement that needs what its old copy has is refused with advice, and made by following it (T-834).
 func TestReplacementNeedsWhatTheOldCopyHas(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	for key, tt := range map[string]struct {
 		recreate, more, from, to string
 		done                     func(*enginetest.Stack, *ec2.Client) bool
@@ -127,6 +128,7 @@ func TestUnansweredAttachment(t *testing.T) {
 // A deploy of a third version after an unfinished replacement explains how to keep the network in service.
 func TestRefusalLeadsBackToTheOldCopy(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(enginetest.VPC, enginetest.Subnet, enginetest.Routing)
 	s.Want(s.Process().Deploy(), result.Success)

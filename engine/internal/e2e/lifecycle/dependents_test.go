@@ -78,7 +78,7 @@ func TestDependentsOfUnplannedChange(t *testing.T) {
 			s.Want(s.Process().Deploy(), result.Success)
 			modelAfter(s, "UpdateResource", enginetest.WorkGroupType, map[string]any{"Name": "group", "Description": "two", "CreationTime": "later"})
 			s.Edit("one", "two")
-			opt := enginetest.DeployAll(s.Dir)
+			opt := enginetest.DeployAll(t, s.Dir)
 			opt.Approve = tt.approve
 			s.Want(enginetest.Must(s.Process().Engine.Deploy(t.Context(), opt)).Stacks[0], tt.want)
 			if tt.want == result.Partial {

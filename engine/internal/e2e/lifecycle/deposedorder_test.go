@@ -38,6 +38,7 @@ func declareChain(s *enginetest.Stack, places string, version int) {
 // However many copies unfinished replacements have left, each goes after its user, and stays while that does (T-339).
 func TestCopiesOfAChainGoInOrder(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	for _, places := range []string{"----", "-n-n", "n-n-"} {
 		for _, next := range []string{"replaced", "dropped", "destroyed"} {
 			t.Run(places+" "+next, func(t *testing.T) {

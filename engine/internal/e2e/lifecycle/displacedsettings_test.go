@@ -107,6 +107,7 @@ func TestStageOfADeploymentThatIsTakenBack(t *testing.T) {
 // A group that let everything out does so again, and no other (S-115).
 func TestDefaultEgressComesBack(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	const (
 		group = `"G": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"}}`
 		rule  = `"Out": {"Type": "AWS::EC2::SecurityGroupEgress", "Properties": {"GroupId": {"Fn::GetAtt": ["G", "GroupId"]}, "IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"}}`

@@ -93,7 +93,7 @@ func TestDeniedHandlerIsNotInvokedAgain(t *testing.T) {
 	enginetest.CreateFunction(t, cloud, "handler")
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"T": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler"}}`})
-	run, err := engine.New(config).Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := engine.New(config).Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Outcome != result.Failed || creates.Load() != 1 {
 		t.Errorf("%v, %+v, %d creates", err, run.Stacks[0], creates.Load())
 	}
@@ -137,7 +137,7 @@ func TestHandlerIsToldOneStackID(t *testing.T) {
 	f := &enginetest.QueueStack{T: t, AWS: cloud, Dir: t.TempDir()}
 	f.Deploy(result.Success, fmt.Sprintf(thing, 1))
 	f.Deploy(result.Failed, fmt.Sprintf(thing, 2), enginetest.QueueB, enginetest.BreakingParameter)
-	if _, err := f.Engine().Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(f.Dir).Selection, ResourceTimeout: time.Minute}); err != nil {
+	if _, err := f.Engine().Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(t, f.Dir).Selection, ResourceTimeout: time.Minute}); err != nil {
 		t.Fatal(err)
 	}
 	close(asked)

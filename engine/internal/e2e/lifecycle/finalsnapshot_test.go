@@ -130,6 +130,7 @@ func TestSnapshotFromBeforeADeployDoesNotServe(t *testing.T) {
 // T-831).
 func TestReplacedVolumeLeavesASnapshot(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "UpdateReplacePolicy": "Snapshot",
 		"Properties": {"AvailabilityZone": "us-east-1a", "Size": 1}}}}`)
 	s.CloudControl.SetDelay(0)

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/org/cdkd-action/engine"
+	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/engine/state"
@@ -79,7 +80,7 @@ var undoers = map[string]func(context.Context, *engine.Engine, string) (*result.
 		return e.Rollback(ctx, engine.RollbackOptions{Stack: "Shop", ResourceTimeout: time.Minute})
 	},
 	"destroy": func(ctx context.Context, e *engine.Engine, dir string) (*result.Run, error) {
-		return e.Destroy(ctx, engine.DestroyOptions{Selection: engine.Selection{Assembly: dir, Selection: enginetest.DeployAll(dir).Selection.Selection}, ResourceTimeout: time.Minute})
+		return e.Destroy(ctx, engine.DestroyOptions{Selection: engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}, ResourceTimeout: time.Minute})
 	},
 }
 
@@ -102,12 +103,12 @@ func TestSomebodyElsesSurvives(t *testing.T) {
 			command := undoers[name]
 			t.Run(fmt.Sprintf("%s, somebody else's %t", name, there), func(t *testing.T) {
 				if there {
-					if run, err := theirs.Deploy(t.Context(), enginetest.DeployAll(other)); err != nil || run.Outcome != result.Success && run.Outcome != result.NoChange {
+					if run, err := theirs.Deploy(t.Context(), enginetest.DeployAll(t, other)); err != nil || run.Outcome != result.Success && run.Outcome != result.NoChange {
 						t.Fatalf("%v %+v", err, run)
 					}
 				}
 				cloud.ClearLog()
-				opt := enginetest.DeployAll(dir)
+				opt := enginetest.DeployAll(t, dir)
 				opt.NoRollback = command != nil
 				run, err := e.Deploy(t.Context(), opt)
 				if err != nil || run.Outcome != result.Failed || len(run.Stacks[0].Failures) != 1 || run.Stacks[0].Failures[0].LogicalID != "Fails" {
@@ -184,7 +185,7 @@ func TestMadeInBetweenSurvives(t *testing.T) {
 			for action, n := range calls {
 				cloud.AddFault(sandbox.Fault{Action: action, Hold: true, Count: n})
 			}
-			opt := enginetest.DeployAll(dir)
+			opt := enginetest.DeployAll(t, dir)
 			opt.NoRollback = undoers[name] != nil
 			var run *result.Run
 			var err error
@@ -194,7 +195,7 @@ func TestMadeInBetweenSurvives(t *testing.T) {
 			if _, err := cloud.Await(t.Context(), len(upserts), held); err != nil {
 				t.Fatal(err)
 			}
-			if run, err := theirs.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+			if run, err := theirs.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 				t.Errorf("theirs: %v %+v", err, run.Stacks[0])
 			}
 			cloud.ClearLog()
@@ -269,11 +270,11 @@ func TestLeftIsNoEvidence(t *testing.T) {
 	var run *result.Run
 	var err error
 	var wg sync.WaitGroup
-	wg.Go(func() { run, err = e.Deploy(t.Context(), enginetest.DeployAll(dir)) })
+	wg.Go(func() { run, err = e.Deploy(t.Context(), enginetest.DeployAll(t, dir)) })
 	if _, err := cloud.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.State == sandbox.Held }); err != nil {
 		t.Fatal(err)
 	}
-	if run, err := theirs.Deploy(t.Context(), enginetest.DeployAll(other)); err != nil || run.Outcome != result.Success {
+	if run, err := theirs.Deploy(t.Context(), enginetest.DeployAll(t, other)); err != nil || run.Outcome != result.Success {
 		t.Errorf("theirs: %v %+v", err, run.Stacks[0])
 	}
 	cloud.Release(held)
@@ -281,7 +282,7 @@ func TestLeftIsNoEvidence(t *testing.T) {
 	if err != nil || !run.Stacks[0].RollbackIncomplete {
 		t.Fatalf("%v %+v", err, run.Stacks[0])
 	}
-	if run, err = e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || !strings.Contains(enginetest.Failures(run), "already exists and is not managed by stack") {
+	if run, err = e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || !strings.Contains(enginetest.Failures(run), "already exists and is not managed by stack") {
 		t.Errorf("the next deploy: %v %s", err, enginetest.Failures(run))
 	}
 }
@@ -305,7 +306,7 @@ func TestPutOnSomebodyElses(t *testing.T) {
 	others.Prefix = "others"
 	dir, other := t.TempDir(), t.TempDir()
 	enginetest.WriteApp(t, other, map[string]string{"Other": `"T": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "theirs"}}, "U": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "elsewhere"}}`})
-	if run, err := engine.New(others).Deploy(t.Context(), enginetest.DeployAll(other)); err != nil || run.Outcome != result.Success {
+	if run, err := engine.New(others).Deploy(t.Context(), enginetest.DeployAll(t, other)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run)
 	}
 	const policy = `"Type": "AWS::SNS::TopicPolicy", "Properties": {"PolicyDocument": {"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "sns:Publish", "Resource": "*"}]}, "Topics": [%s]}`
@@ -319,7 +320,7 @@ func TestPutOnSomebodyElses(t *testing.T) {
 		"Fails": {"Type": "AWS::SSM::Parameter", "DependsOn": ["OnMine", "Elsewhere", "Follows"], "Properties": {"Type": "String", "Name": "/fails", "Value": "x"}}`})
 	cloud.AddFault(sandbox.Fault{Service: "ssm", Action: "PutParameter", Status: 400, Code: "ValidationException"})
 	cloud.ClearLog()
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Outcome != result.Failed || !run.Stacks[0].RolledBack || run.Stacks[0].Counts.Created != 0 {
 		t.Fatalf("%v %+v", err, run.Stacks[0])
 	}
@@ -357,7 +358,7 @@ func TestRollbackThatMayNotLook(t *testing.T) {
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "declared"}},
 				"Fails": {"Type": "AWS::SSM::Parameter", "DependsOn": "Topic", "Properties": {"Type": "String", "Name": "/fails", "Value": "x"}}`})
 			cloud.AddFault(sandbox.Fault{Service: "ssm", Action: "PutParameter", Status: 400, Code: "ValidationException"})
-			opt := enginetest.DeployAll(dir)
+			opt := enginetest.DeployAll(t, dir)
 			opt.NoRollback = true
 			if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome != result.Failed {
 				t.Fatalf("%v %+v", err, run)

@@ -23,7 +23,7 @@ func TestAdvisedImportOfAReplacementNeedsForce(t *testing.T) {
 	failed := func() string {
 		t.Helper()
 		cloud.AddFault(taken)
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Outcome != result.Failed || len(run.Stacks[0].Failures) != 1 {
 			t.Fatalf("%v %+v", err, run.Stacks)
 		}
@@ -33,7 +33,7 @@ func TestAdvisedImportOfAReplacementNeedsForce(t *testing.T) {
 	if remedy := failed(); !strings.Contains(remedy, "import Shop --resource Role=one\n") || strings.Contains(remedy, "force") {
 		t.Errorf("of a new one: %s", remedy)
 	}
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks)
 	}
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": role("two")})

@@ -25,7 +25,7 @@ func TestLayerIsReplacedUnderItsName(t *testing.T) {
 			t.Fatal(err)
 		}
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Layer": {"Type": "AWS::Lambda::LayerVersion", "Properties": {"Content": {"S3Bucket": "code", "S3Key": "` + key + `"}}}`})
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil {
 			t.Fatal(err)
 		}

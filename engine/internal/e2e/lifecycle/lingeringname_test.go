@@ -64,7 +64,7 @@ func TestHeldNameIsLookedAtAgain(t *testing.T) {
 				if tt.signal > 0 {
 					time.AfterFunc(tt.signal, func() { sent <- syscall.SIGINT })
 				}
-				opt := enginetest.DeployAll(dir)
+				opt := enginetest.DeployAll(t, dir)
 				opt.NoRollback = true
 				run, err := e.Deploy(t.Context(), opt)
 				if err != nil {

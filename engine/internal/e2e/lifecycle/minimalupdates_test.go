@@ -30,7 +30,7 @@ func TestUnchangedSecretReferenceIsNotResent(t *testing.T) {
 		s.ClearLog()
 		s.Edit(`"code`, `"code2`)
 		s.Edit(`"tag`, `"tag2`)
-		options := enginetest.DeployAll(s.Dir)
+		options := enginetest.DeployAll(t, s.Dir)
 		options.Features.MinimalUpdates = c.minimal
 		s.Want(enginetest.Must(s.Process().Engine.Deploy(t.Context(), options)).Stacks[0], result.Success)
 		sent := slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Fault != watch })
@@ -44,7 +44,7 @@ func TestUnchangeablePropertyWithoutDataNeedsConsent(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"Api": {"Type": "AWS::AppSync::GraphQLApi", "Properties": {"Name": "api", "AuthenticationType": "API_KEY", "Visibility": "GLOBAL"}}`)
-	options := enginetest.Newest(enginetest.DeployAll(s.Dir))
+	options := enginetest.DeployAll(t, s.Dir)
 	deploy := func(creates int) {
 		t.Helper()
 		_, err := s.Process().Engine.Deploy(t.Context(), options)

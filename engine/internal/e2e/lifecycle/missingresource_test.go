@@ -42,7 +42,7 @@ func TestChangeOfWhatIsGone(t *testing.T) {
 			e, cloud := enginetest.NewEngine(t)
 			dir := t.TempDir()
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": `"R": {` + tt.resource + `}`})
-			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 				t.Fatalf("%v %+v", err, run.Stacks[0])
 			}
 			if err := tt.remove(t, cloud.Config()); err != nil {
@@ -50,7 +50,7 @@ func TestChangeOfWhatIsGone(t *testing.T) {
 			}
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": `"R": {` + strings.Replace(tt.resource, tt.old, tt.new, 1) + `}`})
 			cloud.ClearLog()
-			run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+			run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 			if err != nil || run.Outcome != result.Failed || len(run.Stacks[0].Failures) != 1 {
 				t.Fatalf("%v %+v", err, run.Stacks[0])
 			}
@@ -67,7 +67,7 @@ func TestChangeOfWhatIsGone(t *testing.T) {
 			if _, err := e.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Shop"}, Resources: []string{"R"}}); err != nil {
 				t.Fatal(err)
 			}
-			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success || run.Stacks[0].Counts.Created != 1 {
+			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success || run.Stacks[0].Counts.Created != 1 {
 				t.Errorf("as it says: %v %+v", err, run.Stacks[0])
 			}
 		})

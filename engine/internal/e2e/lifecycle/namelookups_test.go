@@ -25,7 +25,7 @@ func TestLookUpsShareTheirLimit(t *testing.T) {
 		topics = append(topics, fmt.Sprintf(`"T%d": {"Type": "AWS::SNS::Topic", "Properties": {}}`, i))
 	}
 	enginetest.WriteApp(t, dir, map[string]string{"One": strings.Join(topics, ","), "Two": strings.Join(topics, ",")})
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || len(run.Stacks) != 2 || run.Stacks[0].Counts.Created != 6 || run.Stacks[1].Counts.Created != 6 {
 		t.Fatalf("%v: %+v", err, run)
 	}
@@ -104,7 +104,7 @@ func TestLookUpsInBatches(t *testing.T) {
 			if tt.deny {
 				aws.AddFault(sandbox.Fault{Service: "logs", Action: "DescribeLogGroups", Status: 400, Code: "AccessDeniedException"})
 			}
-			run, _ := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+			run, _ := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 			looks := 0
 			for _, r := range aws.Log() {
 				if r.Action == "DescribeLogGroups" {
@@ -144,7 +144,7 @@ func TestLookUpsComeAfterTheAnswer(t *testing.T) {
 		}
 		return n
 	}
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	asked := false
 	opt.Approve = func(*result.Run) error {
 		if asked = true; looks() > 0 {
@@ -167,7 +167,7 @@ func TestRuleIsLookedUpOnItsBus(t *testing.T) {
 	aws.AddFault(sandbox.Fault{Action: "DescribeRule", Status: 400, Code: "ValidationException", Message: "asked of another bus"})
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Bus": {"Type": "AWS::Events::EventBus", "Properties": {"Name": "shop-bus"}},
 		"Rule": {"Type": "AWS::Events::Rule", "Properties": {"EventBusName": {"Ref": "Bus"}, "EventPattern": {"source": ["x"]}}}`})
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks)
 	}
 	tr := enginetest.Trace{T: t, Requests: aws.Log()}
@@ -190,7 +190,7 @@ func TestDenialsAreSaidOnceARun(t *testing.T) {
 		if which == "second" { // what is recorded is neither looked up nor made
 			enginetest.WriteApp(t, dir, map[string]string{"One": strings.ReplaceAll(topics, `"B"`, `"C"`), "Two": strings.ReplaceAll(topics, `"B"`, `"C"`)})
 		}
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Outcome != result.Success {
 			t.Fatalf("%s run: %v %+v", which, err, run.Stacks)
 		}

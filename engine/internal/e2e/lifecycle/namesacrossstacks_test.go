@@ -63,6 +63,7 @@ func k(name string) string { return fmt.Sprintf(stays, name) }
 // the row that goes (P-3, P-12).
 func TestMoveBetweenStacks(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	const all = "A B E K L Q T"
 	for name, tt := range map[string]struct {
 		before, after enginetest.Stacks
@@ -120,6 +121,7 @@ func TestMoveBetweenStacks(t *testing.T) {
 // destroy.
 func TestMoveInTwoRuns(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	before := enginetest.Stacks{"WA": k("a") + "," + enginetest.UpsertResources, "WB": k("b")}
 	after := enginetest.Stacks{"WA": k("a"), "WB": k("b") + "," + enginetest.UpsertResources}
 	for name, second := range map[string]func(*enginetest.MultiStack) *result.Run{

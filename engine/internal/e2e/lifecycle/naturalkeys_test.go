@@ -305,6 +305,7 @@ func TestHolderFromJustBefore(t *testing.T) {
 // A bucket whose name the app declared is looked for like any other (P-15).
 func TestNamedBucketOfAKilledRun(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(`"B": {"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "things"}}`)
 	s.KillAfter("CreateBucket", s.Process().Deploy)

@@ -23,7 +23,7 @@ func TestPasswordIsSentOnlyWhenItChanged(t *testing.T) {
 		s.ClearLog()
 		watch := s.AddFault(sandbox.Fault{Mentions: password, Delay: time.Nanosecond})
 		defer s.RemoveFault(watch)
-		options := enginetest.DeployAll(s.Dir)
+		options := enginetest.DeployAll(t, s.Dir)
 		options.Parameters, options.Features.ComparePasswords = map[string]string{"Hidden": password}, compare
 		st := enginetest.Must(s.Process().Engine.Deploy(t.Context(), options)).Stacks[0]
 		s.Want(st, result.Success)
@@ -78,7 +78,7 @@ func TestCloudControlPasswordIsSentOnlyWhenItChanged(t *testing.T) {
 			}{{"first-password", true}, {"first-password", false}, {"second-password", true}} {
 				s.ClearLog()
 				watch := s.AddFault(sandbox.Fault{Mentions: c.password, Delay: time.Nanosecond})
-				options := enginetest.DeployAll(s.Dir)
+				options := enginetest.DeployAll(t, s.Dir)
 				options.Parameters, options.Features.ComparePasswords = map[string]string{"Hidden": c.password}, true
 				s.Want(enginetest.Must(s.Process().Engine.Deploy(t.Context(), options)).Stacks[0], result.Success)
 				if sent := slices.ContainsFunc(s.Log(), func(r sandbox.Request) bool { return r.Fault == watch }); sent != c.sent {

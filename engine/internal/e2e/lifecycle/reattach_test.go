@@ -74,7 +74,7 @@ func wantAttached(v *enginetest.MultiStack, when string) {
 // deployTo deploys the app that was deployed last with other options.
 func deployTo(v *enginetest.MultiStack, change func(*engine.DeployOptions)) *result.Run {
 	v.T.Helper()
-	opt := enginetest.DeployAll(v.Dir)
+	opt := enginetest.DeployAll(v.T, v.Dir)
 	change(&opt)
 	run, err := v.Engine().Deploy(v.T.Context(), opt)
 	if err != nil {
@@ -88,6 +88,7 @@ func deployTo(v *enginetest.MultiStack, change func(*engine.DeployOptions)) *res
 // of one, and after somebody deleted it by hand.
 func TestAttachedAgain(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	all := []string{"Q", "B", "T", "R", "F"}
 	moved := strings.Replace(attachedTemplate, "/one/", "/two/", 1)
 	for name, lose := range map[string]func(t *testing.T, v *enginetest.MultiStack) *result.Run{

@@ -32,7 +32,7 @@ func TestReplaceRecovered(t *testing.T) {
 		"generated name":       {noun: "TargetGroup", app: targets, before: "8081", after: "8082"},
 		"declared name":        {noun: "Service", app: service, before: "EC2", after: "FARGATE", accepted: deleteFirst},
 		"unique key":           {noun: "Subnet", app: subnet, before: "us-east-1a", after: "us-east-1b", refusal: "still uses", accepted: recreate},
-		"retained data":        {noun: "Table", app: fmt.Sprintf(table, "Retain"), before: "a", after: "b", retained: true},
+		"retained data":        {noun: "Table", app: fmt.Sprintf(table, "Retain"), before: "a", after: "b", retained: true, refusal: "empty data store", accepted: loseData},
 		"forced data loss":     {noun: "Table", app: fmt.Sprintf(table, "Delete"), before: "a", after: "b", accepted: loseData},
 		"refused data loss":    {noun: "Table", app: fmt.Sprintf(table, "Delete"), before: "a", after: "b", refusal: "data would be lost", accepted: loseData},
 		"unapproved data loss": {noun: "Table", app: fmt.Sprintf(table, "Delete"), before: "a", after: "b", refused: approved, refusal: "no approved plan", accepted: approved},

@@ -19,7 +19,7 @@ const transitRoute = `"R": {"Type": "AWS::EC2::TransitGatewayRoute", "Properties
 // deployEdited deploys under the newest behavior version, with options that the edits may change.
 func deployEdited(s *enginetest.Stack, want result.Outcome, edits ...func(*engine.DeployOptions)) *result.Stack {
 	s.T.Helper()
-	opt := enginetest.Newest(enginetest.DeployAll(s.Dir))
+	opt := enginetest.DeployAll(s.T, s.Dir)
 	for _, edit := range edits {
 		edit(&opt)
 	}

@@ -68,7 +68,7 @@ func (n *nesting) after() {
 
 func (n *nesting) run(edit ...func(*engine.DeployOptions)) (*result.Run, error) {
 	n.aws.ClearLog()
-	opt := enginetest.DeployAll(n.dir)
+	opt := enginetest.DeployAll(n.t, n.dir)
 	for _, e := range edit {
 		e(&opt)
 	}
@@ -154,6 +154,7 @@ func (n *nesting) breakRoof() {
 // is made (T-338, T-339, T-712, S-168, S-169).
 func TestNestedRemovalWaitsForTheTop(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	n := newNesting(t)
 	n.before()
 	n.deploy(result.Success)
@@ -198,6 +199,7 @@ func TestNestedRemovalWaitsForTheTop(t *testing.T) {
 // later finds what was taken out, and so does the next deploy (S-112, S-169).
 func TestNestedRemovalIsLeftByAFailure(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	for _, again := range []bool{false, true} {
 		n := newNesting(t)
 		n.before()
@@ -215,7 +217,7 @@ func TestNestedRemovalIsLeftByAFailure(t *testing.T) {
 			continue
 		}
 		n.aws.ClearLog()
-		run, err := engine.New(enginetest.ConfigOn(t, n.aws)).Rollback(t.Context(), engine.RollbackOptions{Stack: "Shop", ResourceTimeout: enginetest.DeployAll("").ResourceTimeout})
+		run, err := engine.New(enginetest.ConfigOn(t, n.aws)).Rollback(t.Context(), engine.RollbackOptions{Stack: "Shop", ResourceTimeout: enginetest.DeployAll(t, "").ResourceTimeout})
 		if err != nil || run.Outcome != result.Success {
 			t.Fatalf("%v %+v", err, run.Stacks[0])
 		}
@@ -230,6 +232,7 @@ func TestNestedRemovalIsLeftByAFailure(t *testing.T) {
 // top-level stack has succeeded, not before.
 func TestNestedStackGoesLast(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	n := newNesting(t)
 	n.before()
 	n.deploy(result.Success)
@@ -254,6 +257,7 @@ func TestNestedStackGoesLast(t *testing.T) {
 // not depend on it is deleted (T-804, T-831, T-850).
 func TestUndeletedInTheEnd(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	n := newNesting(t)
 	n.before()
 	n.deploy(result.Success)
@@ -288,12 +292,13 @@ func TestUndeletedInTheEnd(t *testing.T) {
 // ones either: what was removed beside it is gone already (T-850).
 func TestUndeletedOfTheTop(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	deploy := func(want result.Outcome, resources string) *result.Stack {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Stacks[0].Outcome != want {
 			t.Fatalf("%v %+v, want %s", err, run.Stacks[0], want)
 		}
@@ -316,12 +321,13 @@ func TestUndeletedOfTheTop(t *testing.T) {
 // is deleted.
 func TestNothingGoesBeforeTheOutputsAreTold(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	deploy := func(resources string) *result.Stack {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})
-		opt := enginetest.DeployAll(dir)
+		opt := enginetest.DeployAll(t, dir)
 		opt.StrictGetAtt = true
 		run, err := e.Deploy(t.Context(), opt)
 		if err != nil {
@@ -356,7 +362,7 @@ func TestNestedRemovalOrder(t *testing.T) {
 		t.Helper()
 		cloud.ClearLog()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Stacks[0].Outcome != result.Success {
 			t.Fatalf("%v %+v", err, run.Stacks[0])
 		}

@@ -208,6 +208,7 @@ func TestSuccessorOfWhatARunMade(t *testing.T) {
 // What a killed run made holds data by now: it is not deleted before an approved plan has shown that (T-1211).
 func TestStrayWaitsForApproval(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartReusedName(t, enginetest.ReusedNames["topic"].Declared)
 	s.Edit(`"R": {`, `"T": {"Type": `+strings.Replace(enginetest.ReusedNames["table"].Declared, "TAGS", "[]", 1)+`}, "R": {`)
 	s.KillAfter("CreateTable", s.Process().Deploy)

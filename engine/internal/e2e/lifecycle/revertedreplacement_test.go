@@ -86,6 +86,7 @@ func TestRestoreOfADeletedTableIsARefusedReplacement(t *testing.T) {
 
 func TestRestoreAfterACancelledCreate(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Finish()
 	s.Declare(renamedTable("Retain"))
@@ -128,6 +129,7 @@ func TestRestoreRequiresProofOfOwnership(t *testing.T) {
 // The gateway cannot be attached to a second VPC, so the replacement stops halfway.
 func TestRestoreOfANetworkInService(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t)
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(enginetest.VPC, enginetest.Subnet, enginetest.Routing)
 	s.Want(s.Process().Deploy(), result.Success)

@@ -43,7 +43,7 @@ func withScripted(t *testing.T, test func(*scripted)) {
 	_, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.None})
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		s := &scripted{Sandbox: cloud, t: t, dir: dir, options: enginetest.DeployAll(dir)}
+		s := &scripted{Sandbox: cloud, t: t, dir: dir, options: enginetest.DeployAll(t, dir)}
 		s.options.ResourceTimeout, s.options.Wait = 30*time.Minute, provider.WaitRollouts
 		test(s)
 	})

@@ -52,7 +52,7 @@ func TestHandlerThatAnswersASecret(t *testing.T) {
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": `"T": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler", "Password": {"Ref": "Pw"}, "Size": "` + size + `"}},
 			"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/p", "Description": "` + description + `", "Value": {"Fn::Sub": "key=${T.Key}"}}}
 			}, "Parameters": {"Pw": {"Type": "String", "NoEcho": true, "Default": "none"}}, "Outputs": {"Key": {"Value": {"Fn::GetAtt": ["T", "Key"]}}`})
-		opt := enginetest.DeployAll(dir)
+		opt := enginetest.DeployAll(t, dir)
 		if password != "" {
 			opt.Parameters = map[string]string{"Pw": password}
 		}
@@ -111,7 +111,7 @@ func TestMasksUnderAPin(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		enginetest.WriteApp(t, dir, map[string]string{stack: `"First": {"Type": "AWS::SNS::Topic"}, "It": {"DependsOn": "First", "Type": ` + resource + "}"})
-		opt := enginetest.DeployAll(dir)
+		opt := enginetest.DeployAll(t, dir)
 		opt.NoRollback = true
 		s := enginetest.Must(engine.New(config).Deploy(t.Context(), opt)).Stacks[0]
 		if len(s.Failures) != 1 || !strings.Contains(s.Failures[0].Message, "cannot be written in schema version 8: It contains a masked secret") {
@@ -140,7 +140,7 @@ func TestUpdateBesideASecretThatCannotChange(t *testing.T) {
 		}
 		dir := t.TempDir()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})
-		s := enginetest.Must(e.Deploy(t.Context(), enginetest.DeployAll(dir))).Stacks[0]
+		s := enginetest.Must(e.Deploy(t.Context(), enginetest.DeployAll(t, dir))).Stacks[0]
 		if s.Outcome != result.Success && !(s.RolledBack && s.Failures[0].LogicalID == "Bad") {
 			t.Fatalf("%s days: %+v %+v", days, s.Failures, s.Unaddressed)
 		}
@@ -157,7 +157,7 @@ func TestScrubFindsAnAnswerThatWasLeft(t *testing.T) {
 		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing", "NoEcho": true}, nil
 	})
 	enginetest.CreateFunction(t, cloud, "handler")
-	opt := enginetest.DeployAll(t.TempDir())
+	opt := enginetest.DeployAll(t, t.TempDir())
 	enginetest.WriteApp(t, opt.Assembly, map[string]string{"Shop": `"T": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler"}}`})
 	enginetest.WantOutcomes(t, cloud, opt, result.Success)
 	cloud.S3.PutObject(enginetest.Bucket, "custom-resource-responses/left.json", fmt.Appendf(nil, `{"StackId": %q, "NoEcho": true, "Data": {"Key": "made-secret-value"}}`, stackID))

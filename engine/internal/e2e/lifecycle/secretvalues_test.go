@@ -52,7 +52,7 @@ func TestSecretIsWrittenOnlyWhenItsSourceChanges(t *testing.T) {
 			resources = append(resources, `"`+id+`": {"Type": "AWS::SecretsManager::Secret", "Properties": {"Description": "`+description+`", `+strings.ReplaceAll(source, "USER", user)+`}}`)
 		}
 		s.Write("Slow.template.json", `{"Parameters": {"User": {"Type": "String", "NoEcho": true}}, "Resources": {`+strings.Join(resources, ",")+`}}`)
-		opt := enginetest.DeployAll(s.Dir)
+		opt := enginetest.DeployAll(t, s.Dir)
 		opt.Parameters = map[string]string{"User": user + "-username"}
 		s.Want(enginetest.Must(s.Process().Engine.Deploy(t.Context(), opt)).Stacks[0], want)
 	}
@@ -85,7 +85,7 @@ func TestRollbackReportsOnlyChangedNoEchoSecrets(t *testing.T) {
 	s := enginetest.StartStackOn(t, sandbox.Options{Upstream: sandbox.Moto}, `{"Parameters": {"Key": {"Type": "String", "NoEcho": true}},
 		"Resources": {"Secret": {"Type": "AWS::SecretsManager::Secret", "Properties": {"SecretString": {"Ref": "Key"}}}}}`)
 	deploy := func(key string, want result.Outcome) *result.Stack {
-		opt := enginetest.DeployAll(s.Dir)
+		opt := enginetest.DeployAll(t, s.Dir)
 		opt.Parameters = map[string]string{"Key": key}
 		st := enginetest.Must(s.Process().Engine.Deploy(t.Context(), opt)).Stacks[0]
 		s.Want(st, want)
@@ -153,7 +153,7 @@ func TestUpdateKeepsSecretAttribute(t *testing.T) {
 		enginetest.Must(s.CloudControl.Put("us-east-1", "AWS::Lambda::Function", map[string]any{"FunctionName": "reader", "Environment": map[string]any{"Variables": map[string]any{"TOKEN": value}}}))
 	}
 	diffWarns := func() bool {
-		st := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(s.Dir).Selection})).Stacks[0]
+		st := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection})).Stacks[0]
 		return slices.ContainsFunc(st.Warnings, func(w string) bool { return strings.Contains(w, "needs the secret attribute Thing.Token") })
 	}
 	s.Want(s.Process().Deploy(), result.Success)

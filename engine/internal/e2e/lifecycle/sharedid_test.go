@@ -85,7 +85,7 @@ func TestResourcesOfOneID(t *testing.T) {
 				}
 				dir := t.TempDir()
 				enginetest.WriteApp(t, dir, map[string]string{stack: tt.around + strings.Join(resources, ",")})
-				run := enginetest.Must(e.Deploy(ctx, enginetest.DeployAll(dir)))
+				run := enginetest.Must(e.Deploy(ctx, enginetest.DeployAll(t, dir)))
 				got := strings.Join(slices.Sorted(slices.Values(tt.there())), "")
 				if got != step[1] || run.Outcome != want || len(run.Stacks[0].Unaddressed) > 0 {
 					t.Fatalf("after a deploy of %s there are %s, want %s: %+v", step[0], got, step[1], run.Stacks[0])
@@ -107,7 +107,7 @@ func TestRulesWhoseSourcesAreMasks(t *testing.T) {
 		}
 		dir := t.TempDir()
 		enginetest.WriteApp(t, dir, map[string]string{"Rules": resources + `}, "Parameters": {"Rest": {"Type": "String", "NoEcho": true, "Default": "0.0.0/8"}`})
-		run, open := enginetest.Must(e.Deploy(t.Context(), enginetest.DeployAll(dir))), 0
+		run, open := enginetest.Must(e.Deploy(t.Context(), enginetest.DeployAll(t, dir))), 0
 		for _, rule := range enginetest.Must(ec2.NewFromConfig(aws.Config()).DescribeSecurityGroupRules(t.Context(), nil)).SecurityGroupRules {
 			if !*rule.IsEgress && rule.CidrIpv4 != nil {
 				open++

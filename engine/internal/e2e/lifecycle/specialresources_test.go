@@ -54,7 +54,7 @@ func TestCustomResourceWithAnotherID(t *testing.T) {
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": `"T": {"Type": "Custom::Thing", ` + policy + `"Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:` + function + `", "Id": "` + id + `"}},
 			"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/p", "Value": {"Fn::Sub": "${T} ${T.A}"}}}`})
 		events = nil
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Stacks[0].Outcome != want {
 			t.Fatalf("%v %+v, want %s", err, run.Stacks[0], want)
 		}
@@ -99,7 +99,7 @@ func TestNestedStackIsAStack(t *testing.T) {
 			"Properties": {"TemplateURL": "https://example.com/` + list + `.json", "TimeoutInMinutes": 5, "NotificationARNs": [], "Tags": [{"Key": "a", "Value": "b"}],
 				"Parameters": {"List": ["a", "` + list + `"], "On": true, "N": 1}}},
 			"R": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/r", "Value": {"Fn::GetAtt": ["In", "Outputs.` + attribute + `"]}}}`})
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Stacks[0].Outcome != want {
 			t.Fatalf("%v %+v, want %s", err, run.Stacks[0], want)
 		}
@@ -135,7 +135,7 @@ func TestNestedStackIsAStack(t *testing.T) {
 	}
 
 	deploy(`"DeletionPolicy": "Retain",`, "c", "Out", result.Success)
-	run, err := e.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(dir).Selection, ResourceTimeout: time.Minute})
+	run, err := e.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(t, dir).Selection, ResourceTimeout: time.Minute})
 	if err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks[0])
 	}

@@ -27,7 +27,7 @@ func TestOneAppInTwoAccountsAndTwoRegions(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": unnamedBucket + "," + unnamedRole})
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	opt.UniqueNames = true
 	owners := map[string]string{} // S3's namespace, which the accounts share
 	for _, account := range []string{"111111111111", "222222222222"} {
@@ -57,7 +57,7 @@ func TestSecondDeploymentWithUniqueNamesFails(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(unnamedRole)
-	opt := enginetest.DeployAll(s.Dir)
+	opt := enginetest.DeployAll(t, s.Dir)
 	opt.UniqueNames = true
 	s.Want(s.Process().DeployWith(opt), result.Success)
 	s.S3.AddBucket("other-state", "us-east-1", "")
@@ -105,6 +105,7 @@ func TestBucketNameOfAnotherAccount(t *testing.T) {
 
 func TestRetainedTablesDoNotBlockADeploy(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, "{}")
 	s.TableReady.Store(true)
 	var names []string

@@ -24,7 +24,7 @@ func TestUnansweredCreateIsRefusedUntilItIsImported(t *testing.T) {
 	denied := aws.AddFault(sandbox.Fault{Service: "sns", Action: "CreateTopic", Mentions: "cdkd-action%3Acreate", Status: 403, Code: "AuthorizationError",
 		Message: "not authorized to perform: sns:TagResource"})
 	lost := aws.AddFault(sandbox.Fault{Service: "sns", Action: "CreateTopic", After: true, Status: 501, Code: "NotImplemented"})
-	if run, _ := e.Deploy(t.Context(), enginetest.DeployAll(dir)); run.Outcome != result.Failed {
+	if run, _ := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); run.Outcome != result.Failed {
 		t.Fatalf("%s: %+v", run.Outcome, run.Stacks[0])
 	}
 	aws.RemoveFault(lost)
@@ -45,14 +45,14 @@ func TestUnansweredCreateIsRefusedUntilItIsImported(t *testing.T) {
 		t.Fatalf("topics: %v", made)
 	}
 	for range 2 { // nor is it taken by trying often enough
-		run, _ := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, _ := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		failures := run.Stacks[0].Failures
 		if run.Outcome != result.Failed || len(failures) != 1 || !strings.Contains(failures[0].Message, made[0]) ||
 			!strings.Contains(failures[0].Remedy, "import Shop --resource T="+made[0]) {
 			t.Fatalf("%s: %+v", run.Outcome, failures)
 		}
 	}
-	opt := enginetest.DeployAll(dir)
+	opt := enginetest.DeployAll(t, dir)
 	if _, err := e.Import(t.Context(), engine.ImportOptions{Selection: opt.Selection, Resources: map[string]string{"T": made[0]}}); err != nil {
 		t.Fatal(err)
 	}

@@ -33,7 +33,7 @@ func TestWithoutOwnershipTag(t *testing.T) {
 			"AttributeDefinitions": [{"AttributeName": "k", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}]}}`
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": all + `, "Fails": {"Type": "AWS::SSM::Parameter", "DependsOn": ["Q", "D", "G", "T"],
 		"Properties": {"Type": "String", "Name": "/fails", "Value": "FAIL"}}`})
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Outcome != result.Failed || !strings.Contains(fmt.Sprint(run.Stacks[0].Failures), "Fails") || run.Stacks[0].Unaddressed != nil {
 		t.Fatalf("%v %s %+v", err, run.Outcome, run.Stacks[0])
 	}
@@ -41,7 +41,7 @@ func TestWithoutOwnershipTag(t *testing.T) {
 		t.Errorf("%v: left are %v", err, left)
 	}
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": all})
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success || run.Stacks[0].Warnings != nil {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success || run.Stacks[0].Warnings != nil {
 		t.Errorf("%v %s %+v", err, run.Outcome, run.Stacks[0])
 	}
 }
@@ -60,7 +60,7 @@ func TestUntaggedCreateIsNotSentTwice(t *testing.T) {
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"T": {"Type": "AWS::DynamoDB::Table", "Properties": {"TableName": "t", "BillingMode": "PAY_PER_REQUEST",
 		"AttributeDefinitions": [{"AttributeName": "k", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}]}}`})
 	lost := cloud.AddFault(sandbox.Fault{Service: "dynamodb", Action: "CreateTable", After: true, Drop: true})
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Outcome != result.Failed {
 		t.Fatalf("%v %s %+v", err, run.Outcome, run.Stacks[0])
 	}
@@ -71,7 +71,7 @@ func TestUntaggedCreateIsNotSentTwice(t *testing.T) {
 	}
 	for _, e := range []*engine.Engine{e, tagging} {
 		cloud.ClearLog()
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Outcome != result.Failed {
 			t.Fatalf("%v %s %+v", err, run.Outcome, run.Stacks[0])
 		}
@@ -88,7 +88,7 @@ func TestUntaggedCreateIsNotSentTwice(t *testing.T) {
 	if _, err := tagging.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Shop"}, Pending: []string{engine.AllPending}}); err != nil {
 		t.Fatal(err)
 	}
-	if run, err := tagging.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err := tagging.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Errorf("%v %s %+v", err, run.Outcome, run.Stacks[0])
 	}
 }

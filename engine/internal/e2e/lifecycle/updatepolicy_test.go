@@ -53,6 +53,9 @@ func (f *rollouts) serve(r *http.Request) *http.Response {
 	w := httptest.NewRecorder()
 	if service == "Auto Scaling" {
 		fmt.Fprintf(w, "<%[1]sResponse><%[1]sResult>%s</%[1]sResult></%[1]sResponse>", operation, f.group(operation, string(body)))
+	} else if operation == "GetAlias" && f.version == "" {
+		w.Header().Set("X-Amzn-Errortype", "ResourceNotFoundException")
+		w.WriteHeader(http.StatusNotFound)
 	} else {
 		in, _ := value.ParseObject(body)
 		w.WriteString(f.alias(operation, in))
@@ -138,7 +141,7 @@ func TestUpdatePolicies(t *testing.T) {
 			s, f := enginetest.StartStack(t, "{}"), &rollouts{}
 			s.Intercept = f.serve
 			s.Declare(c.resource)
-			ctx, opt := timescale.Faster(t.Context(), 100), enginetest.DeployAll(s.Dir)
+			ctx, opt := timescale.Faster(t.Context(), 100), enginetest.DeployAll(t, s.Dir)
 			opt.Features.ApplyUpdatePolicies = true
 			s.Want(enginetest.Must(s.Process().Engine.Deploy(ctx, opt)).Stacks[0], result.Success)
 			f.writes = nil

@@ -36,7 +36,7 @@ func TestDeployTidiesItsLock(t *testing.T) {
 	deploy := func(name string) []string {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": strings.Replace(enginetest.Topic, "one", name, 1)})
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil || run.Outcome == result.Failed {
 			t.Fatalf("%v %+v", err, run.Stacks)
 		}
@@ -94,7 +94,7 @@ func TestLedgerIsSettledBesideTheLastSave(t *testing.T) {
 	e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Environment: enginetest.Bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Made": {"Type": "AWS::S3::Bucket", "Properties": {"VersioningConfiguration": {"Status": "Enabled"}}}}, "Outputs": {"Last": {"Value": "the last word"}`})
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Outcome != result.Success || run.Stacks[0].Warnings != nil {
 		t.Fatalf("%v %+v", err, run.Stacks[0])
 	}
@@ -113,7 +113,7 @@ func TestLedgerIsSettledBesideTheLastSave(t *testing.T) {
 func TestExportsGoBesideTheLedger(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
-	opt := enginetest.DeployAll(t.TempDir())
+	opt := enginetest.DeployAll(t, t.TempDir())
 	enginetest.WriteApp(t, opt.Assembly, map[string]string{"Shop": `"T": {"Type": "AWS::SNS::Topic"}}, "Outputs": {"O": {"Value": "1", "Export": {"Name": "o"}}`})
 	held := cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"sent": {}`, Hold: true})
 	done := make(chan *result.Stack, 1)

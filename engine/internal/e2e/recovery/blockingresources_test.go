@@ -127,6 +127,7 @@ func TestFoundAgainWithWhatTheAppHasDroppedAndNoUpdateChanges(t *testing.T) {
 // A subnet that a killed or failed run has given another route table gets its own back (P-35).
 func TestAssociationOfAKilledRun(t *testing.T) {
 	t.Parallel()
+	enginetest.UseVersion1(t) // version 3 deletes the old association first
 	const (
 		table       = `"Routes": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}}}`
 		other       = `"Other": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}, "Tags": [{"Key": "k", "Value": "v"}]}}`
@@ -165,6 +166,9 @@ func TestAssociationOfAKilledRun(t *testing.T) {
 			reverted(s)
 			story(s)
 			record := enginetest.Must(state.ParseRecord("state.json", []byte(s.Object("cdkd/Slow/us-east-1/state.json"))))
+			if record.Row("Association") == nil {
+				t.Fatalf("the association is not in state\n%s", &s.Output)
+			}
 			var have []string
 			for _, table := range enginetest.Must(ec2.NewFromConfig(s.Config()).DescribeRouteTables(t.Context(), &ec2.DescribeRouteTablesInput{})).RouteTables {
 				for _, a := range table.Associations {

@@ -114,7 +114,7 @@ func TestStateBucketsOfEveryKind(t *testing.T) {
 				}
 			}
 			dir := t.TempDir()
-			opt := enginetest.DeployAll(dir)
+			opt := enginetest.DeployAll(t, dir)
 			deploy := func(resources string, want result.Outcome) {
 				t.Helper()
 				enginetest.WriteApp(t, dir, map[string]string{"Shop": resources})

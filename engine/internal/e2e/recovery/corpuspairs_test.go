@@ -102,7 +102,7 @@ func updatesInPlace(typ string, a, b *value.Object) bool {
 
 // checkPair reports false if the emulator cannot create both, or cannot make the update.
 func checkPair(s *enginetest.Stack, typ string, a, b *value.Object) bool {
-	ctx, options := timescale.Faster(s.T.Context(), 100), enginetest.DeployAll(s.Dir)
+	ctx, options := timescale.Faster(s.T.Context(), 100), enginetest.DeployAll(s.T, s.Dir)
 	options.NoRollback = true
 	deploy := func(properties *value.Object, more ...string) *result.Stack {
 		const resource = `%q: {"Type": %q, "Properties": %s}`

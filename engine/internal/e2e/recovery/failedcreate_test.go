@@ -50,7 +50,7 @@ func TestLedgerOfAFailedCreate(t *testing.T) {
 				config := cloud.Config()
 				config.HTTPClient = &http.Client{Transport: enginetest.DirectTransport{AWS: cloud}}
 				e := engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Environment: enginetest.Bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
-				opt := enginetest.DeployAll(dir)
+				opt := enginetest.DeployAll(t, dir)
 				opt.NoRollback, opt.ResourceTimeout = true, opt.ResourceTimeout*30
 				run, err := e.Deploy(t.Context(), opt)
 				if err != nil || run.Outcome != result.Failed {

@@ -90,7 +90,7 @@ func TestRollbackNamesACreateWithoutAnAnswer(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Edit(`"Topic": {`, `"Queue": {"Type": "AWS::SQS::Queue"}, "Topic": {`)
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", After: true, Hold: true})
-	opt := enginetest.DeployAll(s.Dir)
+	opt := enginetest.DeployAll(t, s.Dir)
 	opt.ResourceTimeout = 3 * time.Second
 	if st := enginetest.WantOutcomes(t, s.Sandbox, opt, result.Failed).Stacks[0]; len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "Queue" || !strings.Contains(st.Unaddressed[0].Reason, "it may still exist") {
 		t.Errorf("%+v", st)

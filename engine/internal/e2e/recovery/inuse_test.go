@@ -124,7 +124,7 @@ func TestDestroyOfAnOldCopy(t *testing.T) {
 			s.FailDeploy()
 			write(strings.Replace(renamed, `"Type"`, `"UpdateReplacePolicy": "`+tt.policy+`", "Type"`, 1))
 			shown := 0
-			enginetest.Must(s.Process().Engine.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(s.Dir).Selection, ResourceTimeout: time.Minute, Consent: func(_ string, p *plan.Plan) bool {
+			enginetest.Must(s.Process().Engine.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection, ResourceTimeout: time.Minute, Consent: func(_ string, p *plan.Plan) bool {
 				if len(p.Children) > 0 {
 					p = p.Children[0]
 				}

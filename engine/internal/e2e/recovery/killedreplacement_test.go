@@ -26,7 +26,7 @@ func TestReplacementIsFoundAgain(t *testing.T) {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": fmt.Sprintf(`"Net": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.0.0.0/16"}},
 			"Sub": {"Type": "AWS::EC2::Subnet", "Properties": {"VpcId": {"Ref": "Net"}, "CidrBlock": %q}}`, net)})
-		run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		if err != nil {
 			t.Fatal(err)
 		}

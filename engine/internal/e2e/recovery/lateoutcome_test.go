@@ -121,6 +121,7 @@ func TestReplaySparesOthers(t *testing.T) {
 // What another engine recorded since is not overwritten by an older outcome (P-29).
 func TestOutcomeThatIsOvertaken(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	two := strings.Replace(enginetest.Only("Group"), "one", "two", 1)
 	for _, cancelled := range []string{two, `{"Resources": {"Jobs": {"Type": "AWS::SQS::Queue"}}}`} {
 		s := enginetest.StartStack(t, enginetest.Only("Group"))
@@ -146,6 +147,7 @@ func TestOutcomeThatIsOvertaken(t *testing.T) {
 // A delete that turns out to have arrived makes a create of what was agreed to as unchanged.
 func TestSettledDeleteNeedsApproval(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
 	s.Want(s.Process().Deploy(), result.Success)
@@ -216,7 +218,7 @@ func TestSettlingThatIsCutOff(t *testing.T) {
 			s.Output.Reset()
 
 			fault := s.AddFault(sandbox.Fault{Nth: n, Status: 403, Code: "AccessDenied"})
-			s.Process().Engine.Deploy(t.Context(), enginetest.DeployAll(s.Dir))
+			s.Process().Engine.Deploy(t.Context(), enginetest.DeployAll(t, s.Dir))
 			s.RemoveFault(fault)
 			s.DeleteObjects("lock.json")
 			done = strings.Contains(s.Output.String(), "reconciled: its update succeeded")

@@ -82,7 +82,7 @@ func TestWhoLocks(t *testing.T) {
 	}
 	sel := engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}
 	deploy := func(ctx context.Context, noRollback bool) error {
-		opt := enginetest.DeployAll(dir)
+		opt := enginetest.DeployAll(t, dir)
 		opt.NoRollback = noRollback
 		_, err := e.Deploy(ctx, opt)
 		return err
@@ -113,7 +113,7 @@ func TestWhoLocks(t *testing.T) {
 		want    []string
 	}{
 		{"deploy --dry-run", func() { write("1") }, func(ctx context.Context) error {
-			opt := enginetest.DeployAll(dir)
+			opt := enginetest.DeployAll(t, dir)
 			opt.DryRun = true
 			_, err := e.Deploy(ctx, opt)
 			return err

@@ -85,6 +85,7 @@ func TestCreateThatNeverArrived(t *testing.T) {
 // same name since: that is not this stack's to delete (P-22).
 func TestAnotherMadeAfterADelete(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "mine"}}, "Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}}}}`)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.ClearLog()

@@ -53,7 +53,7 @@ func TestDiffOfANestedStackAfterAKill(t *testing.T) {
 	s.Want(s.CancelAfter("PutParameter"), result.Cancelled)
 	s.DeleteObjects("pending.json")
 	app("one")
-	if run := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(s.Dir).Selection})); !run.Stacks[0].Changed {
+	if run := enginetest.Must(s.Process().Engine.Diff(t.Context(), engine.DiffOptions{Selection: enginetest.DeployAll(t, s.Dir).Selection})); !run.Stacks[0].Changed {
 		t.Error(&s.Output)
 	}
 }

@@ -113,6 +113,7 @@ func TestRollbackKeepsTheFirstCopy(t *testing.T) {
 // A new copy that a rollback left goes before it is made again. An old one may be in service (P-5, P-24).
 func TestReplacementWantsTheNameOfACopyThatWasLeft(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	for name, tt := range map[string]struct{ typ, delete string }{
 		"Cloud Control": {`"AWS::Athena::WorkGroup", "Properties": {"Name": "old"}`, "DeleteResource"},
 		"direct calls": {`"AWS::IAM::Role", "Properties": {"RoleName": "old", "AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": [
@@ -287,6 +288,7 @@ func TestNestedUserKeepsWhatItUses(t *testing.T) {
 // Of two old copies, neither goes before what used the first.
 func TestSecondOldCopyGoesAfterItsUser(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, "{}")
 	app := func(topic, user string, more ...string) {
 		s.Declare(append(more, strings.Replace(enginetest.OldTopic, "old", topic, 1), `"User": {"Type": "AWS::SQS::Queue", "DependsOn": "It", "Properties": {"QueueName": "`+user+`"}}`)...)

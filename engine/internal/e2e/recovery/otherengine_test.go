@@ -336,6 +336,7 @@ func (m *meantime) there(stack string) string {
 // stack's (P-11, P-13, P-29, P-35).
 func TestAnotherEngineInBetween(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	var all sync.WaitGroup
 	defer all.Wait()
 	atOnce := make(chan struct{}, 4)

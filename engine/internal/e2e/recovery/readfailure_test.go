@@ -20,6 +20,7 @@ import (
 // its row is kept. An app that has the resource back is warned (P-17, P-22).
 func TestDeleteThatCannotBeRead(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	queueB60 := strings.Replace(enginetest.QueueB0, `"b"`, `"b", "VisibilityTimeout": 60`, 1)
 	for name, tt := range map[string]struct {
 		gone   bool

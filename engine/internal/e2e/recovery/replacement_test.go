@@ -62,7 +62,7 @@ func TestRollbackLooksForTheOldCopy(t *testing.T) {
 				s.Want(s.Process().Deploy(), result.Success)
 				write("new", `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`)
 				fault := s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
-				opt := enginetest.DeployAll(s.Dir)
+				opt := enginetest.DeployAll(t, s.Dir)
 				opt.NoRollback, opt.LoseData = true, []string{"true"}
 				s.Want(enginetest.Must(s.Process().Engine.Deploy(t.Context(), opt)).Stacks[0], result.Failed)
 				s.RemoveFault(fault)

@@ -202,6 +202,7 @@ func TestFailedUpdateIsNamedWhereItIsNotPutBack(t *testing.T) {
 // An old copy goes after what leaves the template and has used it, and before what it uses.
 func TestOldCopyGoesInOrderWithWhatLeaves(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, `{"Resources": {"Below": {"Type": "AWS::SQS::Queue"},
 		"Place": {"Type": "AWS::SNS::Topic", "DependsOn": "Below", "Properties": {"TopicName": "first"}},
 		"Above": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "Place"}}}}}`)

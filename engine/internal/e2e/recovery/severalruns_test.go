@@ -72,7 +72,7 @@ func TestRollbackNamesWhatNoJournalHas(t *testing.T) {
 	s.Edit("FAIL", "fine again")
 	s.KillAfter("PutParameter", s.Process().Deploy)
 	st := s.Process().Rollback()
-	if s.Want(st, result.Partial); len(st.Unaddressed) != 1 || st.Unaddressed[0].LogicalID != "Added" {
+	if s.Want(st, result.Partial); len(st.Unaddressed) != 2 || st.Unaddressed[0].LogicalID != "Last" || st.Unaddressed[1].LogicalID != "Added" {
 		t.Errorf("%+v", st.Unaddressed)
 	}
 }

@@ -29,7 +29,7 @@ func TestLastRemovals(t *testing.T) {
 			return e.Rollback(t.Context(), engine.RollbackOptions{Stack: "Shop", ResourceTimeout: time.Minute})
 		},
 		"destroy": func(e *engine.Engine, dir string) (*result.Run, error) {
-			return e.Destroy(t.Context(), engine.DestroyOptions{Selection: engine.Selection{Assembly: dir, Selection: enginetest.DeployAll(dir).Selection.Selection}, ResourceTimeout: time.Minute})
+			return e.Destroy(t.Context(), engine.DestroyOptions{Selection: engine.Selection{Assembly: dir, Selection: enginetest.DeployAll(t, dir).Selection.Selection}, ResourceTimeout: time.Minute})
 		},
 		"state destroy": func(e *engine.Engine, _ string) (*result.Run, error) {
 			return e.StateDestroy(t.Context(), engine.RecordSelection{Stacks: []string{"Shop"}}, engine.DestroyOptions{ResourceTimeout: time.Minute})
@@ -41,7 +41,7 @@ func TestLastRemovals(t *testing.T) {
 				dir := t.TempDir()
 				enginetest.WriteApp(t, dir, map[string]string{"Shop": template})
 				cloud.AddFault(sandbox.Fault{Service: "ssm", Action: "PutParameter", Status: 400, Code: "ValidationException"})
-				opt := enginetest.DeployAll(dir)
+				opt := enginetest.DeployAll(t, dir)
 				opt.NoRollback = true
 				if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome != result.Failed {
 					t.Fatalf("%v %+v", err, run)
@@ -96,7 +96,7 @@ func TestEmptyRecordOfAFirstDeploy(t *testing.T) {
 			}
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": enginetest.Topic + "," + enginetest.LaterQueue + "," + enginetest.FailingParameter})
 			cloud.AddFault(sandbox.Fault{Service: "ssm", Action: "PutParameter", Status: 400, Code: "ValidationException"})
-			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Failed || !run.Stacks[0].RolledBack {
+			if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Failed || !run.Stacks[0].RolledBack {
 				t.Fatalf("%v %+v", err, run)
 			}
 			if keys := enginetest.RemainingObjects(cloud); (len(keys) == 0) != first {

@@ -17,7 +17,7 @@ func TestStateKeepsItsSchemaVersion(t *testing.T) {
 		"Outputs": {"Name": {"Value": {"Ref": "P"}, "Export": {"Name": "name"}}}}`)
 	older := enginetest.ConfigOn(t, s.Sandbox)
 	older.SchemaVersion = 8
-	s.Want(enginetest.Must(engine.New(older).Deploy(t.Context(), enginetest.DeployAll(s.Dir))).Stacks[0], result.Success)
+	s.Want(enginetest.Must(engine.New(older).Deploy(t.Context(), enginetest.DeployAll(t, s.Dir))).Stacks[0], result.Success)
 	deploy := func(outcome result.Outcome, version, warnings int) {
 		t.Helper()
 		st := s.Process().Deploy()

@@ -144,7 +144,7 @@ func TestKeptIsNoStray(t *testing.T) {
 		{fmt.Sprintf(other, "b"), result.Success},
 	} {
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": step.app})
-		opt := enginetest.DeployAll(dir)
+		opt := enginetest.DeployAll(t, dir)
 		opt.NoRollback = true
 		if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome != step.want || step.want == result.Success && run.Stacks[0].Warnings != nil {
 			t.Errorf("%s: %v %s %+v", step.app, err, run.Outcome, run.Stacks[0])

@@ -192,6 +192,7 @@ func TestRollbackOfAPartOfWhatWentFirst(t *testing.T) {
 // A database that is back empty is named with the snapshot that has its data, which is not the latest.
 func TestRollbackNamesTheSnapshot(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	database := strings.Replace(enginetest.DBInstance, `"DB": {`, `"It": {"UpdateReplacePolicy": "Snapshot", `, 1)
 	s.Declare(database)

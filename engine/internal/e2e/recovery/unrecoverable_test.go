@@ -34,13 +34,13 @@ func TestWhatStaysIsSaid(t *testing.T) {
 		enginetest.WriteApp(t, dir, map[string]string{"A": `"Api": {"Type": "AWS::ApiGateway::RestApi", "Properties": {"Name": "a"` + more + `}},
 			"Table": {"Type": "AWS::DynamoDB::Table", "Properties": {"DeletionProtectionEnabled": true, "BillingMode": "PAY_PER_REQUEST",
 				"AttributeDefinitions": [{"AttributeName": "k", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "k", "KeyType": "HASH"}]}}`})
-		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 			t.Fatalf("%v %+v", err, run.Stacks)
 		}
 		e.CaptureBaselines(t.Context())
 	}
 	aws.AddFault(sandbox.Fault{Action: "DeleteTable", Status: 403, Code: "AccessDenied"})
-	if _, err := e.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(dir).Selection, RemoveProtection: true, ResourceTimeout: time.Minute}); err != nil {
+	if _, err := e.Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(t, dir).Selection, RemoveProtection: true, ResourceTimeout: time.Minute}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{"unchanged in AWS: EndpointConfiguration.Types;", "deletion protection remains disabled"} {

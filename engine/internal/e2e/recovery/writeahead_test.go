@@ -16,6 +16,7 @@ import (
 // is that it deploys (P-10, P-21, P-22, P-35).
 func TestDiesBetweenTheEffectAndTheSave(t *testing.T) {
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	killed := sandbox.Fault{Status: 400, Code: "Gone", Message: "killed"}
 	unsaved := sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: "state.json", Status: 403, Code: "AccessDenied"}
 	fails := func(f *enginetest.QueueStack) {
@@ -44,7 +45,7 @@ func TestDiesBetweenTheEffectAndTheSave(t *testing.T) {
 			_, _ = f.TryDeploy(false, false, enginetest.QueueA2)
 		}, []string{enginetest.QueueA}, "a 30"},
 		"old copy deleted first, then not replaced after all": {[]string{enginetest.QueueA}, "DeleteQueue", killed, func(f *enginetest.QueueStack) {
-			opt := enginetest.DeployAll(f.Dir)
+			opt := enginetest.DeployAll(t, f.Dir)
 			opt.Replacements = engine.Replacements{Recreate: []string{"A"}, LoseData: []string{"A"}}
 			_, _ = f.Engine().Deploy(f.T.Context(), opt)
 		}, []string{enginetest.QueueA}, "a 30"},
@@ -90,7 +91,7 @@ func TestStrayThatIsToBeRetained(t *testing.T) {
 	f.KillAfter("CreateQueue", 1, sandbox.Fault{Status: 400, Code: "Gone"}, func() {
 		_, _ = f.TryDeploy(false, false, `"A": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}`)
 	})
-	run, err := f.Engine().Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(f.Dir).Selection, ResourceTimeout: time.Minute})
+	run, err := f.Engine().Destroy(t.Context(), engine.DestroyOptions{Selection: enginetest.DeployAll(t, f.Dir).Selection, ResourceTimeout: time.Minute})
 	if got := f.Timeouts(); err != nil || run.Outcome != result.Success || got != "Shop-A 30" {
 		t.Errorf("%v %s, and there is %q", err, run.Outcome, got)
 	}

@@ -46,7 +46,7 @@ func TestOrderOfWrites(t *testing.T) {
 	}
 	deploy := func(noRollback bool) func() (*result.Run, error) {
 		return func() (*result.Run, error) {
-			opt := enginetest.DeployAll(dir)
+			opt := enginetest.DeployAll(t, dir)
 			opt.NoRollback = noRollback
 			return e.Deploy(t.Context(), opt)
 		}
@@ -98,7 +98,7 @@ func TestRollbackAsksWhoseTheNameIs(t *testing.T) {
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/p", "Value": "x"}}`})
-	if _, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil {
+	if _, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil {
 		t.Fatal(err)
 	}
 	cloud.S3.PutObject(enginetest.Bucket, "_cdkd-registry/us-east-1/Shop.json", []byte(`{"prefix": "other"}`))
@@ -106,7 +106,7 @@ func TestRollbackAsksWhoseTheNameIs(t *testing.T) {
 	cloud.AddFault(sandbox.Fault{Service: "ssm", Action: "PutParameter", Status: 400, Code: "ValidationException"})
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/p", "Value": "x"}},` + enginetest.Topic + "," + enginetest.LaterQueue + "," + enginetest.FailingParameter})
 	cloud.ClearLog()
-	run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir))
+	run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 	if err != nil || run.Stacks[0].Outcome != result.Failed || !run.Stacks[0].RollbackIncomplete {
 		t.Fatalf("%v %+v", err, run.Stacks[0])
 	}
@@ -151,7 +151,7 @@ func TestRegionInLowerCase(t *testing.T) {
 			defer window.Close()
 			e = engine.New(engine.Config{AWS: config, Bucket: state.Wanted{Environment: enginetest.Bucket}, Prefix: state.DefaultPrefix, Owner: "me", Window: window})
 		}
-		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+		if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 			t.Fatalf("%v %+v", err, run.Stacks)
 		}
 		for _, o := range cloud.S3.Objects(enginetest.Bucket) {
@@ -174,7 +174,7 @@ func TestRollbackResolvesAgain(t *testing.T) {
 	deploy := func(value, more string, want result.Outcome) {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Shop": `"S": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": "` + value + `{{resolve:secretsmanager:db}}"}}` + more})
-		opt := enginetest.DeployAll(dir)
+		opt := enginetest.DeployAll(t, dir)
 		opt.NoRollback = true
 		if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome != want {
 			t.Fatalf("%v %+v", err, run.Stacks)
@@ -206,7 +206,7 @@ func TestImportsAreUnitedUntilTheEnd(t *testing.T) {
 	deploy := func(export, more string, want result.Outcome) []state.Import {
 		t.Helper()
 		enginetest.WriteApp(t, dir, map[string]string{"Maker": producer, "Shop": `"Q": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "user", "DisplayName": {"Fn::ImportValue": "` + export + `"}}}` + more})
-		opt := enginetest.DeployAll(dir)
+		opt := enginetest.DeployAll(t, dir)
 		opt.NoRollback = true
 		if run, err := e.Deploy(t.Context(), opt); err != nil || run.Outcome != want {
 			t.Fatalf("%v %+v", err, run.Stacks)
@@ -268,7 +268,7 @@ func TestRecordedDependencies(t *testing.T) {
 		}
 		return got
 	}
-	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(dir)); err != nil || run.Outcome != result.Success {
+	if run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil || run.Outcome != result.Success {
 		t.Fatalf("%v %+v", err, run.Stacks)
 	}
 	if diff := cmp.Diff(want, recorded()); diff != "" {
@@ -279,7 +279,7 @@ func TestRecordedDependencies(t *testing.T) {
 	for id := range want {
 		ids[id] = "arn:aws:sns:us-east-1:123456789012:" + id
 	}
-	if _, err := e.Import(t.Context(), engine.ImportOptions{Selection: enginetest.DeployAll(dir).Selection, Resources: ids}); err != nil {
+	if _, err := e.Import(t.Context(), engine.ImportOptions{Selection: enginetest.DeployAll(t, dir).Selection, Resources: ids}); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(want, recorded()); diff != "" {
@@ -296,7 +296,7 @@ func TestUndestroyedStackKeepsWhatItImports(t *testing.T) {
 		"Maker": enginetest.Topic + `}, "Outputs": {"A": {"Value": "a", "Export": {"Name": "a"}}`,
 		"Shop":  `"User": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "user", "DisplayName": {"Fn::ImportValue": "a"}}}`,
 	})
-	enginetest.Must(e.Deploy(t.Context(), enginetest.DeployAll(dir)))
+	enginetest.Must(e.Deploy(t.Context(), enginetest.DeployAll(t, dir)))
 	cloud.AddFault(sandbox.Fault{Action: "DeleteTopic", Mentions: "user", Status: 403, Code: "AccessDenied"})
 	for _, stacks := range [][]string{{"Maker", "Shop"}, {"Maker"}} {
 		run := enginetest.Must(e.StateDestroy(t.Context(), engine.RecordSelection{Stacks: stacks}, engine.DestroyOptions{ResourceTimeout: time.Hour}))

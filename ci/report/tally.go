@@ -104,7 +104,7 @@ func reasons(run *result.Run, pl *plan.Plan, c *plan.Change, quote func(string) 
 		if run.Command == "destroy" {
 			gone = []string{"the stack is destroyed"}
 		} else if slices.Contains(pl.Cleanup, c) {
-			gone = []string{"cleanup after an unfinished run"}
+			gone = []string{"cleanup after an earlier run"}
 		}
 		switch {
 		case c.DeletionPolicy == "Snapshot" && plan.TakesFinalSnapshot(c.Type):

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/step"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
 )
 
@@ -92,7 +93,11 @@ func (l *Loop) decideDeposed(in inventory.Instance) inventory.Verdict {
 }
 
 func (l *Loop) retainDeposed(ctx context.Context, in inventory.Instance) {
-	l.repairer.Apply(ctx, step.Retain{LogicalID: in.LogicalID, Row: in.Row})
+	retain := step.Retain{LogicalID: in.LogicalID, Row: in.Row}
+	if current := l.inv.Row(in.LogicalID); current != nil && !plan.Keeps(current.UpdateReplacePolicy) && plan.HoldsData(in.Row.ResourceType) {
+		retain.Reason = "because it may hold data" // as after a restore
+	}
+	l.repairer.Apply(ctx, retain)
 	l.inv.Apply(inventory.Disposed{LogicalID: in.LogicalID, Row: in.Row})
 }
 

@@ -35,8 +35,11 @@ func (e *ExportInUseError) Error() string {
 
 // Remedy suggests how to resolve the error.
 func (e *ExportInUseError) Remedy() string {
+	if len(e.Gone) == 0 {
+		return "deploy all these stacks in one run with exports-in-use: warn, so that the importing stacks get the new values"
+	}
 	return "if the app no longer imports them, deploy all these stacks in one run with exports-in-use: warn; otherwise remove the " +
-		"imports first, while the CDK's exportValue keeps the export. To change a value, export it under a new name"
+		"imports first, while the CDK's exportValue keeps the export"
 }
 
 // uses describes the change to each export and lists its importers.
@@ -239,7 +242,7 @@ func (g exportGuard) refuse(inUse *ExportInUseError) error {
 	if !slices.ContainsFunc(inUse.Consumers, func(c state.Consumer) bool { return !g.deployedLater(c) }) {
 		next = "the importing stacks are deployed next in this run"
 	}
-	text := "exports in use are affected: " + inUse.uses() + "; " + next + ". Set cdk-compat or exports-in-use: refuse to fail such deploys"
+	text := "exports in use are affected: " + inUse.uses() + "; " + next + ". Set exports-in-use: refuse to fail such deploys"
 	if !slices.Contains(cp.Report.Snapshot().Warnings, text) { // both checks may find it
 		cp.Report.Warn("%s", text)
 	}

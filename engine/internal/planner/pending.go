@@ -126,9 +126,9 @@ func (p *Plan) describeDeposed(in inventory.Instance) string {
 		if plan.Keeps(c.UpdateReplacePolicy) {
 			verb = "retains"
 		}
-		return fmt.Sprintf("replaced by an unfinished run; if it still exists, a deploy restores it as the planned replacement and %s %s", verb, current.PhysicalID)
+		return fmt.Sprintf("replaced by an earlier run; if it still exists, a deploy restores it as the planned replacement and %s %s", verb, current.PhysicalID)
 	case action == inventory.Retain:
-		return "replaced by an unfinished run; the next successful deploy retains it because of its policy"
+		return "replaced by an earlier run; the next successful deploy retains it because of its policy"
 	case action == inventory.Refuse:
 		return fmt.Sprintf("left by an earlier run (%s); a deploy does not delete it, because its data would be lost", in.Reason)
 	}

@@ -38,6 +38,7 @@ type Plan struct {
 	compared      *state.Record // nil for a new stack
 	readopted     bool
 	reclaimed     map[string]bool     // the logical IDs whose create takes back a retained resource
+	originals     map[string]string   // by logical ID, the physical ID of the store last retained there
 	refusals      map[string]error    // by logical ID
 	exportSources map[string][]string // by export name
 	outputs       map[string]output   // the results of Output

@@ -119,6 +119,10 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 		because, next := "its data would be lost", "set UpdateReplacePolicy to Retain to keep the old resource; to accept the data loss, list the resource in force-stateful-recreation"
 		source, pin := p.externalCause(c)
 		keep := "to keep using its data, " + cmp.Or(pin, "revert the change")
+		if original := p.originals[c.LogicalID]; original != "" && pin == "" {
+			keep = fmt.Sprintf("if the app describes the retained %s again, %s. To keep using %s, revert the change",
+				original, takeBack(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, original), old.PhysicalID)
+		}
 		if v.Exchange {
 			because, next = exchangeReason, keep+"; to switch to an empty one, list the resource in force-stateful-recreation ("+fate(v)+")"
 		} else if pin != "" || p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type) { // Retain would not help
@@ -191,7 +195,7 @@ func deposedDependencyAdvice(stack *checkpoint.Stack, logicalID string, row *sta
 		current := stack.AsRead().Row(in.LogicalID)
 		if current != nil && in.Reason == state.LeftReplaced && !in.Undone && in.Status != inventory.DeleteUnknown &&
 			slices.Contains(row.Dependencies, in.LogicalID) && staterow.Mentions(row.Properties, in.Row) {
-			return fmt.Sprintf("%s still uses %s, which an unfinished run replaced and the next successful deploy will delete. To keep "+
+			return fmt.Sprintf("%s still uses %s, which an earlier run replaced and the next successful deploy will delete. To keep "+
 				"it, roll back: `%s`. If there is no rollback journal, %s\nTo continue instead: ",
 				logicalID, in.PhysicalID, stack.Report.RollbackCommand(), state.ImportAdvice(stack.Target.Name, in.LogicalID, in.PhysicalID, current.PhysicalID))
 		}

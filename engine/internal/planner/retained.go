@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/advice"
@@ -37,7 +38,7 @@ func (pl *Planner) findRetained(ctx context.Context, p *Plan) error {
 		p.warnings = append(p.warnings, fmt.Sprintf("could not check whether new data stores have retained originals: %v", err))
 		return nil
 	}
-	p.reclaimed = map[string]bool{}
+	p.reclaimed, p.originals = map[string]bool{}, map[string]string{}
 	for _, c := range creates {
 		if pl.prover.Names.TakesBack(c, retained) {
 			p.reclaimed[c.LogicalID] = true
@@ -62,6 +63,10 @@ func (p *Plan) warnOfOriginals(c *plan.Change, retained []state.Kept) {
 		return
 	}
 	latest := ids[len(ids)-1]
+	p.originals[c.LogicalID] = latest
+	if run.Is[*ReplacementError](p.refusals[c.LogicalID]) && c.Needs == plan.ConsentToReplace { // its remedy can now name the original
+		p.checkPlannedReplacement(c, p.compared.Row(c.LogicalID))
+	}
 	p.warnings = append(p.warnings, fmt.Sprintf("%s.%s (%s) starts empty, but the stack earlier retained %s at this location. If %s still exists and has the properties that the app declares, you can %s",
 		p.target.Name, c.LogicalID, c.Type, strings.Join(ids, ", then "), latest, takeBack(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, latest)))
 }

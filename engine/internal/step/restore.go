@@ -30,7 +30,7 @@ func (s Restore) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome 
 		if err := x.stack.Pending.Depose(ctx, inventory.Depose(id, s.Replaces, s.Policy)); err != nil {
 			return "", err
 		}
-		x.notice(id, row.ResourceType, row.PhysicalID, "restored: an unfinished run replaced "+row.PhysicalID+", and the app declares it again")
+		x.notice(id, row.ResourceType, row.PhysicalID, "restored: an earlier run replaced "+row.PhysicalID+", and the app declares it again")
 		x.stack.Commit(inventory.Restored{LogicalID: id, Row: row, Policy: s.Policy})
 		if s.Policy != s.UpdateReplacePolicy {
 			x.report.Warn("%s (%s): %s is restored. Its replacement %s may hold data, so it is retained and leaves the stack; "+

@@ -148,6 +148,7 @@ var fuzzed = []fuzzedObject{
 		}
 		return k.WriteDeployments(ctx, d.With(Deployment{RunID: "run", Outcome: DeploymentStarted}))
 	}},
+	{shopKey + commandLogName, func(ctx context.Context, k *Stack) error { return k.LogCommand(ctx, LoggedCommand{}) }},
 	{shopKey + parametersName, func(ctx context.Context, k *Stack) error {
 		p, err := k.ReadParameters(ctx)
 		if err != nil {

@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -245,7 +246,7 @@ func TestDeleteWithoutLambda(t *testing.T) {
 	}
 	// Without anything of Lambda's, waiting is for the retries.
 	attempts = 0
-	if err := withoutLambda(t.Context(), r, "subnet-id", remove); err != refusal || attempts != 1 {
+	if err := withoutLambda(t.Context(), r, "subnet-id", remove); !errors.Is(err, refusal) || attempts != 1 {
 		t.Errorf("%v after %d attempts, want the refusal after 1", err, attempts)
 	}
 }

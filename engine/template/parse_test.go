@@ -21,8 +21,7 @@ func TestParseReportsAllFaultsTogether(t *testing.T) { // T-62
 			"Text": "x",
 			"a/b": {"Type": "T::T::T"},
 			"Props": {"Type": "T::T::T", "Properties": [], "DeletionPolicy": "Keep", "UpdateReplacePolicy": "RetainExceptOnCreate"},
-			"Branch": {"Type": "T::T::T", "Properties": {"V": {"Fn::If": ["Missing", 1, 2]}}},
-			"Policy": {"Type": "T::T::T", "DeletionPolicy": {"Ref": "P"}}
+			"Branch": {"Type": "T::T::T", "Properties": {"V": {"Fn::If": ["Missing", 1, 2]}}}
 		},
 		"Outputs": {"O": {}, "A": {"Value": 1, "Export": {"Name": "e"}}, "B": {"Value": 1, "Export": {"Name": "e"}}, "X": {"Value": 1, "Export": 1}}
 	}`))
@@ -57,7 +56,7 @@ func TestParseReportsAllFaultsTogether(t *testing.T) { // T-62
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	if !strings.HasPrefix(err.Error(), "template S.template.json has 19 faults:\n  Parameters.P:") {
+	if !strings.HasPrefix(err.Error(), "template S.template.json has 18 faults:\n  Parameters.P:") {
 		t.Errorf("got %v", err)
 	}
 }

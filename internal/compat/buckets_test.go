@@ -163,6 +163,7 @@ func (c continuation) run(a *account) {
 		c.command += " --parameters Value=added" // an omitted parameter would keep its value
 	}
 	if command, fails := strings.CutPrefix(c.command, "! "); fails {
+		a.consent = false
 		a.wantExit(1, command)
 	} else {
 		a.wantExit(0, command)

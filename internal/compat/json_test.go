@@ -21,6 +21,7 @@ func TestJSON(t *testing.T) {
 				"rollback App --yes", "events App", "events prune App --older-than 1h --yes", "destroy --app v1 --yes")
 		},
 		"state": func(s *session) {
+			s.useTemplateInS3()
 			s.wantExit(0, "deploy --app nested")
 			s.run("state info", "state list", "state list --long", "state list --tree", "state show App --show-nested", "state resources App",
 				"scrub --app nested --dry-run", "export App --app nested --dry-run", "state destroy App --yes")
@@ -80,6 +81,15 @@ func TestJSONOfMoves(t *testing.T) {
 type session struct {
 	*account
 	surface
+}
+
+// useTemplateInS3 gives the nested stack a URL to which an export can upload its template.
+func (s *session) useTemplateInS3() {
+	file := filepath.Join(s.dir, "nested", "App.json")
+	text, err := os.ReadFile(file)
+	check(s.t, err)
+	s.S3.AddBucket("templates", region, "")
+	check(s.t, os.WriteFile(file, []byte(strings.Replace(string(text), "example.com", "s3.amazonaws.com/templates", 1)), 0o600))
 }
 
 func (s *session) run(lines ...string) {

@@ -79,10 +79,13 @@ func TestNoSecretInAnySink(t *testing.T) {
 		{name: "import", env: one("import", "INPUT_RESOURCE=Queue=http://localhost:4566/123456789012/planted", "INPUT_RECORD-RESOURCE-MAPPING=mapping.json")},
 		{name: "import as JSON", env: asJSON("import", "INPUT_STACKS=Planted", "INPUT_ALL=", "INPUT_DRY-RUN=true", "INPUT_FORCE=true")},
 		{name: "a deploy of what was imported", env: step("deploy")},
-		{name: "export that fails", env: one("export"), fails: true, first: func() { w.echo("cloudformation", "CreateChangeSet", "") }},
-		{name: "export", env: one("export"), first: clear},
+		{name: "export that fails", env: one("export"), fails: true, first: func() {
+			w.echo("cloudcontrolapi", "GetResource", "") // the sandbox would report the secret as deleted
+			w.echo("cloudformation", "CreateChangeSet", "")
+		}},
+		{name: "export", env: one("export"), first: func() { clear(); w.echo("cloudcontrolapi", "GetResource", "") }},
 		// What the sandbox cannot read is not taken.
-		{name: "taken over again, which is refused", env: one("import", "INPUT_MIGRATE-FROM-CLOUDFORMATION=true"), fails: true},
+		{name: "taken over again, which is refused", env: one("import", "INPUT_MIGRATE-FROM-CLOUDFORMATION=true"), fails: true, first: clear},
 		{name: "bootstrap of asset storage", env: []string{"INPUT_COMMAND=bootstrap"}},
 		{name: "gc that fails", env: []string{"INPUT_COMMAND=gc", "INPUT_YES=true"}, fails: true, first: func() { w.echo("s3", "GetObject", "Preview") }},
 		{name: "gc", env: []string{"INPUT_COMMAND=gc", "INPUT_YES=true"}, first: clear},

@@ -261,9 +261,10 @@ func TestCreateThatWasOnlyWrittenDown(t *testing.T) {
 	t.Parallel()
 	s := startReleased(t)
 	s.Declare(released(2, `"Next": {"Type": "AWS::Lambda::Alias", "Properties": {"FunctionName": "fn", "Name": "next", "FunctionVersion": "2"}}`)...)
-	s.AddFault(sandbox.Fault{Action: "GetAlias", Hold: true})
+	s.ClearLog()
+	s.AddFault(sandbox.Fault{Action: "GetAlias", Nth: 2, Hold: true}) // the first checks the name
 	r := s.Process()
-	go func() { s.AwaitRequest("GetAlias"); r.Signals <- os.Interrupt }()
+	go func() { s.AwaitRequests(2, "GetAlias"); r.Signals <- os.Interrupt }()
 	s.Want(r.Deploy(), result.Cancelled)
 	if ledger := s.Object(enginetest.SlowKey + "create-tokens.json"); strings.Contains(ledger, `"Next"`) {
 		t.Errorf("%s\n%s", ledger, &s.Output)

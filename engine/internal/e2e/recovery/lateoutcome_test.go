@@ -79,11 +79,14 @@ func TestSignalWhileAReadLags(t *testing.T) { // (P-25)
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
 	s.Finish()
+	s.ClearLog() // the first deploy read the resource to check its name
 	lag := s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException"})
 	s.Want(s.CancelAfter("GetResource"), result.Cancelled)
 	s.RemoveFault(lag)
 	s.Want(s.Process().Deploy(), result.Success)
-	s.WantOnce("CreateResource")
+	if n := s.CountRequests("CreateResource"); n != 0 {
+		t.Errorf("%d more creates", n)
+	}
 }
 
 func TestUpdateWhoseRequestIsForgotten(t *testing.T) { // (P-14, P-21)

@@ -178,9 +178,13 @@ func (a *adviser) foreign(ctx context.Context, stack string) bool {
 }
 
 // foreign reports whether another repository deployed the resources that the plan removes.
-func (p *proposal) foreign() bool {
-	owner := p.stack.report.Snapshot().Deployments.LatestCommit()
-	return owner != nil && owner.RepositoryID != "" && owner.OtherRepository(p.stack.env.Config.Caller.Origin)
+func (p *proposal) foreign() (foreign bool) {
+	// A snapshot would also read the outcome, which that stack may be setting.
+	p.stack.report.Edit(func(res *result.Stack) {
+		owner := res.Deployments.LatestCommit()
+		foreign = owner != nil && owner.RepositoryID != "" && owner.OtherRepository(p.stack.env.Config.Caller.Origin)
+	})
+	return foreign
 }
 
 func (p *proposal) initial() bool { return p.planned.Compared() == nil }

@@ -184,7 +184,11 @@ func putDefinition(ctx context.Context, r *provider.Request) error {
 	}
 	is := value.NewObject("BinaryMediaTypes", list(out.BinaryMediaTypes))
 	if e := out.EndpointConfiguration; e != nil && len(e.Types) > 0 {
-		is.Set("EndpointConfiguration", value.NewObject("Types", []any{string(e.Types[0])}, "VpcEndpointIds", list(e.VpcEndpointIds)))
+		endpoint := value.NewObject("Types", []any{string(e.Types[0])})
+		if r.Properties.Object("EndpointConfiguration").Has("VpcEndpointIds") { // otherwise the definition decides
+			endpoint.Set("VpcEndpointIds", list(e.VpcEndpointIds))
+		}
+		is.Set("EndpointConfiguration", endpoint)
 	}
 	wanted := r.Properties.Clone()
 	for name, v := range is.All() {

@@ -2,6 +2,7 @@ package awssdk
 
 import (
 	"context"
+	"maps"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/apigatewayv2"
@@ -54,7 +55,7 @@ func httpAPI() provider.Resource {
 			Properties: []string{"Body", "BodyS3Location", "BasePath", "FailOnWarnings"}, Put: reimport,
 		}},
 		Exclusive: [][]string{{"Body", "BodyS3Location"}},
-		Tags:      httpTags(func(r *provider.Request) string { return "/apis/" + r.PhysicalID }),
+		Tags:      httpAPITags(),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, httpOnce, (*apigatewayv2.Client).CreateApi, createHTTPAPIInput)
 			if err != nil {
@@ -109,13 +110,26 @@ func reimport(ctx context.Context, r *provider.Request) error {
 		return err
 	}
 	in.Body = aws.String(string(body))
-	if _, err := httpClient(r.Session).ReimportApi(ctx, in); err != nil {
+	out, err := httpClient(r.Session).ReimportApi(ctx, in)
+	if err != nil {
 		return err
 	}
 	again := *r
 	again.Previous = nil
 	_, err = provider.Invoke(ctx, &again, httpClient, (*apigatewayv2.Client).UpdateApi, updateHTTPAPIInput)
-	return err
+	lost := provider.TagMap(r.Properties.Value("Tags"))
+	maps.DeleteFunc(lost, func(key, declared string) bool {
+		live, ok := out.Tags[key]
+		return ok && live == declared
+	})
+	if err != nil || len(lost) == 0 {
+		return err
+	}
+	return httpAPITags().Add(ctx, r, lost)
+}
+
+func httpAPITags() provider.Tags {
+	return httpTags(func(r *provider.Request) string { return "/apis/" + r.PhysicalID })
 }
 
 func httpTags(of func(*provider.Request) string) provider.Tags {

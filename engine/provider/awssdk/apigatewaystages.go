@@ -187,12 +187,24 @@ func restStage() provider.Resource {
 	}
 }
 
+// patchStage applies a patch. Removing method settings that do not exist, as the rollback of a
+// rejected update does, fails the whole patch. The removals are then sent separately.
 func patchStage(ctx context.Context, r *provider.Request, stage string, p patch) error {
 	if len(p) == 0 {
 		return nil
 	}
 	_, err := restClient(r.Session).UpdateStage(ctx, &apigateway.UpdateStageInput{RestApiId: restAPIOf(r), StageName: &stage, PatchOperations: p})
-	return err
+	i := slices.IndexFunc(p, func(o types.PatchOperation) bool { return o.Op == types.OpRemove })
+	switch {
+	case err == nil || i < 0 || !strings.Contains(err.Error(), "no method setting for this method"):
+		return err
+	case len(p) == 1:
+		return nil
+	}
+	if err := patchStage(ctx, r, stage, p[i:i+1]); err != nil {
+		return err
+	}
+	return patchStage(ctx, r, stage, slices.Concat(p[:i], p[i+1:]))
 }
 
 func stagePatch(old, new *value.Object) patch {

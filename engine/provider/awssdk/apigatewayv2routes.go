@@ -58,10 +58,11 @@ var (
 				return nil // what is gone cannot be wrong
 			}
 			for code, entries := range was {
+				if len(in.ResponseParameters[code]) == 0 {
+					in.ResponseParameters[code] = map[string]string{} // removes the status code
+					continue
+				}
 				for k := range entries {
-					if in.ResponseParameters[code] == nil {
-						in.ResponseParameters[code] = map[string]string{}
-					}
 					if _, stays := in.ResponseParameters[code][k]; !stays {
 						in.ResponseParameters[code][k] = ""
 					}

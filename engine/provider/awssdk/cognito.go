@@ -78,11 +78,7 @@ func userPool() provider.Resource {
 			if !slices.ContainsFunc(d.Properties(), func(p string) bool { return p != "Schema" }) {
 				return provider.Updated{}, nil
 			}
-			_, err := provider.Invoke(ctx, r, cognitoClient, (*cognito.Client).UpdateUserPool, updatePoolInput)
-			if err == nil && slices.ContainsFunc(poolFactors, r.Properties.Has) {
-				err = putPoolFactors(ctx, r)
-			}
-			return provider.Updated{}, err
+			return provider.Updated{}, updatePoolSettings(ctx, r)
 		},
 		Delete: provider.Call(cognitoClient, (*cognito.Client).DeleteUserPool, byID[cognito.DeleteUserPoolInput]("UserPoolId")),
 		Gone:   cognitoGone,
@@ -113,6 +109,25 @@ func userPool() provider.Resource {
 			return err
 		},
 	}
+}
+
+// updatePoolSettings updates the pool and then its MFA factors, which depend on its messaging settings.
+func updatePoolSettings(ctx context.Context, r *provider.Request) error {
+	in, err := updatePoolInput.Input(r)
+	if err != nil {
+		return err
+	}
+	// Only SetUserPoolMfaConfig can make MFA required for an existing pool.
+	previous := types.UserPoolMfaType(text(r.Previous, "MfaConfiguration"))
+	becomesRequired := in.MfaConfiguration == types.UserPoolMfaTypeOn && previous != types.UserPoolMfaTypeOn
+	if becomesRequired {
+		in.MfaConfiguration = previous
+	}
+	_, err = cognitoClient(r.Session).UpdateUserPool(ctx, in)
+	if err == nil && (becomesRequired || slices.ContainsFunc(poolFactors, r.Properties.Has)) {
+		err = putPoolFactors(ctx, r)
+	}
+	return err
 }
 
 func describePool(ctx context.Context, r *provider.Request, id string) (*types.UserPoolType, error) {
@@ -254,9 +269,24 @@ var (
 		_, id, _ := strings.Cut(r.PhysicalID, "|")
 		in.ClientId = &id
 		in.ClientName = aws.String(clientName(r))
+		resetTokenUnits(r, in)
 		return nil
 	}))
 )
+
+// resetTokenUnits sends the default for a removed unit whose validity is still declared.
+// Cognito can otherwise keep the old unit.
+func resetTokenUnits(r *provider.Request, in *cognito.UpdateUserPoolClientInput) {
+	units := cmp.Or(in.TokenValidityUnits, &types.TokenValidityUnitsType{})
+	reset := func(token string, unit *types.TimeUnitsType, byDefault types.TimeUnitsType) {
+		if *unit == "" && r.Properties.Has(token+"Validity") && r.Previous.Object("TokenValidityUnits").Has(token) {
+			*unit, in.TokenValidityUnits = byDefault, units
+		}
+	}
+	reset("AccessToken", &units.AccessToken, types.TimeUnitsTypeHours)
+	reset("IdToken", &units.IdToken, types.TimeUnitsTypeHours)
+	reset("RefreshToken", &units.RefreshToken, types.TimeUnitsTypeDays)
+}
 
 // clientName is the declared name, or else the logical ID under which the client was created.
 func clientName(r *provider.Request) string {

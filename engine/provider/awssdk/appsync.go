@@ -211,7 +211,7 @@ func graphSchema() provider.Resource {
 
 var (
 	createGraphKeyInput = provider.Bind[appsync.CreateApiKeyInput]()
-	updateGraphKeyInput = provider.Bind[appsync.UpdateApiKeyInput](defaults("AWS::AppSync::ApiKey"))
+	updateGraphKeyInput = provider.Bind[appsync.UpdateApiKeyInput](provider.Sparse("ApiId"), defaults("AWS::AppSync::ApiKey"))
 )
 
 // A key is known by its API and itself: AWS holds it for no secret.

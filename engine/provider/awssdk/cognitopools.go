@@ -13,7 +13,7 @@ import (
 
 var (
 	createPoolGroupInput = provider.Bind[cognito.CreateGroupInput]()
-	updatePoolGroupInput = provider.Bind[cognito.UpdateGroupInput](defaults("AWS::Cognito::UserPoolGroup"))
+	updatePoolGroupInput = provider.Bind[cognito.UpdateGroupInput](provider.Sparse("UserPoolId", "GroupName"), defaults("AWS::Cognito::UserPoolGroup"))
 )
 
 func userPoolGroup() provider.Resource {
@@ -73,7 +73,7 @@ func userPoolResourceServer() provider.Resource {
 
 var (
 	createPoolProviderInput = provider.Bind[cognito.CreateIdentityProviderInput]()
-	updatePoolProviderInput = provider.Bind[cognito.UpdateIdentityProviderInput](defaults("AWS::Cognito::UserPoolIdentityProvider"))
+	updatePoolProviderInput = provider.Bind[cognito.UpdateIdentityProviderInput](provider.Sparse("UserPoolId", "ProviderName"), defaults("AWS::Cognito::UserPoolIdentityProvider"))
 )
 
 func userPoolIdentityProvider() provider.Resource {

@@ -81,7 +81,7 @@ func updateAlias(ctx context.Context, r *provider.Request, _ provider.Diff) (pro
 	if err != nil {
 		return provider.Updated{}, err
 	}
-	if in.RoutingConfig == nil && r.Previous.Has("ProvisionedConcurrencyConfig") {
+	if !r.Properties.Has("RoutingConfig") && r.Previous.Has("ProvisionedConcurrencyConfig") {
 		in.RoutingConfig = &types.AliasRoutingConfiguration{AdditionalVersionWeights: map[string]float64{}}
 	}
 	_, err = lambdaClient(r.Session).UpdateAlias(ctx, in)

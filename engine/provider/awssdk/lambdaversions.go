@@ -161,7 +161,10 @@ var routing = provider.Custom("RoutingConfig", func(v any) (types.AliasRoutingCo
 
 var (
 	createAliasInput = provider.Bind[lambda.CreateAliasInput](routing)
-	updateAliasInput = provider.Bind[lambda.UpdateAliasInput](routing, defaults("AWS::Lambda::Alias"))
+	updateAliasInput = provider.Bind[lambda.UpdateAliasInput](
+		provider.Sparse("FunctionName", "Name"),
+		provider.Together("FunctionVersion", "RoutingConfig"),
+		routing, defaults("AWS::Lambda::Alias"))
 )
 
 // An alias is known by its ARN.

@@ -16,7 +16,7 @@ func init() {
 				"EventSourceName":  rejected(Unverified),
 				"KmsKeyIdentifier": clearWith(`""`, Unverified),
 				"LogConfig":        resetTo(`{"Level": "OFF", "IncludeDetail": "NONE"}`, Unverified),
-				"Policy":           cleared(Unverified),
+				"Policy":           cleared(Differs),
 			},
 		},
 		"AWS::Events::Rule": {

@@ -31,7 +31,7 @@ func init() {
 			Resend: "the request overwrites the filter of that name",
 			Part:   true,
 			Removals: Removals{
-				"*": cleared(Unverified),
+				"*": cleared(Handler),
 			},
 		},
 		"AWS::Logs::ResourcePolicy": {
@@ -43,7 +43,7 @@ func init() {
 			Resend: "the request overwrites the filter of that name",
 			Part:   true,
 			Removals: Removals{
-				"*": cleared(Unverified),
+				"*": cleared(Handler),
 			},
 		},
 		"AWS::Logs::Transformer": {

@@ -84,15 +84,7 @@ func trail() provider.Resource {
 		Inputs:  []provider.Input{createTrailInput},
 		Updates: []provider.Input{updateTrailInput},
 		Satellites: []provider.Satellite{
-			// Without selectors a trail has the default one.
-			{Properties: []string{"EventSelectors", "AdvancedEventSelectors"}, Input: eventSelectorsInput,
-				Put: byTrailName(trailClient, (*cloudtrail.Client).PutEventSelectors, eventSelectorsInput),
-				Reset: func(ctx context.Context, r *provider.Request) error {
-					_, err := trailClient(r.Session).PutEventSelectors(ctx, &cloudtrail.PutEventSelectorsInput{TrailName: aws.String(trailName(r)), EventSelectors: []types.EventSelector{{
-						IncludeManagementEvents: aws.Bool(true), ReadWriteType: types.ReadWriteTypeAll,
-					}}})
-					return err
-				}},
+			{Properties: []string{"EventSelectors", "AdvancedEventSelectors"}, Input: eventSelectorsInput, Put: putEventSelectors},
 			{Properties: []string{"InsightSelectors"}, Input: insightSelectorsInput, After: []string{"EventSelectors"},
 				Put: byTrailName(trailClient, (*cloudtrail.Client).PutInsightSelectors, insightSelectorsInput),
 				Reset: func(ctx context.Context, r *provider.Request) error {
@@ -186,6 +178,27 @@ func trail() provider.Resource {
 			return props, err
 		},
 	}
+}
+
+// putEventSelectors restores the default selector if the template has none.
+// The CDK emits an empty list for that, which CloudTrail rejects.
+func putEventSelectors(ctx context.Context, r *provider.Request) error {
+	in, err := eventSelectorsInput.Input(r)
+	if err != nil {
+		return err
+	}
+	in.TrailName = aws.String(trailName(r))
+	if len(in.EventSelectors) == 0 {
+		in.EventSelectors = nil
+	}
+	if len(in.AdvancedEventSelectors) == 0 {
+		in.AdvancedEventSelectors = nil
+	}
+	if in.EventSelectors == nil && in.AdvancedEventSelectors == nil {
+		in.EventSelectors = []types.EventSelector{{IncludeManagementEvents: aws.Bool(true), ReadWriteType: types.ReadWriteTypeAll}}
+	}
+	_, err = trailClient(r.Session).PutEventSelectors(ctx, in)
+	return err
 }
 
 // readSelectors reads the selectors of all kinds: who adds some by hand need not

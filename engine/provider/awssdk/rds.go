@@ -3,6 +3,7 @@ package awssdk
 import (
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -179,7 +180,7 @@ func exports(r *provider.Request) *types.CloudwatchLogsExportConfiguration {
 
 // roleMembers is the satellite of the roles that a database may use. It must be
 // available for that.
-func roleMembers(add, remove func(ctx context.Context, r *provider.Request, role, feature *string) error) provider.Satellite {
+func roleMembers(add, remove func(ctx context.Context, r *provider.Request, role, feature *string) error, read statusReader) provider.Satellite {
 	s := provider.Members("AssociatedRoles", provider.Itself,
 		func(ctx context.Context, r *provider.Request, e any) error {
 			o, _ := e.(*value.Object)
@@ -187,7 +188,10 @@ func roleMembers(add, remove func(ctx context.Context, r *provider.Request, role
 		},
 		func(ctx context.Context, r *provider.Request, e any) error {
 			o, _ := e.(*value.Object)
-			return remove(ctx, r, optional(text(o, "RoleArn")), optional(text(o, "FeatureName")))
+			if err := remove(ctx, r, optional(text(o, "RoleArn")), optional(text(o, "FeatureName"))); err != nil {
+				return err
+			}
+			return awaitRoleRemoved(ctx, r, associatedRole{text(o, "RoleArn"), text(o, "FeatureName")}, read)
 		})
 	s.Settled = true
 	return s
@@ -201,6 +205,11 @@ func applyNow(now **bool) {
 	if *now == nil {
 		*now = aws.Bool(true)
 	}
+}
+
+// invalidCombination reports whether RDS rejected a request's parameters with the given message.
+func invalidCombination(err error, message string) bool {
+	return provider.HasCode(err, "InvalidParameterCombination") && strings.Contains(err.Error(), message)
 }
 
 // A taker is the binding of a call.

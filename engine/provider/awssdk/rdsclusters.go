@@ -87,7 +87,7 @@ func clusterRoles() provider.Satellite {
 		func(ctx context.Context, r *provider.Request, role, feature *string) error {
 			_, err := rdsClient(r.Session).RemoveRoleFromDBCluster(ctx, &rds.RemoveRoleFromDBClusterInput{DBClusterIdentifier: &r.PhysicalID, RoleArn: role, FeatureName: feature})
 			return err
-		})
+		}, clusterStatus)
 }
 
 // clusterInputs are the calls that make a cluster: anew, from a snapshot, or as
@@ -114,7 +114,14 @@ func (in clusterInputs) source(r *provider.Request) taker {
 }
 
 func (in clusterInputs) untaken(modify taker) func(*provider.Request) []string {
-	return func(r *provider.Request) []string { return untaken(r, in.source(r), in.create, modify) }
+	return func(r *provider.Request) []string {
+		later := untaken(r, in.source(r), in.create, modify)
+		if anyGiven(r, "GlobalClusterIdentifier") && isTrue(r.Properties, "PerformanceInsightsEnabled") { // joining a global cluster resets them
+			insights := part(r.Properties, "PerformanceInsightsEnabled", "PerformanceInsightsKmsKeyId", "PerformanceInsightsRetentionPeriod", "DatabaseInsightsMode")
+			later = append(later, less(insights.Keys(), later)...)
+		}
+		return later
+	}
 }
 
 func createCluster(in clusterInputs) func(context.Context, *provider.Request) (provider.Created, error) {

@@ -53,7 +53,12 @@ func modifyDBCluster(ctx context.Context, r *provider.Request, d provider.Diff, 
 			in.AllocatedStorage, in.Iops = nil, nil
 		}
 	}
-	if _, err := rdsClient(r.Session).ModifyDBCluster(ctx, in); err != nil || r.Wait == provider.WaitNone {
+	_, err := rdsClient(r.Session).ModifyDBCluster(ctx, in)
+	if in.DBInstanceParameterGroupName != nil && invalidCombination(err, "specified for a major") { // each engine defines "major" differently
+		in.DBInstanceParameterGroupName = nil
+		_, err = rdsClient(r.Session).ModifyDBCluster(ctx, in)
+	}
+	if err != nil || r.Wait == provider.WaitNone {
 		return err
 	}
 	return awaitModified(ctx, r, d, clusterStatus)

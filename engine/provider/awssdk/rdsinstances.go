@@ -104,13 +104,27 @@ func createDatabase(ctx context.Context, r *provider.Request) (*types.DBInstance
 		}
 		return out.DBInstance, nil
 	case replicaInput:
-		out, err := provider.Invoke(ctx, r, rdsOnce, (*rds.Client).CreateDBInstanceReadReplica, replicaInput)
-		if err != nil {
-			return nil, err
-		}
-		return out.DBInstance, nil
+		return createReadReplica(ctx, r)
 	}
 	out, err := provider.Invoke(ctx, r, rdsOnce, (*rds.Client).CreateDBInstance, createDatabaseInput)
+	if err != nil {
+		return nil, err
+	}
+	return out.DBInstance, nil
+}
+
+// createReadReplica omits the parameter group for the engines that accept it only in a
+// modification. A replica's template rarely names its engine.
+func createReadReplica(ctx context.Context, r *provider.Request) (*types.DBInstance, error) {
+	in, err := replicaInput.Input(r)
+	if err != nil {
+		return nil, err
+	}
+	out, err := rdsOnce(r.Session).CreateDBInstanceReadReplica(ctx, in)
+	if invalidCombination(err, "parameter group can't be specified") {
+		in.DBParameterGroupName = nil
+		out, err = rdsOnce(r.Session).CreateDBInstanceReadReplica(ctx, in)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -161,7 +175,7 @@ func dbInstance() provider.Resource {
 			func(ctx context.Context, r *provider.Request, role, feature *string) error {
 				_, err := rdsClient(r.Session).RemoveRoleFromDBInstance(ctx, &rds.RemoveRoleFromDBInstanceInput{DBInstanceIdentifier: &r.PhysicalID, RoleArn: role, FeatureName: feature})
 				return err
-			})},
+			}, instanceStatus)},
 		Tags: rdsTags("db"),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			d, err := createDatabase(ctx, r)
@@ -171,7 +185,11 @@ func dbInstance() provider.Resource {
 			return provider.Created{PhysicalID: aws.ToString(d.DBInstanceIdentifier)}, nil
 		},
 		Untaken: func(r *provider.Request) []string {
-			return untaken(r, databaseSource(r), createDatabaseInput, modifyDatabaseInput)
+			later := untaken(r, databaseSource(r), createDatabaseInput, modifyDatabaseInput)
+			if databaseSource(r) == replicaInput && r.Properties.Has("DBParameterGroupName") { // see createReadReplica
+				later = append(later, "DBParameterGroupName")
+			}
+			return later
 		},
 		Update:     updateDatabase(modifyDatabaseInput),
 		Delete:     deleteDatabase,

@@ -69,7 +69,7 @@ func engineFamily(properties *value.Object) string {
 }
 
 func modifyDatabase(ctx context.Context, r *provider.Request, d provider.Diff, in *rds.ModifyDBInstanceInput) error {
-	if _, err := rdsClient(r.Session).ModifyDBInstance(ctx, in); err != nil {
+	if _, err := rdsClient(r.Session).ModifyDBInstance(ctx, in); err != nil && !nothingToModify(r, d, err) {
 		return err
 	}
 	newParameters := d.Changed("DBParameterGroupName") && in.DBParameterGroupName != nil
@@ -90,6 +90,13 @@ func modifyDatabase(ctx context.Context, r *provider.Request, d provider.Diff, i
 		return err
 	}
 	return awaitInstance(ctx, r, "the reboot that applies the parameter group", inSync)
+}
+
+// nothingToModify reports whether RDS rejected a request that may rightly change nothing: it has only
+// options of the call, a parameter group that the create applied, or what a rollback cannot revert.
+func nothingToModify(r *provider.Request, d provider.Diff, err error) bool {
+	settings := less(d.Properties(), []string{"AllowMajorVersionUpgrade", "ApplyImmediately", "CertificateRotationRestart", "DBParameterGroupName", "DeleteAutomatedBackups"})
+	return invalidCombination(err, "No modifications were requested") && (r.Rollback || part(d.New, settings...).Len() == 0)
 }
 
 // fitStorage adapts the storage settings to the live size, which autoscaling may
@@ -128,7 +135,12 @@ func promoteReplica(ctx context.Context, r *provider.Request, live *types.DBInst
 	if r.Rollback || !isReplica(live) {
 		return nil
 	}
-	if _, err := rdsClient(r.Session).PromoteReadReplica(ctx, &rds.PromoteReadReplicaInput{DBInstanceIdentifier: &r.PhysicalID}); err != nil {
+	// A promotion resets the backup settings that it omits. Changes to them are applied afterwards.
+	in := &rds.PromoteReadReplicaInput{DBInstanceIdentifier: &r.PhysicalID, PreferredBackupWindow: live.PreferredBackupWindow}
+	if r.Properties.Has("BackupRetentionPeriod") || aws.ToInt32(live.BackupRetentionPeriod) > 0 {
+		in.BackupRetentionPeriod = live.BackupRetentionPeriod
+	}
+	if _, err := rdsClient(r.Session).PromoteReadReplica(ctx, in); err != nil {
 		return err
 	}
 	return awaitInstance(ctx, r, "the read replica's promotion", func(db *types.DBInstance) bool { return !isReplica(db) })

@@ -22,7 +22,12 @@ type databaseStatus struct {
 	status     string
 	properties *value.Object
 	pending    map[string]bool // by property
+	roles      []associatedRole
 }
+
+type associatedRole struct{ arn, feature string }
+
+type statusReader func(context.Context, *provider.Request) (databaseStatus, error)
 
 // staleReads is how many consecutive reads of an idle database may show a
 // property's old value before RDS is assumed to have finished. They span about a minute.
@@ -30,7 +35,7 @@ const staleReads = 6
 
 // awaitModified waits until the changed properties are applied. RDS drops a class
 // change that lacks capacity and an upgrade that fails its checks; both are errors.
-func awaitModified(ctx context.Context, r *provider.Request, d provider.Diff, read func(context.Context, *provider.Request) (databaseStatus, error)) error {
+func awaitModified(ctx context.Context, r *provider.Request, d provider.Diff, read statusReader) error {
 	idle := 0
 	w := databaseWaiter(ctx, "the database modification")
 	w.Read = func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
@@ -81,6 +86,19 @@ func awaitInstance(ctx context.Context, r *provider.Request, what string, done f
 	return w.Wait(ctx, r)
 }
 
+// awaitRoleRemoved waits for a removal, so that the role or its feature can be associated again.
+func awaitRoleRemoved(ctx context.Context, r *provider.Request, role associatedRole, read statusReader) error {
+	w := databaseWaiter(ctx, "the removal of role "+role.arn)
+	w.Read = func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
+		s, err := read(ctx, r)
+		if slices.Contains(s.roles, role) {
+			return "pending", "", nil
+		}
+		return s.status, "", err
+	}
+	return w.Wait(ctx, r)
+}
+
 // databaseWaiter returns a waiter without its Read.
 func databaseWaiter(ctx context.Context, what string) *provider.Waiter {
 	return &provider.Waiter{What: what, OK: databaseReady, Failed: databaseFailed, First: 5 * time.Second, Cap: 15 * time.Second, Timeout: timeLeft(ctx)}
@@ -94,6 +112,9 @@ func instanceStatus(ctx context.Context, r *provider.Request) (databaseStatus, e
 	s := databaseStatus{status: aws.ToString(db.DBInstanceStatus), properties: databaseProps(r, db, nil)}
 	for _, g := range db.DBParameterGroups {
 		set(s.properties, "DBParameterGroupName", g.DBParameterGroupName)
+	}
+	for _, role := range db.AssociatedRoles {
+		s.roles = append(s.roles, associatedRole{aws.ToString(role.RoleArn), aws.ToString(role.FeatureName)})
 	}
 	p := cmp.Or(db.PendingModifiedValues, &types.PendingModifiedValues{})
 	s.pending = map[string]bool{
@@ -124,8 +145,14 @@ func clusterStatus(ctx context.Context, r *provider.Request) (databaseStatus, er
 	if err != nil {
 		return databaseStatus{}, err
 	}
+	var associated []associatedRole
+	for _, role := range c.AssociatedRoles {
+		if aws.ToString(role.Status) != "DELETED" {
+			associated = append(associated, associatedRole{aws.ToString(role.RoleArn), aws.ToString(role.FeatureName)})
+		}
+	}
 	p := cmp.Or(c.PendingModifiedValues, &types.ClusterPendingModifiedValues{})
-	return databaseStatus{status: aws.ToString(c.Status), properties: databaseProps(r, c, nil, clusterNames), pending: map[string]bool{
+	return databaseStatus{status: aws.ToString(c.Status), properties: databaseProps(r, c, nil, clusterNames), roles: associated, pending: map[string]bool{
 		"AllocatedStorage":                p.AllocatedStorage != nil,
 		"BackupRetentionPeriod":           p.BackupRetentionPeriod != nil,
 		"EnableCloudwatchLogsExports":     p.PendingCloudwatchLogsExports != nil,

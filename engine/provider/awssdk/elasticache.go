@@ -86,7 +86,7 @@ func cacheProps(ctx context.Context, r *provider.Request, kind string, from any,
 
 var (
 	createCacheSubnetsInput = provider.Bind[elasticache.CreateCacheSubnetGroupInput](provider.Rename{"Description": "CacheSubnetGroupDescription"})
-	modifyCacheSubnetsInput = provider.Bind[elasticache.ModifyCacheSubnetGroupInput](provider.ID("CacheSubnetGroupName"), provider.Rename{"Description": "CacheSubnetGroupDescription"})
+	modifyCacheSubnetsInput = provider.Bind[elasticache.ModifyCacheSubnetGroupInput](provider.ID("CacheSubnetGroupName"), provider.Sparse(), provider.Rename{"Description": "CacheSubnetGroupDescription"})
 )
 
 // A subnet group is known by its name.

@@ -90,7 +90,7 @@ var databaseGone = []string{
 
 var (
 	createSubnetGroupInput = provider.Bind[rds.CreateDBSubnetGroupInput]()
-	modifySubnetGroupInput = provider.Bind[rds.ModifyDBSubnetGroupInput](provider.ID("DBSubnetGroupName"))
+	modifySubnetGroupInput = provider.Bind[rds.ModifyDBSubnetGroupInput](provider.ID("DBSubnetGroupName"), provider.Sparse("SubnetIds"))
 )
 
 // A subnet group is known by its name. DocumentDB and Neptune have theirs in the

@@ -80,6 +80,10 @@ var tableActive = &provider.Waiter{
 				return string(i.IndexStatus), "index " + aws.ToString(i.IndexName), nil
 			}
 		}
+		// The table needs its old key, which the deploy may delete next, until this ends.
+		if sse := t.SSEDescription; sse != nil && sse.Status == types.SSEStatusUpdating && t.TableStatus == types.TableStatusActive {
+			return string(sse.Status), "encryption key", nil
+		}
 		return string(t.TableStatus), "", nil
 	},
 }

@@ -33,9 +33,11 @@ func updateTable(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 			steps, out.Attributes = streamSteps(r, now.Table, steps), streamARN(now.Table)
 		}
 	}
+	active := *tableActive
 	for i, in := range steps {
 		if i > 0 {
-			if err := tableActive.Wait(ctx, r); err != nil {
+			active.Timeout = timeLeft(ctx) // an index backfill can take hours
+			if err := active.Wait(ctx, r); err != nil {
 				return out, err
 			}
 		}
@@ -141,22 +143,26 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 	if d.Changed("OnDemandThroughput") && want.BillingMode != types.BillingModeProvisioned {
 		capacity.OnDemandThroughput = want.OnDemandThroughput
 	}
-	if d.Changed("WarmThroughput") && !keepsWarmThroughput(r, "the table", d.Old, d.New) {
-		capacity.WarmThroughput = want.WarmThroughput
+	var warm []dynamodb.UpdateTableInput // each needs its own call
+	if d.Changed("WarmThroughput") && !keepsWarmThroughput(r, "the table", d.Old, d.New) && want.WarmThroughput != nil {
+		warm = append(warm, dynamodb.UpdateTableInput{WarmThroughput: want.WarmThroughput})
 	}
 	for name, next := range now.All() {
 		old, ok := was.Get(name)
-		if !ok || sameIn(old, next, "ProvisionedThroughput", "OnDemandThroughput", "WarmThroughput") && !rebilled {
+		if !ok {
 			continue
 		}
 		u, err := indexCapacity(next)
 		if err != nil {
 			return nil, err
 		}
-		if keepsWarmThroughput(r, "index "+name, old, next) {
-			if u.WarmThroughput = nil; !rebilled && sameIn(old, next, "ProvisionedThroughput", "OnDemandThroughput") {
-				continue
-			}
+		if !sameIn(old, next, "WarmThroughput") && !keepsWarmThroughput(r, "index "+name, old, next) && u.WarmThroughput != nil {
+			warm = append(warm, dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{
+				{Update: &types.UpdateGlobalSecondaryIndexAction{IndexName: u.IndexName, WarmThroughput: u.WarmThroughput}},
+			}})
+		}
+		if u.WarmThroughput = nil; !rebilled && sameIn(old, next, "ProvisionedThroughput", "OnDemandThroughput") {
+			continue
 		}
 		if had, _ := indexCapacity(old); had.OnDemandThroughput != nil && u.ProvisionedThroughput == nil {
 			limit, none := cmp.Or(u.OnDemandThroughput, &types.OnDemandThroughput{}), aws.Int64(-1)
@@ -164,13 +170,15 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 				MaxReadRequestUnits: cmp.Or(limit.MaxReadRequestUnits, none), MaxWriteRequestUnits: cmp.Or(limit.MaxWriteRequestUnits, none),
 			}
 		}
-		if u.ProvisionedThroughput != nil || u.OnDemandThroughput != nil || u.WarmThroughput != nil {
+		if u.ProvisionedThroughput != nil || u.OnDemandThroughput != nil {
 			capacity.GlobalSecondaryIndexUpdates = append(capacity.GlobalSecondaryIndexUpdates, types.GlobalSecondaryIndexUpdate{Update: &u})
 		}
 	}
-	if capacity.BillingMode != "" || capacity.ProvisionedThroughput != nil || capacity.OnDemandThroughput != nil ||
-		capacity.WarmThroughput != nil || capacity.GlobalSecondaryIndexUpdates != nil {
+	if capacity.BillingMode != "" || capacity.ProvisionedThroughput != nil || capacity.OnDemandThroughput != nil || capacity.GlobalSecondaryIndexUpdates != nil {
 		add(capacity)
+	}
+	for _, in := range warm {
+		add(in)
 	}
 
 	if d.Changed("StreamSpecification") {

@@ -196,7 +196,9 @@ func updateStream(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 		if err := change.call(); err != nil {
 			return provider.Updated{}, err
 		}
-		if err := streamActive.Wait(ctx, r); err != nil {
+		active := *streamActive
+		active.Timeout = timeLeft(ctx) // resharding can take hours
+		if err := active.Wait(ctx, r); err != nil {
 			return provider.Updated{}, err
 		}
 	}

@@ -117,6 +117,17 @@ var deliveryEncrypted = &provider.Waiter{
 	},
 }
 
+// hasDeclaredKey reports whether a stream already uses its customer managed key, as it can in
+// a resumed update or a rollback. Firehose rejects a change to the current key.
+func hasDeclaredKey(ctx context.Context, r *provider.Request) bool {
+	d, err := describeDelivery(ctx, r, r.PhysicalID)
+	if err != nil || d.DeliveryStreamEncryptionConfiguration == nil {
+		return false
+	}
+	live, declared := d.DeliveryStreamEncryptionConfiguration, text(r.Properties.Object("DeliveryStreamEncryptionConfigurationInput"), "KeyARN")
+	return declared != "" && aws.ToString(live.KeyARN) == declared && live.Status == types.DeliveryStreamEncryptionStatusEnabled
+}
+
 // A delivery stream is known by its name.
 func deliveryStream() provider.Resource {
 	return provider.Resource{
@@ -130,7 +141,7 @@ func deliveryStream() provider.Resource {
 				if r.Previous == nil {
 					return nil // the create took it
 				}
-				if _, err := provider.Invoke(ctx, r, firehoseClient, (*firehose.Client).StartDeliveryStreamEncryption, startDeliveryEncryption); err != nil {
+				if _, err := provider.Invoke(ctx, r, firehoseClient, (*firehose.Client).StartDeliveryStreamEncryption, startDeliveryEncryption); err != nil && !hasDeclaredKey(ctx, r) {
 					return err
 				}
 				return deliveryEncrypted.Wait(ctx, r)

@@ -7,6 +7,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/glue"
 	gluedocument "github.com/aws/aws-sdk-go-v2/service/glue/document"
+	"github.com/aws/aws-sdk-go-v2/service/glue/types"
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/schema"
@@ -136,6 +137,9 @@ var (
 	updateGlueTableInput = provider.Bind[glue.UpdateTableInput](provider.Finish(func(r *provider.Request, in *glue.UpdateTableInput) error {
 		if in.TableInput != nil {
 			in.TableInput.Name = ownID(r)
+			if in.TableInput.ViewDefinition != nil { // required for a multi-dialect view, rejected for others
+				in.ViewUpdateAction, in.Force = types.ViewUpdateActionReplace, true
+			}
 		}
 		return nil
 	}), provider.Only("CatalogId", "DatabaseName", "TableInput"))

@@ -3,8 +3,9 @@ package catalog
 func init() {
 	register(entries{
 		"AWS::KMS::Key": {
-			IDAttribute: "KeyId",
-			ARN:         ARN{Service: "kms", Prefix: "key/"},
+			IDAttribute:    "KeyId",
+			ARN:            ARN{Service: "kms", Prefix: "key/"},
+			CreateDefaults: map[string]string{"KeySpec": "SYMMETRIC_DEFAULT", "KeyUsage": "ENCRYPT_DECRYPT", "MultiRegion": "false", "Origin": "AWS_KMS"},
 			Permissions: []Permission{
 				{If: "MultiRegion", Actions: linkedRole},
 			},
@@ -18,7 +19,7 @@ func init() {
 				"KeyUsage":                       rejected(Unverified),
 				"MultiRegion":                    rejected(Unverified),
 				"Origin":                         rejected(Unverified),
-				"PendingWindowInDays":            omitted(Unverified),
+				"PendingWindowInDays":            omitted(Handler),
 				"RotationPeriodInDays":           cleared(Unverified),
 			},
 			Data:      Durable,

@@ -7,8 +7,8 @@ func init() {
 			ARN:            ARN{Service: "firehose", Prefix: "deliverystream/"},
 			CreateDefaults: map[string]string{"DeliveryStreamType": "DirectPut"},
 			Removals: Removals{
-				"*": omitted(Unverified),
-				"DeliveryStreamEncryptionConfigurationInput": cleared(Unverified),
+				"*": omitted(Handler),
+				"DeliveryStreamEncryptionConfigurationInput": cleared(Handler),
 			},
 		},
 	})

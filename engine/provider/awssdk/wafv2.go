@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -92,16 +93,23 @@ func getWebACL(ctx context.Context, r *provider.Request) (*wafv2.GetWebACLOutput
 
 // unlocked makes a change that needs a token of the state that it changes, once
 // more when somebody else was quicker.
-func unlocked(ctx context.Context, r *provider.Request, change func(token *string) error) error {
+func unlocked(ctx context.Context, r *provider.Request, change func(live *wafv2.GetWebACLOutput) error) error {
 	for n := 1; ; n++ {
 		acl, err := getWebACL(ctx, r)
 		if err != nil {
 			return err
 		}
-		if err := change(acl.LockToken); n == 5 || !provider.HasCode(err, "WAFOptimisticLockException") {
+		if err := change(acl); n == 5 || !provider.HasCode(err, "WAFOptimisticLockException") {
 			return err
 		}
 	}
+}
+
+// addedByShield reports whether a rule is Shield Advanced's automatic DDoS mitigation,
+// and the template has no copy of it. An update keeps that rule, and it is not drift.
+func addedByShield(r *provider.Request, rule types.Rule) bool {
+	name := aws.ToString(rule.Name)
+	return strings.HasPrefix(name, "ShieldMitigationRuleGroup_") && !slices.Contains(keysIn(r.Properties.List("Rules"), "Name"), name)
 }
 
 // A web ACL is known by its ARN; a name is unique in its scope. One for
@@ -138,16 +146,22 @@ func webACL() provider.Resource {
 				return provider.Updated{}, err
 			}
 			in.Name, in.Id, in.Scope = webACLOf(r)
-			return provider.Updated{}, unlocked(ctx, r, func(token *string) error {
-				in.LockToken = token
+			declared := in.Rules
+			return provider.Updated{}, unlocked(ctx, r, func(live *wafv2.GetWebACLOutput) error {
+				in.LockToken, in.Rules = live.LockToken, slices.Clone(declared)
+				for _, rule := range live.WebACL.Rules {
+					if addedByShield(r, rule) {
+						in.Rules = append(in.Rules, rule)
+					}
+				}
 				_, err := wafClient(r.Session).UpdateWebACL(ctx, in)
 				return err
 			})
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			name, id, scope := webACLOf(r)
-			return unlocked(ctx, r, func(token *string) error {
-				_, err := wafClient(r.Session).DeleteWebACL(ctx, &wafv2.DeleteWebACLInput{Name: name, Id: id, Scope: scope, LockToken: token})
+			return unlocked(ctx, r, func(live *wafv2.GetWebACLOutput) error {
+				_, err := wafClient(r.Session).DeleteWebACL(ctx, &wafv2.DeleteWebACLInput{Name: name, Id: id, Scope: scope, LockToken: live.LockToken})
 				return err
 			})
 		},
@@ -190,6 +204,7 @@ func webACL() provider.Resource {
 			if err != nil {
 				return nil, err
 			}
+			out.WebACL.Rules = slices.DeleteFunc(out.WebACL.Rules, func(rule types.Rule) bool { return addedByShield(r, rule) })
 			shape, _ := schema.Lookup(r.Type)
 			props := provider.Unbind(out.WebACL, shape)
 			_, _, scope := webACLOf(r)

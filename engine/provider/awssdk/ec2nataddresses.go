@@ -1,12 +1,15 @@
 package awssdk
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
+	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
 	"github.com/org/cdkd-action/engine/provider"
 	"github.com/org/cdkd-action/engine/value"
@@ -73,7 +76,11 @@ func changeAllocations(ctx context.Context, r *provider.Request) error {
 		byZone[zone].AllocationIds = append(byZone[zone].AllocationIds, a.id)
 	}
 	for _, in := range byZone {
-		if _, err := c.AssociateNatGatewayAddress(ctx, in); err != nil {
+		out, err := c.AssociateNatGatewayAddress(ctx, in)
+		if err != nil {
+			return err
+		}
+		if err := awaitNATAddresses(ctx, r, out.NatGatewayAddresses); err != nil {
 			return err
 		}
 	}
@@ -101,8 +108,11 @@ func disassociate(ctx context.Context, r *provider.Request, goes func(allocation
 	if len(in.AssociationIds) == 0 {
 		return nil
 	}
-	_, err = ec2Client(r.Session).DisassociateNatGatewayAddress(ctx, in)
-	return err
+	out, err := ec2Client(r.Session).DisassociateNatGatewayAddress(ctx, in)
+	if err != nil {
+		return err
+	}
+	return awaitNATAddresses(ctx, r, out.NatGatewayAddresses)
 }
 
 func changePrivateAddresses(ctx context.Context, r *provider.Request) error {
@@ -136,13 +146,59 @@ func changePrivateAddresses(ctx context.Context, r *provider.Request) error {
 		unassign.PrivateIpAddresses = append(unassign.PrivateIpAddresses, secondary[min(int(want), len(secondary)):]...)
 	}
 	if len(assign.PrivateIpAddresses) > 0 || assign.PrivateIpAddressCount != nil {
-		if _, err := c.AssignPrivateNatGatewayAddress(ctx, assign); err != nil {
+		out, err := c.AssignPrivateNatGatewayAddress(ctx, assign)
+		if err != nil {
+			return err
+		}
+		if err := awaitNATAddresses(ctx, r, out.NatGatewayAddresses); err != nil {
 			return err
 		}
 	}
 	if len(unassign.PrivateIpAddresses) == 0 {
 		return nil
 	}
-	_, err = c.UnassignPrivateNatGatewayAddress(ctx, unassign)
-	return err
+	out, err := c.UnassignPrivateNatGatewayAddress(ctx, unassign)
+	if err != nil {
+		return err
+	}
+	return awaitNATAddresses(ctx, r, out.NatGatewayAddresses)
+}
+
+// awaitNATAddresses waits for the addresses that a call reported as in progress. The gateway
+// stays available even if one fails. While one drains, the gateway accepts no other change
+// and the Elastic IP cannot be released.
+func awaitNATAddresses(ctx context.Context, r *provider.Request, reported []types.NatGatewayAddress) error {
+	id := func(a types.NatGatewayAddress) string { return aws.ToString(cmp.Or(a.AllocationId, a.PrivateIp)) }
+	for _, changing := range reported {
+		var want string
+		switch changing.Status {
+		case types.NatGatewayAddressStatusAssociating, types.NatGatewayAddressStatusAssigning:
+			want = "succeeded"
+		case types.NatGatewayAddressStatusDisassociating, types.NatGatewayAddressStatusUnassigning:
+			want = "absent"
+		default:
+			continue
+		}
+		waiter := provider.Waiter{
+			What: "NAT gateway address " + id(changing), OK: []string{want}, Failed: []string{"failed"}, First: 5 * time.Second, Timeout: timeLeft(ctx),
+			Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
+				g, err := describeNAT(ctx, r)
+				if err != nil {
+					return "", "", err
+				}
+				state, detail := "absent", ""
+				for _, a := range g.NatGatewayAddresses {
+					// An address requested by count may have no ID yet; then the least advanced one decides.
+					if id(a) == id(changing) || id(changing) == "" && (state == "absent" || state == "succeeded") {
+						state, detail = string(a.Status), aws.ToString(a.FailureMessage)
+					}
+				}
+				return state, detail, nil
+			},
+		}
+		if err := waiter.Wait(ctx, r); err != nil {
+			return err
+		}
+	}
+	return nil
 }

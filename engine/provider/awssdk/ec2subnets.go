@@ -58,7 +58,10 @@ func subnet() provider.Resource {
 			if len(blocks) > 0 {
 				known.Set("Ipv6CidrBlocks", list(blocks))
 			}
-			return provider.Created{PhysicalID: aws.ToString(s.SubnetId), Attributes: known}, nil
+			created := *r
+			created.PhysicalID = aws.ToString(s.SubnetId)
+			err = awaitSubnetBlock(ctx, &created, blockAssociation(s, ""), "associated") // the IPv6 settings depend on it
+			return provider.Created{PhysicalID: created.PhysicalID, Attributes: known}, err
 		},
 		Update: updateSubnet,
 		Delete: func(ctx context.Context, r *provider.Request) error {
@@ -242,7 +245,9 @@ func awaitSubnetBlock(ctx context.Context, r *provider.Request, changing *types.
 		What: "the subnet's IPv6 block to be " + want, OK: []string{want}, Failed: []string{"failed"}, Timeout: 3 * time.Minute,
 		Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
 			s, err := describeSubnet(ctx, r)
-			if err != nil {
+			if err == provider.ErrNotFound {
+				return provider.Invisible, "", nil
+			} else if err != nil {
 				return "", "", err
 			}
 			return state(blockAssociation(s, aws.ToString(changing.Ipv6CidrBlock))), "", nil

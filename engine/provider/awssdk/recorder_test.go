@@ -274,7 +274,7 @@ var (
 // well are the states in which nothing has to be waited for.
 var well = []string{
 	"ACTIVE", "Active", "active", "AVAILABLE", "available", "Available", "running", "Successful", "InService", "Deployed", "deployed",
-	"ENABLED", "Enabled", "enabled", "COMPLETE", "SUCCESS", "SUCCEEDED", "ISSUED", "CREATED", "READY", "associated", "attached",
+	"ENABLED", "Enabled", "enabled", "COMPLETE", "SUCCESS", "SUCCEEDED", "ISSUED", "CREATED", "READY", "associated", "attached", "succeeded",
 }
 
 // answers are the texts that the types' code looks into, by member, and by

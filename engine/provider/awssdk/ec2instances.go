@@ -201,8 +201,28 @@ func detachVolume(ctx context.Context, r *provider.Request, element any) error {
 	})
 	if provider.HasCode(err, "IncorrectState", "InvalidVolume.NotFound", "InvalidAttachment.NotFound") {
 		return nil
+	} else if err != nil {
+		return err
 	}
-	return err
+	if !slices.Contains(keysIn(r.Properties.List("Volumes"), "Device"), text(v, "Device")) {
+		return nil
+	}
+	deviceFree := provider.Waiter{ // another volume needs the device name
+		What: "volume " + text(v, "VolumeId") + " to be detached", OK: []string{"detached"}, Timeout: 5 * time.Minute,
+		Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
+			i, err := describeInstance(ctx, r)
+			if err != nil {
+				return "", "", err
+			}
+			for _, m := range i.BlockDeviceMappings {
+				if m.Ebs != nil && aws.ToString(m.Ebs.VolumeId) == text(v, "VolumeId") {
+					return string(m.Ebs.Status), "", nil
+				}
+			}
+			return "detached", "", nil
+		},
+	}
+	return deviceFree.Wait(ctx, r)
 }
 
 func readInstance(ctx context.Context, r *provider.Request) (*value.Object, error) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -12,8 +13,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/ec2"
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
+	"github.com/aws/smithy-go"
 
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -42,6 +45,9 @@ func updateInstance(ctx context.Context, r *provider.Request, d provider.Diff) (
 		return provider.Updated{}, err
 	}
 	for _, property := range changedRunning {
+		if property == "CreditSpecification" && d.Changed("InstanceType") {
+			continue // the old type may not be burstable; see changeStopped
+		}
 		if d.Changed(property) {
 			if err := changeRunning(ctx, r, property); err != nil {
 				return provider.Updated{}, fmt.Errorf("change %s: %w", property, err)
@@ -63,7 +69,7 @@ func updateInstance(ctx context.Context, r *provider.Request, d provider.Diff) (
 	}
 	changes := changeStopped(ctx, r, d)
 	if !stopped { // also when a change failed: nobody asked for it to stay down
-		changes = cmp.Or(changes, startInstance(ctx, r))
+		changes = errors.Join(changes, startInstance(ctx, r))
 	}
 	return provider.Updated{}, changes
 }
@@ -72,15 +78,7 @@ func changeRunning(ctx context.Context, r *provider.Request, property string) er
 	c := ec2Client(r.Session)
 	switch property {
 	case "CreditSpecification":
-		credits := "unlimited"
-		if strings.HasPrefix(text(r.Properties, "InstanceType"), "t2.") {
-			credits = "standard"
-		}
-		credits = cmp.Or(text(r.Properties.Object(property), "CPUCredits"), credits)
-		_, err := c.ModifyInstanceCreditSpecification(ctx, &ec2.ModifyInstanceCreditSpecificationInput{
-			InstanceCreditSpecifications: []types.InstanceCreditSpecificationRequest{{InstanceId: &r.PhysicalID, CpuCredits: optional(credits)}},
-		})
-		return err
+		return changeCredits(ctx, r)
 	case "DisableApiTermination":
 		return modifyInstance(ctx, r, &ec2.ModifyInstanceAttributeInput{DisableApiTermination: boxedBool(isTrue(r.Properties, property))})
 	case "IamInstanceProfile":
@@ -143,7 +141,31 @@ func changeStopped(ctx context.Context, r *provider.Request, d provider.Diff) er
 			return err
 		}
 	}
+	if d.Changed("InstanceType") && d.Changed("CreditSpecification") {
+		return changeCredits(ctx, r)
+	}
 	return nil
+}
+
+func changeCredits(ctx context.Context, r *provider.Request) error {
+	declared, byDefault := text(r.Properties.Object("CreditSpecification"), "CPUCredits"), "unlimited"
+	if strings.HasPrefix(text(r.Properties, "InstanceType"), "t2.") {
+		byDefault = "standard"
+	}
+	out, err := ec2Client(r.Session).ModifyInstanceCreditSpecification(ctx, &ec2.ModifyInstanceCreditSpecificationInput{
+		InstanceCreditSpecifications: []types.InstanceCreditSpecificationRequest{{InstanceId: &r.PhysicalID, CpuCredits: aws.String(cmp.Or(declared, byDefault))}},
+	})
+	if err == nil {
+		for _, item := range out.UnsuccessfulInstanceCreditSpecifications {
+			if item.Error != nil {
+				err = &smithy.GenericAPIError{Code: string(item.Error.Code), Message: aws.ToString(item.Error.Message)}
+			}
+		}
+	}
+	if declared == "" && provider.HasCode(err, "InstanceCreditSpecification.NotSupported") {
+		return nil // the type is not burstable, so there is nothing to reset
+	}
+	return err
 }
 
 // userData is encoded in the template, and by the SDK.
@@ -166,9 +188,15 @@ func boxedText(o *value.Object, property, otherwise string) *types.AttributeValu
 // startInstance fails if the instance falls back to stopped, as it does when a
 // volume cannot be attached. The first reads may still show the earlier stop.
 func startInstance(ctx context.Context, r *provider.Request) error {
-	_, err := ec2Client(r.Session).StartInstances(ctx, &ec2.StartInstancesInput{InstanceIds: []string{r.PhysicalID}})
-	if err != nil || r.Wait == provider.WaitNone {
+	err := retry.Do(ctx, retry.ForCreate(retry.Classifier{}), retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) error {
+		_, err := ec2Client(r.Session).StartInstances(ctx, &ec2.StartInstancesInput{InstanceIds: []string{r.PhysicalID}})
 		return err
+	})
+	if err != nil { // a retry of the whole update would find the instance stopped and leave it so
+		return retry.Terminal(fmt.Errorf("instance %s was stopped for the update and did not restart: %w", r.PhysicalID, err))
+	}
+	if r.Wait == provider.WaitNone {
+		return nil
 	}
 	started := time.Now()
 	w := provider.Waiter{
@@ -228,12 +256,21 @@ func changeProfile(ctx context.Context, r *provider.Request, profile string) err
 		return associateProfile(ctx, r, profile)
 	}
 	id := out.IamInstanceProfileAssociations[current].AssociationId
-	if profile == "" {
-		_, err = c.DisassociateIamInstanceProfile(ctx, &ec2.DisassociateIamInstanceProfileInput{AssociationId: id})
+	if profile != "" {
+		_, err = c.ReplaceIamInstanceProfileAssociation(ctx, &ec2.ReplaceIamInstanceProfileAssociationInput{
+			AssociationId: id, IamInstanceProfile: &types.IamInstanceProfileSpecification{Name: aws.String(profile)},
+		})
+		if !provider.HasCode(err, "IncorrectState") {
+			return err
+		}
+		// A stopped instance needs two calls. A running one must not lose its credentials.
+		if i, unread := describeInstance(ctx, r); unread != nil || instanceState(i) != "stopped" {
+			return err
+		}
+	}
+	_, err = c.DisassociateIamInstanceProfile(ctx, &ec2.DisassociateIamInstanceProfileInput{AssociationId: id})
+	if err != nil || profile == "" {
 		return err
 	}
-	_, err = c.ReplaceIamInstanceProfileAssociation(ctx, &ec2.ReplaceIamInstanceProfileAssociationInput{
-		AssociationId: id, IamInstanceProfile: &types.IamInstanceProfileSpecification{Name: aws.String(profile)},
-	})
-	return err
+	return associateProfile(ctx, r, profile)
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/org/cdkd-action/engine/provider"
+	"github.com/org/cdkd-action/engine/retry"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -229,10 +230,13 @@ func deleteDistribution(ctx context.Context, r *provider.Request) error {
 		return err
 	}
 	c := cdnClient(r.Session)
-	now, err := c.GetDistributionConfig(ctx, &cloudfront.GetDistributionConfigInput{Id: &r.PhysicalID})
-	if err != nil {
+	stale := func(err error) bool { return provider.HasCode(err, staleVersion...) }
+	return retry.UntilVisible(ctx, stale, func(ctx context.Context) error { // a read can return the previous ETag
+		now, err := c.GetDistributionConfig(ctx, &cloudfront.GetDistributionConfigInput{Id: &r.PhysicalID})
+		if err != nil {
+			return err
+		}
+		_, err = c.DeleteDistribution(ctx, &cloudfront.DeleteDistributionInput{Id: &r.PhysicalID, IfMatch: now.ETag})
 		return err
-	}
-	_, err = c.DeleteDistribution(ctx, &cloudfront.DeleteDistributionInput{Id: &r.PhysicalID, IfMatch: now.ETag})
-	return err
+	})
 }

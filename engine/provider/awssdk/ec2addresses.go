@@ -132,7 +132,10 @@ func disassociateAddress(ctx context.Context, r *provider.Request) error {
 // that is gone had it, waited for.
 func releaseAddress(ctx context.Context, r *provider.Request) error {
 	release := func() error {
-		_, err := ec2Client(r.Session).ReleaseAddress(ctx, &ec2.ReleaseAddressInput{AllocationId: aws.String(allocationID(r))})
+		_, err := ec2Client(r.Session).ReleaseAddress(ctx, &ec2.ReleaseAddressInput{
+			AllocationId:       aws.String(allocationID(r)),
+			NetworkBorderGroup: optional(text(r.Properties, "NetworkBorderGroup")), // in another group, the address is "not found"
+		})
 		return err
 	}
 	err := release()

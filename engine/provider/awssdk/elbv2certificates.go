@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	elbv2 "github.com/aws/aws-sdk-go-v2/service/elasticloadbalancingv2"
@@ -74,7 +75,10 @@ func removeListenerCertificates(ctx context.Context, r *provider.Request, ids []
 		_, err := elbClient(r.Session).RemoveListenerCertificates(ctx, &elbv2.RemoveListenerCertificatesInput{
 			ListenerArn: listenerARN(r), Certificates: []types.Certificate{{CertificateArn: &id}},
 		})
-		if err != nil {
+		if provider.HasCode(err, "OperationNotPermitted") && strings.Contains(err.Error(), "Default certificate cannot be removed") {
+			continue // it is also the default, which the listener manages
+		}
+		if err != nil && !provider.HasCode(err, "CertificateNotFound") {
 			return err
 		}
 	}

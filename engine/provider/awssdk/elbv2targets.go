@@ -22,8 +22,12 @@ var (
 		}
 		return nil
 	}))
-	modifyTargetGroupInput = provider.Bind[elbv2.ModifyTargetGroupInput](provider.ID("TargetGroupArn"))
-	target                 = provider.Shape[types.TargetDescription](func(v any) any { return v })
+	modifyTargetGroupInput = provider.Bind[elbv2.ModifyTargetGroupInput](
+		provider.Sparse(),
+		provider.Together("HealthCheckEnabled", "HealthCheckProtocol", "HealthCheckPath", "Matcher"),
+		provider.Together("HealthCheckIntervalSeconds", "HealthCheckTimeoutSeconds"),
+		provider.ID("TargetGroupArn"))
+	target = provider.Shape[types.TargetDescription](func(v any) any { return v })
 )
 
 // A target group is known by its ARN. A create under a name that is in use

@@ -156,9 +156,9 @@ func namespace(typ string, create, change provider.Input, begin, alter func(ctx 
 
 var (
 	createPrivateInput = provider.Bind[cloudmap.CreatePrivateDnsNamespaceInput](provider.Token("CreatorRequestId"))
-	updatePrivateInput = provider.Bind[cloudmap.UpdatePrivateDnsNamespaceInput](provider.ID("Id"), inNamespace, defaults("AWS::ServiceDiscovery::PrivateDnsNamespace"))
+	updatePrivateInput = provider.Bind[cloudmap.UpdatePrivateDnsNamespaceInput](provider.Sparse(), provider.ID("Id"), inNamespace, defaults("AWS::ServiceDiscovery::PrivateDnsNamespace"))
 	createPublicInput  = provider.Bind[cloudmap.CreatePublicDnsNamespaceInput](provider.Token("CreatorRequestId"))
-	updatePublicInput  = provider.Bind[cloudmap.UpdatePublicDnsNamespaceInput](provider.ID("Id"), inNamespace, defaults("AWS::ServiceDiscovery::PublicDnsNamespace"))
+	updatePublicInput  = provider.Bind[cloudmap.UpdatePublicDnsNamespaceInput](provider.Sparse(), provider.ID("Id"), inNamespace, defaults("AWS::ServiceDiscovery::PublicDnsNamespace"))
 	createHTTPInput    = provider.Bind[cloudmap.CreateHttpNamespaceInput](provider.Token("CreatorRequestId"))
 	updateHTTPInput    = provider.Bind[cloudmap.UpdateHttpNamespaceInput](provider.ID("Id"), provider.Rename{"Description": "Namespace.Description"}, defaults("AWS::ServiceDiscovery::HttpNamespace"))
 	inNamespace        = provider.Rename{"Description": "Namespace.Description", "Properties": "Namespace.Properties"}

@@ -35,7 +35,7 @@ func init() {
 			CreateDefaults:   map[string]string{"SchedulingStrategy": "REPLICA"},
 			SearchProperties: []string{"Cluster"},
 			Removals: Removals{
-				"AvailabilityZoneRebalancing":                      kept(Unverified),
+				"AvailabilityZoneRebalancing":                      kept(Documented),
 				"CapacityProviderStrategy":                         clearWith(`[]`, Differs),
 				"DeploymentConfiguration":                          omitted(Unverified),
 				"DeploymentConfiguration.Alarms":                   clearWith(`{"AlarmNames": [], "Enable": false, "Rollback": false}`, Unverified),
@@ -44,7 +44,7 @@ func init() {
 				"DeploymentConfiguration.MaximumPercent":           keptOr(`200`, Unverified),
 				"DeploymentConfiguration.MinimumHealthyPercent":    keptOr(`100`, Unverified),
 				"DeploymentController":                             kept(Unverified),
-				"DesiredCount":                                     kept(Unverified),
+				"DesiredCount":                                     kept(Documented),
 				"EnableECSManagedTags":                             resetTo(`false`, Unverified),
 				"EnableExecuteCommand":                             resetTo(`false`, Unverified),
 				"ForceNewDeployment":                               omitted(Unverified),

@@ -25,7 +25,7 @@ func init() {
 			},
 			Removals: Removals{
 				"Description": clearWith(`""`, Measured),
-				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 15}}}`, Unverified),
+				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 15}}}`, Measured),
 			},
 			Handover: Irreplaceable,
 		},
@@ -39,7 +39,7 @@ func init() {
 			},
 			Removals: Removals{
 				"Description": clearWith(`""`, Measured),
-				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 15}}}`, Unverified),
+				"Properties":  resetTo(`{"DnsProperties": {"SOA": {"TTL": 60}}}`, Measured),
 			},
 			Handover: Irreplaceable,
 		},
@@ -51,8 +51,8 @@ func init() {
 			Resend:        ByToken,
 			Removals: Removals{
 				"Description":       clearWith(`""`, Unverified),
-				"DnsConfig":         cleared(Unverified),
-				"HealthCheckConfig": cleared(Unverified),
+				"DnsConfig":         cleared(Documented),
+				"HealthCheckConfig": cleared(Documented),
 				"ServiceAttributes": cleared(Unverified),
 			},
 			Handover: Irreplaceable,

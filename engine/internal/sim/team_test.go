@@ -119,7 +119,13 @@ func (m *team) follow(p *process, keep bool) bool {
 			moved = m.addSuggestedMoves(p)
 		}
 		named := slices.ContainsFunc(moved, func(source string) bool { return strings.Contains(p.printed(), source) })
-		if named || m.consent(p) || moved != nil || m.addSuggestedMoves(p) != nil {
+		if named || m.consent(p) {
+			return true
+		}
+		if moved == nil {
+			moved = m.addSuggestedMoves(p)
+		}
+		if moved != nil && !importsAnother(f.Remedy, m.tree.moves) {
 			return true
 		}
 	}
@@ -169,6 +175,12 @@ func (m *team) follow(p *process, keep bool) bool {
 		return false
 	}
 	return true
+}
+
+// importsAnother reports whether a remedy imports a resource that no entry moves into place.
+func importsAnother(remedy string, moves map[string]string) bool {
+	advised := advisedImport.FindStringSubmatch(remedy)
+	return advised != nil && !slices.Contains(slices.Collect(maps.Values(moves)), advised[1]+"."+advised[2])
 }
 
 var (

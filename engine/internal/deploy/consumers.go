@@ -3,9 +3,11 @@ package deploy
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"maps"
 	"slices"
 	"sync"
+	"unicode/utf8"
 
 	"github.com/org/cdkd-action/engine/internal/app"
 	"github.com/org/cdkd-action/engine/internal/converge"
@@ -37,9 +39,15 @@ func (c *consumer) uses(row *state.Resource, identifiers []string) bool {
 }
 
 func (c *consumer) addValues(properties *value.Object, row *state.Resource) {
-	c.values = append(c.values, staterow.Strings(properties)...)
+	texts := staterow.Strings(properties)
 	if row != nil {
-		c.values = append(c.values, staterow.Strings([]any{row.Properties, row.Begun})...)
+		texts = append(texts, staterow.Strings([]any{row.Properties, row.Begun})...)
+	}
+	c.values = append(c.values, texts...)
+	for _, text := range texts {
+		if plain, err := base64.StdEncoding.DecodeString(text); err == nil && utf8.Valid(plain) { // user data
+			c.values = append(c.values, string(plain))
+		}
 	}
 }
 

@@ -61,6 +61,7 @@ func TestProducerKeepsWhatConsumersUse(t *testing.T) {
 		"replaced in a nested stack": {stacks{"Data": nested, "Data~Inner": sharedQueue("Q", "old")}, stacks{"Data~Inner": sharedQueue("Q", "new")}, "new", 0},
 		"removed in a nested stack":  {stacks{"Data": nested, "Data~Inner": sharedQueue("Q", "old")}, stacks{"Data~Inner": sharedQueue("R", "new")}, "new", 1},
 		"read by a nested stack":     {stacks{"Web": enginetest.NestedStack("Inner", "Web~Inner.json"), "Web~Inner": enginetest.UserOf(readURL)}, replaced, "new", 0},
+		"in user data":               {stacks{"Web": enginetest.UserOf(`{"Fn::Base64": {"Fn::Join": ["=", ["URL", ` + readURL + `]]}}`)}, replaced, "new", 0},
 		"passed on by a third stack": {stacks{
 			"Mid": bystander + `}, "Outputs": {"Url": {"Value": ` + readURL + `}`, "Web": enginetest.UserOf(strings.Replace(readURL, "Data", "Mid", 1)),
 		}, replaced, "new", 0},

@@ -90,7 +90,7 @@ func (a *adviser) findDeparted(ctx context.Context, warn bool) (all []move.Plann
 			if count == 0 || !slices.Contains(former, name) && !slices.Contains(record.Siblings, p.plan.Stack) && !a.recreates(record) {
 				continue
 			}
-			if a.foreign(ctx, name) {
+			if p.stack.foreign(ctx, name, a.region) {
 				continue
 			}
 			if reported[name] = true; !warn {
@@ -172,9 +172,10 @@ func storesIn(record *state.Record) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(record.LogicalIDs())), func(id string) bool { return !plan.RemovalNeedsConsent(record.Row(id).ResourceType) })
 }
 
-// foreign reports whether another repository deploys a stack.
-func (a *adviser) foreign(ctx context.Context, stack string) bool {
-	return a.account.Env.OfOtherRepository(ctx, a.account.Store.Stack(stack, a.region))
+// foreign reports whether another repository than that of s deploys a stack of its account.
+func (s *stack) foreign(ctx context.Context, name, region string) bool {
+	store := s.session.run.Store
+	return s.env.OfOtherRepository(ctx, store.Stack(name, region), store.Stack(s.target.Name, s.target.Region))
 }
 
 // foreign reports whether another repository deployed the resources that the plan removes.

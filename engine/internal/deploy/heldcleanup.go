@@ -71,7 +71,7 @@ func (d *deployer) finishHold(ctx context.Context, awaited, released []refgraph.
 	var reason, remedy string
 	if len(awaited) > 0 {
 		reason = "not deleted yet: " + describeStacks(awaited, s.target.Node(s.env)) + " may still use the old outputs"
-		remedy = d.releaseRemedy(awaited)
+		remedy = d.releaseRemedy(ctx, awaited)
 	} else if err := d.runHeldCleanup(ctx, released); err != nil {
 		reason, remedy = "its cleanup did not finish: "+err.Error(), run.RetryDeleteRemedy
 		if run.Cancelled(err) {

@@ -105,7 +105,7 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 		s.report.Notice("replaced and removed resources are kept until %s is deployed", describeStacks(h.consumers, self))
 	} else {
 		s.report.Warn("%s: not deleted yet, because %s may still use the old values; %s",
-			describeInstances(h.deletes), describeStacks(h.consumers, self), d.releaseRemedy(h.consumers))
+			describeInstances(h.deletes), describeStacks(h.consumers, self), d.releaseRemedy(ctx, h.consumers))
 	}
 	return nil
 }
@@ -185,7 +185,7 @@ func (d *deployer) claimantOfName(in *converge.Leaving, consumers []refgraph.Sta
 }
 
 // releaseRemedy says how to end a hold.
-func (d *deployer) releaseRemedy(consumers []refgraph.Stack) string {
+func (d *deployer) releaseRemedy(ctx context.Context, consumers []refgraph.Stack) string {
 	s, self := d.stack, d.stack.target.Node(d.stack.env)
 	var inApp []refgraph.Stack
 	var steps []string
@@ -196,6 +196,8 @@ func (d *deployer) releaseRemedy(consumers []refgraph.Stack) string {
 			inApp = append(inApp, c)
 		case c.Account != self.Account: // a command would act on this account
 			steps = append(steps, fmt.Sprintf("stack %s is not in this app: deploy or destroy it there", c.Describe(self.Account)))
+		case s.foreign(ctx, c.Name, c.Region):
+			steps = append(steps, fmt.Sprintf("stack %s belongs to another repository: have its owner deploy it", c.Name))
 		default:
 			steps = append(steps, fmt.Sprintf("stack %s is not in this app: deploy it from its own app or, if it is obsolete, delete it and its data with `%s`",
 				c.Name, advice.Command("state destroy", c.Name, "--stack-region", c.Region)))

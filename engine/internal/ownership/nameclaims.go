@@ -127,7 +127,7 @@ func (c *Claims) holderIn(ctx context.Context, stacks []state.Surveyed, wanted w
 			itself := s.Ref == c.stack.Ref() && id == wanted.logicalID
 			if !itself && inScope(c.stack, s.Region, wanted.typ) && wanted.heldBy(s.Record.Row(id)) {
 				e := c.takenBy(wanted, s.Ref, id, false)
-				e.foreign = c.stack.Run.Env.OfOtherRepository(ctx, c.stack.Run.Store.Stack(s.Stack, s.Region))
+				e.foreign = c.stack.Run.Env.OfOtherRepository(ctx, c.stack.Run.Store.Stack(s.Stack, s.Region), c.stack.Run.Store.Stack(c.stack.Ref().Stack, c.stack.Ref().Region))
 				return e
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -317,6 +318,24 @@ func TestHoldFollowsStateAcrossCommits(t *testing.T) {
 			wantQueues(t, v.AWS, "new old")
 			enginetest.Must(v.Engine().StateDestroy(t.Context(), engine.RecordSelection{Stacks: []string{"Web"}}, destroyOptions(v.Dir)))
 			wantRun(t, deployData(v, app, true), result.Success)
+		},
+		"the consumer is another repository's": func(t *testing.T, v *enginetest.MultiStack) {
+			deployFrom := func(repository, stack string, app enginetest.Stacks) *result.Run {
+				v.Write(enginetest.Stacks{stack: app[stack]})
+				config, opt := enginetest.ConfigOn(t, v.AWS), enginetest.DeployAll(t, v.Dir)
+				config.Caller.Origin = state.Origin{Repository: repository, RepositoryID: repository, Commit: "c"}
+				opt.LoseData = []string{"true"}
+				return enginetest.Must(engine.New(config).Deploy(t.Context(), opt))
+			}
+			failConsumerOnce(v.AWS)
+			wantRun(t, deployFrom("acme/web", "Web", third), result.Failed)
+			for _, run := range []*result.Run{deployFrom("acme/data", "Data", third), deployData(v, enginetest.Stacks{"Data": third["Data"]}, true)} {
+				if wantWarning(t, run, "have its owner deploy it"); strings.Contains(fmt.Sprint(run.Stacks[0].Warnings), "state destroy") {
+					t.Error(run.Stacks[0].Warnings)
+				}
+			}
+			wantRun(t, deployFrom("acme/web", "Web", third), result.Success)
+			wantRun(t, deployFrom("acme/data", "Data", third), result.Success)
 		},
 		"earlier versions warn": func(t *testing.T, v *enginetest.MultiStack) {
 			wantWarning(t, deployData(v, third, false), "stack Web in us-east-1 is not in this run and still uses Q (")

@@ -3,8 +3,10 @@ package move
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
@@ -112,7 +114,9 @@ func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Re
 			for more := true; more; l, more = parent(l.Stack) {
 				if l.Stack == stack && slices.Contains(busy, l.LogicalID) {
 					next := "roll back stack " + l.TopStack() + " or deploy the app as it was before the move, then try again"
-					if stack == l.TopStack() && len(before.LogicalIDs()) == 0 { // the earlier app may lack the stack
+					if held := s.releaseHold(l.TopStack()); held != "" {
+						next = held
+					} else if stack == l.TopStack() && len(before.LogicalIDs()) == 0 { // the earlier app may lack the stack
 						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: " + advice.Command("state destroy", stack, "--stack-region", s.App.Region)
 					}
 					return &Error{Entry{m.From, m.To}, "an earlier run left unfinished work on " + l.String(), next}
@@ -121,6 +125,18 @@ func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Re
 		}
 	}
 	return nil
+}
+
+// releaseHold says how to finish a cleanup that waits for a stack's consumers, or returns "".
+func (s *Snapshot) releaseHold(stack string) string {
+	var consumers []string
+	for _, c := range cmp.Or(s.After[stack], &state.Record{}).CleanupAwaits {
+		consumers = append(consumers, c.Name)
+	}
+	if consumers == nil {
+		return ""
+	}
+	return fmt.Sprintf("stack %s keeps old resources for %s: deploy %[2]s and then %[1]s as they were before the move, then try again", stack, strings.Join(consumers, ", "))
 }
 
 // checkUnconfirmed rejects an entry whose source an interrupted run may have created. The

@@ -365,3 +365,24 @@ func TestHoldForConsumersInsideAndOutsideTheRun(t *testing.T) {
 	wantRun(t, deployData(v, app, true, "Jobs"), result.Success)
 	wantQueues(t, v.AWS, "new")
 }
+
+func TestMoveOfAHeldResourceFollowsTheRemedy(t *testing.T) {
+	t.Parallel()
+	v := enginetest.NewMultiStack(t)
+	wantRun(t, v.Deploy(sharing("old")), result.Success)
+	wantRun(t, deployData(v, sharing("new"), true), result.Success)
+	rename := func() *result.Run {
+		v.Write(enginetest.Stacks{"Data": sharedQueue("R", "new"), "Web": enginetest.UserOf(readURL)})
+		opt := enginetest.DeployAll(t, v.Dir)
+		opt.Moves = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Data.Q": "Data.R"}}]}`)))
+		run, _ := v.Engine().Deploy(t.Context(), opt)
+		return run
+	}
+	if run := rename(); !strings.Contains(run.Remedy, "deploy Web and then Data as they were before the move") {
+		t.Fatal(run.Message, run.Remedy)
+	}
+	wantRun(t, v.Deploy(sharing("new"), "Web"), result.Success)
+	wantRun(t, v.Deploy(sharing("new"), "Data"), result.Success)
+	wantRun(t, rename(), result.Success)
+	wantQueues(t, v.AWS, "new")
+}

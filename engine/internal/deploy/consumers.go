@@ -17,6 +17,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/restype"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/staterow"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/routine"
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/value"
@@ -138,13 +139,18 @@ func (e *earlierStates) all() map[refgraph.Stack]*state.Record {
 }
 
 // findConsumers reads the stacks that refer to this one, directly or through other stacks.
-func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leaving) (all []*consumer, _ error) {
+func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leaving) (all []*consumer, err error) {
 	shared, self := d.job.session, d.stack.target.Node(d.stack.env)
-	references, err := d.storedReferences(ctx)
-	if err != nil {
-		return nil, err
-	}
 	direct := d.formerOwners(leaving)
+	var references refgraph.Graph
+	if direct != nil || !d.routineRelease(leaving) {
+		if references, err = d.storedReferences(ctx); err != nil {
+			return nil, err
+		}
+	}
+	for stack, record := range shared.earlier.all() {
+		references = append(references, refgraph.FromState(stack, record)...)
+	}
 	for _, r := range slices.Concat(references, shared.stacks.DeclaredReferences()).Into(self) {
 		direct = run.AppendUnique(direct, r.Consumer, r.Consumer.Top())
 	}
@@ -175,6 +181,17 @@ func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leavin
 	return all, cmp.Or(errs...)
 }
 
+// routineRelease reports whether the deploy deletes only superseded revisions that no output
+// exposes, such as task definitions. Its cost must not depend on the size of the state bucket.
+func (d *deployer) routineRelease(leaving []*converge.Leaving) bool {
+	outputs := staterow.Strings(d.before.Record.Outputs)
+	return len(d.plan.Plan.Outputs)+len(d.before.Record.CleanupAwaits) == 0 && !slices.ContainsFunc(leaving, func(in *converge.Leaving) bool {
+		typ, nested := in.Row.ResourceType, in.Path != in.LogicalID
+		superseded := plan.IsRevision(typ) && (in.Role == inventory.Deposed || plan.HasHashedLogicalID(typ))
+		return !superseded || nested || staterow.RefersTo(outputs, in.PhysicalID)
+	})
+}
+
 // storedReferences returns the references of all other stacks in the accounts of the run.
 func (d *deployer) storedReferences(ctx context.Context) (all refgraph.Graph, _ error) {
 	s, self := d.stack, d.stack.target.Node(d.stack.env)
@@ -189,9 +206,6 @@ func (d *deployer) storedReferences(ctx context.Context) (all refgraph.Graph, _ 
 		default:
 			s.report.Warn("could not check whether stacks in account %s use the resources that this deploy deletes: %v", env.AccountID(), err)
 		}
-	}
-	for stack, record := range s.session.earlier.all() {
-		all = append(all, refgraph.FromState(stack, record)...)
 	}
 	return all, nil
 }

@@ -386,3 +386,23 @@ func TestMoveOfAHeldResourceFollowsTheRemedy(t *testing.T) {
 	wantRun(t, rename(), result.Success)
 	wantQueues(t, v.AWS, "new")
 }
+
+func TestNewRevisionSearchesTheBucketOnlyIfItIsShared(t *testing.T) {
+	t.Parallel()
+	for output, shared := range map[string]bool{`"constant"`: false, `{"Ref": "Task"}`: true} {
+		v := enginetest.NewMultiStack(t)
+		release := func(image string) *result.Run {
+			return deployData(v, enginetest.Stacks{"Data": fmt.Sprintf(`"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"Family": "web",
+				"ContainerDefinitions": [{"Name": "web", "Image": %q, "Memory": 128}]}}}, "Outputs": {"Url": {"Value": %s}`, image, output)}, true)
+		}
+		wantRun(t, release("one"), result.Success)
+		wantRun(t, v.Deploy(enginetest.Stacks{"Web": enginetest.UserOf(readURL)}), result.Success)
+		v.AWS.ClearLog()
+		wantRun(t, release("two"), result.Success)
+		searched := slices.ContainsFunc(v.AWS.Log(), func(r sandbox.Request) bool { return strings.Contains(r.Resource, "/Web/") })
+		held := !slices.ContainsFunc(v.AWS.Log(), func(r sandbox.Request) bool { return r.Action == "DeregisterTaskDefinition" })
+		if searched != shared || held != shared {
+			t.Errorf("output %s: searched = %t, held = %t", output, searched, held)
+		}
+	}
+}

@@ -3,13 +3,19 @@ package planner
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/staterow"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// staleVersions warns of functions whose environment changes without a new version. The CDK
+// publishedSettings are the properties of a function that a version fixes and that can refer to
+// other resources or parameters.
+var publishedSettings = []string{"Code", "DeadLetterConfig", "Environment", "EphemeralStorage", "FileSystemConfigs", "Handler", "ImageConfig",
+	"KmsKeyArn", "Layers", "LoggingConfig", "MemorySize", "Role", "Runtime", "Timeout", "VpcConfig"}
+
+// staleVersions warns of functions whose settings change without a new version. The CDK
 // derives a version's logical ID from the function's expressions, not from their values.
 func (p *Plan) staleVersions() (warnings []string) {
 	kept, published := map[string]string{}, map[string]bool{} // by function
@@ -26,43 +32,46 @@ func (p *Plan) staleVersions() (warnings []string) {
 		}
 	}
 	for _, c := range p.Plan.Changes {
-		if version := kept[c.LogicalID]; version != "" && !published[c.LogicalID] && c.Action == plan.Update && p.changesEnvironment(c) {
-			warnings = append(warnings, fmt.Sprintf("%s (%s): new Environment values do not reach version %s or its aliases, which keep the values "+
-				"they were published with, even those of deleted resources. Change the function's description, so that the CDK publishes a new version", c.LogicalID, c.Type, version))
+		if kept[c.LogicalID] == "" || published[c.LogicalID] || c.Action != plan.Update {
+			continue
+		}
+		var stale []string
+		for _, property := range c.Properties {
+			if slices.Contains(publishedSettings, property.Path) && (p.followsReplacement(c, property.Path) || p.differs(property.Old, property.New)) {
+				stale = append(stale, property.Path)
+			}
+		}
+		if stale != nil {
+			warnings = append(warnings, fmt.Sprintf("%s (%s): new %s values do not reach version %s or its aliases, which keep the values "+
+				"they were published with, even those of deleted resources. Change the function's description, so that the CDK publishes a new version",
+				c.LogicalID, c.Type, strings.Join(stale, " and "), kept[c.LogicalID]))
 		}
 	}
 	return warnings
 }
 
-// changesEnvironment reports whether a variable of a function gets another value, or follows a
-// replaced resource or a changing output of another stack. Secrets cannot be compared.
-func (p *Plan) changesEnvironment(c *plan.Change) bool {
-	i := slices.IndexFunc(c.Properties, func(property plan.PropertyChange) bool { return property.Path == "Environment" })
-	if i < 0 {
-		return false
-	}
-	for _, ref := range p.References(p.Scope.Resource(c.LogicalID).Properties.Value("Environment")) {
+// followsReplacement reports whether a property refers to a resource that gets another ID.
+func (p *Plan) followsReplacement(c *plan.Change, property string) bool {
+	for _, ref := range p.References(p.Scope.Resource(c.LogicalID).Properties.Value(property)) {
 		if source := p.Plan.Change(ref.LogicalID); source != nil && staterow.CertainReplacement(source) && !source.DeletesFirst {
 			return true
 		}
 	}
-	before, after := variablesOf(c.Properties[i].Old), variablesOf(c.Properties[i].New)
-	for name, v := range after.All() {
-		switch old := before.Value(name); {
-		case staterow.HasSecret(old) || staterow.HasSecret(v):
-		case plan.Unresolved(v):
-			if p.evaluator.upstream.mayAffect(v) {
-				return true
-			}
-		case !value.Equal(value.Stringify(old), value.Stringify(v)):
-			return true
-		}
-	}
-	return !c.Properties[i].Unresolved && after.Len() < before.Len()
+	return false
 }
 
-func variablesOf(environment any) *value.Object {
-	o, _ := environment.(*value.Object)
-	variables, _ := o.Value("Variables").(*value.Object)
-	return variables
+// differs reports whether a value changes, or follows a changing output of another stack.
+// Secrets cannot be compared.
+func (p *Plan) differs(before, after any) bool {
+	if o, ok := after.(*value.Object); ok && !plan.Intrinsic(o) {
+		old, _ := before.(*value.Object)
+		return slices.ContainsFunc(slices.Concat(o.Keys(), old.Keys()), func(name string) bool { return p.differs(old.Value(name), o.Value(name)) })
+	}
+	switch {
+	case staterow.HasSecret(before) || staterow.HasSecret(after):
+		return after == nil
+	case plan.Unresolved(after):
+		return p.evaluator.upstream.mayAffect(after)
+	}
+	return !value.Equal(value.Stringify(before), value.Stringify(after))
 }

@@ -8,8 +8,6 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-const restMethod = "AWS::ApiGateway::Method"
-
 // deleteRemovedMethods deletes the methods that left a REST API before its next deployment
 // copies them. CloudFormation deletes them afterwards, and the stage keeps serving them
 // (aws/aws-cdk#14660). Clients notice nothing until the stage switches, and a rollback
@@ -22,7 +20,7 @@ func (g *Template) deleteRemovedMethods(ctx context.Context) error {
 		}
 	}
 	for _, c := range g.plan.Plan.Changes {
-		if c.Type != restMethod || c.Action != plan.Delete {
+		if c.Type != restype.RestMethod || c.Action != plan.Delete {
 			continue
 		}
 		row := g.inv.Row(c.LogicalID)

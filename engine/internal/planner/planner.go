@@ -132,7 +132,7 @@ func (pl *Planner) report(p *Plan) {
 	for _, text := range p.notices {
 		pl.stack.Report.Notice("%s", text)
 	}
-	for _, text := range slices.Concat(p.warnings, p.unprotected, ignoredPolicies(p.Desired, p.target.Features), missingTags(p), p.staleVersions()) {
+	for _, text := range slices.Concat(p.warnings, p.unprotected, ignoredPolicies(p.Desired, p.target.Features), missingTags(p), p.staleVersions(), p.servedMethods()) {
 		pl.stack.Report.Warn("%s", text)
 	}
 }

@@ -2,6 +2,9 @@ package restype
 
 import "github.com/org/cdkd-action/engine/internal/catalog"
 
+// RestMethod is a method of a REST API.
+const RestMethod = "AWS::ApiGateway::Method"
+
 // RestDeployment is a snapshot of a REST API's definition.
 const RestDeployment = "AWS::ApiGateway::Deployment"
 

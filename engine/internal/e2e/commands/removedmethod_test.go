@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/apigateway"
 
 	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/engine/result"
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
@@ -46,5 +48,18 @@ func TestStageStopsServingARemovedMethod(t *testing.T) {
 	if n := r.deploy(revision{"A": app("GET")}, nil, 0).Stacks[0].Counts; n.Deleted != 2 {
 		t.Errorf("counted %+v, want the method and the deployment as deleted", n)
 	}
+	want("GET")
+
+	// A method in a nested stack is deleted after the parent's deployment.
+	release := func(deployment, methods string) *result.Run {
+		parent := strings.NewReplacer(`"D1"`, deployment, `"DependsOn": [`, `"DependsOn": ["N", `).Replace(app("GET"))
+		return r.deploy(revision{"A": parent + "," + enginetest.NestedStack("N", "A~N.json"), "A~N": declare("S") + methods}, nil, 0)
+	}
+	api := enginetest.Must(apigateway.NewFromConfig(cloud.Config()).GetRestApis(t.Context(), nil)).Items[0]
+	release(`"Added"`, fmt.Sprintf(`, "M": {"Type": "AWS::ApiGateway::Method", "Properties": {"RestApiId": %q, "ResourceId": %q,
+		"HttpMethod": "PUT", "AuthorizationType": "NONE", "Integration": {"Type": "MOCK"}}}`, *api.Id, *api.RootResourceId))
+	want("GET", "PUT")
+	r.wantSaid(release(`"Removed"`, ""), "keep serving this method")
+	release(`"Advised"`, "")
 	want("GET")
 }

@@ -1,0 +1,28 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/plan"
+)
+
+// servedMethods warns of methods that are removed from the REST API of another stack. A
+// deployment of that stack either precedes the delete or does not take place.
+func (p *Plan) servedMethods() (warnings []string) {
+	for _, c := range p.Plan.Changes {
+		row := p.compared.Row(c.LogicalID)
+		if c.Type != restype.RestMethod || c.Action != plan.Delete || row == nil {
+			continue
+		}
+		api := row.Properties.String("RestApiId")
+		if !slices.ContainsFunc(p.Plan.Changes, func(other *plan.Change) bool {
+			return other.PhysicalID == api || other.Type == restype.RestDeployment && other.Action == plan.Create && other.Desired.String("RestApiId") == api
+		}) {
+			warnings = append(warnings, fmt.Sprintf("%s (%s): the stages of REST API %s keep serving this method until the API is deployed again. "+
+				"In a later commit, call addToLogicalId on its deployment", c.LogicalID, c.Type, api))
+		}
+	}
+	return warnings
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
 )
 
 // An exchange puts an empty data store in the place of one that is retained or snapshotted.
@@ -47,7 +48,21 @@ func exchangeWarning(at plan.Location, typ, successor string, v inventory.Verdic
 func (p *Plan) markReplaced(c *plan.Change, old *state.Resource) {
 	if text := p.replacedWarning(c, old); text != "" {
 		c.Exchange, p.unprotected = plan.Exchanged, append(p.unprotected, text)
+	} else if source := reusedBackup(c, old); source != "" {
+		p.unprotected = append(p.unprotected, fmt.Sprintf("%s (%s): its replacement is restored from the same %s, without the data written since. "+
+			"To keep using that data, revert the change or restore from a current backup", c.LogicalID, c.Type, source))
 	}
+}
+
+// reusedBackup returns the property by which a replacement is restored from the same backup as
+// the old store, or "". Properties named Source refer to a live store.
+func reusedBackup(c *plan.Change, old *state.Resource) string {
+	for _, name := range catalog.Of(c.Type).RestoredFrom {
+		if v := c.Desired.Value(name); !strings.HasPrefix(name, "Source") && !plan.Unset(v) && value.Equal(v, old.Properties.Value(name)) {
+			return name
+		}
+	}
+	return ""
 }
 
 // WarnOfLateExchange reports an exchange by a replacement that the plan could not predict.

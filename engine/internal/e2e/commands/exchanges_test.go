@@ -141,3 +141,16 @@ func TestLogicalIDIsReusableAfterAMove(t *testing.T) {
 		t.Errorf("%d creates and %d deletes, want 6 and none", creates, deletes)
 	}
 }
+
+func TestReplacementFromTheSameBackupWarns(t *testing.T) {
+	from := func(table, bucket string) revision {
+		source := fmt.Sprintf(`"ImportSourceSpecification": {"InputFormat": "CSV", "S3BucketSource": {"S3Bucket": %q}}, "BillingMode"`, bucket)
+		return revision{"A": withRetain(strings.Replace(table, `"BillingMode"`, source, 1))}
+	}
+	r := newRefactoring(t, from(declare("T"), "old"))
+	for bucket, want := range map[string]bool{"old": true, "current": false} {
+		if text := said(r.deployNewest(from(rekeyed, bucket), nil, 0, onlyPlan)); strings.Contains(text, "without the data written since") != want {
+			t.Errorf("backup %s: %s", bucket, text)
+		}
+	}
+}

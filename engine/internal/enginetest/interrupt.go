@@ -21,7 +21,7 @@ func (s *Stack) CancelAfter(actions ...string) *result.Stack {
 	s.T.Helper()
 	r := s.processWithoutDeadline()
 	done := make(chan *result.Stack, 1)
-	go func() { done <- r.Deploy() }()
+	go func() { defer close(done); done <- r.Deploy() }()
 	for _, a := range actions {
 		s.AwaitRequest(a)
 	}
@@ -54,7 +54,7 @@ func (s *Stack) CancelAt(action string, run func(*Process) *result.Stack) {
 	s.ClearLog()
 	defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: action, After: true, Hold: true}))
 	r, done := s.processWithoutDeadline(), make(chan *result.Stack, 1)
-	go func() { done <- run(r) }()
+	go func() { defer close(done); done <- run(r) }()
 	s.AwaitRequest(action)
 	r.Signals <- syscall.SIGINT
 	s.Want(<-done, result.Cancelled)

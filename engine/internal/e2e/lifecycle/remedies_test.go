@@ -97,6 +97,45 @@ func TestCollisionWithARemovedResource(t *testing.T) {
 	}
 }
 
+func TestCollisionOfAnSDKTypeWithoutAName(t *testing.T) {
+	t.Parallel()
+	const (
+		route = `"Api": {"Type": "AWS::ApiGatewayV2::Api", "Properties": {"Name": "api", "ProtocolType": "HTTP"}},
+			"R": {"Type": "AWS::ApiGatewayV2::Route", "Properties": {"ApiId": {"Ref": "Api"}, "RouteKey": "GET /"}}`
+		mapping = `"Stream": {"Type": "AWS::Kinesis::Stream", "Properties": {"ShardCount": 1}},
+			"Role": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17", "Statement": []}}},
+			"Fn": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]}, "Runtime": "nodejs22.x", "Handler": "index.handler", "Code": {"ZipFile": "1"}}},
+			"R": {"Type": "AWS::Lambda::EventSourceMapping", "Properties": {"FunctionName": {"Ref": "Fn"}, "EventSourceArn": {"Fn::GetAtt": ["Stream", "Arn"]}, "StartingPosition": "LATEST"}}`
+	)
+	routeExists := sandbox.Fault{Action: "CreateRoute", Status: 409, Code: "ConflictException", Message: "Route with key GET / already exists for this API", Count: 1}
+	mappingExists := sandbox.Fault{Action: "CreateEventSourceMapping", Status: 409, Code: "ResourceConflictException", Count: 1,
+		Message: "The event source arn and function provided mapping already exists. Please update or delete the existing mapping with UUID 1"}
+	move := func(o *engine.DeployOptions) {
+		o.Moves = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Slow.R": "Slow.Renamed"}}]}`)))
+	}
+	for name, c := range map[string]struct {
+		resources, old, next string
+		conflict             sandbox.Fault
+		remedy               string
+		follow               func(*engine.DeployOptions)
+	}{
+		"renamed route":     {route, `"R"`, `"Renamed"`, routeExists, `"Slow.R": "Slow.Renamed"`, move},
+		"renamed mapping":   {mapping, `"R"`, `"Renamed"`, mappingExists, `"Slow.R": "Slow.Renamed"`, move},
+		"starting position": {mapping, "LATEST", "TRIM_HORIZON", mappingExists, "set replace", func(o *engine.DeployOptions) { o.DeleteFirst = true }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := startStores(t, sandbox.Options{Upstream: sandbox.Moto})
+			s.Declare(c.resources)
+			deployEdited(s, result.Success)
+			s.Edit(c.old, c.next)
+			s.AddFault(c.conflict)
+			advised(t, deployEdited(s, result.Failed), c.remedy)
+			s.AddFault(c.conflict)
+			deployEdited(s, result.Success, c.follow)
+		})
+	}
+}
+
 func TestCollisionWithAForeignResourceAdvisesNoDelete(t *testing.T) {
 	s := startDeployed(t, transitRoute)
 	s.Edit("10.0.0.0/8", "11.0.0.0/8")

@@ -140,7 +140,7 @@ func (g *Template) freeName(ctx context.Context, c *plan.Change, req *provider.R
 	if err := l.stack.Registry.Check(ctx); err != nil {
 		return false, err
 	}
-	if stacks, err := l.stack.Run.Store.Survey(ctx); err != nil || l.prover.Claims.RecordedBy(stacks, row) != "" {
+	if stacks, err := l.stack.Run.Store.Query(ctx, state.Query{Shared: true}); err != nil || l.prover.Claims.RecordedBy(stacks, row) != "" {
 		return false, err
 	}
 	gone, err := l.prover.BeginDeposedDelete(ctx, id, row, inherited[i].Since)

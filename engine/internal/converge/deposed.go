@@ -13,6 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/step"
 	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/result"
+	"github.com/org/cdkd-action/engine/state"
 )
 
 // takeDeposed empties the inventory's queues of deposed instances. It returns this run's,
@@ -36,7 +37,7 @@ func (l *Loop) deletableInherited(ctx context.Context, inherited []inventory.Ins
 	if err := l.stack.Registry.Check(ctx); err != nil {
 		return nil, err
 	}
-	stacks, err := l.stack.Run.Store.Survey(ctx)
+	stacks, err := l.stack.Run.Store.Query(ctx, state.Query{Shared: true})
 	if err != nil {
 		return nil, fmt.Errorf("check whether another stack manages resources left by an earlier run: %w", err)
 	}

@@ -265,7 +265,7 @@ func (c *Claims) AdoptedBy(ctx context.Context, op *state.Operation) (string, er
 	if restype.IsCustom(op.ResourceType) {
 		return "", nil // its ID is arbitrary
 	}
-	all, err := c.stack.Run.Store.Survey(ctx)
+	all, err := c.stack.Run.Store.Query(ctx, state.Query{Shared: true})
 	if err != nil {
 		return "", fmt.Errorf("check whether another stack manages it: %w", err)
 	}

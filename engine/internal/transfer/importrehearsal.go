@@ -89,7 +89,7 @@ func (m *migration) rehearse(ctx context.Context, all []*migration) *importer {
 
 // surveyRehearsed shows i the state that the account will have once the preceding stacks are saved.
 func (m *migration) surveyRehearsed(ctx context.Context, i *importer, all []*migration) (err error) {
-	i.otherStacks, err = m.account.Store.Survey(ctx)
+	i.otherStacks, err = m.account.Store.Query(ctx, state.Query{Shared: true})
 	for _, other := range all {
 		if other.account == m.account {
 			i.otherStacks = append(i.otherStacks, other.rehearsed...)

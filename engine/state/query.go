@@ -3,9 +3,10 @@ package state
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
+
+	"github.com/klauspost/compress/s2"
 
 	"github.com/org/cdkd-action/engine/internal/iosync"
 )
@@ -41,7 +42,7 @@ func (s *Store) Query(ctx context.Context, q Query) ([]Surveyed, error) {
 }
 
 // A download is the last valid state file of a stack that a query read. It is kept as
-// text, which is several times smaller than the record.
+// compressed text, which is many times smaller than the record.
 type download struct {
 	mu        iosync.Mutex
 	etag      ETag
@@ -74,7 +75,7 @@ func (s *Store) readListed(ctx context.Context, ref Ref, listed ETag, q Query) (
 		if err != nil {
 			return r, k.reading(err)
 		}
-		d.etag, d.body, d.producers, d.shared = etag, compacted(body), r.producers(), nil
+		d.etag, d.body, d.producers, d.shared = etag, bytes.Clone(s2.Encode(nil, body)), r.producers(), nil
 	}
 	switch {
 	case q.omits(d.producers):
@@ -82,7 +83,7 @@ func (s *Store) readListed(ctx context.Context, ref Ref, listed ETag, q Query) (
 	case q.Shared && d.shared != nil:
 		return d.shared, nil
 	case r == nil:
-		r, err = ParseRecord(k.RecordKey(), d.body)
+		r, err = d.parse(k.RecordKey())
 	}
 	if q.Shared {
 		d.shared = r
@@ -90,12 +91,12 @@ func (s *Store) readListed(ctx context.Context, ref Ref, listed ETag, q Query) (
 	return r, err
 }
 
-func compacted(body []byte) []byte {
-	var b bytes.Buffer
-	if json.Compact(&b, body) != nil {
-		return body
+func (d *download) parse(key string) (*Record, error) {
+	body, err := s2.Decode(nil, d.body)
+	if err != nil {
+		return nil, err
 	}
-	return bytes.Clone(b.Bytes())
+	return ParseRecord(key, body)
 }
 
 func (q Query) omits(producers []Ref) bool {

@@ -389,6 +389,7 @@ func TestNestedRemovalOrder(t *testing.T) {
 func TestNestedRemovalKilledAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
+	enginetest.ConsentToDataLoss(t)
 	first, step := enginetest.RequestsToKill()
 	kills := 0
 	for _, after := range []bool{false, true} {

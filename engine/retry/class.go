@@ -135,7 +135,7 @@ func (c Classifier) byText(l link) Class {
 		return Transient
 	case c.Deleting && inUseCodes.MatchString(l.code) && !containsAny(l.message, permanentBlocks):
 		return Transient
-	case c.Unprotected && has("disableApiTermination"), c.Unprotected && l.code == "OperationNotPermitted":
+	case c.Unprotected && (has("disableApiTermination") || has("disable deletion protection") || l.code == "OperationNotPermitted"):
 		return Transient
 	case !c.Deleting && c.mayAppear(text):
 		return Transient

@@ -28,6 +28,8 @@ var rejections = []rejection{
 
 	{service: "AppSync", message: "Schema is currently being altered", wait: busyWait},
 
+	{service: "CodeBuild", code: "InvalidInput", message: "Not authorized to perform", wait: visibilityWait},
+
 	{service: "DynamoDB", operation: "CreateTable", code: "ResourceInUse"}, // the name exists
 	{service: "DynamoDB", code: "ResourceInUse", wait: busyWait},
 	{service: "DynamoDB", code: "ContinuousBackupsUnavailable", wait: busyWait},
@@ -36,11 +38,19 @@ var rejections = []rejection{
 
 	{service: "EC2", code: "InvalidParameterValue", message: "pending VPNs or Virtual Interfaces", wait: busyWait},
 	{service: "EC2", operation: "AssociateAddress", code: "InvalidInstanceID", message: "pending instance", wait: busyWait},
+	{service: "EC2", operation: "StartInstances", code: "InvalidParameterValue", message: "LaunchPlan instance type does not match", wait: visibilityWait},
 	{service: "EC2", operation: "CreateVpc", code: "UnsupportedOperation", message: "is not monitored by IPAM", wait: visibilityWait},
 
+	{service: "ECR", code: "InvalidParameter", message: "Invalid repository policy provided", wait: visibilityWait},
+
+	{service: "ECS", code: "ClientException", message: "Cluster was not ACTIVE", wait: visibilityWait},
+	{service: "ECS", operation: "DeleteService", code: "InvalidParameter", message: "while deployments are active", wait: busyWait},
+	{service: "ECS", operation: "PutClusterCapacityProviders", code: "ResourceInUse", wait: busyWait},
 	{service: "ECS", code: "UpdateInProgress", wait: busyWait},
 
 	{service: "EFS", code: "IncorrectFileSystemLifeCycleState", wait: conflictWait},
+
+	{service: "Elastic Load Balancing v2", operation: "RegisterTargets", code: "InvalidTarget", message: "not in a running state", wait: visibilityWait},
 
 	{service: "Firehose", operation: "CreateDeliveryStream", code: "ResourceInUse"},
 	{service: "Firehose", code: "ResourceInUse", wait: busyWait},
@@ -52,6 +62,7 @@ var rejections = []rejection{
 	{service: "Kinesis", operation: "CreateStream", code: "ResourceInUse"},
 	{service: "Kinesis", message: "already exists"},
 	{service: "Kinesis", code: "ResourceInUse", wait: busyWait},
+	{service: "Kinesis", code: "LimitExceeded", message: "simultaneously", wait: quotaWait},
 	{service: "Kinesis", code: "LimitExceeded", message: "concurrent", wait: quotaWait},
 
 	// A key that was enabled a moment ago can still be seen as disabled.
@@ -64,6 +75,11 @@ var rejections = []rejection{
 	{service: "Lambda", code: "ResourceInUse", wait: busyWait},
 	{service: "Lambda", code: "InvalidParameterValue", message: "throttled by EC2", wait: quotaWait},
 
+	{service: "RDS", message: "stopped"},
+	{service: "RDS", operation: "ModifyDBInstance", code: "InvalidDBClusterState", wait: busyWait},
+	{service: "RDS", operation: "AddRoleToDBCluster", code: "InvalidDBClusterState", wait: busyWait},
+	{service: "RDS", operation: "RemoveRoleFromDBCluster", code: "InvalidDBClusterState", wait: busyWait},
+	{service: "RDS", operation: "AddRoleToDBInstance", code: "InvalidDBInstanceState", wait: busyWait},
 	{service: "RDS", operation: "ModifyDBInstance", code: "InvalidDBInstanceState", message: "your request later", wait: busyWait},
 
 	// Switching accelerated recovery locks a zone for up to ten minutes.
@@ -78,6 +94,9 @@ var rejections = []rejection{
 	{service: "SFN", operation: "UpdateStateMachine", code: "Conflict", wait: conflictWait},
 
 	{service: "SSM", code: "TooManyUpdates", wait: conflictWait},
+
+	{service: "WAFV2", code: "WAFServiceLinkedRoleError", message: "Retry", wait: visibilityWait},
+	{service: "WAFV2", code: "WAF", message: "Retry your request", wait: conflictWait},
 
 	{code: "ConcurrentAccess", wait: conflictWait},
 	{code: "ConcurrentModification", wait: conflictWait},
@@ -117,7 +136,7 @@ var blockedCodes = []string{
 }
 
 // permanentBlocks are messages under those codes that need the user's action.
-var permanentBlocks = []string{"protection", "non-deleting state", "stopped", "global cluster"}
+var permanentBlocks = []string{"protection", "non-deleting state", "stopped", "global cluster", "serving as primary", "only member of a replication group"}
 
 func deleteBlocked(err error) bool {
 	return slices.ContainsFunc(chain(err), func(l link) bool {

@@ -48,6 +48,7 @@ var transientPatterns = []string{
 	"DeleteConflict: Cannot delete", // IAM still sees a policy that was just detached
 	"ConcurrentModificationException",
 	"WAFOptimisticLockException",
+	"InsufficientInstanceCapacity",
 
 	// A new dependency that the service cannot see yet.
 	"CertificateNotFound",
@@ -73,6 +74,10 @@ var malformedPatterns = []string{"failed to satisfy constraint", "Model validati
 // principal that IAM has not spread yet. Some of them also say that it never
 // will do; then the budget is spent and the error stands.
 var propagationPatterns = []string{
+	"given CloudWatch Logs permission to assume",
+	"has no associated IAM Roles",
+	"Policy contains invalid Principal block",
+	"RDS couldn't fetch the role from instance profile",
 	"cannot be assumed",
 	"Firehose is unable to assume role",
 	"is unable to assume provided role",

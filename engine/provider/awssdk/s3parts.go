@@ -57,6 +57,12 @@ func bucketParts() []provider.Satellite {
 		bucketPart("ObjectLockConfiguration", (*s3.Client).PutObjectLockConfiguration,
 			resetTo((*s3.Client).PutObjectLockConfiguration, func(b *string) *s3.PutObjectLockConfigurationInput {
 				return &s3.PutObjectLockConfigurationInput{Bucket: b, ObjectLockConfiguration: &types.ObjectLockConfiguration{ObjectLockEnabled: types.ObjectLockEnabledEnabled}}
+			}),
+			provider.Finish(func(r *provider.Request, in *s3.PutObjectLockConfigurationInput) error {
+				if lock := in.ObjectLockConfiguration; lock != nil && lock.ObjectLockEnabled == "" && isTrue(r.Properties, "ObjectLockEnabled") {
+					lock.ObjectLockEnabled = types.ObjectLockEnabledEnabled // optional in a template, required by S3
+				}
+				return nil
 			})),
 		bucketPart("OwnershipControls", (*s3.Client).PutBucketOwnershipControls,
 			resetTo((*s3.Client).DeleteBucketOwnershipControls, func(b *string) *s3.DeleteBucketOwnershipControlsInput {

@@ -201,6 +201,11 @@ func replicationRule(v any) any {
 		if !out.Has("DeleteMarkerReplication") {
 			out.Set("DeleteMarkerReplication", value.NewObject("Status", "Disabled"))
 		}
+		if !out.Has("Priority") { // also required with a filter
+			out.Set("Priority", value.Int(0))
+		}
+	} else if !out.Has("Prefix") {
+		out.Set("Prefix", "") // S3 rejects a rule without a filter or a prefix
 	}
 	return out
 }

@@ -296,7 +296,9 @@ func putGroupNotifications(ctx context.Context, r *provider.Request) error {
 		if wanted.Has(topic) {
 			continue
 		}
-		if _, err := c.DeleteNotificationConfiguration(ctx, &autoscaling.DeleteNotificationConfigurationInput{AutoScalingGroupName: &r.PhysicalID, TopicARN: &topic}); err != nil {
+		_, err := c.DeleteNotificationConfiguration(ctx, &autoscaling.DeleteNotificationConfigurationInput{AutoScalingGroupName: &r.PhysicalID, TopicARN: &topic})
+		absent := provider.HasCode(err, "ValidationError") && strings.Contains(err.Error(), "doesn't exist")
+		if err != nil && !absent {
 			return err
 		}
 	}

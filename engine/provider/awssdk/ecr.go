@@ -76,13 +76,19 @@ func repository() provider.Resource {
 		Satellites: []provider.Satellite{
 			{
 				Properties: []string{"LifecyclePolicy"}, Input: lifecycleInput,
-				Put:   provider.Call(ecrClient, (*ecr.Client).PutLifecyclePolicy, lifecycleInput),
-				Reset: provider.Call(ecrClient, (*ecr.Client).DeleteLifecyclePolicy, byID[ecr.DeleteLifecyclePolicyInput]("RepositoryName")),
+				Put: provider.Call(ecrClient, (*ecr.Client).PutLifecyclePolicy, lifecycleInput),
+				Reset: func(ctx context.Context, r *provider.Request) error {
+					_, err := ecrClient(r.Session).DeleteLifecyclePolicy(ctx, &ecr.DeleteLifecyclePolicyInput{RepositoryName: &r.PhysicalID})
+					return unlessGone(err, []string{"LifecyclePolicyNotFoundException"})
+				},
 			},
 			{
 				Properties: []string{"RepositoryPolicyText"}, Input: repositoryPolicyInput,
-				Put:   provider.Call(ecrClient, (*ecr.Client).SetRepositoryPolicy, repositoryPolicyInput),
-				Reset: provider.Call(ecrClient, (*ecr.Client).DeleteRepositoryPolicy, byID[ecr.DeleteRepositoryPolicyInput]("RepositoryName")),
+				Put: provider.Call(ecrClient, (*ecr.Client).SetRepositoryPolicy, repositoryPolicyInput),
+				Reset: func(ctx context.Context, r *provider.Request) error {
+					_, err := ecrClient(r.Session).DeleteRepositoryPolicy(ctx, &ecr.DeleteRepositoryPolicyInput{RepositoryName: &r.PhysicalID})
+					return unlessGone(err, []string{"RepositoryPolicyNotFoundException"})
+				},
 			},
 		},
 		Tags: provider.Tags{

@@ -247,8 +247,32 @@ func putContributorInsights(ctx context.Context, r *provider.Request) error {
 	} else if r.Previous == nil {
 		return nil // new tables have none
 	}
-	_, err := dynamoClient(r.Session).UpdateContributorInsights(ctx, in)
-	return err
+	out, err := dynamoClient(r.Session).UpdateContributorInsights(ctx, in)
+	if err != nil || out.ContributorInsightsStatus != types.ContributorInsightsStatusEnabling || r.Wait == provider.WaitNone {
+		return err
+	}
+	if err := insightsEnabled.Wait(ctx, r); !provider.AccessDenied(err) { // older deploy policies lack the read
+		return err
+	}
+	if r.Notice != nil {
+		r.Notice(r.LogicalID + ": could not verify that Contributor Insights is enabled; allow dynamodb:DescribeContributorInsights")
+	}
+	return nil
+}
+
+// insightsEnabled detects an asynchronous failure, such as reaching the quota of CloudWatch rules.
+var insightsEnabled = &provider.Waiter{
+	What: "Contributor Insights to be ENABLED", OK: []string{"ENABLED"}, Failed: []string{"FAILED"}, Timeout: 5 * time.Minute, TimeoutWarns: true,
+	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
+		out, err := dynamoClient(r.Session).DescribeContributorInsights(ctx, &dynamodb.DescribeContributorInsightsInput{TableName: &r.PhysicalID})
+		if err != nil {
+			return "", "", err
+		}
+		if out.FailureException != nil {
+			detail = aws.ToString(out.FailureException.ExceptionDescription)
+		}
+		return string(out.ContributorInsightsStatus), detail, nil
+	},
 }
 
 // putKinesisDestination streams to the data stream named now and no longer to

@@ -136,8 +136,9 @@ func promoteReplica(ctx context.Context, r *provider.Request, live *types.DBInst
 		return nil
 	}
 	// A promotion resets the backup settings that it omits. Changes to them are applied afterwards.
+	// It also enables backups by default, which a later modification does only by suspending I/O.
 	in := &rds.PromoteReadReplicaInput{DBInstanceIdentifier: &r.PhysicalID, PreferredBackupWindow: live.PreferredBackupWindow}
-	if r.Properties.Has("BackupRetentionPeriod") || aws.ToInt32(live.BackupRetentionPeriod) > 0 {
+	if text(r.Properties, "BackupRetentionPeriod") == "0" || aws.ToInt32(live.BackupRetentionPeriod) > 0 {
 		in.BackupRetentionPeriod = live.BackupRetentionPeriod
 	}
 	if _, err := rdsClient(r.Session).PromoteReadReplica(ctx, in); err != nil {

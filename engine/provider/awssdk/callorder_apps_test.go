@@ -28,6 +28,9 @@ func TestOrderOfAPIGatewayCalls(t *testing.T) {
 		"apigateway/rest_api.go: the definition's VPC endpoints stay unless others are declared": {
 			typ: "ApiGateway::RestApi", before: f(private, 1, ""), after: f(private, 2, ""), responses: imported, lacks: []string{"vpcEndpointIds"},
 		},
+		"apigateway/rest_api_policy.go: an empty value removes the policy": {
+			typ: "ApiGateway::RestApi", before: `{"Policy": "deny"}`, after: `{}`, has: []string{`{"op":"replace","path":"/policy","value":""}`},
+		},
 		"apigateway/stage.go: access logging follows the create": {
 			typ: "ApiGateway::Stage", after: `{"RestApiId": "a", "StageName": "s", "DeploymentId": "d", "AccessLogSetting": {"Format": "f"}}`,
 			responses: responses{"CreateStage": {`{"StageName": "s"}`}}, calls: "CreateStage UpdateStage",

@@ -26,6 +26,11 @@ func TestOrderOfDatabaseCalls(t *testing.T) {
 			responses: instanceReads(`"ReadReplicaSourceDBInstanceIdentifier": "s", "BackupRetentionPeriod": 14, "PreferredBackupWindow": "w"`, `"MultiAZ": false`),
 			has:       []string{"PromoteReadReplica&BackupRetentionPeriod=14", "PreferredBackupWindow=w"},
 		},
+		"rds/instance.go: and enables the backups that the template adds": {
+			typ: "RDS::DBInstance", before: `{"SourceDBInstanceIdentifier": "s"}`, after: `{"BackupRetentionPeriod": 7}`,
+			responses: instanceReads(`"ReadReplicaSourceDBInstanceIdentifier": "s", "BackupRetentionPeriod": 0`, `"MultiAZ": false`),
+			has:       []string{"PromoteReadReplica", "BackupRetentionPeriod=7"}, lacks: []string{"BackupRetentionPeriod=0"},
+		},
 		"rds/instance.go: a replica gets a rejected parameter group afterwards": {
 			typ: "RDS::DBInstance", after: replica,
 			responses: responses{"DescribeDBInstances": {instance}, "CreateDBInstanceReadReplica": {
@@ -110,7 +115,25 @@ func TestOrderOfTableAndStreamCalls(t *testing.T) {
 	encrypted := func(key string) string {
 		return `{"DeliveryStreamEncryptionConfigurationInput": {"KeyType": "CUSTOMER_MANAGED_CMK", "KeyARN": "` + key + `"}}`
 	}
+	const insights, enabling = `{"ContributorInsightsSpecification": {"Enabled": true}}`, `{"ContributorInsightsStatus": "ENABLING"}`
+	insightsBecome := func(last string) responses {
+		return responses{"UpdateContributorInsights": {enabling}, "DescribeContributorInsights": {enabling, last}}
+	}
 	runExchanges(t, map[string]exchange{
+		"dynamodb/contributor_insights.go: enabling is asynchronous": {
+			typ: "DynamoDB::Table", before: `{}`, after: insights, responses: insightsBecome(`{"ContributorInsightsStatus": "ENABLED"}`), lacks: []string{"Contributor Insights"},
+		},
+		"dynamodb/contributor_insights.go: and can fail": {
+			typ: "DynamoDB::Table", before: `{}`, after: insights, err: "rule limit",
+			responses: insightsBecome(`{"ContributorInsightsStatus": "FAILED", "FailureException": {"ExceptionDescription": "rule limit reached"}}`),
+		},
+		"dynamodb/contributor_insights.go: a denied check only warns": {
+			typ: "DynamoDB::Table", before: `{}`, after: insights, responses: insightsBecome("!AccessDeniedException"), has: []string{"could not verify"},
+		},
+		"dynamodb/resource_policy.go: a rollback finds no policy": {
+			typ: "DynamoDB::Table", before: `{"ResourcePolicy": {"PolicyDocument": {"Id": "p"}}}`, after: `{}`, rollback: true, unsure: true,
+			responses: responses{"DeleteResourcePolicy": {"!PolicyNotFoundException"}, "DescribeTable": {activeTable}},
+		},
 		"dynamodb/table.go: a key change outlasts the table's status": {
 			typ: "DynamoDB::Table", before: `{}`, after: `{"SSESpecification": {"SSEEnabled": true}}`,
 			responses: responses{"UpdateTable": {updated}, "DescribeTable": {`{"Table": {"TableStatus": "ACTIVE", "SSEDescription": {"Status": "UPDATING"}}}`, activeTable}},
@@ -153,6 +176,44 @@ func TestOrderOfTableAndStreamCalls(t *testing.T) {
 	})
 }
 
+func TestOrderOfBucketAndRepositoryCalls(t *testing.T) {
+	const retention = `"ObjectLockConfiguration": {"Rule": {"DefaultRetention": {"Mode": "GOVERNANCE", "Days": 1}}}`
+	replicated := func(scope string) string {
+		return `{"VersioningConfiguration": {"Status": "Enabled"},
+			"ReplicationConfiguration": {"Role": "r", "Rules": [{` + scope + `"Status": "Enabled", "Destination": {"Bucket": "b"}}]}}`
+	}
+	cases := map[string]exchange{
+		"s3/bucket_replication_configuration.go: a rule needs a prefix, and versioning first": {
+			typ: "S3::Bucket", after: replicated(""), responses: responses{"PutBucketVersioning": {"!NoSuchBucket", `{}`}},
+			calls: "CreateBucket PutBucketVersioning PutBucketVersioning PutBucketReplication", has: []string{"<Prefix></Prefix>"}, lacks: []string{"Priority"},
+		},
+		"s3/bucket_replication_configuration.go: a filter needs a priority": {
+			typ: "S3::Bucket", before: `{}`, after: replicated(`"Filter": {"Prefix": "p"},`), has: []string{"<Priority>0<"}, lacks: []string{"<Prefix></Prefix>"},
+		},
+		"s3/bucket_object_lock_configuration.go: a retention rule needs the switch": {
+			typ: "S3::Bucket", after: `{"ObjectLockEnabled": true, ` + retention + `}`, has: []string{"<ObjectLockEnabled>Enabled<"},
+		},
+		"s3/bucket_object_lock_configuration.go: but does not lock a bucket by itself": {
+			typ: "S3::Bucket", before: `{}`, after: `{` + retention + `}`, lacks: []string{"ObjectLockEnabled"},
+		},
+		"s3/bucket_lifecycle_configuration.go: a rule has a filter and one kind of expiration": {
+			typ: "S3::Bucket", before: `{}`, after: `{"LifecycleConfiguration": {"Rules": [{"Status": "Enabled", "ExpirationInDays": 1, "ExpiredObjectDeleteMarker": false}]}}`,
+			has: []string{"<Filter>"}, lacks: []string{"DeleteMarker"},
+		},
+		"ecr/lifecycle_policy.go: removed policies may be absent": {
+			typ: "ECR::Repository", before: `{"LifecyclePolicy": {"LifecyclePolicyText": "p"}, "RepositoryPolicyText": "p"}`, after: `{}`,
+			responses: responses{"DeleteLifecyclePolicy": {"!LifecyclePolicyNotFoundException"}, "DeleteRepositoryPolicy": {"!RepositoryPolicyNotFoundException"}},
+		},
+	}
+	for _, kind := range []string{"Analytics", "IntelligentTiering", "Inventory", "Metrics"} {
+		cases["s3/bucket_*.go: a removed "+kind+" configuration may be absent"] = exchange{
+			typ: "S3::Bucket", before: `{"` + kind + `Configurations": [{"Id": "i"}]}`, after: `{}`,
+			responses: responses{"DeleteBucket" + kind + "Configuration": {"!NoSuchConfiguration"}},
+		}
+	}
+	runExchanges(t, cases)
+}
+
 func TestOrderOfSecurityAndAuditCalls(t *testing.T) {
 	runExchanges(t, map[string]exchange{
 		"cloudtrail/cloudtrail.go: an empty list is the default selector": {
@@ -172,6 +233,14 @@ func TestOrderOfSecurityAndAuditCalls(t *testing.T) {
 		},
 		"iam/role.go: the boundary changes before the policies": {
 			typ: "IAM::Role", before: `{}`, after: `{"PermissionsBoundary": "b", "ManagedPolicyArns": ["p"]}`, calls: "PutRolePermissionsBoundary AttachRolePolicy",
+		},
+		"iam/user_policy.go, user_policy_attachment.go, user_login_profile.go: removed parts may be absent": {
+			typ: "IAM::User", before: `{"Policies": [{"PolicyName": "p"}], "ManagedPolicyArns": ["m"], "LoginProfile": {"Password": "p"}}`, after: `{}`,
+			responses: responses{"DeleteUserPolicy": {"!NoSuchEntity"}, "DetachUserPolicy": {"!NoSuchEntity"}, "DeleteLoginProfile": {"!NoSuchEntity"}},
+		},
+		"iam/group_policy.go, group_policy_attachment.go: of a group too": {
+			typ: "IAM::Group", before: `{"Policies": [{"PolicyName": "p"}], "ManagedPolicyArns": ["m"]}`, after: `{}`,
+			responses: responses{"DeleteGroupPolicy": {"!NoSuchEntity"}, "DetachGroupPolicy": {"!NoSuchEntity"}},
 		},
 		"iam/openid_connect_provider.go: clients are added first": {
 			typ: "IAM::OIDCProvider", before: `{"ClientIdList": ["a"]}`, after: `{"ClientIdList": ["b"]}`,
@@ -207,9 +276,16 @@ func TestOrderOfSecurityAndAuditCalls(t *testing.T) {
 //   - rds/instance.go, Multi-AZ after a SQL Server restore: the restore call accepts the backup retention now.
 //   - rds/instance.go, DBName in a restore and IOPS of small gp3 volumes: sent only if declared.
 //   - s3/bucket.go, emptying repeatedly and bypassing Object Lock: the delete fails with S3's error and can be rerun.
+//   - s3/bucket_*.go, waits for a configuration to appear or disappear: they only read a change back.
+//   - s3/bucket_*.go, directory buckets and requester pays: not part of AWS::S3::Bucket.
+//   - s3/bucket_lifecycle_configuration.go, a transition defaults to day 0: a template must declare the time.
+//   - s3/bucket_metadata_table_configuration.go, deleting the table too: that would delete data.
+//   - s3/bucket_public_access_block.go, sending all four settings: omitted ones are false, and none at all fails with S3's error.
 //   - s3/bucket_versioning.go, Object Lock prevents suspension: S3's error says so.
+//   - secretsmanager/secret_version.go, the order of staging labels: a template has none, and UpdateSecret moves AWSCURRENT.
 //   - ssm/document.go, unsharing before a delete: sharing is not a property; the delete fails.
 //   - ssm/document.go, schema 1.x cannot be updated: the update fails with that message.
 //
 // Known gaps: the asynchronous validation of an aws:ec2:image parameter (ssm/parameter.go; it needs
-// ssm:GetParameter) and of a multi-dialect view (glue/catalog_table.go) is not awaited.
+// ssm:GetParameter) and of a multi-dialect view (glue/catalog_table.go) is not awaited. Nor is the
+// creation of a bucket's metadata tables (s3/bucket_metadata_configuration.go), which can fail later.

@@ -37,6 +37,11 @@ func TestVPCCallOrder(t *testing.T) {
 			},
 			err: "the subnet is full",
 		},
+		"ec2/vpc_security_group.go: an existing rule is not authorized again, and all protocols have no ports": {
+			typ: "EC2::SecurityGroup", before: `{"SecurityGroupIngress": [{"IpProtocol": "-1", "CidrIp": "10.0.0.0/8"}]}`,
+			after: `{"SecurityGroupIngress": [{"IpProtocol": "-1", "CidrIp": "10.0.0.0/8", "FromPort": 0, "ToPort": 0, "Description": "d"}]}`,
+			has:   []string{"UpdateSecurityGroupRuleDescriptionsIngress"}, lacks: []string{"Authorize", "Revoke", "Port"},
+		},
 		"ec2/ec2_eip.go: an address is released in its border group": {
 			typ: "EC2::EIP", before: `{"NetworkBorderGroup": "us-west-2-lax-1"}`, calls: "ReleaseAddress", has: []string{"NetworkBorderGroup=us-west-2-lax-1"},
 		},
@@ -158,6 +163,12 @@ func TestLoadBalancingCallOrder(t *testing.T) {
 			after: `{"MetricsCollection": [{"Granularity": "1Minute", "Metrics": ["GroupMinSize"]}]}`, responses: group,
 			calls: "DisableMetricsCollection EnableMetricsCollection",
 		},
+		"autoscaling/notification.go: a rollback finds no notification to delete": {
+			typ: "AutoScaling::AutoScalingGroup", before: `{"NotificationConfigurations": [{"TopicARN": "b", "NotificationTypes": ["t"]}]}`,
+			after: `{"NotificationConfigurations": [{"TopicARN": "a", "NotificationTypes": ["t"]}]}`, rollback: true,
+			responses: responses{"DeleteNotificationConfiguration": {"!ValidationError: b doesn't exist"}, "DescribeAutoScalingGroups": group["DescribeAutoScalingGroups"]},
+			calls:     "DeleteNotificationConfiguration PutNotificationConfiguration",
+		},
 		"ecs/task_definition.go: a revision that is being deleted": {
 			typ: "ECS::TaskDefinition", before: `{}`,
 			responses: responses{
@@ -244,6 +255,8 @@ func TestShieldRuleIsKept(t *testing.T) {
 //   - Waits for a deleted load balancer's interfaces or a VPC's block: dependent deletes are retried instead.
 //   - Removes GuardDuty endpoints, and foreign rules, associations, records and Cloud Map instances: they are not ours.
 //   - Locks a security group per rule: we send single changes and never rewrite the list.
+//   - Revokes inline rules before it authorizes new ones: that interrupts traffic.
+//   - Sets Route 53's Region for each partition: the SDK's endpoint rules do that.
 //   - Ignores "remote-ipv6-range" when revoking default egress: where EC2 rejects IPv6 ranges, the create fails with that error.
 //   - Replaces a subnet whose IPv6 block is in use: the update fails and rolls back instead.
 //   - Special-cases local routes: a template cannot create one.

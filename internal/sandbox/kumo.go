@@ -94,6 +94,11 @@ func serveKumo(proxy http.Handler, account string, w http.ResponseWriter, r *htt
 		refuse(w, c, http.StatusBadRequest, "InvalidResourceId", "")
 		return
 	}
+	if c.Service == "logs" && c.Action == "DescribeResourcePolicies" { // kumo can neither list nor create them
+		w.Header().Set("Content-Type", "application/x-amz-json-1.1")
+		io.WriteString(w, `{"resourcePolicies": []}`)
+		return
+	}
 	tag := alarmTags(proxy, r, c, body, theirs)
 	if tag == nil {
 		tag = parameterTags(proxy, r, c, body)

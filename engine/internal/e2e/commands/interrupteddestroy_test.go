@@ -98,6 +98,7 @@ func TestDestroyThatIsBrokenOff(t *testing.T) {
 			{"after a delete, destroyed", 1, true, nil, ""},
 		} {
 			t.Run(name+" "+c.name, func(t *testing.T) {
+				t.Parallel()
 				_, aws := enginetest.NewEngine(t)
 				f := &enginetest.QueueStack{T: t, AWS: aws, Dir: t.TempDir()}
 				f.Deploy(result.Success, enginetest.QueueA, enginetest.QueueB)

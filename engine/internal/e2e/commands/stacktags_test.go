@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine"
 	"github.com/org/cdkd-action/engine/assembly"
 	"github.com/org/cdkd-action/engine/internal/enginetest"
+	"github.com/org/cdkd-action/internal/timescale"
 )
 
 // The tags of a stack are in the manifest, and CloudFormation puts them on what takes
@@ -64,7 +65,7 @@ func TestTagsOfAStackThatNothingHas(t *testing.T) {
 			if err != nil || diff.Stacks[0].Outcome.ExitCode() != 0 {
 				t.Fatalf("diff: %v, %+v", err, diff.Stacks)
 			}
-			deploy, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
+			deploy, err := e.Deploy(timescale.Faster(t.Context(), 1000), enginetest.DeployAll(t, dir))
 			if err != nil {
 				t.Fatalf("deploy: %v", err)
 			}

@@ -324,7 +324,7 @@ func TestHoldFollowsStateAcrossCommits(t *testing.T) {
 				v.Write(enginetest.Stacks{stack: app[stack]})
 				config, opt := enginetest.ConfigOn(t, v.AWS), enginetest.DeployAll(t, v.Dir)
 				config.Caller.Origin = state.Origin{Repository: repository, RepositoryID: repository, Commit: "c"}
-				opt.LoseData = []string{"true"}
+				opt.LoseData, opt.Revision.Origin = []string{"true"}, config.Caller.Origin
 				return enginetest.Must(engine.New(config).Deploy(t.Context(), opt))
 			}
 			failConsumerOnce(v.AWS)

@@ -16,7 +16,8 @@ import (
 // A sequence is one test case. The simulation appends an undisturbed deploy of the
 // final app, if there is one, and an undisturbed destroy.
 type sequence struct {
-	timing int // seeds the latency of each call
+	newest bool // the newest behavior version, instead of the default
+	timing int  // seeds the latency of each call
 	steps  []step
 	final  app
 }
@@ -178,6 +179,9 @@ func pick[T any](t *rapid.T, values ...T) T { return values[uniform(t, len(value
 // String returns the text that parseSequence reads.
 func (s sequence) String() string {
 	text := fmt.Sprintf("timing %d\n", s.timing)
+	if s.newest {
+		text += "newest\n"
+	}
 	for _, st := range s.steps {
 		text += st.String() + "\n"
 	}
@@ -211,6 +215,8 @@ func parseSequence(text string) (s sequence, err error) {
 		case len(words) == 0 || words[0] == "#":
 		case words[0] == "timing" && len(words) == 2:
 			s.timing, err = strconv.Atoi(words[1])
+		case words[0] == "newest":
+			s.newest = true
 		case words[0] == "finally":
 			st, err = parseStep(words)
 			s.final = st.app

@@ -38,7 +38,11 @@ func TestMain(m *testing.M) {
 }
 
 func TestSimulation(t *testing.T) {
-	explore(t, *sequenceCount, func(seed int) scenario { return sequences.Example(seed) })
+	explore(t, *sequenceCount, func(seed int) scenario {
+		s := sequences.Example(seed)
+		s.newest = seed%2 == 0
+		return s
+	})
 }
 
 func explore(t *testing.T, count int, generate func(seed int) scenario) {
@@ -129,12 +133,12 @@ func minimize(t *testing.T, dir string, s scenario, w *world) (scenario, *world)
 
 func (s sequence) simpler() (candidates []scenario) {
 	if s.final != nil {
-		candidates = append(candidates, sequence{s.timing, s.steps, nil})
+		candidates = append(candidates, sequence{s.newest, s.timing, s.steps, nil})
 	}
 	for i, st := range s.steps {
-		candidates = append(candidates, sequence{s.timing, slices.Concat(s.steps[:i], s.steps[i+1:]), s.final})
+		candidates = append(candidates, sequence{s.newest, s.timing, slices.Concat(s.steps[:i], s.steps[i+1:]), s.final})
 		for _, simpler := range st.simpler() {
-			candidates = append(candidates, sequence{s.timing, slices.Concat(s.steps[:i], []step{simpler}, s.steps[i+1:]), s.final})
+			candidates = append(candidates, sequence{s.newest, s.timing, slices.Concat(s.steps[:i], []step{simpler}, s.steps[i+1:]), s.final})
 		}
 	}
 	for _, id := range logicalIDs {
@@ -144,7 +148,7 @@ func (s sequence) simpler() (candidates []scenario) {
 			}
 			return a.without(func(other string) bool { return other == id })
 		}
-		c := sequence{s.timing, slices.Clone(s.steps), without(s.final)}
+		c := sequence{s.newest, s.timing, slices.Clone(s.steps), without(s.final)}
 		for i := range c.steps {
 			c.steps[i].app = without(c.steps[i].app)
 		}

@@ -70,10 +70,7 @@ func (m *team) deploy(a action) *process {
 	m.writeAssembly(m.tree.templates(a.option("broken")))
 	options := engine.DeployOptions{NoRollback: a.noRollback, StackConcurrency: 2, ResourceTimeout: resourceTimeout}
 	options.Assembly, options.All, options.LoseData = m.dir, true, m.force
-	options.ProtectData, options.StopAllOnRefusal = m.version >= 2, m.version >= 2
-	options.Features.HoldForAllConsumers, options.RefuseExchanges, options.SchemaOrder = m.version >= 3, m.version >= 3, m.version >= 3
-	options.Features.RejectTakenNames = m.version >= 3
-	options.Features.MinimalUpdates, options.Features.RejectUnchangeable = m.version >= 3, m.version >= 3
+	setVersion(&options, m.version)
 	if only := a.option("only"); only != "" {
 		options.All, options.Patterns, options.Exclusively = false, []string{only}, true
 	}

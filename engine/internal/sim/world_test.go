@@ -30,6 +30,7 @@ const (
 
 // A world is the account and the user of one sequence.
 type world struct {
+	newest bool // of a sequence
 	t      *testing.T
 	dir    string // of the cloud assembly
 	timing int
@@ -68,7 +69,7 @@ func simulate(t *testing.T, dir string, s scenario) *world {
 }
 
 func (s sequence) play(w *world) {
-	w.timing = s.timing
+	w.timing, w.newest = s.timing, s.newest
 	for _, st := range s.steps {
 		if w.run(st); w.violation != nil {
 			return
@@ -183,8 +184,12 @@ func (w *world) run(s step) *process {
 	}
 	selection := engine.Selection{Assembly: w.dir}
 	if s.command == "deploy" {
-		return w.diffAndDeploy(s, engine.DeployOptions{Selection: selection, NoRollback: s.noRollback, StackConcurrency: 1, ResourceTimeout: resourceTimeout,
-			Replacements: engine.Replacements{Recreate: recreate, LoseData: []string{"true"}}})
+		options := engine.DeployOptions{Selection: selection, NoRollback: s.noRollback, StackConcurrency: 1, ResourceTimeout: resourceTimeout,
+			Replacements: engine.Replacements{Recreate: recreate, LoseData: []string{"true"}}}
+		if w.newest {
+			setVersion(&options, 3)
+		}
+		return w.diffAndDeploy(s, options)
 	}
 	p := w.execute(s, func(ctx context.Context, e *engine.Engine) (run *result.Run) {
 		// The result includes the error.
@@ -310,4 +315,12 @@ func (w *world) after(d time.Duration, f func()) {
 
 func (w *world) tracef(format string, args ...any) {
 	w.trace = append(w.trace, strings.TrimRight(fmt.Sprintf(format, args...), " "))
+}
+
+// setVersion applies the defaults of a behavior version.
+func setVersion(options *engine.DeployOptions, version int) {
+	options.ProtectData, options.StopAllOnRefusal = version >= 2, version >= 2
+	options.Features.HoldForAllConsumers, options.RefuseExchanges, options.SchemaOrder = version >= 3, version >= 3, version >= 3
+	options.Features.RejectTakenNames = version >= 3
+	options.Features.MinimalUpdates, options.Features.RejectUnchangeable = version >= 3, version >= 3
 }

@@ -143,7 +143,7 @@ func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 func (w *retrying) Update(ctx context.Context, r *Request) (out Updated, err error) {
 	err = w.do(ctx, w.Policies.Update, r, func(ctx context.Context) error {
 		var err error
-		if out, err = w.p.Update(ctx, r); Ambiguous(err) { // it may have had its effect
+		if out, err = w.p.Update(ctx, r); Ambiguous(err) || w.partlyApplied(ctx) {
 			again := *r
 			again.Unsure = true
 			r = &again
@@ -151,6 +151,13 @@ func (w *retrying) Update(ctx context.Context, r *Request) (out Updated, err err
 		return err
 	})
 	return out, err
+}
+
+// partlyApplied reports whether calls of an SDK provider have succeeded, which a retry repeats.
+func (w *retrying) partlyApplied(ctx context.Context) bool {
+	_, isSDK := w.p.(finder)
+	effect, observed := ctx.Value(effectKey{}).(*Effect)
+	return isSDK && observed && effect.Had()
 }
 
 func (w *retrying) Delete(ctx context.Context, r *Request) (out Deleted, err error) {

@@ -45,6 +45,7 @@ func withFakeAWS(t *testing.T, script responses, test func(*fakeAWS)) {
 			Region: stack.Region, HTTPClient: f, Credentials: credentials.NewStaticCredentialsProvider("id", "secret", ""),
 			Retryer: func() aws.Retryer { return aws.NopRetryer{} },
 		}}
+		provider.ObserveEffects(&f.session.Config)
 		test(f)
 	})
 }
@@ -100,7 +101,7 @@ func (f *fakeAWS) apply(typ, id, old, new string) (err error) {
 		_, err = p.Delete(f.t.Context(), r)
 	default:
 		r.PhysicalID, r.Previous = id, object(f.t, old)
-		_, err = p.Update(f.t.Context(), r)
+		_, err = p.Update(provider.Observing(f.t.Context(), &provider.Effect{}), r)
 	}
 	return err
 }

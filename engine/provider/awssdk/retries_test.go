@@ -26,6 +26,19 @@ func TestBucketWritesAreSerialized(t *testing.T) {
 	})
 }
 
+func TestRetriedUpdateAcceptsItsOwnChanges(t *testing.T) {
+	script := responses{
+		"DeleteDataProtectionPolicy": {"{}", "!ResourceNotFoundException: no policy"},
+		"TagResource":                failing(1, "ConcurrentOperationException: try again", "{}"),
+	}
+	withFakeAWS(t, script, func(f *fakeAWS) {
+		err := f.apply("AWS::Logs::LogGroup", "res", `{"DataProtectionPolicy": {"Name": "p"}}`, `{"Tags": [{"Key": "a", "Value": "1"}]}`)
+		if got := strings.Join(f.operations(), " "); err != nil || strings.Count(got, "DeleteDataProtectionPolicy") != 2 {
+			f.t.Errorf("error %v, calls %s", err, got)
+		}
+	})
+}
+
 func TestWritesAreSerializedByParent(t *testing.T) {
 	const (
 		filter     = `{"LogGroupName": %q, "FilterPattern": "", "MetricTransformations": []}`

@@ -121,11 +121,13 @@ func TestErrorsThatTerraformRetries(t *testing.T) {
 		{"firehose/delivery_stream.go", "Firehose", "CreateDeliveryStream", "InvalidArgumentException", "Verify that the IAM role has access", brief},
 		{"firehose/delivery_stream.go", "Firehose", "CreateDeliveryStream", "InvalidArgumentException", "is not authorized to", brief},
 		{"firehose/delivery_stream.go", "Firehose", "CreateDeliveryStream", "InvalidArgumentException", "role specified in VpcConfiguration has permissions", brief},
+		{"iam/group_policy_attachment.go", "IAM", "DetachGroupPolicy", "ConcurrentModification", "", brief},
 		{"iam/instance_profile.go", "IAM", "AddRoleToInstanceProfile", "NoSuchEntity", "", brief},
 		{"iam/role.go", "IAM", "CreateRole", "MalformedPolicyDocument", "Invalid principal in policy", brief},
 		{"iam/role.go", "IAM", "DeleteRole", "DeleteConflict", "Cannot delete", brief},
 		{"iam/role_policy_attachment.go", "IAM", "AttachRolePolicy", "ConcurrentModification", "", brief},
 		{"iam/user.go", "IAM", "DeleteLoginProfile", "EntityTemporarilyUnmodifiable", "", brief},
+		{"iam/user_policy_attachment.go", "IAM", "AttachUserPolicy", "ConcurrentModification", "", brief},
 		{"kinesis/service_package.go", "Kinesis", "AddTagsToStream", "LimitExceededException", "Rate exceeded for stream", brief},
 		{"kinesis/service_package.go", "Kinesis", "CreateStream", "LimitExceededException", "simultaneously be in CREATING or DELETING", long},
 		{"kms/alias.go", "KMS", "CreateAlias", "NotFoundException", "", brief},
@@ -162,6 +164,7 @@ func TestErrorsThatTerraformRetries(t *testing.T) {
 		{"route53/record.go", "Route 53", "ChangeResourceRecordSets", "NoSuchHostedZone", "", brief},
 		{"s3/bucket.go", "S3", "CreateBucket", "OperationAborted", "conflicting conditional operation", brief},
 		{"s3/bucket.go", "S3", "PutBucketReplication", "InvalidRequest", "Versioning must be 'Enabled'", brief},
+		{"s3/bucket_ownership_controls.go", "S3", "DeleteBucketOwnershipControls", "OperationAborted", "", brief},
 		{"s3/bucket_policy.go", "S3", "PutBucketPolicy", "MalformedPolicy", "Invalid principal in policy", brief},
 		{"s3/bucket_policy.go", "S3", "PutBucketPolicy", "NoSuchBucket", "", brief},
 		{"s3/service_package.go", "S3", "PutBucketEncryption", "OperationAborted", "", brief},
@@ -191,6 +194,9 @@ func TestErrorsThatTerraformRetries(t *testing.T) {
 		{"ec2/vpc_route.go", "EC2", "DeleteRoute", "InvalidParameterException", "", 0},                                                               // the same
 		{"elasticache/cluster.go", "ElastiCache", "DeleteCacheCluster", "InvalidCacheClusterState", "serving as primary", 0},                         // permanent
 		{"elasticache/cluster.go", "ElastiCache", "DeleteCacheCluster", "InvalidCacheClusterState", "only member of a replication group", 0},         // permanent
+		{"cognitoidp/service_package.go", "Cognito Identity Provider", "CreateGroup", "LimitExceededException", "", 0},                               // a quota; Terraform does not retry it either
+		{"events/service_package.go", "EventBridge", "PutRule", "LimitExceededException", "exceeds the maximum number allowed", 0},                   // the same
+		{"logs/service_package.go", "CloudWatch Logs", "PutResourcePolicy", "LimitExceededException", "Resource limit exceeded", 0},                  // the same
 	} {
 		call := Call{c.service, c.operation}
 		if got := retriedFor(t, call, c.code, c.message); got < c.atLeast || c.atLeast == 0 && got > 0 {

@@ -136,7 +136,7 @@ func (s *Snapshot) releaseHold(stack string) string {
 	if consumers == nil {
 		return ""
 	}
-	return fmt.Sprintf("stack %s keeps old resources for %s: deploy %[2]s and then %[1]s as they were before the move, then try again", stack, strings.Join(consumers, ", "))
+	return fmt.Sprintf("stack %s keeps old resources for %s: deploy the app as it was before the move, together with %[2]s or afterwards, then try again", stack, strings.Join(consumers, ", "))
 }
 
 // checkUnconfirmed rejects an entry whose source an interrupted run may have created. The

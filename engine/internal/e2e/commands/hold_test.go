@@ -378,7 +378,7 @@ func TestMoveOfAHeldResourceFollowsTheRemedy(t *testing.T) {
 		run, _ := v.Engine().Deploy(t.Context(), opt)
 		return run
 	}
-	if run := rename(); !strings.Contains(run.Remedy, "deploy Web and then Data as they were before the move") {
+	if run := rename(); !strings.Contains(run.Remedy, "as it was before the move, together with Web or afterwards") {
 		t.Fatal(run.Message, run.Remedy)
 	}
 	wantRun(t, v.Deploy(sharing("new"), "Web"), result.Success)

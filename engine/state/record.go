@@ -44,7 +44,7 @@ type Record struct {
 	// ID. Unlike a row's MovedFrom, it survives a replacement. It is our own too, and may be nil.
 	MovedFrom *value.Object
 	// Siblings names the app's other top-level stacks in this account and region when the
-	// stack was last changed. It is our own too.
+	// state was last saved. It is our own too.
 	Siblings []string
 	// CleanupAwaits lists the stacks that may still use earlier values of the outputs. Replaced
 	// and removed resources stay until they are deployed. It is a member of our own.

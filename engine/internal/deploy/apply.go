@@ -88,12 +88,12 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 	d.passSecretOutputs(ctx)
 	reordered := d.updateDependencies(changed)
 	cp.Inventory.Apply(FinalReferences(d.plan.Evaluator()), inventory.CleanupHeld{For: d.hold.stored()})
-	if d.parent == nil { // not worth a save of its own
+	if d.parent == nil {
 		cp.Inventory.Apply(inventory.SiblingsSet{Names: s.session.selected.Siblings(s.target)})
 	}
 	dirty := reordered || changed || d.initial() || d.plan.Readopted() || outputsDiffer(old, cp.Inventory.Header()) ||
 		!slices.Equal(d.before.Record.OutputReads, cp.Inventory.Header().OutputReads) || // old already has the new ones
-		d.before.Record.TerminationProtection != s.target.Protected
+		d.before.Record.TerminationProtection != s.target.Protected || d.appGrew()
 
 	var err error
 	if dirty {
@@ -122,6 +122,15 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 	)
 	s.report.Edit(func(res *result.Stack) { res.Outputs = nil })
 	return d.fail(ctx, err)
+}
+
+// appGrew reports whether the app has gained a stack and lost none since the state was saved.
+// Only the stacks that list the new one can notice when it leaves.
+func (d *deployer) appGrew() bool {
+	s, stored := d.stack, d.before.Record.Siblings
+	current := s.session.selected.Siblings(s.target)
+	return d.parent == nil && len(current) > len(stored) && !s.session.selected.MayBeShared(s.target) &&
+		!slices.ContainsFunc(stored, func(name string) bool { return !slices.Contains(current, name) })
 }
 
 // updateDependencies refreshes the stored dependencies, which order later deletes, and

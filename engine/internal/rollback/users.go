@@ -170,6 +170,9 @@ func (g *goal) findOccupied(ctx context.Context) {
 	for _, id := range g.inv.LogicalIDs() {
 		keep(g.usedByKeptStore(id), &run.SkipError{Reason: "kept because " + id + " uses it, and may hold data from an earlier run"})
 	}
+	for _, op := range g.operations {
+		keep(g.usedByResumedCreate(op, rows), &run.SkipError{Reason: "kept because " + op.LogicalID + ", which an earlier run created, uses it"})
+	}
 	network := maps.Clone(rows)
 	maps.DeleteFunc(network, func(_ string, row *state.Resource) bool { return !restype.MayBeNetwork(row.ResourceType) })
 	if len(network) == 0 {
@@ -182,6 +185,24 @@ func (g *goal) findOccupied(ctx context.Context) {
 			Next:   "deploy the intended version of the app or destroy the stack; both find the resources that run created",
 		})
 	}
+}
+
+// usedByResumedCreate returns the new resources that an update refers to if it completed an
+// earlier run's create. Such an update is not reverted, so the resource stays as it is unless
+// that create is rolled back too.
+func (g *goal) usedByResumedCreate(op *state.Operation, created map[string]*state.Resource) []string {
+	row := g.inv.Row(op.LogicalID)
+	if row == nil || op.ChangeType != state.OpUpdate || op.Previous == nil || staterow.Replaced(op) || staterow.Begun(g.router, op.Previous) == nil {
+		return nil
+	}
+	if !g.sameRun() && slices.ContainsFunc(slices.Concat(g.operations, g.older), func(other *state.Operation) bool {
+		return other.LogicalID == op.LogicalID && (other.ChangeType == state.OpCreate || staterow.Replaced(other))
+	}) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(row.Dependencies), func(id string) bool {
+		return created[id] == nil || !staterow.Mentions(row.Properties, created[id])
+	})
 }
 
 // usedByKeptStore returns the new resources, such as a key or subnet group, that a recovered

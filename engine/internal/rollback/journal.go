@@ -132,13 +132,14 @@ func (s *Stack) keepProtectivePolicies(journal *state.Journal, segment *state.Se
 // dropLedgerEntries drops the entries of undone creates and replacements, and of recreated originals.
 func (s *Stack) dropLedgerEntries(ctx context.Context, operations []*state.Operation) {
 	ledger := s.stack.Ledger
-	open := ledger.Open(ctx)
+	open, pending := ledger.Open(ctx), s.stack.Pending.UnansweredCreates()
 	var ids []string
 	for _, op := range operations {
 		id, row := op.LogicalID, s.inv.Row(op.LogicalID)
 		entry, _ := ledger.Sent(ctx, id)
 		_, unanswered := open[id]
-		if unanswered && row == nil && op.ChangeType == state.OpCreate && s.unsaved(ctx, op) {
+		ofReplacement := pending[id] && entry.Replaces(op.PhysicalID) // a later run's, which no operation undoes
+		if ofReplacement || unanswered && row == nil && op.ChangeType == state.OpCreate && s.unsaved(ctx, op) {
 			continue // nothing else leads to the resource
 		}
 		deleted := row == nil && (op.ChangeType == state.OpCreate || op.OldDeletedFirst && !unanswered && !entry.Undo)

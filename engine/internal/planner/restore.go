@@ -89,17 +89,22 @@ func (p *Plan) expectsRestore(in inventory.Instance) bool {
 	return p.updatable(c, in.Row, properties)
 }
 
-// restoreMayFail reports whether an expected restore assumes a value that a new resource may change.
+// restoreMayFail reports whether an expected restore assumes a value that a new resource may
+// change, or that decides between several deposed instances.
 func (p *Plan) restoreMayFail(logicalID string) bool {
-	return p.dependsOnNew(logicalID) && slices.ContainsFunc(p.Plan.Change(logicalID).Properties, func(property plan.PropertyChange) bool {
+	return (p.dependsOnNew(logicalID) || p.severalDeposed(logicalID)) && slices.ContainsFunc(p.Plan.Change(logicalID).Properties, func(property plan.PropertyChange) bool {
 		return Provisional(property) && (property.Replaces || property.MayReplace)
 	})
+}
+
+func (p *Plan) severalDeposed(logicalID string) bool {
+	return len(slices.DeleteFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool { return in.LogicalID != logicalID })) > 1
 }
 
 func (p *Plan) dependsOnNew(logicalID string) bool {
 	return p.parent != nil && p.parent.dependsOnNew(p.target.ParentLogicalID) || slices.ContainsFunc(p.Dependencies[logicalID], func(id string) bool {
 		c := p.Plan.Change(id)
-		return c != nil && (c.Action == plan.Create || mayReplace(c) && (c.Restores == "" || p.restoreMayFail(id)))
+		return c != nil && (c.Action == plan.Create || mayReplace(c) && (c.Restores == "" || p.severalDeposed(id) || p.restoreMayFail(id)))
 	})
 }
 

@@ -207,6 +207,9 @@ func (w *world) checkDeployed(a app) {
 		var want properties
 		if a["Policy"] != "" {
 			_, want = a.declaration("Policy")
+		} else if w.processes[len(w.processes)-1].warned("started creating Policy", "delete the resource manually") {
+			w.tracef("  the user deletes the policy")
+			delete(queue.props, "Policy")
 		}
 		if got := queue.props["Policy"]; got != want["PolicyDocument"] {
 			w.violate(wrongProperty, queue, "the policy is %q, want %q", got, want["PolicyDocument"])

@@ -211,6 +211,18 @@ def keep_subnet_groups():
     kind.modify_db_subnet_group = lambda self, name, *args: self.subnet_groups.setdefault(name, original(self, name, *args))
 
 
+def describe_mfa():
+    """moto describes the MFA setting of the last UpdateUserPool, even after SetUserPoolMfaConfig."""
+    kind = importlib.import_module("moto.cognitoidp.models").CognitoIdpBackend
+    original = kind.set_user_pool_mfa_config
+
+    def wrapped(self, user_pool_id, *args, **kwargs):
+        self.describe_user_pool(user_pool_id).extended_config.pop("MfaConfiguration", None)
+        return original(self, user_pool_id, *args, **kwargs)
+
+    kind.set_user_pool_mfa_config = wrapped
+
+
 def fast_ec2_ids():
     """Each new EC2 region draws 2,400 IDs for its images, one digit at a time."""
     importlib.import_module("moto.ec2.utils").random_resource_id = lambda size=8: os.urandom(size).hex()[:size]
@@ -226,6 +238,8 @@ def backend_app(service):
         update_authorization()
     if service == "cloudwatch":
         tag_dashboards()
+    if service in ("cognitoidp", "cognito-idp"):
+        describe_mfa()
     if service == "dynamodb":
         streams_again()
     if service == "ec2":

@@ -45,7 +45,7 @@ const (
 func (a *arena) mayHappen(t *enginetest.Turn) {
 	a.note("%s", t)
 	bucket, key, _ := strings.Cut(t.Resource, "/")
-	if after, ok := a.beaten[t.Owner]; ok && t.Arrival > after && slices.Contains(changing, t.Call) {
+	if after, ok := a.beaten[t.Owner]; ok && t.Arrival > after && slices.Contains(changing, t.Call) && !a.updateInProgress(t) {
 		a.t.Errorf("%s was begun when it was known that the stack is another's", t)
 	}
 	switch {
@@ -67,6 +67,15 @@ func (a *arena) mayHappen(t *enginetest.Turn) {
 			t.Forbidden = "the bucket was there when it was looked for"
 		}
 	}
+}
+
+// updateInProgress reports whether a request belongs to an update that started before its run
+// knew of the other. An update that follows a killed one reads the resource first.
+func (a *arena) updateInProgress(t *enginetest.Turn) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	before := a.story[:slices.Index(a.story, t.Owner+" knows that the stack is another's")]
+	return a.duel.takeover && t.Call == "cloudcontrolapi:UpdateResource" && slices.Contains(before, t.Owner+" starts on "+t.Resource)
 }
 
 // happened sees what came of it.

@@ -152,6 +152,9 @@ func (a *arena) engine(who, bucket string, client aws.HTTPClient) *engine.Engine
 	return engine.New(engine.Config{
 		AWS: config, Bucket: state.Wanted{Environment: bucket}, Prefix: state.DefaultPrefix, Owner: who, Version: "test", Window: window,
 		Observe: func(e engine.Event) {
+			if e.Kind == engine.ResourceStarted {
+				a.note("%s starts on %s %s", who, e.Type, e.PhysicalID)
+			}
 			if e.Kind == engine.Warning || e.Kind == engine.ResourceFailed {
 				a.note("%s: %s %s %s", who, e.Kind, e.LogicalID, e.Text)
 			}

@@ -189,13 +189,13 @@ func (g *goal) findOccupied(ctx context.Context) {
 
 // usedByResumedCreate returns the new resources that an update refers to if it completed an
 // earlier run's create. Such an update is not reverted, so the resource stays as it is unless
-// that create is rolled back too.
+// that create is rolled back in the same step.
 func (g *goal) usedByResumedCreate(op *state.Operation, created map[string]*state.Resource) []string {
 	row := g.inv.Row(op.LogicalID)
 	if row == nil || op.ChangeType != state.OpUpdate || op.Previous == nil || staterow.Replaced(op) || staterow.Begun(g.router, op.Previous) == nil {
 		return nil
 	}
-	if !g.sameRun() && slices.ContainsFunc(slices.Concat(g.operations, g.older), func(other *state.Operation) bool {
+	if slices.ContainsFunc(g.operations, func(other *state.Operation) bool {
 		return other.LogicalID == op.LogicalID && (other.ChangeType == state.OpCreate || staterow.Replaced(other))
 	}) {
 		return nil

@@ -23,7 +23,7 @@ func (d *deployer) apply(ctx context.Context) error {
 	changing := d.plan.ChangesResources() || d.hasUnplannedWork()
 	s.setPlan(d.plan.Plan, d.plan.Plan.Changed())
 	cp.Inventory.Apply(addedReferences(d.plan.Evaluator()))
-	if d.parent == nil && d.initial() { // even if it does not finish, later plans must notice a stack that left the app
+	if d.parent == nil && (d.initial() || d.appGrew()) { // even if it does not finish, later plans must notice a stack that left the app
 		cp.Inventory.Apply(inventory.SiblingsSet{Names: s.session.selected.Siblings(s.target)})
 	}
 	imports := watchImports(ctx, cp, d.plan.Evaluator(), d.before.Record)

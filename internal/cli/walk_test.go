@@ -36,7 +36,7 @@ var (
 func TestWalk(t *testing.T) {
 	tier.Require(t, tier.Full)
 	lab := newCrashLab(t)
-	var runs, disturbed, advised, drifted, wrong atomic.Int64
+	var runs, disturbed, advised, wrong atomic.Int64
 	t.Run("", func(t *testing.T) {
 		for seed := *firstWalk; seed < *firstWalk+*walks; seed++ {
 			t.Run(fmt.Sprint(seed), func(t *testing.T) {
@@ -48,9 +48,6 @@ func TestWalk(t *testing.T) {
 					if t.Failed() {
 						wrong.Add(1)
 						t.Logf("the walk:\n%s", &k.log)
-					} else if k.drifted {
-						drifted.Add(1)
-						t.Logf("drifted:\n%s", &k.log)
 					} else if k.refused {
 						advised.Add(1)
 					}
@@ -59,8 +56,8 @@ func TestWalk(t *testing.T) {
 			})
 		}
 	})
-	t.Logf("%d walks of %d runs, %d of them disturbed: %d needed what a refusal advised, %d kept a killed update, %d ended wrong",
-		*walks, runs.Load(), disturbed.Load(), advised.Load(), drifted.Load(), wrong.Load())
+	t.Logf("%d walks of %d runs, %d of them disturbed: %d needed what a refusal advised, %d ended wrong",
+		*walks, runs.Load(), disturbed.Load(), advised.Load(), wrong.Load())
 }
 
 // traits are what an app may have otherwise than the first one. Each is a resource of which
@@ -97,10 +94,9 @@ var traits = []string{
 // A walk is a world in which a seed decides what is run.
 type walk struct {
 	*crashWorld
-	dice            *rand.Rand
-	has             []bool // the traits of the app
-	log             strings.Builder
-	killed, drifted bool
+	dice *rand.Rand
+	has  []bool // the traits of the app
+	log  strings.Builder
 
 	runs, disturbed int
 }
@@ -140,7 +136,7 @@ func (k *walk) take() {
 		k.kept(made(k.t, k.aws.Sandbox)) // which wants a record to name all that there is
 		k.settleLateCreates()
 		k.finish([]string{"diff", "--app", "walk", "--fail"})
-		k.wantNoDrift()
+		k.finish([]string{"drift", "--all"})
 	}
 	k.finish(destroyWalk)
 	if left := made(k.t, k.aws.Sandbox); !slices.Equal(left, empty) {
@@ -255,7 +251,6 @@ func (k *walk) step(args []string) {
 	go func() { cmd.Wait(); close(exited); end() }()
 	struck := func(r sandbox.Request) bool { return r.Fault == f.ID && (!f.Hold || r.State != sandbox.Open) }
 	if _, err := k.aws.Await(ended, 1, struck); err == nil && signal != nil {
-		k.killed = k.killed || signal == syscall.SIGKILL
 		cmd.Process.Signal(signal)
 	}
 	if <-ended.Done(); ended.Err() == context.DeadlineExceeded {
@@ -336,18 +331,3 @@ func (k *walk) settleLateCreates() {
 }
 
 var ledgerTime = regexp.MustCompile(`("(?:firstSent|failed|abandoned)At":\s*)\d+`)
-
-// wantNoDrift lets pass what a kill leaves of a quick update that the app takes back (P-10).
-func (k *walk) wantNoDrift() {
-	said, ok := k.calmly([]string{"drift", "--all"})
-	if k.drifted = !ok; ok {
-		return
-	}
-	found := regexp.MustCompile(`(?m)^  \[-\] \w+|^      - \w+`).FindAllString(said, -1)
-	if !k.killed || found == nil || slices.ContainsFunc(found, func(line string) bool { return !updated.MatchString(line) }) {
-		k.t.Errorf("drift:\n%s", said)
-	}
-}
-
-// updated are the properties that traits change in place.
-var updated = regexp.MustCompile(`- (VisibilityTimeout|Threshold|Dimensions|AlarmActions|Name|Value|Role|Targets|PolicyDocument)$`)

@@ -328,6 +328,14 @@ func (k *walk) settleLateCreates() {
 		}
 	}
 	k.finish(deployWalk)
+	said, _ := k.calmly(deployWalk)
+	for _, command := range slices.Compact(slices.Sorted(slices.Values(advisedDiscard.FindAllString(said, -1)))) {
+		k.refused = true
+		k.finish(strings.Fields(strings.ReplaceAll(command, "'", "")))
+	}
 }
+
+// advisedDiscard matches the advice for a create whose result cannot be looked up.
+var advisedDiscard = regexp.MustCompile(`state orphan \S+ --pending \S+ --yes`)
 
 var ledgerTime = regexp.MustCompile(`("(?:firstSent|failed|abandoned)At":\s*)\d+`)

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -30,10 +31,28 @@ func (m *team) checkItems(a action, p *process) {
 			return
 		}
 		// A revert may return to a store that has the app's earlier items.
-		if m.counts["stores checked for their items"]++; ok && r != old.resource && !m.contents[r].inService {
+		if m.counts["stores checked for their items"]++; ok && r != old.resource && !m.contents[r].inService && !m.wasRetained(r) {
 			m.violate(itemsLost, r, "%s is now %s, but the app's items were in %s", s.location, r.id, old.resource.id)
 		}
 		m.serving[id] = served{r, m.contents[r]}
+	}
+}
+
+func (m *team) wasRetained(r *resource) bool {
+	return slices.ContainsFunc(m.processes, func(p *process) bool { return slices.Contains(p.retained, r.id) })
+}
+
+// noteSelection tracks whether Data left the app before any deploy of App had it in its assembly.
+// No remaining stack then knows of it.
+func (m *team) noteSelection(a action) {
+	resources, _ := m.tree.templates("")
+	switch declared := len(resources[otherStackName]) > 0; {
+	case a.option("only") == otherStackName:
+		m.deployedAlone = !m.deployedTogether
+	case !declared && m.deployedAlone:
+		maps.DeleteFunc(m.serving, func(_ string, s served) bool { return topStack(s.contents.location()) == otherStackName })
+	default:
+		m.deployedAlone, m.deployedTogether = false, declared
 	}
 }
 

@@ -33,7 +33,7 @@ var budgets = map[string]budget{
 	"nested, no change":        {requests: 62, chain: 6},  // each nested stack's record is read, side by side
 
 	// Each of the other state files is downloaded once.
-	crowdedBucket[1].name: {requests: 380, chain: 30},
+	crowdedBucket[1].name: {requests: 380, chain: 27},
 	crowdedBucket[3].name: {requests: 430, chain: 40},
 
 	"5,000 resources, plan":                      {requests: 8, chain: 5}, // one lists the other stacks, and one checks the managed policy of all roles

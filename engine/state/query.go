@@ -6,7 +6,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/snappy"
 
 	"github.com/org/cdkd-action/engine/internal/iosync"
 )
@@ -75,7 +75,7 @@ func (s *Store) readListed(ctx context.Context, ref Ref, listed ETag, q Query) (
 		if err != nil {
 			return r, k.reading(err)
 		}
-		d.etag, d.body, d.producers, d.shared = etag, bytes.Clone(s2.Encode(nil, body)), r.producers(), nil
+		d.etag, d.body, d.producers, d.shared = etag, bytes.Clone(snappy.Encode(nil, body)), r.producers(), nil
 	}
 	switch {
 	case q.omits(d.producers):
@@ -92,7 +92,7 @@ func (s *Store) readListed(ctx context.Context, ref Ref, listed ETag, q Query) (
 }
 
 func (d *download) parse(key string) (*Record, error) {
-	body, err := s2.Decode(nil, d.body)
+	body, err := snappy.Decode(nil, d.body)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func (p *Plan) markReplaced(c *plan.Change, old *state.Resource) {
 		c.Exchange, p.unprotected = plan.Exchanged, append(p.unprotected, text)
 	} else if source := reusedBackup(c, old); source != "" {
 		p.unprotected = append(p.unprotected, fmt.Sprintf("%s (%s): its replacement is restored from the same %s, without the data written since. "+
-			"To keep using that data, revert the change or restore from a current backup", c.LogicalID, c.Type, source))
+			"To keep using that data, restore from a current backup, or revert the change before it is deployed", c.LogicalID, c.Type, source))
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/org/cdkd-action/engine/schema"
 	"github.com/org/cdkd-action/engine/value"
 )
 
@@ -24,20 +23,14 @@ import (
 //	var createQueue = provider.Bind[sqs.CreateQueueInput](
 //		provider.Bag("Attributes", "DelaySeconds", "RedrivePolicy"))
 type Binding[In any] struct {
-	mapping
-	finish []func(*Request, *In) error
+	// Not embedded: the compiler would generate each of its methods for every input type.
+	mapping mapping
 }
 
 // An Input is a Binding of any input type.
-type Input interface {
-	// covers tells whether the binding takes a top-level property, and which
-	// dotted paths below it, if any, it has no member for.
-	covers(property string, shape *schema.Property) (takes bool, missing []string)
-	// carries tells whether the binding sends what is at a path by itself.
-	carries(path []string) bool
-	// bind returns the error of building the input.
-	bind(r *Request) error
-}
+type Input interface{ untyped() *mapping }
+
+func (b *Binding[In]) untyped() *mapping { return &b.mapping }
 
 // mapping is the part of a binding that does not depend on the input's type.
 type mapping struct {
@@ -52,7 +45,7 @@ type mapping struct {
 	id     []string
 	token  []string
 	done   map[string]bool // properties that a Finish takes
-	last   []any           // func(*Request, *In) error
+	finish []finisher
 
 	textBytes bool
 
@@ -61,6 +54,12 @@ type mapping struct {
 	together [][]string
 
 	fields sync.Map // reflect.Type → map[string][]int
+}
+
+// A finisher is the function of a Finish option. in points to a value of type typ.
+type finisher struct {
+	typ reflect.Type
+	set func(r *Request, in any) error
 }
 
 type bagEntry struct{ member, key string }
@@ -181,8 +180,12 @@ func TextBytes() Option { return optionFunc(func(m *mapping) { m.textBytes = tru
 
 // Finish has the last word on an input, and takes the properties named.
 func Finish[In any](set func(r *Request, in *In) error, properties ...string) Option {
+	return finisher{reflect.TypeFor[In](), func(r *Request, in any) error { return set(r, in.(*In)) }}.taking(properties)
+}
+
+func (f finisher) taking(properties []string) Option {
 	return optionFunc(func(m *mapping) {
-		m.last = append(m.last, set)
+		m.finish = append(m.finish, f)
 		for _, p := range properties {
 			m.done[p] = true
 		}
@@ -193,61 +196,82 @@ func Finish[In any](set func(r *Request, in *In) error, properties ...string) Op
 // panics when an option names a member that the input does not have: bindings
 // are made when the program starts, from text in its source.
 func Bind[In any](opts ...Option) *Binding[In] {
-	b := &Binding[In]{mapping: mapping{
-		typ:    reflect.TypeFor[In](),
+	b := new(Binding[In])
+	b.mapping.configure(reflect.TypeFor[In](), opts)
+	b.mapping.mustFit()
+	return b
+}
+
+func (m *mapping) configure(typ reflect.Type, opts []Option) {
+	*m = mapping{
+		typ:    typ,
 		rename: Rename{}, clear: Clear{},
 		skip: map[string]bool{}, bags: map[string]bagEntry{}, custom: map[string]converter{},
 		asJSON: map[string]bool{}, done: map[string]bool{},
-	}}
+	}
 	for _, o := range opts {
-		o.apply(&b.mapping)
+		o.apply(m)
 	}
-	for _, f := range b.last {
-		set, ok := f.(func(*Request, *In) error)
-		if !ok {
-			panic(fmt.Sprintf("bind %s: Finish takes another input: %T", b.typ, f))
-		}
-		b.finish = append(b.finish, set)
-	}
-	for _, member := range append(append([]string{}, b.id...), b.token...) {
-		if _, exact := b.typ.FieldByName(member); !exact && b.field(b.typ, member) == nil { // which is slow for the start of a process
-			panic(fmt.Sprintf("bind %s: it has no member %s", b.typ, member))
+}
+
+// mustFit panics if an option does not fit the input's type.
+func (m *mapping) mustFit() {
+	typ := m.typ
+	for _, f := range m.finish {
+		if f.typ != typ {
+			panic(fmt.Sprintf("bind %s: Finish takes another input: %s", typ, f.typ))
 		}
 	}
-	for p, e := range b.bags {
-		if f := b.field(b.typ, e.member); f == nil || b.typ.FieldByIndex(f).Type != reflect.TypeFor[map[string]string]() {
-			panic(fmt.Sprintf("bind %s: member %s for property %s is not a map of strings", b.typ, e.member, p))
+	for _, member := range slices.Concat(m.id, m.token) {
+		if _, exact := typ.FieldByName(member); !exact && m.field(typ, member) == nil { // which is slow for the start of a process
+			panic(fmt.Sprintf("bind %s: it has no member %s", typ, member))
 		}
 	}
-	return b
+	for p, e := range m.bags {
+		if f := m.field(typ, e.member); f == nil || typ.FieldByIndex(f).Type != reflect.TypeFor[map[string]string]() {
+			panic(fmt.Sprintf("bind %s: member %s for property %s is not a map of strings", typ, e.member, p))
+		}
+	}
 }
 
 // Input returns the SDK input for a request.
 func (b *Binding[In]) Input(r *Request) (*In, error) {
-	in := new(In)
-	v := reflect.ValueOf(in).Elem()
-	d := decoder{mapping: &b.mapping, request: r}
-	d.members(v, "", b.toSend(r))
-	d.text(v, b.id, r.PhysicalID)
-	d.text(v, b.token, r.Token)
+	built, err := b.mapping.input(r)
+	in, _ := built.(*In)
+	return in, err
+}
+
+// input returns a pointer to a new value of the mapping's type.
+func (m *mapping) input(r *Request) (any, error) {
+	in := reflect.New(m.typ)
+	d := decoder{mapping: m, request: r}
+	d.members(in.Elem(), "", m.toSend(r))
+	d.text(in.Elem(), m.id, r.PhysicalID)
+	d.text(in.Elem(), m.token, r.Token)
 	if d.err != nil {
 		return nil, d.err
 	}
-	for _, f := range b.finish {
-		if err := f(r, in); err != nil {
+	for _, f := range m.finish {
+		if err := f.set(r, in.Interface()); err != nil {
 			return nil, err
 		}
 	}
-	return in, nil
+	return in.Interface(), nil
 }
 
 // Changed tells whether an update changes a property that the binding takes.
-func (b *Binding[In]) Changed(d Diff) bool { return slices.ContainsFunc(d.changed, b.Takes) }
+func (b *Binding[In]) Changed(d Diff) bool { return b.mapping.takesAny(d.changed...) }
 
 // Takes tells whether the binding sends a top-level property.
-func (b *Binding[In]) Takes(property string) bool {
-	takes, _ := b.covers(property, nil)
-	return takes
+func (b *Binding[In]) Takes(property string) bool { return b.mapping.takesAny(property) }
+
+func (m *mapping) takesAny(properties ...string) bool {
+	for _, p := range properties {
+		if takes, _ := m.covers(p, nil); takes {
+			return true
+		}
+	}
+	return false
 }
 
 // cleared returns the properties, with the values that reset what was removed.
@@ -297,14 +321,7 @@ func with(o *value.Object, steps []string, v any) *value.Object {
 	return c
 }
 
-func (m *mapping) sendsToken() bool { return len(m.token) > 0 }
-
 // SendsToken reports whether a binding of the type's create has the [Token] option.
 func (d *Driver) SendsToken() bool {
-	for _, input := range d.res.Inputs {
-		if m, ok := input.(interface{ sendsToken() bool }); ok && m.sendsToken() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(d.res.Inputs, func(in Input) bool { return len(in.untyped().token) > 0 })
 }

@@ -9,7 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// covers implements Input.
+// covers reports whether the binding takes a top-level property, and which dotted
+// paths below it, if any, it has no member for.
 func (m *mapping) covers(property string, shape *schema.Property) (takes bool, missing []string) {
 	if !m.takesTop(property) || m.skip[property] {
 		return false, nil
@@ -166,7 +167,7 @@ func (r Resource) missing(property string, shape *schema.Property) (paths []stri
 		}
 	}
 	for _, in := range r.inputsOf(property) {
-		takes, missing := in.covers(property, shape)
+		takes, missing := in.untyped().covers(property, shape)
 		switch {
 		case !takes:
 		case !ok:

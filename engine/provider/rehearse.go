@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"sync/atomic"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -100,16 +99,11 @@ func (h *Rehearsal) try(step func() error) error {
 // bindAll builds the inputs that take a changed property, including those of later calls.
 func bindAll(inputs []Input, r *Request, d Diff) error {
 	for _, in := range inputs {
-		if slices.ContainsFunc(d.changed, func(p string) bool { takes, _ := in.covers(p, nil); return takes }) {
-			if err := in.bind(r); err != nil {
+		if m := in.untyped(); m.takesAny(d.changed...) {
+			if _, err := m.input(r); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
-}
-
-func (b *Binding[In]) bind(r *Request) error {
-	_, err := b.Input(r)
-	return err
 }

@@ -21,15 +21,8 @@ import (
 // Only Rename, Skip, Bag and JSON mean something here; Custom values are left
 // out, for the caller to set.
 func Unbind(from any, shape *schema.Type, opts ...Option) *value.Object {
-	m := mapping{
-		typ:    reflect.TypeOf(from),
-		rename: Rename{}, clear: Clear{},
-		skip: map[string]bool{}, bags: map[string]bagEntry{}, custom: map[string]converter{},
-		asJSON: map[string]bool{}, done: map[string]bool{},
-	}
-	for _, o := range opts {
-		o.apply(&m)
-	}
+	var m mapping
+	m.configure(reflect.TypeOf(from), opts)
 	s := reflect.ValueOf(from)
 	for s.Kind() == reflect.Pointer {
 		if s.IsNil() {

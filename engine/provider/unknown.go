@@ -107,14 +107,14 @@ func drop(v any, path []string) {
 // functions of a description read by hand is only what they know.
 func (r Resource) carries(path []string) bool {
 	for _, in := range r.inputsOf(path[0]) {
-		if in.carries(path) {
+		if in.untyped().carries(path) {
 			return true
 		}
 	}
 	return false
 }
 
-// carries implements Input.
+// carries reports whether the binding sends the value at a path by itself.
 func (m *mapping) carries(path []string) bool {
 	if !m.takesTop(path[0]) {
 		return false

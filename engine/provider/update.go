@@ -160,6 +160,6 @@ func (d *Driver) refused(rest Diff) []string {
 		return nil
 	}
 	return rest.without(d.res.Handled...).where(func(p string) bool {
-		return !slices.ContainsFunc(d.res.Updates, func(in Input) bool { takes, _ := in.covers(p, nil); return takes })
+		return !slices.ContainsFunc(d.res.Updates, func(in Input) bool { return in.untyped().takesAny(p) })
 	})
 }

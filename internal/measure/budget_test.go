@@ -114,7 +114,7 @@ func holdSize(t *testing.T, program string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, flags := range append([]string{"-trimpath -buildvcs=false -tags release,timetzdata", "-s -w -buildid="}, notInlined...) {
+	for _, flags := range append([]string{"-trimpath -buildvcs=false -tags release,timetzdata", "-s -w -buildid="}, gcflags...) {
 		if !strings.Contains(string(image), flags) {
 			t.Errorf("the Dockerfile does not build with %s, which is measured", flags)
 		}

@@ -38,7 +38,7 @@ const cloudControlDelay = 5 * time.Second
 // build makes the binary as the Dockerfile does.
 func build(ctx context.Context, dir string) (program string, err error) {
 	program = filepath.Join(dir, "cdkd-action")
-	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-trimpath", "-buildvcs=false", "-tags", "release,timetzdata"}, notInlined,
+	cmd := exec.CommandContext(ctx, "go", slices.Concat([]string{"build", "-trimpath", "-buildvcs=false", "-tags", "release,timetzdata"}, gcflags,
 		[]string{"-ldflags", "-s -w -buildid=", "-o", program, "github.com/org/cdkd-action/cmd/action"})...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -47,9 +47,10 @@ func build(ctx context.Context, dir string) (program string, err error) {
 	return program, nil
 }
 
-// notInlined are those flags of the Dockerfile that keep the binary small.
-var notInlined = []string{
-	"-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l",
+// gcflags are the compiler flags of the Dockerfile.
+var gcflags = []string{
+	"-gcflags=all=-dwarf=false",
+	"-gcflags=github.com/aws/aws-sdk-go-v2/service/...=-l -dwarf=false",
 }
 
 // A ground is where the program runs: an AWS, and a folder for its files.

@@ -90,14 +90,15 @@ func (a *adviser) findDeparted(ctx context.Context, warn bool) (all []move.Plann
 			if count == 0 || !slices.Contains(former, name) && !slices.Contains(record.Siblings, p.plan.Stack) && !a.recreates(record) {
 				continue
 			}
-			if p.stack.foreign(ctx, name, a.region) {
+			owner := p.stack.ownerOf(ctx, name, a.region)
+			if owner.Foreign {
 				continue
 			}
 			if reported[name] = true; !warn {
 				continue
 			}
 			p.stack.report.Warn("stack %s is no longer in the app and still has %s. If it was renamed, map them to the new stack, which otherwise gets empty resources; "+
-				"to delete them and their data, run %s", name, amount.Of(count, "resource"), advice.Command("state destroy", name, "--stack-region", a.region))
+				"to delete them and their data, run %s", name+owner.Caution, amount.Of(count, "resource"), advice.Command("state destroy", name, "--stack-region", a.region))
 		}
 	}
 	for _, name := range run.SortedKeys(records) {
@@ -172,10 +173,10 @@ func storesIn(record *state.Record) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(record.LogicalIDs())), func(id string) bool { return !plan.RemovalNeedsConsent(record.Row(id).ResourceType) })
 }
 
-// foreign reports whether another repository than that of s deploys a stack of its account.
-func (s *stack) foreign(ctx context.Context, name, region string) bool {
+// ownerOf returns the owner of another stack in the account of s.
+func (s *stack) ownerOf(ctx context.Context, name, region string) run.Owner {
 	store := s.session.run.Store
-	return s.env.OfOtherRepository(ctx, store.Stack(name, region), store.Stack(s.target.Name, s.target.Region))
+	return s.env.OwnerOf(ctx, store.Stack(name, region), store.Stack(s.target.Name, s.target.Region))
 }
 
 // foreign reports whether another repository deployed the resources that the plan removes.

@@ -196,11 +196,8 @@ func (d *deployer) releaseRemedy(ctx context.Context, consumers []refgraph.Stack
 			inApp = append(inApp, c)
 		case c.Account != self.Account: // a command would act on this account
 			steps = append(steps, fmt.Sprintf("stack %s is not in this app: deploy or destroy it there", c.Describe(self.Account)))
-		case s.foreign(ctx, c.Name, c.Region):
-			steps = append(steps, fmt.Sprintf("stack %s belongs to another repository: have its owner deploy it", c.Name))
 		default:
-			steps = append(steps, fmt.Sprintf("stack %s is not in this app: deploy it from its own app or, if it is obsolete, delete it and its data with `%s`",
-				c.Name, advice.Command("state destroy", c.Name, "--stack-region", c.Region)))
+			steps = append(steps, outsideConsumerStep(c, s.ownerOf(ctx, c.Name, c.Region)))
 		}
 	}
 	last := "deploy " + self.Name + " again"
@@ -208,6 +205,15 @@ func (d *deployer) releaseRemedy(ctx context.Context, consumers []refgraph.Stack
 		last = "deploy " + self.Name + " together with " + describeStacks(inApp, self) + ", or after it,"
 	}
 	return strings.Join(append(steps, last+" to delete the old resources"), "; then ")
+}
+
+// outsideConsumerStep says what to do about a consumer that is in the account but not in the app.
+func outsideConsumerStep(c refgraph.Stack, owner run.Owner) string {
+	if owner.Foreign {
+		return fmt.Sprintf("stack %s belongs to another repository: have its owner deploy it", c.Name)
+	}
+	return fmt.Sprintf("stack %s is not in this app: deploy it from its own app or, if it is obsolete, delete it and its data with `%s`",
+		c.Name+owner.Caution, advice.Command("state destroy", c.Name, "--stack-region", c.Region))
 }
 
 // closure returns the members and those of all that are linked to them, possibly indirectly.

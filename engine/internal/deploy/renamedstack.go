@@ -32,9 +32,13 @@ func (a *adviser) warnOfPossibleRenames(ctx context.Context) {
 	for _, p := range added {
 		if err != nil {
 			p.stack.report.Detail("could not check whether the stack was renamed: %v", err)
-		} else if m, found := a.possibleRename(p, recorded); found && !p.stack.foreign(ctx, m.From.TopStack(), a.region) {
+		} else if m, found := a.possibleRename(p, recorded); found {
+			owner := p.stack.ownerOf(ctx, m.From.TopStack(), a.region)
+			if owner.Foreign {
+				continue
+			}
 			p.stack.report.Warn("stack %s is new, and has the data stores of stack %s, which is not in this app. If it was renamed, add %q: %q to the mapping file "+
-				"and run diff for the other entries; otherwise %[1]s starts with empty data stores", p.plan.Stack, m.From.TopStack(), m.From, m.To)
+				"and run diff for the other entries; otherwise %[1]s starts with empty data stores", p.plan.Stack, m.From.TopStack()+owner.Caution, m.From, m.To)
 		}
 	}
 }

@@ -114,7 +114,7 @@ func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Re
 			for more := true; more; l, more = parent(l.Stack) {
 				if l.Stack == stack && slices.Contains(busy, l.LogicalID) {
 					next := "roll back stack " + l.TopStack() + " or deploy the app as it was before the move, then try again"
-					if held := s.releaseHold(l.TopStack()); held != "" {
+					if held := s.holdRemedy(l.TopStack()); held != "" {
 						next = held
 					} else if stack == l.TopStack() && len(before.LogicalIDs()) == 0 { // the earlier app may lack the stack
 						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: " + advice.Command("state destroy", stack, "--stack-region", s.App.Region)
@@ -127,8 +127,8 @@ func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Re
 	return nil
 }
 
-// releaseHold says how to finish a cleanup that waits for a stack's consumers, or returns "".
-func (s *Snapshot) releaseHold(stack string) string {
+// holdRemedy says how to finish a cleanup that waits for a stack's consumers, or returns "".
+func (s *Snapshot) holdRemedy(stack string) string {
 	var consumers []string
 	for _, c := range cmp.Or(s.After[stack], &state.Record{}).CleanupAwaits {
 		consumers = append(consumers, c.Name)

@@ -28,7 +28,7 @@ type NameTakenError struct {
 	OfApp                   bool // the other stack is in the same app
 
 	destination plan.Location // of a mapping entry for the resource; zero if it cannot be moved
-	foreign     bool          // another repository deploys the other stack
+	owner       run.Owner     // of the other stack
 }
 
 func (e *NameTakenError) Error() string {
@@ -47,13 +47,13 @@ func (e *NameTakenError) reason() string {
 func (e *NameTakenError) Remedy() string {
 	move := fmt.Sprintf("remove %s from stack %s and add the mapping entries that diff then suggests", e.HolderID, e.Stack)
 	switch from := (plan.Location{Stack: e.Stack, LogicalID: e.HolderID}); {
-	case e.foreign:
+	case e.owner.Foreign:
 		return "give " + e.LogicalID + " another name: the existing resource belongs to another repository"
 	case e.OfApp:
 	case e.destination != plan.Location{}:
-		move = fmt.Sprintf("make sure that no app still declares it in stack %s, add %q: %q to the mapping file, and run diff for related entries", e.Stack, from, e.destination)
+		move = fmt.Sprintf("make sure that no app still declares it in stack %s, add %q: %q to the mapping file, and run diff for related entries", e.Stack+e.owner.Caution, from, e.destination)
 	default:
-		move = fmt.Sprintf("remove it from the state of %s: %s", e.Stack, advice.Command("state orphan", e.Stack, "--stack-region", e.Region, "--resource", e.HolderID))
+		move = fmt.Sprintf("remove it from the state of %s: %s", e.Stack+e.owner.Caution, advice.Command("state orphan", e.Stack, "--stack-region", e.Region, "--resource", e.HolderID))
 	}
 	return "give " + e.LogicalID + " another name; to move the existing resource, " + move
 }
@@ -127,7 +127,7 @@ func (c *Claims) holderIn(ctx context.Context, stacks []state.Surveyed, wanted w
 			itself := s.Ref == c.stack.Ref() && id == wanted.logicalID
 			if !itself && inScope(c.stack, s.Region, wanted.typ) && wanted.heldBy(s.Record.Row(id)) {
 				e := c.takenBy(wanted, s.Ref, id, false)
-				e.foreign = c.stack.Run.Env.OfOtherRepository(ctx, c.stack.Run.Store.Stack(s.Stack, s.Region), c.stack.Run.Store.Stack(c.stack.Ref().Stack, c.stack.Ref().Region))
+				e.owner = c.stack.Run.Env.OwnerOf(ctx, c.stack.Run.Store.Stack(s.Stack, s.Region), c.stack.Run.Store.Stack(c.stack.Ref().Stack, c.stack.Ref().Region))
 				return e
 			}
 		}

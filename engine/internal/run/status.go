@@ -90,22 +90,3 @@ func (e *Env) MissingStates(ctx context.Context, store *state.Store, wholeBucket
 	}
 	return all, err
 }
-
-// OfOtherRepository reports whether another repository deploys a stack. Advice must leave such
-// a stack alone. Outside a workflow, the caller's repository is the one that deploys own.
-func (e *Env) OfOtherRepository(ctx context.Context, objects, own *state.Stack) bool {
-	owner, caller := ownerOf(ctx, objects), e.Config.Caller.Origin
-	if owner.Repository != "" && caller.Repository == "" {
-		caller = ownerOf(ctx, own)
-	}
-	return owner.OtherRepository(caller)
-}
-
-// ownerOf returns the origin of a stack's latest commit, which is zero if it is unknown.
-func ownerOf(ctx context.Context, objects *state.Stack) state.Origin {
-	record, _ := objects.ReadDeployments(ctx)
-	if latest := record.LatestCommit(); latest != nil {
-		return latest.Origin
-	}
-	return state.Origin{}
-}

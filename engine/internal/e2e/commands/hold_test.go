@@ -329,6 +329,10 @@ func TestHoldFollowsStateAcrossCommits(t *testing.T) {
 			}
 			failConsumerOnce(v.AWS)
 			wantRun(t, deployFrom("acme/web", "Web", third), result.Failed)
+			wantWarning(t, deployData(v, enginetest.Stacks{"Data": third["Data"]}, true), "stack Web (deployed by acme/web; change it only if")
+			denied := v.AWS.AddFault(sandbox.Fault{Service: "s3", Mentions: "Web/us-east-1/deployed.json", Status: 403, Code: "AccessDenied"})
+			wantWarning(t, deployFrom("acme/data", "Data", third), "stack Web (its owner could not be read; change it only if")
+			v.AWS.RemoveFault(denied)
 			for _, run := range []*result.Run{deployFrom("acme/data", "Data", third), deployData(v, enginetest.Stacks{"Data": third["Data"]}, true)} {
 				if wantWarning(t, run, "have its owner deploy it"); strings.Contains(fmt.Sprint(run.Stacks[0].Warnings), "state destroy") {
 					t.Error(run.Stacks[0].Warnings)

@@ -110,6 +110,7 @@ func TestCrash(t *testing.T) {
 // before its journal and its ledger say so: nothing is left to change then but
 // what its creates may have left (S-213).
 func TestCrashAfterRollback(t *testing.T) {
+	t.Parallel()
 	tier.Require(t, tier.Integration)
 	aws := startMoto(t)
 	story := crashStories[slices.IndexFunc(crashStories, func(s crashStory) bool { return s.name == "failed deploy" })]
@@ -130,6 +131,7 @@ func TestCrashAfterRollback(t *testing.T) {
 // nobody may look, no other is made, however often it is deployed, and a destroy
 // forgets nothing, until a person has looked and does what is said (P-17, P-28).
 func TestCrashBeforeAChange(t *testing.T) {
+	t.Parallel()
 	tier.Require(t, tier.Integration)
 	aws := startMoto(t)
 	story := crashStories[0]
@@ -188,6 +190,7 @@ func (w *crashWorld) forgetting(commands ...[]string) (remedy []string) {
 // does not have any more when it is deployed next, and has the lock removed by
 // hand: that something goes, though nothing else changes (S-238).
 func TestStraysAfterForceUnlock(t *testing.T) {
+	t.Parallel()
 	tier.Require(t, tier.Integration)
 	w := newCrashWorld(t, startMoto(t))
 	w.must([]string{"deploy", "--app", "crash"})

@@ -25,6 +25,7 @@ type leakCase struct {
 // the process's own environment. No part of one, in any form, is in what a run
 // prints, writes, records or tells GitHub (S-154, S-155, S-160, G-8.4, G-8.11).
 func TestNoSecretInAnySink(t *testing.T) {
+	t.Parallel()
 	w := newLeakWorld(t)
 	base := []string{"INPUT_APP=app", "INPUT_ALL=true", "INPUT_VERBOSE=true",
 		"INPUT_PARAMETERS=Planted:Password=" + planted["NoEcho"] + "\nPlanted:Pin=" + planted["pin"]}
@@ -143,6 +144,7 @@ func (w *leakWorld) cancel(p *os.Process) {
 // secret is refused, and nothing is touched: the log has the name without it
 // (G-8.4, G-8.11).
 func TestNoSecretInAName(t *testing.T) {
+	t.Parallel()
 	w := newLeakWorld(t)
 	name := "Named-" + planted["stack"]
 	for _, tt := range []struct {

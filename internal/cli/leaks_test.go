@@ -24,6 +24,7 @@ import (
 
 	"github.com/org/cdkd-action/ci/github/githubtest"
 	"github.com/org/cdkd-action/ci/report"
+	"github.com/org/cdkd-action/internal/runner"
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/sandbox/s3"
 	"github.com/org/cdkd-action/internal/stateshape"
@@ -293,7 +294,7 @@ func (w *leakWorld) run(program string, meanwhile func(*os.Process), env []strin
 		h := w.people
 		switch f {
 		case "state":
-			w.kept = entries(string(text))
+			w.kept = maps.Collect(runner.Entries(string(text)))
 			h = w.machines
 		case "output":
 			h = w.machines

@@ -48,6 +48,7 @@ var notOurs = []string{"contents", "id-token"}
 // refuses nothing, and with any permission a level lower it refuses something
 // wherever the workflow uses the Action (G-8.9).
 func TestExampleWorkflowsGrantWhatIsNeeded(t *testing.T) {
+	t.Parallel()
 	files, err := filepath.Glob("../../examples/workflows/*.yml")
 	if err != nil {
 		t.Fatal(err)

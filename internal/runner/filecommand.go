@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"iter"
 	"os"
 	"strings"
 )
@@ -18,6 +19,18 @@ func readPairs(path string) ([]pair, error) {
 		return nil, err
 	}
 	return parsePairs(text)
+}
+
+// Entries returns the names and values in a file command, up to the first malformed one.
+func Entries(text string) iter.Seq2[string, string] {
+	return func(yield func(name, value string) bool) {
+		pairs, _ := parsePairs(text)
+		for _, p := range pairs {
+			if !yield(p.name, p.value) {
+				return
+			}
+		}
+	}
 }
 
 // parsePairs returns the entries before the first malformed one, too: the

@@ -1,4 +1,4 @@
-package cli
+package scripts
 
 import (
 	"cmp"
@@ -19,7 +19,7 @@ import (
 // "page HEADING N" runs the Nth command under a heading.
 func TestIncidents(t *testing.T) {
 	tier.Require(t, tier.Full)
-	page, err := os.ReadFile("../../docs/incidents.md")
+	page, err := os.ReadFile("../../../docs/incidents.md")
 	if err != nil {
 		t.Fatal(err)
 	}

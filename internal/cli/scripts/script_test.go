@@ -1,9 +1,10 @@
-package cli
+package scripts
 
 import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -18,6 +19,8 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/org/cdkd-action/examples"
+	"github.com/org/cdkd-action/internal/cli"
+	"github.com/org/cdkd-action/internal/runner"
 	"github.com/org/cdkd-action/internal/sandbox"
 	"github.com/org/cdkd-action/internal/stateshape"
 	"github.com/org/cdkd-action/internal/tier"
@@ -25,13 +28,18 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	main := func() { Main("") }
-	programs := map[string]func(){"cdkd-action": main, postName: main, withoutDeadline: mainWithoutDeadline}
-	if _, program := programs[filepath.Base(os.Args[0])]; !program {
-		signal.Stop(early.Signals) // a Ctrl-C ends the tests
-		tier.DefaultParallel(6)
-	}
-	testscript.Main(m, programs)
+	main := func() { cli.Main("") }
+	testscript.Main(suite{m}, map[string]func(){"cdkd-action": main, "cdkd-action-post": main})
+}
+
+// A suite runs only in the test process, not in the programs that it starts.
+type suite struct{ *testing.M }
+
+func (s suite) Run() int {
+	signal.Stop(early.Signals) // a Ctrl-C ends the tests
+	tier.DefaultParallel(6)
+	defer sharedAWSCLI.close()
+	return s.M.Run()
 }
 
 // TestScripts plays what users do, a page each, with the program in a process
@@ -59,16 +67,6 @@ func TestScripts(t *testing.T) {
 type awsKey struct{}
 
 const stateBucket = "state"
-
-// startSandbox starts an AWS that holds what is written to the state bucket to the
-// shapes that all of its readers know (S-2, S-4).
-func startSandbox(t *testing.T, options sandbox.Options) (*sandbox.Sandbox, error) {
-	options.Stored = stateshape.Watch(t, t.Name(), stateBucket)
-	options.Stock = &stock
-	return sandbox.Start(t.Context(), options)
-}
-
-var stock sandbox.Stock // ends with the process
 
 func setUp(t *testing.T, env *testscript.Env) error { return setUpOn(t, env, sandbox.Kumo) }
 
@@ -134,7 +132,7 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"output":              output,
 	"recall":              recallState,
 	"copy-output":         copyOutput,
-	"aws":                 awsCommand,
+	"aws":                 sharedAWSCLI.run,
 }
 
 // interrupt sends SIGINT to what runs in the background. In a step it waits
@@ -183,15 +181,6 @@ func interruptTwice(ts *testscript.TestScript, _ bool, _ []string) {
 	for _, p := range ts.BackgroundCmds() {
 		ts.Check(p.Process.Signal(syscall.SIGINT))
 		ts.Check(p.Process.Signal(syscall.SIGTERM))
-	}
-}
-
-// aws runs the aws command line against the sandbox: what is in AWS is looked
-// at by somebody else than ourselves. Its output is stdout's.
-func awsCommand(ts *testscript.TestScript, neg bool, args []string) {
-	err := ts.Exec("aws", append([]string{"--endpoint-url", awsOf(ts).URL}, args...)...)
-	if (err != nil) != neg {
-		ts.Fatalf("aws %s: %v", strings.Join(args, " "), err)
 	}
 }
 
@@ -355,41 +344,19 @@ func recallState(ts *testscript.TestScript, _ bool, _ []string) {
 }
 
 // entries reads a file command; of a name that comes twice the last counts.
-func entries(text string) map[string]string {
-	found := map[string]string{}
-	for _, e := range written(text) {
-		found[e.name] = e.value
-	}
-	return found
-}
-
-type entry struct{ name, value string }
-
-func written(text string) (all []entry) {
-	lines := strings.Split(text, "\n")
-	for i := 0; i < len(lines); i++ {
-		name, delimiter, ok := strings.Cut(lines[i], "<<")
-		if !ok {
-			continue
-		}
-		j := i + 1 + slices.Index(lines[i+1:], delimiter)
-		all = append(all, entry{name, strings.Join(lines[i+1:j], "\n")})
-		i = j
-	}
-	return all
-}
+func entries(text string) map[string]string { return maps.Collect(runner.Entries(text)) }
 
 // unreasoned tells whether a command of those that wrote the outputs failed and
 // did not say why in failure-reason (G-8.4).
 func unreasoned(text string) bool {
 	failed := false
-	for _, e := range written(text) {
+	for name, value := range runner.Entries(text) {
 		switch {
-		case e.name == "outcome" && failed:
+		case name == "outcome" && failed:
 			return true
-		case e.name == "outcome":
-			failed = slices.Contains([]string{"failed", "locked", "plan-changed", "approval-required"}, e.value)
-		case e.name == "failure-reason" && e.value != "":
+		case name == "outcome":
+			failed = slices.Contains([]string{"failed", "locked", "plan-changed", "approval-required"}, value)
+		case name == "failure-reason" && value != "":
 			failed = false
 		}
 	}

@@ -1,4 +1,4 @@
-package cli
+package scripts
 
 import (
 	"testing"
@@ -6,10 +6,11 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/tier"
 )
 
 // TestMotoScripts runs the scripts whose calls the default emulator lacks, such as PublishVersion.
 func TestMotoScripts(t *testing.T) {
-	needMoto(t)
+	tier.Require(t, tier.Integration)
 	testscript.Run(t, testscript.Params{Dir: "testdata/moto", Cmds: scriptCommands, Setup: func(env *testscript.Env) error { return setUpOn(t, env, sandbox.Moto) }})
 }

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"os"
+	"os/signal"
+	"path/filepath"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/org/cdkd-action/internal/sandbox"
+	"github.com/org/cdkd-action/internal/stateshape"
+	"github.com/org/cdkd-action/internal/tier"
+	"github.com/org/cdkd-action/signals/early"
+)
+
+const (
+	stateBucket = "state"
+	repository  = "acme/shop"
+	pullNumber  = 7
+	merged      = "0123456789012345678901234567890123456789"
+)
+
+func TestMain(m *testing.M) {
+	main := func() { Main("") }
+	programs := map[string]func(){"cdkd-action": main, postName: main, withoutDeadline: mainWithoutDeadline}
+	if _, program := programs[filepath.Base(os.Args[0])]; !program {
+		signal.Stop(early.Signals) // a Ctrl-C ends the tests
+		tier.DefaultParallel(6)
+	}
+	testscript.Main(m, programs)
+}
+
+// startSandbox starts an AWS that holds what is written to the state bucket to the
+// shapes that all of its readers know (S-2, S-4).
+func startSandbox(t *testing.T, options sandbox.Options) (*sandbox.Sandbox, error) {
+	options.Stored = stateshape.Watch(t, t.Name(), stateBucket)
+	options.Stock = &stock
+	return sandbox.Start(t.Context(), options)
+}
+
+var stock sandbox.Stock // ends with the process

@@ -57,7 +57,7 @@ func startKumo(ctx context.Context, account string) (*upstream, error) {
 		return nil, fmt.Errorf("start kumo: %w", err)
 	}
 	cmd := exec.Command(self)
-	cmd.Env = append(os.Environ(), kumoChild+"=1")
+	cmd.Env = append(os.Environ(), kumoChild+"=1", "GOGC=800") // no collection while packages initialize
 	at, stop, err := launch(ctx, cmd, kumoAddress)
 	if err != nil {
 		return nil, fmt.Errorf("start kumo: %w", err)

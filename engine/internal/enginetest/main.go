@@ -1,6 +1,7 @@
 package enginetest
 
 import (
+	"runtime/debug"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -24,6 +25,7 @@ func (m withStock) Run() int {
 // Main runs a package's tests and fails if a command leaks a goroutine. It ignores
 // the emulator's own goroutines and the regexp clock, which stops a second late.
 func Main(m *testing.M) {
+	debug.SetGCPercent(400) // each collection scans the SDK's static schemas
 	checkpoint.CrashOnViolation()
 	timescale.LateArrivalFactor = 120
 	tier.DefaultParallel(8)

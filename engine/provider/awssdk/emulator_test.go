@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"sync"
@@ -36,6 +37,7 @@ var moto struct {
 }
 
 func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // each collection scans the SDK's static schemas
 	code := m.Run()
 	if moto.Sandbox != nil {
 		moto.Close()

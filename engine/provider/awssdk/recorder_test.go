@@ -223,7 +223,7 @@ var (
 // fill makes an answer in which everything is there and well.
 func fill(v reflect.Value, operation, name string, depth int) {
 	switch {
-	case depth > 8 || ends.MatchString(name) || slices.Contains(none, operation+name):
+	case depth > 8 || isEnd(name) || slices.Contains(none, operation+name):
 		return
 	case v.Type() == reflect.TypeFor[time.Time]():
 		v.Set(reflect.ValueOf(time.Unix(1, 0)))
@@ -262,6 +262,17 @@ func fill(v reflect.Value, operation, name string, depth int) {
 // ends are the members that say that there is more to read, or that something
 // failed.
 var ends = regexp.MustCompile(`(?i)(next|continuation|pagination).*|^marker$|^position$|truncated|hasmore|^(failed|un(successful|processed)).*|^(errors?|failures?)$`)
+
+var endMatches sync.Map // member name → bool
+
+func isEnd(name string) bool {
+	matches, ok := endMatches.Load(name)
+	if !ok {
+		matches = ends.MatchString(name)
+		endMatches.Store(name, matches)
+	}
+	return matches.(bool)
+}
 
 // none are the members that a create would find to be somebody else's, and yes
 // those that must be true.

@@ -145,7 +145,7 @@ func (u *user) follow(c commit, output string, refused bool) bool {
 		added(m[1])
 	}
 	for _, m := range forceAdvice.FindAllStringSubmatch(output, -1) {
-		u.forced, u.consented = append(u.forced, strings.Replace(m[1], ".", ":", 1)), append(u.consented, m[1])
+		u.forced, u.consented = append(u.forced, m[1]), append(u.consented, m[1])
 	}
 	return len(u.consented) > consents
 }

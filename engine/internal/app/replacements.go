@@ -3,7 +3,6 @@ package app
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/org/cdkd-action/engine/guide"
 	"github.com/org/cdkd-action/engine/internal/move"
@@ -46,7 +45,7 @@ func (s *Stacks) SetReplacements(r Replacements) error {
 	for _, t := range withNested(s.targets) {
 		loops = loops || t.Template.Loops()
 		for _, resource := range t.Template.Resources {
-			known[t.Name+":"+resource.LogicalID] = true
+			known[t.Name+":"+resource.LogicalID], known[t.Name+"."+resource.LogicalID] = true, true
 			if t.Parent == nil {
 				known[resource.LogicalID] = true
 			}
@@ -61,7 +60,7 @@ func (s *Stacks) SetReplacements(r Replacements) error {
 	} {
 		for _, entry := range input.entries {
 			// Consent may name a resource that left the app. A misspelled one leads to a refusal.
-			consent := input.name == "force-stateful-recreation" && (entry == everyResource || r.ProtectData && !strings.Contains(entry, "."))
+			consent := input.name == "force-stateful-recreation" && (entry == everyResource || r.ProtectData)
 			if !known[entry] && !loops && !consent {
 				return &run.InputError{
 					What: fmt.Sprintf("%s: no selected stack has a resource %q", input.name, entry),
@@ -129,5 +128,5 @@ func (t *Target) MustDeleteFirst(router *provider.Router, c *plan.Change) bool {
 }
 
 func (t *Target) listed(entries []string, logicalID string) bool {
-	return slices.Contains(entries, t.Name+":"+logicalID) || t.Parent == nil && slices.Contains(entries, logicalID)
+	return slices.Contains(entries, t.Name+":"+logicalID) || slices.Contains(entries, t.Name+"."+logicalID) || t.Parent == nil && slices.Contains(entries, logicalID)
 }

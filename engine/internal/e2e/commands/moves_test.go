@@ -275,12 +275,12 @@ func TestMoveOutOfAnUnselectedStackWarns(t *testing.T) {
 	r.wantSaid(r.diffWith(opt), "stack Data is not selected, and no longer declares Q.")
 }
 
-func TestConsentInTheMappingSyntaxIsExplained(t *testing.T) {
+func TestConsentInTheMappingSyntax(t *testing.T) {
 	r := newRefactoring(t, revision{"Data": declare("T")})
 	opt := r.options(revision{"Data": rekeyed}, nil)
 	opt.ProtectData, opt.LoseData = true, []string{"Data.T"}
 	run, _ := r.Engine().Deploy(t.Context(), opt)
-	r.wantSaid(run, "Stack:LogicalID")
+	wantRun(t, run, result.Success)
 }
 
 // The topics stand for resources whose logical IDs the CDK derives from the stack's name.

@@ -45,7 +45,7 @@ func (s *Stack) afterImport(ctx context.Context, next *state.Record, ids []strin
 	if presence.Pending {
 		s.site.warnIf(s.dropImportedEntries(ctx, next, ids))
 	}
-	s.site.warnIf(s.Objects.Retain(ctx, presence.Retained, nil, next))
+	s.site.warnIf(s.Objects.Retain(ctx, presence.Retained, s.Inventory.Retained(), next))
 	s.site.warnIf(s.Run.Store.Exports(s.Target.Region).Update(ctx, s.Target.Name, next))
 }
 

@@ -85,7 +85,24 @@ func (i *importer) plan(ctx context.Context) error {
 	if err := i.stack.Objects.Fits(i.next); err != nil {
 		return err
 	}
-	return i.readOutputs(ctx)
+	if err := i.readOutputs(ctx); err != nil {
+		return err
+	}
+	i.retainDisplaced()
+	return nil
+}
+
+// retainDisplaced records the resources whose place an imported one takes, so that a later
+// create does not ask for their names.
+func (i *importer) retainDisplaced() {
+	for _, id := range i.before.Record.LogicalIDs() {
+		old, next := i.before.Record.Row(id), i.next.Row(id)
+		if next == nil || i.children[id] != nil || state.SameResource(old.ResourceType, old.PhysicalID, next.PhysicalID) || i.stack.Inventory.Names(old.ResourceType, old.PhysicalID) {
+			continue
+		}
+		i.prover.NoteRetained(id, old)
+		i.stack.Report.Warn("%s (%s): the import removes %s from state and does not delete it", id, old.ResourceType, old.PhysicalID)
+	}
 }
 
 // read reads the stack's state, under its lock unless this is a dry run.

@@ -50,6 +50,17 @@ func (a *AccountStacks) Siblings(t *Target) (names []string) {
 	return names
 }
 
+// UnselectedDependents names the stacks in the account and region of t that depend on it
+// directly and are not in the run.
+func (a *AccountStacks) UnselectedDependents(t *Target) (names []string) {
+	for _, other := range a.Unselected {
+		if other.Region == t.Region && !other.InOtherAccount(a.account) && slices.Contains(other.dependsOn, t.id) {
+			names = append(names, other.Name)
+		}
+	}
+	return names
+}
+
 // MayBeShared reports whether t may also belong to other environments of the app, whose
 // stacks are missing from this assembly without having left.
 func (a *AccountStacks) MayBeShared(t *Target) bool {

@@ -44,6 +44,7 @@ type Target struct {
 	Withheld        map[string][]string // by parameter, the omitted NoEcho parameters it derives from
 
 	id          string
+	dependsOn   []string       // IDs
 	deletions   move.Deletions // of a top-level stack
 	source      func(path string) assembly.Source
 	redirection *asset.Redirection
@@ -55,7 +56,7 @@ func NewTarget(s *assembly.Stack, defaultRegion string, parameters map[string]st
 	return &Target{
 		Name: s.Name, Region: cmp.Or(s.Region, defaultRegion), DisplayName: s.DisplayName, Account: s.AccountID,
 		Template: s.Template, Nested: s.Nested, Assets: s.Assets, Tags: s.Tags, Protected: s.TerminationProtection,
-		Parameters: parametersOf(s, parameters), id: s.ID, source: s.Source,
+		Parameters: parametersOf(s, parameters), id: s.ID, dependsOn: s.DependsOn, source: s.Source,
 	}
 }
 

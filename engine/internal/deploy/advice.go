@@ -80,7 +80,7 @@ func (a *adviser) findDeparted(ctx context.Context, warn bool) (all []move.Plann
 		if !p.initial() && !a.account.MayBeShared(p.stack.target) {
 			former = p.planned.Compared().Siblings
 		}
-		for _, name := range slices.Concat(former, a.related(p)) {
+		for _, name := range slices.Concat(former, a.related(p), a.formerProducers(ctx, p, records)) {
 			if a.account.InApp(name) || reported[name] {
 				continue
 			}
@@ -136,16 +136,21 @@ func (a *adviser) related(p *proposal) (names []string) {
 		return names
 	}
 	for _, planned := range p.planned.Tree() {
-		record := planned.Compared()
-		if record == nil {
-			continue
-		}
-		for _, i := range record.Imports {
-			names = append(names, i.SourceStack)
-		}
-		for _, r := range record.OutputReads {
-			names = append(names, r.SourceStack)
-		}
+		names = append(names, producersOf(planned.Compared())...)
+	}
+	return names
+}
+
+// producersOf names the stacks that a record, which may be nil, refers to.
+func producersOf(record *state.Record) (names []string) {
+	if record == nil {
+		return nil
+	}
+	for _, i := range record.Imports {
+		names = append(names, i.SourceStack)
+	}
+	for _, r := range record.OutputReads {
+		names = append(names, r.SourceStack)
 	}
 	return names
 }

@@ -45,7 +45,7 @@ func previewAll(ctx context.Context, stacks *app.Stacks, opt DeployOptions, why 
 	v.planAll(ctx, stacks, opt, res)
 	for _, a := range advise(ctx, stacks, v.proposals, true, res) {
 		if why != forRefusals {
-			a.warnOfPossibleRenames(ctx)
+			a.warnOfPossibleRenames(ctx, res.PossibleMoves)
 		}
 	}
 	return v.proposals

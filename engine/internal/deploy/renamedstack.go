@@ -2,6 +2,7 @@ package deploy
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,8 +18,10 @@ import (
 //
 // The old stack may equally be another environment of the app, so it is not reported as
 // departed and its resources are not suggested until the user maps one of them.
-func (a *adviser) warnOfPossibleRenames(ctx context.Context) {
-	added := slices.DeleteFunc(slices.Clone(a.proposals), func(p *proposal) bool { return !p.initial() || !p.createsStore() || app.IsPreview(p.plan.Stack) })
+func (a *adviser) warnOfPossibleRenames(ctx context.Context, detected []plan.PossibleMove) {
+	added := slices.DeleteFunc(slices.Clone(a.proposals), func(p *proposal) bool {
+		return !p.initial() || !p.createsStore() || app.IsPreview(p.plan.Stack) || slices.ContainsFunc(detected, p.receivesStore)
+	})
 	if len(added) == 0 {
 		return
 	}
@@ -68,6 +71,37 @@ func (a *adviser) possibleRename(p *proposal, recorded []state.Surveyed) (_ plan
 		return plan.Move{}, false
 	}
 	return matches[0], true
+}
+
+// receivesStore reports whether a move names the origin of one of p's new data stores.
+func (p *proposal) receivesStore(m plan.PossibleMove) bool {
+	return plan.RemovalNeedsConsent(m.Type) && slices.ContainsFunc(m.To, func(to plan.Location) bool { return p.creates(to, m.Type) })
+}
+
+// formerProducers names the stacks that a new stack may replace, according to the state of its
+// consumers that the run leaves out. Each was deployed as part of that consumer's app.
+func (a *adviser) formerProducers(ctx context.Context, p *proposal, records move.Records) (names []string) {
+	if !p.initial() || !p.createsStore() {
+		return nil
+	}
+	consumers := a.account.UnselectedDependents(p.stack.target)
+	records.Gather(ctx, a.read, consumers)
+	for stack, record := range maps.Clone(records) {
+		consumer := plan.Location{Stack: stack}.TopStack()
+		if !slices.Contains(consumers, consumer) {
+			continue
+		}
+		for _, name := range producersOf(record) {
+			if a.account.InApp(name) || !app.SameEnvironment(name, p.plan.Stack) {
+				continue
+			}
+			if records.Gather(ctx, a.read, []string{name}); records[name] != nil && slices.Contains(records[name].Siblings, consumer) {
+				names = append(names, name)
+			}
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 func (p *proposal) createsStore() bool {

@@ -11,6 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/inventory"
 	"github.com/org/cdkd-action/engine/internal/run"
 	"github.com/org/cdkd-action/engine/internal/settle"
+	"github.com/org/cdkd-action/engine/plan"
 	"github.com/org/cdkd-action/engine/state"
 )
 
@@ -85,24 +86,7 @@ func (i *importer) plan(ctx context.Context) error {
 	if err := i.stack.Objects.Fits(i.next); err != nil {
 		return err
 	}
-	if err := i.readOutputs(ctx); err != nil {
-		return err
-	}
-	i.retainDisplaced()
-	return nil
-}
-
-// retainDisplaced records the resources whose place an imported one takes, so that a later
-// create does not ask for their names.
-func (i *importer) retainDisplaced() {
-	for _, id := range i.before.Record.LogicalIDs() {
-		old, next := i.before.Record.Row(id), i.next.Row(id)
-		if next == nil || i.children[id] != nil || state.SameResource(old.ResourceType, old.PhysicalID, next.PhysicalID) || i.stack.Inventory.Names(old.ResourceType, old.PhysicalID) {
-			continue
-		}
-		i.prover.NoteRetained(id, old)
-		i.stack.Report.Warn("%s (%s): the import removes %s from state and does not delete it", id, old.ResourceType, old.PhysicalID)
-	}
+	return i.readOutputs(ctx)
 }
 
 // read reads the stack's state, under its lock unless this is a dry run.
@@ -249,7 +233,25 @@ func (i *importer) save() error {
 			ids = append(ids, r.LogicalID)
 		}
 	}
+	i.releaseDisplaced()
 	err := i.stack.SaveImport(i.before, i.next, ids)
 	i.out.Saved = err == nil
 	return err
+}
+
+// releaseDisplaced reports the resources whose place an imported one takes. It lists data stores
+// as retained, so that later creates avoid their names. Types that adopt are not listed: the
+// entry would let a create take them back from their next owner.
+func (i *importer) releaseDisplaced() {
+	for _, id := range i.before.Record.LogicalIDs() {
+		old, next := i.before.Record.Row(id), i.next.Row(id)
+		typ := old.ResourceType
+		if next == nil || i.children[id] != nil || state.SameResource(typ, old.PhysicalID, next.PhysicalID) || i.stack.Inventory.Names(typ, old.PhysicalID) {
+			continue
+		}
+		if driver := i.client.Router().Driver(typ); plan.RemovalNeedsConsent(typ) && (driver == nil || driver.Resource().Lookup == nil) {
+			i.prover.NoteRetained(id, old)
+		}
+		i.stack.Report.Warn("%s (%s): the import removes %s from state and does not delete it", id, typ, old.PhysicalID)
+	}
 }

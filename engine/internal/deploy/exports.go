@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/org/cdkd-action/engine/internal/app"
+	"github.com/org/cdkd-action/engine/internal/move"
 	"github.com/org/cdkd-action/engine/internal/planner"
 	"github.com/org/cdkd-action/engine/internal/refgraph"
 	"github.com/org/cdkd-action/engine/internal/run"
@@ -15,6 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 	"github.com/org/cdkd-action/engine/template"
 	"github.com/org/cdkd-action/engine/value"
+	"github.com/org/cdkd-action/internal/advice"
 )
 
 // An ExportInUseError reports that a deploy would remove or change imported exports.
@@ -23,6 +25,8 @@ type ExportInUseError struct {
 	Gone, Changed []string
 	Consumers     []state.Consumer // each with the affected exports that it imports
 	Late          bool             // detected after resources were changed, but before any was deleted
+
+	renamed []string // importing stacks that a rename left empty
 }
 
 func (e *ExportInUseError) Error() string {
@@ -35,6 +39,12 @@ func (e *ExportInUseError) Error() string {
 
 // Remedy suggests how to resolve the error.
 func (e *ExportInUseError) Remedy() string {
+	for _, c := range e.Consumers {
+		if slices.Contains(e.renamed, c.Stack) {
+			return fmt.Sprintf("stack %s is empty since its resources moved. If that commit is deployed and will not be reverted, remove its state and outputs, then try again: %s",
+				c.Stack, advice.Command("state destroy", c.Stack, "--stack-region", c.Region))
+		}
+	}
 	if len(e.Gone) == 0 {
 		return "deploy all these stacks in one run with exports-in-use: warn, so that the importing stacks get the new values"
 	}
@@ -229,7 +239,18 @@ func (g exportGuard) findImporters(ctx context.Context, gone, changed []string) 
 	if e.narrow(all); len(e.Consumers) == 0 {
 		return nil, nil
 	}
+	for _, r := range references.Where(g.fromRenamedStack) {
+		e.renamed = append(e.renamed, r.Consumer.Name)
+	}
 	return e, nil
+}
+
+// fromRenamedStack reports whether the consumer is an empty top-level stack of this region
+// that left the app, and whose resources moved to a stack of the app.
+func (g exportGuard) fromRenamedStack(r refgraph.Reference) bool {
+	s := r.State
+	return r.Consumer.Region == g.plan.Stack().Target.Region && len(s.Resources) == 0 && s.ParentStack == "" && !g.selected.InApp(r.Consumer.Name) &&
+		slices.ContainsFunc(s.MovedTo.Keys(), func(id string) bool { return g.selected.InApp(move.Location(s.MovedTo.String(id)).TopStack()) })
 }
 
 // refuse returns inUse, or only warns if the user allows such changes.

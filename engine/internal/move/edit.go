@@ -87,11 +87,7 @@ func (e *Edit) finish() (committed []plan.Move) {
 		}
 	}
 	e.keepDependencies(committed)
-	emptied := e.copyReferences(committed)
 	e.flush()
-	for _, stack := range emptied {
-		e.After[stack].Imports, e.After[stack].OutputReads = nil, nil
-	}
 	for _, m := range committed {
 		if source := e.After.row(m.From); source != nil && source.ResourceType == m.Type && source.PhysicalID == m.PhysicalID {
 			e.remove(m)

@@ -56,24 +56,15 @@ func TestRenamedProducerIsDeployedAlone(t *testing.T) {
 	}
 }
 
-func TestRenamedConsumerTakesItsReferences(t *testing.T) {
-	t.Parallel()
-	for name, reference := range tableReferences {
-		t.Run(name, func(t *testing.T) {
-			r, renamed := newRefactoring(t, tableAndUser("Data", "Api", reference)), tableAndUser("Data", "Web", reference)
-			opt := r.options(renamed, mapping{"Api.U": "Web.U"})
-			enginetest.Must(r.Engine().Refactor(t.Context(), engine.RefactorOptions{Selection: opt.Selection, Moves: opt.Moves}))
-			for stack, want := range map[string]bool{"Api": false, "Web": true} {
-				o, _ := r.AWS.S3.Object(enginetest.Bucket, "cdkd/"+stack+"/us-east-1/state.json")
-				if strings.Contains(string(o.Body), `"sourceStack": "Data"`) != want {
-					t.Errorf("want a reference in %s: %t\n%s", stack, want, o.Body)
-				}
-			}
-			unrelated := revision{"Data": declare("T"), "Web": declare("S")}
-			r.deployNewest(unrelated, nil, 0, selectOnly("Web"))
-			if text := said(r.deployNewest(unrelated, nil, 0)); strings.Contains(text, "Api") {
-				t.Error(text)
-			}
-		})
+func TestExportThatOnlyARenamedStackImports(t *testing.T) {
+	r := newRefactoring(t, tableAndUser("Data", "Api", tableReferences["import"]))
+	r.deployNewest(tableAndUser("Data", "Web", tableReferences["import"]), mapping{"Api.U": "Web.U"}, 0)
+	unrelated, refuse := revision{"Data": declare("T"), "Web": declare("S")}, func(o *engine.DeployOptions) { o.GiveUpExports = false }
+	r.deployNewest(unrelated, nil, 0, selectOnly("Web"))
+	defer r.freeze()()
+	if remedy := r.deployNewest(unrelated, nil, 1, refuse, selectOnly("Data")).Stacks[0].Remedy; !strings.Contains(remedy, "state destroy Api") {
+		t.Fatal(remedy)
 	}
+	enginetest.Must(r.Engine().StateDestroy(t.Context(), engine.RecordSelection{Stacks: []string{"Api"}}, destroyOptions(r.Dir)))
+	r.deployNewest(unrelated, nil, 0, refuse)
 }

@@ -79,7 +79,9 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 		return nil, err
 	}
 	i := newImporter(r, t, components{}, opt)
+	var ancestors []ancestor
 	for _, id := range path {
+		ancestors = append(ancestors, ancestor{i, id})
 		if i, err = i.descend(ctx, id); err != nil {
 			return nil, err
 		}
@@ -93,6 +95,12 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 	if err := i.findTagged(ctx); err != nil {
 		return nil, err
 	}
+	for _, a := range ancestors {
+		defer a.release()
+		if err := a.lockIfUnlinked(ctx); err != nil {
+			return nil, err
+		}
+	}
 	defer i.release()
 	if err := i.plan(ctx); err != nil {
 		return nil, err
@@ -103,7 +111,15 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 				t.Name, status, ownership.MigrationAdvice(t.Name, ""))
 		}
 	}
-	return i.out, i.apply(ctx)
+	if err := i.apply(ctx); err != nil || !i.out.Saved {
+		return i.out, err
+	}
+	for _, a := range slices.Backward(ancestors) {
+		if err := a.link(); err != nil {
+			return i.out, &run.RemedyError{Err: err, Next: "repeat the import with --force before you deploy"}
+		}
+	}
+	return i.out, nil
 }
 
 // nestedPath reduces the pattern Parent~Nested to Parent and returns the rest.
@@ -127,6 +143,7 @@ func (i *importer) descend(ctx context.Context, logicalID string) (*importer, er
 	if err != nil {
 		return nil, err
 	}
+	i.before.Record = record
 	if err := i.bind(ctx, cmp.Or(record, state.NewRecord(t.Name, t.Region))); err != nil {
 		return nil, err
 	}

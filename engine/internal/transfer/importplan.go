@@ -34,11 +34,7 @@ func (i *importer) plan(ctx context.Context) error {
 			return fmt.Errorf("check whether another stack manages the resources to import: %w", err)
 		}
 	}
-	i.next = i.before.Record.Clone()
-	if i.next == nil {
-		i.next = state.NewRecord(i.stack.Target.Name, i.stack.Target.Region)
-	}
-	i.next.TerminationProtection = i.stack.Target.Protected
+	i.startNext()
 	if i.live != nil {
 		i.next.StackID = i.live.ID
 	}
@@ -51,9 +47,6 @@ func (i *importer) plan(ctx context.Context) error {
 		i.next.Remove(id)
 	}
 	i.next.Drop("skippedOutputs")
-	if p := i.stack.Target.Parent; p != nil {
-		i.next.ParentStack, i.next.ParentLogicalID, i.next.ParentRegion = p.Name, i.stack.Target.ParentLogicalID, i.stack.Target.Region
-	}
 	for _, id := range i.next.LogicalIDs() {
 		i.claimed[id] = i.next.Row(id)
 	}
@@ -87,6 +80,18 @@ func (i *importer) plan(ctx context.Context) error {
 		return err
 	}
 	return i.readOutputs(ctx)
+}
+
+// startNext starts the state to save from the current one.
+func (i *importer) startNext() {
+	i.next = i.before.Record.Clone()
+	if i.next == nil {
+		i.next = state.NewRecord(i.stack.Target.Name, i.stack.Target.Region)
+	}
+	i.next.TerminationProtection = i.stack.Target.Protected
+	if p := i.stack.Target.Parent; p != nil {
+		i.next.ParentStack, i.next.ParentLogicalID, i.next.ParentRegion = p.Name, i.stack.Target.ParentLogicalID, i.stack.Target.Region
+	}
 }
 
 // read reads the stack's state, under its lock unless this is a dry run.

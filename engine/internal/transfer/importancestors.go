@@ -1,0 +1,44 @@
+package transfer
+
+import (
+	"context"
+	"slices"
+
+	"github.com/org/cdkd-action/engine/internal/restype"
+	"github.com/org/cdkd-action/engine/state"
+	"github.com/org/cdkd-action/engine/value"
+)
+
+// An ancestor is a stack above the nested stack of an import. Plans and destroys reach a
+// nested stack's state only through its parent's, so an import adds the missing links.
+type ancestor struct {
+	*importer
+	nestedID string
+}
+
+func (a ancestor) linked() bool {
+	r := a.before.Record
+	return r != nil && (r.Row(a.nestedID) != nil || slices.ContainsFunc(r.Orphans, func(o state.Orphan) bool { return o.LogicalID == a.nestedID }))
+}
+
+func (a ancestor) lockIfUnlinked(ctx context.Context) error {
+	if a.linked() {
+		return nil
+	}
+	return a.read(ctx)
+}
+
+// link records the nested stack as existing and empty, as a move into it does. The next
+// deploy then updates it: rolling back a create would delete the imported resources.
+func (a ancestor) link() error {
+	if a.linked() {
+		return nil
+	}
+	t := a.stack.Target
+	a.startNext()
+	a.next.Set(a.nestedID, &state.Resource{
+		ResourceType: restype.NestedStack, PhysicalID: restype.NestedID(t.Region, a.client.Account(), t.Name, a.nestedID),
+		Properties: &value.Object{}, ProvisionedBy: state.BySDK, DeletionPolicy: t.Template.Resource(a.nestedID).DeletionPolicy,
+	})
+	return a.stack.SaveImport(a.before, a.next, []string{a.nestedID})
+}

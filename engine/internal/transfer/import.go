@@ -79,6 +79,7 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 		return nil, err
 	}
 	i := newImporter(r, t, components{}, opt)
+	top := i
 	var ancestors []ancestor
 	for _, id := range path {
 		ancestors = append(ancestors, ancestor{i, id})
@@ -105,7 +106,7 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 	if err := i.plan(ctx); err != nil {
 		return nil, err
 	}
-	if t.Parent == nil && i.before.Record == nil {
+	if t := top.stack.Target; top.before.Record == nil {
 		if status, _ := i.client.CloudFormation().Status(ctx, t.Name); status != "" {
 			i.stack.Report.Warn("CloudFormation stack %s exists (%s): resources imported from it will have two owners, and either can delete them. To migrate the stack: %s",
 				t.Name, status, ownership.MigrationAdvice(t.Name, ""))

@@ -35,6 +35,7 @@ func (i *importer) plan(ctx context.Context) error {
 		}
 	}
 	i.startNext()
+	i.next.TerminationProtection = i.stack.Target.Protected
 	if i.live != nil {
 		i.next.StackID = i.live.ID
 	}
@@ -87,8 +88,8 @@ func (i *importer) startNext() {
 	i.next = i.before.Record.Clone()
 	if i.next == nil {
 		i.next = state.NewRecord(i.stack.Target.Name, i.stack.Target.Region)
+		i.next.TerminationProtection = i.stack.Target.Protected
 	}
-	i.next.TerminationProtection = i.stack.Target.Protected
 	if p := i.stack.Target.Parent; p != nil {
 		i.next.ParentStack, i.next.ParentLogicalID, i.next.ParentRegion = p.Name, i.stack.Target.ParentLogicalID, i.stack.Target.Region
 	}

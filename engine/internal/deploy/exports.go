@@ -41,7 +41,7 @@ func (e *ExportInUseError) Error() string {
 func (e *ExportInUseError) Remedy() string {
 	for _, c := range e.Consumers {
 		if slices.Contains(e.renamed, c.Stack) {
-			return fmt.Sprintf("stack %s is empty since its resources moved. If that commit is deployed and will not be reverted, remove its state and outputs, then try again: %s",
+			return fmt.Sprintf("stack %s is empty because its resources moved to another stack. If that move is deployed and will not be reverted, remove its state and outputs, then try again: %s",
 				c.Stack, advice.Command("state destroy", c.Stack, "--stack-region", c.Region))
 		}
 	}

@@ -19,7 +19,7 @@ type Owner struct {
 func (e *Env) OwnerOf(ctx context.Context, objects, own *state.Stack) Owner {
 	owner, err := latestOrigin(ctx, objects)
 	if err != nil {
-		return Owner{Caution: " (its owner could not be read; change it only if it is yours)"}
+		return Owner{Caution: " (its owner could not be read; change it only if it is yours. Cause: " + e.Mask(err.Error()) + ")"}
 	}
 	caller := e.Config.Caller.Origin
 	if owner.Repository != "" && caller.Repository == "" {

@@ -1,11 +1,14 @@
 // Package authorship determines whether a create request created a resource or returned an existing
 // one.
 //
-// Some create APIs return or overwrite an existing resource with the declared name. Declaring a
-// name opts in to that, so this package checks nothing before such a create. A rollback, however,
-// may delete only a resource that the request created. The evidence is the resource's creation time
-// and the request's ownership tag, which services apply only to new resources. Without evidence the
-// resource is kept.
+// Some create APIs succeed when the name is already in use, and return or overwrite the existing
+// resource. A template that declares the name accepts that behavior, so this package checks nothing
+// before the create. A rollback, however, may delete only a resource that the request really
+// created.
+//
+// There are two kinds of evidence: the resource's creation time, and the ownership tag that was
+// sent with the request, because services apply a create's tags only to a new resource. Without
+// evidence, the rollback keeps the resource.
 package authorship
 
 import (
@@ -20,9 +23,12 @@ const skew = time.Minute
 
 // A Create describes a create request.
 type Create struct {
-	Sent time.Time // when it was first sent, by the run's clock; zero: not known
-	Tag  string    // the ownership tag that it sent; "" if none or unknown
-	// Untagged is set if the tag may have been omitted deliberately.
+	// Sent is the local clock's time when the request was first sent, or zero if that is unknown.
+	Sent time.Time
+	// Tag is the ownership tag that the request carried, or "" if there was none or it is unknown.
+	Tag string
+	// Untagged means that the request may have been sent without the ownership tag, for example
+	// because the user disabled it. A missing tag then proves nothing.
 	Untagged bool
 }
 
@@ -41,7 +47,8 @@ func Doubt(c Create, held *provider.Holder) string {
 	case c.Tag != "" && !c.Untagged && held.Tags != nil:
 		return "ownership is unverified: the ownership tag is missing"
 	case timed:
-		return "" // the creation time is enough when the tags are unreadable or no tag was sent
+		// There is no ownership tag to compare, but the resource is not older than the request.
+		return ""
 	}
 	return "ownership is unverified: neither an ownership tag nor a creation time is available"
 }
@@ -57,9 +64,9 @@ const (
 	Unsure                  // the ownership tag is missing, but may have been removed
 )
 
-// Since reports whether held, the resource now in AWS, is the one that had its physical ID earlier.
-// The parameter there is a time at which the earlier resource existed, and tag is its ownership
-// tag, or "" if unknown.
+// Since reports whether the resource now in AWS (held) is the same resource that had its physical
+// ID earlier, or was deleted and recreated in between. The earlier resource is described by a time
+// at which it is known to have existed, and by its ownership tag, which is "" if unknown.
 func Since(there time.Time, tag string, held *provider.Holder) Sameness {
 	timed := !held.Created.IsZero() && there.UnixMilli() > 0
 	switch {

@@ -15,7 +15,7 @@ func TestOwnershipNeedsTagOrCreationTime(t *testing.T) {
 	for name, tt := range map[string]struct {
 		create Create
 		held   provider.Holder
-		want   string // the expected doubt; "" if ownership is proved
+		want   string // part of Doubt's result; "" if ownership is proved
 	}{
 		"its tag":                                          {Create{Sent: sent, Tag: "ours"}, provider.Holder{Tags: ours}, ""},
 		"its tag, and its time":                            {Create{Sent: sent, Tag: "ours"}, provider.Holder{Tags: ours, Created: sent}, ""},

@@ -7,8 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// cachedAttributes is the key of an internal attribute. Its value lists the names of the attributes
-// that were read on demand.
+// cachedAttributes is the name of an internal attribute that lists the attributes that
+// [CacheAttribute] added.
 const cachedAttributes = "cdkd-action:cached"
 
 // CacheAttribute returns a copy of attributes plus the named attribute, which was read from AWS on
@@ -22,8 +22,9 @@ func CacheAttribute(attributes *value.Object, name string, v any) *value.Object 
 }
 
 // validAttributes returns the attributes in state that are still correct after an update. It drops
-// those that were read on demand. Older state does not list them, so it also drops any attribute
-// that has the name of a changed property.
+// the attributes that [CacheAttribute] added. State from older releases does not mark those
+// attributes, so it also drops an attribute that is named after a changed property and lacks the
+// new value.
 func validAttributes(r *Request) *value.Object {
 	diff, valid := Compare(r.Previous, r.Properties), &value.Object{}
 	for name, v := range r.Attributes.All() {

@@ -53,10 +53,13 @@ type mapping struct {
 	required []string
 	together [][]string
 
-	fields sync.Map // reflect.Type → map[string][]int
+	// fields caches the field indexes of each struct type by normalized name. It maps a
+	// reflect.Type to a map[string][]int.
+	fields sync.Map
 }
 
-// A finisher is the function of a Finish option. in points to a value of type typ.
+// A finisher holds the callback that was passed to [Finish], and the type of SDK input that the
+// callback expects.
 type finisher struct {
 	typ reflect.Type
 	set func(r *Request, in any) error
@@ -221,7 +224,9 @@ func (m *mapping) mustFit() {
 		}
 	}
 	for _, member := range slices.Concat(m.id, m.token) {
-		if _, exact := typ.FieldByName(member); !exact && m.field(typ, member) == nil { // m.field would slow startup, so it is tried second
+		// Try the exact name first. m.field indexes the whole struct, and doing that for every
+		// binding slows startup.
+		if _, exact := typ.FieldByName(member); !exact && m.field(typ, member) == nil {
 			panic(fmt.Sprintf("bind %s: it has no member %s", typ, member))
 		}
 	}
@@ -239,7 +244,7 @@ func (b *Binding[In]) Input(r *Request) (*In, error) {
 	return in, err
 }
 
-// input returns a pointer to a new value of the mapping's type.
+// input builds the SDK input for a request and returns a pointer to it.
 func (m *mapping) input(r *Request) (any, error) {
 	in := reflect.New(m.typ)
 	d := decoder{mapping: m, request: r}
@@ -272,10 +277,12 @@ func (m *mapping) takesAny(properties ...string) bool {
 	return false
 }
 
-// cleared returns the properties, with the Clear value in place of each removed one.
+// cleared returns the request's properties. Where the update removes a property that the [Clear]
+// option lists, the result has the value that resets it.
 func (m *mapping) cleared(r *Request) *value.Object {
 	props := r.Properties
-	for _, path := range slices.Sorted(maps.Keys(m.clear)) { // sorting puts an object's path before the paths of its fields
+	// Sort the paths, so that an object is reset before its own fields are.
+	for _, path := range slices.Sorted(maps.Keys(m.clear)) {
 		steps := strings.Split(path, ".")
 		_, isObject := m.clear[path].(*value.Object)
 		if has(r.Previous, steps) && !has(props, steps) || isObject && emptied(r.Previous, props, steps) {
@@ -318,7 +325,8 @@ func with(o *value.Object, steps []string, v any) *value.Object {
 	return c
 }
 
-// SendsToken reports whether a binding of the type's create has the [Token] option.
+// SendsToken reports whether the type's create call sends an idempotency token through the [Token]
+// option.
 func (d *Driver) SendsToken() bool {
 	return slices.ContainsFunc(d.res.Inputs, func(in Input) bool { return len(in.untyped().token) > 0 })
 }

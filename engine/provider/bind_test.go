@@ -75,7 +75,8 @@ func TestQueuePropertiesBindToAttributeMap(t *testing.T) {
 	}, in)
 }
 
-// thing has field types that the imported SDK services lack.
+// thing is a made-up SDK input. It has kinds of fields that the real SDK packages imported by these
+// tests lack.
 type thing struct {
 	Name     *string
 	Enabled  bool

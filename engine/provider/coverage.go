@@ -31,7 +31,9 @@ func (m *mapping) covers(property string, shape *schema.Property) (takes bool, m
 // missing lists the schema paths at and below path that have no field in the SDK type.
 func (m *mapping) missing(t reflect.Type, path string, shape *schema.Property, above []*schema.Property) []string {
 	if _, ok := m.custom[path]; ok || m.done[path] || m.asJSON[path] || shape == nil || slices.Contains(above, shape) {
-		return nil // a recursive shape has already been checked
+		// Nothing is missing here if an option handles the whole value, or if the value has no
+		// schema. A recursive schema is checked only at its outermost occurrence.
+		return nil
 	}
 	above = append(slices.Clip(above), shape)
 	for t.Kind() == reflect.Pointer {
@@ -101,7 +103,9 @@ func (r Resource) Coverage(t *schema.Type) Coverage {
 			continue
 		}
 		if slices.Contains(t.Recent, name) && name != r.Tags.Property && !slices.Contains(r.Handled, name) {
-			c.Unhandled = append(c.Unhandled, name) // a matching create field does not imply update support
+			// AWS added this property after the provider was written. Even if the create input has
+			// a field for it, the provider may be unable to update it.
+			c.Unhandled = append(c.Unhandled, name)
 			continue
 		}
 		for _, path := range recent(name, shape, nil) {
@@ -136,8 +140,8 @@ func (r Resource) Coverage(t *schema.Type) Coverage {
 	return c
 }
 
-// recent lists the properties below path that the schema marks as recently added. Code that
-// converts a whole property without a binding does not handle them.
+// recent lists the nested properties below path that AWS added after the SDK providers were
+// written. Custom conversion code does not know them, so Coverage checks them separately.
 func recent(path string, shape *schema.Property, above []*schema.Property) (paths []string) {
 	if shape == nil || slices.Contains(above, shape) {
 		return nil
@@ -170,7 +174,8 @@ func (r Resource) missing(property string, shape *schema.Property) (paths []stri
 		case !takes:
 		case !ok:
 			paths, ok = missing, true
-		default: // a path is missing only if every binding lacks it
+		// Several bindings send this property. Keep only the paths that all of them lack.
+		default:
 			paths = slices.DeleteFunc(paths, func(p string) bool { return !slices.Contains(missing, p) })
 		}
 	}

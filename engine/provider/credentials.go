@@ -7,9 +7,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// IsCredential reports whether a top-level property sets the password or secret value of
-// any type. Sending one again undoes a rotation or generates another password, and an update
-// without it leaves it as it is. Providers therefore send it only when it has changed.
+// IsCredential reports whether any resource type uses this top-level property for a password or
+// secret value. Providers send such a property only when it has changed, because sending it again
+// undoes a rotation or generates another password. An update that omits it leaves the credential
+// unchanged.
 func IsCredential(property string) bool {
 	for _, entry := range catalog.All() {
 		if entry.IsCredential(property) {
@@ -19,7 +20,8 @@ func IsCredential(property string) bool {
 	return false
 }
 
-// WithoutUnchangedCredentials returns the update without the credentials that it does not change.
+// WithoutUnchangedCredentials returns a copy of an update request that omits unchanged passwords
+// and secret values. See [IsCredential] for the reason.
 func (r *Request) WithoutUnchangedCredentials() *Request {
 	unchanged := slices.DeleteFunc(slices.Clone(catalog.Of(r.Type).Credentials), func(name string) bool {
 		return !r.Properties.Has(name) || !value.Equal(r.Previous.Value(name), r.Properties.Value(name))

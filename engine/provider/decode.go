@@ -216,8 +216,8 @@ func (d *decoder) slice(t reflect.Value, path string, v any) {
 	}
 }
 
-// element decodes one list element. Options use the list's path; an error's path includes the
-// index.
+// element decodes the list element at index i. It adds the index to the path only in an error,
+// because binding options identify values by paths without indexes.
 func (d *decoder) element(t reflect.Value, path string, i int, v any) {
 	before := d.err
 	d.value(t, path, v)

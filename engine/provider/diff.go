@@ -36,8 +36,9 @@ func (d Diff) Changed(properties ...string) bool {
 	return slices.ContainsFunc(properties, func(p string) bool { return slices.Contains(d.changed, p) })
 }
 
-// ChangedFrom is Changed for a scalar that has a default: adding or removing the
-// default value is no change. Some APIs reject an update that changes nothing.
+// ChangedFrom is like Changed for a scalar property, except that adding or removing its default
+// value does not count as a change. This matters because some APIs reject an update that changes
+// nothing.
 func (d Diff) ChangedFrom(property, byDefault string) bool {
 	isDefault := func(o *value.Object) bool {
 		text, _ := value.Text(o.Value(property))

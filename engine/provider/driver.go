@@ -49,7 +49,7 @@ func (e *PartialError) Error() string {
 func (e *PartialError) Unwrap() error { return e.Err }
 
 // Create creates the resource, concurrently applies its tags and the properties that need separate
-// API calls (satellites), and waits for it to stabilize.
+// API calls ([Satellite]), and waits for it to stabilize.
 func (d *Driver) Create(ctx context.Context, r *Request) (Created, error) {
 	ctx, r = inSteps(ctx, r), d.prepare(r)
 	made, err := d.res.Create(ctx, d.withOwnerTag(r))
@@ -73,8 +73,9 @@ func (d *Driver) Create(ctx context.Context, r *Request) (Created, error) {
 	return d.complete(ctx, r, made)
 }
 
-// WithoutOwnerTag returns a copy of the request without the ownership tag, for a retry after
-// tagging was denied. It passes the denial to r.Untagged.
+// WithoutOwnerTag returns a copy of the request without the ownership tag, so that a create can be
+// retried when the caller lacks permission to tag. It reports the access-denied error to
+// r.Untagged.
 func (r *Request) WithoutOwnerTag(denied error) *Request {
 	if r.Untagged != nil {
 		r.Untagged(denied)
@@ -192,13 +193,16 @@ func (d *Driver) PutApart(properties *value.Object) (names []string) {
 	return names
 }
 
-// Settle resumes the stabilization wait of a resource that an earlier run created, and returns its
-// attributes. unput names the properties whose separate API calls are still outstanding. Settle
-// makes those calls before or after the wait as Create would: a certificate, for example, is not
-// issued without its DNS records.
+// Settle finishes a create that an earlier run stopped waiting for: it waits for the resource to
+// stabilize and returns its attributes.
+//
+// unput names the properties that need a separate API call and have not been set yet. Settle sets
+// each before or after the wait, in the same order as Create. The order matters: a certificate, for
+// example, is not issued until its DNS records exist.
 func (d *Driver) Settle(ctx context.Context, r *Request, unput []string) (Created, error) {
 	ctx, r = inSteps(ctx, r), d.prepare(r)
-	r.Previous = nil // this continues a create
+	// The calls below belong to a create, so there are no previous properties to compare with.
+	r.Previous = nil
 	made := Created{PhysicalID: r.PhysicalID, Attributes: r.Attributes}
 	missing, _ := split(d.res.Satellites, func(s Satellite) bool {
 		return s.wanted(r) && slices.ContainsFunc(s.Properties, func(name string) bool { return slices.Contains(unput, name) })
@@ -330,7 +334,9 @@ func (d *Driver) Unprotect(ctx context.Context, r *Request) error {
 func (d *Driver) prepare(r *Request) *Request {
 	c := *r
 	c.Properties, c.Previous = d.withoutUnknown(c.Properties), d.withoutUnknown(c.Previous)
-	if c.Previous != nil { // ignore defaults, as the plan does
+	// As in the plan, adding or removing the default value of a create-only property is not a
+	// change.
+	if c.Previous != nil {
 		c.Properties, c.Previous = plan.WithoutDefaults(r.Type, c.Properties), plan.WithoutDefaults(r.Type, c.Previous)
 	}
 	if d.res.Recast != nil {
@@ -348,8 +354,9 @@ func (d *Driver) prepare(r *Request) *Request {
 	return &c
 }
 
-// settle waits for the resource to stabilize. If the wait mode skips the wait, it returns the
-// command that shows the resource's status.
+// settle waits for the resource to stabilize, if the request's wait mode asks for that or a later
+// call depends on it (needed). If it skips the wait, it returns a command with which the user can
+// check the resource's status.
 func (w *Waiter) settle(ctx context.Context, r *Request, needed bool) (unsettled string, err error) {
 	switch {
 	case w == nil:

@@ -234,7 +234,9 @@ func TestDeletingRecognizesDeleteInProgress(t *testing.T) {
 	}
 	s := &service{fail: map[string][]error{"wait": {refusedWith("NoSuchBox"), refusedWith("Denied")}}}
 	box := s.box()
-	for range 2 { // the first iteration has no DeleteWait
+	// Deleting is false for a type without a DeleteWait (first iteration), and for a resource that
+	// is not found (second iteration).
+	for range 2 {
 		if got, err := Drive(box, nil).Deleting(t.Context(), driven(t, `{}`, "")); got || err != nil {
 			t.Errorf("got %t, %v; want false, nil", got, err)
 		}

@@ -11,17 +11,22 @@ import (
 	"github.com/aws/smithy-go/middleware"
 )
 
-// An Effect tracks whether an operation's calls may have changed anything. Even a failed operation
-// can: it may consist of several calls, and Cloud Control can fail a request after accepting it.
+// An Effect tracks whether an operation's API calls may have changed anything in AWS. Even a failed
+// operation may have made changes, because it can consist of several calls, and because Cloud
+// Control can fail a request after accepting it.
 type Effect struct {
-	had  atomic.Bool
-	lost atomic.Pointer[error] // error of the last ambiguous attempt; cleared on success
+	had atomic.Bool
+	// lost is the error of the latest attempt whose outcome is unknown, such as a timeout. A
+	// successful call clears it.
+	lost atomic.Pointer[error]
 }
 
 // Had reports whether any mutating call succeeded or had an unknown outcome.
 func (e *Effect) Had() bool { return e.had.Load() }
 
-// Unsure makes err Ambiguous if an earlier attempt of the rejected call may have succeeded.
+// Unsure takes the final error of an operation. If an earlier attempt had an unknown outcome and no
+// call has succeeded since, it wraps the error so that [Ambiguous] reports true. Otherwise it
+// returns err unchanged.
 func (e *Effect) Unsure(err error) error {
 	if lost := e.lost.Load(); lost != nil {
 		return After(*lost, err)
@@ -29,8 +34,9 @@ func (e *Effect) Unsure(err error) error {
 	return err
 }
 
-// After combines lost, the error of an ambiguous attempt, with err, the error of its retry. The
-// result stays Ambiguous, because a rejected retry does not prove that the first attempt failed.
+// After combines the error of an attempt whose outcome is unknown (lost) with the error of its
+// retry (err). [Ambiguous] reports true for the combined error, because a rejected retry does not
+// prove that the first attempt failed.
 func After(lost, err error) error {
 	if err == nil || Ambiguous(err) {
 		return err
@@ -71,7 +77,7 @@ func ObserveEffects(config *aws.Config) {
 					e.observe(err)
 				}
 				return out, metadata, err
-			}), middleware.After) // inside the SDK's retries
+			}), middleware.After) // runs inside the SDK's retry loop, to see every attempt
 	})
 }
 

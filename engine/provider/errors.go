@@ -13,8 +13,9 @@ import (
 var (
 	// ErrNotFound means that the resource does not exist.
 	ErrNotFound = errors.New("the resource does not exist")
-	// ErrUnfinished marks the error of a create that left something that only its
-	// request token can find. Such an error is [Ambiguous].
+	// ErrUnfinished is wrapped by the error of a create that left something in AWS, such as a
+	// CloudFormation stack, that can be found only through the create's request token. [Ambiguous]
+	// reports true for such an error.
 	ErrUnfinished = errors.New("the create is unfinished")
 	// ErrDraining means that a wait was abandoned because the run is shutting down. The operation
 	// continues in AWS.
@@ -24,8 +25,10 @@ var (
 // A SettlingError reports that a resource was created but the wait for it to stabilize was
 // abandoned.
 type SettlingError struct {
-	Unput []string // properties that can be set only after it stabilizes
-	Err   error    // ErrDraining or the context's error
+	// Unput lists the properties that have not been set, because their API calls need a stable
+	// resource.
+	Unput []string
+	Err   error // ErrDraining or the context's error
 }
 
 func (e *SettlingError) Error() string { return e.Err.Error() }

@@ -34,14 +34,17 @@ func (r *Router) mayUseCloudFormation(typeName string) bool {
 		return true
 	case slices.Contains(r.AllowTypes, typeName),
 		strings.HasPrefix(typeName, "AWS::Serverless::"), // SAM types exist only through the SAM transform
-		typeName == "AWS::CloudFormation::WaitCondition": // its signals go to the app's stack
+		// A wait condition in a separate stack would never receive its signals, because they are
+		// addressed to the app's stack.
+		typeName == "AWS::CloudFormation::WaitCondition":
 		return false
 	}
 	return true
 }
 
-// routeCloudFormation routes a resource that only CloudFormation can provision, and that is not yet
-// in a single-resource CloudFormation stack (see package cfnstack).
+// routeCloudFormation routes a new resource to the provider that deploys it in a CloudFormation
+// stack of its own (see package cfnstack). It fails if another provider already created the
+// resource, or if the user disabled that fallback.
 func (r *Router) routeCloudFormation(w Want) (Decision, error) {
 	refusal := &Unroutable{LogicalID: w.LogicalID, Type: w.Type}
 	switch {

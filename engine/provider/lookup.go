@@ -20,8 +20,9 @@ func (d *Driver) Lookup(ctx context.Context, r *Request) (*Holder, error) {
 	})
 }
 
-// Holder looks up the name of a resource in state, and returns the AWS resource that has that name
-// now. It returns nil if there is none or the type has no lookup.
+// Holder returns the AWS resource that currently has the request's physical name. Unlike Lookup, it
+// also works for types that define only [Resource.Holder]. It returns nil if no resource has the
+// name or the type cannot be looked up by name.
 func (d *Driver) Holder(ctx context.Context, r *Request) (*Holder, error) {
 	if d.res.Lookup != nil || d.res.Holder == nil {
 		return d.Lookup(ctx, r)
@@ -31,7 +32,9 @@ func (d *Driver) Holder(ctx context.Context, r *Request) (*Holder, error) {
 	})
 }
 
-// Marked returns the ownership tag that Holder will find on the created resource, or "".
+// Marked returns the ownership tag that a later lookup by name can expect on the resource that r
+// creates. It returns "" if the create reuses an existing resource, or if the type cannot be looked
+// up by name.
 func (d *Driver) Marked(r *Request) string {
 	if r.Held || d.res.Lookup == nil && d.res.Holder == nil {
 		return ""
@@ -95,14 +98,15 @@ func (d *Driver) search(ctx context.Context, r *Request, find func(context.Conte
 	id, err := retry.Read(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) (string, error) {
 		return find(ctx, d.prepare(r))
 	})
-	if err != nil && errors.Is(d.translateNotFound(r, err), ErrNotFound) { // the parent resource does not exist
+	// The resource that would contain the result does not exist, so there is nothing to find.
+	if err != nil && errors.Is(d.translateNotFound(r, err), ErrNotFound) {
 		return "", nil
 	}
 	return id, err
 }
 
-// findOwned implements Find for a type with a Holder. The resource matches only if it has this
-// create's ownership tag.
+// findOwned implements Resource.Find by looking up the request's name with Resource.Holder. It
+// returns the resource's ID only if the resource has this create's ownership tag.
 func (r Resource) findOwned(ctx context.Context, req *Request) (string, error) {
 	if req.OwnerTag == "" {
 		return "", ErrUntagged

@@ -9,7 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A value of the wrong type fails the plan, not the deploy.
+// Routing checks the type of each value, so a wrong type fails the plan before anything is
+// deployed.
 func TestPropertyTypeValidation(t *testing.T) {
 	for name, c := range map[string]struct{ properties, had, want string }{
 		"as CloudFormation coerces":         {`{"DelaySeconds":"5","FifoQueue":"True","QueueName":7,"RedrivePolicy":"{}","Tags":[{"Key":"k","Value":true}]}`, ``, ``},

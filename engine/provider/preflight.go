@@ -14,8 +14,10 @@ import (
 // An Unroutable is the error for a resource that no provider supports.
 type Unroutable struct {
 	LogicalID, Type string
-	Properties      []string // unsupported by the SDK provider; nil if the type has no SDK provider
-	Reason          string
+	// Properties lists the resource's properties that the SDK provider does not handle. It is nil
+	// if the type has no SDK provider.
+	Properties []string
+	Reason     string
 }
 
 func (e *Unroutable) Error() string {
@@ -116,8 +118,9 @@ func exclusive(w Want, groups [][]string) (faults []error) {
 	return faults
 }
 
-// migratingToSDK uses the SDK provider to update a resource that Cloud Control created. It compares
-// against the live properties, because state describes only the request sent to Cloud Control.
+// migratingToSDK uses the SDK provider to update a resource that Cloud Control created. It computes
+// the changes from the resource's live properties, because state records only what was sent to
+// Cloud Control, not what Cloud Control applied.
 type migratingToSDK struct {
 	*Driver
 	cloud Provider
@@ -125,7 +128,8 @@ type migratingToSDK struct {
 
 func (p *migratingToSDK) Update(ctx context.Context, r *Request) (Updated, error) {
 	read := p.cloud.Read
-	if p.res.SDKOnly != "" { // Cloud Control may be unable to read the resource
+	// Cloud Control must not manage this type, and may be unable to read it.
+	if p.res.SDKOnly != "" {
 		read = p.Driver.Read
 	}
 	live, err := read(ctx, r)

@@ -2,8 +2,9 @@
 // provider, and implements the lifecycle of types that use the AWS SDK directly.
 //
 // A [Resource] holds only the type-specific calls. [Driver] implements the shared behavior: names,
-// tags, satellites, retries, waits, result reporting and property coverage. A property that a
-// Resource does not handle is never silently dropped: the resource is routed to Cloud Control.
+// tags, properties that need separate API calls, retries, waits, result reporting, and checking
+// which properties a type handles. A property that a Resource does not handle is never silently
+// dropped: the resource is routed to Cloud Control.
 //
 // The package imports no AWS service client. The resource definitions are in package awssdk.
 package provider
@@ -53,7 +54,8 @@ type Request struct {
 	// Properties are the resolved desired properties or, for Delete and Read, those in state. They
 	// contain plaintext secrets: never log them.
 	Properties *value.Object
-	// Masked lists the paths in Properties that hold NoEcho values, regardless of their length.
+	// Masked lists the paths in Properties that hold NoEcho values, including values that are too
+	// short to be recognized as secrets by their text.
 	Masked []secret.Path
 	// Previous holds the properties in state, for Update. A secret appears as its unresolved
 	// expression.
@@ -61,23 +63,29 @@ type Request struct {
 	// Unsure means that an earlier update had an unknown outcome: Previous may not match AWS, and
 	// the update may still be in progress.
 	Unsure bool
-	// Stays, if set, receives each change that a rollback cannot revert. The update then continues
-	// with the other changes.
+	// Stays, if set, is called with a description of each change that a rollback cannot revert,
+	// such as an attribute added to a Cognito user pool. The provider then reverts the other
+	// changes instead of failing.
 	Stays func(what string)
 	// Rollback means that the operation reverts an update or a create.
 	Rollback bool
-	// MinimalUpdates keeps a removed setting whose reset could restart or slow the resource.
+	// MinimalUpdates means that a property removed from the template keeps its value in AWS if
+	// resetting it could restart or slow the resource.
 	MinimalUpdates bool
-	// CorrectedRemovals resets the removed settings that CloudFormation resets, but earlier releases kept.
+	// CorrectedRemovals means that certain properties are reset when they are removed from the
+	// template, as in CloudFormation. Without it they keep their value in AWS, as they did in
+	// earlier releases.
 	CorrectedRemovals bool
-	// Heir, if set for a Delete, is another resource of the stack that gets back what the deleted
-	// resource took over. For example, an API stage is pointed back at the previous deployment.
-	// Heir.Unsure is set if the heir's settings are unknown.
+	// Heir, if set for a Delete, is a resource that stays in the stack and whose settings the
+	// deleted resource had overwritten. Delete restores those settings. For example, deleting an
+	// API Gateway deployment points its stage back at the previous deployment. Heir.Unsure is set
+	// if the settings to restore are unknown.
 	Heir *Request
 	// Fresh, if set for a Create, reports whether this run created the resource with the given ID.
 	Fresh func(physicalID string) bool
-	// Tracked, if set, returns the resources of a type that the stack or its parents have in
-	// state, or had when the run began.
+	// Tracked, if set, returns a Request for each resource of the given type in the state of this
+	// stack or its parent stacks. It includes resources that have been removed from state since the
+	// run began.
 	Tracked func(typ string) []*Request
 	// Foreign, if set, identifies an existing resource that does not belong to the stack. If the
 	// create call returns that resource, Create fails with this error before any further call.
@@ -90,11 +98,11 @@ type Request struct {
 	Name, NameProperty string
 	// Declared means that the template specifies the name.
 	Declared bool
-	// Held means that the lookup before the create found a resource with this name that belongs to
-	// this stack, so the create may reuse it.
+	// Held means that a resource with this name already exists and is known to belong to this
+	// stack, so the create may reuse it.
 	Held bool
-	// RejectAdoption means that a name declared in the template is not sufficient reason for a
-	// create to reuse an existing resource with that name.
+	// RejectAdoption forbids a create to take over an existing resource merely because the template
+	// declares its name.
 	RejectAdoption bool
 	// Owns, if set, reports whether an existing resource that a create finds belongs to the stack.
 	Owns func(context.Context, *Holder) bool
@@ -123,15 +131,17 @@ type Request struct {
 	// Made, if set, receives the physical ID and the attributes known so far as soon as the create
 	// call returns, before any other call or wait.
 	Made func(Created)
-	// Draining, if set, closes when waits are to be abandoned.
+	// Draining, if set, is closed when the run begins to shut down. Waits then end with
+	// ErrDraining.
 	Draining <-chan struct{}
-	// Aborted, if set, reports whether the deploy has been called off. A wait for a rollout
-	// then fails, so that the rollback need not wait for it.
+	// Aborted, if set, reports whether a rollback trigger (a CloudWatch alarm) has stopped the
+	// deploy. A wait for an ECS rollout then fails at once, so that the rollback can start.
 	Aborted func() bool
-	// Notice, if set, receives log lines, such as heartbeats and warnings.
+	// Notice, if set, receives log lines, such as warnings and the progress of long waits.
 	Notice func(text string)
-	// Waiting, if set, receives a description of the wait at every poll. It also receives
-	// heartbeats instead of Notice; line is "" if none is due.
+	// Waiting, if set, is called at every poll of a wait with the current status (what). Once a
+	// minute, line holds a progress message for the log; at other times it is "". If Waiting is
+	// nil, these messages go to Notice.
 	Waiting func(what, line string)
 	// ShowLog, if set, is given the log stream that may explain a failure. Its lines can
 	// contain secrets, so they never become part of an error or a status.
@@ -159,16 +169,23 @@ var ErrUntagged = errors.New("it was sent without the tag " + OwnerTagKey + ", w
 type WaitMode int
 
 const (
-	WaitDefault  WaitMode = iota // waits that the deploy needs or that reveal failures
-	WaitNone                     // only waits without which a later call would fail
-	WaitFull                     // until every resource matches the template
-	WaitRollouts                 // WaitDefault, and the rollouts of ECS services
+	// WaitDefault waits where the rest of the deploy needs a stable resource, or where waiting
+	// reveals failures.
+	WaitDefault WaitMode = iota
+	// WaitNone skips every wait, unless a later API call needs the resource to be stable.
+	WaitNone
+	// WaitFull waits until every resource matches the template.
+	WaitFull
+	// WaitRollouts is like WaitDefault, but also waits for the rollouts of ECS services.
+	WaitRollouts
 )
 
 // Created is the result of a create.
 type Created struct {
 	PhysicalID string
-	Attributes *value.Object // keyed by Fn::GetAtt name, with dotted names unsplit; may be nil
+	// Attributes is keyed by Fn::GetAtt name, and may be nil. A dotted name such as
+	// "Endpoint.Address" is a single key.
+	Attributes *value.Object
 	// OwnerTag is the resource's ownership tag, or "". It distinguishes the resource from a later
 	// one with the same ID.
 	OwnerTag string
@@ -176,8 +193,8 @@ type Created struct {
 	Effective *value.Object
 	// NoEcho marks every attribute as a secret.
 	NoEcho bool
-	// Unsettled is set if the wait mode skipped the wait. It describes how to check the resource's
-	// status.
+	// Unsettled is set if the provider did not wait for the resource to stabilize. It tells the
+	// user how to check the resource's status.
 	Unsettled string
 }
 
@@ -185,15 +202,15 @@ type Created struct {
 type Updated struct {
 	Attributes *value.Object // nil keeps the attributes in state
 	Effective  *value.Object
-	// PhysicalID, when it differs from the request's, says that the update
-	// replaced the resource (custom resources do).
+	// PhysicalID, if set and different from the request's, means that the update replaced the
+	// resource, as a custom resource's handler can.
 	PhysicalID string
 	// Partial, if not empty, describes the changes that could not be applied.
 	Partial string
 	// NoEcho marks every attribute as a secret.
 	NoEcho bool
-	// Unsettled is set if the wait mode skipped the wait. It describes how to check the resource's
-	// status.
+	// Unsettled is set if the provider did not wait for the resource to stabilize. It tells the
+	// user how to check the resource's status.
 	Unsettled string
 	// Wait, if set, replaces [Resource.Wait] for this update, to follow an
 	// operation that the update started.

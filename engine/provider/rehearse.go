@@ -37,7 +37,7 @@ func NewRehearsal(region string) *Rehearsal {
 	return h
 }
 
-// Create returns the error with which d would reject a create, or nil.
+// Create returns the error that d.Create would return for r before calling AWS, or nil.
 func (h *Rehearsal) Create(d *Driver, r *Request) error {
 	r = d.prepare(h.offline(r))
 	if err := h.try(func() error { _, err := d.res.Create(context.Background(), r); return err }); err != nil {
@@ -51,7 +51,7 @@ func (h *Rehearsal) Create(d *Driver, r *Request) error {
 	return h.satellites(wanted, r)
 }
 
-// Update returns the error with which d would reject an update, or nil.
+// Update returns the error that d.Update would return for r before calling AWS, or nil.
 func (h *Rehearsal) Update(d *Driver, r *Request) error {
 	r = d.prepare(withoutKept(h.offline(r)))
 	changed, rest, err := d.admit(r, Compare(r.Previous, r.Properties))

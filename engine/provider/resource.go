@@ -14,28 +14,31 @@ import (
 // name, and whose Session is in the stack's region. The functions only call AWS. They do
 // not retry, wait for the resource, or set tags unless the create call accepts them.
 type Resource struct {
-	Type string // AWS::SQS::Queue
+	Type string // such as AWS::SQS::Queue
 
 	// Name is the property that names the resource, "" when AWS names it.
 	Name string
 
-	// Inputs map template properties to the requests of Create. A resource with a property that no field here
-	// covers is routed to Cloud Control.
+	// Inputs are the bindings that Create uses to build its SDK requests. They also declare which
+	// properties the type handles. A resource is routed to Cloud Control if it uses a property that
+	// no part of this definition handles.
 	Inputs []Input
-	// Updates map template properties to the requests of Update. A change is rejected unless
-	// Updates, Satellites, Tags or Handled cover it. If Updates is nil, Update accepts every
-	// change.
+	// Updates are the bindings that Update uses to build its SDK requests. The driver rejects a
+	// change to a property that is not in Updates, Satellites, Tags or Handled. If Updates is nil,
+	// the driver skips that check.
 	Updates []Input
 	// Handled lists the properties, or dotted paths, that Create and Update send without an Input.
 	Handled []string
 
-	// Recast converts the properties to another type's structure, so that both types can share functions.
+	// Recast converts the properties to another type's structure, so that both types can share
+	// functions, as DynamoDB's GlobalTable and Table do.
 	Recast *Recast
 
 	// Exclusive lists groups of mutually exclusive properties.
 	Exclusive [][]string
-	// Unique lists groups of properties that act as a unique key. A replacement with the same values cannot be
-	// created while the old resource exists. The built-in types have their keys in the catalog instead.
+	// Unique lists groups of properties whose values no two resources may share. A replacement with
+	// the same values cannot be created while the old resource exists. The built-in types declare
+	// these groups in package catalog instead.
 	Unique [][]string
 
 	// Satellites are properties that need their own API call, such as the versioning of a bucket.
@@ -51,8 +54,9 @@ type Resource struct {
 	// Update applies changes other than those of Satellites and Tags, and is called only if there are any. It
 	// is nil if all such changes require replacement.
 	Update func(ctx context.Context, r *Request, d Diff) (Updated, error)
-	// CheckUpdate inspects an update without calling AWS, in the plan and again before
-	// it is sent. Values may be unresolved in the plan, which shows the warning.
+	// CheckUpdate validates an update without calling AWS. It runs during planning, when values may
+	// still be unresolved, and again before the update is sent. An error rejects the update, and a
+	// warning is shown in the plan.
 	CheckUpdate func(d Diff) (warning string, err error)
 	// Delete deletes the resource. An error whose code is in Gone counts as success.
 	Delete func(ctx context.Context, r *Request) error
@@ -74,8 +78,10 @@ type Resource struct {
 
 	// Wait polls until a create or update is complete, and DeleteWait until a delete is.
 	Wait, DeleteWait *Waiter
-	// Verify checks a resource that Create returned as Unsettled, after the stack's
-	// other resources, so that dependents do not wait for it. A failed state is a SettleError.
+	// Verify checks the status of a new resource that Create did not wait for (see
+	// Created.Unsettled), such as a Lambda function. It runs after the stack's other resources are
+	// deployed, so that it does not delay dependents. It returns a *SettleError if the resource is
+	// in a failed state.
 	Verify func(ctx context.Context, r *Request) (ready bool, err error)
 
 	// Lookup returns the existing resource named r.Name, or nil if there is none or it is being deleted. Types
@@ -85,8 +91,9 @@ type Resource struct {
 	// from it with [One].
 	Lookups func(ctx context.Context, rs []*Request) ([]*Holder, error)
 	Batch   int
-	// Holder returns the existing resource with the requested name, or nil. It is for types whose create call
-	// sets the ownership tag, and provides their Find.
+	// Holder returns the existing resource with the requested name, or nil. It is for types whose
+	// create call sets the ownership tag. The driver derives Find from it, by checking that tag on
+	// the result.
 	Holder func(ctx context.Context, r *Request) (*Holder, error)
 	// Find recovers from a create whose response was lost. It searches by an exact key (a natural key,
 	// idempotency token or ownership tag) and returns "" if there is no match. It returns ErrUntagged if it
@@ -95,24 +102,29 @@ type Resource struct {
 	// Candidates replaces Find for types without an exact key. It lists resources that resemble the request,
 	// and may omit those created before since.
 	Candidates func(ctx context.Context, r *Request, since time.Time) ([]Candidate, error)
-	// Parent is the property that identifies the containing resource, such as FunctionName. It is
-	// set only if a matching resource within that parent can be taken as the result of the create.
-	// Together with Find, it allows deleting a resource that a killed run created in that parent
-	// and that the app no longer declares.
+	// Parent is the property that identifies the containing resource, such as the FunctionName of a
+	// Lambda permission. Set it only if it is safe to assume that a matching resource in that
+	// parent came from this stack's create. Together with Find, it lets the engine delete a
+	// resource that a killed run created and that the app no longer declares.
 	Parent string
-	// Idempotent means that a repeated create returns the existing resource, so Find need not precede it.
+	// Idempotent means that repeating the create call returns the same resource, so a create can be
+	// retried without calling Find first.
 	Idempotent bool
-	// KnownBy lists the properties that Candidates compares, as "Name", "Object.Member" or "Name=default". If
-	// nil, they are the properties that cannot be updated.
+	// KnownBy lists the properties that Candidates compares to recognize a resource. An entry is a
+	// property name, a nested path ("Object.Member"), or a name with the value to assume if it is
+	// absent ("Name=default"). If KnownBy is nil, the properties that cannot be updated identify
+	// the resource.
 	KnownBy []string
 
-	// PutOn is non-nil for types whose Create silently returns or overwrites an existing resource, such as a
-	// bucket policy. It lists the properties that identify the target, such as Bucket. Types with a Lookup do
-	// not need it.
+	// PutOn marks a type that is attached to another resource, and whose Create silently returns or
+	// overwrites an existing attachment. It lists the properties that identify the other resource,
+	// such as Bucket for a bucket policy. It is nil for other types, and types with a Lookup do not
+	// need it.
 	PutOn []string
-	// GoesWith lists the properties that refer to resources whose deletion also deletes this one, so that it
-	// must be applied again when they are recreated. It defaults to PutOn. Each property name must contain the
-	// name of the type that it refers to, as FunctionName does.
+	// GoesWith lists the properties that refer to resources whose deletion also deletes this
+	// resource, as deleting a bucket deletes its policy. When such a resource is recreated, this
+	// resource must be applied again. GoesWith defaults to PutOn. Each property name must contain
+	// the name of the type that it refers to, as FunctionName does.
 	GoesWith []string
 	// Outlives means that deleting a resource listed in GoesWith only detaches this resource, as
 	// deleting a role does to its instance profile.
@@ -123,8 +135,9 @@ type Resource struct {
 	// ReadFirst lists the properties whose update is not idempotent. If an earlier attempt may have applied
 	// them, their live values are read before the update.
 	ReadFirst []string
-	// Leads lists the properties of a PutOn type that identify its destination. If the stack created the
-	// destination, this resource cannot predate the stack.
+	// Leads lists the properties that identify where an attachment (see PutOn) delivers to, such as
+	// the Endpoint of an SNS subscription. If the stack created that destination, the attachment
+	// cannot be older than the stack, so it counts as the stack's own.
 	Leads []string
 	// Latest is for a type without Find whose create call returns the newest existing resource if
 	// nothing has changed, as Lambda's PublishVersion does. It returns the ID of that newest
@@ -145,8 +158,8 @@ type Resource struct {
 	// where they differ.
 	Identifier func(r *Request) string
 
-	// SDKOnly, when not "", says why Cloud Control must not manage the type even
-	// where a property is not covered.
+	// SDKOnly, if set, is the reason why Cloud Control must not manage the type. A resource with an
+	// unhandled property is then rejected instead of being routed to Cloud Control.
 	SDKOnly string
 	// Replaces lists the error codes that mean that an update requires replacement.
 	Replaces []string
@@ -157,8 +170,9 @@ type Recast struct {
 	To func(props *value.Object) *value.Object // must not change its argument
 	// Lost lists the paths that To drops. A resource that uses one is routed to Cloud Control.
 	Lost []string
-	// Beyond returns the properties whose values require Cloud Control. The values may contain
-	// unresolved intrinsic functions.
+	// Beyond returns the properties that are set to a value that the SDK provider cannot handle, so
+	// that the resource is routed to Cloud Control. props may contain unresolved intrinsic
+	// functions.
 	Beyond func(props *value.Object) []string
 }
 
@@ -166,7 +180,7 @@ type Recast struct {
 type Holder struct {
 	PhysicalID string
 	Created    time.Time         // zero if the service does not report it
-	Tags       map[string]string // nil if tags are unavailable as evidence
+	Tags       map[string]string // nil if the tags are unknown or cannot show ownership
 	Unread     error             // the error from reading the tags, if any
 }
 
@@ -175,10 +189,16 @@ type Candidate struct {
 	PhysicalID string
 	Created    time.Time // zero if the service does not report it
 	Token      string    // client token of its create; "" if the service does not report it
-	Generated  bool      // the provider derived its name from the stack name
-	Unlike     bool      // same parent but different properties, possibly from an earlier version of the app
-	Secret     bool      // the ID is all or part of a credential
-	Of         string    // its parent, so that a user can find it without the ID
+	// Generated means that the provider derived the resource's name from the stack name.
+	Generated bool
+	// Unlike means that the resource is in the requested parent, but its properties differ from the
+	// request. An earlier version of the app may have created it.
+	Unlike bool
+	// Secret means that PhysicalID is all or part of a credential, such as an access key ID.
+	Secret bool
+	// Of names the parent, such as "user alice", so that a message can point to the resource
+	// without showing a secret ID.
+	Of string
 }
 
 // A Satellite is a property, or a group of related properties, that is set by a separate API call
@@ -193,13 +213,13 @@ type Satellite struct {
 	// Reset runs instead of Put when all the properties have been removed. If it is nil, Put runs
 	// with the properties absent.
 	Reset func(ctx context.Context, r *Request) error
-	// After lists the properties whose satellites must run first. Unordered satellites run
-	// concurrently.
+	// After lists the properties whose API calls must finish before this call starts. Calls without
+	// such an order run concurrently.
 	After []string
-	// Settled delays the satellite until the resource has stabilized (Resource.Wait).
+	// Settled delays the call until the resource has stabilized (see Resource.Wait).
 	Settled bool
-	// Serial satellites never run concurrently with each other, for services that accept one change
-	// at a time.
+	// Serial keeps the call from overlapping with the resource's other Serial calls. Use it for
+	// services that accept one change at a time.
 	Serial bool
 }
 

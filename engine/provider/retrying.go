@@ -14,12 +14,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Retrying returns a provider that retries operations according to the policies. A create that
-// failed after creating the resource is resumed, not repeated. After a create with an unknown
-// outcome, it searches for the resource before retrying.
+// Retrying returns a provider that retries p's creates, updates and deletes according to the
+// policies. Reads are passed through. If a create fails after the resource exists, the retry runs
+// only the remaining steps. If the outcome of a create is unknown, the provider searches for the
+// resource before retrying.
 //
-// Custom resources and nested stacks are never wrapped, because their requests may have run user
-// code. Cloud Control reads need no wrapping.
+// Custom resources and nested stacks are never wrapped, because a failed request may already have
+// run user code.
 func Retrying(p Provider, policies Policies) Provider { return &retrying{p, policies} }
 
 // Policies configures Retrying.
@@ -60,7 +61,7 @@ func (w *retrying) task(r *Request) retry.Task {
 	if stop == nil {
 		stop = r.Draining
 	}
-	var mu sync.Mutex // the calls of an operation may be concurrent
+	var mu sync.Mutex // guards beat, because an operation's calls may be concurrent
 	var beat Heartbeat
 	retrying := func(line string) {
 		if w.Retrying != nil {
@@ -81,7 +82,8 @@ func (w *retrying) task(r *Request) retry.Task {
 	return t
 }
 
-// inSteps enables retries of single calls for a driver that Retrying does not wrap.
+// inSteps returns a context in which individual API calls are retried, for example when they are
+// throttled. [Retrying] normally provides such a context, but a Driver can also be called directly.
 func inSteps(ctx context.Context, r *Request) context.Context {
 	return retry.WithDefaultTask(ctx, retry.Task{Name: r.LogicalID, Draining: r.Draining})
 }
@@ -92,8 +94,9 @@ func (w *retrying) do(ctx context.Context, p retry.Policy, r *Request, op func(c
 		p.NewDependency = func() bool { return w.NewDependency(r.LogicalID) }
 	}
 	if w.NewRole != nil {
-		// A resent create must repeat the retries of the earlier run, in which the role may have
-		// been new.
+		// If an earlier run already sent this create's token, AWS may replay that run's failures.
+		// The role may have been new in that run, so treat it as new, in order to retry the same
+		// errors.
 		p.NewRole = func() bool { return r.Resent || w.NewRole(r.LogicalID) }
 	}
 	t := w.task(r)
@@ -117,7 +120,8 @@ func (w *retrying) Create(ctx context.Context, r *Request) (made Created, err er
 		}
 		return last
 	})
-	// An ambiguous error may not be retryable, but the resource may exist, so search for it.
+	// The retries are over, but the last attempt has an unknown outcome, so the resource may exist.
+	// If it can be found, finish creating it.
 	if err != nil && partial == nil && ctx.Err() == nil && Ambiguous(err) {
 		if id, _ := w.find(ctx, r); id != "" {
 			return w.create(ctx, r, &PartialError{Made: Created{PhysicalID: id}, Err: err})
@@ -141,7 +145,8 @@ func (w *retrying) find(ctx context.Context, r *Request) (string, error) {
 	}
 	id, err := f.Find(ctx, r)
 	if errors.Is(err, ErrUntagged) || errors.Is(err, ErrNotFound) {
-		return "", nil // rely on the retried create to report a conflict
+		// Let the create be retried, and rely on AWS to report a conflict if the resource exists.
+		return "", nil
 	}
 	return id, err
 }
@@ -199,7 +204,9 @@ func Ambiguous(err error) bool {
 		error
 		HTTPStatusCode() int
 	}](err); ok {
-		code := status.HTTPStatusCode() // 0: no response at all; 2xx: its body was cut off
+		// The status is 0 if no response arrived. An error with a 2xx status means that the
+		// response body was cut off.
+		code := status.HTTPStatusCode()
 		return code < 300 || code == 408 || code >= 500
 	}
 	if _, ok := errors.AsType[net.Error](err); ok {

@@ -5,18 +5,20 @@ import (
 	"time"
 )
 
-// policyPropagation is how long IAM takes to apply a policy everywhere. cdkd
+// policyPropagation is how long IAM takes to apply a policy everywhere. The upstream cdkd project
 // measured 7 to 12 seconds.
 const policyPropagation = 12 * time.Second
 
-// unknownRole stands for the roles that a changed managed policy is attached to.
+// unknownRole is the key in Session.policyWrites for a change to a managed policy. The call does
+// not say which roles have the policy, so the change counts for every role.
 const unknownRole = ""
 
 // notePolicyWrite records when an IAM call granted permissions to a role.
 func (s *Session) notePolicyWrite(operation string, input any) {
 	switch operation {
 	case "PutRolePolicy", "AttachRolePolicy":
-		// Every CDK function has this policy, and runs without it: it only allows logging.
+		// Ignore AWSLambdaBasicExecutionRole. Every CDK function has this policy, and it only
+		// allows logging, so a function can run before it has propagated.
 		if path.Base(parentName(input, []string{"PolicyArn"})) != "AWSLambdaBasicExecutionRole" {
 			s.policyWrites.Store(parentName(input, []string{"RoleName"}), time.Now())
 		}

@@ -19,8 +19,9 @@ import (
 // type has no SDK provider or the resource uses a property that the SDK provider does not handle.
 // CloudFormation is the last resort, for types that neither supports.
 //
-// A resource created through Cloud Control stays there, because IDs and behavior may differ, unless
-// the catalog lists a defect. A Router makes no AWS calls.
+// A resource that Cloud Control created keeps that provider, because physical IDs and behavior may
+// differ between providers. The exceptions are types with known defects in Cloud Control, which are
+// listed in package catalog. A Router makes no AWS calls.
 type Router struct {
 	RouterOptions
 	// Described holds the types fetched from the CloudFormation registry: those newer than the
@@ -32,7 +33,7 @@ type Router struct {
 	cloud, custom Provider
 	own           map[string]Provider
 	types         map[string]*Driver
-	coverage      sync.Map // type → []string
+	coverage      sync.Map // caches Coverage.Unhandled by type name
 }
 
 // A Description is the CloudFormation registry's information about a type.
@@ -76,9 +77,11 @@ type Want struct {
 	// state.
 	Recorded string
 	Exists   bool
-	// Mutating is set when the deploy changes anything.
+	// Mutating means that the deploy makes changes. An optional move from Cloud Control to the SDK
+	// provider happens only in such a deploy.
 	Mutating bool
-	// Layer, if not empty, is the provider that a recreate flag requests.
+	// Layer is state.BySDK or state.ByCloudControl if the user asked to recreate the resource with
+	// that provider, and "" otherwise.
 	Layer string
 }
 
@@ -102,7 +105,8 @@ func (r *Router) Route(w Want) (Decision, error) {
 	d, err := r.route(w)
 	driver := r.types[w.Type]
 	if err != nil || driver == nil || d.Route.ProvisionedBy != state.BySDK {
-		return d, err // Cloud Control validates its own properties
+		// The checks below are for SDK providers only. Cloud Control validates properties itself.
+		return d, err
 	}
 	var unknown []string
 	for _, name := range driver.Unknown(w.Properties) {
@@ -163,8 +167,9 @@ func (r *Router) route(w Want) (Decision, error) {
 	case driver == nil:
 		d, err := r.toCloud(w, d, nil, typ)
 		if w.Exists && !onCloud {
-			// Another tool's SDK provider created the resource. Keep that in state, because it
-			// determines the format of the physical ID.
+			// State says that the resource was created through the SDK, but there is no SDK
+			// provider for its type here, so another tool created it. Use Cloud Control, but leave
+			// ProvisionedBy as it is, because it determines the format of the physical ID.
 			d.Route.ProvisionedBy = state.BySDK
 		}
 		return d, err
@@ -202,7 +207,9 @@ func (r *Router) Recorded(logicalID, typeName, provisionedBy string) (Decision, 
 	typ, _ := schema.Lookup(typeName)
 	d, err := r.toCloud(Want{LogicalID: logicalID, Type: typeName}, Decision{}, nil, typ)
 	if provisionedBy == state.ByCloudControl && !strings.HasPrefix(typeName, "AWS::") {
-		err = nil // Cloud Control created it, and destroy does not fetch third-party types
+		// A destroy does not look up third-party types in the registry, so toCloud rejects them.
+		// Cloud Control created this resource, which shows that it supports the type.
+		err = nil
 	}
 	return d, err
 }

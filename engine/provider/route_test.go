@@ -15,7 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// named is a provider that tests identify but never call.
+// named is a stub provider. Tests check its name to see where a resource was routed, and never call
+// it.
 type named struct {
 	Provider
 	name string
@@ -193,8 +194,9 @@ type live struct {
 
 func (l live) Read(context.Context, *Request) (*value.Object, error) { return l.props, nil }
 
-// For a type whose properties the driver restructures (Recast), a read through Cloud Control
-// receives the original properties. Nested internal tags are removed from the result.
+// The driver restructures a global table's properties for its own calls (Resource.Recast), but
+// Cloud Control needs them as the template has them. The engine's internal tags must also be
+// removed from each replica in the result.
 func TestRecastReadUsesOriginalProperties(t *testing.T) {
 	res := Resource{Type: "AWS::DynamoDB::GlobalTable", Tags: Tags{Property: "Tags"}, Recast: &Recast{
 		To: func(*value.Object) *value.Object { return value.NewObject("TableName", "recast") },

@@ -19,7 +19,9 @@ func applySatellites(ctx context.Context, r *Request, satellites []Satellite) er
 	for len(satellites) > 0 {
 		ready, later := split(satellites, func(s Satellite) bool {
 			return !slices.ContainsFunc(satellites, func(o Satellite) bool {
-				return s.follows(o) && s.wanted(r) || o.follows(s) && !o.wanted(r) // removals run in reverse order
+				// s waits for o if it is declared to come after o. Properties that are being
+				// removed are handled in the reverse order.
+				return s.follows(o) && s.wanted(r) || o.follows(s) && !o.wanted(r)
 			})
 		})
 		if len(ready) == 0 {
@@ -88,8 +90,8 @@ func (s Satellite) apply(ctx context.Context, r *Request) error {
 // A Member adds or removes one element of a list.
 type Member func(ctx context.Context, r *Request, element any) error
 
-// send adds or removes one element. In a dry run ([Rehearsal]) the blocked call is not an error, so
-// the remaining elements are checked too.
+// send adds or removes one element. A dry run ([Rehearsal]) makes every API call fail. send ignores
+// that failure, so that the remaining elements are checked too.
 func (m Member) send(ctx context.Context, r *Request, element any) error {
 	step := func() error { return retry.Step(ctx, func(ctx context.Context) error { return m(ctx, r, element) }) }
 	if r.Session != nil && r.Session.rehearsal != nil {

@@ -13,13 +13,17 @@ import (
 // A Session holds the AWS clients for a stack's account and region. Clients are created on first
 // use and shared across the run.
 type Session struct {
-	Config aws.Config // region and credentials set
+	Config aws.Config // must have a region and credentials
 
-	caller       *atomic.Pointer[string]
-	rehearsal    *Rehearsal // set in a dry run, which sends no requests
-	clients      sync.Map   // keyed by client type, separately for Client and OnceClient
-	writeLocks   sync.Map   // parent → chan struct{}
-	policyWrites sync.Map   // role name → time.Time
+	caller    *atomic.Pointer[string]
+	rehearsal *Rehearsal // set in a dry run, which sends no requests
+	clients   sync.Map   // keyed by client type, separately for Client and OnceClient
+	// writeLocks maps an AWS resource (a [parent]) to the chan struct{} that serializes writes to
+	// it.
+	writeLocks sync.Map
+	// policyWrites maps a role name to the time.Time at which this session last granted the role
+	// permissions.
+	policyWrites sync.Map
 }
 
 // NewSession returns a session. caller holds the ARN of the credentials'
@@ -61,7 +65,9 @@ func OnceClient[C, O any](s *Session, make func(aws.Config, ...func(*O)) *C, opt
 		cfg.Retryer = func() aws.Retryer {
 			return retry.NewStandard(func(o *retry.StandardOptions) {
 				o.Retryables = []retry.IsErrorRetryable{retry.RetryableErrorCode{Codes: retry.DefaultThrottleErrorCodes}}
-				o.RateLimiter = ratelimit.None // sustained throttling would exhaust the retry quota
+				// Disable the SDK's client-side retry quota, which runs out under sustained
+				// throttling.
+				o.RateLimiter = ratelimit.None
 			})
 		}
 		return make(cfg, opts...)

@@ -21,7 +21,8 @@ func TestOnceClientDoesNotRetryServerErrors(t *testing.T) {
 	defer server.Close()
 	s := &Session{Config: aws.Config{Region: "eu-west-1", BaseEndpoint: &server.URL,
 		Credentials: credentials.NewStaticCredentialsProvider("AKID", "secret", "")}}
-	s.Config.Retryer = func() aws.Retryer { return retry.NewStandard() } // three attempts
+	// The session's default retryer makes three attempts. OnceClient must override it.
+	s.Config.Retryer = func() aws.Retryer { return retry.NewStandard() }
 	once := OnceClient(s, sqs.NewFromConfig)
 	if once != OnceClient(s, sqs.NewFromConfig) || once == Client(s, sqs.NewFromConfig) {
 		t.Error("want one cached client each for Client and OnceClient")

@@ -6,8 +6,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Sparse omits the properties that an update does not change, except the required
-// ones, so that manual changes survive. It is for calls that keep the value of an omitted member.
+// Sparse makes a binding send only the changed properties and those listed in required, so that an
+// update does not overwrite manual changes to other properties. Use it for API calls that leave an
+// omitted field unchanged.
 func Sparse(required ...string) Option {
 	return optionFunc(func(m *mapping) { m.sparse, m.required = true, required })
 }

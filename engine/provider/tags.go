@@ -88,8 +88,8 @@ func (d *Driver) withoutOwner(props *value.Object) *value.Object {
 	if d.res.Recast == nil {
 		return withoutInternalTags(props, d.res.Tags.Property)
 	}
-	// A type with a Recast has its tags inside list elements, such as the Replicas of a global
-	// table.
+	// A type whose properties the driver restructures (Resource.Recast) keeps its tags inside list
+	// elements, such as the Replicas of a DynamoDB global table.
 	out := props.Clone()
 	for name, v := range props.All() {
 		if list, ok := v.([]any); ok {
@@ -128,7 +128,8 @@ func withoutInternalTags(props *value.Object, name string) *value.Object {
 	return props
 }
 
-// withTags sets the property to the n remaining tags, or deletes it if filtering removed them all.
+// withTags returns props with the named tag property set to kept, or deleted if filtering left no
+// tags. n is the number of tags in kept, and before is the number prior to filtering.
 func withTags(props *value.Object, name string, kept any, n, before int) *value.Object {
 	if n == before {
 		return props

@@ -135,7 +135,7 @@ func (m *mapping) entries(s reflect.Value, path string, shape *schema.Property) 
 	}
 	keys := s.MapKeys()
 	slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
-	if shape != nil && shape.Items != nil { // the SDK has a tag map, and the schema a list
+	if shape != nil && shape.Items != nil { // the SDK returns tags as a map, but the schema wants a list
 		list := []any{}
 		for _, k := range keys {
 			v, _ := m.from(s.MapIndex(k), path, nil)

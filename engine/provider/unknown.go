@@ -126,7 +126,7 @@ func (m *mapping) carries(path []string) bool {
 		at = join(at, name)
 		switch _, custom := m.custom[at]; {
 		case t.Kind() == reflect.Map, t.Kind() == reflect.String:
-			return true // sent whole, as a map or as JSON
+			return true // the enclosing value is sent whole, as a map or as JSON
 		case m.asJSON[at]:
 			return true
 		case custom, m.done[at], m.skip[at], t.Kind() != reflect.Struct:

@@ -17,7 +17,7 @@ func TestUnknownPropertiesAreReportedAtAnyDepth(t *testing.T) {
 		SSESpecification        *sse
 		GlobalSecondaryIndexes  []struct{ IndexName *string }
 		TimeToLiveSpecification map[string]string
-		StreamSpecification     *string // sent as JSON
+		StreamSpecification     *string // a string field receives the whole object as JSON
 		OnDemandThroughput      *struct{ YoungerThanTheSchema *string }
 	}
 	table := Drive(Resource{

@@ -33,8 +33,10 @@ func Removed(r *Request, err error) error {
 	return err
 }
 
-// withLivePrevious returns an Unsure request with the previous values of the ReadFirst properties
-// replaced by their live values. If the read fails, it returns r unchanged.
+// withLivePrevious handles an update that may already be partly applied (r.Unsure). For the
+// properties whose update is not idempotent (Resource.ReadFirst), it replaces the values in
+// r.Previous with the live values, so that no change is sent twice. If the read fails, it returns r
+// unchanged.
 func (d *Driver) withLivePrevious(ctx context.Context, r *Request) *Request {
 	if !r.Unsure || !Compare(r.Previous, r.Properties).Changed(d.res.ReadFirst...) {
 		return r
@@ -49,7 +51,9 @@ func (d *Driver) withLivePrevious(ctx context.Context, r *Request) *Request {
 		had, wanted, read := r.Previous.Value(name), r.Properties.Value(name), there.Value(name)
 		switch members := slices.Concat(r.Properties.List(name), r.Previous.List(name)); {
 		case value.Equal(had, wanted):
-		case len(members) > 0: // do not remove elements that were added outside the stack
+		// For a list, keep only the live elements that the old or new template declares, so that
+		// the update does not remove elements that were added outside the stack.
+		case len(members) > 0:
 			var present []any
 			for _, m := range there.List(name) {
 				if declared := bestDeclaredMatch(m, members...); declared != nil {
@@ -69,8 +73,9 @@ func (d *Driver) withLivePrevious(ctx context.Context, r *Request) *Request {
 	return &known
 }
 
-// bestDeclaredMatch returns the declared value that matches the live value, or nil. If several
-// match, it returns the largest, because the others lack fields that an update must remove.
+// bestDeclaredMatch returns the template value that matches the live value (read), or nil. If
+// several match, it returns the largest, because a smaller one hides live fields that the update
+// may have to remove.
 func bestDeclaredMatch(read any, declared ...any) (most any) {
 	for _, v := range declared {
 		if v != nil && containsDeclared(read, v) && (most == nil || len(value.JSON(v)) > len(value.JSON(most))) {
@@ -92,8 +97,8 @@ func containsDeclared(read, declared any) bool {
 	return isText && a == b || value.Equal(read, declared)
 }
 
-// busy matches transient statuses in which services reject changes. It excludes statuses such as
-// stopped, which may last until the change is made.
+// busy matches the statuses in which a service rejects changes, and which end by themselves. It
+// excludes statuses such as "stopped", because a wait for those to end might never finish.
 var busy = regexp.MustCompile(`(?i)^(creating|modifying|updating|upgrading|backing-up|configuring|rebooting|resetting|renaming|snapshotting|provisioning|starting|pending$)`)
 
 // busyCode matches the error codes for a busy resource, such as InvalidDBInstanceState.

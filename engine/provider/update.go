@@ -23,7 +23,9 @@ func (d *Driver) Update(ctx context.Context, r *Request) (Updated, error) {
 		return out, err
 	}
 	again := *r
-	again.Unsure = true // waits until idle, and tolerates changes that are already applied
+	// With Unsure set, update first waits until the resource is idle, and tolerates changes that
+	// the first attempt already applied.
+	again.Unsure = true
 	return d.update(ctx, &again)
 }
 
@@ -84,8 +86,9 @@ func (d *Driver) admit(r *Request, diff Diff) (changed []Satellite, rest Diff, _
 	return changed, rest, nil
 }
 
-// withoutKept returns a request that ignores each removed property whose value is meant to stay
-// unchanged in AWS, according to the catalog. A rollback is returned as is.
+// withoutKept handles the properties that keep their value in AWS when they are removed from the
+// template, as listed in package catalog. It drops them from Previous, so that the update does not
+// reset them, and tells the user. A rollback request is returned unchanged.
 func withoutKept(r *Request) *Request {
 	if r.Rollback {
 		return r
@@ -106,8 +109,9 @@ func withoutKept(r *Request) *Request {
 	return &update
 }
 
-// removedInPlace lists the create-time properties that an update removes without
-// a replacement, or that its rollback restores.
+// removedInPlace lists the changed properties that cannot normally be updated, but can be removed
+// without replacing the resource. A property is listed only if the update removes it or is a
+// rollback, which may restore it.
 func removedInPlace(r *Request, diff Diff) []string {
 	return diff.where(func(p string) bool {
 		return plan.RemovableInPlace(r.Type, p) && (r.Rollback || plan.Unset(diff.New.Value(p)))

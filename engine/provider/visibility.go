@@ -14,9 +14,9 @@ func (d *Driver) notFound(err error) bool {
 	return errors.Is(err, ErrNotFound) || HasCode(err, d.res.Gone...)
 }
 
-// afterCreate returns the driver for a resource that was just created. AWS is eventually
-// consistent, so its follow-up calls, waiter and attribute read take "not found" to mean "not
-// visible yet".
+// afterCreate returns a copy of the driver for the steps that follow a create call. AWS is
+// eventually consistent, so a new resource may not be visible yet. The copy therefore retries "not
+// found" errors while it sets further properties, waits, and reads attributes.
 func (d *Driver) afterCreate() *Driver {
 	res := d.res
 	res.Satellites = slices.Clone(res.Satellites)
@@ -48,7 +48,8 @@ func (d *Driver) afterCreate() *Driver {
 	return &Driver{res: res, cloud: d.cloud}
 }
 
-// Verify runs the type's deferred check on a resource that was just created.
+// Verify checks the status of a new resource that Create did not wait for. It calls
+// [Resource.Verify], and retries while the resource is not visible yet.
 func (d *Driver) Verify(ctx context.Context, r *Request) (ready bool, err error) {
 	err = retry.UntilVisible(inSteps(ctx, r), d.notFound, func(ctx context.Context) error {
 		ready, err = d.res.Verify(ctx, d.prepare(r))

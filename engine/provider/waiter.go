@@ -29,7 +29,8 @@ func Outage(err error) bool {
 
 // A Waiter polls until a resource stabilizes.
 type Waiter struct {
-	// From is the lowest wait mode that performs this wait. WaitNone means always.
+	// From is the lowest wait mode that performs this wait, in the order WaitNone, WaitDefault,
+	// WaitRollouts, WaitFull. With WaitNone, the wait is never skipped.
 	From WaitMode
 	// What describes the awaited condition in messages, such as "table ACTIVE".
 	What string
@@ -37,22 +38,24 @@ type Waiter struct {
 	Read func(ctx context.Context, r *Request) (state, detail string, err error)
 	// OK and Failed are the terminal states. Polling continues in any other state.
 	OK, Failed []string
-	// Progressing, if set, is the state of a healthy rollout. Only the time spent in other
-	// states counts, against Request.StallTimeout.
+	// Progressing, if set, is the state that Read returns while a rollout is making progress. Time
+	// in this state does not count toward the timeout, and Request.StallTimeout, if set, replaces
+	// Timeout.
 	Progressing string
 	// Abortable makes the wait fail once Request.Aborted is true.
 	Abortable bool
 
-	First, Cap time.Duration // delays between reads; 1 s and 10 s when zero
+	First, Cap time.Duration // first and longest delay between reads; default 1 s and 10 s
 	Growth     float64       // delay multiplier; 1.5 when zero
 	Timeout    time.Duration // 10 minutes when zero
 	// TimeoutWarns reports a timeout as a notice instead of an error.
 	TimeoutWarns bool
-	// Beside lets the wait run concurrently with the follow-up calls of a create
-	// (Resource.Satellites). Those calls must not affect the awaited state.
+	// Beside starts the wait right after the create call, while the calls that set further
+	// properties (Resource.Satellites) are still running. Those calls must not affect the awaited
+	// state.
 	Beside bool
 	// Mendable means that AWS accepts an update before the resource is stable, and the update may
-	// be needed to stabilize it.
+	// be needed to stabilize it, as with an ECS service whose tasks keep failing.
 	Mendable bool
 	// Command returns a command that shows the state, for the user to run if the wait is skipped.
 	Command func(r *Request) string
@@ -105,7 +108,9 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 	}
 	growth := or(w.Growth, 1.5)
 	start := time.Now()
-	answered, missed := start, start // last successful read; start of the current run of Invisible reads
+	// answered is the time of the last successful read. missed is the time since which every read
+	// has returned Invisible.
+	answered, missed := start, start
 	beat := Heartbeat{Of: r.LogicalID, What: "waiting for " + w.What}
 	for left, counted := limit, start; ; {
 		state, detail, err := w.Read(ctx, r)
@@ -154,13 +159,15 @@ func (w *Waiter) Wait(ctx context.Context, r *Request) error {
 }
 
 // extendedToDeadline returns the waiter with its timeout extended to just before the context's
-// deadline. A TimeoutWarns waiter is extended only if the user requested it through WaitFull.
+// deadline. A waiter whose timeout is only a warning keeps its own timeout, unless it is one that
+// the user must ask for with WaitFull.
 func (w *Waiter) extendedToDeadline(ctx context.Context) *Waiter {
 	deadline, ok := ctx.Deadline()
 	if !ok || w.TimeoutWarns && w.From != WaitFull {
 		return w
 	}
-	const toTell = 30 * time.Second // time out first: the waiter's error is more specific than the context's
+	// Time out this long before the context does, because the waiter's error is more specific.
+	const toTell = 30 * time.Second
 	longer := *w
 	longer.Timeout = max(or(w.Timeout, 10*time.Minute), (time.Until(deadline) - toTell).Round(time.Second))
 	return &longer

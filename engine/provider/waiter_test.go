@@ -11,7 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Waiting is called at every poll. The heartbeat goes to either Waiting or Notice, once a minute.
+// Request.Waiting receives the status at every poll. The once-a-minute log line goes to
+// Request.Waiting if that is set, and to Request.Notice otherwise.
 func TestWaitReportsProgress(t *testing.T) {
 	const line = "Orders: waiting for table ACTIVE for 1m0s (CREATING)"
 	for name, tt := range map[string]struct {
@@ -48,7 +49,8 @@ func TestWaitReportsProgress(t *testing.T) {
 	}
 }
 
-// A failed read must not fail the resource, which a rollback would then delete.
+// A temporary failure to read the status must not fail the wait, because the rollback that follows
+// would delete a healthy resource.
 func TestWaitToleratesFailedReads(t *testing.T) {
 	down, refused := &net.OpError{Op: "dial", Err: errors.New("no route")}, errors.New("denied")
 	for name, tt := range map[string]struct {
@@ -84,7 +86,8 @@ func TestWaitToleratesFailedReads(t *testing.T) {
 	}
 }
 
-// Time spent in an outage must not count toward not-found, or the resource would be created twice.
+// A waiter gives up on a resource that reads have not found for two minutes. If a network outage
+// counted toward that time, an existing resource could be reported as missing and be created twice.
 func TestOutageDoesNotCountAsNotFound(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()

@@ -11,12 +11,12 @@ import (
 	"github.com/org/cdkd-action/engine/retry"
 )
 
-// parents lists, by SDK service ID, the input members that name a resource on
-// which overlapping writes conflict.
+// parents is used to serialize writes to the same resource, for services in which concurrent writes
+// conflict. It lists, by SDK service ID, the input fields that name the resource.
 var parents = map[string]struct {
 	members []string
-	// optimistic services accept most overlapping writes, so a resource's writes
-	// are serialized only after its first conflict.
+	// optimistic is set if the service accepts most concurrent writes. Writes to a resource are
+	// then serialized only after AWS has reported a conflict for it.
 	optimistic bool
 }{
 	"API Gateway":               {members: []string{"RestApiId", "UsagePlanId"}, optimistic: true},
@@ -35,7 +35,8 @@ var parents = map[string]struct {
 	"SNS":                       {members: []string{"TopicArn", "ResourceArn"}},
 }
 
-// dataOperations do not change the configuration of the resource that they name.
+// dataOperations are calls that do not change a resource's configuration, so they need not be
+// serialized.
 var dataOperations = map[string]bool{
 	"Invoke": true, "Publish": true, "Subscribe": true,
 	"PutObject": true, "CopyObject": true, "DeleteObject": true, "DeleteObjects": true,
@@ -82,8 +83,9 @@ func (s *Session) write(ctx context.Context, in middleware.InitializeInput, next
 	return out, metadata, err
 }
 
-// parentName returns the first of the members that an SDK input sets. An ARN or
-// a qualified name is reduced to the name, so that all spellings share a lock.
+// parentName returns the value of the first of the given fields that is set in an SDK input. An ARN
+// or a qualified name is reduced to the plain name, so that every way of naming a resource uses the
+// same lock.
 func parentName(input any, members []string) string {
 	fields := reflect.Indirect(reflect.ValueOf(input))
 	for _, member := range members {

@@ -1,14 +1,14 @@
 // Package retry classifies AWS errors and retries them with backoff.
 //
-// All delays between attempts happen here. Tables map an error to a class, and each class has a
-// schedule; an unlisted error is not retried. Patterns are matched only against text from AWS,
-// never against the engine's own messages or the user's names in them.
+// Tables map an error to a [Class], and each class has a [Schedule]. An unlisted error is not
+// retried. Patterns are matched only against text from AWS, never against the engine's own
+// messages, which can contain names that the user chose. The schedules guarantee about 47 seconds
+// of retries for a transient error, and a first retry within 250 ms for IAM propagation.
 //
-// One loop counts attempts across all classes, so that nested loops cannot multiply delays; only a
-// throttled Step has its own count. Call.Do, UntilVisible and WhileBlocked repeat one part of an
-// operation for a limited time, and no outer loop retries after they give up. The schedules
-// guarantee about 47 seconds of retries for a transient error, and a first retry within 250 ms for
-// IAM propagation.
+// [Do] retries a whole operation, with one count of attempts for all classes. [Step], [Call.Do],
+// [UntilVisible] and [WhileBlocked] retry one part of an operation, each within its own limit. Once
+// one of them gives up, the enclosing loops give up too, so that nested retries cannot multiply the
+// delay.
 package retry
 
 import (
@@ -61,20 +61,23 @@ func terminal(err error) bool {
 // A Classifier assigns a Class to an error. The zero value suits creates and updates by an unknown
 // caller.
 type Classifier struct {
-	// Deleting is set for deletes, for which "does not exist" is final.
+	// Deleting is set for a delete. A "does not exist" error is then not retried.
 	Deleting bool
 	// Unprotected is set if deletion protection was just disabled, which a delete may not see yet.
 	Unprotected bool
-	// Caller is the caller's ARN, or "" if unknown. An access denial for that identity is final.
+	// Caller is the ARN of the identity that makes the calls, or "" if unknown. An error that
+	// denies access to this identity is not retried.
 	Caller string
 	// Made, if set, reports whether this run created a role. iam:PassRole for a new role can be
 	// denied temporarily.
 	Made func(roleARN string) bool
-	// NewDependency reports whether the resource depends on one that this run
-	// created, which a "not found" error may refer to. nil: it does not.
+	// NewDependency, if set, reports whether the resource depends on a resource that this run
+	// created. If so, "not found" errors are retried, because that dependency may not be visible
+	// yet.
 	NewDependency func() bool
-	// NewRole reports whether this run created or changed a role or policy that the
-	// resource depends on. nil: it did not.
+	// NewRole, if set, reports whether this run created or changed a role or policy that the
+	// resource depends on. If so, an unlisted error that mentions a role is retried as IAM
+	// propagation.
 	NewRole func() bool
 }
 
@@ -105,7 +108,7 @@ func (c Classifier) Of(err error) Class {
 
 func (c Classifier) throttled(l link) bool {
 	if l.status == http.StatusServiceUnavailable {
-		return false // counted as a server error
+		return false // a 503 belongs to class Server, whatever its error code
 	}
 	if l.code == "LimitExceededException" && l.status != http.StatusTooManyRequests {
 		return rateLimitMessage.MatchString(l.message)
@@ -145,7 +148,8 @@ func (c Classifier) byText(l link) Class {
 	return Final
 }
 
-// mayAppear reports whether an error is about something that may not be visible yet.
+// mayAppear reports whether a "not found" error may be caused by eventual consistency, and is
+// therefore worth retrying.
 func (c Classifier) mayAppear(text string) bool {
 	if strings.Contains(text, "NoSuchKey") { // S3 objects are strongly consistent
 		return false
@@ -237,7 +241,8 @@ func chain(err error) []link {
 		}
 	}
 	walk(err)
-	// Copy each status to the wrapped error, which has the code.
+	// The SDK reports the HTTP status in an outer error and the code in the error that it wraps.
+	// Copy the status inward, so that one link has both.
 	for i := range links[:max(len(links)-1, 0)] {
 		if links[i].code == "" && links[i+1].status == 0 {
 			links[i+1].status = links[i].status

@@ -16,7 +16,8 @@ import (
 // A Task names a retried operation and holds its callbacks.
 type Task struct {
 	Name string // the logical ID
-	// Draining, if set, ends a wait when it closes.
+	// Draining, if set, is closed when the run begins to shut down. That ends the delay before a
+	// retry with an [InterruptedError].
 	Draining <-chan struct{}
 	// Crowded, if set, reports whether many operations are in flight. Delays then get 10% jitter,
 	// except those for IAM propagation.
@@ -39,9 +40,9 @@ func (e *InterruptedError) Error() string {
 
 func (e *InterruptedError) Unwrap() error { return e.Last }
 
-// Do calls op until it succeeds, fails for good, or the policy's retries are
-// spent. It returns op's last error unchanged, or an InterruptedError. If the
-// deadline ends a retry, the error also has the text of the failure before it.
+// Do calls op until it succeeds, returns an error that is not retryable, or runs out of retries. It
+// returns op's last error unchanged, or an InterruptedError. If the context's deadline passes
+// during a retry, the error also quotes the previous attempt's failure.
 func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) error {
 	var s sequence
 	var previous error
@@ -80,8 +81,9 @@ func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) e
 	}
 }
 
-// The functions below retry a throttled call individually. Restarting a multi-call operation would
-// waste its attempts and the service's rate limit on completed calls.
+// An operation can consist of several API calls. When one is throttled, the functions below retry
+// only that call. Restarting the whole operation would spend its attempts and the service's rate
+// limit on calls that have already succeeded.
 
 type taskKey struct{}
 
@@ -126,12 +128,13 @@ func (p Policy) classOf(err error) Class {
 	return class
 }
 
-// handlerBudget is how long a Cloud Control create or update is retried, including its attempts,
-// each of which may build and delete a resource. An IAM propagation error gets one retry even after
-// that time.
+// handlerBudget limits the total time for retrying a Cloud Control create or update. It counts the
+// attempts as well as the delays between them, because each attempt may create and delete a whole
+// resource. An IAM propagation error gets one retry even after this time.
 const handlerBudget = 47 * time.Second
 
-// handlerRan reports whether Cloud Control accepted an operation that then failed, unless the resource was busy.
+// handlerRan reports whether a Cloud Control resource handler worked on the operation and failed. A
+// ResourceConflict does not count, because it only means that the resource was busy.
 func handlerRan(err error) bool {
 	return slices.ContainsFunc(chain(err), func(l link) bool { return l.handler && l.code != "ResourceConflict" })
 }
@@ -169,7 +172,8 @@ func (p Policy) next(s *sequence, class Class) (time.Duration, bool) {
 	if s.retries >= p.limit(s) {
 		return 0, false
 	}
-	// A propagation error must not raise the retry limit of other classes.
+	// IAM propagation errors raise the overall limit, but the other classes together still get only
+	// Generic.Retries.
 	if p.Schedule == nil && class != Propagation && s.retries-s.propagation >= Generic.Retries {
 		return 0, false
 	}
@@ -209,8 +213,8 @@ func (s *sequence) retrying(name string, p Policy, class Class, delay time.Durat
 	return line + ": " + err.Error()
 }
 
-// giveUpMessage returns the give-up message, or "" if there were no propagation or server-error
-// retries.
+// giveUpMessage summarizes the failed retries for the log. It returns "" unless some were for IAM
+// propagation or a server error.
 func (s *sequence) giveUpMessage(name string, p Policy, err error) string {
 	var parts []string
 	if s.propagation > 0 {

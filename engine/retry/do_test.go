@@ -163,7 +163,6 @@ func spread(waits string) []time.Duration {
 	return ds
 }
 
-// Every wait has a line for the debug log.
 func TestEveryRetryIsLogged(t *testing.T) {
 	var lines []string
 	synctest.Test(t, func(t *testing.T) {
@@ -257,7 +256,6 @@ func TestConcurrentRetriesHaveJitter(t *testing.T) {
 	})
 }
 
-// The give-up message includes the available details for AWS Support.
 func TestGiveUpMessageHasDetailsForAWSSupport(t *testing.T) {
 	api := &smithy.GenericAPIError{Code: "AccessDenied", Message: "no"}
 	for _, tt := range []struct {

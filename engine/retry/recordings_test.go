@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/internal/outside"
 )
 
-// Nearly all recorded errors of real AWS were provoked by an invalid request.
-// Only those that can also be temporary may be retried.
+// This test classifies error responses that were recorded from real AWS. Nearly all were caused by
+// an invalid request, so an error may be retried only if its message can also report a temporary
+// condition.
 func TestRecordedAWSErrorsAreRetriedOnlyIfTemporary(t *testing.T) {
 	file, err := os.Open(filepath.Join(outside.Recordings(t), "errors.jsonl"))
 	if err != nil {

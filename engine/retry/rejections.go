@@ -5,12 +5,15 @@ import (
 	"strings"
 )
 
-// A rejection is a temporary error of a write. Empty fields match anything.
+// A rejection matches an error with which AWS temporarily rejects a write, and says how to retry
+// the call. An empty string field matches anything.
 type rejection struct {
 	service, operation string
-	code               string // prefix
-	message            string // substring
-	wait               *wait  // nil: the call is not repeated, even if a later entry of rejections matches
+	code               string // prefix of the error code
+	message            string // substring of the error message
+	// wait says how long to repeat the call. An entry with a nil wait is an exception, which keeps
+	// later entries from matching.
+	wait *wait
 }
 
 // rejections are matched in order. Sources: the API references, API Gateway's
@@ -20,7 +23,7 @@ var rejections = []rejection{
 	// busy resource.
 	{service: "CloudControl"},
 
-	// One CreateRestApi or DeleteRestApi per 30 seconds, for the whole account.
+	// API Gateway allows an account only one CreateRestApi or DeleteRestApi call per 30 seconds.
 	{service: "API Gateway", code: "TooManyRequests", wait: quotaWait},
 	{service: "ApiGatewayV2", code: "TooManyRequests", wait: quotaWait},
 
@@ -86,7 +89,9 @@ var rejections = []rejection{
 	// Switching accelerated recovery locks a zone for up to ten minutes.
 	{service: "Route 53", message: "is marked disabled for mutation", wait: busyWait},
 
-	{service: "S3", operation: "CreateBucket"}, // here OperationAborted means a recently deleted name, which the Cooldown class handles
+	// CreateBucket is exempt from the OperationAborted entry below. For this call, that code means
+	// that a bucket of the same name was just deleted, which [Do] retries as a Cooldown.
+	{service: "S3", operation: "CreateBucket"},
 	{service: "S3", operation: "PutBucketReplication", code: "InvalidRequest", message: "Versioning must be 'Enabled'", wait: visibilityWait},
 	{service: "S3", operation: "PutBucketReplication", code: "InvalidRequest", message: "Destination bucket must have versioning enabled", wait: visibilityWait},
 
@@ -109,7 +114,9 @@ var rejections = []rejection{
 
 func (c Call) waitFor(err error) *wait {
 	for _, l := range chain(err) {
-		if l.code == "" || l.status >= 500 { // a server error may have had an effect
+		// A call that failed with a server error may have taken effect, so it is not safe to
+		// repeat.
+		if l.code == "" || l.status >= 500 {
 			continue
 		}
 		for _, r := range rejections {
@@ -122,8 +129,9 @@ func (c Call) waitFor(err error) *wait {
 	return nil
 }
 
-// blockedCodes are parts of the error codes of deletes that can stay blocked for
-// many minutes. Other in-use errors (inUseCodes) get the ordinary schedule.
+// blockedCodes are substrings of the error codes that can block a delete for many minutes, such as
+// DependencyViolation for a subnet. [WhileBlocked] retries them until the deadline. Other in-use
+// errors (inUseCodes) get only the usual retries of a Transient error.
 var blockedCodes = []string{
 	"ClusterContains",
 	"DependencyViolation",
@@ -137,8 +145,9 @@ var blockedCodes = []string{
 	"WAFAssociatedItem",
 }
 
-// permanentBlocks are parts of messages that come with one of blockedCodes but need the user's
-// action, so the delete does not wait.
+// permanentBlocks are substrings of error messages that show that a delete stays blocked until the
+// user acts, as with deletion protection. [WhileBlocked] does not retry such an error, even if its
+// code is in blockedCodes.
 var permanentBlocks = []string{"protection", "non-deleting state", "stopped", "global cluster", "serving as primary", "only member of a replication group"}
 
 func deleteBlocked(err error) bool {

@@ -8,7 +8,9 @@ import (
 	"time"
 )
 
-// retriedFor returns how long an operation with a new dependency repeats a call that always fails.
+// retriedFor returns how long a call that always fails with the given error is retried. It assumes
+// that the resource depends on a newly created resource, so that "not found" errors are retried
+// too.
 func retriedFor(t *testing.T, call Call, code, message string) (d time.Duration) {
 	synctest.Test(t, func(t *testing.T) {
 		deleting := strings.HasPrefix(call.Operation, "Delete")
@@ -34,16 +36,19 @@ func retriedFor(t *testing.T, call Call, code, message string) (d time.Duration)
 	return d
 }
 
-// Each source is a file in internal/service of hashicorp/terraform-provider-aws that retries the error.
-// Where it retries a whole code that also reports permanent errors, the row has the temporary message.
-// Terraform waits two to five minutes for IAM. We keep the 48 seconds of the cdkd CLI, because the same
-// messages report a missing permission.
+// Each row is an error that the Terraform AWS provider handles, and source is the file under
+// internal/service in hashicorp/terraform-provider-aws. Terraform sometimes retries every error
+// with a given code, even if some are permanent. The row then has the message of the temporary
+// case.
+//
+// Terraform waits two to five minutes for IAM propagation. We wait 48 seconds, as the cdkd CLI
+// does, because a permission that is really missing produces the same messages.
 func TestErrorsThatTerraformRetries(t *testing.T) {
 	const brief, long = 30 * time.Second, 20 * time.Minute
 	for _, c := range []struct {
 		source, service, operation, code string
-		message                          string        // "": any
-		atLeast                          time.Duration // 0: deliberately not retried
+		message                          string        // "" if the code alone decides
+		atLeast                          time.Duration // minimum retry time; 0 if deliberately not retried
 	}{
 		{"acm/certificate.go", "ACM", "DeleteCertificate", "ResourceInUseException", "", long},
 		{"apigateway/account.go", "API Gateway", "UpdateAccount", "BadRequestException", "could not successfully write to CloudWatch Logs", brief},
@@ -183,21 +188,36 @@ func TestErrorsThatTerraformRetries(t *testing.T) {
 		{"wafv2/web_acl.go", "WAFV2", "CreateWebACL", "WAFUnavailableEntityException", "", brief},
 		{"wafv2/web_acl.go", "WAFV2", "DeleteWebACL", "WAFAssociatedItemException", "", long},
 
-		{"dynamodb/table.go", "DynamoDB", "DeleteTable", "LimitExceededException", "Subscriber limit exceeded", 0},                                   // a quota, unless it counts simultaneous operations
-		{"ec2/vpc_route.go", "EC2", "CreateRoute", "InvalidParameterException", "", 0},                                                               // no message distinguishes it from a template error
-		{"sns/topic.go", "SNS", "SetTopicAttributes", "InvalidParameter", "", 0},                                                                     // no message distinguishes it from a template error
-		{"rds/instance.go", "RDS", "ModifyDBInstance", "InvalidParameterCombination", "previous storage change is being optimized", 0},               // takes hours
-		{"lambda/function.go", "Lambda", "DeleteFunction", "InvalidParameterValueException", "because it is a replicated function", 0},               // takes hours; the next deploy retries
-		{"rds/cluster.go", "RDS", "DeleteDBCluster", "InvalidDBClusterStateFault", "cluster is a part of a global cluster", 0},                       // the delete detaches it first, and waits
-		{"ssm/parameter.go", "SSM", "PutParameter", "ValidationException", "Tier is not supported", 0},                                               // succeeds only by dropping a declared property
-		{"lambda/function_event_invoke_config.go", "Lambda", "PutFunctionEventInvokeConfig", "InvalidParameterValueException", "destination ARN", 0}, // also the message for a wrong ARN
-		{"cloudfront/distribution.go", "CloudFront", "UpdateDistribution", "IllegalUpdate", "", 0},                                                   // no message distinguishes it from a template error
-		{"ec2/vpc_route.go", "EC2", "DeleteRoute", "InvalidParameterException", "", 0},                                                               // no message distinguishes it from a template error
-		{"elasticache/cluster.go", "ElastiCache", "DeleteCacheCluster", "InvalidCacheClusterState", "serving as primary", 0},                         // permanent
-		{"elasticache/cluster.go", "ElastiCache", "DeleteCacheCluster", "InvalidCacheClusterState", "only member of a replication group", 0},         // permanent
-		{"cognitoidp/service_package.go", "Cognito Identity Provider", "CreateGroup", "LimitExceededException", "", 0},                               // a quota; Terraform does not retry it either
-		{"events/service_package.go", "EventBridge", "PutRule", "LimitExceededException", "exceeds the maximum number allowed", 0},                   // a quota; Terraform does not retry it either
-		{"logs/service_package.go", "CloudWatch Logs", "PutResourcePolicy", "LimitExceededException", "Resource limit exceeded", 0},                  // a quota; Terraform does not retry it either
+		// Not retried, because this is an account quota. Only the limit on simultaneous operations
+		// is temporary.
+		{"dynamodb/table.go", "DynamoDB", "DeleteTable", "LimitExceededException", "Subscriber limit exceeded", 0},
+		// The next two are not retried, because a mistake in the template produces the same errors.
+		{"ec2/vpc_route.go", "EC2", "CreateRoute", "InvalidParameterException", "", 0},
+		{"sns/topic.go", "SNS", "SetTopicAttributes", "InvalidParameter", "", 0},
+		// Not retried, because storage optimization takes hours.
+		{"rds/instance.go", "RDS", "ModifyDBInstance", "InvalidParameterCombination", "previous storage change is being optimized", 0},
+		// Not retried, because the replicas take hours to disappear. The next deploy tries the
+		// delete again.
+		{"lambda/function.go", "Lambda", "DeleteFunction", "InvalidParameterValueException", "because it is a replicated function", 0},
+		// Not retried, because the provider detaches the cluster from its global cluster, and
+		// waits, before deleting it.
+		{"rds/cluster.go", "RDS", "DeleteDBCluster", "InvalidDBClusterStateFault", "cluster is a part of a global cluster", 0},
+		// Not retried, because a retry can succeed only without the Tier that the template
+		// declares.
+		{"ssm/parameter.go", "SSM", "PutParameter", "ValidationException", "Tier is not supported", 0},
+		// Not retried, because a wrong ARN produces the same message.
+		{"lambda/function_event_invoke_config.go", "Lambda", "PutFunctionEventInvokeConfig", "InvalidParameterValueException", "destination ARN", 0},
+		// The next two are not retried, because a mistake in the template produces the same errors.
+		{"cloudfront/distribution.go", "CloudFront", "UpdateDistribution", "IllegalUpdate", "", 0},
+		{"ec2/vpc_route.go", "EC2", "DeleteRoute", "InvalidParameterException", "", 0},
+		// The next two are not retried, because waiting does not change the cluster's role in its
+		// replication group.
+		{"elasticache/cluster.go", "ElastiCache", "DeleteCacheCluster", "InvalidCacheClusterState", "serving as primary", 0},
+		{"elasticache/cluster.go", "ElastiCache", "DeleteCacheCluster", "InvalidCacheClusterState", "only member of a replication group", 0},
+		// The remaining errors report quotas. Terraform does not retry them either.
+		{"cognitoidp/service_package.go", "Cognito Identity Provider", "CreateGroup", "LimitExceededException", "", 0},
+		{"events/service_package.go", "EventBridge", "PutRule", "LimitExceededException", "exceeds the maximum number allowed", 0},
+		{"logs/service_package.go", "CloudWatch Logs", "PutResourcePolicy", "LimitExceededException", "Resource limit exceeded", 0},
 	} {
 		call := Call{c.service, c.operation}
 		if got := retriedFor(t, call, c.code, c.message); got < c.atLeast || c.atLeast == 0 && got > 0 {

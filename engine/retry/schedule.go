@@ -41,7 +41,7 @@ type Policy struct {
 	Classifier
 	// Schedule, if set, overrides the schedule of every class.
 	Schedule *Schedule
-	// ThrottlesOnly retries throttling and nothing else (503 included).
+	// ThrottlesOnly retries only throttling errors, and counts HTTP 503 as throttling.
 	ThrottlesOnly bool
 	// NameTaken retries a name conflict as a Cooldown, for recreating a resource that was just
 	// deleted.

@@ -50,7 +50,7 @@ var transientPatterns = []string{
 	"WAFOptimisticLockException",
 	"InsufficientInstanceCapacity",
 
-	// A new dependency that the service cannot see yet.
+	// The following errors mean that the service cannot see a new dependency yet.
 	"CertificateNotFound",
 	"CloudWatch Logs role ARN must be set",
 	"InvalidViewerCertificate",
@@ -60,10 +60,12 @@ var transientPatterns = []string{
 	"WAFUnavailableEntityException",
 }
 
-// notFoundPatterns are retried only for a resource with a new dependency.
+// notFoundPatterns match "not found" errors. They are retried only if the resource depends on a
+// resource that this run created, which may not be visible yet.
 var notFoundPatterns = []string{"NotFound", "NoSuch", "NonExistent", "Nonexistent", "DoesNotExist", "not found", "doesn't exist"}
 
-// inUseCodes reject a delete because the service still sees a dependent resource.
+// inUseCodes matches the error codes with which a service rejects a delete because it still sees a
+// dependent resource.
 var inUseCodes = regexp.MustCompile(`InUse|^(Resource)?Conflict|^(Invalid|Incorrect)\w*State`)
 
 // malformedPatterns mark a request that violates the API model. These messages
@@ -151,14 +153,17 @@ var handlerCodes = map[string]Class{
 	"ServiceInternalError": Transient,
 	"NetworkFailure":       Transient,
 	"ServiceTimeout":       Transient,
-	"NotStabilized":        Transient, // applies only to deletes; other operations mark this error as Terminal
+	// Only a delete is retried after NotStabilized. For a create or update, package cloudcontrol
+	// marks the error as terminal.
+	"NotStabilized":        Transient,
 	"ResourceConflict":     Transient,
 	"AlreadyExists":        Collision,
 	"NotUpdatable":         Final,
 	"ServiceLimitExceeded": Final,
 }
 
-// alreadyExists captures the word before "already exists", which may negate it.
+// alreadyExists matches "already exists" and captures the word before it, because a message such as
+// "must already exist" is not a name collision.
 var alreadyExists = regexp.MustCompile(`(?i)(?:(\w+)\s+)?already exists?\b`)
 
 var notACollision = []string{"must", "not", "should", "may", "cannot"}

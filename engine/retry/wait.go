@@ -13,7 +13,7 @@ import (
 type wait struct {
 	reason  string
 	backoff Schedule
-	limit   time.Duration // 0: until the operation's deadline
+	limit   time.Duration // 0 means until the operation's deadline
 }
 
 var (
@@ -26,12 +26,14 @@ var (
 const (
 	// defaultTimeout applies to a context without a deadline.
 	defaultTimeout = 30 * time.Minute
-	// lastAttemptTime is reserved before the deadline: a request that the
-	// deadline cancels has an unknown outcome, and hides the error from AWS.
+	// lastAttemptTime is how long before the deadline retries stop, so that the last request can
+	// finish. If the deadline cancelled a request, its outcome would be unknown, and the user would
+	// see a timeout instead of AWS's error.
 	lastAttemptTime = 2 * time.Second
 )
 
-// WithDefaultTask is InSteps, unless the context already has a task.
+// WithDefaultTask enables retries of individual calls, as [InSteps] does. If ctx already has a
+// Task, it returns ctx unchanged.
 func WithDefaultTask(ctx context.Context, t Task) context.Context {
 	if ctx.Value(taskKey{}) != nil {
 		return ctx
@@ -52,7 +54,8 @@ func (c Call) Do(ctx context.Context, send func(context.Context) error) error {
 // Conflicted reports whether the call failed because of a concurrent write.
 func (c Call) Conflicted(err error) bool { return c.waitFor(err) == conflictWait }
 
-// UntilVisible repeats a step on a new resource while notFound is true of its error.
+// UntilVisible repeats a call on a new resource, for up to a minute, while it fails with an error
+// that notFound matches.
 func UntilVisible(ctx context.Context, notFound func(error) bool, step func(context.Context) error) error {
 	return repeat(ctx, visibilityWait.when(notFound), step)
 }
@@ -72,8 +75,10 @@ func (w *wait) when(matches func(error) bool) func(error) *wait {
 	}
 }
 
-// repeat calls op while waitFor returns a wait for its error. Like Step, it makes
-// one attempt outside of InSteps, and no outer loop retries once it has given up.
+// repeat calls op until it succeeds or time runs out. waitFor chooses the backoff and time limit
+// for each error, or returns nil if the error is not to be retried. Like [Step], repeat makes only
+// one attempt unless ctx comes from [InSteps], and once it has given up, enclosing loops do not
+// retry.
 func repeat(ctx context.Context, waitFor func(error) *wait, op func(context.Context) error) error {
 	t, ok := ctx.Value(taskKey{}).(Task)
 	if !ok {
@@ -99,7 +104,7 @@ func repeat(ctx context.Context, waitFor func(error) *wait, op func(context.Cont
 			t.Throttled()
 		}
 		delay := w.backoff.Delay(attempt)
-		delay -= rand.N(delay / 4) // so that competing writers do not collide again
+		delay -= rand.N(delay / 4) // jitter keeps competing writers from colliding again
 		step := time.Since(start) + delay
 		if w.limit > 0 && spent[w]+step > w.limit || total+step > timeout {
 			return &spentError{fmt.Errorf("%w (retried for %s)", err, total.Round(time.Second))}

@@ -1,15 +1,15 @@
-// Package cfnstack provisions a resource that neither the SDK nor Cloud Control
-// supports, in a CloudFormation stack that holds only that resource.
+// Package cfnstack provisions a resource that neither the SDK nor Cloud Control supports, in a
+// CloudFormation stack that holds only that resource.
 //
-// The stack's name is derived from the create's request token, which the ledger
-// stores before the create is sent. A repeated create therefore resumes the same
-// stack, and no other stack can be mistaken for it.
+// The stack's name is derived from the create's request token, which the engine saves in the state
+// bucket before it sends the create. A repeated create therefore resumes the same stack, and no
+// other stack can be mistaken for it.
 //
-// The physical ID is the resource's Ref, so that other tools that read the state
-// resolve references correctly. An attribute identifies the stack.
+// The physical ID in state is the resource's Ref value, so that other tools that read the state
+// resolve references correctly. The stack's ID is stored as an attribute.
 //
-// A stack policy forbids replacement. The engine replaces a resource by creating
-// a second stack, and deletes the first after the dependents have moved.
+// A stack policy forbids CloudFormation to replace the resource. The engine replaces it by creating
+// a second stack, and deletes the first stack once the dependents use the new resource.
 package cfnstack
 
 import (
@@ -29,17 +29,19 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Provider provisions the resources of one stack of the app.
+// A Provider serves one stack of the CDK app. It deploys each resource that is routed to it in a
+// separate CloudFormation stack.
 type Provider struct {
-	// Referenced returns the attributes of a resource that the app reads. Only these
-	// become outputs: an attribute that the resource lacks would fail the stack.
+	// Referenced returns the names of a resource's attributes that the app reads with Fn::GetAtt.
+	// Only these become stack outputs, because CloudFormation fails the stack if an output names an
+	// attribute that the resource lacks.
 	Referenced func(logicalID string) []string
 	// Upload stores a template that is too large for a request.
 	Upload func(ctx context.Context, stack string, body []byte) (url string, remove func(), err error)
 	// Secrets are the values to keep out of templates.
 	Secrets *secret.Set
 
-	updating sync.Map // logical ID → *iosync.Mutex
+	updating sync.Map // maps a logical ID to the *iosync.Mutex for its stack's updates
 }
 
 const denyReplacement = `{"Statement":[` +
@@ -101,7 +103,8 @@ func (p *Provider) create(ctx context.Context, r *provider.Request) (provider.Cr
 	return provider.Created{}, failed
 }
 
-// resume applies the request to the stack of an earlier create. The app may have changed since.
+// resume takes over the stack that an earlier attempt of this create left. It updates the stack,
+// because the resource's properties may have changed since that attempt.
 func (p *Provider) resume(ctx context.Context, r *provider.Request, stack *types.Stack) (provider.Created, error) {
 	created, err := p.updateStack(ctx, r, stack, p.render(r, stack))
 	if needsReplacement(err) {
@@ -204,7 +207,7 @@ func (p *Provider) Delete(ctx context.Context, r *provider.Request) (provider.De
 	return provider.Deleted{}, deleteStack(ctx, r, stack)
 }
 
-// Read waits until the stack is idle and reports only whether it still exists:
+// Read waits until the stack is idle and reports only whether it still exists, because
 // CloudFormation cannot read the properties of these types.
 func (p *Provider) Read(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	if _, err := awaitRecorded(ctx, r); err != nil {
@@ -224,7 +227,8 @@ type Found struct {
 	Current bool
 }
 
-// Find waits for the create that had the request's token. It changes nothing.
+// Find returns the outcome of an earlier create with the request's token, waiting for its stack if
+// necessary. It changes nothing.
 func (p *Provider) Find(ctx context.Context, r *provider.Request) (Found, error) {
 	stack, err := await(ctx, r, stackName(r.Token))
 	switch {

@@ -48,9 +48,9 @@ func isValidation(err error, message string) bool {
 	return provider.HasCode(err, "ValidationError") && strings.Contains(err.Error(), message)
 }
 
-// unfinished wraps the error of a create whose stack exists. It hides a rejected
-// request or failed operation from errors.As: the engine would conclude that
-// nothing was created, and discard the token.
+// unfinished wraps the error of a create that left a CloudFormation stack behind. The cause is
+// included only as text. If errors.As found a definite failure, the engine would conclude that
+// nothing was created, and discard the token that is needed to find the stack.
 func unfinished(stack string, err error) error {
 	if err == nil || errors.Is(err, provider.ErrDraining) || provider.Ambiguous(err) {
 		return err
@@ -75,7 +75,8 @@ func failure(ctx context.Context, r *provider.Request, stack *types.Stack) *Fail
 	e.Reason = *event.ResourceStatusReason
 	if strings.HasPrefix(e.Reason, "Embedded stack") {
 		e.nested = true
-		if inner, _ := firstFailure(ctx, r, aws.ToString(event.PhysicalResourceId), operation); inner != nil { // without an inner failure, keep the outer stack's reason
+		// Prefer the nested stack's own failure, if its events show one.
+		if inner, _ := firstFailure(ctx, r, aws.ToString(event.PhysicalResourceId), operation); inner != nil {
 			e.Reason = aws.ToString(inner.LogicalResourceId) + ": " + *inner.ResourceStatusReason
 		}
 	}

@@ -18,13 +18,15 @@ import (
 
 const refOutput = "Ref"
 
-// outputs returns the Outputs section: the Ref, the attributes that the app reads,
-// and those that the stack already has, which a rollback may need. Output names
-// are alphanumeric, so the description holds the attribute's name.
+// outputs returns the template's Outputs section. It has the resource's Ref and the attributes that
+// the app reads. It also keeps the stack's existing outputs, because a rollback may need them. An
+// output's name must be alphanumeric, so the attribute's name is stored in its Description.
 func (p *Provider) outputs(r *provider.Request, stack *types.Stack) *value.Object {
 	outputs := value.NewObject(refOutput, value.NewObject("Value", value.NewObject("Ref", logicalID)))
 	if remote.Is(r.Type) {
-		return outputs // func result reads a nested stack's outputs directly
+		// The resource is a nested stack. Its attributes are its own outputs, which [result] reads
+		// directly.
+		return outputs
 	}
 	names := p.Referenced(r.LogicalID)
 	if stack != nil {
@@ -56,7 +58,8 @@ func isList(typeName, attribute string) bool {
 
 // result reads the resource's Ref and attributes from its stack.
 func result(ctx context.Context, r *provider.Request, stack *types.Stack) (provider.Created, error) {
-	// The full ARN would be masked in state if the account ID is a NoEcho value.
+	// Store only the stack's name and unique ID. The full ARN contains the account ID, and would be
+	// masked in state if a NoEcho parameter had that value.
 	_, id, _ := strings.Cut(*stack.StackId, ":stack/")
 	created := provider.Created{Attributes: value.NewObject(attribute.OwnStack, id)}
 	for _, output := range stack.Outputs {

@@ -16,8 +16,9 @@ import (
 // because each is a whole stack operation.
 var retries = retry.Schedule{First: 4 * time.Second, Cap: 16 * time.Second, Retries: 3}
 
-// retrying repeats an operation that CloudFormation rolled back because of IAM propagation
-// or throttling. A nested stack is not repeated: it may have left retained resources.
+// retrying repeats an operation that CloudFormation rolled back because of IAM propagation or
+// throttling. A failure inside a nested stack is not retried, because its rollback may have left
+// retained resources behind.
 func retrying[T any](ctx context.Context, r *provider.Request, operation func(context.Context, *provider.Request) (T, error)) (T, error) {
 	for attempt := 0; ; attempt++ {
 		out, err := operation(ctx, r)

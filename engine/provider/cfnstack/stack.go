@@ -59,7 +59,9 @@ func await(ctx context.Context, r *provider.Request, nameOrID string) (*types.St
 // eventually consistent, so it can still return the stack as it was before.
 func awaitChange(ctx context.Context, r *provider.Request, before *types.Stack) (stack *types.Stack, err error) {
 	const idle = "idle"
-	staleReads := 10 // bounded, because a delete that fails again leaves the stack looking unchanged
+	// A stack that looks unchanged is assumed to be a stale read, but only this many times. A
+	// delete that fails for the second time also leaves the stack looking unchanged.
+	staleReads := 10
 	waiter := provider.Waiter{
 		What: "CloudFormation", OK: []string{idle},
 		Timeout: 24 * time.Hour, // in practice, the context's deadline ends the wait

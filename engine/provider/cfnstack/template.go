@@ -17,7 +17,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// logicalID is the same in every stack, so that a resource can be renamed in state.
+// logicalID is the resource's logical ID in the generated template. It is a constant, so that
+// renaming the resource in state does not make CloudFormation replace it.
 const logicalID = "Resource"
 
 // CloudFormation's quotas, in bytes.
@@ -92,7 +93,7 @@ func (d *document) addParameter(text string) *value.Object {
 	return value.NewObject("Ref", name)
 }
 
-// deployed returns the stack's current document.
+// deployed returns the stack's current template, with parameters that keep their current values.
 func deployed(ctx context.Context, r *provider.Request, stack *types.Stack) (doc document, _ error) {
 	out, err := client(r).GetTemplate(ctx, &cloudformation.GetTemplateInput{StackName: stack.StackId, TemplateStage: types.TemplateStageOriginal})
 	if err == nil {

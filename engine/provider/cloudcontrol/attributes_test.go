@@ -46,7 +46,8 @@ func TestCommonAttributesAreAvailable(t *testing.T) {
 			t.Errorf("%s has no schema", typeName)
 			continue
 		}
-		// The model has the schema's attributes, except the derived ones.
+		// Simulate a read that returns every attribute in the schema, except those that the
+		// provider must compute itself.
 		live := value.NewObject()
 		for _, name := range typ.Attributes {
 			if derived[typeName][name] == nil && (name != "Arn" || catalog.Of(typeName).ARN.Service == "") {

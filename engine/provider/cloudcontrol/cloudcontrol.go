@@ -7,8 +7,9 @@
 // request safe to repeat. A retry after a failure uses a new token derived from the first, because
 // the API would answer the same token with the same failure.
 //
-// An update is a patch against the properties in state, because those are what was last requested.
-// The live model is read when a patch is rejected or an earlier outcome is unknown.
+// An update is a JSON Patch from the properties in state (the ones last requested) to the desired
+// properties. If AWS rejects the patch, or if the outcome of an earlier update is unknown, the
+// provider reads the resource's current properties (the live model) and adjusts the patch.
 package cloudcontrol
 
 import (
@@ -37,10 +38,12 @@ type Options struct {
 	// Timeout returns how long a request of an earlier run may take, by resource
 	// type. The default, and the minimum, is [Limit].
 	Timeout func(typeName string) time.Duration
-	// DeleteDirectly returns the delete to use after a type's own handler has failed, or nil.
+	// DeleteDirectly returns a function that deletes a resource of the type through the service's
+	// own API, or nil. It is the fallback when Cloud Control's delete handler fails.
 	DeleteDirectly func(typeName string) func(context.Context, *provider.Request) error
-	// UpdateDirectly makes an update for which there is no valid patch through the
-	// service's own API, or returns [errors.ErrUnsupported] without changing anything.
+	// UpdateDirectly updates a resource through the service's own API. It is the fallback for a
+	// change that no Cloud Control patch can make. If it cannot make the change either, it changes
+	// nothing and returns [errors.ErrUnsupported].
 	UpdateDirectly func(context.Context, *provider.Request) error
 }
 
@@ -106,8 +109,9 @@ func (p *Provider) Sweep(ctx context.Context, r *provider.Request, f *FailedErro
 	if f.Left() == "" || p.Recorded != nil && p.Recorded(r.Stack, r.Type, f.Identifier) {
 		return
 	}
-	// A create that failed only because the ownership tag was denied is retried without the tag, so
-	// its resource is deleted even with KeepRemnant.
+	// If the create failed because tagging was denied, it is retried without the ownership tag. The
+	// resource from the first attempt must then be deleted, even if its deletion policy says to
+	// keep it (KeepRemnant).
 	startsOver := f.Code == types.HandlerErrorCodeUnauthorizedTaggingOperation && r.OwnerTag != "" && !r.Resent
 	if r.KeepRemnant && !startsOver {
 		_, err := p.Owner(ctx, r, f.Identifier)
@@ -228,7 +232,9 @@ func translateNotFound(r *provider.Request, err error) error {
 	return fmt.Errorf("%w: %w", provider.ErrNotFound, err)
 }
 
-// attempts counts, by logical operation, the attempts that ended in failure.
+// attempts counts each operation's failed attempts, keyed by its original client token. The count
+// is appended to the token of a retry, because Cloud Control answers a repeated token with the same
+// failure.
 type attempts struct {
 	mu    sync.Mutex
 	count map[string]int

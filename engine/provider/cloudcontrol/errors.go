@@ -27,7 +27,10 @@ type FailedError struct {
 	Remnant string
 
 	retained bool // the resource may exist, and its deletion policy forbids cleaning it up
-	replayed bool // the failure may be an earlier run's; only a retry finds that run's later attempts
+	// replayed means that an earlier run already sent the client token, so this may be a replay of
+	// that run's failure. That run may have retried with further tokens, and this run learns their
+	// results only by retrying too.
+	replayed bool
 }
 
 var _ smithy.APIError = (*FailedError)(nil)
@@ -76,8 +79,9 @@ func (e *FailedError) ErrorFault() smithy.ErrorFault { return smithy.FaultUnknow
 // HandlerErrorCode lets package retry distinguish handler codes from service codes.
 func (e *FailedError) HandlerErrorCode() string { return string(e.Code) }
 
-// Terminal reports that a retry cannot help, as for a create or update that did not stabilize. A
-// create that left a resource behind is terminal too: a retry would fail or duplicate it.
+// Terminal reports whether the operation must not be retried. That is the case for a create or
+// update that did not stabilize, and for a create that left a resource behind, because its retry
+// would fail or create a duplicate.
 func (e *FailedError) Terminal() bool {
 	return e.Remnant != "" || e.retained || e.Code == types.HandlerErrorCodeNotStabilized && e.Operation != types.OperationDelete && !e.replayed
 }
@@ -98,7 +102,7 @@ func (e *OpenError) Error() string {
 
 func (e *OpenError) Unwrap() error { return e.Err }
 
-// Terminal is always true: the operation may still succeed.
+// Terminal always forbids a retry, because the operation may still succeed.
 func (e *OpenError) Terminal() bool { return true }
 
 // A TimeoutError is an operation that took too long.
@@ -121,7 +125,7 @@ func (e *TimeoutError) Error() string {
 	return s
 }
 
-// Terminal is always true: the operation may have had its effect.
+// Terminal always forbids a retry, because the operation may have taken effect.
 func (e *TimeoutError) Terminal() bool { return true }
 
 // A CancelledError reports a cancelled operation, which may have been partly or fully applied.
@@ -157,7 +161,8 @@ func unsupported(r *provider.Request, err error) error {
 	return err
 }
 
-// RemnantOf returns the Remnant of the FailedError in err, or "".
+// RemnantOf returns the identifier of the resource that a failed create left and that could not be
+// deleted, or "" if err reports none.
 func RemnantOf(err error) string {
 	if f, ok := errors.AsType[*FailedError](err); ok {
 		return f.Remnant

@@ -32,8 +32,9 @@ func Identifier(r *provider.Request) string {
 	}
 	switch n := len(typ.PrimaryIdentifier); {
 	case n == 1:
-		// Prefer an attribute, which AWS assigned, to the physical ID. A template property is not
-		// more reliable than the ID.
+		// If state has the identifier as an attribute, use that, because it came from AWS. A
+		// template property of the same name is ignored, because it is no more reliable than the
+		// physical ID.
 		if v := text(r.Attributes, typ.PrimaryIdentifier[0]); v != "" {
 			return v
 		}
@@ -44,8 +45,9 @@ func Identifier(r *provider.Request) string {
 	return compose(typ, id, r.Attributes, recorded)
 }
 
-// compose builds a composite identifier from the attributes and properties in state, using id for
-// one missing part. If more are missing, it returns id.
+// compose builds a composite identifier, such as "RestApiId|ResourceId", from the attributes and
+// properties in state. If exactly one part is missing, the physical ID (id) supplies it. If several
+// are missing, compose returns id unchanged.
 func compose(typ *schema.Type, id string, attributes, properties *value.Object) string {
 	parts := make([]string, len(typ.PrimaryIdentifier))
 	missing := -1
@@ -67,7 +69,8 @@ func compose(typ *schema.Type, id string, attributes, properties *value.Object) 
 	return strings.Join(parts, "|")
 }
 
-// text returns a name or ARN from state, or "" if it contains a placeholder.
+// text returns the named attribute or property as a string. It returns "" if the value contains
+// "*", which marks a masked secret or an unknown part of an ARN.
 func text(o *value.Object, name string) string {
 	if s, _ := value.Text(o.Value(name)); !strings.Contains(s, "*") {
 		return s
@@ -92,7 +95,8 @@ var conversions = map[string]func(id string, r *provider.Request) string{
 		}
 		return id + "|" + dimension
 	},
-	// arn:…:batch:…:job-definition/name:revision
+	// The physical ID is an ARN that ends in job-definition/name:revision. The identifier is the
+	// name.
 	"AWS::Batch::JobDefinition": func(id string, _ *provider.Request) string {
 		_, revision, _ := strings.Cut(id, ":job-definition/")
 		name, _, _ := strings.Cut(revision, ":")
@@ -105,7 +109,8 @@ var conversions = map[string]func(id string, r *provider.Request) string{
 		text, _ := arn.(string)
 		return text
 	},
-	// arn:…:wafv2:…:regional/webacl/name/id
+	// The physical ID is an ARN that ends in regional/webacl/name/id. The identifier is
+	// name|id|scope.
 	"AWS::WAFv2::WebACL": func(id string, _ *provider.Request) string {
 		parts := strings.Split(id, "/")
 		if !strings.HasPrefix(id, "arn:") || len(parts) != 4 {

@@ -34,7 +34,8 @@ func (p *Provider) AwaitDelete(ctx context.Context, r *provider.Request) error {
 
 var errUnlisted = errors.New("checking for Cloud Control requests in progress requires cloudformation:ListResourceRequests")
 
-// warnIfUnlisted logs and suppresses errUnlisted, and returns other errors.
+// warnIfUnlisted turns a missing permission to list Cloud Control requests (errUnlisted) into a
+// warning. It returns other errors unchanged.
 func warnIfUnlisted(r *provider.Request, err error) error {
 	if !errors.Is(err, errUnlisted) {
 		return err
@@ -47,7 +48,9 @@ func warnIfUnlisted(r *provider.Request, err error) error {
 // yet.
 func (p *Provider) awaitUpdates(ctx context.Context, r *provider.Request) error {
 	_, err := p.awaitRequests(ctx, r, types.OperationUpdate, Identifier(r))
-	if open, ok := errors.AsType[*OpenError](err); ok { // drop the OpenError: its token belongs to the earlier update
+	// Do not return the OpenError itself. It holds the earlier update's request token, which the
+	// caller could mistake for this update's.
+	if open, ok := errors.AsType[*OpenError](err); ok {
 		return fmt.Errorf("wait for an earlier update: %w", open.Err)
 	}
 	return err
@@ -93,17 +96,18 @@ func requests(ctx context.Context, r *provider.Request, op types.Operation, stat
 	return slices.DeleteFunc(all, func(e types.ProgressEvent) bool { return aws.ToString(e.TypeName) != r.Type }), nil
 }
 
-// FailedSince reports whether a create that reached AWS at or after sent has failed and left no
-// resource. The request list does not identify callers. So at least one create of the type must
-// have failed, and every resource from the listed creates must be gone or provably belong to
-// another create.
+// FailedSince reports whether a create that was sent at the given time has certainly failed and
+// left no resource. Cloud Control's list of requests does not say who sent each request, so it
+// examines all creates of the type since then. At least one must have failed, and every resource
+// that they created must be gone or provably belong to another create.
 func (p *Provider) FailedSince(ctx context.Context, r *provider.Request, sent time.Time) (failed bool, _ error) {
 	if _, err := p.awaitRequests(ctx, r, types.OperationCreate, ""); err != nil {
 		return false, err
 	}
 	all, err := requests(ctx, r, types.OperationCreate)
 	for _, e := range all {
-		if e.EventTime != nil && e.EventTime.Before(sent.Add(-15*time.Minute)) { // the maximum clock skew that AWS accepts
+		// Skip older requests, allowing for the 15 minutes of clock skew that AWS accepts.
+		if e.EventTime != nil && e.EventTime.Before(sent.Add(-15*time.Minute)) {
 			continue
 		}
 		lost := e.OperationStatus == types.OperationStatusFailed

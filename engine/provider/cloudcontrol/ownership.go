@@ -76,7 +76,7 @@ func (p *Provider) Holder(ctx context.Context, r *provider.Request) (*provider.H
 	h := &provider.Holder{PhysicalID: r.PhysicalID, Tags: provider.TagMap(props.Value(typ.TagProperty))}
 	for _, name := range typ.ReadOnly {
 		if creation.MatchString(name) {
-			h.Created, _ = time.Parse(time.RFC3339, props.String(name)) // other formats leave it zero
+			h.Created, _ = time.Parse(time.RFC3339, props.String(name)) // Created stays zero if the time is in another format
 		}
 	}
 	return h, nil
@@ -94,7 +94,9 @@ func (p *Provider) Remains(ctx context.Context, r *provider.Request, identifier,
 		return false, nil
 	}
 	typ, _ := schema.Lookup(r.Type)
-	switch first := !strings.Contains(p.attempts.token(token), "-"); { // a retry may have been sent without the tag
+	// The resource is expected to have the ownership tag only if the create was not retried,
+	// because a retry may have been sent without the tag. The token of a retry ends in "-N".
+	switch first := !strings.Contains(p.attempts.token(token), "-"); {
 	case provider.HasCode(err, "UnsupportedActionException"):
 		return true, nil
 	case err == nil && owner == "" && first && r.OwnerTag != "" && ownable(typ) && !slices.Contains(typ.WriteOnly, typ.TagProperty):

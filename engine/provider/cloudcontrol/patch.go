@@ -10,16 +10,22 @@ import (
 
 // A difference builds a JSON Patch.
 type difference struct {
-	typ     *schema.Type
-	ops     []any
-	removed []string   // removed write-only properties, which a patch cannot remove
-	emptied [][]string // removed write-only lists, which are sent empty
+	typ *schema.Type
+	ops []any
+	// removed lists the write-only properties that the template no longer sets. A patch cannot
+	// remove them.
+	removed []string
+	// emptied lists the write-only lists that the template no longer sets. The patch sets them to
+	// [].
+	emptied [][]string
 }
 
-// compare returns the patch from old to want, which must conform to the schema's types.
+// compare returns the JSON Patch from old to want. Both must already be converted to the schema's
+// types.
 //
-// The patched model lacks write-only properties, so every patch adds them again. A patch never
-// contains create-only or read-only properties, even unchanged ones within a replaced object.
+// Cloud Control applies the patch to the properties that it reads from the service. Those lack the
+// write-only properties, so every patch adds them again. A patch must not contain create-only or
+// read-only properties, even as unchanged members of an object that it replaces.
 func compare(typ *schema.Type, old, want *value.Object) *difference {
 	d := &difference{typ: typ}
 	d.object(nil, old, want)
@@ -46,7 +52,9 @@ func (d *difference) object(path []string, old, want *value.Object) {
 		switch p := below(path, name); {
 		case want.Has(name), d.fixed(p):
 		case d.writeOnly(p) && value.Equal(old.Value(name), []any{}):
-		case d.writeOnly(p) && old.List(name) != nil: // clear lists only: sending an empty object could switch a feature on
+		// A patch cannot remove a write-only property, so clear a list by sending []. Objects are
+		// not cleared this way, because an empty object could switch a feature on.
+		case d.writeOnly(p) && old.List(name) != nil:
 			d.ops, d.emptied = append(d.ops, operation("add", pointer(p), []any{})), append(d.emptied, p)
 		case d.writeOnly(p):
 			d.removed = append(d.removed, strings.Join(p, "."))
@@ -76,7 +84,9 @@ func (d *difference) writeOnlyValues(path []string, v any) (found []any) {
 	}
 	switch v := v.(type) {
 	case []any:
-		for _, e := range v { // some schemas omit * for list elements
+		// Schemas write the path of an element's member as List/*/Member or as List/Member, so try
+		// both.
+		for _, e := range v {
 			found = slices.Concat(found, d.writeOnlyValues(below(path, "*"), e), d.writeOnlyValues(path, e))
 		}
 	case *value.Object:
@@ -122,8 +132,8 @@ func (d *difference) fixedBelow(path []string) bool {
 	return slices.ContainsFunc(d.typ.CreateOnly, inside) || slices.ContainsFunc(d.typ.ReadOnly, inside)
 }
 
-// setting returns the patch with any operation on the named top-level property changed to replace
-// it with v.
+// setting returns a copy of the patch operations, in which the operation on the named top-level
+// property, if any, sets the property to v instead.
 func (d *difference) setting(name string, v any) []any {
 	ops := slices.Clone(d.ops)
 	for i, op := range ops {

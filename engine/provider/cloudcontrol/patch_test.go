@@ -8,7 +8,6 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A nested write-only property affects the patch only if it is set.
 func TestNestedWriteOnlyPropertyAffectsPatchOnlyIfSet(t *testing.T) {
 	typ := &schema.Type{WriteOnly: []string{"A/Once", "A/Secret", "B/Secret", "C"}, CreateOnly: []string{"A/Once", "C/Once"}}
 	for _, tt := range []struct{ old, want, patch string }{

@@ -68,9 +68,10 @@ func withAllowance(ctx context.Context, d time.Duration) context.Context {
 	return context.WithValue(ctx, allowanceKey{}, d)
 }
 
-// follow polls an accepted operation until it ends. A deadline on the context
-// replaces the type's limit and yields an *OpenError: cancelling a request does
-// not stop the service, so the caller has to keep track of the operation.
+// follow polls an operation that Cloud Control has accepted until it ends. If ctx has no deadline,
+// follow cancels the operation after the type's [Limit]. If ctx has one, follow polls until then
+// and returns an *OpenError without cancelling. The caller must then keep track of the operation,
+// because cancelling a request does not stop the underlying service.
 func (p *Provider) follow(ctx context.Context, r *provider.Request, accepted *types.ProgressEvent, clientToken string) (*types.ProgressEvent, error) {
 	if accepted == nil || aws.ToString(accepted.RequestToken) == "" {
 		return nil, fmt.Errorf("%s (%s): Cloud Control accepted the operation without a request token", r.LogicalID, r.Type)
@@ -86,12 +87,12 @@ func (p *Provider) follow(ctx context.Context, r *provider.Request, accepted *ty
 	return event, err
 }
 
-// Settle resumes polling an earlier run's operation by its request token. It waits until the type's
-// timeout, counted from since, but for at least two minutes. It polls at least once, even while
-// draining.
+// Settle determines the outcome of an operation that an earlier run started at the time since, by
+// polling its request token. It waits for the rest of the type's timeout, but at least two minutes.
+// It polls at least once, even if the run is shutting down.
 //
-// It returns the result as Create would, or a *FailedError. It does not delete the resource of a
-// failed create, whose owner may have changed.
+// It returns the same result as Create, or a *FailedError. It does not delete the resource of a
+// failed create, because the identifier may belong to someone else's resource by now.
 func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestToken string, op types.Operation, since time.Time) (provider.Created, error) {
 	limit := max(2*time.Minute, p.resumeLimit(r.Type, op)-time.Since(since))
 	event, err := p.poll(ctx, r, &types.ProgressEvent{
@@ -208,8 +209,9 @@ func progressOf(event *types.ProgressEvent) string {
 	return string(event.OperationStatus)
 }
 
-// mergeProgress fills the fields that next omits from last. A failure does not inherit the
-// identifier, because omitting it means that nothing was created.
+// mergeProgress returns the newest progress event (next), with omitted fields copied from the
+// previous event (last). The identifier is not copied into a FAILED event, because there its
+// absence means that nothing was created.
 func mergeProgress(last, next *types.ProgressEvent) *types.ProgressEvent {
 	if next.Identifier == nil && next.OperationStatus != types.OperationStatusFailed {
 		next.Identifier = last.Identifier

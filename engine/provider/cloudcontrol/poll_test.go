@@ -91,8 +91,9 @@ func TestTimeoutsByType(t *testing.T) {
 
 func TestOutageWhilePolling(t *testing.T) {
 	for _, c := range []struct {
-		rule  string
-		until int // status reads that fail, from the second on
+		rule string
+		// until is the number of the last status read that fails. The first read always succeeds.
+		until int
 		how   int
 		ok    bool
 		reads []float64
@@ -145,7 +146,7 @@ func TestShutdownAbandonsWaitAndNextRunResumesIt(t *testing.T) {
 		if open.RequestToken == "" || open.ClientToken != "token-1" || open.Operation != types.OperationCreate || open.Identifier != "w" {
 			t.Errorf("got %+v; want the tokens, operation and identifier needed to resume", open)
 		}
-		// A later run follows the same request.
+		// A later run resumes polling the same request.
 		w.SetDelay(0)
 		r.Draining = nil
 		made, err := New(Options{}).Settle(t.Context(), r, open.RequestToken, open.Operation, time.Now())

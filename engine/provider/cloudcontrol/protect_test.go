@@ -9,11 +9,13 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// The catalog has a disabling value for every deletion protection property.
+// For every deletion protection property in the schemas, package catalog must list the value that
+// turns it off.
 func TestEveryDeletionProtectionPropertyCanBeDisabled(t *testing.T) {
 	protects := regexp.MustCompile(`(Delet|Terminat)[a-z]*Protect|DisableApiTermination`)
-	besides := []string{ // exceptions, with reasons
-		"AWS::AppConfig::ConfigurationProfile DeletionProtectionCheck", // configures a check during the delete
+	besides := []string{ // properties that need no catalog entry
+		// DeletionProtectionCheck only configures a check that runs during the delete.
+		"AWS::AppConfig::ConfigurationProfile DeletionProtectionCheck",
 		"AWS::AppConfig::Environment DeletionProtectionCheck",
 		"AWS::AutoScaling::AutoScalingGroup DeletionProtection", // the SDK provider disables it
 	}

@@ -8,8 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// rebase reduces the update to the changes that the live model does not show yet. It
-// compares only the values that the update changes, so drift and AWS's defaults are left alone.
+// rebase recomputes the patch against the resource's live properties, leaving out the changes that
+// are already applied. It compares only the values that the update changes, so it does not revert
+// drift or defaults that AWS added.
 func (u *update) rebase(live *value.Object) {
 	live = conform(live, u.typ)
 	base := u.want.Clone()
@@ -22,7 +23,9 @@ func (u *update) rebase(live *value.Object) {
 		}
 	}
 	if u.diff = compare(u.typ, base, u.want); value.Equal(u.previous, u.want) {
-		u.diff.ops = nil // the patch would only resend unchanged write-only values
+		// Every change is already applied. Any operations left in the patch only resend unchanged
+		// write-only values.
+		u.diff.ops = nil
 	}
 }
 
@@ -49,7 +52,10 @@ func (u *update) reached(path []string, live, previous, want any) bool {
 		})
 	case previous != nil && u.showsUnwanted(path, live, previous, want):
 		return false
-	case want == nil: // a remaining value may come from an earlier update; only a rollback can rule that out
+	// The update removes the property, and AWS has a value other than the previous one. That value
+	// may be a default, or may come from an earlier update and still need to be removed. Only a
+	// rollback can assume that it is a default.
+	case want == nil:
 		return empty(live) || u.r.Rollback
 	}
 	return u.shows(path, live, want)

@@ -13,10 +13,11 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Cloud Control applies a patch to the model that it reads, so the handler receives values
-// that CloudFormation never sends. Some violate the type's own schema, such as an omitted
-// list read back as []; the service rejects others. Every update fails until a patch removes them:
-// https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2528
+// This file handles updates that AWS rejects because of values that are not in the template. Cloud
+// Control reads the resource, applies the patch to the result, and passes all of it to the update
+// handler. The handler therefore receives values that CloudFormation never sends, such as [] for an
+// omitted list. If the schema or the service rejects such a value, every update fails until a patch
+// removes it: https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2528
 
 // invalidReason returns AWS's reason for rejecting a model, and "" for any other outcome.
 func invalidReason(err error) string {
@@ -28,8 +29,9 @@ func invalidReason(err error) string {
 	return reason
 }
 
-// protective matches the paths of settings that protect access or data. Another resource or
-// a person may have set one, so it is removed only if it is empty.
+// protective matches the paths of settings that protect access or data, such as policies and
+// encryption. Even if AWS rejects such a setting and the template does not declare it, the patch
+// removes it only if it is empty, because another resource or a person may have set it.
 var protective = regexp.MustCompile(`(?i)polic|principal|permission|role|auth|access|acl|public|private|secur|secret|password|cognito|identity|` +
 	`encrypt|kms|key|(?-i:SSE|Sse|IP|Ip)|certificate|tls|ssl|https|` +
 	`vpc|subnet|network|cidr|endpoint|firewall|ingress|egress|(?-i:Port)|dns|` +
@@ -81,7 +83,9 @@ func childrenOf(parents []any, name string) (children []any) {
 			if parent.Has(name) {
 				children = append(children, parent.Value(name))
 			}
-		default: // a document as text, which may declare anything
+		// The template may give a document as a JSON string. Treat everything inside it as
+		// declared.
+		default:
 			children = append(children, parent)
 		}
 	}

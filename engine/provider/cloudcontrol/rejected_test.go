@@ -80,7 +80,7 @@ func TestUpdateFallbacksAfterRejectedPatch(t *testing.T) {
 		typ, live, previous, want, refusal string
 		direct                             error
 		patches                            int
-		last                               string // part of the last patch
+		last                               string // text that the last patch must contain
 	}{
 		"the service's API":           {domain, live, `{}`, `{"IPAddressType":"dualstack"}`, override, nil, 1, "dualstack"},
 		"a role that may not call it": {domain, live, `{}`, `{"IPAddressType":"dualstack"}`, override, &smithy.GenericAPIError{Code: "AccessDeniedException"}, 2, `{"op":"remove","path":"/AdvancedOptions/override_main_response_version"}`},

@@ -9,9 +9,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// withReservedTags adds the live ownership tag and aws: tags to the declared tags,
-// and returns nil if there are none. A patch replaces all tags, and the handler
-// fails when it tries to remove those that CloudFormation set.
+// withReservedTags returns the template's tags plus the live tags that an update must keep: the
+// ownership tag and tags that begin with "aws:". It returns nil if there are no such tags to add. A
+// patch replaces all tags, and the handler fails if it tries to remove the aws: tags that
+// CloudFormation set.
 func withReservedTags(declared, live any) any {
 	reserved, wanted := provider.TagMap(live), provider.TagMap(declared)
 	maps.DeleteFunc(reserved, func(key, _ string) bool {

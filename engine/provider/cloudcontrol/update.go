@@ -57,13 +57,18 @@ func (p *Provider) Update(ctx context.Context, r *provider.Request) (out provide
 		out.Attributes, _ = p.readAttributes(ctx, r, typ, r.PhysicalID, attributes(typ, model(u.done), r.PhysicalID, r))
 	case u.diff.removed != nil:
 		out.Partial, out.Effective = strings.Join(u.diff.removed, ", ")+" is write-only and cannot be removed through Cloud Control", recorded
-	case unlisted != nil: // no patch was accepted, which would have shown that no earlier update is running
+	// An earlier update may still be running. The only ways to rule that out are to list the
+	// requests in progress, which was denied, or to have a patch accepted, and there was none to
+	// send.
+	case unlisted != nil:
 		out.Partial = fmt.Sprintf("an earlier update may still change it; run drift to check: %v", unlisted)
 	}
 	return out, nil
 }
 
-// apply sends the patch, and corrects it while AWS rejects something that the template does not contain.
+// apply sends the patch, and corrects it if AWS rejects it. If the resource has drifted, apply
+// recomputes the patch from the live properties. If AWS rejects live values that the template does
+// not declare, apply uses the service's own API or adds operations that remove them.
 func (u *update) apply(ctx context.Context) error {
 	if u.diff.removed != nil {
 		if handled, err := u.sendDirectly(ctx); handled {
@@ -77,7 +82,9 @@ func (u *update) apply(ctx context.Context) error {
 			return errors.Join(err, readErr)
 		}
 		if u.rebase(live); u.diff.ops == nil && u.diff.removed == nil {
-			u.done = &types.ProgressEvent{} // someone else made the change, which may affect attributes
+			// Someone else already made the change. Mark the update as done, so that the attributes
+			// are read again.
+			u.done = &types.ProgressEvent{}
 		}
 		err = u.send(ctx)
 	}

@@ -56,7 +56,6 @@ func TestUpdateSendsJSONPatchOfChanges(t *testing.T) {
 	}
 }
 
-// An update leaves drifted properties alone.
 func TestUpdatePatchesAgainstState(t *testing.T) {
 	for want, patch := range map[string]string{
 		`{"Name":"w","Description":"a"}`: ``,

@@ -37,7 +37,8 @@ type world struct {
 
 	mu    sync.Mutex
 	calls []call
-	// fail, if set, overrides a call's status: 0 uses the emulator's response, and -1 sends none.
+	// fail, if set, returns the HTTP status with which to answer the nth call of an action. 0
+	// passes the call to the emulator, and -1 simulates a network error.
 	fail func(action string, nth int) int
 	// refuse maps actions to the exceptions that they return.
 	refuse map[string]string

@@ -39,7 +39,8 @@ func ignored(r *provider.Request, o *value.Object, name, want string) {
 	}
 }
 
-// read validates and parses a full response. An empty requestID is not compared.
+// read converts a handler's response to its result, or to a *FailedError. It rejects a response
+// whose IDs belong to another request. If requestID is "", the RequestId field is not checked.
 func read(r *provider.Request, requestID string, o *value.Object) (*answer, error) {
 	for _, c := range []struct{ name, want string }{
 		{"RequestId", requestID}, {"LogicalResourceId", r.LogicalID}, {"StackId", r.Stack.ID},
@@ -75,12 +76,13 @@ type FailedError struct {
 	Request         string // Create, Update, Delete
 	Reason          string
 	PhysicalID      string // from the failed response
-	// Denied is the matched text if the failure looks like a temporary access denial. Spent is the
-	// number of resulting retries.
+	// Denied is set if the failure looks like a temporary access denial. It is the phrase in the
+	// reason or log that suggests this, such as "not authorized to perform". Spent is how often the
+	// request was retried for such denials.
 	Denied string
 	Spent  int
-	// Log is the end of the invocation's log, if it may say more than the reason. It can
-	// contain secrets, so the messages of this package's errors name only the LogGroup.
+	// Log is the end of the handler's log. It is omitted if Reason already reports an access
+	// denial. A log can contain secrets, so error messages leave it out and name only the LogGroup.
 	Log, LogGroup string
 
 	inLog bool

@@ -172,8 +172,8 @@ func TestHandlerResponses(t *testing.T) {
 	}
 }
 
-// Any response body is either invalid, a response to this request, or an error that names the
-// resource.
+// Every response body must be rejected as invalid, be accepted as the response to this request, or
+// produce an error that names the resource.
 func FuzzAnswer(f *testing.F) {
 	for _, body := range []string{
 		"", "null", success, `{"Status":"FAILED","Reason":1,"Data":[],"NoEcho":{}}`, `{"Status":"SUCCESS","RequestId":"another"}`,
@@ -202,7 +202,8 @@ func FuzzAnswer(f *testing.F) {
 	})
 }
 
-// Handlers print their ResponseURL, as Python's cfnresponse does, or fail with it.
+// Handlers often log their presigned ResponseURL, as Python's cfnresponse does, or include it in an
+// error.
 func TestResponseURLSignatureIsMasked(t *testing.T) {
 	for name, handle := range map[string]func(w *world, e *value.Object, url string) reply{
 		"in its reason": func(w *world, e *value.Object, url string) reply {

@@ -12,12 +12,13 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// A budget holds the timeout and polling mode for a response.
+// A budget says how long and how often to poll for a handler's response.
 type budget struct {
 	limit    time.Duration
-	declared bool // limit comes from ServiceTimeout
+	declared bool // whether limit comes from the ServiceTimeout property
 	steady   bool // poll every 2 s without backoff
-	// otherwise is the invocation's own result, used if no response is uploaded in time.
+	// otherwise, if set, is what the Lambda function returned or threw. It becomes the result if
+	// the handler uploads no response in time.
 	otherwise *outcome
 }
 
@@ -29,7 +30,7 @@ type outcome struct {
 
 const hour = time.Hour
 
-// silence is how long a handler may have been silent before its log is shown.
+// silence is how long to wait for a response before showing the user the handler's log.
 const silence = 30 * time.Second
 
 func budgetOf(r *provider.Request, e event) (budget, error) {
@@ -49,12 +50,13 @@ func budgetOf(r *provider.Request, e event) (budget, error) {
 	return budget{limit: time.Duration(seconds) * time.Second, declared: true}, nil
 }
 
-// await polls the response object until it holds a valid response.
+// await polls the S3 object behind the ResponseURL until the handler has uploaded a valid response
+// to it.
 func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Sent, said *invocation, b budget) (*answer, error) {
 	start := time.Now()
 	end := start.Add(b.limit)
 	delay := 2 * time.Second
-	var failing time.Time // start of the current run of failed reads
+	var failing time.Time // when reads began to fail; zero while they succeed
 	var unusable string   // why the uploaded response is invalid
 	unshown := said.mayExplainSilence()
 	for n := 1; ; n++ {
@@ -87,7 +89,9 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 		if left <= 0 {
 			if b.otherwise != nil {
 				return p.settled(ctx, r, e, s, said, b.otherwise.answer, b.otherwise.err)
-			} else if !failing.IsZero() { // the response may exist or still arrive
+			} else if !failing.IsZero() {
+				// The response cannot be read, but it may exist or still arrive. Leave the request
+				// pending instead of reporting a timeout.
 				return nil, p.open(r, e, s, fmt.Errorf("read the response: %w", err))
 			}
 			return p.settled(ctx, r, e, s, said, nil, &TimeoutError{
@@ -106,7 +110,9 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 			if b.otherwise == nil {
 				return nil, p.open(r, e, s, err)
 			}
-			end = time.Time{} // the handler has finished, so read one last time
+			// The run is stopping, but the function's own result is available. Read once more, and
+			// then fall back to that result.
+			end = time.Time{}
 		}
 		if !b.steady {
 			delay = min(delay*3/2, 30*time.Second)
@@ -129,7 +135,8 @@ func response(body []byte) (o *value.Object, why string) {
 	return o, ""
 }
 
-// settled cleans up a completed request and adds diagnostics to a FailedError.
+// settled finishes a request whose outcome is known. It deletes the response object unless
+// KeepResponses is set, and adds the handler's log to a failure.
 func (p *Provider) settled(ctx context.Context, r *provider.Request, e event, s Sent, said *invocation, a *answer, err error) (*answer, error) {
 	if !p.KeepResponses {
 		p.deleteResponse(ctx, r, s)
@@ -161,7 +168,7 @@ func (p *Provider) over(s Sent) {
 	}
 }
 
-// Discard deletes the response object of a request whose outcome is recorded.
+// Discard deletes a request's response object. Call it once the request's outcome has been saved.
 func (p *Provider) Discard(ctx context.Context, r *provider.Request, s Sent) {
 	p.deleteResponse(ctx, r, s)
 }

@@ -59,7 +59,8 @@ type renewable interface{ Renew(context.Context) }
 // Open implements Responses.
 func (b Bucket) Open(ctx context.Context, key string, lifetime time.Duration) (string, time.Time, error) {
 	lifetime = min(lifetime, maxLifetime)
-	// The URL expires with the signing session, so renew the session first.
+	// A presigned URL stops working when the credentials that signed it expire, so renew them
+	// first.
 	source := b.Client.Options().Credentials
 	if session, ok := source.(renewable); ok {
 		session.Renew(ctx)
@@ -76,7 +77,8 @@ func (b Bucket) Open(ctx context.Context, key string, lifetime time.Duration) (s
 	if err != nil {
 		return "", time.Time{}, fmt.Errorf("sign response URL in bucket %s: %w", b.Name, err)
 	}
-	// Disable checksums, or the URL would be signed with that of an empty body.
+	// Disable checksums. By default the SDK signs the checksum of an empty body into the URL, and
+	// the handler's upload does not match that.
 	signer := s3.NewPresignClient(b.Client, s3.WithPresignClientFromClientOptions(func(o *s3.Options) {
 		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
 		o.Credentials = credentials.StaticCredentialsProvider{Value: signing}

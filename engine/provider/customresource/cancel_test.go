@@ -30,8 +30,8 @@ func (c cutter) Do(r *http.Request) (*http.Response, error) {
 	return c.world.Do(r)
 }
 
-// A request is pending only once it may have been sent. Otherwise the next run would wait an hour
-// for a response that cannot come.
+// A cancelled run must leave a request pending only if the handler may have received it. If an
+// unsent request were left pending, the next run would wait an hour for its response.
 func TestCancellationLeavesRequestPendingOnlyIfSent(t *testing.T) {
 	for _, c := range []struct {
 		rule string
@@ -77,7 +77,6 @@ func TestRequestIsNotSentIfRecordingItFails(t *testing.T) {
 	})
 }
 
-// Creating the response object uses the default retries. After that, any error is final.
 func TestResponseObjectCreationFails(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.provider(0)
@@ -89,8 +88,8 @@ func TestResponseObjectCreationFails(t *testing.T) {
 	})
 }
 
-// If the handler has returned when the run drains, its return value is used and nothing is left
-// pending.
+// The run shuts down while it waits for an uploaded response. The function has already returned a
+// result, so the create succeeds with that result instead of staying pending.
 func TestShutdownUsesHandlersReturnValue(t *testing.T) {
 	bubble(t, func(w *world) {
 		draining := make(chan struct{})

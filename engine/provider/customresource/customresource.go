@@ -36,13 +36,14 @@ type Options struct {
 	// KeepResponses keeps response objects after they are read. The caller deletes them with
 	// Discard once it has saved the outcome.
 	KeepResponses bool
-	// Over, if set, is called for a request that cannot have reached a handler.
+	// Over, if set, is called when a request that was announced through Sending certainly did not
+	// reach its handler, so that the caller can stop tracking it.
 	Over func(s Sent)
 	// AuthzRetries is the number of retries for a handler that was denied access. The default is
 	// none.
 	AuthzRetries int
-	// Recycle forces a cold start of the function before such a retry, by temporarily changing its
-	// description.
+	// Recycle forces a cold start of the function before a retry after an access denial, so that it
+	// gets new credentials. It does so by temporarily changing the function's description.
 	Recycle bool
 }
 
@@ -140,9 +141,10 @@ var ErrUnreadable = errors.New("a custom resource cannot be read")
 // Delays before retrying a handler that was denied access.
 var authzWaits = []time.Duration{5 * time.Second, 10 * time.Second}
 
-// logStreamName matches the ID that AwsCustomResource and cfn-response report when
-// they created nothing. Their Delete ignores the ID, and would delete a target
-// that existed before.
+// logStreamName matches a Lambda log stream name, which AwsCustomResource and cfn-response report
+// as the physical ID when a Create made nothing. Such a Create must not be cleaned up before a
+// retry, because these handlers ignore the ID in a Delete event and could delete a resource that
+// existed before.
 var logStreamName = regexp.MustCompile(`^\d{4}/\d\d/\d\d/.*\[.+\]`)
 
 // ask sends an event and returns the response, retrying if the handler was denied access.
@@ -169,7 +171,7 @@ func (p *Provider) ask(ctx context.Context, r *provider.Request, e event) (*answ
 			return nil, err
 		}
 		if token := e.properties.String("ServiceToken"); p.Recycle && !isTopic(token) {
-			defer recycle(ctx, r, token)() // restore the description after the last attempt
+			defer recycle(ctx, r, token)() // force a cold start now; undo the change on return
 		}
 		if e.requestType == "Create" && failed.PhysicalID != "" && !logStreamName.MatchString(failed.PhysicalID) {
 			// Delete the failed create's resource, so that the retry does not conflict with it.
@@ -177,7 +179,8 @@ func (p *Provider) ask(ctx context.Context, r *provider.Request, e event) (*answ
 			_, undoErr := p.deliver(ctx, r, undo)
 			if errors.As(undoErr, new(*FailedError)) || errors.As(undoErr, new(*FunctionError)) {
 				notice(r, fmt.Sprintf("%s (%s): could not delete %s before the retry; it may still exist: %v", r.LogicalID, r.Type, failed.PhysicalID, undoErr))
-			} else if undoErr != nil { // the Delete may still be running
+			} else if undoErr != nil {
+				// The Delete may still be running, so it is not safe to send the Create again.
 				return nil, fmt.Errorf("%w; cleanup before the retry also failed: %w", err, undoErr)
 			}
 		}
@@ -278,8 +281,8 @@ func (p *Provider) prepare(ctx context.Context, r *provider.Request, e event, s 
 	return url, until, nil
 }
 
-// pause waits between attempts. An interruption leaves no pending operation, because the last
-// attempt has failed.
+// pause waits between attempts. If the run shuts down meanwhile, it returns a
+// *retry.InterruptedError, which tells the engine that no request is in flight.
 func pause(ctx context.Context, r *provider.Request, d time.Duration, last error) error {
 	err := provider.Sleep(ctx, r.Draining, d)
 	if errors.Is(err, provider.ErrDraining) {

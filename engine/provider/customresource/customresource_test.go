@@ -64,7 +64,8 @@ func TestResponseURLAcceptsHandlerUploads(t *testing.T) {
 				w.t.Fatal(err)
 			}
 			q := u.Query()
-			// A signed length or checksum would be that of the empty object.
+			// The URL is signed before the response exists. If the signature covered a length or
+			// checksum, S3 would accept only an empty body.
 			if got := q.Get("X-Amz-SignedHeaders"); got != "host" {
 				w.t.Errorf("signed headers: want host alone, got %s", got)
 			}
@@ -243,7 +244,6 @@ func TestUnreadableResponseFailsWithItsOwnError(t *testing.T) {
 	})
 }
 
-// Without a response bucket, the request fails before the handler is invoked.
 func TestMissingResponseBucket(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.provider(0)

@@ -16,7 +16,7 @@ func TestDeniedHandlersAreInvokedAgain(t *testing.T) {
 		rule    string
 		retries int
 		reply   reply
-		until   int // invocations of Create that fail
+		until   int // how many Create events fail
 		types   string
 		ok      bool
 		took    time.Duration

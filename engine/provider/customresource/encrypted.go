@@ -11,13 +11,14 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// Some bucket policies deny uploads without an encryption header. Handlers send no such header, and
-// policies ignore it in a URL's query (aws/aws-sdk-js-v3#1576). A multipart upload needs the header
-// only when it starts, so the provider starts one and gives the handler the URL of its single part.
+// This file supports state buckets whose policy denies uploads without an encryption header. Custom
+// resource handlers do not send that header, and a policy ignores it in the query of a presigned
+// URL (aws/aws-sdk-js-v3#1576). A multipart upload needs the header only when it starts, so the
+// provider starts the upload and gives the handler a URL for its only part.
 //
-// An empty marker object stores the upload's ID, so that a later run can read the response too. The
-// marker needs its own key, because S3 lets an object that is written during an upload take
-// precedence.
+// The upload ID is stored in the metadata of an empty marker object, so that a later run can read
+// the response too. The marker cannot use the response's key, because an object that is written
+// during a multipart upload can take precedence over that upload.
 const (
 	markerSuffix = ".upload"
 	uploadField  = "upload"
@@ -63,6 +64,6 @@ func (b Bucket) readEncrypted(ctx context.Context, key string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	_ = b.Delete(ctx, key+markerSuffix) // a marker that remains is harmless
+	_ = b.Delete(ctx, key+markerSuffix) // a leftover marker object is harmless
 	return b.Read(ctx, key)
 }

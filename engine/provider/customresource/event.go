@@ -10,7 +10,7 @@ type event struct {
 	requestType string // Create, Update, Delete
 	physicalID  string
 	properties  *value.Object
-	old         *value.Object // Update only
+	old         *value.Object // the previous properties, for an Update
 }
 
 // body is the event as CloudFormation sends it.

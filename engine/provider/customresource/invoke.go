@@ -33,10 +33,12 @@ func (e *undelivered) Unwrap() error { return e.err }
 // NothingSent makes provider.Ambiguous return false, because the handler was never invoked.
 func (e *undelivered) NothingSent() bool { return true }
 
-// Errors of Invoke for a function whose code did not start. Most have status 502
-// or 408, which otherwise leaves the outcome unknown.
+// Error codes with which Lambda's Invoke reports that the function's code did not start. They must
+// be listed because most have HTTP status 502 or 408, which normally means that the function may
+// have run.
 var (
-	// The rejected call reactivates an idle function, which can take minutes.
+	// wakingCodes mean that the function is not ready, typically because it was idle. The rejected
+	// call makes Lambda reactivate it, which can take minutes.
 	wakingCodes    = []string{"CodeArtifactUserPendingException", "ResourceConflictException", "ResourceNotReadyException", "SnapStartNotReadyException"}
 	wakingSchedule = retry.Schedule{First: time.Second, Cap: 10 * time.Second, Retries: 60}
 
@@ -50,7 +52,8 @@ var (
 	}
 )
 
-// refusal wraps a pre-delivery error and selects its retry schedule.
+// refusal wraps the error of a request that did not reach its handler, and chooses the schedule, if
+// any, on which to resend the request.
 func refusal(r *provider.Request, err error) error {
 	early := &undelivered{err: err}
 	classifier := retry.Classifier{Caller: r.Session.CallerARN()}
@@ -72,7 +75,7 @@ func refusal(r *provider.Request, err error) error {
 type invocation struct {
 	payload       []byte
 	functionError string
-	log           string // the tail, "" when there is none
+	log           string // the end of the function's log, or ""
 	logGroup      string
 	logShown      bool
 }
@@ -89,8 +92,8 @@ func throttledOnly() aws.Retryer {
 	})
 }
 
-// invoke waits for the function to be ready and invokes it. Unless the error is undelivered, the
-// function may have run.
+// invoke waits for the function to be ready and invokes it. An error of type *undelivered means
+// that the function did not run. After any other error from the Invoke call, it may have run.
 func invoke(ctx context.Context, r *provider.Request, function string, body []byte) (*invocation, error) {
 	logGroup, err := ready(ctx, r, function)
 	if err != nil {
@@ -134,7 +137,9 @@ func ready(ctx context.Context, r *provider.Request, function string) (logGroup 
 	active := &provider.Waiter{What: "function " + function, Read: read, OK: []string{"Active", "Inactive"}, Failed: []string{"Failed"}, Cap: 5 * time.Second}
 	updated := &provider.Waiter{What: "last update of function " + function, OK: []string{"Successful"}, Failed: []string{"Failed"}, Cap: 5 * time.Second,
 		Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
-			if update == "InProgress" { // otherwise reuse the previous read
+			// Waiting for the Active state already read the update status. Read it again only while
+			// an update is in progress.
+			if update == "InProgress" {
 				if _, _, err := read(ctx, r); err != nil {
 					return "", "", err
 				}
@@ -155,8 +160,9 @@ func ready(ctx context.Context, r *provider.Request, function string) (logGroup 
 	return logGroup, err
 }
 
-// awaitPolicies waits until the policies that this run put on the handler's role
-// have propagated. An execution environment that starts earlier can stay denied.
+// awaitPolicies waits until the IAM policies that this run added to the handler's role have
+// propagated. If the function starts sooner, its Lambda execution environment can keep being denied
+// access even afterwards.
 func awaitPolicies(ctx context.Context, r *provider.Request) error {
 	function := r.Properties.String("ServiceToken")
 	if isTopic(function) || r.Session.PolicyDelay("") == 0 {
@@ -164,7 +170,9 @@ func awaitPolicies(ctx context.Context, r *provider.Request) error {
 	}
 	out, err := functions(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 	if err != nil || out.Role == nil {
-		return nil // func ready repeats this read later and reports the error
+		// Ignore the error. [ready] makes the same call before the invocation, and reports a
+		// failure then.
+		return nil
 	}
 	delay := r.Session.PolicyDelay(*out.Role)
 	if delay == 0 {
@@ -198,8 +206,9 @@ func publish(ctx context.Context, r *provider.Request, topic string, body []byte
 	return refusal(r, err)
 }
 
-// budget adjusts the wait for the response based on the invocation's result. An uploaded response
-// takes precedence over a return value or exception, because CloudFormation reads only the upload.
+// budget shortens the wait for an uploaded response if the function has crashed or returned a
+// result. That result is only a fallback. An uploaded response takes precedence, because
+// CloudFormation reads only the upload.
 func (i *invocation) budget(r *provider.Request, b budget) budget {
 	if i.functionError != "" {
 		payload, _ := secret.Shorten(maskSignature(string(i.payload)), 2000)

@@ -17,7 +17,9 @@ var platformLine = regexp.MustCompile(`^(START|END|REPORT|INIT_START|INIT_REPORT
 func (i *invocation) tail() string {
 	lines := strings.Split(maskSignature(i.log), "\n")
 	if len(i.log) >= logResultBytes {
-		lines = lines[1:] // Lambda may have cut it inside a secret
+		// The log is truncated, so its first line may start in the middle of a secret, which
+		// masking cannot recognize.
+		lines = lines[1:]
 	}
 	return strings.Join(slices.DeleteFunc(lines, func(l string) bool {
 		return strings.TrimSpace(l) == "" || platformLine.MatchString(l)
@@ -37,8 +39,9 @@ func (i *invocation) showLog(r *provider.Request) (lines, group string) {
 	return lines, i.logGroup
 }
 
-// mayExplainSilence reports whether the log may show why the handler has not responded. That is so
-// if it logged anything, unless it is the CDK's provider framework and will respond later.
+// mayExplainSilence reports whether the handler's log is worth showing when no response has
+// arrived. It is false if the log is empty, or if it shows that the CDK's provider framework has
+// started its waiter and will respond later.
 func (i *invocation) mayExplainSilence() bool {
 	return i != nil && i.tail() != "" && !strings.Contains(i.log, "[provider-framework] starting waiter")
 }

@@ -148,7 +148,7 @@ func (w *world) Do(r *http.Request) (*http.Response, error) {
 		if !w.invoke(answer, body) {
 			return nil, &url.Error{Op: "Post", URL: "lambda", Err: errors.New("connection reset by peer")}
 		}
-	case service == "iam": // an empty success
+	case service == "iam": // every IAM call succeeds with an empty response
 	case service == "sns":
 		body, _ := io.ReadAll(r.Body)
 		form, err := url.ParseQuery(string(body))

@@ -181,10 +181,10 @@ func TextBytes() Option { return optionFunc(func(m *mapping) { m.textBytes = tru
 
 // Finish calls set on the input after all other options, and marks the named properties as handled.
 func Finish[In any](set func(r *Request, in *In) error, properties ...string) Option {
-	return finisher{reflect.TypeFor[In](), func(r *Request, in any) error { return set(r, in.(*In)) }}.taking(properties)
+	return finisher{reflect.TypeFor[In](), func(r *Request, in any) error { return set(r, in.(*In)) }}.asOption(properties)
 }
 
-func (f finisher) taking(properties []string) Option {
+func (f finisher) asOption(properties []string) Option {
 	return optionFunc(func(m *mapping) {
 		m.finish = append(m.finish, f)
 		for _, p := range properties {

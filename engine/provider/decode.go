@@ -113,7 +113,7 @@ func (d *decoder) value(t reflect.Value, path string, v any) {
 		t.Set(n)
 		return
 	case t.Type() == timeType:
-		if at, ok := instant(v); ok {
+		if at, ok := parseTime(v); ok {
 			t.Set(reflect.ValueOf(at))
 		} else {
 			d.fail(path, "a time (RFC 3339, or seconds since 1970)", v)

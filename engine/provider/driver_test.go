@@ -44,8 +44,8 @@ func refusedWith(code string) error {
 	return fmt.Errorf("op: %w", &smithy.GenericAPIError{Code: code, Message: "message of " + code})
 }
 
-// box is a resource type that uses every driver feature.
-func (s *service) box() Resource {
+// boxResource is a resource type that uses every driver feature.
+func (s *service) boxResource() Resource {
 	put := func(name string, properties ...string) Satellite {
 		return Satellite{Properties: properties, Put: func(_ context.Context, r *Request) error {
 			return s.call(fmt.Sprintf("put%s %v", name, r.Properties.Value(properties[0])))
@@ -101,19 +101,19 @@ func (s *service) box() Resource {
 	}
 }
 
-func driven(t *testing.T, props, previous string) *Request {
+func driverRequest(t *testing.T, props, previous string) *Request {
 	r := request(t, props, previous)
 	r.Session = &Session{Config: aws.Config{Region: "eu-west-1"}}
 	r.Name = "shop-thing"
 	return r
 }
 
-func TestCreateRunsInOrder(t *testing.T) {
+func TestCreateMakesFollowUpCallsInDependencyOrder(t *testing.T) {
 	s := &service{}
-	r := driven(t, `{"Policy":1,"Access":2,"Late":3,"Tags":[{"Key":"a","Value":"1"}],"Members":["x"]}`, "")
+	r := driverRequest(t, `{"Policy":1,"Access":2,"Late":3,"Tags":[{"Key":"a","Value":"1"}],"Members":["x"]}`, "")
 	var told []string
 	r.Made = func(c Created) { told = append(told, c.PhysicalID+" "+value.JSON(c.Attributes)) }
-	made, err := Drive(s.box(), nil).Create(t.Context(), r)
+	made, err := Drive(s.boxResource(), nil).Create(t.Context(), r)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,9 +136,9 @@ func TestCreateRunsInOrder(t *testing.T) {
 	}
 }
 
-func TestPartialCreateReportsResource(t *testing.T) {
+func TestCreateReportsPhysicalIDWhenAFollowUpCallFails(t *testing.T) {
 	s := &service{fail: map[string][]error{"putPolicy": {refusedWith("Bad")}}}
-	_, err := Drive(s.box(), nil).Create(t.Context(), driven(t, `{"Policy":1}`, ""))
+	_, err := Drive(s.boxResource(), nil).Create(t.Context(), driverRequest(t, `{"Policy":1}`, ""))
 	var partial *PartialError
 	if !errors.As(err, &partial) || partial.Made.PhysicalID != "box-1" || !HasCode(err, "Bad") {
 		t.Errorf("want a PartialError of box-1 with the cause, got %v", err)
@@ -154,10 +154,10 @@ func TestUpdatesTouchOnlyWhatChanged(t *testing.T) {
 		calls                 []string
 		refused               []string
 	}{
-		{"a satellite", `{"Policy":1,"Size":1}`, `{"Policy":2,"Size":1}`, []string{"putPolicy 2", "attributes box-1"}, nil},
+		{"a property with its own API call", `{"Policy":1,"Size":1}`, `{"Policy":2,"Size":1}`, []string{"putPolicy 2", "attributes box-1"}, nil},
 		{"an update call", `{"Size":1}`, `{"Size":2}`, []string{"update [Size]", "attributes box-1"}, nil},
-		{"a removed satellite is reset", `{"Reset":1,"Reset2":2}`, `{}`, []string{"reset", "attributes box-1"}, nil},
-		{"a partly removed satellite is put", `{"Reset":1,"Reset2":2}`, `{"Reset":1}`, []string{"putReset 1", "attributes box-1"}, nil},
+		{"a removed property group is reset", `{"Reset":1,"Reset2":2}`, `{}`, []string{"reset", "attributes box-1"}, nil},
+		{"a partly removed property group is sent again", `{"Reset":1,"Reset2":2}`, `{"Reset":1}`, []string{"putReset 1", "attributes box-1"}, nil},
 		{"only changed tags are sent", `{"Tags":[{"Key":"a","Value":"1"},{"Key":"b","Value":"1"},{"Key":"c","Value":"1"}]}`,
 			`{"Tags":[{"Key":"c","Value":"1"},{"Key":"b","Value":"2"}]}`, []string{"untag [a]", "tag map[b:2]", "attributes box-1"}, nil},
 		{"tags removed", `{"Tags":[{"Key":"a","Value":"1"}]}`, `{}`, []string{"untag [a]", "attributes box-1"}, nil},
@@ -168,9 +168,9 @@ func TestUpdatesTouchOnlyWhatChanged(t *testing.T) {
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			s := &service{}
-			r := driven(t, c.props, c.previous)
+			r := driverRequest(t, c.props, c.previous)
 			r.PhysicalID, r.Attributes, r.Wait = "box-1", value.NewObject("Old", "o"), WaitNone
-			res := s.box()
+			res := s.boxResource()
 			res.Wait = nil
 			out, err := Drive(res, nil).Update(t.Context(), r)
 			if diff := cmp.Diff(c.calls, s.calls); diff != "" {
@@ -188,34 +188,34 @@ func TestUpdatesTouchOnlyWhatChanged(t *testing.T) {
 		})
 	}
 	s := &service{fail: map[string][]error{"update": {refusedWith("Immutable")}}}
-	r := driven(t, `{"Size":2}`, `{"Size":1}`)
+	r := driverRequest(t, `{"Size":2}`, `{"Size":1}`)
 	r.PhysicalID = "box-1"
 	var refused *UnsupportedUpdateError
-	if _, err := Drive(s.box(), nil).Update(t.Context(), r); !errors.As(err, &refused) || !HasCode(err, "Immutable") {
+	if _, err := Drive(s.boxResource(), nil).Update(t.Context(), r); !errors.As(err, &refused) || !HasCode(err, "Immutable") {
 		t.Errorf("got %v; want an UnsupportedUpdateError with code Immutable", err)
 	}
 }
 
-func TestDeleteOfMissingResource(t *testing.T) {
+func TestDeleteIgnoresNotFoundOnlyForItsOwnTypeAndRegion(t *testing.T) {
 	for _, c := range []struct {
 		rule, code, region string
 		ok                 bool
 	}{
 		{"the type's not-found code", "NoSuchBox", "eu-west-1", true},
-		{"another resource's", "NoSuchRole", "eu-west-1", false},
+		{"another type's not-found code", "NoSuchRole", "eu-west-1", false},
 		{"in the wrong region", "NoSuchBox", "us-east-1", false},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			s := &service{fail: map[string][]error{"delete": {refusedWith(c.code)}}}
-			r := driven(t, `{}`, "")
+			r := driverRequest(t, `{}`, "")
 			r.PhysicalID, r.Session.Config.Region = "box-1", c.region
-			if _, err := Drive(s.box(), nil).Delete(t.Context(), r); (err == nil) != c.ok {
+			if _, err := Drive(s.boxResource(), nil).Delete(t.Context(), r); (err == nil) != c.ok {
 				t.Errorf("want success %t, got %v", c.ok, err)
 			}
 		})
 	}
 	s := &service{}
-	if _, err := Drive(s.box(), nil).Delete(t.Context(), driven(t, `{}`, "")); err == nil || len(s.calls) != 0 {
+	if _, err := Drive(s.boxResource(), nil).Delete(t.Context(), driverRequest(t, `{}`, "")); err == nil || len(s.calls) != 0 {
 		t.Errorf("without an id nothing is deleted: got %v, %v", err, s.calls)
 	}
 }
@@ -226,32 +226,32 @@ func TestDeletingRecognizesDeleteInProgress(t *testing.T) {
 		"DELETING": true, "Delete in progress": true, "shutting-down": true, "DRAINING": true,
 	} {
 		s := &service{state: []string{state}}
-		box := s.box()
+		box := s.boxResource()
 		box.DeleteWait = &Waiter{OK: []string{"deleted"}, Failed: []string{"DELETE_FAILED"}, Read: box.Wait.Read}
-		if got, err := Drive(box, nil).Deleting(t.Context(), driven(t, `{}`, "")); got != want || err != nil {
+		if got, err := Drive(box, nil).Deleting(t.Context(), driverRequest(t, `{}`, "")); got != want || err != nil {
 			t.Errorf("%s: got %t, %v; want the opposite, without an error", state, got, err)
 		}
 	}
 	s := &service{fail: map[string][]error{"wait": {refusedWith("NoSuchBox"), refusedWith("Denied")}}}
-	box := s.box()
+	box := s.boxResource()
 	// Deleting is false for a type without a DeleteWait (first iteration), and for a resource that
 	// is not found (second iteration).
 	for range 2 {
-		if got, err := Drive(box, nil).Deleting(t.Context(), driven(t, `{}`, "")); got || err != nil {
+		if got, err := Drive(box, nil).Deleting(t.Context(), driverRequest(t, `{}`, "")); got || err != nil {
 			t.Errorf("got %t, %v; want false, nil", got, err)
 		}
 		if box.DeleteWait == nil {
 			box.DeleteWait = box.Wait
 		}
 	}
-	if _, err := Drive(box, nil).Deleting(t.Context(), driven(t, `{}`, "")); err == nil {
+	if _, err := Drive(box, nil).Deleting(t.Context(), driverRequest(t, `{}`, "")); err == nil {
 		t.Error("want an error when the status read is denied")
 	}
 }
 
-func TestCreateSendsOwnerTag(t *testing.T) {
+func TestCreateSendsOwnershipTagUnlessTaggingIsDenied(t *testing.T) {
 	s := &service{}
-	res := s.box()
+	res := s.boxResource()
 	res.Tags.AtCreate = true
 	denied := refusedWith("AccessDenied")
 	denied = fmt.Errorf("not authorized to perform box:TagResource: %w", denied)
@@ -263,7 +263,7 @@ func TestCreateSendsOwnerTag(t *testing.T) {
 		}
 		return Created{PhysicalID: "box-1"}, nil
 	}
-	r := driven(t, `{"Tags":[{"Key":"a","Value":"1"}]}`, "")
+	r := driverRequest(t, `{"Tags":[{"Key":"a","Value":"1"}]}`, "")
 	r.OwnerTag = "0123"
 	var said []error
 	r.Untagged = func(denied error) { said = append(said, denied) }
@@ -287,7 +287,7 @@ func TestCreateSendsOwnerTag(t *testing.T) {
 	}
 }
 
-func TestWaitModes(t *testing.T) {
+func TestWaitModeDecidesWhetherCreateWaitsForStabilization(t *testing.T) {
 	for _, c := range []struct {
 		from, mode WaitMode
 		waits      bool
@@ -296,9 +296,9 @@ func TestWaitModes(t *testing.T) {
 		{WaitFull, WaitDefault, false}, {WaitFull, WaitFull, true}, {WaitNone, WaitNone, true},
 	} {
 		s := &service{}
-		res := s.box()
+		res := s.boxResource()
 		res.Wait.From = c.from
-		r := driven(t, `{}`, "")
+		r := driverRequest(t, `{}`, "")
 		r.Wait = c.mode
 		made, err := Drive(res, nil).Create(t.Context(), r)
 		if err != nil {
@@ -310,7 +310,7 @@ func TestWaitModes(t *testing.T) {
 	}
 }
 
-func TestWaitOutcomes(t *testing.T) {
+func TestWaitEndsOnSuccessFailureTimeoutOrShutdown(t *testing.T) {
 	for _, c := range []struct {
 		rule  string
 		state []string
@@ -326,7 +326,7 @@ func TestWaitOutcomes(t *testing.T) {
 		t.Run(c.rule, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &service{state: c.state}
-				r := driven(t, `{}`, "")
+				r := driverRequest(t, `{}`, "")
 				if c.drain > 0 {
 					draining := make(chan struct{})
 					r.Draining = draining
@@ -335,7 +335,7 @@ func TestWaitOutcomes(t *testing.T) {
 				var lines []string
 				r.Notice = func(line string) { lines = append(lines, line) }
 				start := time.Now()
-				_, err := Drive(s.box(), nil).Create(t.Context(), r)
+				_, err := Drive(s.boxResource(), nil).Create(t.Context(), r)
 				if want := max(int(c.took/time.Minute)-1, 0); len(lines) != want {
 					t.Errorf("want %d lines, one a minute, got %q", want, lines)
 				}
@@ -362,7 +362,7 @@ func TestRetriedCreateIsResumedNotRepeated(t *testing.T) {
 		calls []string
 		ok    bool
 	}{
-		{"throttled satellite", map[string][]error{"putPolicy": {refusedWith("Throttling"), refusedWith("Throttling")}},
+		{"throttled follow-up call", map[string][]error{"putPolicy": {refusedWith("Throttling"), refusedWith("Throttling")}},
 			[]string{"create shop-thing", "putPolicy 1", "putPolicy 1", "putPolicy 1", "wait", "attributes box-1"}, true},
 		{"throttled create", map[string][]error{"create": {refusedWith("Throttling")}},
 			[]string{"create shop-thing", "create shop-thing", "putPolicy 1", "wait", "attributes box-1"}, true},
@@ -377,7 +377,7 @@ func TestRetriedCreateIsResumedNotRepeated(t *testing.T) {
 		t.Run(c.rule, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				s := &service{fail: maps.Clone(c.fail)}
-				made, err := Retrying(Drive(s.box(), nil), policies()).Create(t.Context(), driven(t, `{"Policy":1}`, ""))
+				made, err := Retrying(Drive(s.boxResource(), nil), policies()).Create(t.Context(), driverRequest(t, `{"Policy":1}`, ""))
 				if (err == nil) != c.ok || c.ok && made.PhysicalID != "box-1" {
 					t.Errorf("want ok %t, got %q, %v", c.ok, made.PhysicalID, err)
 				}
@@ -394,14 +394,14 @@ func TestRetryAfterServerErrorAssumesUpdateMayHaveApplied(t *testing.T) {
 	for first, want := range map[error][]bool{&statusError{500}: {false, true}, refusedWith("Throttling"): {false, false}} {
 		synctest.Test(t, func(t *testing.T) {
 			var unsure []bool
-			box := (&service{}).box()
+			box := (&service{}).boxResource()
 			box.Update = func(_ context.Context, r *Request, _ Diff) (Updated, error) {
 				if unsure = append(unsure, r.Unsure); len(unsure) == 1 {
 					return Updated{}, first
 				}
 				return Updated{}, nil
 			}
-			r := driven(t, `{"Size":2}`, `{"Size":1}`)
+			r := driverRequest(t, `{"Size":2}`, `{"Size":1}`)
 			r.PhysicalID = "box-1"
 			if _, err := Retrying(Drive(box, nil), policies()).Update(t.Context(), r); err != nil || !slices.Equal(unsure, want) {
 				t.Errorf("after %v: unsure %v, %v; want Unsure only after an ambiguous error", first, unsure, err)

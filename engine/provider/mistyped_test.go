@@ -11,7 +11,7 @@ import (
 
 // Routing checks the type of each value, so a wrong type fails the plan before anything is
 // deployed.
-func TestPropertyTypeValidation(t *testing.T) {
+func TestPropertyValuesOfTheWrongTypeAreRejected(t *testing.T) {
 	for name, c := range map[string]struct{ properties, had, want string }{
 		"as CloudFormation coerces":         {`{"DelaySeconds":"5","FifoQueue":"True","QueueName":7,"RedrivePolicy":"{}","Tags":[{"Key":"k","Value":true}]}`, ``, ``},
 		"values unknown until the deploy":   {`{"DelaySeconds":{"Ref":"P"},"FifoQueue":"{{resolve:ssm:/x}}","Tags":{"Fn::Split":[",","a"]}}`, ``, ``},
@@ -33,7 +33,7 @@ func TestPropertyTypeValidation(t *testing.T) {
 			if c.had != "" {
 				w.Had, w.Exists = object(t, c.had), true
 			}
-			r := NewRouter(RouterOptions{}, named{name: "cloud"}, nil, nil, []Resource{{Type: "AWS::SQS::Queue",
+			r := NewRouter(RouterOptions{}, namedProvider{name: "cloud"}, nil, nil, []Resource{{Type: "AWS::SQS::Queue",
 				Tags: Tags{Property: "Tags"}, Handled: []string{"DelaySeconds", "FifoQueue", "QueueName", "RedrivePolicy"}}})
 			_, err := r.Route(w)
 			got := ""

@@ -53,8 +53,8 @@ func (h *Rehearsal) Create(d *Driver, r *Request) error {
 
 // Update returns the error that d.Update would return for r before calling AWS, or nil.
 func (h *Rehearsal) Update(d *Driver, r *Request) error {
-	r = d.prepare(withoutKept(h.offline(r)))
-	changed, rest, err := d.admit(r, Compare(r.Previous, r.Properties))
+	r = d.prepare(withoutIgnoredRemovals(h.offline(r)))
+	changed, rest, err := d.validateAndSplit(r, Compare(r.Previous, r.Properties))
 	if err == nil && len(rest.changed) > 0 {
 		err = h.try(func() error { _, err := d.res.Update(context.Background(), r, rest); return err })
 	}

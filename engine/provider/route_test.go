@@ -15,15 +15,15 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// named is a stub provider. Tests check its name to see where a resource was routed, and never call
+// namedProvider is a stub provider. Tests check its name to see where a resource was routed, and never call
 // it.
-type named struct {
+type namedProvider struct {
 	Provider
 	name string
 }
 
 func router(o RouterOptions) *Router {
-	return NewRouter(o, named{name: "cloud"}, named{name: "custom"}, map[string]Provider{"AWS::CloudFormation::Stack": named{name: "nested"}}, []Resource{
+	return NewRouter(o, namedProvider{name: "cloud"}, namedProvider{name: "custom"}, map[string]Provider{"AWS::CloudFormation::Stack": namedProvider{name: "nested"}}, []Resource{
 		{Type: "AWS::SQS::Queue", Name: "QueueName", Tags: Tags{Property: "Tags"}, Exclusive: [][]string{{"DelaySeconds", "FifoQueue"}},
 			Inputs: []Input{Bind[sqs.CreateQueueInput](Bag("Attributes", "DelaySeconds", "FifoQueue"))}},
 		{Type: "AWS::IAM::Role", Inputs: []Input{Bind[iam.CreateRoleInput]()}, SDKOnly: "it is global"},
@@ -44,7 +44,7 @@ func nameOf(d Decision) string {
 	switch p := d.Provider.(type) {
 	case nil:
 		return "none"
-	case named:
+	case namedProvider:
 		return p.name
 	case *Driver:
 		return "sdk"
@@ -56,7 +56,7 @@ func nameOf(d Decision) string {
 	return "?"
 }
 
-func TestRoutes(t *testing.T) {
+func TestRouterChoosesProviderByTypePropertiesAndState(t *testing.T) {
 	const queue, listener, schedule = "AWS::SQS::Queue", "AWS::ElasticLoadBalancingV2::Listener", "AWS::Scheduler::Schedule"
 	const global = "AWS::DynamoDB::GlobalTable"
 	for _, c := range []struct {
@@ -69,8 +69,8 @@ func TestRoutes(t *testing.T) {
 		dropped []string
 		log     string
 	}{
-		{rule: "covered: SDK", want: Want{Type: queue}, props: `{"QueueName":"q","DelaySeconds":1,"Tags":[]}`, to: "sdk", route: plan.Route{ProvisionedBy: state.BySDK}},
-		{rule: "an uncovered property: Cloud Control, and why", want: Want{Type: queue}, props: `{"RedrivePolicy":{},"DelaySeconds":1}`, to: "cloud",
+		{rule: "all properties handled: SDK", want: Want{Type: queue}, props: `{"QueueName":"q","DelaySeconds":1,"Tags":[]}`, to: "sdk", route: plan.Route{ProvisionedBy: state.BySDK}},
+		{rule: "an unhandled property: Cloud Control, with a notice", want: Want{Type: queue}, props: `{"RedrivePolicy":{},"DelaySeconds":1}`, to: "cloud",
 			route: plan.Route{ProvisionedBy: state.ByCloudControl, Unhandled: []string{"RedrivePolicy"}}, log: "allow-unsupported-properties AWS::SQS::Queue:RedrivePolicy"},
 		{rule: "allowed to be dropped", want: Want{Type: queue}, props: `{"RedrivePolicy":{}}`, options: RouterOptions{AllowProperties: map[string][]string{queue: {"RedrivePolicy"}}},
 			to: "sdk", route: plan.Route{ProvisionedBy: state.BySDK}, dropped: []string{"RedrivePolicy"}, log: "will not be sent"},
@@ -106,7 +106,7 @@ func TestRoutes(t *testing.T) {
 		{rule: "values that the SDK provider supports", want: Want{Type: global}, props: `{"Replicas": [{"Region": "eu-west-1"}]}`, to: "sdk", route: plan.Route{ProvisionedBy: state.BySDK}},
 		{rule: "values that the SDK provider does not support", want: Want{Type: global}, props: `{"Replicas": [{"Region": "eu-west-1"}, {"Region": "eu-west-2"}]}`,
 			to: "cloud", route: plan.Route{ProvisionedBy: state.ByCloudControl, Unhandled: []string{"Replicas"}}, log: "does not handle Replicas"},
-		{rule: "a path that is lost", want: Want{Type: global}, props: `{"MultiRegionConsistency": "STRONG", "Replicas": [{"Region": "eu-west-1"}]}`,
+		{rule: "a global table property that the SDK provider lacks", want: Want{Type: global}, props: `{"MultiRegionConsistency": "STRONG", "Replicas": [{"Region": "eu-west-1"}]}`,
 			to: "cloud", route: plan.Route{ProvisionedBy: state.ByCloudControl, Unhandled: []string{"MultiRegionConsistency"}}, log: "does not handle MultiRegionConsistency"},
 		{rule: "a flag selects Cloud Control", want: Want{Type: queue, Layer: state.ByCloudControl}, props: `{}`, to: "cloud", route: plan.Route{ProvisionedBy: state.ByCloudControl}},
 		{rule: "a flag selects the SDK provider", want: Want{Type: queue, Exists: true, Recorded: state.ByCloudControl, Layer: state.BySDK}, props: `{}`, to: "sdk", route: plan.Route{ProvisionedBy: state.BySDK}},
@@ -171,7 +171,7 @@ func TestPreflightReportsAllErrors(t *testing.T) {
 	}
 }
 
-func TestRecordedSelectsProviderFromState(t *testing.T) {
+func TestExistingResourceUsesTheProviderNamedInState(t *testing.T) {
 	for _, c := range []struct{ typ, by, want string }{
 		{"AWS::SQS::Queue", "", "sdk"},
 		{"AWS::SQS::Queue", state.ByCloudControl, "cloud"},
@@ -197,13 +197,13 @@ func (l live) Read(context.Context, *Request) (*value.Object, error) { return l.
 // The driver restructures a global table's properties for its own calls (Resource.Recast), but
 // Cloud Control needs them as the template has them. The engine's internal tags must also be
 // removed from each replica in the result.
-func TestRecastReadUsesOriginalProperties(t *testing.T) {
+func TestGlobalTableIsReadWithItsTemplateProperties(t *testing.T) {
 	res := Resource{Type: "AWS::DynamoDB::GlobalTable", Tags: Tags{Property: "Tags"}, Recast: &Recast{
 		To: func(*value.Object) *value.Object { return value.NewObject("TableName", "recast") },
 	}}
 	cloud := live{props: object(t, `{"TableName": "t", "Replicas": [{"Region": "r", "Tags": [{"Key": "a", "Value": "1"}, {"Key": "cdkd-action:owner", "Value": "o"}]}, {"Tags": [{"Key": "cdkd-action:owner", "Value": "o"}]}]}`)}
-	asked := driven(t, `{"TableName": "t"}`, `{}`)
-	got, err := Drive(res, asking{cloud, asked.Properties, t}).Read(t.Context(), asked)
+	asked := driverRequest(t, `{"TableName": "t"}`, `{}`)
+	got, err := Drive(res, checkingProvider{cloud, asked.Properties, t}).Read(t.Context(), asked)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -212,25 +212,25 @@ func TestRecastReadUsesOriginalProperties(t *testing.T) {
 	}
 }
 
-// asking is a provider whose Read checks the request's properties and returns fixed ones.
-type asking struct {
+// checkingProvider is a provider whose Read checks the request's properties and returns fixed ones.
+type checkingProvider struct {
 	live
 	want *value.Object
 	t    *testing.T
 }
 
-func (a asking) Read(ctx context.Context, r *Request) (*value.Object, error) {
+func (a checkingProvider) Read(ctx context.Context, r *Request) (*value.Object, error) {
 	if !value.Equal(a.want, r.Properties) {
 		a.t.Errorf("asked with %s, want %s", value.JSON(r.Properties), value.JSON(a.want))
 	}
 	return a.live.Read(ctx, r)
 }
 
-func TestReturnToSDKComparesLiveProperties(t *testing.T) {
+func TestMoveFromCloudControlToSDKDiffsAgainstLiveProperties(t *testing.T) {
 	s := &service{}
-	res := s.box()
+	res := s.boxResource()
 	res.Wait = nil
-	r := driven(t, `{"Size":2,"Policy":1}`, `{"Size":2,"Policy":9,"Access":1}`)
+	r := driverRequest(t, `{"Size":2,"Policy":1}`, `{"Size":2,"Policy":9,"Access":1}`)
 	r.PhysicalID = "box-1"
 	p := &migratingToSDK{Drive(res, nil), live{props: object(t, `{"Size":3,"Policy":1,"Access":1,"Reset":"default of AWS"}`)}}
 	if _, err := p.Update(t.Context(), r); err != nil {

@@ -16,7 +16,7 @@ func textOrJSON(v any) (string, bool) {
 	return value.Text(v)
 }
 
-func instant(v any) (time.Time, bool) {
+func parseTime(v any) (time.Time, bool) {
 	switch v := v.(type) {
 	case string:
 		for _, layout := range []string{time.RFC3339Nano, "2006-01-02T15:04:05"} { // CloudFormation treats a time without a zone as UTC
@@ -24,7 +24,7 @@ func instant(v any) (time.Time, bool) {
 				return t, true
 			}
 		}
-		return instant(json.Number(v))
+		return parseTime(json.Number(v))
 	case json.Number:
 		f, ok := value.Float(v)
 		sec, frac := math.Modf(f)

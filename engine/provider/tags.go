@@ -25,7 +25,7 @@ func (d *Driver) tag(ctx context.Context, r *Request) error {
 	if put == nil {
 		put = t.Set
 	}
-	return d.tagged(r, retry.UntilVisible(ctx, d.notFound, func(ctx context.Context) error { return put(ctx, r, tags) }))
+	return d.wrapTagError(r, retry.UntilVisible(ctx, d.notFound, func(ctx context.Context) error { return put(ctx, r, tags) }))
 }
 
 // retag applies the difference between the previous and desired tags.
@@ -37,7 +37,7 @@ func (d *Driver) retag(ctx context.Context, r *Request) error {
 	maps.DeleteFunc(wanted, reserved)
 	maps.DeleteFunc(old, reserved)
 	if t.Set != nil {
-		return d.tagged(r, t.Set(ctx, r, wanted))
+		return d.wrapTagError(r, t.Set(ctx, r, wanted))
 	}
 	var gone []string
 	for _, k := range slices.Sorted(maps.Keys(old)) {
@@ -48,16 +48,16 @@ func (d *Driver) retag(ctx context.Context, r *Request) error {
 	maps.DeleteFunc(wanted, func(k, v string) bool { was, ok := old[k]; return ok && was == v })
 	if len(gone) > 0 {
 		if err := t.Remove(ctx, r, gone); err != nil {
-			return d.tagged(r, err)
+			return d.wrapTagError(r, err)
 		}
 	}
 	if len(wanted) > 0 {
-		return d.tagged(r, t.Add(ctx, r, wanted))
+		return d.wrapTagError(r, t.Add(ctx, r, wanted))
 	}
 	return nil
 }
 
-func (d *Driver) tagged(r *Request, err error) error {
+func (d *Driver) wrapTagError(r *Request, err error) error {
 	if err != nil {
 		return fmt.Errorf("tag %s (%s): %w", r.LogicalID, r.Type, err)
 	}

@@ -40,7 +40,7 @@ func TestUnknownPropertiesAreReportedAtAnyDepth(t *testing.T) {
 		{"sent as a map or as JSON", `{"TimeToLiveSpecification": {"Nope": "x"}, "StreamSpecification": {"Nope": 1}}`, nil},
 		{"both branches of a condition", `{"SSESpecification": {"Fn::If": ["C", {"Nope": 1}, {"No": 1}]}}`, []string{"SSESpecification.Nope", "SSESpecification.No"}},
 		{"in one branch", `{"SSESpecification": {"SSEType": {"Fn::If": ["C", "a", "b"]}, "X": {"Fn::If": ["C", 1, {"Ref": "AWS::NoValue"}]}}}`, []string{"SSESpecification.X"}},
-		{"taken away", `{"SSESpecification": {"Nope": {"Ref": "AWS::NoValue"}, "No": null}}`, nil},
+		{"null or AWS::NoValue", `{"SSESpecification": {"Nope": {"Ref": "AWS::NoValue"}, "No": null}}`, nil},
 		{"an intrinsic function is not a property", `{"SSESpecification": {"Fn::GetAtt": ["Nope", "A"]}}`, nil},
 		{"tags are not validated", `{"Tags": [{"Key": "k", "Value": "v", "Nope": 1}]}`, nil},
 	} {

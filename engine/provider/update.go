@@ -35,7 +35,7 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 			return Updated{}, err
 		}
 	}
-	r = d.prepare(d.withLivePrevious(ctx, withoutKept(r)))
+	r = d.prepare(d.withLivePrevious(ctx, withoutIgnoredRemovals(r)))
 	if r.PhysicalID == "" {
 		return Updated{}, fmt.Errorf("update %s (%s): no physical ID in state", r.LogicalID, r.Type)
 	}
@@ -43,7 +43,7 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 		return Updated{}, err
 	}
 	diff := Compare(r.Previous, r.Properties)
-	changed, rest, err := d.admit(r, diff)
+	changed, rest, err := d.validateAndSplit(r, diff)
 	if err != nil {
 		return Updated{}, err
 	}
@@ -71,9 +71,9 @@ func (d *Driver) update(ctx context.Context, r *Request) (Updated, error) {
 	return out, d.refresh(ctx, r, &out)
 }
 
-// admit returns an error if the type cannot make the update. Otherwise it divides the changes into
+// validateAndSplit returns an error if the type cannot make the update. Otherwise it divides the changes into
 // those with their own API calls (changed) and those for Resource.Update (rest).
-func (d *Driver) admit(r *Request, diff Diff) (changed []Satellite, rest Diff, _ error) {
+func (d *Driver) validateAndSplit(r *Request, diff Diff) (changed []Satellite, rest Diff, _ error) {
 	if d.res.CheckUpdate != nil {
 		if _, err := d.res.CheckUpdate(diff); err != nil {
 			return nil, Diff{}, err
@@ -86,10 +86,10 @@ func (d *Driver) admit(r *Request, diff Diff) (changed []Satellite, rest Diff, _
 	return changed, rest, nil
 }
 
-// withoutKept handles the properties that keep their value in AWS when they are removed from the
+// withoutIgnoredRemovals handles the properties that keep their value in AWS when they are removed from the
 // template, as listed in package catalog. It drops them from Previous, so that the update does not
 // reset them, and tells the user. A rollback request is returned unchanged.
-func withoutKept(r *Request) *Request {
+func withoutIgnoredRemovals(r *Request) *Request {
 	if r.Rollback {
 		return r
 	}

@@ -167,9 +167,9 @@ func (w *Waiter) extendedToDeadline(ctx context.Context) *Waiter {
 		return w
 	}
 	// Time out this long before the context does, because the waiter's error is more specific.
-	const toTell = 30 * time.Second
+	const margin = 30 * time.Second
 	longer := *w
-	longer.Timeout = max(or(w.Timeout, 10*time.Minute), (time.Until(deadline) - toTell).Round(time.Second))
+	longer.Timeout = max(or(w.Timeout, 10*time.Minute), (time.Until(deadline) - margin).Round(time.Second))
 	return &longer
 }
 

@@ -19,11 +19,11 @@ func TestWaitReportsProgress(t *testing.T) {
 		follow        bool
 		told, noticed []string
 	}{
-		"followed": {true, []string{
+		"with a Waiting callback": {true, []string{
 			"waiting for table ACTIVE (CREATING)|", "waiting for table ACTIVE (CREATING)|",
 			"waiting for table ACTIVE (CREATING)|" + line, "waiting for table ACTIVE (UPDATING)|",
 		}, nil},
-		"not followed": {false, nil, []string{line}},
+		"without a Waiting callback": {false, nil, []string{line}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -62,7 +62,7 @@ func TestWaitToleratesFailedReads(t *testing.T) {
 	}{
 		"a short outage":       {"", down, time.Minute, time.Hour, nil},
 		"a long outage":        {"", down, time.Hour, time.Hour, down},
-		"a refusal":            {"", refused, time.Second, time.Hour, refused},
+		"a denied read":        {"", refused, time.Second, time.Hour, refused},
 		"reads lag":            {Invisible, nil, time.Minute, time.Hour, nil},
 		"the resource is gone": {Invisible, nil, time.Hour, time.Hour, ErrNotFound},
 		"the operation's deadline extends the wait": {"IN_PROGRESS", nil, 50 * time.Minute, time.Hour, nil},

@@ -138,7 +138,7 @@ func (c Classifier) byText(l link) Class {
 		return Transient
 	case c.Unprotected && (has("disableApiTermination") || has("disable deletion protection") || l.code == "OperationNotPermitted"):
 		return Transient
-	case !c.Deleting && c.mayAppear(text):
+	case !c.Deleting && c.mayBeEventualConsistency(text):
 		return Transient
 	case taken(text):
 		return Collision
@@ -148,9 +148,9 @@ func (c Classifier) byText(l link) Class {
 	return Final
 }
 
-// mayAppear reports whether a "not found" error may be caused by eventual consistency, and is
+// mayBeEventualConsistency reports whether a "not found" error may be caused by eventual consistency, and is
 // therefore worth retrying.
-func (c Classifier) mayAppear(text string) bool {
+func (c Classifier) mayBeEventualConsistency(text string) bool {
 	if strings.Contains(text, "NoSuchKey") { // S3 objects are strongly consistent
 		return false
 	}

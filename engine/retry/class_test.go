@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestErrorClasses(t *testing.T) {
+func TestErrorsAreClassifiedByCodeStatusAndMessage(t *testing.T) {
 	me := Classifier{Caller: "arn:aws:sts::1:assumed-role/ci/run", Made: func(arn string) bool { return arn == "arn:aws:iam::1:role/mine" }}
 	for _, c := range []struct {
 		rule string

@@ -57,7 +57,7 @@ func Do(ctx context.Context, p Policy, t Task, op func(context.Context) error) e
 		}
 		class := p.classOf(err)
 		if previous = err; !p.Deleting && class != Cooldown && handlerRan(err) {
-			s.worked += time.Since(start)
+			s.handlerTime += time.Since(start)
 		}
 		if class == Throttle && t.Throttled != nil {
 			t.Throttled()
@@ -102,15 +102,15 @@ func Step(ctx context.Context, step func(context.Context) error) error {
 	p := Policy{ThrottlesOnly: true}
 	err := Do(ctx, p, t, step)
 	if err != nil && p.classOf(err) == Throttle {
-		return &spentError{err}
+		return &exhaustedError{err}
 	}
 	return err
 }
 
-// A spentError marks an error whose retries are exhausted.
-type spentError struct{ error }
+// An exhaustedError marks an error whose retries are exhausted.
+type exhaustedError struct{ error }
 
-func (e *spentError) Unwrap() error { return e.error }
+func (e *exhaustedError) Unwrap() error { return e.error }
 
 func (p Policy) classOf(err error) Class {
 	class := p.Of(err)
@@ -141,13 +141,13 @@ func handlerRan(err error) bool {
 
 // A sequence counts the retries and delays of one call to Do.
 type sequence struct {
-	retries     int // total for all error classes
-	propagation int
-	server      int
-	backoff     time.Duration // total delay of propagation retries
-	slept       time.Duration
-	worked      time.Duration // time spent in Cloud Control handlers that then failed
-	seen        bool          // whether a propagation error has occurred
+	retries        int // total for all error classes
+	propagation    int
+	server         int
+	backoff        time.Duration // total delay of propagation retries
+	slept          time.Duration
+	handlerTime    time.Duration // time spent in Cloud Control handlers that then failed
+	sawPropagation bool          // whether a propagation error has occurred
 }
 
 // limit returns the maximum number of retries, given the errors so far.
@@ -155,7 +155,7 @@ func (p Policy) limit(s *sequence) int {
 	switch {
 	case p.Schedule != nil:
 		return p.Schedule.Retries
-	case s.seen:
+	case s.sawPropagation:
 		return PropagationProbe.Retries
 	}
 	return Generic.Retries
@@ -167,7 +167,7 @@ func (p Policy) next(s *sequence, class Class) (time.Duration, bool) {
 		return 0, false
 	}
 	if p.Schedule == nil && class == Propagation {
-		s.seen = true
+		s.sawPropagation = true
 	}
 	if s.retries >= p.limit(s) {
 		return 0, false
@@ -177,7 +177,7 @@ func (p Policy) next(s *sequence, class Class) (time.Duration, bool) {
 	if p.Schedule == nil && class != Propagation && s.retries-s.propagation >= Generic.Retries {
 		return 0, false
 	}
-	if s.worked > 0 && s.worked+s.slept >= handlerBudget && (class != Propagation || s.propagation > 0) {
+	if s.handlerTime > 0 && s.handlerTime+s.slept >= handlerBudget && (class != Propagation || s.propagation > 0) {
 		return 0, false
 	}
 	schedule := Generic

@@ -36,9 +36,9 @@ var failures = map[byte]error{
 	'N': awsError("ResourceAlreadyExistsException", "it is taken", 409),
 }
 
-// play retries an operation that fails as the script says, with one letter per kind of error. "I*"
+// runFailureScript retries an operation that fails as the script says, with one letter per kind of error. "I*"
 // repeats error I forever, and "I3" three times.
-func play(t *testing.T, p Policy, script string) (attempts int, waits []time.Duration, line string) {
+func runFailureScript(t *testing.T, p Policy, script string) (attempts int, waits []time.Duration, line string) {
 	t.Helper()
 	var letters []byte
 	var forever byte
@@ -82,7 +82,7 @@ func play(t *testing.T, p Policy, script string) (attempts int, waits []time.Dur
 	return attempts, waits, line
 }
 
-func TestRetrySequences(t *testing.T) {
+func TestRetryCountAndDelaysFollowErrorClassAndPolicy(t *testing.T) {
 	const (
 		forI = " - operation error Svc: Op, https response error StatusCode: 403, RequestID: r1, api error AccessDenied: role is not authorized to perform: x [name=AccessDenied http=403 requestId=r1]"
 		forS = " - operation error Svc: Op, https response error StatusCode: 500, RequestID: r1, api error InternalFailure: oops [name=InternalFailure http=500 requestId=r1]"
@@ -133,11 +133,11 @@ func TestRetrySequences(t *testing.T) {
 		{"an unlisted error is not retried", "F*", Policy{}, 1, "", ""},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
-			attempts, waits, line := play(t, c.policy, c.script)
+			attempts, waits, line := runFailureScript(t, c.policy, c.script)
 			if attempts != c.attempts {
 				t.Errorf("attempts: want %d, got %d", c.attempts, attempts)
 			}
-			if diff := cmp.Diff(spread(c.waits), waits); diff != "" {
+			if diff := cmp.Diff(parseDelays(c.waits), waits); diff != "" {
 				t.Errorf("waits (-want +got):\n%s", diff)
 			}
 			if diff := cmp.Diff(c.line, line); diff != "" {
@@ -147,7 +147,7 @@ func TestRetrySequences(t *testing.T) {
 	}
 }
 
-func spread(waits string) []time.Duration {
+func parseDelays(waits string) []time.Duration {
 	var ds []time.Duration
 	for _, f := range strings.Fields(waits) {
 		seconds, times, _ := strings.Cut(f, "x")
@@ -276,7 +276,7 @@ func TestGiveUpMessageHasDetailsForAWSSupport(t *testing.T) {
 }
 
 // A throttled step is retried alone, and outer loops do not retry after it gives up.
-func TestThrottledStepIsRetriedAlone(t *testing.T) {
+func TestThrottledCallIsRetriedWithoutRestartingTheOperation(t *testing.T) {
 	for throttled, want := range map[int][2]int{3: {1, 4}, 100: {1, 1 + Generic.Retries}} {
 		synctest.Test(t, func(t *testing.T) {
 			var calls [2]int

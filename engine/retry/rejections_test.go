@@ -43,7 +43,7 @@ func retriedFor(t *testing.T, call Call, code, message string) (d time.Duration)
 //
 // Terraform waits two to five minutes for IAM propagation. We wait 48 seconds, as the cdkd CLI
 // does, because a permission that is really missing produces the same messages.
-func TestErrorsThatTerraformRetries(t *testing.T) {
+func TestTemporaryErrorsKnownToTerraformAreRetried(t *testing.T) {
 	const brief, long = 30 * time.Second, 20 * time.Minute
 	for _, c := range []struct {
 		source, service, operation, code string
@@ -230,7 +230,7 @@ func TestErrorsThatTerraformRetries(t *testing.T) {
 }
 
 // The Terraform AWS provider retries this error in internal/service/rds/cluster.go.
-func TestDeletionProtectionIsRetriedOnlyAfterItsRemoval(t *testing.T) {
+func TestDeletionProtectionErrorIsRetriedOnlyIfProtectionWasJustDisabled(t *testing.T) {
 	err := awsError("InvalidParameterCombination", "Cannot delete protected Cluster, please disable deletion protection and try again.", 400)
 	for _, removed := range []bool{false, true} {
 		if class := (Classifier{Deleting: true, Unprotected: removed}).Of(err); (class != Final) != removed {

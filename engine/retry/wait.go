@@ -107,7 +107,7 @@ func repeat(ctx context.Context, waitFor func(error) *wait, op func(context.Cont
 		delay -= rand.N(delay / 4) // jitter keeps competing writers from colliding again
 		step := time.Since(start) + delay
 		if w.limit > 0 && spent[w]+step > w.limit || total+step > timeout {
-			return &spentError{fmt.Errorf("%w (retried for %s)", err, total.Round(time.Second))}
+			return &exhaustedError{fmt.Errorf("%w (retried for %s)", err, total.Round(time.Second))}
 		}
 		spent[w] += step
 		total += step
@@ -122,5 +122,5 @@ func repeat(ctx context.Context, waitFor func(error) *wait, op func(context.Cont
 
 // exhausted reports whether an inner loop has given up or was interrupted.
 func exhausted(err error) bool {
-	return errors.As(err, new(*spentError)) || errors.As(err, new(*InterruptedError))
+	return errors.As(err, new(*exhaustedError)) || errors.As(err, new(*InterruptedError))
 }

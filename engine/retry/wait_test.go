@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestWaitEndsBeforeTheDeadline(t *testing.T) {
+func TestRetriesOfThrottledCallStopBeforeTheDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithTimeout(InSteps(t.Context(), Task{}), 10*time.Minute)
 		defer cancel()
@@ -24,7 +24,7 @@ func TestWaitEndsBeforeTheDeadline(t *testing.T) {
 	})
 }
 
-func TestShutdownInterruptsAWait(t *testing.T) {
+func TestShutdownStopsRetriesOfABlockedDelete(t *testing.T) {
 	draining := make(chan struct{})
 	close(draining)
 	err := WhileBlocked(InSteps(t.Context(), Task{Draining: draining}), func(context.Context) error { return awsError("DependencyViolation", "", 400) })
@@ -33,7 +33,7 @@ func TestShutdownInterruptsAWait(t *testing.T) {
 	}
 }
 
-func TestEventualConsistency(t *testing.T) {
+func TestEventualConsistencyErrorsAreClassifiedAsRetryable(t *testing.T) {
 	fresh := Classifier{NewDependency: func() bool { return true }}
 	for _, c := range []struct {
 		classifier    Classifier

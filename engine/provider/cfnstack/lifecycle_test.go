@@ -156,7 +156,7 @@ var (
 	unrelated = reader(`"text"`)
 )
 
-func TestLifecycle(t *testing.T) {
+func TestResourceIsCreatedUpdatedReplacedAndDeletedInItsOwnStack(t *testing.T) {
 	a := newApp(t)
 	a.deploy(result.Success, mesh("one", "v1"), readsRef)
 	a.wantRead("resource-1")
@@ -173,7 +173,7 @@ func TestLifecycle(t *testing.T) {
 	a.wantStacks()
 }
 
-func TestAttributeOfUnchangedResource(t *testing.T) {
+func TestNewGetAttOnUnchangedResourceAddsAStackOutput(t *testing.T) {
 	a := newApp(t)
 	input := `"R": {"Type": "AWS::MediaLive::Input", "Properties": {"Name": "caméra"}}`
 	readsList := reader(`{"Fn::Select": [1, {"Fn::GetAtt": ["R", "Destinations"]}]}`)
@@ -192,7 +192,7 @@ func TestAttributeOfUnchangedResource(t *testing.T) {
 	a.deploy(result.NoChange, input, readsList)
 }
 
-func TestFailureReasons(t *testing.T) {
+func TestCloudFormationFailureReasonIsReported(t *testing.T) {
 	a := newApp(t)
 	a.aws.CloudFormation.FailNext("CREATE", "bad name")
 	a.contains(a.deploy(result.Failed, mesh("one", "v1")), "bad name")
@@ -211,7 +211,7 @@ func TestFailureReasons(t *testing.T) {
 	a.wantStacks()
 }
 
-func TestRollback(t *testing.T) {
+func TestFailedDeployRollsBackCreateUpdateAndReplacement(t *testing.T) {
 	for name, changed := range map[string]string{"update": mesh("one", "v2"), "replacement": mesh("two", "v2")} {
 		t.Run(name, func(t *testing.T) {
 			a := newApp(t)
@@ -228,13 +228,13 @@ func TestRollback(t *testing.T) {
 	}
 }
 
-func TestInterruptedCreate(t *testing.T) {
+func TestNextRunFinishesOrDeletesStackOfInterruptedCreate(t *testing.T) {
 	interruptions := map[string]func(*app){
 		"cancelled": func(a *app) {
 			a.cancelAt = "CREATE_IN_PROGRESS"
 			a.deploy(result.Cancelled, mesh("one", "v1"))
 		},
-		"only the ledger knows": func(a *app) {
+		"stack status unreadable": func(a *app) {
 			defer a.aws.RemoveFault(a.aws.AddFault(sandbox.Fault{Action: "DescribeStacks", Mentions: "cdkd-resource-", Nth: 2, Status: 403, Code: "Forbidden"}))
 			a.deploy(result.Failed, mesh("one", "v1"))
 		},
@@ -262,7 +262,7 @@ func TestInterruptedCreate(t *testing.T) {
 	}
 }
 
-func TestCancelledChanges(t *testing.T) {
+func TestDeployRestoresResourceAfterCancelledUpdateReplaceOrDelete(t *testing.T) {
 	for status, resource := range map[string]string{
 		"UPDATE_IN_PROGRESS": mesh("one", "v2"), "CREATE_IN_PROGRESS": mesh("two", "v2"), "DELETE_IN_PROGRESS": unrelated,
 	} {
@@ -279,7 +279,7 @@ func TestCancelledChanges(t *testing.T) {
 	}
 }
 
-func TestLostResponse(t *testing.T) {
+func TestLostCreateStackResponseCreatesOnlyOneStack(t *testing.T) {
 	a := newApp(t)
 	a.aws.AddFault(sandbox.Fault{Action: "CreateStack", After: true, Drop: true, Count: 1})
 	a.deploy(result.Success, mesh("one", "v1"))
@@ -321,14 +321,14 @@ func TestSecretsStayOutOfTemplate(t *testing.T) {
 	a.contains(sent, "stored-hunter2given-hunter2"+padding)
 }
 
-func TestLargeTemplate(t *testing.T) {
+func TestTemplateOverTheInlineSizeLimitIsDeployed(t *testing.T) {
 	a := newApp(t)
 	tag := strings.Repeat("x", 60000)
 	a.deploy(result.Success, mesh("one", tag))
 	a.wantStacks(tag)
 }
 
-func TestRemoteStacks(t *testing.T) {
+func TestTemplateURLStacksAndSAMApplicationsDeployThroughCloudFormation(t *testing.T) {
 	for name, c := range map[string]struct{ header, typ, source string }{
 		"by URL": {"", "AWS::CloudFormation::Stack", `"TemplateURL": "https://serverlessrepo.s3.amazonaws.com/echo"`},
 		"application": {`"Transform": "AWS::Serverless-2016-10-31",`, "AWS::Serverless::Application",
@@ -358,7 +358,7 @@ func TestRemoteStacks(t *testing.T) {
 	}
 }
 
-func TestLocalStackIsNotReplacedByRemoteStack(t *testing.T) {
+func TestSwitchingNestedStackFromAssetToTemplateURLIsRejected(t *testing.T) {
 	a := newApp(t)
 	a.write("Child.json", `{"Resources": {`+mesh("one", "v1")+`}}`)
 	const child = `"Child": {"Type": "AWS::CloudFormation::Stack", "Properties": {"TemplateURL": "https://b.s3.amazonaws.com/k"}`

@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestRegistryDecidesForTypesThatMayLackHandlers(t *testing.T) {
+func TestTypeUsesCloudFormationIfRegistrySaysNonProvisionable(t *testing.T) {
 	const propagation = `"R": {"Type": "AWS::EC2::VPNGatewayRoutePropagation", "Properties": {"RouteTableIds": ["rtb-1"], "VpnGatewayId": "vgw-1"}}`
 	a := newApp(t)
 	a.deploy(result.Success, propagation)
@@ -79,13 +79,13 @@ func TestOptionsDisableCloudFormationFallback(t *testing.T) {
 	}
 }
 
-func TestInterruptedCloudFormationFallbackIsRecovered(t *testing.T) {
+func TestNextRunFindsStackOfInterruptedCloudFormationFallback(t *testing.T) {
 	interruptions := map[string]func(*app){
 		"cancelled": func(a *app) {
 			a.cancelAt = "CREATE_IN_PROGRESS"
 			a.deploy(result.Cancelled, workGroup("v1"))
 		},
-		"only the ledger knows": func(a *app) {
+		"stack status unreadable": func(a *app) {
 			defer a.aws.RemoveFault(a.aws.AddFault(sandbox.Fault{Action: "DescribeStacks", Mentions: "cdkd-resource-", Nth: 2, Status: 403, Code: "Forbidden"}))
 			a.deploy(result.Failed, workGroup("v1"))
 		},
@@ -122,7 +122,7 @@ func (a *app) wantNoRequest(action string) {
 	}
 }
 
-func TestDeployPolicyCoversCloudFormationFallback(t *testing.T) {
+func TestGeneratedIAMPolicyAllowsCloudFormationFallback(t *testing.T) {
 	a := newApp(t)
 	a.aws.AddFault(sandbox.Fault{Action: "DescribeType", Replace: [2]string{"FULLY_MUTABLE", "NON_PROVISIONABLE"}})
 	a.write("App.json", `{"Resources": {`+workGroup("v1")+`}}`)

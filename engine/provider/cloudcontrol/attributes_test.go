@@ -54,7 +54,7 @@ func TestCommonAttributesAreAvailable(t *testing.T) {
 				put(live, strings.Split(name, "."), "arn:aws:s:r:1:kind/name/part")
 			}
 		}
-		got := attributes(typ, live, strings.Repeat("part|", len(typ.PrimaryIdentifier)-1)+"arn:name:7", of(typeName, stack))
+		got := attributes(typ, live, strings.Repeat("part|", len(typ.PrimaryIdentifier)-1)+"arn:name:7", requestFor(typeName, stack))
 		for _, name := range strings.Fields(names) {
 			if !slices.Contains(got.Keys(), name) {
 				t.Errorf("%s has no attribute %s", typeName, name)
@@ -69,13 +69,13 @@ func TestCommonAttributesAreAvailable(t *testing.T) {
 	} {
 		typeName, name, _ := strings.Cut(typeName, " ")
 		typ, _ := schema.Lookup(typeName)
-		if got := attributes(typ, value.NewObject(), "name", of(typeName, stack)).String(name); got != want {
+		if got := attributes(typ, value.NewObject(), "name", requestFor(typeName, stack)).String(name); got != want {
 			t.Errorf("%s of %s is %q, want %q", name, typeName, got, want)
 		}
 	}
 }
 
-func of(typeName string, s provider.Stack) *provider.Request {
+func requestFor(typeName string, s provider.Stack) *provider.Request {
 	return &provider.Request{Type: typeName, Stack: s}
 }
 
@@ -91,7 +91,7 @@ func put(o *value.Object, path []string, v any) {
 
 // If the read fails, the attributes from the operation's response are kept and the missing ones are
 // logged.
-func TestAttributesThatCannotBeRead(t *testing.T) {
+func TestCreateSucceedsWithWarningIfAttributesCannotBeRead(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 0)
 		w.refuse = map[string]string{"GetResource": "AccessDeniedException"}

@@ -14,7 +14,7 @@ import (
 	emulator "github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
 )
 
-func TestResourceLifecycle(t *testing.T) {
+func TestResourceIsCreatedUpdatedReadAndDeleted(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 3*time.Second)
 		p := New(Options{})
@@ -75,7 +75,7 @@ func TestResourceLifecycle(t *testing.T) {
 	})
 }
 
-func TestOwnerTag(t *testing.T) {
+func TestOwnershipTagIsSetHiddenFromReadsAndDroppedIfDenied(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 0)
 		p := New(Options{})
@@ -104,7 +104,7 @@ func TestOwnerTag(t *testing.T) {
 	})
 }
 
-func TestAccessDeniedNamesService(t *testing.T) {
+func TestHandlerAccessDeniedErrorNamesTheDenyingService(t *testing.T) {
 	for _, c := range []struct{ message, hint string }{
 		{"denied (Service: Ecr, Status Code: 403, Request ID: 1)", "denied access by Ecr"},
 		{"denied (Service: CloudControl, Status Code: 403, Request ID: 1)", ""},
@@ -125,7 +125,7 @@ func TestAccessDeniedNamesService(t *testing.T) {
 	})
 }
 
-func TestProtectionIsSwitchedOff(t *testing.T) {
+func TestUnprotectDisablesDeletionProtection(t *testing.T) {
 	for _, c := range []struct {
 		typ, property string
 		failures      int

@@ -16,7 +16,7 @@ import (
 	emulator "github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
 )
 
-func TestFailedCreates(t *testing.T) {
+func TestFailedCreateIsClassifiedAndDeletesOnlyItsOwnResource(t *testing.T) {
 	for _, c := range []struct {
 		rule     string
 		failure  emulator.Failure
@@ -24,7 +24,7 @@ func TestFailedCreates(t *testing.T) {
 		deleted  bool
 		class    retry.Class
 	}{
-		{"a remnant is deleted", emulator.Failure{Code: "NotStabilized", Remnant: true}, false, true, retry.Final},
+		{"a partly created resource is deleted", emulator.Failure{Code: "NotStabilized", Remnant: true}, false, true, retry.Final},
 		{"a resource in state is kept", emulator.Failure{Code: "NotStabilized", Remnant: true}, true, false, retry.Final},
 		{"a preexisting resource is kept", emulator.Failure{Code: "AlreadyExists", Message: "taken", Remnant: true}, false, false, retry.Collision},
 		{"a conflicting resource is kept", emulator.Failure{Code: "ResourceConflict", Remnant: true}, false, false, retry.Transient},

@@ -6,7 +6,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-func TestRecordedIDsBecomePrimaryIdentifiers(t *testing.T) {
+func TestPhysicalIDsAreConvertedToPrimaryIdentifiers(t *testing.T) {
 	for _, c := range []struct{ typ, id, props, attributes, want string }{
 		{"AWS::ECR::Repository", "repo", `{"RepositoryName":"other"}`, `{}`, "repo"},
 		{"AWS::ApiGateway::Resource", "abc", `{"RestApiId":"api"}`, `{}`, "api|abc"},

@@ -32,7 +32,7 @@ func desired(r *provider.Request, typ *schema.Type) *value.Object {
 
 // withOwner adds the ownership tag to props, if owner is set and the type supports it.
 func withOwner(props *value.Object, typ *schema.Type, owner string) *value.Object {
-	if owner == "" || !ownable(typ) {
+	if owner == "" || !supportsOwnerTag(typ) {
 		return props
 	}
 	props = props.Clone()
@@ -53,9 +53,9 @@ func withOwner(props *value.Object, typ *schema.Type, owner string) *value.Objec
 	return props
 }
 
-// ownable reports whether a type takes the ownership tag: its tags are a map, or a list of keys and
+// supportsOwnerTag reports whether a type takes the ownership tag: its tags are a map, or a list of keys and
 // values.
-func ownable(typ *schema.Type) bool {
+func supportsOwnerTag(typ *schema.Type) bool {
 	if typ == nil || typ.TagProperty == "" || catalog.Of(typ.Name).RestrictedTagKeys {
 		return false
 	}
@@ -67,7 +67,7 @@ func ownable(typ *schema.Type) bool {
 }
 
 func tagged(props *value.Object, r *provider.Request, typ *schema.Type) bool {
-	return r.OwnerTag != "" && ownable(typ) && props.Has(typ.TagProperty)
+	return r.OwnerTag != "" && supportsOwnerTag(typ) && props.Has(typ.TagProperty)
 }
 
 // withoutOwner removes the engine's internal tags.

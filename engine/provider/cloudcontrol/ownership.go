@@ -28,7 +28,7 @@ const maxOwnerScan = 1000
 // none has it.
 func (p *Provider) FindOwned(ctx context.Context, r *provider.Request) (identifier string, err error) {
 	typ, ok := schema.Lookup(r.Type)
-	if !ok || !ownable(typ) || r.OwnerTag == "" {
+	if !ok || !supportsOwnerTag(typ) || r.OwnerTag == "" {
 		return "", ErrUntold
 	}
 	pages := cloudcontrol.NewListResourcesPaginator(client(r), &cloudcontrol.ListResourcesInput{TypeName: &r.Type})
@@ -99,7 +99,7 @@ func (p *Provider) Remains(ctx context.Context, r *provider.Request, identifier,
 	switch first := !strings.Contains(p.attempts.token(token), "-"); {
 	case provider.HasCode(err, "UnsupportedActionException"):
 		return true, nil
-	case err == nil && owner == "" && first && r.OwnerTag != "" && ownable(typ) && !slices.Contains(typ.WriteOnly, typ.TagProperty):
+	case err == nil && owner == "" && first && r.OwnerTag != "" && supportsOwnerTag(typ) && !slices.Contains(typ.WriteOnly, typ.TagProperty):
 		return false, fmt.Errorf("it created %s, but the resource with that ID now lacks the ownership tag", identifier)
 	}
 	return err == nil && (owner == "" || owner == r.OwnerTag), err

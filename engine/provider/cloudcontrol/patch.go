@@ -40,7 +40,7 @@ func (d *difference) object(path []string, old, want *value.Object) {
 		case d.fixed(p), ok && !again && value.Equal(was, v):
 		case d.writeOnly(p):
 			d.ops = append(d.ops, operation("add", pointer(p), d.withoutFixed(p, v)))
-		case ok && d.fixedBelow(p) && objects(was, v):
+		case ok && d.fixedBelow(p) && bothObjects(was, v):
 			d.object(p, was.(*value.Object), v.(*value.Object))
 		case ok && !again && !d.hasWriteOnly(p, was):
 			d.ops = append(d.ops, operation("replace", pointer(p), v))
@@ -112,7 +112,7 @@ func (d *difference) withoutFixed(path []string, v any) any {
 	return out
 }
 
-func objects(a, b any) bool {
+func bothObjects(a, b any) bool {
 	_, ok := a.(*value.Object)
 	_, too := b.(*value.Object)
 	return ok && too
@@ -132,9 +132,9 @@ func (d *difference) fixedBelow(path []string) bool {
 	return slices.ContainsFunc(d.typ.CreateOnly, inside) || slices.ContainsFunc(d.typ.ReadOnly, inside)
 }
 
-// setting returns a copy of the patch operations, in which the operation on the named top-level
+// opsWithValue returns a copy of the patch operations, in which the operation on the named top-level
 // property, if any, sets the property to v instead.
-func (d *difference) setting(name string, v any) []any {
+func (d *difference) opsWithValue(name string, v any) []any {
 	ops := slices.Clone(d.ops)
 	for i, op := range ops {
 		if path := pointer([]string{name}); op.(*value.Object).String("path") == path {

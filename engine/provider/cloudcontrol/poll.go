@@ -36,7 +36,7 @@ var waits = []time.Duration{
 
 var outageWaits = retry.Schedule{First: 2 * time.Second, Cap: 10 * time.Second}
 
-const ordinary = 15 * time.Minute
+const defaultLimit = 15 * time.Minute
 
 // Limit returns how long an operation of a type may take when the caller sets
 // no deadline.
@@ -44,11 +44,11 @@ func Limit(typeName string, op types.Operation) time.Duration {
 	t := catalog.Of(typeName).Timeouts
 	switch op {
 	case types.OperationCreate:
-		return cmp.Or(t.Create, ordinary)
+		return cmp.Or(t.Create, defaultLimit)
 	case types.OperationDelete:
-		return cmp.Or(t.Delete, ordinary)
+		return cmp.Or(t.Delete, defaultLimit)
 	}
-	return cmp.Or(t.Update, ordinary)
+	return cmp.Or(t.Update, defaultLimit)
 }
 
 // Slow reports whether a type is known to take longer than others.
@@ -178,26 +178,26 @@ func (p *Provider) poll(ctx context.Context, r *provider.Request, event *types.P
 				RequestToken: aws.ToString(token), Identifier: aws.ToString(event.Identifier), After: limit, Status: aws.ToString(event.StatusMessage)}
 		} else if wait > 0 {
 			if err := provider.Sleep(ctx, r.Draining, min(wait, left)); err != nil {
-				return nil, p.open(r, event, clientToken, err)
+				return nil, p.openError(r, event, clientToken, err)
 			}
 		} else if ending || n > 1 && closed(r.Draining) {
-			return nil, p.open(r, event, clientToken, provider.ErrDraining)
+			return nil, p.openError(r, event, clientToken, provider.ErrDraining)
 		}
 		next, err := client(r).GetResourceRequestStatus(ctx, &cloudcontrol.GetResourceRequestStatusInput{RequestToken: token})
 		switch {
 		case err == nil && next.ProgressEvent == nil:
-			return nil, p.open(r, event, clientToken, errors.New("the response has no status"))
+			return nil, p.openError(r, event, clientToken, errors.New("the response has no status"))
 		case err == nil:
 			out.failures = 0
 			event = mergeProgress(event, next.ProgressEvent)
 		case ctx.Err() != nil:
-			return nil, p.open(r, event, clientToken, err)
+			return nil, p.openError(r, event, clientToken, err)
 		case provider.HasCode(err, "RequestTokenNotFoundException"):
 			return p.byIdentifier(ctx, r, event, err)
 		case !out.shouldRetry(err):
 			// The operation continues even if polling fails, for example because the credentials
 			// expired.
-			return nil, p.open(r, event, clientToken, fmt.Errorf("poll the request: %w", err))
+			return nil, p.openError(r, event, clientToken, fmt.Errorf("poll the request: %w", err))
 		}
 	}
 }
@@ -249,7 +249,7 @@ func (p *Provider) cancel(ctx context.Context, r *provider.Request, late *Timeou
 	}
 }
 
-func (p *Provider) open(r *provider.Request, event *types.ProgressEvent, clientToken string, err error) error {
+func (p *Provider) openError(r *provider.Request, event *types.ProgressEvent, clientToken string, err error) error {
 	return &OpenError{LogicalID: r.LogicalID, Type: r.Type, Operation: event.Operation,
 		RequestToken: aws.ToString(event.RequestToken), ClientToken: clientToken, Identifier: aws.ToString(event.Identifier), Err: err}
 }

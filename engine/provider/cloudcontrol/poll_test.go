@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/retry"
 )
 
-func TestStatusIsReadOnSchedule(t *testing.T) {
+func TestRequestStatusIsPolledWithBackoff(t *testing.T) {
 	bubble(t, func(t *testing.T) {
 		w := newWorld(t, 45*time.Second)
 		if _, err := New(Options{}).Create(t.Context(), w.request(t, workgroup, `{"Name":"w"}`, "")); err != nil {
@@ -28,7 +28,7 @@ func TestStatusIsReadOnSchedule(t *testing.T) {
 	})
 }
 
-func TestOperationStatuses(t *testing.T) {
+func TestPollingContinuesUntilSuccessFailureOrCancellation(t *testing.T) {
 	for _, c := range []struct {
 		rule     string
 		statuses []string
@@ -74,7 +74,7 @@ func TestOperationStatuses(t *testing.T) {
 	}
 }
 
-func TestTimeoutsByType(t *testing.T) {
+func TestSlowResourceTypesHaveLongerTimeouts(t *testing.T) {
 	for typeName, want := range map[string][3]time.Duration{
 		"AWS::OpenSearchService::Domain": {60, 60, 60}, "AWS::Elasticsearch::Domain": {60, 60, 60},
 		"AWS::Redshift::Cluster": {60, 15, 60}, "AWS::ElastiCache::ReplicationGroup": {60, 15, 60}, "AWS::ElastiCache::CacheCluster": {60, 15, 60},
@@ -89,7 +89,7 @@ func TestTimeoutsByType(t *testing.T) {
 	}
 }
 
-func TestOutageWhilePolling(t *testing.T) {
+func TestPollingToleratesAnOutageForTwoMinutes(t *testing.T) {
 	for _, c := range []struct {
 		rule string
 		// until is the number of the last status read that fails. The first read always succeeds.

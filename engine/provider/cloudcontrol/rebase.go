@@ -16,7 +16,7 @@ func (u *update) rebase(live *value.Object) {
 	base := u.want.Clone()
 	for _, name := range namesIn(u.previous, u.want) {
 		path, previous := []string{name}, u.previous.Value(name)
-		if u.reached(path, live.Value(name), previous, u.want.Value(name)) {
+		if u.alreadyApplied(path, live.Value(name), previous, u.want.Value(name)) {
 			setOrDelete(u.previous, name, u.want.Value(name))
 		} else {
 			setOrDelete(base, name, u.withWriteOnly(path, live.Value(name), previous))
@@ -29,9 +29,9 @@ func (u *update) rebase(live *value.Object) {
 	}
 }
 
-// reached reports whether the live value already has every change from previous to want. A nil
+// alreadyApplied reports whether the live value already has every change from previous to want. A nil
 // value means that the property is absent.
-func (u *update) reached(path []string, live, previous, want any) bool {
+func (u *update) alreadyApplied(path []string, live, previous, want any) bool {
 	if value.Equal(previous, want) || u.diff.fixed(path) {
 		return true
 	}
@@ -48,9 +48,9 @@ func (u *update) reached(path []string, live, previous, want any) bool {
 		return false
 	case is != nil && (was != nil && wanted != nil || was.Len() > 0 && want == nil):
 		return !slices.ContainsFunc(namesIn(was, wanted), func(name string) bool {
-			return !u.reached(below(path, name), is.Value(name), was.Value(name), wanted.Value(name))
+			return !u.alreadyApplied(below(path, name), is.Value(name), was.Value(name), wanted.Value(name))
 		})
-	case previous != nil && u.showsUnwanted(path, live, previous, want):
+	case previous != nil && u.hasPreviousValue(path, live, previous, want):
 		return false
 	// The update removes the property, and AWS has a value other than the previous one. That value
 	// may be a default, or may come from an earlier update and still need to be removed. Only a
@@ -58,24 +58,24 @@ func (u *update) reached(path []string, live, previous, want any) bool {
 	case want == nil:
 		return empty(live) || u.r.Rollback
 	}
-	return u.shows(path, live, want)
+	return u.matchesDeclared(path, live, want)
 }
 
-// showsUnwanted reports whether the live value may still be the previous value, or still has a list
+// hasPreviousValue reports whether the live value may still be the previous value, or still has a list
 // element that the update removes.
-func (u *update) showsUnwanted(path []string, live, previous, want any) bool {
+func (u *update) hasPreviousValue(path []string, live, previous, want any) bool {
 	is, _ := live.([]any)
 	was, _ := previous.([]any)
 	wanted, _ := want.([]any)
-	return u.shows(path, live, previous) || slices.ContainsFunc(was, func(old any) bool {
+	return u.matchesDeclared(path, live, previous) || slices.ContainsFunc(was, func(old any) bool {
 		return !slices.ContainsFunc(wanted, func(e any) bool { return value.Equal(e, old) }) &&
-			slices.ContainsFunc(is, func(e any) bool { return u.shows(path, []any{e}, []any{old}) })
+			slices.ContainsFunc(is, func(e any) bool { return u.matchesDeclared(path, []any{e}, []any{old}) })
 	})
 }
 
-// shows reports whether the live value matches the declared one, allowing for AWS's normalization
+// matchesDeclared reports whether the live value matches the declared one, allowing for AWS's normalization
 // and added defaults.
-func (u *update) shows(path []string, live, declared any) bool {
+func (u *update) matchesDeclared(path []string, live, declared any) bool {
 	for _, name := range slices.Backward(path) {
 		live, declared = value.NewObject(name, live), value.NewObject(name, declared)
 	}
@@ -89,7 +89,7 @@ func (u *update) withWriteOnly(path []string, live, previous any) any {
 	if !u.diff.hasWriteOnly(path, previous) || live == nil && !u.diff.writeOnly(path) {
 		return live
 	}
-	if !objects(live, previous) {
+	if !bothObjects(live, previous) {
 		return previous
 	}
 	members := live.(*value.Object)

@@ -29,10 +29,10 @@ func invalidReason(err error) string {
 	return reason
 }
 
-// protective matches the paths of settings that protect access or data, such as policies and
+// securitySetting matches the paths of settings that protect access or data, such as policies and
 // encryption. Even if AWS rejects such a setting and the template does not declare it, the patch
 // removes it only if it is empty, because another resource or a person may have set it.
-var protective = regexp.MustCompile(`(?i)polic|principal|permission|role|auth|access|acl|public|private|secur|secret|password|cognito|identity|` +
+var securitySetting = regexp.MustCompile(`(?i)polic|principal|permission|role|auth|access|acl|public|private|secur|secret|password|cognito|identity|` +
 	`encrypt|kms|key|(?-i:SSE|Sse|IP|Ip)|certificate|tls|ssl|https|` +
 	`vpc|subnet|network|cidr|endpoint|firewall|ingress|egress|(?-i:Port)|dns|` +
 	`protect|retention|backup|snapshot|lock|log|audit|(?-i:Tags)`)
@@ -70,7 +70,7 @@ func removable(path []string, v any, declared []any) bool {
 		return !slices.ContainsFunc(declared, empty)
 	}
 	_, scalar := value.Text(v)
-	return scalar && declared == nil && !protective.MatchString(pointer(path))
+	return scalar && declared == nil && !securitySetting.MatchString(pointer(path))
 }
 
 // childrenOf returns the named member of each object, and the elements of each list.

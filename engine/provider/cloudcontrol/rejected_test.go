@@ -49,7 +49,7 @@ func TestUndeclaredValuesNamedInAWSErrorsAreIdentified(t *testing.T) {
 	}
 }
 
-func TestRollbackOfAFailedUpdate(t *testing.T) {
+func TestRollbackPatchesOnlyIfFailedUpdateMayHaveApplied(t *testing.T) {
 	const small, master = `{"EBSOptions":{"VolumeSize":10}}`, `{"AdvancedSecurityOptions":{"Enabled":true,"MasterUserOptions":{"MasterUserName":"a"}}}`
 	for name, c := range map[string]struct {
 		typ, attempted, want, live string
@@ -73,7 +73,7 @@ func TestRollbackOfAFailedUpdate(t *testing.T) {
 	}
 }
 
-func TestUpdateFallbacksAfterRejectedPatch(t *testing.T) {
+func TestRejectedPatchFallsBackToServiceAPIOrCorrectedPatch(t *testing.T) {
 	const live, pipe = `{"AdvancedOptions":{"override_main_response_version":"false"}}`,
 		`{"RoleArn":"r","Source":"s","Target":"t","SourceParameters":{"DynamoDBStreamParameters":{"StartingPosition":"LATEST"}}}`
 	for name, c := range map[string]struct {
@@ -104,14 +104,14 @@ func TestUpdateFallbacksAfterRejectedPatch(t *testing.T) {
 	}
 }
 
-func TestConfigRuleParametersAreText(t *testing.T) {
+func TestConfigRuleParametersAreSentAsStrings(t *testing.T) {
 	typ, _ := schema.Lookup("AWS::Config::ConfigRule")
 	if got := value.JSON(conform(object(t, `{"InputParameters":{"age":90,"on":true}}`), typ)); got != `{"InputParameters":{"age":"90","on":"true"}}` {
 		t.Error(got)
 	}
 }
 
-func TestAttemptsCountAgainstTheRetryBudget(t *testing.T) {
+func TestTimeSpentInFailedCreatesCountsTowardRetryLimit(t *testing.T) {
 	const role = "is unable to assume role (sts:AssumeRole)"
 	for name, c := range map[string]struct {
 		code, message   string

@@ -116,7 +116,7 @@ func (u *update) send(ctx context.Context) (err error) {
 	if u.typ != nil && slices.Contains(u.diff.properties(), u.typ.TagProperty) {
 		live, _ := read(ctx, u.r, Identifier(u.r))
 		if tags := withReservedTags(u.want.Value(u.typ.TagProperty), live.Value(u.typ.TagProperty)); tags != nil {
-			ops = u.diff.setting(u.typ.TagProperty, tags)
+			ops = u.diff.opsWithValue(u.typ.TagProperty, tags)
 		}
 	}
 	u.done, err = u.p.patch(ctx, u.r, slices.Concat(u.removals, ops))

@@ -21,7 +21,7 @@ func TestUpdateSendsJSONPatchOfChanges(t *testing.T) {
 		{"nothing to do: no call", repository, `{"RepositoryName":"w","ImageScanningConfiguration":{"ScanOnPush":"true"}}`, `{"RepositoryName":"w","ImageScanningConfiguration":{"ScanOnPush":true}}`, ``, false},
 		{"a write-only property is added again", "AWS::KMS::Key", `{"Description":"a","PendingWindowInDays":7}`, `{"Description":"b","PendingWindowInDays":7}`,
 			`[{"op":"replace","path":"/Description","value":"b"},{"op":"add","path":"/PendingWindowInDays","value":7}]`, false},
-		{"an unchanged credential is not", secret, `{"Name":"s","Description":"a","SecretString":"x"}`, `{"Name":"s","Description":"b","SecretString":"x"}`,
+		{"an unchanged credential is omitted", secret, `{"Name":"s","Description":"a","SecretString":"x"}`, `{"Name":"s","Description":"b","SecretString":"x"}`,
 			`[{"op":"replace","path":"/Description","value":"b"}]`, false},
 		{"a write-only property cannot be removed", secret, `{"Name":"s","SecretString":"x"}`, `{"Name":"s"}`, ``, true},
 		{"create-only properties are not named", workgroup, `{"Name":"w","Description":"a"}`, `{"Description":"b"}`,
@@ -56,7 +56,7 @@ func TestUpdateSendsJSONPatchOfChanges(t *testing.T) {
 	}
 }
 
-func TestUpdatePatchesAgainstState(t *testing.T) {
+func TestUpdateLeavesDriftInUnchangedPropertiesAlone(t *testing.T) {
 	for want, patch := range map[string]string{
 		`{"Name":"w","Description":"a"}`: ``,
 		`{"Name":"w","Description":"b"}`: `[{"op":"replace","path":"/Description","value":"b"}]`,
@@ -103,7 +103,7 @@ func TestUpdateReadsLiveModelAfterPatchMismatch(t *testing.T) {
 	})
 }
 
-func TestUpdatesThatRequireReplacement(t *testing.T) {
+func TestUpdateReportsChangesThatCannotBeMadeInPlace(t *testing.T) {
 	for _, c := range []struct {
 		rule    string
 		arrange func(w *world)

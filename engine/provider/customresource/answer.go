@@ -22,18 +22,18 @@ func parse(r *provider.Request, o *value.Object) *answer {
 	a := &answer{data: o.Object("Data")}
 	if a.data == nil {
 		a.data = value.NewObject()
-		ignored(r, o, "Data", "an object")
+		warnWrongType(r, o, "Data", "an object")
 	}
 	var isText bool
 	if a.physicalID, isText = value.Text(o.Value("PhysicalResourceId")); !isText {
-		ignored(r, o, "PhysicalResourceId", "a string")
+		warnWrongType(r, o, "PhysicalResourceId", "a string")
 	}
 	echo, _ := value.Text(o.Value("NoEcho"))
 	a.noEcho = strings.EqualFold(echo, "true")
 	return a
 }
 
-func ignored(r *provider.Request, o *value.Object, name, want string) {
+func warnWrongType(r *provider.Request, o *value.Object, name, want string) {
 	if v := o.Value(name); v != nil {
 		notice(r, fmt.Sprintf("%s (%s): %s in its handler's response is ignored: it is %s, not %s", r.LogicalID, r.Type, name, value.Kind(v), want))
 	}
@@ -62,13 +62,13 @@ var signature = regexp.MustCompile(`(?i)(X-Amz-(?:Signature|Security-Token|Crede
 // which would let anyone who reads the log write to the state bucket.
 func maskSignature(said string) string { return signature.ReplaceAllString(said, "${1}***") }
 
-const readItsLog = "check the handler's log in CloudWatch, fix the handler or the resource's properties, and rerun the command"
+const checkLogAdvice = "check the handler's log in CloudWatch, fix the handler or the resource's properties, and rerun the command"
 
 // Remedy returns advice on fixing the error.
-func (*FailedError) Remedy() string { return readItsLog }
+func (*FailedError) Remedy() string { return checkLogAdvice }
 
 // Remedy returns advice on fixing the error.
-func (*FunctionError) Remedy() string { return readItsLog }
+func (*FunctionError) Remedy() string { return checkLogAdvice }
 
 // A FailedError reports that a handler responded with FAILED.
 type FailedError struct {

@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestHandlerResponses(t *testing.T) {
+func TestHandlerUploadReturnValueOrErrorDecidesCreateResult(t *testing.T) {
 	props := `{"ServiceToken":"` + token + `"}`
 	for _, c := range []struct {
 		rule    string

@@ -17,9 +17,9 @@ type budget struct {
 	limit    time.Duration
 	declared bool // whether limit comes from the ServiceTimeout property
 	steady   bool // poll every 2 s without backoff
-	// otherwise, if set, is what the Lambda function returned or threw. It becomes the result if
+	// fallback, if set, is what the Lambda function returned or threw. It becomes the result if
 	// the handler uploads no response in time.
-	otherwise *outcome
+	fallback *outcome
 }
 
 // An outcome is the result of a request.
@@ -30,8 +30,8 @@ type outcome struct {
 
 const hour = time.Hour
 
-// silence is how long to wait for a response before showing the user the handler's log.
-const silence = 30 * time.Second
+// showLogAfter is how long to wait for a response before showing the user the handler's log.
+const showLogAfter = 30 * time.Second
 
 func budgetOf(r *provider.Request, e event) (budget, error) {
 	token, ok := e.properties.Value("ServiceToken").(string)
@@ -70,14 +70,14 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 					notice(r, fmt.Sprintf("%s (%s): its handler's response is %d bytes; the CloudFormation limit is 4096", r.LogicalID, r.Type, len(body)))
 				}
 				a, err := read(r, s.RequestID, o)
-				return p.settled(ctx, r, e, s, said, a, err)
+				return p.finish(ctx, r, e, s, said, a, err)
 			}
 			if why != unusable {
 				unusable = why
 				notice(r, fmt.Sprintf("%s (%s): its handler uploaded an invalid response: %s; still waiting", r.LogicalID, r.Type, why))
 			}
-		case ctx.Err() != nil && b.otherwise == nil:
-			return nil, p.open(r, e, s, err)
+		case ctx.Err() != nil && b.fallback == nil:
+			return nil, p.openError(r, e, s, err)
 		case errors.Is(err, ErrNoResponse):
 			failing = time.Time{}
 		case failing.IsZero():
@@ -87,18 +87,18 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 		}
 		left := time.Until(end)
 		if left <= 0 {
-			if b.otherwise != nil {
-				return p.settled(ctx, r, e, s, said, b.otherwise.answer, b.otherwise.err)
+			if b.fallback != nil {
+				return p.finish(ctx, r, e, s, said, b.fallback.answer, b.fallback.err)
 			} else if !failing.IsZero() {
 				// The response cannot be read, but it may exist or still arrive. Leave the request
 				// pending instead of reporting a timeout.
-				return nil, p.open(r, e, s, fmt.Errorf("read the response: %w", err))
+				return nil, p.openError(r, e, s, fmt.Errorf("read the response: %w", err))
 			}
-			return p.settled(ctx, r, e, s, said, nil, &TimeoutError{
+			return p.finish(ctx, r, e, s, said, nil, &TimeoutError{
 				LogicalID: r.LogicalID, Type: r.Type, Request: e.requestType, After: b.limit, Unusable: unusable,
 			})
 		}
-		if unshown && time.Since(start) >= silence {
+		if unshown && time.Since(start) >= showLogAfter {
 			notice(r, withLogGroup(fmt.Sprintf("%s (%s): its handler returned without sending a response; still waiting", r.LogicalID, r.Type), said.logGroup))
 			said.showLog(r)
 			unshown = false
@@ -107,8 +107,8 @@ func (p *Provider) await(ctx context.Context, r *provider.Request, e event, s Se
 			notice(r, fmt.Sprintf("%s (%s): waiting for its handler's response for %s", r.LogicalID, r.Type, time.Since(start).Round(time.Second)))
 		}
 		if err := provider.Sleep(ctx, r.Draining, min(delay, left)); err != nil {
-			if b.otherwise == nil {
-				return nil, p.open(r, e, s, err)
+			if b.fallback == nil {
+				return nil, p.openError(r, e, s, err)
 			}
 			// The run is stopping, but the function's own result is available. Read once more, and
 			// then fall back to that result.
@@ -135,9 +135,9 @@ func response(body []byte) (o *value.Object, why string) {
 	return o, ""
 }
 
-// settled finishes a request whose outcome is known. It deletes the response object unless
+// finish concludes a request whose outcome is known. It deletes the response object unless
 // KeepResponses is set, and adds the handler's log to a failure.
-func (p *Provider) settled(ctx context.Context, r *provider.Request, e event, s Sent, said *invocation, a *answer, err error) (*answer, error) {
+func (p *Provider) finish(ctx context.Context, r *provider.Request, e event, s Sent, said *invocation, a *answer, err error) (*answer, error) {
 	if !p.KeepResponses {
 		p.deleteResponse(ctx, r, s)
 	}
@@ -159,10 +159,10 @@ func (p *Provider) settled(ctx context.Context, r *provider.Request, e event, s 
 // drop cleans up a request that cannot have reached a handler.
 func (p *Provider) drop(ctx context.Context, r *provider.Request, s Sent) {
 	p.deleteResponse(ctx, r, s)
-	p.over(s)
+	p.reportUndelivered(s)
 }
 
-func (p *Provider) over(s Sent) {
+func (p *Provider) reportUndelivered(s Sent) {
 	if p.Over != nil {
 		p.Over(s)
 	}
@@ -182,7 +182,7 @@ func (p *Provider) deleteResponse(ctx context.Context, r *provider.Request, s Se
 	}
 }
 
-func (p *Provider) open(r *provider.Request, e event, s Sent, err error) error {
+func (p *Provider) openError(r *provider.Request, e event, s Sent, err error) error {
 	return &OpenError{Sent: s, LogicalID: r.LogicalID, Type: r.Type, Request: e.requestType, Err: err}
 }
 
@@ -194,7 +194,7 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestType 
 	for first := true; ; first = false {
 		body, err := p.Responses.Read(ctx, s.ResponseKey)
 		if err != nil && !errors.Is(err, ErrNoResponse) {
-			return provider.Created{}, p.open(r, event{requestType: requestType}, s, fmt.Errorf("read the response: %w", err))
+			return provider.Created{}, p.openError(r, event{requestType: requestType}, s, fmt.Errorf("read the response: %w", err))
 		}
 		var o *value.Object
 		if err == nil {
@@ -218,7 +218,7 @@ func (p *Provider) Settle(ctx context.Context, r *provider.Request, requestType 
 				r.LogicalID, r.Type, s.AnswerBy.UTC().Format(time.TimeOnly+" UTC"), advice.Command("state orphan", r.Stack.Name, "--stack-region", r.Stack.Region, "--pending", r.LogicalID)))
 		}
 		if err := provider.Sleep(ctx, r.Draining, min(delay, left)); err != nil {
-			return provider.Created{}, p.open(r, event{requestType: requestType}, s, err)
+			return provider.Created{}, p.openError(r, event{requestType: requestType}, s, err)
 		}
 		delay = min(delay*3/2, 30*time.Second)
 	}

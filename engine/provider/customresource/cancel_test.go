@@ -15,14 +15,14 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A cutter cancels the run at the first matching request.
-type cutter struct {
+// A cancellingClient cancels the run at the first matching request.
+type cancellingClient struct {
 	*world
 	at  func(*http.Request) bool
 	end context.CancelFunc
 }
 
-func (c cutter) Do(r *http.Request) (*http.Response, error) {
+func (c cancellingClient) Do(r *http.Request) (*http.Response, error) {
 	if c.at(r) {
 		c.end()
 		return nil, r.Context().Err()
@@ -46,7 +46,7 @@ func TestCancellationLeavesRequestPendingOnlyIfSent(t *testing.T) {
 			bubble(t, func(w *world) {
 				ctx, end := context.WithCancel(w.t.Context())
 				defer end()
-				w.session.Config.HTTPClient = cutter{w, c.at, end}
+				w.session.Config.HTTPClient = cancellingClient{w, c.at, end}
 				p := w.provider(2)
 				var over []Sent
 				p.Over = func(s Sent) { over = append(over, s) }
@@ -77,7 +77,7 @@ func TestRequestIsNotSentIfRecordingItFails(t *testing.T) {
 	})
 }
 
-func TestResponseObjectCreationFails(t *testing.T) {
+func TestHandlerIsNotInvokedIfResponseObjectCannotBeCreated(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.provider(0)
 		p.Responses = Bucket{Client: s3.NewFromConfig(w.session.Config), Name: "elsewhere"}
@@ -90,7 +90,7 @@ func TestResponseObjectCreationFails(t *testing.T) {
 
 // The run shuts down while it waits for an uploaded response. The function has already returned a
 // result, so the create succeeds with that result instead of staying pending.
-func TestShutdownUsesHandlersReturnValue(t *testing.T) {
+func TestShutdownFallsBackToTheFunctionReturnValue(t *testing.T) {
 	bubble(t, func(w *world) {
 		draining := make(chan struct{})
 		w.handle = func(*value.Object) reply {

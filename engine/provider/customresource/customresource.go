@@ -76,7 +76,7 @@ func AuthzRetries(text string) int {
 
 // Create sends a Create event and waits for the response.
 func (p *Provider) Create(ctx context.Context, r *provider.Request) (provider.Created, error) {
-	answer, err := p.ask(ctx, r, event{requestType: "Create", properties: r.Properties})
+	answer, err := p.sendEvent(ctx, r, event{requestType: "Create", properties: r.Properties})
 	if err != nil {
 		return provider.Created{}, err
 	}
@@ -93,7 +93,7 @@ func (p *Provider) Create(ctx context.Context, r *provider.Request) (provider.Cr
 // Update sends an Update event. A different physical ID in the response means that the handler
 // replaced the resource, and the caller must delete the old one.
 func (p *Provider) Update(ctx context.Context, r *provider.Request) (provider.Updated, error) {
-	answer, err := p.ask(ctx, r, event{requestType: "Update", physicalID: r.PhysicalID, properties: r.Properties, old: r.Previous})
+	answer, err := p.sendEvent(ctx, r, event{requestType: "Update", physicalID: r.PhysicalID, properties: r.Properties, old: r.Previous})
 	if err != nil {
 		return provider.Updated{}, err
 	}
@@ -118,7 +118,7 @@ func (p *Provider) Delete(ctx context.Context, r *provider.Request) (provider.De
 	if !isTopic(arn) && functionGone(ctx, r, arn) {
 		return provider.Deleted{Warning: fmt.Sprintf("its function %s no longer exists; the resource was removed from state but NOT deleted", arn)}, nil
 	}
-	_, err := p.ask(ctx, r, event{requestType: "Delete", physicalID: r.PhysicalID, properties: r.Properties})
+	_, err := p.sendEvent(ctx, r, event{requestType: "Delete", physicalID: r.PhysicalID, properties: r.Properties})
 	var open *OpenError
 	var interrupted *retry.InterruptedError
 	switch {
@@ -147,8 +147,8 @@ var authzWaits = []time.Duration{5 * time.Second, 10 * time.Second}
 // existed before.
 var logStreamName = regexp.MustCompile(`^\d{4}/\d\d/\d\d/.*\[.+\]`)
 
-// ask sends an event and returns the response, retrying if the handler was denied access.
-func (p *Provider) ask(ctx context.Context, r *provider.Request, e event) (*answer, error) {
+// sendEvent sends an event and returns the response, retrying if the handler was denied access.
+func (p *Provider) sendEvent(ctx context.Context, r *provider.Request, e event) (*answer, error) {
 	if p.Responses == nil {
 		return nil, fmt.Errorf("%s %s (%s): no bucket is configured for its handler's response", strings.ToLower(e.requestType), r.LogicalID, r.Type)
 	}
@@ -215,7 +215,7 @@ func (p *Provider) sendOnce(ctx context.Context, r *provider.Request, e event, b
 		if url != "" {
 			p.deleteResponse(ctx, r, s)
 		}
-		p.over(s)
+		p.reportUndelivered(s)
 		return nil, &undelivered{err: err}
 	}
 	if until.Before(s.AnswerBy) {

@@ -84,12 +84,12 @@ func TestResponseURLAcceptsHandlerUploads(t *testing.T) {
 	})
 }
 
-// renewed provides credentials that expire in a minute unless they are renewed.
-type renewed struct{ atomic.Bool }
+// renewableCredentials provides credentials that expire in a minute unless they are renewed.
+type renewableCredentials struct{ atomic.Bool }
 
-func (r *renewed) Renew(context.Context) { r.Store(true) }
+func (r *renewableCredentials) Renew(context.Context) { r.Store(true) }
 
-func (r *renewed) Retrieve(context.Context) (aws.Credentials, error) {
+func (r *renewableCredentials) Retrieve(context.Context) (aws.Credentials, error) {
 	left := time.Minute
 	if r.Load() {
 		left = 2 * time.Hour
@@ -97,9 +97,9 @@ func (r *renewed) Retrieve(context.Context) (aws.Credentials, error) {
 	return aws.Credentials{AccessKeyID: "AKID", SecretAccessKey: "secret", CanExpire: true, Expires: time.Now().Add(left)}, nil
 }
 
-func TestSessionIsRenewedForTheURL(t *testing.T) {
+func TestCredentialsAreRenewedBeforeSigningResponseURL(t *testing.T) {
 	bubble(t, func(w *world) {
-		w.session.Config.Credentials = &renewed{}
+		w.session.Config.Credentials = &renewableCredentials{}
 		_, until, err := w.provider(0).Responses.Open(w.t.Context(), "key", time.Hour)
 		if err != nil || time.Until(until) != time.Hour {
 			w.t.Errorf("the URL lasts %s: %v; want 1h", time.Until(until), err)
@@ -107,7 +107,7 @@ func TestSessionIsRenewedForTheURL(t *testing.T) {
 	})
 }
 
-func TestDistantExpiryIsReportedOnlyAfterATimeout(t *testing.T) {
+func TestCredentialExpiryIn40MinutesIsReportedOnlyIfHandlerTimesOut(t *testing.T) {
 	bubble(t, func(w *world) {
 		end := time.Now().Add(40 * time.Minute)
 		w.session.Config.Credentials = aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {
@@ -143,7 +143,7 @@ func TestResponseDeadlineIsCredentialExpiry(t *testing.T) {
 	})
 }
 
-func TestDeleteEventOutcomes(t *testing.T) {
+func TestDeleteIsReportedAsSkippedIfHandlerFails(t *testing.T) {
 	for _, c := range []struct {
 		rule, props string
 		states      []string
@@ -232,11 +232,11 @@ func TestNextRunReadsResponseAfterInterruption(t *testing.T) {
 	})
 }
 
-func TestUnreadableResponseFailsWithItsOwnError(t *testing.T) {
+func TestUnreadableResponseReportsS3ErrorInsteadOfTimeout(t *testing.T) {
 	bubble(t, func(w *world) {
 		w.handle = func(*value.Object) reply { return reply{payload: "null"} }
 		p := w.provider(0)
-		p.Responses = unreadable{p.Responses.(Bucket)}
+		p.Responses = unreadableBucket{p.Responses.(Bucket)}
 		_, err := p.Create(w.t.Context(), w.request(`{"ServiceToken":"`+token+`"}`))
 		if !errors.As(err, new(*OpenError)) || !strings.Contains(err.Error(), "NoSuchBucket") || time.Since(w.start) > 2*time.Minute {
 			t.Errorf("want the read's own error soon after a minute, got %v after %s", err, time.Since(w.start))
@@ -244,7 +244,7 @@ func TestUnreadableResponseFailsWithItsOwnError(t *testing.T) {
 	})
 }
 
-func TestMissingResponseBucket(t *testing.T) {
+func TestHandlerIsNotInvokedWithoutAResponseBucket(t *testing.T) {
 	bubble(t, func(w *world) {
 		p := w.provider(0)
 		p.Responses = nil
@@ -270,15 +270,15 @@ func TestOversizedResponseIsAcceptedWithNotice(t *testing.T) {
 	})
 }
 
-// unreadable reads from a bucket that does not exist.
-type unreadable struct{ Bucket }
+// unreadableBucket reads from a bucket that does not exist.
+type unreadableBucket struct{ Bucket }
 
-func (u unreadable) Read(ctx context.Context, key string) ([]byte, error) {
+func (u unreadableBucket) Read(ctx context.Context, key string) ([]byte, error) {
 	u.Name = "elsewhere"
 	return u.Bucket.Read(ctx, key)
 }
 
-func TestAuthzRetriesSetting(t *testing.T) {
+func TestAuthzRetriesAcceptsZeroToTenAndDefaultsToTwo(t *testing.T) {
 	for text, want := range map[string]int{"": 2, "0": 0, "10": 10, "11": 2, "-1": 2, "3.9": 3, "x": 2, "NaN": 2} {
 		if got := AuthzRetries(text); got != want {
 			t.Errorf("%q: want %d, got %d", text, want, got)

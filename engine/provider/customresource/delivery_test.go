@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestHandlerWaitsForNewPolicies(t *testing.T) {
+func TestInvocationWaitsForNewRolePoliciesToPropagate(t *testing.T) {
 	for _, c := range []struct {
 		role, policy string
 		want         time.Duration
@@ -36,7 +36,7 @@ func TestHandlerWaitsForNewPolicies(t *testing.T) {
 	}
 }
 
-func TestWhichFailuresResendTheEvent(t *testing.T) {
+func TestEventIsResentOnlyAfterTemporaryStartOrAccessErrors(t *testing.T) {
 	const deployer = "arn:aws:sts::123456789012:assumed-role/deploy/ci"
 	denied := func(id string) reply {
 		return reply{payload: fmt.Sprintf(`{"Status":"FAILED","Reason":"not authorized to perform: ssm:PutParameter","PhysicalResourceId":%q}`, id)}
@@ -45,13 +45,13 @@ func TestWhichFailuresResendTheEvent(t *testing.T) {
 		replies     []reply // the handler's first replies; later invocations succeed
 		events, err string
 	}{
-		"a log stream is not deleted":              {[]reply{denied("2026/01/02/[$LATEST]0123abcd")}, "Create Create", ""},
-		"a failed Delete does not end the retries": {[]reply{denied("half"), {payload: `{"Status":"FAILED"}`}}, "Create Delete Create", ""},
-		"an idle function":                         {[]reply{{status: 409, code: "CodeArtifactUserPendingException"}}, "Create Create", ""},
-		"an idle function in a VPC":                {[]reply{{status: 502, code: "ResourceNotReadyException"}}, "Create Create", ""},
-		"a key grant that is not visible yet":      {[]reply{{status: 502, code: "KMSAccessDeniedException"}}, "Create Create", ""},
-		"a function that cannot start":             {[]reply{{status: 502, code: "ENILimitReachedException"}}, "Create", "ENILimitReachedException"},
-		"an unknown outcome keeps its error":       {[]reply{{status: 500, code: "ServiceException"}}, "Create", "ServiceException"},
+		"no Delete is sent if the physical ID is a log stream name": {[]reply{denied("2026/01/02/[$LATEST]0123abcd")}, "Create Create", ""},
+		"a failed Delete does not end the retries":                  {[]reply{denied("half"), {payload: `{"Status":"FAILED"}`}}, "Create Delete Create", ""},
+		"an idle function":                    {[]reply{{status: 409, code: "CodeArtifactUserPendingException"}}, "Create Create", ""},
+		"an idle function in a VPC":           {[]reply{{status: 502, code: "ResourceNotReadyException"}}, "Create Create", ""},
+		"a key grant that is not visible yet": {[]reply{{status: 502, code: "KMSAccessDeniedException"}}, "Create Create", ""},
+		"a function that cannot start":        {[]reply{{status: 502, code: "ENILimitReachedException"}}, "Create", "ENILimitReachedException"},
+		"an unknown outcome keeps its error":  {[]reply{{status: 500, code: "ServiceException"}}, "Create", "ServiceException"},
 		"the deploy role is denied": {[]reply{{status: 403, code: "AccessDeniedException",
 			message: "User: " + deployer + " is not authorized to perform: lambda:InvokeFunction because no identity-based policy allows it"}}, "Create", "AccessDenied"},
 	} {

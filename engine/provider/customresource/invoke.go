@@ -52,9 +52,9 @@ var (
 	}
 )
 
-// refusal wraps the error of a request that did not reach its handler, and chooses the schedule, if
+// newUndelivered wraps the error of a request that did not reach its handler, and chooses the schedule, if
 // any, on which to resend the request.
-func refusal(r *provider.Request, err error) error {
+func newUndelivered(r *provider.Request, err error) error {
 	early := &undelivered{err: err}
 	classifier := retry.Classifier{Caller: r.Session.CallerARN()}
 	switch class := classifier.Of(err); {
@@ -80,7 +80,7 @@ type invocation struct {
 	logShown      bool
 }
 
-func functions(r *provider.Request) *lambda.Client {
+func lambdaClient(r *provider.Request) *lambda.Client {
 	return provider.Client(r.Session, lambda.NewFromConfig)
 }
 
@@ -99,7 +99,7 @@ func invoke(ctx context.Context, r *provider.Request, function string, body []by
 	if err != nil {
 		return nil, err
 	}
-	out, err := functions(r).Invoke(ctx, &lambda.InvokeInput{
+	out, err := lambdaClient(r).Invoke(ctx, &lambda.InvokeInput{
 		FunctionName:   &function,
 		InvocationType: lambdatypes.InvocationTypeRequestResponse,
 		LogType:        lambdatypes.LogTypeTail,
@@ -110,7 +110,7 @@ func invoke(ctx context.Context, r *provider.Request, function string, body []by
 		if provider.Ambiguous(err) && !provider.HasCode(err, slices.Concat(wakingCodes, temporaryStartCodes, permanentStartCodes)...) {
 			return nil, err
 		}
-		return nil, refusal(r, err)
+		return nil, newUndelivered(r, err)
 	}
 	said := &invocation{payload: out.Payload, functionError: aws.ToString(out.FunctionError), logGroup: logGroup}
 	if log, err := base64.StdEncoding.DecodeString(aws.ToString(out.LogResult)); err == nil {
@@ -124,9 +124,9 @@ func invoke(ctx context.Context, r *provider.Request, function string, body []by
 func ready(ctx context.Context, r *provider.Request, function string) (logGroup string, _ error) {
 	var update string
 	read := func(ctx context.Context, _ *provider.Request) (string, string, error) {
-		out, err := functions(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
+		out, err := lambdaClient(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 		if err != nil {
-			return "", "", refusal(r, fmt.Errorf("inspect the handler of %s (%s), %s: %w", r.LogicalID, r.Type, function, err))
+			return "", "", newUndelivered(r, fmt.Errorf("inspect the handler of %s (%s), %s: %w", r.LogicalID, r.Type, function, err))
 		}
 		update, logGroup = string(out.LastUpdateStatus), "/aws/lambda/"+aws.ToString(out.FunctionName)
 		if out.LoggingConfig != nil {
@@ -168,7 +168,7 @@ func awaitPolicies(ctx context.Context, r *provider.Request) error {
 	if isTopic(function) || r.Session.PolicyDelay("") == 0 {
 		return nil
 	}
-	out, err := functions(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
+	out, err := lambdaClient(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 	if err != nil || out.Role == nil {
 		// Ignore the error. [ready] makes the same call before the invocation, and reports a
 		// failure then.
@@ -189,7 +189,7 @@ func awaitPolicies(ctx context.Context, r *provider.Request) error {
 }
 
 func functionGone(ctx context.Context, r *provider.Request, function string) bool {
-	_, err := functions(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
+	_, err := lambdaClient(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 	return provider.HasCode(err, "ResourceNotFoundException")
 }
 
@@ -203,7 +203,7 @@ func publish(ctx context.Context, r *provider.Request, topic string, body []byte
 	if provider.Ambiguous(err) {
 		return err
 	}
-	return refusal(r, err)
+	return newUndelivered(r, err)
 }
 
 // budget shortens the wait for an uploaded response if the function has crashed or returned a
@@ -212,7 +212,7 @@ func publish(ctx context.Context, r *provider.Request, topic string, body []byte
 func (i *invocation) budget(r *provider.Request, b budget) budget {
 	if i.functionError != "" {
 		payload, _ := secret.Shorten(maskSignature(string(i.payload)), 2000)
-		b.limit, b.otherwise = 0, &outcome{err: &FunctionError{LogicalID: r.LogicalID, Type: r.Type, Kind: i.functionError, Payload: payload}}
+		b.limit, b.fallback = 0, &outcome{err: &FunctionError{LogicalID: r.LogicalID, Type: r.Type, Kind: i.functionError, Payload: payload}}
 		return b
 	}
 	v, err := value.Parse(i.payload)
@@ -221,9 +221,9 @@ func (i *invocation) budget(r *provider.Request, b budget) budget {
 	case err != nil, o.Len() == 0: // no result in the payload: wait for the uploaded response
 	case o.String("Status") == "SUCCESS", o.String("Status") == "FAILED":
 		a, err := read(r, "", o)
-		b.limit, b.otherwise = 0, &outcome{a, err}
+		b.limit, b.fallback = 0, &outcome{a, err}
 	case o.Has("PhysicalResourceId"), o.Has("Data"):
-		b.limit, b.steady, b.otherwise = 2*time.Second, true, &outcome{answer: parse(r, o)}
+		b.limit, b.steady, b.fallback = 2*time.Second, true, &outcome{answer: parse(r, o)}
 	case !b.declared:
 		b.limit, b.steady = 30*time.Second, true
 	}

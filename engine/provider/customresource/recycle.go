@@ -19,13 +19,13 @@ func recycle(ctx context.Context, r *provider.Request, function string) (restore
 		notice(r, fmt.Sprintf("%s (%s): its handler could not be restarted: %v", r.LogicalID, r.Type, err))
 		return func() {}
 	}
-	now, err := functions(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
+	now, err := lambdaClient(r).GetFunctionConfiguration(ctx, &lambda.GetFunctionConfigurationInput{FunctionName: &function})
 	if err != nil {
 		return failed(err)
 	}
 	description := aws.ToString(now.Description)
 	describe := func(ctx context.Context, text string) error {
-		_, err := functions(r).UpdateFunctionConfiguration(ctx, &lambda.UpdateFunctionConfigurationInput{FunctionName: &function, Description: &text})
+		_, err := lambdaClient(r).UpdateFunctionConfiguration(ctx, &lambda.UpdateFunctionConfigurationInput{FunctionName: &function, Description: &text})
 		return err
 	}
 	// Toggle a trailing space, which is harmless if it is never reverted.

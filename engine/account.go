@@ -43,9 +43,9 @@ type Collected = account.Collected
 // Garbage is an asset that no state refers to.
 type Garbage = account.Garbage
 
-// GC deletes old assets from the region's cdkd asset storage unless a state
-// record, pending operation or journal refers to them, under any prefix of any
-// state bucket of the account that shares the storage. It refuses while any
+// GC deletes old, unused assets from the region's cdkd asset storage. An asset is in use if a state
+// file, pending operation or rollback journal refers to it. GC looks for references under every
+// prefix of every state bucket in the account that shares the storage. It refuses to run while any
 // stack is locked.
 func (e *Engine) GC(ctx context.Context, opt GCOptions) (Collected, error) {
 	return account.GC(ctx, e.env, opt)

@@ -2,5 +2,6 @@ package engine
 
 import "github.com/org/cdkd-action/engine/internal/alarm"
 
-// RollbackTriggers roll a deploy back if a CloudWatch alarm goes off before its cleanup.
+// RollbackTriggers name the CloudWatch alarms that a deploy monitors. The deploy is rolled back if
+// an alarm goes off before the cleanup phase, in which replaced and removed resources are deleted.
 type RollbackTriggers = alarm.Triggers

@@ -9,11 +9,13 @@ import (
 // A Selection names a cloud assembly and stacks in it.
 type Selection = app.Selection
 
-// StackFeatures selects the behaviors of a CloudFormation stack that a deploy
-// reproduces. With the zero value, a plan only warns where one is missing.
+// StackFeatures selects the CloudFormation behaviors that a deploy reproduces, such as applying
+// stack tags to resources. The zero value turns them all off, and a plan then only warns about the
+// differences from CloudFormation.
 type StackFeatures = app.StackFeatures
 
-// OmittedParameters selects the value of a parameter that a run does not pass.
+// OmittedParameters selects whether a template parameter that a run does not pass gets its default
+// or its previous value.
 type OmittedParameters = app.OmittedParameters
 
 // The values of [OmittedParameters].
@@ -32,7 +34,8 @@ func (e *Engine) List(ctx context.Context, s Selection) ([]Listed, error) {
 	return app.List(ctx, e.env, s)
 }
 
-// Check is List with every validation of a deploy that needs no AWS request.
+// Check is like [Engine.List], but also runs all of a deploy's validations that need no AWS
+// request.
 func (e *Engine) Check(ctx context.Context, s Selection) ([]Listed, error) {
 	return app.Check(ctx, e.env, s)
 }
@@ -42,9 +45,11 @@ func (e *Engine) CheckNames(names ...string) error {
 	return app.CheckNames(e.env, names...)
 }
 
-// Beside opens the state bucket concurrently with work, a function that produces the cloud
-// assembly. A bucket error is not returned: the next command retries, and reports it after any
-// error in the app. The requests stop if work fails or is cancelled.
+// Beside calls work, a function that produces the cloud assembly, and opens the state bucket in the
+// meantime. The requests to the bucket stop if work fails or is cancelled.
+//
+// A failure to open the bucket is not returned, so that errors in the app are reported first. The
+// next command tries to open the bucket again.
 func (e *Engine) Beside(ctx context.Context, work func(context.Context) error) error {
 	return app.Beside(ctx, e.env, work)
 }

@@ -2,8 +2,9 @@ package engine
 
 import "github.com/org/cdkd-action/engine/provider"
 
-// LatestBehaviorVersion is the newest behavior version. A program that must not change its
-// behavior when it upgrades this module passes a literal number instead.
+// LatestBehaviorVersion is the newest behavior version, that is, the newest set of defaults for
+// [ApplyBehaviorVersion]. A program that must not change its behavior when it upgrades this module
+// passes a literal number instead.
 const LatestBehaviorVersion = 4
 
 // ApplyBehaviorVersion turns on the options that a behavior version enables by default, as
@@ -15,7 +16,7 @@ func ApplyBehaviorVersion(opt *DeployOptions, version int) {
 	f := &opt.Features
 	if version >= 2 {
 		// Version 2 adopts the defaults of the cdk CLI and CloudFormation. The cdk-compat input
-		// also selects them.
+		// also turns on this first group of options.
 		opt.ByPath, opt.UniqueNames, opt.OmittedParameters = true, true, UsePreviousValues
 		f.ApplyTags, f.ApplyUpdatePolicies, f.RejectHelperScripts = true, true, true
 

@@ -9,10 +9,10 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// Remedy returns the advice for an error, or "". A cancelled call has none.
+// Remedy returns the advice for an error, or "". There is no advice for a cancellation.
 func Remedy(err error) string { return run.Remedy(err) }
 
-// Classify returns the outcome and reason that an error gives a run.
+// Classify returns the outcome and the failure reason to report for a run that ended with err.
 func Classify(err error) (result.Outcome, result.Reason) {
 	if stopped(err) {
 		return result.Cancelled, ""
@@ -37,7 +37,7 @@ func Classify(err error) (result.Outcome, result.Reason) {
 	return result.Failed, result.ReasonInternal
 }
 
-// Page returns the guide page for an error, or "".
+// Page returns the page in docs/errors that explains an error, or "".
 func Page(err error) guide.Page {
 	if stopped(err) {
 		return guide.Interrupted

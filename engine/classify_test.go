@@ -19,7 +19,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Rejections and CloudFormation failures are not internal errors.
+// A rejected command and a CloudFormation failure are expected errors, and must not be classified
+// as internal.
 func TestErrorsMapToOutcomesAndReasons(t *testing.T) {
 	tests := map[string]struct {
 		err     error
@@ -47,7 +48,6 @@ func TestErrorsMapToOutcomesAndReasons(t *testing.T) {
 	}
 }
 
-// Missing credentials and a network failure have different remedies.
 func TestRemedyOfCredentials(t *testing.T) {
 	gone := httptest.NewServer(nil)
 	gone.Close()
@@ -79,7 +79,8 @@ func TestRemedyOfCredentials(t *testing.T) {
 	}
 }
 
-// AssumeRole is called during GetCallerIdentity, so its error is nested.
+// The SDK calls AssumeRole to get the credentials for GetCallerIdentity, so the network error is
+// wrapped in both operations.
 func TestUnreachableSTSAdvisesCheckingTheNetwork(t *testing.T) {
 	var err error = &smithyhttp.RequestSendError{Err: errors.New("connection refused")}
 	for _, name := range []string{"AssumeRole", "GetCallerIdentity"} {

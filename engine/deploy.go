@@ -14,7 +14,8 @@ import (
 //   - Patterns or All: the stacks to deploy. Exclusively omits their dependencies.
 //   - ResourceTimeout and StackConcurrency: required. The CLI uses 30 minutes and 4.
 //   - DryRun: plan without changing anything.
-//   - Moves and LoseData: the mapping file, and consent to delete data stores.
+//   - Moves: the resources that changed their stack or logical ID; see [ParseMoves].
+//   - LoseData: allows the deletion of data stores, such as tables and buckets.
 //
 // Pass the options to [ApplyBehaviorVersion]. For all fields, see [deploy.DeployOptions].
 type DeployOptions = deploy.DeployOptions
@@ -53,8 +54,9 @@ func (e *Engine) Destroy(ctx context.Context, opt DestroyOptions) (*result.Run, 
 	return deploy.Destroy(ctx, e.env, opt)
 }
 
-// StateDestroy is Destroy for stacks selected from state; it ignores opt.Selection.
-// Importing stacks are destroyed first. The result is never nil.
+// StateDestroy is like [Engine.Destroy], but selects the stacks from the state bucket and ignores
+// opt.Selection. A stack that imports another stack's exports is destroyed first. The result is
+// never nil.
 func (e *Engine) StateDestroy(ctx context.Context, stacks RecordSelection, opt DestroyOptions) (*result.Run, error) {
 	return deploy.StateDestroy(ctx, e.env, stacks, opt)
 }

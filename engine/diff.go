@@ -20,9 +20,9 @@ func (e *Engine) Diff(ctx context.Context, opt DiffOptions) (*result.Run, error)
 // TemplateDiffOptions configure DiffTemplates.
 type TemplateDiffOptions = app.TemplateDiffOptions
 
-// DiffTemplates compares the templates of the selected stacks with those of
-// another assembly. It sends no AWS request, so its plans are marked as unaware
-// of what is deployed. The result is never nil.
+// DiffTemplates compares the templates of the selected stacks with those of another assembly. It
+// sends no AWS request, so its plans do not reflect the deployed resources, and have FromTemplates
+// set. The result is never nil.
 func (e *Engine) DiffTemplates(ctx context.Context, opt TemplateDiffOptions) (*result.Run, error) {
 	return app.DiffTemplates(ctx, e.env, opt)
 }

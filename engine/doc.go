@@ -1,31 +1,30 @@
-// Package engine deploys CDK apps. It compares a cloud assembly with the stored
-// state, then creates, updates, replaces and deletes resources until they match.
+// Package engine deploys CDK apps. It compares a cloud assembly with the stored state, then
+// creates, updates, replaces and deletes resources until they match.
 //
-// [Engine] has one method per command. A method can return a result together
-// with an error: the result describes the work done before the failure, and
-// callers must report both.
+// [Engine] has one method per command. A method can return a result together with an error: the
+// result describes the work done before the failure, and callers must report both.
 //
 // # Options
 //
-// The example shows a complete program. [Config] and [DeployOptions] list their
-// essential fields. Zero options select behavior version 1, which deletes a data
-// store that left the app and adopts an existing resource with a declared name.
-// Call [ApplyBehaviorVersion] to get the safety checks of the newer versions.
+// The example shows a complete program. [Config] and [DeployOptions] list their essential fields.
+// Options left at their zero values select the oldest defaults, behavior version 1. That version
+// deletes a data store that was removed from the app, and can take over an existing resource that
+// has the name that the template declares. Call [ApplyBehaviorVersion] to get the safety checks of
+// the newer versions.
 //
 // # Failures
 //
-// A nil error does not mean success. The error reports a failure of the whole
-// run, such as an invalid assembly or missing credentials. A stack that fails or
-// is refused is reported only in the result: check Outcome.ExitCode, then each
-// stack's Message and Failures.
+// A nil error does not mean success. The error reports a failure of the whole run, such as an
+// invalid assembly or missing credentials. A stack that fails or is refused is reported only in the
+// result: check Outcome.ExitCode, then each stack's Message and Failures.
 //
 // # Checks that only the CLI makes
 //
-// The CLI refuses a stack that another repository owns, whose state file is
-// missing, or that was deployed under a newer behavior version; Config.CheckStack
-// receives the facts for such checks. It also refuses older commits and unreviewed
-// plans (see the Revision and Approve options), reads cdk.json and the mapping
-// file, and gives its HTTP client an inactivity limit.
+// The CLI refuses a stack that another repository owns, whose state file is missing, or that was
+// deployed under a newer behavior version. To make such checks in your own program, set
+// Config.CheckStack. The CLI also refuses older commits and unreviewed plans (see the Revision and
+// Approve options), reads cdk.json and the mapping file of moved resources, and gives its HTTP
+// client an inactivity timeout.
 //
 // # Guarantees
 //
@@ -34,12 +33,12 @@
 //   - Inputs, assembly, templates and resource types are validated before the
 //     first write.
 //   - State changes in memory as soon as a resource is provisioned, and a save
-//     starts immediately. A lock is released only after the last save under it
-//     has received its response.
+//     starts immediately. A stack's lock is released only after S3 has responded
+//     to the last save.
 //   - Region and account are arguments. The process environment is neither read
 //     nor modified.
 //   - Nothing is printed. Progress goes to Config.Observe.
 //
-// This package is a facade over the packages in engine/internal, which
-// docs/architecture.md describes.
+// This package is a facade over the packages in engine/internal, which docs/architecture.md
+// describes.
 package engine

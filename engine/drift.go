@@ -17,10 +17,13 @@ func (e *Engine) Drift(ctx context.Context, opt DriftOptions) *result.DriftRun {
 	return drifts.Drift(ctx, e.env, opt)
 }
 
-// CaptureBaselines reads and stores the missing drift baselines of the stacks that
-// this engine deployed. Call it after the deploy has been reported and its locks
-// released, so that nothing waits for it; it locks a stack again only to write.
-// It is best effort: the next deploy captures what is still missing.
+// CaptureBaselines stores the missing drift baselines of the stacks that this engine deployed. A
+// drift baseline holds a resource's properties as read from AWS, for [Engine.Drift] to compare with
+// later.
+//
+// Call it after the deploy has been reported and its locks released, so that the reads delay
+// nothing. It locks a stack again only to write. It is best effort: the next deploy captures any
+// baselines that are still missing.
 func (e *Engine) CaptureBaselines(ctx context.Context) {
 	e.baselines.Capture(ctx, e.env)
 }
@@ -34,7 +37,7 @@ type RefreshedStack = drifts.RefreshedStack
 // A RefreshedResource is a resource of a RefreshedStack.
 type RefreshedResource = drifts.RefreshedResource
 
-// A Refresh is the result of refreshing one resource's baseline.
+// A Refresh is the result of refreshing one resource's drift baseline.
 type Refresh = drifts.Refresh
 
 // The values of [Refresh].

@@ -24,15 +24,16 @@ type Config = run.Config
 // An Account holds the credentials for an account other than that of Config.AWS.
 type Account = run.Account
 
-// A Window tells the engine how far a cancelled run has progressed through its time to shut down.
-// signals.Window implements it.
+// A Window tells the engine which phase of a graceful shutdown a cancelled run is in, such as when
+// to stop starting new work. signals.Window implements it.
 type Window = run.Window
 
 // An Engine runs commands in the caller's account and in those of Config.Others.
 // It is safe for concurrent use.
 type Engine struct {
-	env       *run.Env
-	baselines drifts.Backlog // deployed stacks that await CaptureBaselines
+	env *run.Env
+	// baselines lists the deployed stacks that [Engine.CaptureBaselines] has yet to process.
+	baselines drifts.Backlog
 }
 
 // New returns an Engine. It sends no request.
@@ -40,7 +41,7 @@ func New(config Config) *Engine {
 	return &Engine{env: run.NewEnv(config, run.Catalog{Classify: Classify, Page: Page})}
 }
 
-// Region returns the region of stacks and lookups that specify none.
+// Region returns the default region, for stacks and context lookups that do not specify one.
 func (e *Engine) Region() string {
 	return e.env.Region()
 }
@@ -60,7 +61,8 @@ func (e *Engine) OtherAccounts() []string {
 	return e.env.OtherAccounts()
 }
 
-// StateBucket returns the state bucket of an account ("" for the caller's), or "" before its first use.
+// StateBucket returns the name of an account's state bucket, or "" if the engine has not used that
+// bucket yet. Pass "" for the caller's account.
 func (e *Engine) StateBucket(account string) string {
 	return e.env.StateBucket(account)
 }
@@ -75,8 +77,9 @@ func (e *Engine) ConfigIn(account, region string) aws.Config {
 	return e.env.ConfigIn(account, region)
 }
 
-// Aim adds this run's app, role, bucket and prefix flags to the commands that text suggests, so
-// that a user who copies one acts on the same state.
+// Aim completes the cdkd-action commands that appear in text, such as the advice for an error. It
+// adds this run's app, role, bucket and prefix flags, so that a user who copies a command acts on
+// the same state.
 func (e *Engine) Aim(text string) string {
 	return e.env.Aim(text)
 }

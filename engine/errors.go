@@ -28,18 +28,20 @@ type ElsewhereError = ownership.ElsewhereError
 // exists, and nothing shows that resource to belong to the stack.
 type ExistsError = ownership.ExistsError
 
-// An ExportError reports an export that started but did not finish.
+// An ExportError reports that the migration of a stack to CloudFormation started but did not
+// finish.
 type ExportError = transfer.ExportError
 
-// An ExportInUseError reports that a deploy would remove or change imported exports.
+// An ExportInUseError reports that a deploy would remove or change exports that other stacks
+// import.
 type ExportInUseError = deploy.ExportInUseError
 
 // An ExportRefusedError reports that nothing was exported because CloudFormation cannot
 // import some resources.
 type ExportRefusedError = transfer.ExportRefusedError
 
-// An ExportTakenError reports an export name that another stack of the region uses.
-// Importers would silently receive the wrong value.
+// An ExportTakenError reports that another stack in the region already exports a name. If both
+// stacks exported it, importing stacks could silently receive the wrong value.
 type ExportTakenError = app.ExportTakenError
 
 // A FormedError reports that a first deploy was refused because CloudFormation has a
@@ -49,27 +51,28 @@ type FormedError = ownership.FormedError
 // A GoneError reports that a resource was not updated because it no longer exists.
 type GoneError = step.GoneError
 
-// A HandoverError reports an unfinished migration from or to CloudFormation.
-// Until it is finished, either side may own the resources.
+// A HandoverError reports an unfinished migration from or to CloudFormation. Until it is finished,
+// either CloudFormation or this engine may own the resources.
 type HandoverError = checkpoint.HandoverError
 
-// An IllegibleError rejects the removal of unreadable state, whose resources could not be
-// listed afterwards.
+// An IllegibleError reports that a stack's state was not removed because it is unreadable. Removing
+// it would lose the only list of the stack's resources.
 type IllegibleError = records.IllegibleError
 
 // An ImportError reports that no stack exports an imported name.
 type ImportError = planner.ImportError
 
-// An ImportRefusedError reports that nothing was imported because some requested resources
-// cannot be.
+// An ImportRefusedError reports that some of the requested resources cannot be imported, and that
+// none was imported as a result.
 type ImportRefusedError = transfer.ImportRefusedError
 
 // An InUseError reports that other stacks import a stack's exports.
 type InUseError = deploy.InUseError
 
-// An IncomparableError reports that a NoEcho value hides whether a resource requires
-// replacement. The resource was not changed: sending the value could modify another
-// resource that already has the new name.
+// An IncomparableError reports that the engine cannot tell whether a resource requires replacement,
+// because a property such as its name comes from a NoEcho value, which state does not store. The
+// resource was not changed, because an update with a new name could modify another resource that
+// has that name.
 type IncomparableError = planner.IncomparableError
 
 // An InputError reports a request that cannot be met, such as an unknown stack or the wrong account.
@@ -84,8 +87,8 @@ type LockedError = account.LockedError
 // A MaskedError reports that a required value is a secret that state does not store.
 type MaskedError = run.MaskedError
 
-// A NameTakenError reports that a resource was not created because another stack keeps
-// one with the same name. Nothing was changed.
+// A NameTakenError reports that a resource was not created because another stack manages a resource
+// with the same name. Nothing was changed.
 type NameTakenError = ownership.NameTakenError
 
 // A NestedError reports that a nested stack did not complete. The top-level
@@ -95,15 +98,16 @@ type NestedError = run.NestedError
 // A NoAttributeError reports that a resource does not have an attribute, or not yet.
 type NoAttributeError = planner.NoAttributeError
 
-// A NotGivenError reports that a change depends on NoEcho parameters that were deployed
-// before and are omitted now. The resource was not changed.
+// A NotGivenError reports that a change needs the values of NoEcho parameters that an earlier
+// deploy was given but this run omits. State does not store such values. The resource was not
+// changed.
 type NotGivenError = planner.NotGivenError
 
 // A NotReadableError reports that a resource's properties cannot be read from AWS.
 type NotReadableError = cloud.NotReadableError
 
-// An OutputsError reports outputs that could not be resolved under strict-getatt.
-// The resources are deployed and in state.
+// An OutputsError reports stack outputs that could not be resolved, which the strict-getatt input
+// makes an error. The stack's resources are deployed and in state.
 type OutputsError = deploy.OutputsError
 
 // A PlanChangedError reports that the plan differs from the approved one.
@@ -116,17 +120,21 @@ type ProtectedError = deploy.ProtectedError
 // saved. The result lists the unsaved changes.
 type RecordError = checkpoint.RecordError
 
-// A ReferencesError lists references whose values could not be read.
+// A ReferencesError reports that [Engine.OrphanPaths] could not read some values of the resources
+// being removed from state. It needs the values to replace the stack's references to those
+// resources.
 type ReferencesError = records.ReferencesError
 
-// A RemakeError reports a resource that failed after an earlier run created it and was not recreated.
+// A RemakeError reports that a resource created by an earlier run has since entered a failed state,
+// and says why this run did not recreate it.
 type RemakeError = step.RemakeError
 
-// A DeletionError reports that a data store left the app without consent to delete it.
+// A DeletionError reports that a data store, such as a table, was removed from the app, but the
+// user has not allowed its deletion.
 type DeletionError = planner.DeletionError
 
-// An ExchangeError reports that a deploy would put a new, empty data store in the place of one that
-// is retained or snapshotted, and that the user has not consented.
+// An ExchangeError reports that a deploy would switch the app to a new, empty data store while the
+// old store is retained or snapshotted, and that the user has not allowed the switch.
 type ExchangeError = planner.ExchangeError
 
 // A ReplacementError reports why a resource was not replaced. It was not changed.
@@ -152,8 +160,8 @@ type SimulationError = account.SimulationError
 // snapshot that its policy requires.
 type SnapshotError = step.SnapshotError
 
-// A StorageError reports that a region's asset storage is unusable. There is no
-// fallback, because the next run would look for the assets in this storage.
+// A StorageError reports that a region's asset storage is unusable. The engine does not fall back
+// to other storage, because the next run would look for the assets in this storage.
 type StorageError = app.StorageError
 
 // A SynthError reports that the app did not produce a usable assembly.
@@ -169,10 +177,12 @@ type UnreadError = planner.UnreadError
 // An UnresolvedError reports that the outcome of an earlier run's pending operation cannot be determined.
 type UnresolvedError = run.UnresolvedError
 
-// An UnseenError reports that the lookup of who owns a resource failed. A later run may succeed.
+// An UnseenError reports that the engine could not verify that a resource belongs to the stack,
+// because a lookup failed. A later run may succeed.
 type UnseenError = ownership.UnseenError
 
-// A UsedError reports that bootstrapped storage is still in use.
+// A UsedError reports that storage created by [Engine.Bootstrap] was not deleted because it is
+// still in use.
 type UsedError = account.UsedError
 
 // A WithdrawnError reports that an export was removed or changed while another stack

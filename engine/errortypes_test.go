@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// undecided lists the error types that have no page of their own, with the reason.
+// undecided lists the error types that have no documentation page of their own, with the reason.
 var undecided = map[string]string{
 	"run.ResourcesError": "each resource has its own", "run.NestedError": "what failed in it has",
 	"run.InterruptedError": "it is told before any other, as what stopped the run", "retry.InterruptedError": "so is it",

@@ -29,7 +29,8 @@ type PruneOptions = records.PruneOptions
 // Pruned lists the runs deleted from a history.
 type Pruned = records.Pruned
 
-// PruneEvents deletes run histories of a stack. The result is nil if consent was refused.
+// PruneEvents deletes run histories of a stack. The result is nil if the user declined to confirm
+// the deletion.
 func (e *Engine) PruneEvents(ctx context.Context, stack string, opt PruneOptions) (*Pruned, error) {
 	return records.PruneEvents(ctx, e.env, stack, opt)
 }

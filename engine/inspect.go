@@ -16,8 +16,8 @@ type RecordSelection = app.RecordSelection
 // An Overview describes the state bucket.
 type Overview = records.Overview
 
-// StateInfo describes the state bucket and its contents. Unreadable records and
-// asset storage are omitted with a warning.
+// StateInfo describes the state bucket and its contents. If a state file or the asset storage
+// cannot be read, it is omitted with a warning.
 func (e *Engine) StateInfo(ctx context.Context) (*Overview, error) {
 	return records.Info(ctx, e.env)
 }
@@ -35,8 +35,8 @@ func (e *Engine) StateSurvey(ctx context.Context) ([]state.Surveyed, error) {
 // Shown is the state and lock of a stack.
 type Shown = records.Shown
 
-// StateShow reads a stack's state and lock. region may be "" if the stack is in
-// only one region. A *state.MalformedError is returned with the readable part.
+// StateShow reads a stack's state and lock. region may be "" if the stack is in only one region. If
+// the state is malformed, it returns the readable part and a *state.MalformedError.
 func (e *Engine) StateShow(ctx context.Context, stack, region string) (*Shown, error) {
 	return records.Show(ctx, e.env, stack, region)
 }
@@ -47,8 +47,8 @@ func (e *Engine) StateShowNested(ctx context.Context, stack, region string) (*Sh
 	return records.ShowNested(ctx, e.env, stack, region)
 }
 
-// StateResources reads a stack's state. region may be "" if the stack is in only
-// one region. A *state.MalformedError is returned with the readable part.
+// StateResources reads a stack's state. region may be "" if the stack is in only one region. If the
+// state is malformed, it returns the readable part and a *state.MalformedError.
 func (e *Engine) StateResources(ctx context.Context, stack, region string) (*state.Record, error) {
 	return records.Resources(ctx, e.env, stack, region)
 }

@@ -39,9 +39,9 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// A kind maps errors to a guide page and a failure reason. The first kind that
-// matches an error, or one that it wraps, applies. An empty page or reason
-// defers to the later kinds.
+// A kind maps a class of errors to a documentation page and a failure reason. An error uses the
+// first entry of [kinds] that matches it or an error that it wraps. If that entry's page or reason
+// is empty, the next matching entry supplies it.
 type kind struct {
 	page   guide.Page
 	reason result.Reason
@@ -143,7 +143,9 @@ var kinds = []kind{
 	{guide.MissingContext, result.ReasonTemplate, run.Is[*assembly.MissingError]},
 	{guide.Template, "", run.Is[*planner.NoAttributeError]},
 
-	{guide.InUse, "", run.Is[*state.UnseenError]}, // must precede the state bucket errors, which it can wrap for an unrelated bucket
+	// This entry must precede the state bucket errors, because a state.UnseenError can wrap such an
+	// error from a bucket other than this run's state bucket.
+	{guide.InUse, "", run.Is[*state.UnseenError]},
 	{guide.StateBucketForeign, result.ReasonInput, run.Is[*state.ForeignBucketError]},
 	{guide.StateBucketSettings, result.ReasonInput, run.Is[*state.UnconfiguredError]},
 	{guide.NoStateBucket, result.ReasonInput, run.Is[*state.NoBucketError]},

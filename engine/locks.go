@@ -20,24 +20,26 @@ func (e *Engine) ReleaseLocks(ctx context.Context) (held []*state.HeldError, don
 // Unlocked is the result of removing one lock.
 type Unlocked = records.Unlocked
 
-// ForceUnlock removes the locks of stacks and their nested stacks, whoever holds
-// them. If region is "", it covers every region in which a stack has state or,
-// as after a killed first deploy, only a lock. A failure in one stack does not
-// stop the others.
+// ForceUnlock removes the locks of stacks and their nested stacks, whoever holds them. If region is
+// "", it covers every region in which a stack has state or a lock. (A first deploy that was killed
+// can leave a lock without state.) A failure in one stack does not stop the others.
 func (e *Engine) ForceUnlock(ctx context.Context, stacks []string, region string) ([]Unlocked, error) {
 	return records.ForceUnlock(ctx, e.env, stacks, region)
 }
 
-// A Locked is a stack whose lock a run requested.
+// A Locked identifies a stack that a run tried to lock, for [Engine.CleanUpAfter].
 type Locked = run.Locked
 
-// An Aftermath is the condition in which a finished run left a stack.
+// An Aftermath is the result of [Engine.CleanUpAfter] for one stack: whether its lock was released,
+// and which operations are still pending.
 type Aftermath = records.Aftermath
 
-// CleanUpAfter releases the locks that another process left under owner, nested
-// stacks first, and reports its pending operations. ended is when the process
-// exited. If it is zero, proving that the process is dead takes some minutes; see
-// [state.Stack.ReleaseDead]. Work cut short by ctx is reported in Aftermath.Err.
+// CleanUpAfter releases the locks that another process left behind, nested stacks first, and
+// reports that process's pending operations. owner is the process's Config.Owner, and ended is when
+// it exited.
+//
+// If ended is zero, CleanUpAfter waits some minutes to verify that the locks are no longer being
+// renewed; see [state.Stack.ReleaseDead]. Work cut short by ctx is reported in Aftermath.Err.
 func (e *Engine) CleanUpAfter(ctx context.Context, owner string, ended time.Time, stacks []Locked) ([]Aftermath, error) {
 	return records.CleanUpAfter(ctx, e.env, owner, ended, stacks)
 }

@@ -49,7 +49,8 @@ func fromAWS(service, operation string, status int, code, message string) error 
 	}}
 }
 
-// Each error type maps to a page. The example output in the pages is generated from these errors.
+// Each error type maps to a page in docs/errors. The example output in the pages is generated from
+// these errors.
 func TestPages(t *testing.T) {
 	noon := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	unreached := &smithy.OperationError{ServiceID: "STS", OperationName: "GetCallerIdentity",
@@ -176,7 +177,8 @@ func TestPages(t *testing.T) {
 			"User: arn:aws:sts::111122223333:assumed-role/deploy/gha is not authorized to perform: iam:SimulatePrincipalPolicy")},
 	} {
 		t.Run(string(page), func(t *testing.T) {
-			if got := cmp.Or(Page(err), guide.ResourceFailed); got != page { // the default for a failed resource
+			// An error without a page of its own uses the general page for a failed resource.
+			if got := cmp.Or(Page(err), guide.ResourceFailed); got != page {
 				t.Errorf("%v has the wrong page %q", err, got)
 			}
 			if _, reason := Classify(err); page != guide.ResourceFailed && page != guide.Interrupted && (reason == result.ReasonInternal) != (page == guide.Internal) {
@@ -199,7 +201,6 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// An error keeps its page when it wraps or is wrapped by another.
 func TestPageOfWrappedErrors(t *testing.T) {
 	denied := fromAWS("SQS", "CreateQueue", 403, "AccessDenied", "no")
 	for _, tt := range []struct {

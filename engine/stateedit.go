@@ -18,9 +18,9 @@ const AllPending = run.AllPending
 // remain in AWS.
 type Orphaned = records.Orphaned
 
-// StateOrphan removes stacks or individual resources from state without deleting
-// any resource. The result lists the removals made before any error. It is nil
-// if there was nothing to remove or consent was refused.
+// StateOrphan removes stacks or individual resources from state without deleting any resource. The
+// result lists the removals made before any error. It is nil if there was nothing to remove or the
+// user declined to confirm.
 func (e *Engine) StateOrphan(ctx context.Context, opt OrphanOptions) ([]Orphaned, error) {
 	return records.Orphan(ctx, e.env, opt)
 }
@@ -31,7 +31,8 @@ type OrphanPathOptions = records.OrphanPathOptions
 // OrphanedPaths lists the resources that were removed from state. They remain in AWS.
 type OrphanedPaths = records.OrphanedPaths
 
-// A Rewrite is a reference to an orphaned resource that was replaced by its value.
+// A Rewrite describes a stored reference that [Engine.OrphanPaths] replaced with its value, because
+// the referenced resource was removed from state.
 type Rewrite = records.Rewrite
 
 // OrphanPaths removes resources from state by construct path, and replaces stored
@@ -40,21 +41,21 @@ func (e *Engine) OrphanPaths(ctx context.Context, opt OrphanPathOptions) (*Orpha
 	return records.OrphanPaths(ctx, e.env, opt)
 }
 
-// ScrubOptions configure a scrub.
+// ScrubOptions configure [Engine.Scrub].
 type ScrubOptions = records.ScrubOptions
 
-// Scrubbed lists the locations of secrets in a stack's objects, never their values.
+// Scrubbed lists where [Engine.Scrub] found secrets in a stack's stored files. It never contains
+// the secrets themselves.
 type Scrubbed = records.Scrubbed
 
-// Scrub replaces plaintext secrets in state, rollback journals and pending
-// operations with the app's references to them. Only older releases and other
-// programs stored such secrets. A value that differs from the referenced secret,
-// as after a rotation, is masked, so the next deploy updates it.
+// Scrub replaces plaintext secrets in state, rollback journals and pending operations with the
+// app's references to them. Only older releases and other programs stored such secrets. If a stored
+// value differs from the secret's current value, for example after a rotation, it is masked
+// instead, so that the next deploy updates the resource.
 //
-// Earlier versions of a state file that held a secret are deleted from the
-// bucket. If they cannot be read or deleted, the current version is still
-// cleaned but the stack does not count as scrubbed. A failure in one stack does
-// not stop the others.
+// Earlier versions of a state file that held a secret are deleted from the bucket. If they cannot
+// be read or deleted, the current version is still cleaned but the stack does not count as
+// scrubbed. A failure in one stack does not stop the others.
 func (e *Engine) Scrub(ctx context.Context, opt ScrubOptions) ([]Scrubbed, error) {
 	return records.Scrub(ctx, e.env, opt)
 }
@@ -62,8 +63,9 @@ func (e *Engine) Scrub(ctx context.Context, opt ScrubOptions) ([]Scrubbed, error
 // MigrateOptions name the source and destination buckets.
 type MigrateOptions = records.MigrateOptions
 
-// StateMigrate copies a state bucket with a legacy name to one with the current
-// name. The result covers the work done before any error.
+// StateMigrate copies state from a bucket with the older, per-region name
+// (cdkd-state-ACCOUNT-REGION) to the account's bucket (cdkd-state-ACCOUNT). opt can name other
+// buckets. The result covers the work done before any error.
 func (e *Engine) StateMigrate(ctx context.Context, opt MigrateOptions) (state.Migrated, error) {
 	return records.Migrate(ctx, e.env, opt)
 }

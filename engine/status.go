@@ -14,7 +14,8 @@ type Caller = run.Caller
 // A StackStatus says which repository deployed a stack, and whether its state file is missing.
 type StackStatus = run.StackStatus
 
-// CheckStacks applies Config.CheckStack to the selected stacks. It plans and changes nothing.
+// CheckStacks applies Config.CheckStack to the selected stacks. It computes no plan and changes
+// nothing.
 func (e *Engine) CheckStacks(ctx context.Context, selection Selection) error {
 	return deploy.CheckStacks(ctx, e.env, selection)
 }

@@ -9,11 +9,13 @@ import (
 // ImportOptions select the existing resources to add to state.
 type ImportOptions = transfer.ImportOptions
 
-// Tagged selects resources by tag and maps them to the template.
+// Tagged selects the resources to import by their tags, and names the tag that holds each
+// resource's logical ID or construct path.
 type Tagged = transfer.Tagged
 
-// ByCloudFormation is CloudFormation's logical ID tag. It remains on resources that leave
-// their stack.
+// ByCloudFormation is the key of the tag in which CloudFormation stores a resource's logical ID,
+// and the default for Tagged.By. The tag remains on a resource that has left its CloudFormation
+// stack.
 const ByCloudFormation = transfer.ByCloudFormation
 
 // Imported is the result of importing a stack.
@@ -34,8 +36,9 @@ const (
 	ImportFailed      = transfer.ImportFailed
 )
 
-// ParseMapping parses physical ids by logical id. An object of identifiers, as
-// the CDK CLI writes it, becomes one composite id.
+// ParseMapping parses the resource mapping for an import, a JSON object from logical IDs to
+// physical IDs. A value may also be an object of identifier properties, as the CDK CLI writes it;
+// these are joined into one composite ID.
 func ParseMapping(body []byte) (map[string]string, error) { return transfer.ParseMapping(body) }
 
 // Import adds existing AWS resources to a stack's state. Each is read first and
@@ -71,12 +74,13 @@ func (e *Engine) Export(ctx context.Context, opt ExportOptions) (*Exported, erro
 	return transfer.Export(ctx, e.env, opt)
 }
 
-// A Rehearsal is the result of the checks that precede a migration.
+// A Rehearsal is the result of the checks that precede a migration from or to CloudFormation.
 type Rehearsal = transfer.Rehearsal
 
-// ImportStacks migrates all selected stacks from CloudFormation, in the order that their
-// references require. Nothing changes unless the rehearsal of all of them succeeds. consent,
-// if not nil, is asked once, in place of opt.Consent. An error may come with results.
+// ImportStacks migrates all selected stacks from CloudFormation, in the order that the references
+// between them require. It checks all stacks first, and changes nothing unless they all pass. If
+// consent is not nil, it is called once to confirm the whole migration, in place of opt.Consent.
+// Results may be returned together with an error.
 func (e *Engine) ImportStacks(ctx context.Context, opt ImportOptions, consent func([]*Imported) bool) ([]*Imported, error) {
 	return transfer.ImportStacks(ctx, e.env, opt, consent)
 }

@@ -30,19 +30,23 @@ type Rule struct {
 	Change *plan.Change
 	Kind   Kind
 	Added  bool // true if the plan adds the rule, false if it removes it
-	Deny   bool // it forbids rather than allows
+	Deny   bool // true if the rule denies access, false if it allows access
 
-	Who        string // principals, identities or peers
+	Who        string // IAM principals, or the other end of a network rule, such as a CIDR block
 	What       string // actions, or protocol and ports
-	On         string // resources; "" for the one that the rule belongs to
-	Conditions string // operators and keys, without their values
-	// Condition has the values by operator and key, or is nil. They are not redacted.
+	On         string // the target resources; "" means the resource that has the rule
+	Conditions string // the condition operators and keys, without their values
+	// Condition maps each operator and key in Conditions to its values, which are not redacted. It
+	// may be nil.
 	Condition *value.Object
 
-	unshown string // hidden details that distinguish rules: condition values and attachment targets
+	// unshown holds details that are compared but not displayed, such as condition values and the
+	// resources that a policy is attached to.
+	unshown string
 }
 
-// key returns a value that is equal for rules that differ only in order.
+// key returns a form of the rule for use as a map key. Rules that list the same principals,
+// actions, resources and conditions in a different order have the same key.
 func (r Rule) key() Rule {
 	r.Condition = nil
 	for _, text := range []*string{&r.Who, &r.What, &r.On, &r.Conditions, &r.unshown} {
@@ -84,7 +88,8 @@ func (r Rule) restricted() bool {
 	return r.Conditions != "" && r.Condition == nil
 }
 
-// Of returns a plan's rule changes, broadening ones first. It excludes nested stacks.
+// Of returns the rules that a plan adds or removes, starting with the changes that grant more
+// access. It excludes nested stacks.
 func Of(p *plan.Plan) []Rule {
 	var out []Rule
 	for _, c := range p.Changes {
@@ -100,7 +105,8 @@ func Of(p *plan.Plan) []Rule {
 	return out
 }
 
-// Beyond returns the broadening rules in p that are not in an earlier plan for the same stack.
+// Beyond returns the rules in p that grant more access and that an earlier plan for the same stack
+// did not have.
 func Beyond(p, earlier *plan.Plan) []Rule {
 	shown := map[Rule]bool{}
 	for _, r := range Of(earlier) {
@@ -125,8 +131,9 @@ func Broadens(p *plan.Plan) bool {
 	return slices.ContainsFunc(Of(p), Rule.Broadens) || slices.ContainsFunc(p.Children, Broadens)
 }
 
-// removedRules returns the rules that deleting a resource removes. It includes deny rules only if they
-// protect a resource that remains.
+// removedRules returns the rules that disappear when c's resource is deleted. A deny rule is
+// included only if the resource that it applies to remains, such as a bucket whose policy is
+// deleted.
 func removedRules(p *plan.Plan, c *plan.Change) (out []Rule) {
 	stays := func(id string) bool {
 		return id != "" && !slices.ContainsFunc(p.Changes, func(o *plan.Change) bool { return o != c && o.Action == plan.Delete && o.PhysicalID == id })
@@ -154,7 +161,9 @@ func dependentRules(p *plan.Plan, c *plan.Change) (out []Rule) {
 		}
 	}
 	var changing []string
-	changes := func(logicalID, attribute string) { // match a bare reference, or one inside an intrinsic rendered as JSON
+	// A reference appears in a rule's text as ${ID.Attribute}, or in one of Fn::GetAtt's two JSON
+	// forms if it is nested in another intrinsic function.
+	changes := func(logicalID, attribute string) {
 		dotted := logicalID + "." + attribute
 		changing = append(changing, "${"+dotted+"}", value.JSON(dotted), value.JSON([]any{logicalID, attribute}))
 	}
@@ -180,12 +189,14 @@ func dependentRules(p *plan.Plan, c *plan.Change) (out []Rule) {
 // roles lists the properties that set a resource's IAM role.
 var roles = []string{"Role", "RoleArn", "TaskRoleArn", "ExecutionRoleArn", "ServiceRole", "IamInstanceProfile"}
 
-// roleAndAuthChanges returns the rules for an existing resource that changes its role or drops its
-// authorization. A newly created role's permissions are listed with that role.
+// roleAndAuthChanges returns the access that is gained when an existing resource switches to
+// another IAM role or stops requiring authorization. A switch to a role that the same plan creates
+// needs no rule here, because that role's own change lists its permissions.
 func roleAndAuthChanges(c *plan.Change) (out []Rule) {
 	for _, p := range c.Properties {
 		to, known := p.New.(string)
-		if c.Type == "AWS::IAM::InstanceProfile" && p.Path == "Roles" { // a profile has only one role
+		// An instance profile has only one role, so treat its Roles list like a Role property.
+		if c.Type == "AWS::IAM::InstanceProfile" && p.Path == "Roles" {
 			p.Path, to, known = "Role", texts(p.New), true
 		}
 		switch {
@@ -201,7 +212,7 @@ func roleAndAuthChanges(c *plan.Change) (out []Rule) {
 
 func difference(c *plan.Change) []Rule {
 	before, after := &value.Object{}, &value.Object{}
-	for name, v := range c.Desired.All() { // the values are shared, and not changed
+	for name, v := range c.Desired.All() { // shallow copies suffice, because no value is modified
 		before.Set(name, v)
 		after.Set(name, v)
 	}
@@ -220,7 +231,9 @@ func difference(c *plan.Change) []Rule {
 			before.Delete(p.Path)
 		}
 		for _, removal := range c.Removals(p) {
-			if removal.Path == p.Path && removal.Value != nil { // the value that AWS keeps or resets to when the property leaves the template
+			// A property that is removed from the template can still have a value in AWS: its
+			// previous value or a default.
+			if removal.Path == p.Path && removal.Value != nil {
 				after.Set(p.Path, removal.Value)
 			}
 		}
@@ -232,7 +245,8 @@ func difference(c *plan.Change) []Rule {
 		}
 	}
 	is := rules(c, after)
-	if fresh && c.Type == "AWS::S3::Bucket" { // a new bucket's restrictions remove no existing access
+	// A new bucket has no existing access to take away, so its deny rules are not reported.
+	if fresh && c.Type == "AWS::S3::Bucket" {
 		is = slices.DeleteFunc(is, func(r Rule) bool { return r.Deny })
 	}
 	var was []Rule
@@ -402,8 +416,8 @@ func policyTargets(p *value.Object) string {
 	return texts(slices.Concat(list(p.Value("Queues")), list(p.Value("Topics")), list(p.Value("Bucket")), list(p.Value("SecretId"))))
 }
 
-// grant reads a resource that is one statement: a permission on a function, a layer or
-// an event bus.
+// grant returns the rule for a resource whose properties form a single policy statement, such as a
+// permission on a Lambda function, a layer or an event bus.
 func grant(p *value.Object) []Rule {
 	if !p.Has("Principal") || !p.Has("Action") {
 		return nil

@@ -20,8 +20,8 @@ func parse(text string) any {
 	return v
 }
 
-// change is an update of properties from one JSON object to another; "" as the
-// old one makes it a create.
+// change returns an update from the old to the new properties, both given as JSON. If old is "", it
+// returns a create.
 func change(resourceType, old, new string) *plan.Change {
 	c := &plan.Change{LogicalID: "X", Type: resourceType, Action: plan.Create, Desired: parse(new).(*value.Object)}
 	if old == "" {
@@ -133,7 +133,6 @@ func TestGrantsBroadenAccessAndRevocationsDoNot(t *testing.T) {
 	}
 }
 
-// Secret and incomparable properties produce no rules.
 func TestSecretPropertiesAreLeftOut(t *testing.T) {
 	c := change("AWS::SQS::QueuePolicy", `{"PolicyDocument":{"Statement":[]}}`, `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"s3cret","Action":"a"}]}}`)
 	c.Properties[0].NoEcho = true
@@ -142,7 +141,7 @@ func TestSecretPropertiesAreLeftOut(t *testing.T) {
 	}
 }
 
-// These cases decide which changes need approval in broadening mode.
+// These cases decide which changes need approval when the require-approval input is "broadening".
 func TestChangesThatBroadenAccess(t *testing.T) {
 	trust := func(subjects string) string {
 		return `{"AssumeRolePolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"github","Action":"a","Condition":{"StringLike":{"sub":` + subjects + `}}}]}}`

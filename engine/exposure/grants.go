@@ -6,9 +6,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// grants lists the types that grant access without a policy document, each with its grantee
-// property and a description of the access. Their terms are not evaluated, so any change counts as
-// broadening.
+// grants lists the resource types that grant access without a policy document. who is the property
+// that names the grantee, and what describes the access. The properties are not interpreted, so a
+// change to any of them except Tags counts as granting more access.
 var grants = map[string]struct {
 	who, what string
 	on        []string // the properties that name the target

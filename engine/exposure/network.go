@@ -73,11 +73,12 @@ func network(resourceType string, p *value.Object) []Rule {
 	return out
 }
 
-// endpointOf is the prefix for a subscriber in an AWS account. Subscribers in the stack's own
-// account are not reported.
+// endpointOf, followed by an account ID, is the Rule.Who of an SNS subscriber that has an ARN. [Of]
+// uses it to omit subscribers in the stack's own account.
 const endpointOf = "an endpoint of account "
 
-// subscriber reads a subscription to a topic.
+// subscriber returns the rule for an SNS subscription, which lets its endpoint receive the topic's
+// messages.
 func subscriber(p *value.Object) []Rule {
 	who := "an endpoint outside AWS"
 	if endpoint, err := arn.Parse(p.String("Endpoint")); err == nil {
@@ -109,10 +110,10 @@ func acl(name string) (who, what string) {
 	return "", ""
 }
 
-// outgoing is the prefix for egress rules.
+// outgoing is the prefix of Rule.What for egress rules.
 const outgoing = "out "
 
-// peers lists the members of a rule that identify its source or destination.
+// peers lists the properties of a security group rule that identify its source or destination.
 var peers = []string{"CidrIp", "CidrIpv6", "SourceSecurityGroupId", "SourceSecurityGroupName", "DestinationSecurityGroupId", "SourcePrefixListId", "DestinationPrefixListId"}
 
 func traffic(r *value.Object, direction, group string) Rule {

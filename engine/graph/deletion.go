@@ -13,14 +13,16 @@ import (
 type Row struct {
 	Type         string
 	PhysicalID   string
-	Dependencies []string // from state
+	Dependencies []string // the logical IDs that the resource depends on
 	Properties   *value.Object
 }
 
-// Deletion returns the edges for deleting all the given resources. Each waits for its dependents,
-// and for the types that AWS requires to be deleted first even without a template dependency. A
-// type rule that would form a cycle is skipped. A cycle in the stored dependencies is broken at the
-// resource that comes last in order.
+// Deletion returns the edges that order the deletion of the given resources. A resource is deleted
+// after the resources that depend on it. AWS also requires an order between some types, such as a
+// NAT gateway before an Elastic IP; those edges are added unless they would form a cycle.
+//
+// order lists the logical IDs in rows. A cycle in the stored dependencies is broken at the resource
+// that is listed last.
 func Deletion(order []string, rows map[string]Row) Edges {
 	waits := Edges{}
 	for _, id := range order {
@@ -69,7 +71,7 @@ func addCompositeAlarms(byType map[string][]string, rows map[string]Row, waits E
 	}
 }
 
-// arnNames reports whether an alarm's ARN names the alarm.
+// arnNames reports whether arn is the ARN of a CloudWatch alarm with the given name.
 func arnNames(arn, name string) bool {
 	i := len(arn) - len(name)
 	return name != "" && i > 7 && arn[i:] == name && arn[i-7:i] == ":alarm:"

@@ -1,8 +1,8 @@
 // Package graph orders a stack's resources by dependency and runs their operations concurrently.
 //
-// Each task starts as soon as its own dependencies finish, not level by level. Ordering is pure.
-// The scheduler knows nothing about AWS: it takes functions, edges and a concurrency limit, and one
-// goroutine owns its state.
+// Each task starts as soon as its own dependencies finish, not level by level. Computing the order
+// involves no I/O. The scheduler knows nothing about AWS: it takes functions, edges and a
+// concurrency limit, and one goroutine owns its state.
 package graph
 
 import (
@@ -27,7 +27,8 @@ func (e Edges) Add(id, producer string) {
 // waits for x, x waits for b and x is dropped, then a waits for b.
 func (e Edges) Restrict(keep func(id string) bool) Edges {
 	out := Edges{}
-	reach := map[string][]string{} // the kept dependencies of each dropped ID
+	// reach caches, for each dropped ID, the nearest kept IDs that it waits for.
+	reach := map[string][]string{}
 	var before func(id string, path map[string]bool) []string
 	before = func(id string, path map[string]bool) []string {
 		if r, ok := reach[id]; ok {

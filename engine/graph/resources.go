@@ -12,14 +12,16 @@ import (
 // A Resource holds the parts of a declared resource that determine creation order.
 type Resource struct {
 	LogicalID, Type string
-	DependsOn       []string      // as declared
+	DependsOn       []string      // the DependsOn attribute from the template
 	References      []string      // ids that its properties refer to
 	Properties      *value.Object // unevaluated; used to infer dependencies that the template omits
 }
 
-// Creation returns the edges to wait for during creates and updates, and those to store as
-// dependencies. Unless declared is set, waits omits a DependsOn on network routing for a resource
-// that does not need the routes. recorded keeps it, for deletion order.
+// Creation returns two sets of edges: waits orders the creates and updates, and recorded is saved
+// in state to order later deletes.
+//
+// waits omits a DependsOn on a network route if the resource, such as an IAM role, can be created
+// without the route. Set declared to keep every DependsOn. recorded always keeps them.
 func Creation(resources []Resource, declared bool) (waits, recorded Edges, err error) {
 	types := map[string]string{}
 	for _, r := range resources {
@@ -77,7 +79,7 @@ func addHandlerRoutes(resources []Resource, waits, recorded Edges) {
 // Templates often omit that dependency, so the function could run without its permissions.
 func addHandlerPolicies(resources []Resource, waits Edges) {
 	byID := map[string]*Resource{}
-	policies := map[string][]string{} // by role
+	policies := map[string][]string{} // the policies attached to each role, by logical ID
 	for i := range resources {
 		byID[resources[i].LogicalID] = &resources[i]
 	}
@@ -100,7 +102,10 @@ func addHandlerPolicies(resources []Resource, waits Edges) {
 		}
 		seen := map[string]bool{r.LogicalID: true}
 		next := Mentioned(r.Properties.Value("ServiceToken"))
-		for range 4 { // follow at most four references: the service token, its function, that function's role policies, and the functions that they allow
+		// Search four levels deep from the ServiceToken. The handler function leads to other
+		// functions through its environment variables and its role's policies, possibly by way of a
+		// state machine.
+		for range 4 {
 			var found []string
 			for _, id := range next {
 				p := byID[id]
@@ -130,7 +135,8 @@ func addHandlerPolicies(resources []Resource, waits Edges) {
 	}
 }
 
-// Reaches reports whether from equals to or depends on it, directly or indirectly.
+// Reaches reports whether there is a chain of dependencies from the first ID to the second. An ID
+// reaches itself.
 func (e Edges) Reaches(from, to string) bool {
 	seen := map[string]bool{}
 	var visit func(id string) bool

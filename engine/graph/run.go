@@ -12,7 +12,7 @@ import (
 // A Task is an operation on one resource.
 type Task struct {
 	ID   string
-	API  string        // the API that it calls, for the limits of a Share
+	API  string        // the API that the task calls; a [Share] limits concurrency per API
 	Cost time.Duration // expected duration, used for priority
 	Run  func(context.Context) error
 }
@@ -44,10 +44,9 @@ type Options struct {
 	KeepGoing bool
 }
 
-// Run runs the tasks in an order that respects after and returns when all that
-// were started have ended. Among ready tasks the one at the head of the
-// longest chain starts first. Edges to ids that are not tasks are ignored, and
-// tasks on a cycle are never started.
+// Run starts each task when its dependencies, given by after, have succeeded. It returns when all
+// started tasks have ended. Of the ready tasks, the one with the longest chain of dependents starts
+// first. Edges to IDs that are not tasks are ignored, and tasks on a cycle are never started.
 func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string]Outcome {
 	s := newSchedule(tasks, after)
 	results := make(chan ended)
@@ -68,7 +67,8 @@ func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string
 				break
 			}
 			running++
-			// A panic in one task must not prevent recording the others.
+			// A panic becomes the task's error, so that the results of the other tasks are still
+			// recorded.
 			go func() { results <- ended{t.ID, routine.Try(func() error { return t.Run(ctx) })} }()
 		}
 		if stopped || opt.Limit > 0 && running >= opt.Limit {
@@ -84,7 +84,9 @@ func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string
 		case e := <-results:
 			running--
 			s.end(e)
-			opt.Share.queue(s, s.heads()) // announce the newly ready tasks first, so that they compete with other runs for the freed capacity
+			// Queue the newly ready tasks before releasing the finished task's capacity. Otherwise
+			// another run could take that capacity for a task of lower priority.
+			opt.Share.queue(s, s.heads())
 			opt.Share.give(s.tasks[e.id])
 			if e.err != nil && !opt.KeepGoing {
 				stopped = true
@@ -114,7 +116,8 @@ type ended struct {
 	err error
 }
 
-// A schedule is owned by the goroutine that calls Run.
+// A schedule tracks which tasks of one call to [Run] are waiting, ready or finished. Only the
+// goroutine that calls Run uses it.
 type schedule struct {
 	tasks      map[string]Task
 	position   map[string]int
@@ -177,8 +180,8 @@ func (s *schedule) enqueue(id string) {
 	s.ready[api] = slices.Insert(s.ready[api], i, id)
 }
 
-// heads returns the first ready task of each API. If that may not start, no
-// other task of its API may.
+// heads returns the highest-priority ready task of each API. Only these tasks need to be tried,
+// because a limit that blocks one also blocks the other tasks of its API.
 func (s *schedule) heads() (ids []string) {
 	for _, queue := range s.ready {
 		ids = append(ids, queue[0])

@@ -6,17 +6,20 @@ import (
 	"time"
 )
 
-// A Share holds concurrency limits that apply across several calls to [Run]. Tasks without an API,
-// such as nested stacks, are exempt, because they may run other tasks.
+// A Share holds concurrency limits that apply across several calls to [Run]. A task without an API,
+// such as a nested stack, does not count against the limits, because it may itself wait for tasks
+// that need the capacity.
 type Share struct {
 	limit, each int
 
 	mu      sync.Mutex
 	running int
 	calling map[string]int // tasks in progress, by API
-	freed   chan struct{}  // closed when a task ends, or more may start
+	freed   chan struct{}  // closed and replaced whenever a waiting task may be able to start
 	narrow  map[string]*reducedLimit
-	queued  map[*schedule]map[string]time.Duration // for each run and API, the longest expected time from a waiting task to the end of its dependents
+	// queued holds the highest priority among the waiting tasks, by run and API. A task's priority
+	// is the expected time from its start until its last dependent finishes.
+	queued map[*schedule]map[string]time.Duration
 }
 
 // A reducedLimit is the maximum number of concurrent tasks for an API that was recently throttled.
@@ -49,14 +52,14 @@ func (s *Share) Throttled(api string) {
 	})
 }
 
-// NewShare returns a Share that allows limit concurrent tasks in total, and each per API. 0 means
-// no limit.
+// NewShare returns a Share. limit is the maximum number of concurrent tasks in total, and each is
+// the maximum for one API. 0 means no limit.
 func NewShare(limit, each int) *Share {
 	return &Share{limit: limit, each: each, calling: map[string]int{}, narrow: map[string]*reducedLimit{}, queued: map[*schedule]map[string]time.Duration{}, freed: make(chan struct{})}
 }
 
-// queue records the tasks that a run is waiting to start. Across runs, the task with the longest
-// chain of dependents goes first.
+// queue records the tasks that a run is waiting to start. When several runs wait for the same API,
+// [Share.acquire] admits the task with the longest chain of dependents first.
 func (s *Share) queue(run *schedule, ids []string) {
 	if s == nil {
 		return
@@ -117,7 +120,8 @@ func (s *Share) wake() {
 	s.freed = make(chan struct{})
 }
 
-// changed is closed when the next task ends.
+// changed returns a channel that is closed when a waiting task may be able to start, for example
+// because another task has ended.
 func (s *Share) changed() <-chan struct{} {
 	if s == nil {
 		return nil

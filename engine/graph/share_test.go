@@ -50,7 +50,8 @@ func TestConcurrencyLimitsApplyAcrossRuns(t *testing.T) {
 				start := time.Now()
 				var wg sync.WaitGroup
 				wg.Go(func() { Run(t.Context(), resources(), nil, Options{Share: share}) })
-				wg.Go(func() { // a stack with a nested one
+				// The second run stands for a stack whose resources are all in a nested stack.
+				wg.Go(func() {
 					Run(t.Context(), []Task{{ID: "Nested", Run: func(ctx context.Context) error {
 						Run(ctx, resources(), nil, Options{Share: share})
 						return nil

@@ -9,18 +9,20 @@ type Rule int
 
 // The definitions of a destructive change.
 const (
-	// ForAlert selects the changes that can lose data or interrupt service, for the alert in
-	// reports and the fail-on input. Replacing an immutable revision, such as a Lambda version,
-	// does not count. Nor does retaining a resource, unless an empty data store takes its place.
+	// ForAlert selects the changes that can lose data or interrupt service. Reports show an alert
+	// for these changes, and the fail-on input can fail the run on them. Replacing an immutable
+	// revision, such as a Lambda version, does not count. Nor does retaining a resource, unless an
+	// empty data store takes its place.
 	ForAlert Rule = iota
-	// ForApproval follows the cdk CLI: every change that may replace, delete or retain a
-	// resource. It omits updates, and the cleanup after earlier runs, which no approval covers.
+	// ForApproval selects the changes that the cdk CLI considers destructive: all that may replace,
+	// delete or retain a resource. It omits updates. It also omits [plan.Plan.Cleanup], which
+	// finishes the work of earlier runs and is not subject to approval.
 	ForApproval
 )
 
 // Destructive returns the destructive changes of a plan, without those of its nested stacks. Each
-// change maps to the reasons why it is destructive, or to none if its action, such as a delete, is
-// the reason.
+// change maps to the reasons why it is destructive. The list is nil if the action itself, such as a
+// delete, is the reason.
 func Destructive(p *plan.Plan, rule Rule) map[*plan.Change][]string {
 	growth := map[string]int{}
 	for _, c := range p.Changes {

@@ -39,7 +39,9 @@ func reasons(c *plan.Change) (why []string) {
 			return []string{fmt.Sprintf("may hold data: %s", c.Action)}
 		}
 	case c.Action == plan.Create && c.Type == "Custom::LogRetention" && c.Desired.Has("RetentionInDays") && c.Desired.String("LogGroupName") != "":
-		return []string{"RetentionInDays may shorten data retention"} // the log group may already exist
+		// Although this custom resource is new, the log group that it configures may already hold
+		// logs.
+		return []string{"RetentionInDays may shorten data retention"}
 	case c.Action == plan.Create:
 		return nil
 	}
@@ -132,7 +134,7 @@ func length(v any, there bool, standard float64) float64 {
 
 func on(v any) bool {
 	text, _ := value.Text(v)
-	return strings.EqualFold(text, "true") || text == "ACTIVE" // the value that user pools use
+	return strings.EqualFold(text, "true") || text == "ACTIVE" // Cognito's DeletionProtection uses ACTIVE for true
 }
 
 func versioned(v any) bool {

@@ -104,7 +104,7 @@ func equalLists(shape *schema.Property, a, b []any) bool {
 next:
 	for i := range a {
 		for j := range b {
-			// Most lists keep their order, so try the same index first.
+			// Start the search at index i, because the two lists are usually in the same order.
 			j := (i + j) % len(b)
 			if !taken[j] && Equal(item, a[i], b[j]) {
 				taken[j] = true
@@ -157,7 +157,9 @@ func document(v any) any {
 	return v
 }
 
-// equalTexts compares a scalar with its string form, if the schema gives the property either type.
+// equalTexts reports whether one value is a number or boolean and the other is the same value as a
+// string, such as 30 and "30". The property's type in the schema must be the type of one of the
+// two.
 func equalTexts(shape *schema.Property, a, b any) bool {
 	if shape == nil {
 		return false
@@ -183,7 +185,7 @@ func equalPrefixes(a, b any) bool {
 	s, ok1 := a.(string)
 	t, ok2 := b.(string)
 	if !ok1 || !ok2 || strings.Count(s, ":") < 2 || strings.Count(t, ":") < 2 {
-		return false // fast path for other strings
+		return false // an IPv6 prefix has at least two colons, so skip parsing
 	}
 	p, err1 := netip.ParsePrefix(s)
 	q, err2 := netip.ParsePrefix(t)

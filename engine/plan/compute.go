@@ -19,7 +19,7 @@ type computation struct {
 	in      *Input
 	rows    []*row
 	byID    map[string]*row
-	readers map[string][]*row // by logical ID, the resources that refer to that resource
+	readers map[string][]*row // the resources that refer to each logical ID
 }
 
 // A row holds one resource's Change while it is computed, with the resource's declaration (want)
@@ -33,7 +33,8 @@ type row struct {
 	oldForm, newForm *value.Object // the properties, normalized for comparison
 }
 
-// Compute returns the plan for deploying in.
+// Compute returns the plan for a deploy, by comparing the template's resources and outputs with the
+// state in.Current.
 //
 // The error joins one error per invalid resource, such as an unsupported type or a duplicate
 // logical ID.
@@ -198,16 +199,19 @@ func (r *row) difference(name string) (PropertyChange, bool) {
 	case p.Incomparable:
 		p.MayReplace = true
 	case v == replaces && (equal || slices.Contains(r.want.Unresolved, name)):
-		p.MayReplace = true // the value may turn out unchanged
+		// The actual value is not known yet. If it turns out to be unchanged, no replacement is
+		// needed.
+		p.MayReplace = true
 	default:
 		p.Replaces, p.MayReplace = v == replaces, v == mayReplace
 	}
 	return p, true
 }
 
-// incomparable reports whether a masked value hides the need for a replacement: comparing the masks
-// requires none, but a different underlying value would. Types that publish a new version on every
-// change are exempt, because replacing them is harmless.
+// incomparable reports whether the need for a replacement depends on a masked secret. For example,
+// a queue name from a NoEcho parameter is "***" both in state and in the plan, but a different name
+// would replace the queue. Types that publish a new version on every change are exempt, because
+// replacing them is harmless.
 func (r *row) incomparable(name string, old, new side, open bool) bool {
 	other, masked := replaceMasks(new.v)
 	return open && masked && catalog.Of(r.Type).Replacement.AllExcept == nil &&
@@ -281,7 +285,8 @@ func (c *computation) route() (errs []error) {
 		default:
 			record := r.record
 			if record != nil && record.ResourceType != r.Type {
-				record = nil // the old resource's provider does not apply to the new type
+				// The type changed, so select the provider as for a new resource.
+				record = nil
 			}
 			route, err := c.in.Route(r.want, r.Desired, record)
 			if err != nil {

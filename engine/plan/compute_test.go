@@ -141,7 +141,7 @@ func TestMaskHidesAReplacement(t *testing.T) {
 	}
 }
 
-// ref makes a resource with one property that refers to another resource.
+// ref returns a resource with one property that refers to another resource.
 func ref(t testing.TB, id, typ, property, resolved, written string, refs ...Reference) Resource {
 	return Resource{
 		LogicalID: id, Type: typ,
@@ -363,7 +363,7 @@ func TestNestedStackChangesUpdateTheParent(t *testing.T) {
 	}
 }
 
-// randomValue makes values of every kind, function calls among them.
+// randomValue returns a random JSON value, which may contain intrinsic functions.
 func randomValue(r *rand.Rand, depth int) any {
 	switch n := r.IntN(8); {
 	case depth > 0 && n == 0:
@@ -407,7 +407,7 @@ func randomInput(r *rand.Rand) Input {
 	return in
 }
 
-// recordAfter is what a deploy of in would record.
+// recordAfter returns the state that results from deploying the given input.
 func recordAfter(in Input) *state.Record {
 	r := state.NewRecord(in.Stack, in.Region)
 	for _, want := range in.Desired {
@@ -460,7 +460,7 @@ func snapshot(in Input) (list []string) {
 	for _, o := range in.Outputs {
 		list = append(list, o.Name, value.JSON(o.Value))
 	}
-	// The record's map has no order.
+	// Sort, because in.Current.Resources is a map and has no fixed order.
 	slices.Sort(list)
 	return list
 }

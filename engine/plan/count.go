@@ -2,7 +2,8 @@ package plan
 
 import "slices"
 
-// Counts holds the number of changes per action. A change to policies alone counts as an update.
+// Counts holds the number of changes per action. A change to only DeletionPolicy or
+// UpdateReplacePolicy counts as an update.
 type Counts map[Action]int
 
 // Counts counts the plan's changes, excluding nested stacks.
@@ -30,12 +31,12 @@ func (n Counts) Add(m Counts) {
 	}
 }
 
-// Changed tells whether anything differs: a resource, its location, a policy, an output, or
-// any of that in a child. Cleanup counts too.
+// Changed reports whether the plan or a nested stack's plan has anything to do: a change to a
+// resource or an output, a move, or an entry in Cleanup.
 func (p *Plan) Changed() bool { return len(p.Cleanup) > 0 || p.Approvable() }
 
-// Approvable reports whether the plan has changes for a reviewer to approve. Unlike Changed, it
-// ignores the stack's own Cleanup, which only finishes what earlier runs began.
+// Approvable reports whether the plan has changes for a reviewer to approve. Unlike [Plan.Changed],
+// it ignores p.Cleanup, which only removes resources that earlier runs left behind.
 func (p *Plan) Approvable() bool {
 	return len(p.Outputs)+len(p.Moves) > 0 || slices.ContainsFunc(p.Children, (*Plan).Changed) ||
 		slices.ContainsFunc(p.Changes, func(c *Change) bool { return c.Action != NoChange })

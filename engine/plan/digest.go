@@ -17,17 +17,18 @@ import (
 // each change's physical ID, properties, policies and provider; the outputs; and nested plans.
 //
 // Reviewers approve the digest. An approved deploy plans again under the lock and continues only if
-// the digest matches. It therefore includes everything that can affect a resource, and excludes
-// ordering, time and unchanged resources. Values are hashed individually and cannot be recovered,
-// but salt the digest before publishing it if they could be guessed.
+// the digest matches. The digest therefore includes everything that can affect a resource, and
+// excludes ordering, time and unchanged resources. Values are hashed individually and cannot be
+// recovered, but salt the digest before publishing it if they could be guessed.
 func (p *Plan) Digest() string {
 	d := digest{sha256.New()}
 	d.plan(p)
 	return hex.EncodeToString(d.Sum(nil))
 }
 
-// Note stores in c.Behind an input that the plan does not display, so that the plan's digest
-// changes when that input does.
+// Note adds a value to [Change.Behind], so that [Plan.Digest] changes when the value does. Use it
+// for a value that affects the change but is not displayed, such as a parameter inside an
+// unevaluated function.
 func (c *Change) Note(name string, v any) {
 	if c.Behind == nil {
 		c.Behind = map[string]any{}
@@ -79,7 +80,9 @@ func (d digest) change(c *Change) {
 		d.text("recreate", string(c.Recreate))
 	}
 	d.behind(c.Behind)
-	if c.Action == Create || len(c.Properties) == 1 && c.Properties[0].New == c.Type { // a type change also creates a resource
+	// Hash all properties of a new resource. The second condition matches a change of resource
+	// type, which also creates a resource.
+	if c.Action == Create || len(c.Properties) == 1 && c.Properties[0].New == c.Type {
 		d.text("create", sum(c.Desired, true))
 	}
 	for _, p := range sortedBy(c.Properties, func(p PropertyChange) string { return p.Path }) {

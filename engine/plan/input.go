@@ -9,17 +9,17 @@ import (
 // An Input holds the arguments of Compute.
 type Input struct {
 	Stack, Region string
-	Current       *state.Record // nil: nothing is deployed
+	Current       *state.Record // nil if the stack is not deployed
 	Desired       []Resource    // resources whose conditions are true, in template order
 	Outputs       []Output
 
-	// SecretBearing is set if the template references secrets. Output values in older state may
-	// then contain them.
+	// SecretBearing is set if the template references secrets. The plan then takes care not to show
+	// stored output values that an older release may have saved in plaintext.
 	SecretBearing bool
 
-	// Route selects the provider of a resource to create, update or replace; row is nil for a new
-	// resource. Compute collects the errors of all resources. If Route is nil, resources keep their
-	// stored provider and new ones use the SDK.
+	// Route selects the provider of a resource to create, update or replace; row is its state
+	// entry, or nil for a new resource. Compute collects the errors of all resources. If Route is
+	// nil, resources keep their stored provider and new ones use the SDK.
 	Route func(want *Resource, properties *value.Object, row *state.Resource) (Route, error)
 	// Schema looks up a type's schema. If it is nil, the embedded schemas are used.
 	Schema func(typ string) (*schema.Type, bool)
@@ -32,26 +32,30 @@ type Resource struct {
 	// Properties are resolved as far as possible at plan time. As in state, secrets appear as their
 	// expressions and NoEcho values are masked. Unknown values remain {"Ref": …} or {"Fn::…": …}.
 	Properties *value.Object
-	// Written holds the unevaluated properties from the template. They stand in for values that
-	// depend on a changing resource. Default: Properties.
+	// Written holds the unevaluated properties from the template. If a value depends on a resource
+	// that is changing, the plan shows the expression from Written instead of the outdated value.
+	// If Written is nil, Properties is used.
 	Written *value.Object
 	// References lists the references in each top-level property.
 	References map[string][]Reference
 
-	DeletionPolicy, UpdateReplacePolicy string // "": none
+	DeletionPolicy, UpdateReplacePolicy string // "" if not declared
 
-	Recreate Recreation // "": replace only if the properties require it
-	Restores string     // see [Change.Restores]; if set, any change is a replacement
+	Recreate Recreation // "" unless the user requested a replacement
+	// Restores is the value for [Change.Restores]. If it is set, any change to the resource is
+	// planned as a replacement.
+	Restores string
 	// ChildChanged is set if a nested stack has changes, whether or not its own properties do.
 	ChildChanged bool
-	// Steady lists the attributes of a nested stack that its plan does not change.
+	// Steady lists, for a nested stack, the attributes (Outputs.Name) whose values stay the same
+	// when the nested stack is updated.
 	Steady []string
 
 	// The following fields list top-level property names.
-	Unresolved []string // unknown at plan time, although they contain no intrinsic
-	Secret     []string // must not be displayed
-	Supplied   []string // hold the value of a NoEcho parameter that this run was given
-	Uncertain  []string // were sent by an operation whose outcome is unknown
+	Unresolved []string // properties that are unknown at plan time, even if they contain no intrinsic
+	Secret     []string // properties that must not be displayed
+	Supplied   []string // properties that use a NoEcho parameter passed to this run
+	Uncertain  []string // properties that an earlier run sent to AWS without learning the outcome
 }
 
 // A Reference refers to another resource: by Ref if Attribute is "", otherwise by Fn::GetAtt. An
@@ -63,14 +67,16 @@ type Output struct {
 	Name       string
 	Value      any  // the unevaluated expression if Unresolved
 	Unresolved bool // unknown until the deploy
-	Upstream   bool // Unresolved, and depends on a stack deployed earlier or on a parameter that is not known yet
+	// Upstream is set if the value is unresolved and depends on a stack that is deployed before
+	// this one, or on a parameter that is not known yet.
+	Upstream   bool
 	Secret     bool // the value holds a secret
 	References []Reference
 
 	Exported         bool
 	ExportName       string // "" if ExportUnresolved
 	ExportUnresolved bool
-	ExportSecret     bool // the name holds a secret; it is not published
+	ExportSecret     bool // the export name contains a secret, so the export is not published
 }
 
 func (in *Input) schemaOf(typ string) *schema.Type {

@@ -28,7 +28,8 @@ func noValue(v any) bool {
 	return ok && o.Len() == 1 && o.String("Ref") == "AWS::NoValue"
 }
 
-// reads reports whether v references an ID or attribute that producer changes.
+// reads reports whether v has a Ref, Fn::GetAtt or Fn::Sub whose result may change because of
+// producer, the planned change to another resource.
 func reads(v any, producer *Change) bool {
 	moves := func(reference string) bool {
 		id, attribute, _ := strings.Cut(reference, ".")

@@ -26,11 +26,13 @@ func (m Move) Involves(stack string) bool {
 	return m.From.TopStack() == stack || m.To.TopStack() == stack
 }
 
-// A PossibleMove pairs planned removals with planned creates of the same type.
+// A PossibleMove pairs planned removals with planned creates of the same type, which suggests that
+// the user renamed or moved the resources.
 type PossibleMove struct {
 	From, To []Location
 	Type     string
-	// Guess is set if neither the properties nor an earlier move show that they are the same resource.
+	// Guess is set if the pairing is uncertain: neither the properties nor an earlier move show
+	// that From and To are the same resource.
 	Guess bool
 }
 

@@ -33,14 +33,18 @@ func PhysicalName(stack, logicalID, typ string, properties *value.Object) Name {
 		return Name{Property: r.Property, Value: text, Shared: r.shared}
 	}
 	if prefix, ok := properties.Get(r.Property + "Prefix"); ok && !noValue(prefix) {
-		return Name{} // AWS derives the name from a BucketNamePrefix, and rejects both together
+		// If a property such as BucketNamePrefix is set, AWS generates the name. It rejects a
+		// request that has both a prefix and a name.
+		return Name{}
 	}
 	if fifo, _ := value.Text(properties.Value(r.fifo)); strings.EqualFold(fifo, "true") {
 		r.Suffix = ".fifo"
 	}
 	if typ == "AWS::S3Express::DirectoryBucket" { // https://docs.aws.amazon.com/AmazonS3/latest/userguide/directory-bucket-naming-rules.html
 		r.Suffix = "--" + properties.String("LocationName") + "--x-s3"
-		r.Max = max(r.Max, len(r.Suffix)+10) // leave an overlong location for AWS to reject
+		// If LocationName is far too long, raise the limit so that Generate still has room for its
+		// hash. AWS then rejects the name.
+		r.Max = max(r.Max, len(r.Suffix)+10)
 	}
 	return Name{Property: r.Property, Value: r.Generate(stack, logicalID), Generated: true, Shared: r.shared}
 }
@@ -51,8 +55,8 @@ type NameRule struct {
 	Max      int
 	Lower    bool
 	Also     string // characters allowed in addition to letters, digits and "-"
-	Letter   bool   // must start with a letter
-	Suffix   string // counted in Max
+	Letter   bool   // the name must start with a letter
+	Suffix   string // appended to the name, and counted in Max
 
 	shared   bool     // see Name.Shared
 	fifo     string   // the property that makes a queue or topic FIFO, whose name must end in .fifo
@@ -80,7 +84,7 @@ func (r NameRule) clean(name string) string {
 		name = strings.ToLower(name)
 	}
 	var b strings.Builder
-	dash := true // drop a leading dash
+	dash := true // starts as true so that the name cannot begin with a dash
 	for _, c := range name {
 		switch {
 		case c >= 'a' && c <= 'z', c >= 'A' && c <= 'Z', c >= '0' && c <= '9', c < 0x80 && strings.ContainsRune(r.Also, c):

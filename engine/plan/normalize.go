@@ -5,8 +5,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// normalize normalizes properties before comparison, because state can hold values that a provider
-// added to its request. Apply it to both sides. It returns its argument if nothing needs to change.
+// normalize rewrites properties so that equivalent forms compare as equal. State can hold values
+// that the template lacks because a provider added them to its request, such as the filter of an S3
+// lifecycle rule. Apply normalize to both the stored and the desired properties. It returns its
+// argument if nothing needs to change.
 func normalize(typ string, properties *value.Object) *value.Object {
 	properties = WithoutDefaults(typ, properties)
 	if f := forms[typ]; f != nil {

@@ -26,13 +26,15 @@ func (c *computation) outputs() []OutputChange {
 	for _, o := range c.in.Outputs {
 		switch {
 		case !o.Exported, o.ExportSecret, declared[o.ExportName]:
-			continue // outputs and exports share one map in state, so an export named like an output is skipped too
+			// An export that has the name of an output is skipped, because state keeps outputs and
+			// exports in one map.
+			continue
 		case o.ExportUnresolved:
 			exportUnknown = true
 			continue
 		case c.in.SecretBearing && !c.recordedOutput(o.ExportName).has:
-			// If the template has secrets, hide a new export name until a deploy has verified that
-			// it contains none.
+			// The template has secrets, and this new export name could contain one. Leave the name
+			// out of the plan until a deploy has checked it.
 			declared[o.ExportName] = true
 			continue
 		}
@@ -50,8 +52,8 @@ func (c *computation) outputs() []OutputChange {
 	})
 	for k, v := range c.in.Current.Outputs.All() {
 		export := slices.Contains(c.in.Current.ExportNames, k)
-		// Do not report an export as removed while some export name is unresolved: it may resolve
-		// to k.
+		// While any export name in the template is unresolved, do not report a stored export as
+		// removed, because the unresolved name may turn out to be k.
 		if declared[k] || exportUnknown && (export || c.in.Current.ExportNames == nil) {
 			continue
 		}
@@ -94,8 +96,9 @@ func (c *computation) recordedOutput(name string) (s side) {
 	return s
 }
 
-// output compares one declared output or its export. An output that is unresolved, or that
-// references a resource, also counts as changed if its source changes.
+// output compares one output or export with its stored value, and reports whether it changes. Even
+// if the value is equal or not known yet, it counts as changed when it comes from a resource or
+// stack that is changing.
 func (c *computation) output(name string, o Output, export bool) (OutputChange, bool) {
 	old := c.recordedOutput(name)
 	change := OutputChange{
@@ -120,8 +123,9 @@ func (c *computation) output(name string, o Output, export bool) (OutputChange, 
 func (c *computation) changing(refs []Reference) bool {
 	return slices.ContainsFunc(refs, func(ref Reference) bool {
 		r := c.byID[ref.LogicalID]
-		// Even an unchanged resource counts if the CloudFormation provider manages it, because that
-		// provider obtains an attribute only in the first deploy that refers to it.
+		// A resource that is provisioned through CloudFormation counts as changing even if it has
+		// no planned change. Its attributes become known only during the first deploy that refers
+		// to them.
 		return r != nil && (r.Action != NoChange || r.Route.ProvisionedBy == state.ByCloudFormation)
 	})
 }

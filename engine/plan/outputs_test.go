@@ -12,7 +12,7 @@ func TestPlanListsOutputAndExportChanges(t *testing.T) {
 	const unresolvedValue = `{"Fn::GetAtt":["R","Arn"]}`
 	for _, c := range []struct {
 		rule     string
-		recorded string // the record's outputs
+		recorded string // the outputs in state, as JSON
 		exports  []string
 		replaced bool // whether resource R is replaced or unchanged
 		secrets  bool

@@ -1,16 +1,18 @@
 // Package plan computes the changes that a deploy would make, by comparing a template with state
 // property by property.
 //
-// The package is pure and does not modify its inputs. The log, the comment, the JSON, the digest
-// and the executor all use the same Plan, so they cannot disagree.
+// The package does no I/O and does not modify its inputs. The log, the pull request comment, the
+// JSON output, the approval digest and the deploy itself all use the same Plan, so they cannot
+// disagree.
 //
 // It compares the properties last sent to AWS with the template's properties, resolved as far as
-// possible, and does not call AWS. A plan can therefore overstate: a change that only follows from
-// another is checked again once values are known, and dropped if they are equal. A plan never
-// understates. If it cannot tell whether a change replaces a resource, the action is MayReplace.
+// possible. A plan can therefore list changes that turn out to be unnecessary. For example, a
+// property that refers to a replaced resource is planned as a change; the deploy compares it again
+// once the value is known, and skips it if it is equal. A plan never omits a change. If it cannot
+// tell whether a change replaces a resource, the action is MayReplace.
 //
-// Plans hold no secrets: the caller passes both sides in their stored form, with expressions in
-// place of secrets.
+// Plans hold no secrets: the caller passes the old and new properties as state stores them, with
+// dynamic references or masks in place of secrets.
 package plan
 
 import (
@@ -28,9 +30,9 @@ const (
 	Create     Action = "create"
 	Update     Action = "update"
 	Replace    Action = "replace"
-	MayReplace Action = "may-replace" // decided when values are known
+	MayReplace Action = "may-replace" // an update or a replacement, decided during the deploy
 	Delete     Action = "delete"
-	Retain     Action = "retain" // gone from the template, kept in AWS by its policy
+	Retain     Action = "retain" // removed from the template, but kept in AWS by its DeletionPolicy
 	NoChange   Action = "none"
 )
 
@@ -38,7 +40,8 @@ const (
 // it.
 type Recreation string
 
-// The kinds of recreation. Those that name a provider apply only to a resource that has changes.
+// The kinds of recreation. Recreate always replaces the resource. The other two also select its
+// provider, and take effect only if the resource has other changes.
 const (
 	Recreate                Recreation = "recreate"
 	RecreateViaCloudControl Recreation = "recreate via CC API"
@@ -48,17 +51,18 @@ const (
 // A Consent is a way for the user to allow a change that loses data.
 type Consent string
 
-// The kinds of consent.
+// The ways to allow a change that loses data.
 const (
 	ConsentToDelete  Consent = "delete"                    // given by adding the resource to the mapping file's delete list
 	ConsentToReplace Consent = "force-stateful-recreation" // given by naming the resource in the force-stateful-recreation input
 )
 
-// An Exchange says whether an empty data store takes the place of one that is retained or
-// snapshotted. The data survives, but the app no longer has it. The zero value is no exchange.
+// An Exchange says whether a change switches the app to a new, empty data store while the old store
+// is retained or snapshotted, as when a table with the Retain policy gets a new logical ID. The
+// data survives, but the app no longer uses it. The zero value means no such switch.
 type Exchange string
 
-// The kinds of exchange.
+// The values of [Exchange].
 const (
 	Exchanged      Exchange = "expected" // an empty store takes the old one's place; this counts as destructive
 	MayBeExchanged Exchange = "possible" // an empty store may take the old one's place; this causes only a warning
@@ -70,28 +74,32 @@ type Plan struct {
 	Account       string    // "" if the plan was computed without calling AWS
 	Changes       []*Change // template order, then deletions in state order; includes NoChange entries
 	Outputs       []OutputChange
-	Children      []*Plan // nested stacks, if requested
-	// Cleanup deletes or retains the instances that unfinished runs left outside state:
-	// replaced resources, and the results of unconfirmed creates, which have no PhysicalID
-	// and may not exist. Their logical IDs can repeat, and can also be in Changes.
+	Children      []*Plan // the plans of nested stacks, if requested
+	// Cleanup lists the resources that unfinished runs left behind, which the deploy will delete or
+	// retain. They are replaced resources that await deletion, and resources whose create never got
+	// a response. The latter have no PhysicalID and may not exist. A logical ID can appear several
+	// times, and also in Changes.
 	Cleanup []*Change
 	// Moves lists the resources that move into, out of or within a top-level stack and its nested
 	// stacks. Changes is relative to the state after the moves.
 	Moves []Move
-	// EmptyStores are the data stores that a new top-level stack and its nested stacks create without data.
+	// EmptyStores lists the data stores, such as tables, that start out empty in the first deploy
+	// of a top-level stack. It includes those in nested stacks.
 	EmptyStores []Location
 	// FromTemplates marks a comparison of two unevaluated templates, made without state or AWS.
 	// Such a plan cannot be approved.
 	FromTemplates bool
-	// Behind holds the inputs of outputs and export names that are not displayed, so that the
-	// digest covers them.
+	// Behind holds the template expressions of export names and unresolved outputs, and the values
+	// that they read, such as parameters. These are not displayed, but [Plan.Digest] covers them.
 	Behind map[string]any
-	// Expressions are the sources of the plan's values, by Resources.ID.Property,
-	// Outputs.Name or Exports.Name. Only previews of stacks with a deployment record have them.
+	// Expressions holds the template expressions that the plan's values come from, for comparison
+	// with a reviewed plan. Keys have the form Resources.ID.Property, Outputs.Name or Exports.Name.
+	// It is set only by plan-only runs, for stacks that a GitHub workflow has deployed before.
 	Expressions map[string]Expression `json:"-"`
 }
 
-// An Expression is a value as written in the template, with its conditions decided.
+// An Expression is a value as written in the template, except that each Fn::If is replaced by the
+// branch that applies.
 type Expression struct {
 	Written any
 	Inputs  map[string]any // the parameters, mappings and imports that it reads, if known
@@ -103,13 +111,13 @@ type Change struct {
 	Type       string
 	Path       string // aws:cdk:path, "" when unknown
 	Action     Action
-	PhysicalID string // of the existing resource
+	PhysicalID string // the ID of the existing resource, if there is one
 	Properties []PropertyChange
 	Attributes []AttributeChange
 	Route      Route
-	Steady     []string // the attributes of a nested stack that its plan does not change
-	// Behind holds the inputs of intrinsics that are displayed unevaluated, under arbitrary keys.
-	// Only the digest uses it.
+	Steady     []string // for a nested stack, the attributes (Outputs.Name) that keep their values
+	// Behind holds values that affect the change but are not displayed, such as a parameter inside
+	// an unevaluated function. They are only hashed, as in [Plan.Digest]. The keys are arbitrary.
 	Behind map[string]any `json:"-"`
 
 	// Desired holds the properties, with intrinsics left in place of unknown values. It is nil for
@@ -125,16 +133,18 @@ type Change struct {
 	// Refused is the reason, if known at plan time, why a deploy will reject this replacement or
 	// possible replacement. Otherwise it is "".
 	Refused string
-	// Needs is the consent to data loss that the user has yet to give for this change, or "".
+	// Needs says how the user must allow this change, which loses data, before it can be deployed.
+	// It is "" if no permission is needed or the user has given it.
 	Needs Consent
-	// Exchange says whether an empty data store takes the place of one that is kept. It is set on
-	// the old store's removal or replacement or, if that store's stack is not in the assembly, on
-	// the new store's create.
+	// Exchange says whether the app switches to an empty data store while the old store is retained
+	// or snapshotted. It is set on the change that removes or replaces the old store. If the old
+	// store's stack is not in the assembly, it is set on the new store's create.
 	Exchange Exchange
 	// DeletesFirst is set if a replacement deletes the old resource before it creates the new one.
 	DeletesFirst bool
-	// Restores is the physical ID of the replaced resource that a replacement puts back
-	// instead of creating one, or "".
+	// Restores is the physical ID of an existing resource that this replacement reuses instead of
+	// creating a new one, or "". That happens when the template is reverted while the resource that
+	// an earlier run replaced still awaits deletion.
 	Restores string
 	// Recreate is the recreation that the user requested, or "".
 	Recreate Recreation
@@ -142,11 +152,13 @@ type Change struct {
 	Pending string
 	// Untold is set on a nested stack whose changes cannot be determined before the deploy.
 	Untold bool
-	// AtStake lists the stateful resources of a nested stack that may be removed when its changes
-	// cannot be determined (see Untold), with paths as their logical IDs. Definite removals are in
-	// the nested plan.
+	// AtStake is set on a nested stack whose changes cannot be determined (see Untold). It lists
+	// the data stores in that stack that the deploy might remove, with paths such as Nested/Table
+	// as logical IDs. Removals that are certain are in the nested stack's plan instead.
 	AtStake []*Change `json:"-"`
-	// MinimalUpdates and CorrectedRemovals select the outcomes of [Change.Removals], as in provider.Request.
+	// MinimalUpdates and CorrectedRemovals mirror the fields of provider.Request. They affect
+	// whether a property that was removed from the template is reset or keeps its value, which
+	// [Change.Removals] predicts.
 	MinimalUpdates    bool `json:"-"`
 	CorrectedRemovals bool `json:"-"`
 	// Retyped is the type of the existing resource, if it differs from Type.
@@ -161,22 +173,29 @@ func (c *Change) OldType() string { return cmp.Or(c.Retyped, c.Type) }
 
 // A PropertyChange is a difference in one top-level property.
 type PropertyChange struct {
-	Path         string // the property's name
-	Old, New     any    // complete values; an absent one is nil, with HasOld or HasNew unset
-	HasOld       bool
-	HasNew       bool
-	Replaces     bool // requires replacement
-	MayReplace   bool
-	Propagated   bool // changes only because a referenced resource is replaced
-	Carried      bool // changes only because a referenced attribute is updated in place
-	Stale        bool // the property has a change of its own, and New still shows the old value of a reference that will also change
-	Unresolved   bool // New still holds intrinsics
-	Secret       bool // a value that must not be shown
-	NoEcho       bool // depends on a NoEcho parameter supplied to this run, so it cannot be compared
-	Incomparable bool // a masked value may require replacement; a deploy rejects the change
+	Path       string // the property's name
+	Old, New   any    // the whole old and new values; HasOld and HasNew say whether each is present
+	HasOld     bool
+	HasNew     bool
+	Replaces   bool // requires replacement
+	MayReplace bool
+	Propagated bool // changes only because a referenced resource is replaced
+	Carried    bool // changes only because a referenced attribute is updated in place
+	// Stale is set if New is partly outdated: the property was edited, but also refers to a value
+	// that this deploy will change, and New still shows the current value.
+	Stale      bool
+	Unresolved bool // New still holds intrinsics
+	Secret     bool // a value that must not be shown
+	// NoEcho is set if the property uses a NoEcho parameter passed to this run. State has only a
+	// mask to compare with, so the property counts as changed.
+	NoEcho bool
+	// Incomparable is set if the need for a replacement depends on a masked value, which cannot be
+	// compared. A deploy rejects such a change.
+	Incomparable bool
 	Uncertain    bool // an earlier run sent the change, and its outcome is unknown
 
-	// Partial is an unresolved New with its known references filled in, or nil. It is only for display.
+	// Partial is a copy of an unresolved New in which the references that are already known are
+	// filled in, or nil. It is only for display.
 	Partial any `json:"-"`
 }
 
@@ -190,8 +209,8 @@ type Route struct {
 	ProvisionedBy string
 	// Unhandled are the properties that the SDK provider does not handle.
 	Unhandled []string
-	Sticky    bool // state records Cloud Control, so the resource keeps using it
-	Returning bool // will move back to the SDK provider
+	Sticky    bool // the resource stays with Cloud Control because Cloud Control already manages it
+	Returning bool // the resource moves from Cloud Control back to the SDK provider
 }
 
 // An OutputChange is a change to one output or export.
@@ -219,7 +238,8 @@ func (p *Plan) Change(logicalID string) *Change {
 // AllChanges returns Changes followed by Cleanup.
 func (p *Plan) AllChanges() []*Change { return slices.Concat(p.Changes, p.Cleanup) }
 
-// MetadataOnly reports whether the change only updates state.
+// MetadataOnly reports whether only DeletionPolicy or UpdateReplacePolicy changes, which needs an
+// update to state but no call to the resource's API.
 func (c *Change) MetadataOnly() bool {
 	return c.Action == Update && len(c.Properties) == 0 && len(c.Attributes) > 0 && !c.ChildChanged
 }

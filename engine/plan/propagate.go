@@ -45,7 +45,9 @@ func (r *row) propagateFrom(producer *row) bool {
 			return ref.LogicalID == producer.LogicalID && producer.Moves(ref.Attribute)
 		})
 		if !fed || !r.Desired.Has(property) {
-			continue // unaffected, or removed by a condition
+			// The producer's change does not affect this property, or a condition has removed the
+			// property.
+			continue
 		}
 		ahead, whole := unresolve(r.Desired.Value(property), written.Value(property), producer.Change)
 		if r.record == nil || r.record.ResourceType != r.Type {
@@ -71,7 +73,7 @@ func (r *row) propagateFrom(producer *row) bool {
 			if v >= mayReplace && !p.Replaces && !p.MayReplace {
 				p.MayReplace, changed = true, true
 			}
-			continue // the property already has its own change
+			continue // the property changes in its own right, so it is not marked as propagated
 		}
 		p := &r.Properties[i]
 		before := *p
@@ -89,8 +91,10 @@ func (r *row) propagateFrom(producer *row) bool {
 	return changed
 }
 
-// setPredicted sets a property's predicted value and notes the current one for the digest. A nested
-// stack keeps its value, because its parameters are tracked individually.
+// setPredicted sets a desired property to v, in which the references that will change are
+// unevaluated. The previous value is kept in [Change.Behind], so that the plan's digest still
+// covers it. A nested stack's property is left as it is, because its parameters are tracked
+// individually.
 func (r *row) setPredicted(property string, v any) {
 	if _, noted := r.Behind[property]; !noted {
 		r.Note(property, r.Desired.Value(property))
@@ -100,8 +104,10 @@ func (r *row) setPredicted(property string, v any) {
 	}
 }
 
-// unresolve restores the intrinsics that depend on producer's change in place of their current
-// values. whole is false if conditions prevent matching a value to its intrinsic.
+// unresolve takes an evaluated value (now) and its template expression (written). Each part of now
+// that producer's change will make outdated is replaced by the intrinsic function that it came
+// from. whole is false if some such part could not be matched to its function, for example because
+// of an Fn::If.
 func unresolve(now, written any, producer *Change) (v any, whole bool) {
 	if !reads(written, producer) {
 		return now, true
@@ -156,7 +162,9 @@ func (c *Change) Moves(attribute string) bool {
 		source := attributes.RefSource(c.Type, c.Desired)
 		return source != "" && c.Moves(source)
 	}
-	names := append(strings.Split(attribute, "."), catalog.Of(c.Type).AttributeSources[attribute]...) // Endpoint.Port reflects the property Port
+	// An attribute changes if a part of its name is a changed property: Endpoint.Port changes with
+	// Port. The type's catalog entry can list further properties that affect the attribute.
+	names := append(strings.Split(attribute, "."), catalog.Of(c.Type).AttributeSources[attribute]...)
 	return slices.ContainsFunc(c.Properties, func(p PropertyChange) bool { return slices.Contains(names, p.Path) })
 }
 

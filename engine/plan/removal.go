@@ -13,8 +13,8 @@ import (
 // template.
 type Removal struct {
 	Path  string // member names joined by dots
-	Kept  bool   // AWS keeps Value; otherwise the property is reset to it
-	Value any    // nil if it is cleared
+	Kept  bool   // true if AWS keeps the old value, false if the property is reset
+	Value any    // the value in AWS after the update; nil if the property is cleared
 }
 
 // Removals returns what happens in AWS, where that is known, to each part of property p that the
@@ -37,7 +37,8 @@ func (c *Change) Removals(p PropertyChange) (removals []Removal) {
 	return removals
 }
 
-// attributeRemovals returns an outcome for each key that left a list of attributes.
+// attributeRemovals implements [Change.Removals] for a property that is a list of Key and Value
+// pairs. It describes each key that was removed from the list.
 func (c *Change) attributeRemovals(list catalog.AttributeList, p PropertyChange) (removals []Removal) {
 	old, _ := byKey(p.Old)
 	new, known := byKey(p.New)
@@ -80,7 +81,7 @@ func appendOutcome(removals []Removal, path string, row catalog.Removal, old any
 	return removals
 }
 
-// KeepsValue reports whether a property left the template and is unchanged in AWS.
+// KeepsValue reports whether a property was removed from the template but keeps its value in AWS.
 func (c *Change) KeepsValue(p PropertyChange) bool {
 	return c.Action == Update && slices.ContainsFunc(c.Removals(p), func(r Removal) bool { return r.Kept && r.Path == p.Path })
 }

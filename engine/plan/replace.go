@@ -18,14 +18,15 @@ const (
 	replaces
 )
 
-// A side is a property's value on one side of a comparison.
+// A side is the old or the new value of a property. has is false if the property is absent.
 type side struct {
 	v   any
 	has bool
 }
 
-// judge returns the verdict for a changed property. The catalog's rules take precedence, because
-// they are more accurate than the schemas. Otherwise the schema's create-only paths decide.
+// judge determines whether changing a property requires replacement. A rule in the type's [catalog]
+// entry takes precedence, because those rules are more accurate than the CloudFormation schemas.
+// Without a rule, the schema's create-only properties decide.
 func judge(typ string, shape *schema.Type, property string, old, new side) verdict {
 	if custom(typ) {
 		return inPlace // the handler signals a replacement by returning a new ID
@@ -48,8 +49,9 @@ func judge(typ string, shape *schema.Type, property string, old, new side) verdi
 	return judgeBySchema(shape, property, old, new)
 }
 
-// createOnlyVerdict returns the verdict for a changed create-only value. An unresolved value may turn out
-// unchanged.
+// createOnlyVerdict determines whether a changed create-only property requires replacement. It
+// returns mayReplace if the new value is unresolved, because that value may turn out to equal the
+// old one.
 func createOnlyVerdict(new side) verdict {
 	if new.has && Unresolved(new.v) {
 		return mayReplace
@@ -77,8 +79,9 @@ func judgeBySchema(t *schema.Type, property string, old, new side) verdict {
 	return worst
 }
 
-// judgePath compares the values at a create-only path. A path through a list counts as changed,
-// because elements cannot be matched.
+// judgePath determines whether a change requires replacement by comparing the values at a
+// create-only path inside the property. If the path leads through a list, it counts as changed,
+// because old and new elements cannot be paired.
 func judgePath(shape *schema.Property, path []string, old, new side) verdict {
 	if Intrinsic(old.v) || Intrinsic(new.v) {
 		return mayReplace
@@ -110,9 +113,10 @@ func member(o *value.Object, name string) side {
 	return side{v, has}
 }
 
-// judgeDependent returns the verdict for a property that references a changing resource; written is its
-// unevaluated value. An unconditional catalog rule gives a definite replacement. The schema gives
-// only a possible one, because the value may stay the same.
+// judgeDependent determines whether a property requires replacement because it refers to a resource
+// that is changing. written is the property's unevaluated value. The replacement is certain only if
+// the type's [catalog] entry says that the property always replaces. A create-only property in the
+// schema gives mayReplace, because its value may stay the same.
 func judgeDependent(typ string, shape *schema.Type, property string, written any, producer *Change) verdict {
 	if custom(typ) {
 		return inPlace

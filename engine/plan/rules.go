@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// conditional judges a change of a property that replaces only under a condition.
+// conditional determines whether a change requires replacement under a conditional rule, such as
+// "only if the property is added or removed".
 func conditional(c catalog.Condition, old, new side) verdict {
 	switch c.When {
 	case catalog.PresenceDiffers:
@@ -20,8 +21,8 @@ func conditional(c catalog.Condition, old, new side) verdict {
 	return whenElement(c.Key, c.Member, c.When == catalog.ElementRemoved)(old, new)
 }
 
-// RemovableInPlace reports whether a property that only a create can set may
-// leave the template without a replacement, as a database's source snapshot may.
+// RemovableInPlace reports whether a create-only property can be removed from the template without
+// replacing the resource. An example is the snapshot that a database was restored from.
 func RemovableInPlace(typ, property string) bool {
 	return slices.Contains(catalog.Of(typ).Replacement.NotOnRemoval, property)
 }
@@ -30,7 +31,8 @@ func RemovableInPlace(typ, property string) bool {
 // [RemovableInPlace] accepts.
 func Unset(v any) bool { return v == nil || v == "" || v == false || v == "false" }
 
-// whenPresence replaces when a property appears or disappears.
+// whenPresence requires replacement if the property is added or removed, but not if its value
+// changes.
 func whenPresence(old, new side) verdict {
 	if old.has != new.has {
 		return replaces
@@ -38,7 +40,8 @@ func whenPresence(old, new side) verdict {
 	return inPlace
 }
 
-// whenOtherIndexes replaces when an index is added or removed, or its keys change.
+// whenOtherIndexes requires replacement if a table's index is added or removed, or its KeySchema
+// changes.
 func whenOtherIndexes(old, new side) verdict {
 	lost := whenElement("IndexName", "KeySchema", true)
 	if v := lost(old, new); v != inPlace {
@@ -47,7 +50,7 @@ func whenOtherIndexes(old, new side) verdict {
 	return lost(new, old)
 }
 
-// whenMember replaces when one member of the property differs.
+// whenMember returns a rule that requires replacement if the named member of the property changes.
 func whenMember(name string) func(old, new side) verdict {
 	return func(old, new side) verdict {
 		if Intrinsic(new.v) {
@@ -64,8 +67,9 @@ func whenMember(name string) func(old, new side) verdict {
 	}
 }
 
-// whenElement matches list elements by key. It replaces when member differs in a matched pair or,
-// if gone is set, when an element is removed.
+// whenElement returns a rule for a property that is a list of objects. key names the field that
+// identifies an element, such as IndexName, and member names the field whose change requires
+// replacement. If gone is set, removing an element also requires replacement.
 func whenElement(key, member string, gone bool) func(old, new side) verdict {
 	return func(old, new side) verdict {
 		if Unresolved(new.v) {

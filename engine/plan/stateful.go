@@ -11,8 +11,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// HoldsData reports whether a type is a data store: its resources hold data, or are the
-// only way to reach it. Plans, alerts and guards all use this definition.
+// HoldsData reports whether a type is a data store: its resources hold data, or are the only way to
+// read data, as a KMS key is. Plans, reports and the checks against data loss all use this
+// definition.
 func HoldsData(typ string) bool { return catalog.Of(typ).Data != 0 || remote.Is(typ) }
 
 // HoldsData reports whether the existing resource is a data store. A member of a database
@@ -28,26 +29,28 @@ func (c *Change) HoldsData() bool {
 	return HoldsData(c.OldType()) && !member
 }
 
-// Stateful reports whether a type is a data store whose replacement always needs consent. A log
-// group counts with or without a retention period. A nested stack whose template is outside the
-// assembly counts because its resources are unknown.
+// Stateful reports whether a type is a data store that is never replaced without the user's
+// explicit permission. That includes log groups, with or without a retention period. It also
+// includes a nested stack whose template is outside the assembly, because its resources are
+// unknown.
 func Stateful(typ string) bool {
 	data := catalog.Of(typ).Data
 	return HoldsData(typ) && data != catalog.Replaceable && data != catalog.Reproducible
 }
 
-// RemovalNeedsConsent reports whether, with data protection on, a deploy needs the user's consent
-// to delete a resource of this type that was removed from the app.
+// RemovalNeedsConsent reports whether, with data protection on, a deploy needs the user's
+// permission to delete a resource of this type that was removed from the app.
 func RemovalNeedsConsent(typ string) bool {
 	data := catalog.Of(typ).Data
 	return HoldsData(typ) && data != catalog.Removable && data != catalog.Reproducible
 }
 
-// IsRevision reports whether resources of a type are immutable revisions, which an
-// ordinary code or configuration change replaces.
+// IsRevision reports whether resources of a type are immutable revisions, such as Lambda versions,
+// which are routinely replaced when code or configuration changes.
 func IsRevision(typ string) bool { return catalog.Of(typ).Revision }
 
-// HasHashedLogicalID reports whether the CDK gives every revision of a type another logical ID.
+// HasHashedLogicalID reports whether the CDK puts a hash of the content into the logical IDs of a
+// type, so that every revision, such as a Lambda version, gets a new logical ID.
 func HasHashedLogicalID(typ string) bool { return catalog.Of(typ).HashedLogicalID }
 
 // TakesFinalSnapshot reports whether a type supports the Snapshot policy.

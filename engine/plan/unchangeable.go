@@ -6,9 +6,10 @@ import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 )
 
-// Unchangeable returns the properties whose change CloudFormation rejects, if they are the
-// only reason to replace the resource. always reports whether that replacement needs consent
-// even in a deploy that does not protect data.
+// Unchangeable returns the changed properties that AWS cannot update in place, and for which
+// CloudFormation fails the update instead of replacing the resource. It returns nil if the resource
+// is also replaced for another reason. always reports whether the user must allow the replacement
+// even if data protection is off.
 func (c *Change) Unchangeable() (properties []string, always bool) {
 	if c.Recreate != "" {
 		return nil, false

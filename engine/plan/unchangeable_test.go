@@ -8,13 +8,14 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// A catalog rule may require a replacement that the type's schema does not only if the replacement
-// needs consent, or if the CloudFormation reference documents it.
+// Some catalog rules replace a resource for a property that its schema marks as updatable. Each
+// such property must either be listed as unchangeable, so that the user has to allow the
+// replacement, or be documented by AWS as requiring replacement.
 func TestRulesReplaceOnlyAsCloudFormationDoes(t *testing.T) {
 	documented := []string{
 		"AWS::DynamoDB::Table AttributeDefinitions",
 		"AWS::Budgets::Budget Budget", "AWS::Glue::Connection ConnectionInput", "AWS::SES::ReceiptRule Rule", // these properties contain the resource's name
-		"AWS::ECS::TaskDefinition TrustedExecutionConfiguration", // by the API reference: revisions are immutable
+		"AWS::ECS::TaskDefinition TrustedExecutionConfiguration", // the ECS API reference says that revisions are immutable
 	}
 	for typ, entry := range catalog.All() {
 		shape, ok := schema.Lookup(typ)

@@ -27,7 +27,7 @@ const (
 	DriftFound       Drift = "drifted"
 	DriftDeleted     Drift = "deleted"
 	DriftUnsupported Drift = "unsupported" // no provider can read the type
-	DriftRefused     Drift = "refused"     // the resource's state does not allow a comparison
+	DriftRefused     Drift = "refused"     // drift detection is disabled in the resource's state entry
 	DriftOpen        Drift = "open"        // an earlier run's operation is still pending
 	DriftFailed      Drift = "failed"      // the resource could not be read
 )
@@ -80,9 +80,9 @@ type DriftedStack struct {
 	// Message and Remedy explain why the stack was not compared or not changed. Page is the URL of
 	// the documentation for that error, or for drift.
 	Message, Remedy, Page string
-	Declined              bool // the accept or revert was not confirmed
+	Declined              bool // the user declined to confirm accepting or reverting the drift
 	Resources             []DriftedResource
-	Deployments           state.Deployments // read only if the stack has drifted
+	Deployments           state.Deployments // the stack's deployment history; set only if the stack has drifted
 }
 
 // Count returns the number of resources with any of the given results.
@@ -114,17 +114,20 @@ func (s *DriftedStack) Incomparable() bool {
 }
 
 // A DriftedResource is the drift result of one resource. The compared values are safe to store and
-// display, except those whose property name suggests a secret.
+// display, with one exception: the caller must hide a value whose property name suggests a secret,
+// such as a password.
 type DriftedResource struct {
 	LogicalID, Type, PhysicalID string
 
-	Drift    Drift
-	Reason   string // why it was not compared
-	Observed bool   // compared with the observed baseline, not with the template's properties
+	Drift  Drift
+	Reason string // why it was not compared
+	// Observed is set if the resource was compared with its drift baseline, the properties that
+	// were read from AWS earlier. If it is false, the template's properties were used.
+	Observed bool
 	drift.Comparison
 
 	Settled bool   // the drift was accepted or reverted or, in a dry run, would be
-	Left    string // why it was not accepted or reverted, and what to do
+	Left    string // why the drift was not accepted or reverted, and what to do
 }
 
 // Drifted reports whether the resource differs from state or has been deleted.

@@ -16,5 +16,5 @@ type Finding struct {
 	Verdict Verdict
 	Text    string
 	Remedy  string // how to fix the problem; "" if the verdict is OK
-	Reason  Reason // the reason with which a deploy would fail, if any
+	Reason  Reason // the failure reason that a deploy would report for this problem, if any
 }

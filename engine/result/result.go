@@ -2,7 +2,7 @@
 //
 // The log, step outputs, job summary, pull request comment and --json are all rendered from these
 // values, so they cannot disagree. Results hold no secrets: the engine omits them or replaces them
-// with their expressions.
+// with their {{resolve:…}} references.
 package result
 
 import (
@@ -15,8 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An Outcome describes how a run or one of its stacks ended. Its values are those of the step
-// output.
+// An Outcome describes how a run or one of its stacks ended. The GitHub Action reports the same
+// strings as a step output.
 type Outcome string
 
 // The outcomes, worst first. A run has the worst outcome of its stacks.
@@ -81,7 +81,7 @@ const (
 
 // A Run is the result of one command.
 type Run struct {
-	Command string // deploy, diff, destroy
+	Command string // such as deploy, diff or destroy
 	DryRun  bool
 	RunID   string
 	Outcome Outcome
@@ -90,16 +90,17 @@ type Run struct {
 	// documentation URL.
 	Message, Remedy, Page string
 	Stacks                []*Stack // in processing order
-	// PlanDigest is the hash that identifies the plan for approval. An empty plan has one too. It
-	// is "" if no digest was requested.
+	// PlanDigest is the hash by which a reviewer approves the run's plan. It is set even if the
+	// plan has no changes, and is "" if no digest was requested.
 	PlanDigest string
 	// AppWarnings are the warnings of the app's constructs and policy plugins, for
 	// reports. The engine emits them as events.
 	AppWarnings []string
-	// PossibleMoves are resources that the plans remove and create although they may only have moved.
+	// PossibleMoves lists resources that the plans remove in one place and create in another,
+	// although the user may only have renamed or moved them.
 	PossibleMoves []plan.PossibleMove
-	// ShowValues lists, as Subject:Path, the values to display even though their properties often
-	// hold secrets; see ci/report.
+	// ShowValues lists the values that reports display although they are normally hidden as
+	// possible secrets. An entry looks like Handler:Environment.Variables.LOG_LEVEL; see ci/report.
 	ShowValues []string
 	Duration   time.Duration
 	// Synthesis is how long the app ran. Duration does not include it.
@@ -154,21 +155,22 @@ type Stack struct {
 	Outcome      Outcome
 	Reason       Reason
 	// Message and Remedy explain a failure of the whole stack, such as a held lock or an invalid
-	// template. Page is the URL of the documentation for that failure, or for Unaddressed.
+	// template. Page is the URL of the documentation for that failure, or for the resources in
+	// Unaddressed.
 	Message, Remedy, Page string
 
 	Plan        *plan.Plan    // nil if no plan was computed
 	Counts      Counts        // operations performed
-	Outputs     *value.Object // by output name, without export aliases and secrets
+	Outputs     *value.Object // the stack's outputs by name; export names and secrets are omitted
 	Failures    []Failure     // failed resources, in order of failure
-	Unaddressed []Unaddressed // resources that make the outcome partial or a rollback incomplete
+	Unaddressed []Unaddressed // resources left for the user to handle after a partial run or rollback
 	Pending     []Pending     // operations that may still be in progress in AWS
 	Unawaited   []Unawaited   // created or updated resources that may not be ready yet
 	Warnings    []string
-	Risks       []Risk   // found by the checks of a diff or dry run
-	Unchecked   []string // the checks that could not be made, each with its reason
+	Risks       []Risk   // problems that a diff or dry run predicts for the deploy
+	Unchecked   []string // the checks for Risks that could not be made, each with its reason
 
-	// Deployments is the deployment record from before this run.
+	// Deployments is the stack's deployment history as it was before this run.
 	Deployments state.Deployments
 
 	// After maps the logical ID of each changing resource to those that it waits for.
@@ -180,7 +182,7 @@ type Stack struct {
 	// Nested/Resource.
 	Timeline []Span
 
-	Changed    bool // something was changed, or would be
+	Changed    bool // something was changed or, in a diff or dry run, would be
 	NotStarted bool // the stack was skipped; Message gives the reason
 	RolledBack bool // the deploy failed and its changes were rolled back
 	// RollbackIncomplete is set if the deploy failed and some changes were not rolled back.
@@ -235,8 +237,8 @@ func (f Failure) Verb() string {
 	return "failed"
 }
 
-// FailuresBesideLeft returns the failures that are not also in s.Unaddressed, so that a report
-// shows each once. A destroy lists its failures in both.
+// FailuresBesideLeft returns the entries of s.Failures that are not also in s.Unaddressed. A
+// destroy puts each failure in both lists, and a report should show it only once.
 func (s *Stack) FailuresBesideLeft() []Failure {
 	return slices.DeleteFunc(slices.Clone(s.Failures), func(f Failure) bool {
 		return slices.ContainsFunc(s.Unaddressed, func(u Unaddressed) bool {
@@ -272,11 +274,12 @@ type Pending struct {
 	Type       string `json:"type"`
 	PhysicalID string `json:"physicalId,omitempty"`
 	Change     string `json:"change"`    // create, update or delete
-	Stage      string `json:"stage"`     // sent, accepted or settling
+	Stage      string `json:"stage"`     // "sent" (no response), "accepted" (in progress) or "settling" (stabilizing)
 	StartedAt  int64  `json:"startedAt"` // Unix milliseconds
 }
 
-// Unawaited is a created or updated resource that the run's wait mode does not wait for.
+// Unawaited is a created or updated resource that may not be ready yet, because the run's Wait
+// option did not require waiting for it.
 type Unawaited struct {
 	Stack      string `json:"stack"`
 	LogicalID  string `json:"logicalId"`
@@ -298,8 +301,8 @@ type Lock struct {
 // Place describes the stack's location: its region, and its account if that is not the caller's.
 func (s *Stack) Place() string { return place(s.Region, s.Account) }
 
-// Apart returns a suffix that distinguishes s, or a stack nested in it, from other stacks of the
-// same name in the run: its location in parentheses. It returns "" if the name is unique.
+// Apart returns a suffix such as " (eu-west-1)" to display after the name of s, or of a stack
+// nested in s, if the run has another stack with the same name. Otherwise it returns "".
 func (r *Run) Apart(s *Stack) string {
 	if slices.ContainsFunc(r.Stacks, func(o *Stack) bool { return o.Name == s.Name && o.Place() != s.Place() }) {
 		return " (" + s.Place() + ")"

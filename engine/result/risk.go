@@ -9,8 +9,8 @@ const (
 	Adopts       RiskKind = "adopts" // a create takes over an existing resource
 )
 
-// A Risk is a warning about a planned change. It can depend on what is in AWS at the
-// time, so it is not part of the plan or its digest.
+// A Risk is a warning about a planned change. A risk can depend on the current contents of the AWS
+// account, so it is not part of the plan or its digest.
 type Risk struct {
 	Kind            RiskKind
 	Stack           string // may be a nested stack

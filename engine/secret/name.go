@@ -6,9 +6,10 @@ import (
 	"strings"
 )
 
-// InName masks the secrets in a name, and reports whether it found any: apparent credentials, and
-// known plaintexts in any letter case. It needs stronger evidence than [Discreet] and [Set.Mask],
-// because a false positive rejects the name instead of just hiding a word.
+// InName masks the secrets in a name, such as a stack name, and reports whether it found any. It
+// finds text that looks like a credential, and the set's secrets in any letter case. It matches
+// more cautiously than [Discreet] and [Set.Mask], because callers reject a name that matches,
+// whereas a false match in a log only hides a word.
 func (s *Set) InName(name string) (masked string, found bool) {
 	masked = name
 	for _, c := range credentials {
@@ -49,8 +50,9 @@ func (s *Set) unmistakable() (texts []string) {
 	return texts
 }
 
-// jumbled distinguishes random characters from concatenated words: in the longest alphanumeric run,
-// at least half of the adjacent pairs differ in character class.
+// jumbled reports whether text looks like random characters rather than concatenated words. In its
+// longest alphanumeric run, at least half of the adjacent pairs must differ in character class
+// (upper case, lower case or digit).
 func jumbled(text string) bool {
 	longest := ""
 	for _, run := range strings.FieldsFunc(text, func(r rune) bool { return r == '-' || r == '_' }) {

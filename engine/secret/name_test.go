@@ -6,7 +6,7 @@ import (
 	"github.com/org/cdkd-action/engine/secret"
 )
 
-// A false positive rejects a name, so ordinary names must not match.
+// A stack name that matches is rejected, so ordinary names must not match.
 func TestSecretsInNamesAreFoundWithoutFalsePositives(t *testing.T) {
 	known := &secret.Set{}
 	known.AddNoEcho("84729163507")
@@ -23,7 +23,7 @@ func TestSecretsInNamesAreFoundWithoutFalsePositives(t *testing.T) {
 		"Shop-84729163507":                               "Shop-***",
 		"shop-corr3cthorse-eu":                           "shop-***-eu",
 		"Shop-CorrectHorseBatteryStaple":                 "Shop-***",
-		"Shop-Q29ycjNjdEhvcnNl":                          "Shop-***", // in base64
+		"Shop-Q29ycjNjdEhvcnNl":                          "Shop-***", // Corr3ctHorse in base64
 
 		"Shop": "", "Shop-production-2026": "", "shop-sk-bratislava-production-eu-central-1": "", "sk-BratislavaProductionServiceApi": "",
 		"DevStageShopServiceApiGatewayStackV2Prod": "", "Preview2024ShopServiceApiGatewayStackV2X": "",

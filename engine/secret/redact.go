@@ -8,14 +8,17 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Path leads to a leaf: member names as strings, list positions as ints.
+// A Path locates a scalar inside a JSON value. Its elements are member names (strings) and list
+// indexes (ints).
 type Path []any
 
-// Redact returns the form of v that is safe to store, and the paths of the leaves that it masked
-// because they have no expression. It does not modify v.
+// Redact returns a copy of v that is safe to store. Each secret is replaced by its dynamic
+// reference or, if it has none, by [Masked]. masked lists the paths of the masked values.
 //
-// source is the unresolved value that v came from: the template's or the stored properties. It may
-// be nil or have a different shape. A leaf without an expression in source is redacted by value.
+// source is the unresolved value that v came from, such as the properties in the template or in
+// state. Where source has a mask or a reference to a secret, that replaces the value at the same
+// path in v. The rest of v is searched for the set's secrets. source may be nil or have a different
+// shape.
 func (s *Set) Redact(v, source any) (redacted any, masked []Path) {
 	r := redaction{set: s}
 	redacted = r.value(v, source, nil)
@@ -66,8 +69,9 @@ func (r *redaction) value(v, source any, path Path) any {
 	return r.text(text, path)
 }
 
-// counterparts returns the source of each element of list. Tags are matched by key, because AWS
-// reorders them. Other lists are matched by index, and only if their lengths are equal.
+// counterparts returns the element of from that corresponds to each element of list, or nil if
+// there is none. Tags are matched by key, because AWS reorders them. Other lists are matched by
+// index, and only if their lengths are equal.
 func counterparts(list, from []any) []any {
 	byKey := map[string]any{}
 	for _, member := range from {
@@ -109,7 +113,8 @@ func (r *redaction) text(text string, path Path) any {
 	return inserts.Replace(text)
 }
 
-// number redacts a secret that a provider converted to a number.
+// number redacts n if its digits are a known secret. A secret such as a port starts as a string,
+// but a provider may convert it to a number.
 func (r *redaction) number(n json.Number, path Path) any {
 	o, ok := r.set.origin(n.String())
 	if !ok || len(n) < minSubstring {

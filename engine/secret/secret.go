@@ -1,12 +1,14 @@
 // Package secret tracks the secret values that a run has seen, and redacts them from state and
 // output.
 //
-// AWS receives the plaintext. State gets the {{resolve:…}} expression that it came from, so that a
-// later run can resolve it again, or Masked if there is no single expression, as for a NoEcho
-// parameter. The paths of masked leaves are listed. Printed output always gets Masked.
+// AWS receives a secret's plaintext. State stores the {{resolve:…}} expression that the secret came
+// from, so that a later run can resolve it again. If there is no single expression, as for a NoEcho
+// parameter, state stores [Masked] and the path of the masked value. Printed output always shows
+// Masked.
 //
-// Only a run that resolved a secret knows its plaintext, so position takes precedence: a leaf that
-// has an expression in the template is redacted regardless of its value.
+// Searching for plaintext is not enough, because a run knows only the secrets that it resolved
+// itself. A value is therefore also redacted, whatever it contains, if the template has a secret's
+// expression at the same path.
 package secret
 
 import (
@@ -35,21 +37,21 @@ type Set struct {
 	mu    sync.RWMutex
 	known map[string]origin
 
-	// Built lazily from known, and reset when it changes.
+	// The following fields are built lazily from known, and rebuilt after it changes.
 	masks   *strings.Replacer
 	inserts *strings.Replacer
 	noEcho  []string
-	masked  []string // the texts that masks replaces
+	masked  []string // the strings that the replacer in masks searches for
 }
 
 type origin struct {
 	expression string // the dynamic reference that produced the secret; Masked if there is none, or several
 	noEcho     bool
-	whole      bool // mask an exact match regardless of length
+	whole      bool // mask a string that equals the secret even if it is shorter than minSubstring
 }
 
-// NewSet returns a Set that calls announce once for each plaintext before it is used, so that a
-// runner can mask it in its own log.
+// NewSet returns a Set that calls announce once for each plaintext before it is used, so that a CI
+// runner can mask the plaintext in its own log.
 func NewSet(announce func(plaintext string)) *Set {
 	return &Set{announce: announce}
 }
@@ -64,8 +66,8 @@ func (s *Set) AddNoEcho(plaintext string) {
 	s.add(plaintext, origin{expression: Masked, noEcho: true})
 }
 
-// AddDerived adds a value that is derived from a secret and has no expression, such as its base64
-// form or a substring.
+// AddDerived adds a value that was computed from a secret, such as its base64 form or a substring.
+// No dynamic reference resolves to such a value, so state stores it as [Masked].
 func (s *Set) AddDerived(plaintext string) {
 	s.add(plaintext, origin{expression: Masked})
 }
@@ -107,7 +109,8 @@ func (s *Set) Empty() bool {
 	return len(s.known) == 0
 }
 
-// Mask returns text as it may be printed. It also masks a secret that was cut at an ellipsis.
+// Mask replaces the set's secrets in text with [Masked], so that text can be printed. If text was
+// truncated in the middle of a secret, the part next to the ellipsis is masked too.
 func (s *Set) Mask(text string) string {
 	if text = s.maskWhole(text); s.Empty() || !strings.Contains(text, ellipsis) {
 		return text
@@ -147,7 +150,8 @@ func (s *Set) replacers() (masks, inserts *strings.Replacer, noEcho []string) {
 	if s.masks != nil {
 		return s.masks, s.inserts, s.noEcho
 	}
-	// Longest first: of two secrets that begin alike, the longer must win.
+	// Sort the longest secrets first, so that a secret is replaced whole even if another secret is
+	// a prefix of it.
 	var texts []string
 	for text := range s.known {
 		if len(text) >= minSubstring {
@@ -169,7 +173,9 @@ func (s *Set) replacers() (masks, inserts *strings.Replacer, noEcho []string) {
 				insert = append(insert, spelling, o.expression)
 			}
 		}
-		for _, code := range encoded(text) { // no dynamic reference resolves to the base64 form, so state gets a mask
+		// No dynamic reference resolves to a secret's base64 form, so a stored value that contains
+		// that form is masked whole, like a NoEcho value.
+		for _, code := range encoded(text) {
 			mask = append(mask, code, Masked)
 			s.noEcho = append(s.noEcho, code)
 		}
@@ -184,8 +190,9 @@ func (s *Set) replacers() (masks, inserts *strings.Replacer, noEcho []string) {
 	return s.masks, s.inserts, s.noEcho
 }
 
-// parts returns the pieces of a plaintext that can appear separately: the lines of a key, and the
-// values of a JSON document, which AWS quotes individually.
+// parts returns the pieces of a secret that can appear on their own in output: each line of a
+// multi-line secret such as a private key, and each value of a JSON document, because an AWS
+// message may quote just one value.
 func parts(plaintext string) []string {
 	all := values(plaintext)
 	for line := range strings.Lines(plaintext) {
@@ -196,8 +203,8 @@ func parts(plaintext string) []string {
 	return all
 }
 
-// minPart is the minimum length of a piece that is masked. Shorter ones would match ordinary
-// text.
+// minPart is the minimum length of a piece of a secret that is masked on its own. Shorter pieces
+// would match ordinary text.
 const minPart = 2 * minSubstring
 
 // values returns the strings in a plaintext that is a JSON object or list, including those in

@@ -110,7 +110,8 @@ func TestMask(t *testing.T) {
 		`{"a":"quo\"te"}`:       `{"a":"***"}`,
 		"https://h/?p=quo%22te": "https://h/?p=***",
 		"on and off":            "on and off",
-		// base64 of <plaintext-bytes>, and of it with one and two bytes before.
+		// The secret "plaintext-bytes" inside longer base64 text, at each of the three byte
+		// alignments.
 		"PHBsYWludGV4dC1ieXRlcz4=":   "PH***z4=",
 		"PDxwbGFpbnRleHQtYnl0ZXM+":   "PDx***M+",
 		"PDw8cGxhaW50ZXh0LWJ5dGVzPg": "PDw8***Pg",
@@ -142,7 +143,7 @@ func TestMaskLineByLine(t *testing.T) {
 	}
 }
 
-// AWS may quote one value of a document that was sent whole.
+// When a secret is a JSON document, a message from AWS may quote just one of its values.
 func TestMaskValuesOfADocument(t *testing.T) {
 	var announced []string
 	s := secret.NewSet(func(plaintext string) { announced = append(announced, plaintext) })
@@ -258,7 +259,7 @@ func FuzzMask(f *testing.F) {
 			t.Errorf("%q is in %q", plaintext, got)
 		}
 		code := base64.StdEncoding.EncodeToString([]byte(before + plaintext + after))
-		from, to := (8*len(before)+5)/6, 8*(len(before)+len(plaintext))/6 // the characters that depend only on the secret
+		from, to := (8*len(before)+5)/6, 8*(len(before)+len(plaintext))/6 // code[from:to] encodes only bytes of the secret
 		if got := s.Mask(code); strings.Contains(got, code[from:to]) {
 			t.Errorf("%q of %q is in %q", code[from:to], plaintext, got)
 		}

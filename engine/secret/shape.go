@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Hidden replaces an apparent credential.
+// Hidden replaces text that looks like a credential.
 const Hidden = "(hidden)"
 
 // A credential is a pattern that identifies a secret in any context.
@@ -33,18 +33,20 @@ var credentials = []credential{
 	{[]string{"sk-"}, regexp.MustCompile(`\bsk-[0-9A-Za-z_-]{20,}`)},
 	{[]string{"eyj"}, regexp.MustCompile(`\beyJ[0-9A-Za-z_-]{8,}\.[0-9A-Za-z_-]{8,}\.[0-9A-Za-z_-]*`)},
 	{[]string{"bearer"}, regexp.MustCompile(`(?i)(?P<keep>\bbearer\s+)[0-9a-z._~+/=-]{16,}`)},
-	// Base64 has capitals or digits inside, unlike the word in "Basic authentication".
+	// HTTP Basic credentials. The pattern requires a capital or digit inside the base64 text, so
+	// that the phrase "Basic authentication" does not match.
 	{[]string{"basic "}, regexp.MustCompile(`(?P<keep>\bBasic )[0-9A-Za-z+/]+[0-9A-Z][0-9A-Za-z+/=]{9,}`)},
 	{[]string{"hooks"}, regexp.MustCompile(`(?P<keep>hooks\.slack\.com/[a-z]+/|discord\.com/api/webhooks/)[0-9A-Za-z/_-]{20,}`)},
 	{[]string{"--password "}, regexp.MustCompile(`(?P<keep>--password +["']?)[^\s"'$({\\-][^\s"'\\]*`)},
 	{[]string{"://"}, regexp.MustCompile(`(?P<keep>[A-Za-z][A-Za-z0-9+.-]*://[^/\s:@]*:)[^/\s@]+(?P<after>@)`)},
-	// An assignment. The colon in an ARN (…:secret:name) does not count.
+	// The next two patterns match assignments such as password=value, with and without quotes. An
+	// unquoted value needs a space after a colon, so that an ARN (…:secret:name) does not match.
 	{assigned, regexp.MustCompile(`(?i)(?P<keep>\b[a-z0-9_.-]*(?:password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key)["']?\s*[=:]\s*)(?:"[^"]*"|'[^']*')`)},
 	{assigned, regexp.MustCompile(`(?i)(?P<keep>\b[a-z0-9_.-]*(?:password|passwd|pwd|passphrase|secret|token|api[_-]?key|access[_-]?key)["']?\s*(?:=\s*|:\s+))[^\s"',;&)}\]{(\[]{4,}`)},
 }
 
-// ordinaryWords lists ordinary words that can follow a secret-like name, as in "id-token: write". Hiding
-// them would garble advice.
+// ordinaryWords lists ordinary words that can follow a secret-like name, as in "id-token: write".
+// Hiding them would garble the advice in error messages.
 var ordinaryWords = []string{"read", "write", "none", "null", "true", "false", "required", "optional", "enabled", "disabled", "missing", "expired", "invalid"}
 
 // operationError matches an operation and its error code, such as "UpdateApiKey: NotFoundException:".
@@ -67,7 +69,8 @@ func (c credential) hide(text string) string {
 // secretKey is 40 characters that could be an AWS secret access key.
 var secretKey = regexp.MustCompile(`(^|[^0-9A-Za-z/+=])([0-9A-Za-z/+]{40})($|[^0-9A-Za-z/+=])`)
 
-// Discreet hides apparent credentials and leaves other text unchanged.
+// Discreet replaces text that looks like a credential, such as an access key, with [Hidden]. It
+// leaves other text unchanged.
 func Discreet(text string) string {
 	lower := strings.ToLower(text)
 	for _, c := range credentials {
@@ -87,8 +90,9 @@ func Discreet(text string) string {
 	})
 }
 
-// random distinguishes a random key from a path, word, digest or logical ID. In random text, two of
-// three adjacent pairs differ in character class.
+// random reports whether a 40-character string looks like a random key rather than a path, word,
+// hash or logical ID. In a random key, about two thirds of adjacent characters differ in class
+// (upper case, lower case, digit or other).
 func random(s string) bool {
 	if logicalID.MatchString(s) || digest.MatchString(s) || isPath(s) {
 		return false

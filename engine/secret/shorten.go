@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// ellipsis marks a cut. [Set.Mask] relies on it to find the remainder of a secret.
+// ellipsis marks where text was truncated. [Set.Mask] looks next to it for part of a secret.
 const ellipsis = "…"
 
 // Shorten limits text to n characters and an ellipsis, and returns how many it omitted.
@@ -20,8 +20,9 @@ func Shorten(text string, n int) (short string, omitted int) {
 	return text, 0
 }
 
-// SplitPoint returns where to split an unfinished line that fills a buffer: before its last word,
-// which may be the start of a credential, or at the end if that word is most of the line.
+// SplitPoint returns the index at which to split a line that is too long for its buffer. It splits
+// before the last word, because that word may be the start of a credential, which must stay whole
+// to be recognized. If the last word is more than half of the line, it returns len(line).
 func SplitPoint(line []byte) int {
 	if i := bytes.LastIndexAny(line, " \t\r\"',;&"); i >= len(line)/2 {
 		return i + 1
@@ -67,8 +68,9 @@ func (t *Tail) String() string {
 	return ellipsis + text
 }
 
-// maskAtCuts masks the start of a secret before each ellipsis, and the end of one after it.
-// Reports and providers shorten text without access to the run's secrets.
+// maskAtCuts masks secrets that were truncated: the start of a secret just before an ellipsis, and
+// the end of a secret just after one. Such fragments occur because reports and providers shorten
+// text without knowing the run's secrets.
 func maskAtCuts(text string, secrets []string) string {
 	pieces := strings.Split(text, ellipsis)
 	for i := 1; i < len(pieces); i++ {

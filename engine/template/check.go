@@ -18,7 +18,7 @@ func (b *builder) check() {
 	exports := map[string]string{}
 	for _, o := range b.t.Outputs {
 		name, ok := o.ExportName.(string)
-		if !ok || o.Condition != "" { // computed and conditional names are checked during planning
+		if !ok || o.Condition != "" { // computed and conditional export names are checked during planning
 			continue
 		}
 		if other, taken := exports[name]; taken {
@@ -54,7 +54,7 @@ func (b *builder) condition(at, name string) {
 	}
 }
 
-// branches checks the condition that each Fn::If names.
+// branches reports each Fn::If in v that names an undefined condition.
 func (b *builder) branches(v any, at *place) {
 	switch v := v.(type) {
 	case []any:
@@ -64,7 +64,9 @@ func (b *builder) branches(v any, at *place) {
 	case *value.Object:
 		if fn, arg, ok := function(v); ok && fn == "Fn::If" {
 			args, _ := arg.([]any)
-			if len(args) > 0 { // evaluation reports other errors if the call is used
+			// Only the condition name is checked here. A malformed Fn::If is reported when it is
+			// evaluated.
+			if len(args) > 0 {
 				if name, ok := args[0].(string); ok && !b.t.Conditions.Has(name) {
 					b.add(at.at(fn).String(), "undefined condition %q", name)
 				}

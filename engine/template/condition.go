@@ -15,7 +15,8 @@ type decision struct {
 	err   error
 }
 
-// decide evaluates all conditions. A tolerant scope treats an invalid one as false, with a warning.
+// decide evaluates all of the template's conditions. With the [Tolerant] option, an invalid
+// condition is treated as false and causes only a warning.
 func (s *Scope) decide(e *evaluation, faults *Faults) {
 	for name := range s.t.Conditions.All() {
 		_, err := e.condition(name)
@@ -76,7 +77,7 @@ func (e *evaluation) branch(arg any, at *place) (any, *place, error) {
 	return list[2], at.item(2), nil
 }
 
-// logic evaluates the functions that conditions are made of.
+// logic evaluates Fn::Equals, Fn::And, Fn::Or and Fn::Not.
 func (e *evaluation) logic(name string, arg any, at *place) (any, error) {
 	if name == "Fn::Equals" {
 		list, err := args(arg, 2, 2)
@@ -106,7 +107,9 @@ func (e *evaluation) logic(name string, arg any, at *place) (any, error) {
 		return nil, err
 	}
 	all, some := true, false
-	var unknown error // deferred, so that an error in another operand takes precedence
+	// ErrUnknown is returned only after the loop, so that a real error in a later operand takes
+	// precedence.
+	var unknown error
 	for i, operand := range list {
 		yes, err := e.boolean(operand, at.item(i))
 		switch {
@@ -156,7 +159,8 @@ func (e *evaluation) boolean(v any, at *place) (bool, error) {
 	return false, at.errorf("expected a condition, got %s", kind(v))
 }
 
-// equal compares scalars as text, and the scalars in lists and objects too.
+// equal implements Fn::Equals. It compares scalars as text, including those inside lists and
+// objects.
 func equal(a, b any) bool {
 	switch a := a.(type) {
 	case []any:

@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// check validates each element against the parameter's constraints. For an SSM parameter type, they
-// apply to the path.
+// check validates a parameter's value, or each element of a list value, against constraints such as
+// AllowedPattern. For an SSM parameter type, the constraints apply to the SSM name, not to the
+// value stored under it.
 func (p *Parameter) check(texts []string, hide bool) error {
 	for _, text := range texts {
 		broken, err := p.violates(text)
@@ -75,8 +76,8 @@ func (p *Parameter) violates(text string) (string, error) {
 	return broken, err
 }
 
-// limits checks numeric bounds with arbitrary precision, because the values may be long
-// identifiers.
+// limits checks the number n against the bounds that a parameter declares, such as MinValue and
+// MaxValue. It uses arbitrary precision, because a Number parameter may hold a long identifier.
 func limits(d *value.Object, n, least, most, below, above string) (string, error) {
 	got, ok := new(big.Rat).SetString(strings.TrimSpace(n))
 	if !ok {
@@ -102,8 +103,9 @@ func limits(d *value.Object, n, least, most, below, above string) (string, error
 	return "", nil
 }
 
-// matches anchors the pattern as CloudFormation does. Patterns use Java syntax, and password rules
-// often need lookaheads, which package regexp lacks.
+// matches reports whether an AllowedPattern matches all of text, as in CloudFormation. It uses
+// regexp2 because the patterns have Java syntax, and password rules often need lookaheads, which
+// package regexp lacks.
 func matches(pattern, text string) (bool, error) {
 	re, err := regexp2.Compile(`^(?:`+pattern+`)\z`, regexp2.None)
 	if err != nil {

@@ -9,14 +9,15 @@ import (
 	"strings"
 )
 
-// A RegionalWorld can resolve dynamic references in other regions. Without it, a dynamic reference
-// in the output of a stack in another region is an error.
+// A RegionalWorld is a [World] that can resolve dynamic references in other regions. Without it, a
+// dynamic reference in the output of a stack in another region is an error.
 type RegionalWorld interface {
 	DynamicIn(ctx context.Context, region, service, reference string) (text string, isSecret bool, err error)
 }
 
-// A PlainWorld reads SSM parameters for a Preview without decrypting them. For a secret parameter
-// it returns no text, and plain is false.
+// A PlainWorld is a [World] that can read SSM parameters without decrypting them, so that
+// [Scope.Preview] fetches no secrets. For a secret parameter, Plain returns no text and plain is
+// false.
 type PlainWorld interface {
 	Plain(ctx context.Context, region, name string) (text string, plain bool, err error)
 }
@@ -33,8 +34,8 @@ func (e *evaluation) in(region string) *evaluation {
 	return &other
 }
 
-// dynamic splits text into strings and marked strings, with its dynamic
-// references resolved.
+// dynamic resolves the {{resolve:…}} references in text, and returns the result in pieces. A secret
+// piece has the type [marked], and every other piece is a string.
 func (e *evaluation) dynamic(text string) (pieces []any, err error) {
 	if !strings.Contains(text, "{{resolve:") {
 		return []any{text}, nil
@@ -59,7 +60,7 @@ func (e *evaluation) dynamic(text string) (pieces []any, err error) {
 
 func (e *evaluation) token(whole, inner string) (any, error) {
 	service, reference, _ := strings.Cut(inner, ":")
-	always := false // the service's values are always secret
+	always := false // whether every value from this service is a secret
 	switch service {
 	case "ssm":
 	case "ssm-secure", "secretsmanager":
@@ -78,10 +79,11 @@ func (e *evaluation) token(whole, inner string) (any, error) {
 	if !ok {
 		text, isSecret, err := e.ask(service, reference)
 		if err == nil && isSecret && e.preview {
-			return marked{stored: whole, hidden: true}, nil // a preview does not fetch the plaintext
+			return marked{stored: whole, hidden: true}, nil // planning does not fetch the secret's plaintext
 		}
 		if err != nil && e.preview && e.context.Err() == nil {
-			// The same deploy may create the parameter.
+			// While planning, treat an unreadable SSM parameter as not known yet, because the
+			// deploy may create it.
 			err = fmt.Errorf("%w: %w", ErrUnknown, err)
 		}
 		if err != nil {

@@ -19,7 +19,7 @@ type evaluation struct {
 	preview bool
 	// early is set for conditions and loops, which cannot reference resources.
 	early bool
-	// inRule enables the functions that only rules may use.
+	// inRule enables the functions that only the template's Rules section may use.
 	inRule bool
 	// region is where dynamic references are resolved, "" in the stack's own.
 	region string
@@ -124,8 +124,9 @@ func (e *evaluation) known(v any, at *place) (out any, complete bool, err error)
 	return out, true, nil
 }
 
-// unknown returns the unevaluated expression if err is ErrUnknown or, in a tolerant scope, any
-// other error.
+// unknown handles an error from evaluating the expression written. If the value is just not known
+// yet, it returns the expression unevaluated. With the [Tolerant] option it does the same for other
+// errors, after a warning.
 func (e *evaluation) unknown(written any, err error) (any, bool, error) {
 	if errors.Is(err, ErrUnknown) {
 		return written, false, nil
@@ -198,7 +199,8 @@ func (e *evaluation) call(name string, arg any, at *place) (any, error) {
 	return nil, errors.New("unknown function")
 }
 
-// args checks that arg is a list of least to most elements, without evaluating them.
+// args checks that arg is a list whose length is between least and most, and returns its elements
+// unevaluated.
 func args(arg any, least, most int) ([]any, error) {
 	list, ok := arg.([]any)
 	if !ok {
@@ -214,7 +216,9 @@ func args(arg any, least, most int) ([]any, error) {
 	return list, nil
 }
 
-// answer converts a value from the World, marking NoEcho values and resolving dynamic references.
+// answer prepares a value that the [World] returned, such as a resource attribute, for use in the
+// template. It marks a [NoEcho] value as secret, and resolves the dynamic references in any other
+// value.
 func (e *evaluation) answer(v any, at string) (any, error) {
 	if n, ok := v.(NoEcho); ok {
 		return e.s.noEcho(n.Value), nil

@@ -15,7 +15,7 @@ var ErrUnknown = errors.New("known only after deployment")
 
 // An Error is an evaluation error with its path in the template.
 type Error struct {
-	Path string // Resources.Fn.Properties.Code
+	Path string // such as Resources.Fn.Properties.Code
 	Err  error
 }
 
@@ -76,7 +76,8 @@ func (f *Faults) addError(path string, err error) {
 	}
 	fault := Fault{Path: path, Text: err.Error(), Err: err}
 	same := func(f Fault) bool { return f.Path == fault.Path && f.Text == fault.Text }
-	if !slices.ContainsFunc(f.List, same) { // an invalid condition fails all that use it with the same error
+	// Skip duplicates, because everything that uses an invalid condition fails with the same error.
+	if !slices.ContainsFunc(f.List, same) {
 		f.List = append(f.List, fault)
 	}
 }
@@ -88,8 +89,8 @@ func (f *Faults) err() error {
 	return f
 }
 
-// A place is a path in the template. One is created for every visited value, so it is formatted
-// only for an error.
+// A place is a path in the template. It is a linked list that is formatted only when an error
+// occurs, because evaluation creates a place for every value that it visits.
 type place struct {
 	in   *place
 	name string
@@ -101,7 +102,7 @@ func (p *place) errorf(format string, args ...any) error {
 	return p.wrap(fmt.Errorf(format, args...))
 }
 
-// wrap adds the place to an error that has none.
+// wrap adds the template path p to err, unless err already has a path.
 func (p *place) wrap(err error) error {
 	var at *Error
 	if err == nil || errors.As(err, &at) {

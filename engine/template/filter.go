@@ -89,13 +89,16 @@ func (s *Scope) checkNames(has func(resourceType, attribute string) bool) []Faul
 			case n.id == self:
 				faults.add(n.at.String(), "the resource refers to itself")
 			case s.resources[n.id] != nil:
-				// In an output, an unknown attribute causes only a warning later.
+				// Only references from resources are checked. In an output (self is ""), a
+				// nonexistent attribute just causes a warning later.
 				if self != "" && has != nil && n.attribute != "" && !has(declared.Type, n.attribute) {
 					faults.add(n.at.String(), "%s (%s) has no attribute %s", n.id, declared.Type, n.attribute)
 				}
 			case declared.Type == MetadataType:
 				faults.add(n.at.String(), "%s is CDK metadata, which is never deployed", n.id)
-			case s.offline: // conditions may be undecided offline, and one may exclude this reference too
+			// The target may be excluded by its condition. Offline, that is not an error, because a
+			// condition that cannot be evaluated yet may exclude this reference too.
+			case s.offline:
 			default:
 				faults.add(n.at.String(), "refers to %s, which is excluded by its condition %s", n.id, declared.Condition)
 			}

@@ -67,7 +67,9 @@ func (e *evaluation) sub(arg any, at *place) (any, error) {
 		if !ok {
 			return nil, at.item(1).errorf("expected an object of variables, got %s", value.Kind(list[1]))
 		}
-		for name, v := range given.All() { // e.members would drop a NoValue variable, turning its placeholder into a Ref
+		// Evaluate the variables one by one. e.members would drop a variable whose value is
+		// AWS::NoValue, and its ${Name} would then be mistaken for a Ref.
+		for name, v := range given.All() {
 			if v, err = e.value(v, at.item(1).at(name)); err != nil {
 				return nil, err
 			}
@@ -113,7 +115,8 @@ func (e *evaluation) choose(arg any, at *place) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A literal list is not evaluated first, so that AWS::NoValue elements keep their index.
+	// In a literal list, only the selected element is evaluated. Evaluating the whole list would
+	// drop its AWS::NoValue elements and shift the indexes.
 	from, ok := list[1].([]any)
 	if !ok {
 		if from, err = e.elements(list[1], at.item(1)); err != nil {
@@ -297,7 +300,8 @@ func (e *evaluation) toJSON(arg any, at *place) (any, error) {
 	return marked{clear: string(clear), stored: string(stored), noEcho: len(r.Masked) > 0, hidden: hasUnfetchedSecret(v)}, nil
 }
 
-// hasUnfetchedSecret reports whether v contains a secret that a preview did not fetch.
+// hasUnfetchedSecret reports whether v contains a secret whose plaintext is unavailable, because
+// secrets are not fetched while planning.
 func hasUnfetchedSecret(v any) bool {
 	switch v := v.(type) {
 	case marked:

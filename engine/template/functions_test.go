@@ -46,7 +46,7 @@ func TestIntrinsicFunctions(t *testing.T) {
 	const gone = "" // the expected result when evaluation removes the property
 	for _, c := range []struct {
 		name, in string
-		want     string // JSON, gone, or "error: …" with a part of the text
+		want     string // the expected JSON, the constant gone, or "error: " and a part of the message
 		extended bool
 	}{
 		// Sub

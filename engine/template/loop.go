@@ -148,8 +148,8 @@ func (u *unrolling) loop(out *value.Object, written any, at *place, depth int) e
 	return nil
 }
 
-// replaceIn substitutes item for the loop variable. &{x} keeps only letters and digits, as logical
-// IDs require.
+// replaceIn returns v with item in place of the Fn::ForEach variable identifier. The form
+// &{identifier} inserts only the item's letters and digits, as logical IDs require.
 func replaceIn(v any, identifier, item string) any {
 	r := strings.NewReplacer("${"+identifier+"}", item, "&{"+identifier+"}", letters(item))
 	var in func(v any) any

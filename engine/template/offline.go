@@ -20,7 +20,9 @@ func (t *Template) Offline(ctx context.Context, stackName, region, accountID str
 	}
 	s, err := t.Bind(ctx, Environment{AccountID: accountID, Region: region, StackName: stackName}, nil, unknownWorld{}, func(b *binding) { b.offline = true })
 	if errors.Is(err, ErrUnknown) {
-		return nil, nil // for example, a loop's collection is unknown
+		// The resources cannot be determined offline, for example because an Fn::ForEach iterates
+		// over a parameter.
+		return nil, nil
 	}
 	if err != nil {
 		return nil, err
@@ -37,9 +39,9 @@ func (t *Template) Offline(ctx context.Context, stackName, region, accountID str
 	return s, faults.err()
 }
 
-// Check reports the errors that would fail any deploy with the same parameters, whatever AWS
-// returns. A scope bound with [Tolerant] only warns of them. Parameters passed to [Unknown] count
-// as not given yet.
+// Check reports the template errors that would fail any deploy with the scope's parameter values,
+// whatever AWS returns. It returns them even if the scope was bound with [Tolerant], which
+// otherwise turns them into warnings. Pass [Unknown] to ignore the values of some parameters.
 func (s *Scope) Check(ctx context.Context, options ...Option) error {
 	var b binding
 	for _, option := range options {

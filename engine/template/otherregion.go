@@ -7,16 +7,18 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A dynamic reference by name is stored without a region. One that comes from a stack in another
-// region is resolved there for the resource that reads it, and must not propagate further:
-// resolving it later from state would return this region's secret of the same name.
+// A dynamic reference that identifies a secret by name, not by ARN, carries no region. If a
+// resource gets such a reference from the output of a stack in another region, it is resolved in
+// that region. The reference must not be passed on from there: a later lookup from state would use
+// this stack's region, and could return a different secret with the same name.
 
 // received identifies a dynamic reference that a resource got from another region.
 type received struct{ logicalID, reference string }
 
-// receive records the by-name dynamic references in a value from another region. It rejects them
-// where they would later be resolved from state: in outputs, nested stacks, and custom resources,
-// whose delete needs them.
+// receive records the dynamic references without an ARN in v, an output of a stack in another
+// region. It returns an error if v is used where the references would later be resolved from state,
+// in the wrong region. That applies to outputs, nested stacks, and custom resources, whose delete
+// request needs the properties again.
 func (e *evaluation) receive(v any, region string, at *place) error {
 	section, rest, _ := strings.Cut(at.String(), ".")
 	id, _, _ := strings.Cut(rest, ".")

@@ -16,9 +16,11 @@ func (e *ExportError) Error() string {
 	return fmt.Sprintf("output %s is not exported: %s", e.Output, e.Reason)
 }
 
-// Output evaluates an output strictly and returns its stored form, with secrets as expressions or
-// masks. With an *ExportError the value is still valid. If only the value fails, the export name is
-// still returned.
+// Output evaluates an output completely and returns its value as state stores it, with dynamic
+// references or masks in place of secrets.
+//
+// Some results are valid despite an error. If err is an *ExportError, v is valid. If only the value
+// cannot be evaluated, exportName is valid.
 func (s *Scope) Output(ctx context.Context, name string) (v any, exportName string, exported bool, err error) {
 	o := s.output(name)
 	if o == nil {

@@ -16,15 +16,16 @@ import (
 
 // A parameter holds the value bound to one template parameter.
 type parameter struct {
-	value   any // string, number, []any of them
+	value   any // a string, a number, or a []any of strings or numbers
 	noEcho  bool
 	unknown bool
-	// revision is the version of an SSM parameter's value. It reveals changes that a mask would
-	// hide.
+	// revision is the version of the SSM parameter that supplied the value. A NoEcho value is
+	// masked in state, so only its revision shows that it has changed.
 	revision string
 }
 
-// A StoreWorld also provides the pending writes and revisions of SSM parameters.
+// A StoreWorld is a [World] that also knows the versions of SSM parameters, and which of them are
+// about to be written.
 type StoreWorld interface {
 	// Foreseen returns the value that will be written to a parameter before this template is
 	// deployed, or ErrUnknown if that is not known yet. written is false if the parameter will not
@@ -35,8 +36,9 @@ type StoreWorld interface {
 	Revision(name string) string
 }
 
-// bind assigns every parameter its value. It reads an SSM parameter only if it is used, which saves
-// a call for the CDK's bootstrap version rule.
+// bind assigns every template parameter its value. A value from SSM Parameter Store is read only if
+// the template uses it. That avoids a request for the BootstrapVersion parameter that the CDK adds
+// to its templates.
 func (s *Scope) bind(ctx context.Context, params map[string]string, b binding, faults *Faults) {
 	s.parameters = map[string]*parameter{}
 	for _, name := range slices.Sorted(maps.Keys(params)) {
@@ -64,8 +66,9 @@ func (s *Scope) bind(ctx context.Context, params map[string]string, b binding, f
 			}
 		}
 		if slices.ContainsFunc(texts, token.MatchString) {
-			// A parent stack passes secrets as expressions, whose values cannot be validated before
-			// they are resolved.
+			// The value contains a dynamic reference, which is how a parent stack passes a secret.
+			// Skip validation, because the actual value is not known until the reference is
+			// resolved.
 			bound.value, _ = typed("", texts, isList)
 			continue
 		}
@@ -78,7 +81,7 @@ func (s *Scope) bind(ctx context.Context, params map[string]string, b binding, f
 			if used[p.Name] {
 				paths[p.Name] = texts[0]
 			}
-			bound.unknown = !used[p.Name] // unused, so never read
+			bound.unknown = !used[p.Name] // an unused parameter is never read from SSM
 			continue
 		}
 		bound.value = v
@@ -172,7 +175,8 @@ func (s *Scope) Untold(v any) bool {
 	return slices.ContainsFunc(s.Parameters(v), func(name string) bool { return s.parameters[name].unknown })
 }
 
-// given returns the parameter's value as text, one for each element of a list.
+// given returns the parameter's value from params, or else its default. A list has one string for
+// each element.
 func (p *Parameter) given(params map[string]string) (texts []string, isList bool, err error) {
 	if text, ok := params[p.Name]; ok {
 		return split(p.Type, text), listType(p.Type), nil
@@ -214,14 +218,16 @@ func (p *Parameter) stored() (inner string, ok bool) {
 	return strings.TrimSuffix(inner, ">"), ok
 }
 
-// Plain converts an SSM parameter type to a parameter that takes the resolved value directly. It
-// returns other parameters unchanged.
+// Plain converts a parameter of type AWS::SSM::Parameter::Value<T> to one of type T, which takes
+// the value itself instead of its name in SSM. It returns other parameters unchanged.
 func (p *Parameter) Plain() Parameter {
 	inner, ok := p.stored()
 	if !ok {
 		return *p
 	}
-	return Parameter{Name: p.Name, Type: inner, NoEcho: p.NoEcho, Declaration: value.NewObject("Type", inner)} // drop the default and constraints, which apply to the path
+	// The default and the constraints are dropped, because they apply to the SSM name, not to the
+	// value.
+	return Parameter{Name: p.Name, Type: inner, NoEcho: p.NoEcho, Declaration: value.NewObject("Type", inner)}
 }
 
 func listType(typ string) bool { return typ == commaList || strings.HasPrefix(typ, "List<") }
@@ -237,7 +243,7 @@ func split(typ, text string) []string {
 	return parts
 }
 
-// typed turns texts into the value that Ref gives.
+// typed converts a parameter's strings to the value that Ref returns for a parameter of type typ.
 func typed(typ string, texts []string, isList bool) (any, error) {
 	list := make([]any, len(texts))
 	for i, text := range texts {
@@ -272,11 +278,12 @@ func parseNumber(written string) (any, error) {
 	return number{json.Number(text + m[4]), written}, nil
 }
 
-// used returns the parameters referenced in the evaluated parts of the template, regardless of
-// conditions. A rule's reference to the bootstrap version does not count.
+// used returns the parameters that the template refers to, ignoring Metadata and counting both
+// branches of each Fn::If. The CDK's BootstrapVersion parameter does not count if only the Rules
+// section refers to it.
 func (t *Template) used() map[string]bool {
 	used := map[string]bool{}
-	if t.extended() && hasComputedNames(t.Body) { // a computed name could refer to any parameter
+	if t.extended() && hasComputedNames(t.Body) { // a Ref whose target is computed by a function could refer to any parameter
 		for _, p := range t.Parameters {
 			used[p.Name] = true
 		}

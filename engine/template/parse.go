@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// LanguageExtensions is the one transform that is evaluated here.
+// LanguageExtensions is the only transform that this package evaluates itself.
 const LanguageExtensions = "AWS::LanguageExtensions"
 
 // MetadataType is the type of the CDK's analytics resource, which is ignored.
@@ -172,7 +172,8 @@ func (b *builder) mapped(at string, v any) {
 
 var resourceAttributes = []string{
 	"Type", "Properties", "Condition", "DependsOn", "Metadata", "CreationPolicy", "DeletionPolicy", "UpdatePolicy", "UpdateReplacePolicy", "Description", "Version",
-	"Transform", // the CDK's example of raw overrides sets Transform on a resource
+	// Transform is accepted because the CDK's example of raw overrides sets it on a resource.
+	"Transform",
 }
 
 func (b *builder) resource(id string, v any) {

@@ -9,9 +9,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Partial evaluates what is known of a previewed value, also inside Fn::Join and Fn::Sub, in
-// the form that is stored. The result is only for display. A function stays as written if it is
-// unknown, has a masked result, or pending reports that its result will change.
+// Partial fills in the known parts of a value that [Scope.Preview] left unresolved, including parts
+// inside Fn::Join and Fn::Sub. The result is only for display, and has no plaintext secrets. A
+// function call stays unevaluated if its result is unknown or masked, or if pending reports that
+// the deploy will change the result.
 func (s *Scope) Partial(ctx context.Context, v any, pending func(call any) bool) any {
 	switch v := v.(type) {
 	case []any:

@@ -44,7 +44,7 @@ func (m *maker) text(want string, depth int) any {
 		return want
 	}
 	switch m.IntN(10) {
-	case 0: // a parameter or pseudo parameter with that value
+	case 0: // a parameter that has the wanted value, if there is one
 		for name, v := range parameters {
 			if v == want {
 				return call("Ref", name)
@@ -63,7 +63,7 @@ func (m *maker) text(want string, depth int) any {
 			parts = append(parts, m.text(part, depth-1))
 		}
 		return call("Fn::Join", []any{delimiter, parts})
-	case 3: // a variable, and text that only looks like one
+	case 3: // an Fn::Sub variable, whose value may itself look like a placeholder
 		m.variables++
 		name := fmt.Sprintf("v%d", m.variables)
 		return call("Fn::Sub", []any{"${" + name + "}", value.NewObject(name, m.text(want, depth-1), "unused", m.text("x", 0))})
@@ -98,7 +98,7 @@ func (m *maker) text(want string, depth int) any {
 	return m.text(want, depth-1)
 }
 
-// any makes a value and an expression for it.
+// any returns a random value (want) and an expression that evaluates to it.
 func (m *maker) any(depth int) (expression, want any) {
 	switch k := m.IntN(8); {
 	case k == 0 && depth > 0:
@@ -154,8 +154,8 @@ func (m *maker) any(depth int) (expression, want any) {
 	return m.text(want.(string), depth), want
 }
 
-// A generated expression evaluates to its known result, strictly and in a preview, repeatedly and
-// concurrently, without modifying its inputs.
+// Each random expression is evaluated by Scope.Properties, twice at once, and by Scope.Preview.
+// Every result must be the expected value, and the template must not be modified.
 func TestGeneratedExpressions(t *testing.T) {
 	const n = 3000
 	for seed := range uint64(n) {
@@ -208,8 +208,8 @@ func TestGeneratedExpressions(t *testing.T) {
 	}
 }
 
-// A preview may leave a function with unknown inputs unevaluated, but never produces a value that
-// the deploy contradicts.
+// Scope.Preview may leave a function with unknown inputs unevaluated, but every value that it does
+// produce must equal the value at deploy time.
 func TestPreviewNeverContradictsTheDeploy(t *testing.T) {
 	for seed := range uint64(2000) {
 		m := &maker{Rand: rand.New(rand.NewPCG(seed, 9))}

@@ -186,7 +186,8 @@ func (e *evaluation) stackOutput(arg any, at *place) (any, error) {
 				ref.Region, err = regionName(ref.Region)
 			}
 		case "RoleArn":
-			// Without enablePartitionLiterals, the CDK joins AWS::Partition into the ARN.
+			// The ARN must be a literal, except that Fn::Join is accepted. The CDK uses Fn::Join to
+			// insert AWS::Partition unless the enablePartitionLiterals feature flag is set.
 			if join, isObject := v.(*value.Object); isObject && join.Has("Fn::Join") {
 				if v, err = e.name(join, at.at(member)); err != nil {
 					return nil, err

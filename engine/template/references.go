@@ -14,7 +14,7 @@ type Reference struct {
 	Property  string // the top-level property that holds the reference; "" outside the properties
 	Attribute string // the Fn::GetAtt attribute; "" for Ref or a computed attribute
 	GetAtt    bool
-	DependsOn bool // named in DependsOn, not by value
+	DependsOn bool // the reference comes from DependsOn, not from an intrinsic function
 }
 
 // References lists r's references to other resources: those in its properties and its creation and
@@ -65,7 +65,8 @@ func (s *Scope) References(logicalID string) []Reference {
 	return all
 }
 
-// Reads lists the resource references in a template value, ignoring untaken branches.
+// Reads lists the resource references in a template value, ignoring the Fn::If branches that do not
+// apply.
 func (s *Scope) Reads(v any) (all []Reference) {
 	names(v, nil, func(name string) (yes, no bool) {
 		c, decided := s.conditions[name]
@@ -80,15 +81,16 @@ func (s *Scope) Reads(v any) (all []Reference) {
 }
 
 // Parameters returns the parameters that a template value depends on, directly or through
-// conditions. It ignores untaken branches.
+// conditions. It ignores the Fn::If branches that do not apply.
 func (s *Scope) Parameters(v any) []string {
 	d := &dependence{s: s, asked: map[string]bool{}}
 	d.value(v)
 	return d.parameters
 }
 
-// Inputs returns the values that v depends on, keyed by template path: parameters in their stored
-// form, conditions, the mappings if it uses any, and values from other stacks.
+// Inputs returns the values that the template expression v depends on: parameters, conditions,
+// values from other stacks and, if v uses Fn::FindInMap, all mappings. Each key identifies a
+// source, such as Parameters.Stage. Secrets appear as dynamic references or masks.
 func (s *Scope) Inputs(ctx context.Context, v any) map[string]any {
 	d := &dependence{s: s, asked: map[string]bool{}}
 	d.value(v)
@@ -108,8 +110,8 @@ func (s *Scope) Inputs(ctx context.Context, v any) map[string]any {
 	return all
 }
 
-// imported adds to the map all the results of the Fn::ImportValue and Fn::GetStackOutput calls in v
-// that can be resolved.
+// imported evaluates each Fn::ImportValue and Fn::GetStackOutput call in v, and stores the result
+// in the map all, keyed by the call's JSON text. It skips calls that cannot be resolved.
 func (e *evaluation) imported(v any, all map[string]any) {
 	if name, _, _ := function(v); name == "Fn::If" {
 		v = e.decided(v)

@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// bootstrapVersion is the SSM parameter with which the CDK checks the bootstrap stack's version.
-// That check is irrelevant here, so the parameter is not read just for its rule.
+// bootstrapVersion is the template parameter that the CDK uses in a rule to check the bootstrap
+// stack's version. The engine does not need that check, so it does not read the value from SSM just
+// for the rule.
 const bootstrapVersion = "BootstrapVersion"
 
 // An AssertionError means that the parameter values violate one of the template's rules.
@@ -92,7 +93,7 @@ func (e *evaluation) rule(name string, written any) error {
 		}
 		switch holds, err := e.boolean(o.Value("Assert"), at.at("Assert")); {
 		case errors.Is(err, ErrUnknown):
-			unknown = err // a later assertion may still fail
+			unknown = err // keep going, because a later assertion may still fail
 		case err != nil:
 			return err
 		case !holds:
@@ -171,7 +172,7 @@ func texts(v any) (all []string, err error) {
 		return nil, fmt.Errorf("expected a list, got %s", kind(v))
 	}
 	for _, member := range list {
-		if nested, ok := member.([]any); ok { // the value of a list parameter
+		if nested, ok := member.([]any); ok { // flatten the value of a list parameter
 			below, err := texts(nested)
 			if err != nil {
 				return nil, err
@@ -188,7 +189,7 @@ func texts(v any) (all []string, err error) {
 	return all, nil
 }
 
-// ofType names the parameters of a type, and those that are lists of it.
+// ofType returns the names of the parameters whose type is typ or List<typ>.
 func (t *Template) ofType(typ string) (names []string) {
 	for _, p := range t.Parameters {
 		if p.Type == typ || p.Type == "List<"+typ+">" {

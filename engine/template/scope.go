@@ -20,9 +20,9 @@ type Scope struct {
 	world   World
 	secrets *secret.Set
 	warn    func(error) // set by Tolerant; if not nil, evaluation errors become warnings
-	offline bool        // only the template itself is known
+	offline bool        // validation without AWS, in which conditions may remain unevaluated
 
-	amend func(resourceType string, properties *value.Object) *value.Object // may be nil
+	amend func(resourceType string, properties *value.Object) *value.Object // set by Amend; may be nil
 
 	parameters map[string]*parameter
 	conditions map[string]decision
@@ -30,8 +30,10 @@ type Scope struct {
 	kept       []*Resource
 	outputs    []*Output
 
-	tokens   sync.Map // dynamic references by region and text
-	received sync.Map // the source region of each dynamic reference from another region, keyed by [received]
+	tokens sync.Map // caches resolved dynamic references, by region and text
+	// received records the dynamic references that resources got from stacks in other regions. It
+	// maps each logical ID and reference to the region that the reference came from.
+	received sync.Map
 }
 
 // An Option changes how a template is bound.
@@ -50,13 +52,15 @@ type binding struct {
 // Secrets adds every secret that evaluation encounters to set.
 func Secrets(set *secret.Set) Option { return func(b *binding) { b.secrets = set } }
 
-// Tolerant evaluates as much of an invalid template as possible, for a diff: an invalid condition
-// is false, and an invalid intrinsic stays unevaluated in a Preview. warn receives the errors,
-// possibly concurrently. Never use it for a deploy, which would delete the resources behind such a
-// condition.
+// Tolerant makes a scope evaluate as much of an invalid template as possible, for a diff. An
+// invalid condition counts as false, and [Scope.Preview] leaves an invalid intrinsic unevaluated.
+// warn receives the errors, possibly concurrently.
+//
+// Never use it for a deploy, which would delete the resources whose condition is invalid.
 func Tolerant(warn func(error)) Option { return func(b *binding) { b.warn = warn } }
 
-// Unknown names parameters whose value exists only after a deployment.
+// Unknown marks parameters whose values are not known until the deploy. Evaluating a reference to
+// one gives [ErrUnknown].
 func Unknown(parameters ...string) Option {
 	return func(b *binding) { b.unknown = append(b.unknown, parameters...) }
 }
@@ -67,7 +71,8 @@ func Hidden(parameters ...string) Option {
 	return func(b *binding) { b.noEcho = append(b.noEcho, parameters...) }
 }
 
-// Attributes rejects references in resources to attributes for which has returns false.
+// Attributes makes Bind reject a resource that refers to a nonexistent attribute. has reports
+// whether a resource type has an attribute.
 func Attributes(has func(resourceType, attribute string) bool) Option {
 	return func(b *binding) { b.has = has }
 }
@@ -134,7 +139,7 @@ func (t *Template) Bind(ctx context.Context, env Environment, params map[string]
 // Template returns the template with its loops unrolled.
 func (s *Scope) Template() *Template { return s.t }
 
-// Environment returns where the template is evaluated.
+// Environment returns the account, region and stack that the template is evaluated for.
 func (s *Scope) Environment() Environment { return s.env }
 
 // Secrets returns the set that collects the scope's secrets.
@@ -144,19 +149,22 @@ func (s *Scope) Secrets() *secret.Set { return s.secrets }
 // AWS::CDK::Metadata.
 func (s *Scope) Resources() []*Resource { return slices.Clone(s.kept) }
 
-// Resource returns one of Resources, nil when it is not among them.
+// Resource returns the resource with the logical ID, or nil if [Scope.Resources] does not include
+// it.
 func (s *Scope) Resource(logicalID string) *Resource { return s.resources[logicalID] }
 
 // Outputs returns the outputs whose conditions are true, in template order.
 func (s *Scope) Outputs() []*Output { return slices.Clone(s.outputs) }
 
-// Resolve evaluates any value of the template strictly.
+// Resolve evaluates a template expression completely, with secrets in plaintext. If any part is not
+// known yet, the error wraps [ErrUnknown].
 func (s *Scope) Resolve(ctx context.Context, v any) (any, error) {
 	r, err := s.ResolveBoth(ctx, v)
 	return r.Clear, err
 }
 
-// ResolveBoth is like Resolve, but returns both the plaintext and the stored form.
+// ResolveBoth is like [Scope.Resolve], but also returns the form to save in state, which has no
+// plaintext secrets.
 func (s *Scope) ResolveBoth(ctx context.Context, v any) (Resolved, error) {
 	return s.evaluate(ctx, v, nil)
 }
@@ -181,7 +189,8 @@ func (s *Scope) evaluate(ctx context.Context, v any, at *place) (Resolved, error
 	return resolve(v), nil
 }
 
-// Properties evaluates a resource's properties strictly, in the form sent to AWS.
+// Properties evaluates a resource's properties completely, with secrets in plaintext, for sending
+// to AWS.
 func (s *Scope) Properties(ctx context.Context, logicalID string) (*value.Object, error) {
 	r, err := s.ResolvedProperties(ctx, logicalID)
 	if err != nil {
@@ -190,8 +199,8 @@ func (s *Scope) Properties(ctx context.Context, logicalID string) (*value.Object
 	return r.Clear.(*value.Object), nil
 }
 
-// ResolvedProperties is like Properties, but returns both the plaintext and the stored form, each a
-// *value.Object.
+// ResolvedProperties is like [Scope.Properties], but also returns the form to save in state. Both
+// forms are of type *value.Object.
 func (s *Scope) ResolvedProperties(ctx context.Context, logicalID string) (Resolved, error) {
 	r, err := s.declared(logicalID)
 	if err != nil {
@@ -212,8 +221,8 @@ func (s *Scope) ResolvedProperties(ctx context.Context, logicalID string) (Resol
 	return resolved, nil
 }
 
-// Property previews one property of a resource without masking known secrets. ok is false if its
-// value is not known yet.
+// Property evaluates one property of a resource before a deploy. Like [Scope.Preview] it fetches no
+// secrets, but it returns NoEcho values in plaintext. ok is false if the value is not known yet.
 func (s *Scope) Property(ctx context.Context, logicalID, name string) (v any, ok bool) {
 	r, err := s.declared(logicalID)
 	if err != nil {
@@ -227,9 +236,9 @@ func (s *Scope) Property(ctx context.Context, logicalID, name string) (v any, ok
 	return resolve(v).Clear, true
 }
 
-// Preview evaluates a resource's properties as far as possible before a deploy, in their stored
-// form. Intrinsics with unknown inputs remain unevaluated, and unresolved lists the properties that
-// contain them.
+// Preview evaluates a resource's properties as far as possible before a deploy. As in state,
+// secrets appear as dynamic references or masks. Intrinsics with unknown inputs remain unevaluated,
+// and unresolved lists the properties that contain them.
 func (s *Scope) Preview(ctx context.Context, logicalID string) (props *value.Object, unresolved []string, err error) {
 	r, err := s.declared(logicalID)
 	if err != nil {
@@ -238,7 +247,8 @@ func (s *Scope) Preview(ctx context.Context, logicalID string) (props *value.Obj
 	e := &evaluation{context: ctx, s: s, preview: true}
 	at := resourcePlace(logicalID).at("Properties")
 	properties := r.properties()
-	if _, _, ok := function(properties); ok { // for example, Properties is a single Fn::If
+	// Properties as a whole can be one intrinsic function, such as an Fn::If.
+	if _, _, ok := function(properties); ok {
 		v, complete, err := e.known(properties, at)
 		if err != nil {
 			return nil, nil, err

@@ -63,8 +63,8 @@ func TestInvalidReferences(t *testing.T) {
 	}
 }
 
-// As in CloudFormation, an unknown attribute is rejected before the deploy starts. An output with
-// one is omitted with a warning instead.
+// As in CloudFormation, a resource that refers to a nonexistent attribute is rejected before the
+// deploy starts. An output that does so is not rejected; the deploy omits it with a warning.
 func TestUnknownAttributesAreRejected(t *testing.T) {
 	tmpl := parse(t, `{"Conditions": {"No": {"Fn::Equals": [1, 2]}}, "Resources": {
 		"A": {"Type": "T::T::A"},

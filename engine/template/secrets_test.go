@@ -117,7 +117,8 @@ func (w undecrypted) Plain(_ context.Context, region, name string) (string, bool
 	return w.dynamic["ssm:"+name], !w.secret["ssm:"+name], nil
 }
 
-// A deploy fetches the secrets that a preview skipped.
+// Scope.Preview leaves a SecureString as its dynamic reference. Scope.Properties, which a deploy
+// uses, still fetches the plaintext afterwards.
 func TestPreviewDecryptsNothing(t *testing.T) {
 	w := undecrypted{&world{dynamic: map[string]string{"ssm:/plain": "public", "ssm:/secure": "hidden-text"}, secret: map[string]bool{"ssm:/secure": true}}}
 	s := bind(t, `{"Resources": {"R": {"Type": "T::T::T", "Properties": {"P": "{{resolve:ssm:/plain}}", "S": "a{{resolve:ssm:/secure}}"}}}}`, w)

@@ -12,10 +12,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Sources returns a fingerprint of the expression behind each masked property, by name, or nil if
-// none is masked. Unlike masks, fingerprints can be compared. Each is a digest that includes no
-// secret, followed by the hashes of the referenced assets and, after a space, a digest of the
-// origins of its secret attributes.
+// Sources returns a fingerprint for each property in stored that has a masked value, by property
+// name, or nil if there are none. All masks look alike, so a plan compares fingerprints to tell
+// whether such a property has changed.
+//
+// A fingerprint contains no secret. It is a hash of the property's template expression, followed by
+// the hashes of the assets that the expression refers to. If the expression reads secret
+// attributes, a space and a hash of their [OriginWorld] identifiers follow.
 func (s *Scope) Sources(ctx context.Context, logicalID string, stored *value.Object) *value.Object {
 	r, err := s.declared(logicalID)
 	if err != nil {
@@ -43,9 +46,10 @@ func (e *evaluation) digest(written, source any) string {
 	return fmt.Sprintf("sha256:%x", sha256.Sum256([]byte(text))) + strings.Join(assetHash.FindAllString(text, -1), "") + e.origins(written)
 }
 
-// SameSecrets reports whether every masked value in a stored property still comes from the template
-// expression that it was deployed from, even if other parts of the property changed. digest is the
-// property's stored result of [Scope.Sources].
+// SameSecrets reports whether the masked values in a property still come from the same template
+// expressions as when they were deployed, even if other parts of the property changed. recorded is
+// the property's value in state, and digest is the fingerprint from [Scope.Sources] that was saved
+// with it.
 func (s *Scope) SameSecrets(ctx context.Context, logicalID, property string, recorded any, digest string) bool {
 	r, err := s.declared(logicalID)
 	if err != nil {
@@ -81,13 +85,15 @@ func withSources(recorded, source any) any {
 	return recorded
 }
 
-// An OriginWorld identifies the origin of a secret attribute with a non-secret value that changes
-// whenever the attribute does, such as an access key's ID.
+// An OriginWorld is a [World] that lets a plan detect a change to a secret attribute without
+// storing the secret. Origin returns a non-secret identifier that changes whenever the attribute
+// does, such as the access key ID for a SecretAccessKey.
 type OriginWorld interface {
 	Origin(ctx context.Context, logicalID, attribute string) (any, error)
 }
 
-// origins returns a digest of the origins of the secret attributes that v reads, or "".
+// origins returns a hash that changes whenever a secret attribute that v reads changes (see
+// [OriginWorld]). It returns "" if v reads no secret attribute.
 func (e *evaluation) origins(v any) string {
 	w, ok := e.s.world.(OriginWorld)
 	if !ok {
@@ -100,7 +106,9 @@ func (e *evaluation) origins(v any) string {
 		}
 		origin, err := w.Origin(e.context, read.LogicalID, read.Attribute)
 		if err != nil {
-			return "" // differs from any stored digest, so the plan shows a change
+			// Without this hash, the property's fingerprint differs from the one in state, so the
+			// plan shows a change.
+			return ""
 		}
 		all = append(all, origin)
 	}
@@ -112,7 +120,8 @@ func (e *evaluation) origins(v any) string {
 
 var assetHash = regexp.MustCompile(`[/:][0-9a-f]{64}`)
 
-// source evaluates v, except for intrinsics whose result would be masked or would need a secret.
+// source returns the form of v that [Scope.Sources] hashes. It evaluates v, but leaves an intrinsic
+// function unevaluated if its result would be masked or needs a secret's plaintext.
 func (e *evaluation) source(v any, at *place) any {
 	if whole, err := e.value(v, at); err == nil {
 		if r := resolve(whole); r.Masked == nil {
@@ -136,7 +145,9 @@ func (e *evaluation) source(v any, at *place) any {
 		for name, member := range v.All() {
 			out.Set(name, e.source(member, at))
 		}
-		if v.Has("Fn::Sub") { // also include the values of its placeholders
+		// The Fn::Sub stays unevaluated, so add the values of its non-secret placeholders. A change
+		// to any of them then changes the hash.
+		if v.Has("Fn::Sub") {
 			for _, p := range placeholders(value.JSON(v)) {
 				name := "${" + p.name + "}"
 				if part, err := e.value(value.NewObject("Fn::Sub", name), at); err == nil && !p.literal && resolve(part).Masked == nil {

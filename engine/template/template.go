@@ -3,7 +3,7 @@
 //
 // Parse validates a template and reports all errors together. Bind resolves its parameters, loops
 // and conditions for an environment. The resulting Scope evaluates properties and outputs, either
-// strictly or, with Preview, as far as possible before a deploy.
+// completely or, with Preview, as far as possible before a deploy.
 //
 // The package is pure except for calls to a World, which supplies external values. Evaluation never
 // modifies its inputs. It rejects what CloudFormation rejects, with the path in the template, and
@@ -28,21 +28,21 @@ type Template struct {
 	Outputs    []*Output
 	Mappings   *value.Object
 	Conditions *value.Object
-	Body       *value.Object // everything, as written
+	Body       *value.Object // the whole template, unevaluated
 
 	needsExpansion bool // has Fn::ForEach or computed names, which Bind expands
 	resources      map[string]*Resource
 	outputs        map[string]*Output
 }
 
-// Loops reports whether the template has loops or computed names, so that Resources and Outputs are
-// incomplete until Bind.
+// Loops reports whether the template has an Fn::ForEach, or a Ref or Fn::GetAtt whose target is
+// computed by a function. If it does, Resources and Outputs are incomplete until Bind expands them.
 func (t *Template) Loops() bool { return t.needsExpansion }
 
 // A Parameter is one declared parameter.
 type Parameter struct {
 	Name, Type  string
-	Default     any // nil: none
+	Default     any // nil if not declared
 	NoEcho      bool
 	Declaration *value.Object // the full declaration, including constraints
 }
@@ -50,11 +50,11 @@ type Parameter struct {
 // A Resource is one declared resource, its properties as written.
 type Resource struct {
 	LogicalID, Type string
-	Properties      *value.Object // nil: none
+	Properties      *value.Object // nil if not declared
 	DependsOn       []string
-	Condition       string // "": unconditional
+	Condition       string // "" if the resource is unconditional
 
-	DeletionPolicy, UpdateReplacePolicy string // "": none
+	DeletionPolicy, UpdateReplacePolicy string // "" if not declared
 
 	Metadata                     *value.Object
 	CreationPolicy, UpdatePolicy any
@@ -69,13 +69,13 @@ type Output struct {
 	Name, Condition string
 	Description     string
 	Value           any
-	ExportName      any // nil: not exported
+	ExportName      any // nil if the output is not exported
 }
 
 // Resource returns the declared resource, nil when there is none.
 func (t *Template) Resource(logicalID string) *Resource { return t.resources[logicalID] }
 
-// An Environment is where a stack is evaluated.
+// An Environment identifies the account, region and stack that a template is evaluated for.
 type Environment struct {
 	AccountID, Region  string
 	StackName, StackID string
@@ -91,8 +91,8 @@ type World interface {
 	Ref(ctx context.Context, logicalID string) (any, error)
 	// Attribute returns the value of Fn::GetAtt.
 	Attribute(ctx context.Context, logicalID, name string) (any, error)
-	// AvailabilityZones lists the region's zones by name, sorted: those that
-	// need no opt-in, without local and wavelength zones.
+	// AvailabilityZones returns the sorted names of the region's zones. It omits Local Zones,
+	// Wavelength Zones and other zones that need an opt-in.
 	AvailabilityZones(ctx context.Context, region string) ([]string, error)
 	// SSMParameters reads the values behind AWS::SSM::Parameter::Value<…>. A
 	// SecureString is an error.
@@ -102,7 +102,8 @@ type World interface {
 	// StackOutput returns the value of Fn::GetStackOutput.
 	StackOutput(ctx context.Context, ref StackOutput) (any, error)
 	// Dynamic resolves one {{resolve:service:reference}}; secret reports whether the text must
-	// never be shown or stored. A Preview only asks for ssm.
+	// never be shown or stored. [Scope.Preview] calls it only for the ssm service, because the
+	// other services always return secrets.
 	Dynamic(ctx context.Context, service, reference string) (text string, secret bool, err error)
 }
 

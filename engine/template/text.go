@@ -21,11 +21,12 @@ type (
 		written string
 	}
 
-	// A marked string holds a secret.
+	// A marked string contains a secret. clear is its plaintext, and stored is the form to save in
+	// state.
 	marked struct {
 		clear, stored string
 		noEcho        bool // the secret has no dynamic reference, so state masks the whole string
-		hidden        bool // clear is unknown, because a preview fetches no secrets
+		hidden        bool // clear is incomplete, because secrets are not fetched while planning
 	}
 )
 
@@ -121,8 +122,9 @@ func text(v any) (any, error) {
 	return nil, fmt.Errorf("%s cannot be part of a string", kind(v))
 }
 
-// plain returns the plaintext of a scalar, for functions that inspect it. If mark is not nil, the
-// function's result must also be marked.
+// plain returns the plaintext of a scalar, for intrinsic functions that need its content, such as
+// Fn::Split. mark is not nil if the scalar is secret; pass it to [Scope.derive] to keep the
+// function's result secret.
 func plain(v any) (s string, mark *marked, err error) {
 	v, err = text(v)
 	if err != nil {
@@ -137,7 +139,9 @@ func plain(v any) (s string, mark *marked, err error) {
 	return v.(string), nil, nil
 }
 
-// derive marks a function's result as secret if its input was. The result has no expression.
+// derive returns the result of a function such as Fn::Base64, marked as secret if the function's
+// input was secret (from is not nil). No dynamic reference resolves to such a result, so state
+// stores a mask.
 func (s *Scope) derive(result string, from *marked) any {
 	if from == nil {
 		return result
@@ -156,8 +160,9 @@ const maxTextBytes = 16 << 20
 
 var errTooLong = fmt.Errorf("the string is longer than %d MiB", maxTextBytes>>20)
 
-// concat joins evaluated strings. It scans adjacent non-secret parts together, because a dynamic
-// reference can be assembled from pieces.
+// concat joins evaluated strings and resolves the dynamic references in them. It joins adjacent
+// non-secret parts first, because Fn::Join or Fn::Sub can assemble one {{resolve:…}} reference from
+// several parts.
 func (e *evaluation) concat(parts []any) (any, error) {
 	var pieces []any
 	var run strings.Builder
@@ -209,7 +214,9 @@ func glue(pieces []any) any {
 	if !secretive {
 		return all.clear
 	}
-	if masked { // mask the whole string, or the mask would be mistaken for literal text
+	// If one piece is masked, mask the whole string. A "***" inside a longer string would later be
+	// mistaken for literal text.
+	if masked {
 		all.stored = secret.Masked
 	}
 	return all

@@ -21,7 +21,7 @@ func function(v any) (name string, arg any, ok bool) {
 	return name, arg, true
 }
 
-// A name is what a Ref, Fn::GetAtt or Fn::Sub refers to.
+// A name is the target of a Ref, an Fn::GetAtt or an Fn::Sub placeholder.
 type name struct {
 	id        string
 	attribute string // "" for Ref

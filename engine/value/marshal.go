@@ -6,8 +6,8 @@ import (
 	"fmt"
 )
 
-// Marshal writes v on one line. HTML characters are not escaped: other readers
-// of the state bucket search its objects as text.
+// Marshal encodes v as JSON on one line. It does not escape HTML characters, because other programs
+// search the state bucket's objects as text.
 func Marshal(v any) ([]byte, error) { return new(encoder).encode(v) }
 
 // MarshalIndent encodes v with two-space indentation and no trailing newline.
@@ -32,8 +32,8 @@ func JSON(v any) string {
 	return string(b)
 }
 
-// An encoder indents as it writes, because a deploy encodes its whole state
-// several times a second.
+// An encoder writes JSON. It indents while it writes instead of in a second pass, because a deploy
+// encodes its whole state several times a second.
 type encoder struct {
 	bytes.Buffer
 	indent bool
@@ -106,7 +106,7 @@ func (e *encoder) newline(depth int) {
 	}
 }
 
-// text writes a string, and leaves any that may need escapes to encoding/json.
+// text writes s as a JSON string. If s may need escaping, encoding/json writes it.
 func (e *encoder) text(s string) {
 	for i := range len(s) {
 		if c := s[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {

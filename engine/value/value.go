@@ -22,8 +22,8 @@ import (
 	"strconv"
 )
 
-// MaxDepth is the deepest nesting that Parse accepts. CloudFormation's own
-// limits are far below; it only keeps hostile input from exhausting the stack.
+// MaxDepth is the deepest nesting that Parse accepts. It keeps hostile input from exhausting the
+// call stack, and is far above CloudFormation's own limits.
 const MaxDepth = 500
 
 // Object is a JSON object that remembers the order of its members. The zero
@@ -334,7 +334,7 @@ func Int[N ~int | ~int32 | ~int64](n N) json.Number {
 	return json.Number(strconv.FormatInt(int64(n), 10))
 }
 
-// From converts a Go value to a value through encoding/json. Map members are sorted.
+// From converts any Go value to this package's types by way of encoding/json. Map keys are sorted.
 func From(v any) (any, error) {
 	b, err := json.Marshal(v)
 	if err != nil {

@@ -32,8 +32,8 @@ var (
 	requestCertificateInput = provider.Bind[acm.RequestCertificateInput](certificateOptions,
 		provider.Finish(func(r *provider.Request, in *acm.RequestCertificateInput) error {
 			in.IdempotencyToken = optional(acmToken(r.Token))
-			// The API accepts only email validation options. Hosted zone IDs are used later, for
-			// DNS records.
+			// RequestCertificate accepts only the options for email validation, so drop the others.
+			// putValidationRecords uses their hosted zone IDs later.
 			in.DomainValidationOptions = slices.DeleteFunc(in.DomainValidationOptions, func(o types.DomainValidationOption) bool { return o.ValidationDomain == nil })
 			if len(in.DomainValidationOptions) == 0 {
 				in.DomainValidationOptions = nil
@@ -123,8 +123,8 @@ func certificate() provider.Resource {
 		},
 		Create: createBy(acmOnce, (*acm.Client).RequestCertificate, requestCertificateInput, func(o *acm.RequestCertificateOutput) *string { return o.CertificateArn }),
 		Update: updateBy(acmClient, (*acm.Client).UpdateCertificateOptions, certificateOptionsInput),
-		// A certificate stays in use for several minutes after its distribution or listener is
-		// deleted.
+		// This call can fail for several minutes after the certificate's distribution or listener
+		// is deleted, because ACM still considers the certificate in use.
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := acmClient(r.Session).DeleteCertificate(ctx, &acm.DeleteCertificateInput{CertificateArn: &r.PhysicalID})
 			return err
@@ -142,8 +142,9 @@ func certificate() provider.Resource {
 	}
 }
 
-// putValidationRecords creates the DNS validation records in the template's hosted zones. ACM
-// provides them a few seconds after the request.
+// putValidationRecords creates the DNS validation records in the template's hosted zones. It polls
+// for the records first, because ACM provides them a few seconds after the certificate is
+// requested.
 func putValidationRecords(ctx context.Context, r *provider.Request) error {
 	zones := map[string]string{}
 	for _, v := range r.Properties.List("DomainValidationOptions") {
@@ -154,7 +155,9 @@ func putValidationRecords(ctx context.Context, r *provider.Request) error {
 	if len(zones) == 0 {
 		return nil
 	}
-	records := map[string]map[string]dns.Change{} // by zone and record name: a domain and its wildcard share one record
+	// The changes are keyed by zone ID and record name. That removes duplicates, because a domain
+	// and its wildcard share one validation record.
+	records := map[string]map[string]dns.Change{}
 	told := provider.Waiter{
 		What: "the certificate's DNS validation records", OK: []string{"told"}, Failed: []string{"FAILED"}, First: time.Second, Cap: 5 * time.Second,
 		Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
@@ -204,7 +207,8 @@ func putValidationRecords(ctx context.Context, r *provider.Request) error {
 // findCertificate finds the domain's certificate that has this create's ownership tag.
 func findCertificate(ctx context.Context, r *provider.Request) (string, error) {
 	pages := acm.NewListCertificatesPaginator(acmClient(r.Session), &acm.ListCertificatesInput{
-		Includes: &types.Filters{KeyTypes: types.KeyAlgorithm("").Values()}, // the default lists only RSA certificates
+		// Without this filter, ListCertificates returns only RSA certificates.
+		Includes: &types.Filters{KeyTypes: types.KeyAlgorithm("").Values()},
 	})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
@@ -255,7 +259,8 @@ func readCertificate(ctx context.Context, r *provider.Request) (*value.Object, e
 		props.Set("ValidationMethod", string(v[0].ValidationMethod))
 	}
 	if o := r.Properties.Value("DomainValidationOptions"); o != nil {
-		props.Set("DomainValidationOptions", o) // ACM does not store hosted zone IDs
+		// Keep the value from state, because ACM does not store the hosted zone IDs.
+		props.Set("DomainValidationOptions", o)
 	}
 	tags, err := certificateTags(ctx, r, &r.PhysicalID)
 	if tags := tagList(tags); len(tags) > 0 {

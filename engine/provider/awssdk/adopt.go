@@ -10,12 +10,12 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// This file converts CloudFormation's physical IDs to the format stored in state. A few types need
-// more parts than CloudFormation's ID has, or a different ID because CloudFormation's has no
-// meaning to the service.
+// This file converts the physical ID of a resource that is imported from CloudFormation to the
+// format stored in state. A few types need more parts than CloudFormation's ID has. Others need a
+// different ID, because the service's API does not accept CloudFormation's.
 
-// adoptedBy returns an Adopt function that derives the ID from the request. It keeps
-// CloudFormation's ID if id returns "".
+// adoptedBy returns a [provider.Resource.Adopt] function that calls id to compute the physical ID
+// of an imported resource. If id returns "", CloudFormation's physical ID is kept.
 func adoptedBy(id func(r *provider.Request) string) func(context.Context, *provider.Request) (string, error) {
 	return func(_ context.Context, r *provider.Request) (string, error) {
 		if own := id(r); own != "" {
@@ -25,8 +25,8 @@ func adoptedBy(id func(r *provider.Request) string) func(context.Context, *provi
 	}
 }
 
-// adoptComposite returns an Adopt function for a composite ID of which CloudFormation's ID is one
-// part.
+// adoptComposite returns a [provider.Resource.Adopt] function for a type whose physical ID has
+// several parts joined by "|". If the imported ID is not in that form, whole builds the full ID.
 func adoptComposite(whole func(r *provider.Request) string) func(context.Context, *provider.Request) (string, error) {
 	return adoptedBy(func(r *provider.Request) string {
 		if r.PhysicalID == "" || strings.Contains(r.PhysicalID, "|") {
@@ -58,7 +58,8 @@ func adoptAddress(ctx context.Context, r *provider.Request) (string, error) {
 	return aws.ToString(a.PublicIp) + "|" + aws.ToString(a.AllocationId), nil
 }
 
-// adoptGroup finds the id of a security group in the default VPC, which CloudFormation knows by name.
+// adoptGroup returns the ID of an imported security group. For a group in the default VPC,
+// CloudFormation's physical ID is the group's name, so the ID must be looked up.
 func adoptGroup(ctx context.Context, r *provider.Request) (string, error) {
 	if r.PhysicalID == "" || strings.HasPrefix(r.PhysicalID, "sg-") || r.Properties.Has("VpcId") {
 		return r.PhysicalID, nil
@@ -72,7 +73,7 @@ func adoptGroup(ctx context.Context, r *provider.Request) (string, error) {
 	return aws.ToString(out.SecurityGroups[0].GroupId), nil
 }
 
-// adoptRule converts a rule's name, or bus|name, to its ARN.
+// adoptRule converts an imported EventBridge rule's name, or bus|name, to its ARN.
 func adoptRule(_ context.Context, r *provider.Request) (string, error) {
 	if r.PhysicalID == "" || strings.HasPrefix(r.PhysicalID, "arn:") {
 		return r.PhysicalID, nil
@@ -82,8 +83,8 @@ func adoptRule(_ context.Context, r *provider.Request) (string, error) {
 	return ruleARN(&named), nil
 }
 
-// adoptRecord derives a record's ID from its properties. CloudFormation's ID is the domain
-// name, which records of other types share.
+// adoptRecord builds the zone|name|type ID of an imported Route 53 record. CloudFormation's ID is
+// only the domain name, which records of different types can share.
 func adoptRecord(ctx context.Context, r *provider.Request) (string, error) {
 	if strings.Count(r.PhysicalID, "|") == 2 {
 		return r.PhysicalID, nil
@@ -96,7 +97,8 @@ func adoptRecord(ctx context.Context, r *provider.Request) (string, error) {
 	return zone + "|" + name + "|" + text(r.Properties, "Type"), err
 }
 
-// webACLARN converts CloudFormation's name|id|scope, and returns "" for any other ID.
+// webACLARN converts CloudFormation's physical ID of a web ACL, name|id|scope, to an ARN. It
+// returns "" for an ID in any other form.
 func webACLARN(r *provider.Request) string {
 	parts := strings.Split(r.PhysicalID, "|")
 	if len(parts) != 3 {

@@ -33,7 +33,9 @@ var restGone = []string{"NotFoundException"}
 var createRestAPIInput = provider.Bind[apigateway.CreateRestApiInput](
 	provider.Rename{"ApiKeySourceType": "ApiKeySource"},
 	provider.Finish(func(r *provider.Request, in *apigateway.CreateRestApiInput) error {
-		if in.Name == nil { // the OpenAPI definition may name the API, but is uploaded later
+		// CreateRestApi requires a name, but the template may name the API only in its OpenAPI
+		// definition, which is uploaded later.
+		if in.Name == nil {
 			in.Name = aws.String(nameOfDefinition(r))
 		}
 		in.BinaryMediaTypes = mediaTypes(r.Properties)
@@ -94,8 +96,8 @@ func restAPI() provider.Resource {
 			}
 			return value.NewObject("RestApiId", r.PhysicalID)
 		},
-		// The create response has the root resource ID. Read it if the API was recovered instead,
-		// or if an OpenAPI definition may have replaced the root.
+		// The root resource ID normally comes from the create response. Read it if that response
+		// was lost, or if an OpenAPI definition may have replaced the root resource.
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			defined := r.Properties.Has("Body") || r.Properties.Has("BodyS3Location")
 			if r.Attributes.Has("RootResourceId") && !defined {
@@ -137,7 +139,7 @@ func restAPIPatch(old, new *value.Object) patch {
 	if !value.Equal(old.Value("MinimumCompressionSize"), new.Value("MinimumCompressionSize")) {
 		p.op(types.OpReplace, "/minimumCompressionSize", text(new, "MinimumCompressionSize"))
 		if !new.Has("MinimumCompressionSize") {
-			p[len(p)-1].Value = nil // switches compression off
+			p[len(p)-1].Value = nil // a nil value disables compression
 		}
 	}
 	p.keys("/binaryMediaTypes", mediaTypes(old), mediaTypes(new))
@@ -185,7 +187,9 @@ func putDefinition(ctx context.Context, r *provider.Request) error {
 	is := value.NewObject("BinaryMediaTypes", list(out.BinaryMediaTypes))
 	if e := out.EndpointConfiguration; e != nil && len(e.Types) > 0 {
 		endpoint := value.NewObject("Types", []any{string(e.Types[0])})
-		if r.Properties.Object("EndpointConfiguration").Has("VpcEndpointIds") { // if undeclared, the OpenAPI definition's endpoint IDs stay
+		// Compare the VPC endpoint IDs only if the template declares them, so that the patch does
+		// not remove IDs that the OpenAPI definition set.
+		if r.Properties.Object("EndpointConfiguration").Has("VpcEndpointIds") {
 			endpoint.Set("VpcEndpointIds", list(e.VpcEndpointIds))
 		}
 		is.Set("EndpointConfiguration", endpoint)
@@ -193,7 +197,8 @@ func putDefinition(ctx context.Context, r *provider.Request) error {
 	wanted := r.Properties.Clone()
 	for name, v := range is.All() {
 		if !wanted.Has(name) {
-			wanted.Set(name, v) // keep the definition's value
+			// The template omits this property, so keep the value from the OpenAPI definition.
+			wanted.Set(name, v)
 		}
 	}
 	return patchRestAPI(ctx, r, restAPIPatch(is, wanted))
@@ -222,7 +227,7 @@ func openAPI(ctx context.Context, r *provider.Request, location *value.Object, e
 	return io.ReadAll(out.Body)
 }
 
-// findRestAPI looks for the API with the ownership tag: names are not unique.
+// findRestAPI finds the API by its ownership tag, because API names are not unique.
 func findRestAPI(ctx context.Context, r *provider.Request) (string, error) {
 	pages := apigateway.NewGetRestApisPaginator(restClient(r.Session), &apigateway.GetRestApisInput{Limit: aws.Int32(500)})
 	for pages.HasMorePages() {

@@ -29,7 +29,8 @@ func restAuthorizer() provider.Resource {
 				patchField{"AuthorizerResultTtlInSeconds", "/authorizerResultTtlInSeconds", "300"},
 				patchField{"IdentitySource", "/identitySource", ""},
 				patchField{"IdentityValidationExpression", "/identityValidationExpression", ""})
-			// Add before removing: the list must never be empty.
+			// Add the new user pools before removing the old ones, because ProviderARNs must never
+			// be empty.
 			oldPools, newPools := texts(d.Old, "ProviderARNs"), texts(d.New, "ProviderARNs")
 			p.values("/providerARNs", nil, difference(newPools, oldPools))
 			p.values("/providerARNs", difference(oldPools, newPools), nil)
@@ -45,7 +46,7 @@ func restAuthorizer() provider.Resource {
 		Gone:       restGone,
 		Known:      knownID("AuthorizerId"),
 		Identifier: restChildIdentifier,
-		// Names are unique within an API.
+		// Find the authorizer by its name, which is unique within the API.
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			out, err := restClient(r.Session).GetAuthorizers(ctx, &apigateway.GetAuthorizersInput{RestApiId: restAPIOf(r), Limit: aws.Int32(500)})
 			if err != nil {

@@ -18,18 +18,23 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// CreateDeployment creates the stage in StageName, or repoints it if it exists. The response
-// does not say which, so the stage is read first and the result is kept in two attributes.
+// If a deployment has a StageName, CreateDeployment either creates that stage or points the
+// existing stage at the new deployment. A later delete must know which happened, and the response
+// does not say. The stage is therefore read before the create, and two attributes of the deployment
+// record what was found.
 const (
-	// stageCreated says whether the stack created the stage. Replacements inherit it.
+	// stageCreated is the attribute that records whether this stack created the deployment's stage.
+	// A deployment that replaces another on the same stage inherits the value.
 	stageCreated = "cdkd-action:stageCreated"
-	// stageBefore has the values that the create overwrote in another owner's stage, by
-	// patch path. A path that did not exist has null.
+	// stageBefore is the attribute that lets a rollback restore a stage that this stack does not
+	// own. It maps the patch path of each setting that the deployment overwrote to the previous
+	// value, or to null if there was none.
 	stageBefore = "cdkd-action:stageBefore"
 )
 
-// ownsStage reports whether state shows that the stack created a deployment's stage. Without
-// a record, as after an import or an earlier release, the stage belongs to the owner of the API.
+// ownsStage reports whether state shows that this stack created the stage that a deployment names.
+// The stageCreated attribute is missing if the deployment was imported or was created by an earlier
+// release. In that case, the stack owns the stage if it owns the REST API.
 func ownsStage(r *provider.Request) bool {
 	var named, foreign bool
 	for _, other := range slices.Concat([]*provider.Request{r}, tracked(r, r.Type), tracked(r, "AWS::ApiGateway::Stage")) {
@@ -67,7 +72,8 @@ func createRestDeployment(ctx context.Context, r *provider.Request) (provider.Cr
 	return provider.Created{PhysicalID: aws.ToString(out.Id), Attributes: attributes}, nil
 }
 
-// inspectStage returns the attributes that describe the stage before a create.
+// inspectStage checks whether the stage that a new deployment names already exists. It returns the
+// stageCreated and stageBefore attributes to store with the deployment.
 func inspectStage(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	name := text(r.Properties, "StageName")
 	switch {
@@ -87,7 +93,8 @@ func inspectStage(ctx context.Context, r *provider.Request) (*value.Object, erro
 		return nil, err
 	}
 	attributes := value.NewObject(stageCreated, false)
-	// The stack's previous deployment is restored from its own properties, which may be secret.
+	// Do not save the stage's settings if it serves an earlier deployment of this stack. They may
+	// contain secrets, and a rollback can restore them from that deployment's properties.
 	if !tracks(r, r.Type, aws.ToString(live.DeploymentId)) {
 		attributes.Set(stageBefore, overwrittenSettings(r.Properties, live))
 		reportStage(r.Notice, r, "already exists and will serve this deployment; only a rollback points it back")
@@ -126,8 +133,9 @@ func overwrittenSettings(deployment *value.Object, live *apigateway.GetStageOutp
 	return before
 }
 
-// isCredential reports whether the name or value of a setting looks like a credential. The run
-// does not know another owner's secrets, so the usual masking would let them into state.
+// isCredential reports whether the name or value of a stage setting looks like a credential.
+// Ordinary masking covers only the secrets that this run knows, so it cannot keep the secrets in
+// someone else's stage out of state.
 func isCredential(name, text string) bool {
 	assignment := fmt.Sprintf("%s=%q", name, text)
 	return secrets.Discreet(assignment) != assignment
@@ -155,7 +163,7 @@ func deleteRestDeployment(ctx context.Context, r *provider.Request) error {
 	switch inUse, err := detachStage(ctx, r); {
 	case ignoreNotFound(err, restGone) != nil:
 		return err
-	case inUse: // AWS would reject the delete
+	case inUse: // AWS refuses to delete a deployment that a stage serves
 		reportStage(r.Stays, r, "still serves deployment "+*deploymentOf(r)+"; both stay in AWS, because state does not show that this stack created the stage")
 		return nil
 	}
@@ -163,8 +171,9 @@ func deleteRestDeployment(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
-// detachStage takes a deployment off its stage: it points the stage at the previous deployment,
-// or deletes the stack's own stage. It reports whether the stage still serves the deployment.
+// detachStage makes a stage stop serving a deployment that is about to be deleted. It points the
+// stage back at the previous deployment if there is one, or else deletes the stage if this stack
+// owns it. It reports whether the stage still serves the deployment.
 func detachStage(ctx context.Context, r *provider.Request) (inUse bool, _ error) {
 	c, name := restClient(r.Session), text(r.Properties, "StageName")
 	if name == "" {
@@ -190,10 +199,13 @@ func detachStage(ctx context.Context, r *provider.Request) (inUse bool, _ error)
 	return false, err
 }
 
-// restoreStage rolls back a create that repointed a stage that the stack does not own, by restoring
-// the values in before. It reports whether the stage still serves the deployment.
+// restoreStage undoes a deployment's changes to a stage that this stack does not own. before holds
+// the stage's earlier settings, keyed by patch path. It reports whether the stage still serves the
+// deployment.
 func restoreStage(ctx context.Context, r *provider.Request, before *value.Object) (inUse bool, _ error) {
-	if id := before.String("/deploymentId"); id != "" { // the stage's owner may have deleted the earlier deployment
+	// Check that the earlier deployment still exists, because the stage's owner may have deleted
+	// it.
+	if id := before.String("/deploymentId"); id != "" {
 		if _, err := restClient(r.Session).GetDeployment(ctx, &apigateway.GetDeploymentInput{RestApiId: restAPIOf(r), DeploymentId: &id}); err != nil {
 			return true, err
 		}
@@ -212,8 +224,9 @@ func restoreStage(ctx context.Context, r *provider.Request, before *value.Object
 	return false, patchStage(ctx, r, text(r.Properties, "StageName"), p)
 }
 
-// heirPatch returns the patch that switches a stage from the deployment being deleted to the
-// deployment ID and settings of r.Heir, the resource that remains in the stack.
+// heirPatch returns the patch that moves a stage off the deployment being deleted. The new
+// deployment ID and settings come from r.Heir, another Deployment or Stage resource of the stack
+// that uses the same stage.
 func heirPatch(r *provider.Request) patch {
 	old, wanted := stageFromDescription(r.Properties), r.Heir.Properties
 	if r.Heir.Type == r.Type {

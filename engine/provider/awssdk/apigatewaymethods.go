@@ -37,7 +37,7 @@ func restResource() provider.Resource {
 			return err
 		},
 		Gone: restGone,
-		// A path part is unique within its parent.
+		// Find the resource by its path part, which is unique within its parent.
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			pages := apigateway.NewGetResourcesPaginator(restClient(r.Session), &apigateway.GetResourcesInput{RestApiId: restAPIOf(r), Limit: aws.Int32(500)})
 			for pages.HasMorePages() {
@@ -73,7 +73,8 @@ func restChildIdentifier(r *provider.Request) string {
 	return text(r.Properties, "RestApiId") + "|" + r.PhysicalID
 }
 
-// knownID returns a Known function that exposes the resource's ID as the named attribute.
+// knownID returns a [provider.Resource.Known] function that makes the resource's ID available to
+// Fn::GetAtt as the named attribute.
 func knownID(attribute string) func(r *provider.Request) *value.Object {
 	return func(r *provider.Request) *value.Object {
 		if r.PhysicalID == "" {
@@ -105,8 +106,10 @@ var (
 // update can safely delete and recreate these parts.
 func restMethod() provider.Resource {
 	return provider.Resource{
-		Type:    "AWS::ApiGateway::Method",
-		Adopt:   adoptComposite(methodID), // older CloudFormation stacks give it a random physical ID
+		Type: "AWS::ApiGateway::Method",
+		// In older CloudFormation stacks, a method has a random physical ID, so an import rebuilds
+		// the ID.
+		Adopt:   adoptComposite(methodID),
 		Inputs:  []provider.Input{putMethodInput},
 		Handled: []string{"MethodResponses", "Integration.IntegrationResponses"},
 		Satellites: []provider.Satellite{{
@@ -123,8 +126,9 @@ func restMethod() provider.Resource {
 			_, err := restClient(r.Session).UpdateMethod(ctx, &apigateway.UpdateMethodInput{
 				RestApiId: &m.api, ResourceId: &m.resource, HttpMethod: &m.verb, PatchOperations: p,
 			})
-			// Patching a parameter drops it from the integration's cache keys. Rewrite the
-			// integration, unless it or the responses changed and are rewritten anyway.
+			// Patching a request parameter removes it from the integration's cache keys, so put the
+			// integration again. If Integration or MethodResponses also changed, the driver does
+			// that.
 			if err == nil && d.Changed("RequestParameters") && !provider.Compare(d.Old, d.New).Changed("Integration", "MethodResponses") {
 				err = putMethodParts(ctx, r)
 			}
@@ -161,7 +165,8 @@ func methodPatch(old, new *value.Object) patch {
 		patchField{"RequestValidatorId", "/requestValidatorId", ""})
 	for i, op := range p {
 		if *op.Value == "" && (*op.Path == "/operationName" || *op.Path == "/requestValidatorId") {
-			p[i].Value = nil // these are cleared by a patch without a value
+			// API Gateway clears these two fields when the patch operation has no value.
+			p[i].Value = nil
 		}
 	}
 	p.values("/authorizationScopes", texts(old, "AuthorizationScopes"), texts(new, "AuthorizationScopes"))

@@ -43,8 +43,9 @@ func (p *patch) scalars(old, new *value.Object, fields ...patchField) {
 	}
 }
 
-// whole patches a group of settings below path. If a setting was removed, it removes and rewrites
-// the group, because the API cannot remove one alone.
+// whole patches a group of settings below path, such as a usage plan's /quota. The API cannot
+// remove a single setting from a group. If the template drops one, the patch removes the whole
+// group and writes the remaining settings again.
 func (p *patch) whole(path string, old, new *value.Object, fields ...patchField) {
 	for name := range old.All() {
 		if !new.Has(name) {
@@ -56,7 +57,8 @@ func (p *patch) whole(path string, old, new *value.Object, fields ...patchField)
 	p.scalars(old, new, fields...)
 }
 
-// values patches a list whose elements are passed as operation values.
+// values patches a list whose elements go in each operation's value, such as an authorizer's
+// /providerARNs.
 func (p *patch) values(path string, old, new []string) {
 	for _, v := range difference(old, new) {
 		p.op(types.OpRemove, path, v)
@@ -66,7 +68,8 @@ func (p *patch) values(path string, old, new []string) {
 	}
 }
 
-// keys patches a list whose elements are passed as path segments.
+// keys patches a list whose elements go in each operation's path, as in
+// /binaryMediaTypes/image~1png.
 func (p *patch) keys(path string, old, new []string) {
 	for _, v := range difference(old, new) {
 		p.op(types.OpRemove, path+"/"+pointer(v), "")

@@ -66,7 +66,9 @@ func restDeployment() provider.Resource {
 				return nil
 			}
 			known := value.NewObject("DeploymentId", *deploymentOf(r))
-			if r.Properties.Has("StageName") && ownsStage(r) { // set here too, in case the create's response was lost
+			// Create also sets stageCreated, but cannot if the response to CreateDeployment is
+			// lost.
+			if r.Properties.Has("StageName") && ownsStage(r) {
 				known.Set(stageCreated, true)
 			}
 			return known
@@ -115,7 +117,8 @@ var createRestStageInput = provider.Bind[apigateway.CreateStageInput](provider.R
 		return nil
 	}))
 
-// restStageName returns a stage's name. The property is optional, so the default is the end of the logical ID.
+// restStageName returns a stage's name. StageName is optional, and a new stage without it is named
+// after its logical ID, cut to the last 128 characters.
 func restStageName(r *provider.Request) *string {
 	const maxLength = 128
 	return new(cmp.Or(text(r.Properties, "StageName"), *ownID(r), r.LogicalID[max(0, len(r.LogicalID)-maxLength):]))
@@ -164,8 +167,9 @@ func restStage() provider.Resource {
 	}
 }
 
-// patchStage applies a patch. Removing method settings that do not exist, as the rollback of a
-// rejected update does, fails the whole patch. The removals are then sent separately.
+// patchStage applies a patch to a stage. API Gateway rejects the whole patch if it removes method
+// settings that do not exist, which happens when a rejected update is rolled back. In that case,
+// patchStage sends the removals one at a time and ignores that error.
 func patchStage(ctx context.Context, r *provider.Request, stage string, p patch) error {
 	if len(p) == 0 {
 		return nil
@@ -260,7 +264,9 @@ func byMethod(settings []any) *value.Object {
 			if method == "" {
 				method = "*"
 			}
-			if !strings.HasPrefix(path, "/~1") { // CloudFormation and the CDK use paths that are already escaped
+			// Escape the path, unless the template already did. CloudFormation and the CDK write
+			// /pets as /~1pets.
+			if !strings.HasPrefix(path, "/~1") {
 				path = "/" + pointer(path)
 			}
 			keyed.Set(path+"/"+method, s)

@@ -28,7 +28,8 @@ var httpGone = []string{"NotFoundException"}
 var (
 	createHTTPAPIInput = provider.Bind[apigatewayv2.CreateApiInput](
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.CreateApiInput) error {
-			// An OpenAPI definition also supplies these fields, but is uploaded later.
+			// CreateApi requires a name and a protocol. A template may leave both to its OpenAPI
+			// definition, which is uploaded later.
 			if in.Name == nil {
 				in.Name = aws.String(nameOfDefinition(r))
 			}
@@ -87,7 +88,7 @@ func httpAPI() provider.Resource {
 		},
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("ApiEndpoint") {
-				return nil, nil // already known from the create response
+				return nil, nil // the attribute is already known
 			}
 			out, err := httpClient(r.Session).GetApi(ctx, &apigatewayv2.GetApiInput{ApiId: &r.PhysicalID})
 			if err != nil {
@@ -146,7 +147,7 @@ func httpTags(of func(*provider.Request) string) provider.Tags {
 	}
 }
 
-// findHTTPAPI looks for the API with the ownership tag: names are not unique.
+// findHTTPAPI finds the API by its ownership tag, because API names are not unique.
 func findHTTPAPI(ctx context.Context, r *provider.Request) (string, error) {
 	in := &apigatewayv2.GetApisInput{MaxResults: aws.String("500")}
 	for {
@@ -181,7 +182,8 @@ var (
 				}
 			}
 			if in.AutoDeploy != nil && *in.AutoDeploy {
-				in.DeploymentId = nil // rejected when AutoDeploy is enabled
+				// UpdateStage rejects a deployment ID when AutoDeploy is enabled.
+				in.DeploymentId = nil
 			}
 			return nil
 		}))

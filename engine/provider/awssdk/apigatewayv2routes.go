@@ -24,7 +24,8 @@ func readHTTPStage(ctx context.Context, r *provider.Request) (*value.Object, err
 	props := provider.Unbind(out, typ)
 	props.Set("ApiId", *httpAPIOf(r))
 	if text(props, "AutoDeploy") == "true" && !r.Properties.Has("DeploymentId") {
-		props.Delete("DeploymentId") // set by AutoDeploy, not by the template
+		// With AutoDeploy, API Gateway chooses the deployment ID, so the ID is not drift.
+		props.Delete("DeploymentId")
 	}
 	return props, nil
 }
@@ -40,11 +41,16 @@ var (
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.UpdateIntegrationInput) error {
 			in.IntegrationId = ownID(r)
 			if in.TimeoutInMillis != nil && !r.Properties.Has("TimeoutInMillis") && !r.Properties.Has("PayloadFormatVersion") {
-				*in.TimeoutInMillis = 29000 // the WebSocket default; only HTTP APIs have a payload format
+				// The template no longer sets the timeout, so restore the default for WebSocket
+				// APIs. An integration without PayloadFormatVersion belongs to a WebSocket API.
+				*in.TimeoutInMillis = 29000
 			}
-			// Omitted entries are kept; an empty value removes an entry.
+			// UpdateIntegration keeps map entries that the request omits. To remove an entry, send
+			// it with an empty value.
 			for k := range r.Previous.Object("RequestParameters").All() {
-				if _, stays := in.RequestParameters[k]; !stays && in.IntegrationSubtype == nil { // service integrations reject empty values
+				// An AWS service integration, which has an IntegrationSubtype, rejects empty
+				// values.
+				if _, stays := in.RequestParameters[k]; !stays && in.IntegrationSubtype == nil {
 					in.RequestParameters[k] = ""
 				}
 			}
@@ -55,11 +61,13 @@ var (
 			}
 			was, err := responseParameters(r.Previous.Object("ResponseParameters"))
 			if err != nil {
-				return nil // an invalid previous value must not block the update
+				// Invalid ResponseParameters in the previous template must not block the update.
+				return nil
 			}
 			for code, entries := range was {
 				if len(in.ResponseParameters[code]) == 0 {
-					in.ResponseParameters[code] = map[string]string{} // removes the status code
+					// An empty map removes all mappings for the status code.
+					in.ResponseParameters[code] = map[string]string{}
 					continue
 				}
 				for k := range entries {
@@ -134,7 +142,7 @@ var (
 		}))
 )
 
-// A route is identified by its ID, within its API, where its key is unique.
+// A route is identified by its ID, within its API. Its RouteKey is also unique within the API.
 func httpRoute() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::ApiGatewayV2::Route",
@@ -188,7 +196,8 @@ var (
 	createHTTPAuthorizerInput = provider.Bind[apigatewayv2.CreateAuthorizerInput](
 		provider.Finish(func(_ *provider.Request, in *apigatewayv2.CreateAuthorizerInput) error {
 			if in.IdentitySource == nil {
-				in.IdentitySource = []string{} // required even if empty
+				// CreateAuthorizer requires the list, even if it is empty.
+				in.IdentitySource = []string{}
 			}
 			return nil
 		}))
@@ -204,7 +213,7 @@ var (
 // authorizerOf returns the authorizer ID without the API ID that Cloud Control appends to it.
 func authorizerOf(r *provider.Request) *string { return deploymentOf(r) }
 
-// An authorizer is identified by its ID, within its API, where its name is unique.
+// An authorizer is identified by its ID, within its API. Its name is also unique within the API.
 func httpAuthorizer() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::ApiGatewayV2::Authorizer",

@@ -111,7 +111,7 @@ func graphAPI() provider.Resource {
 		}),
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("GraphQLUrl") {
-				return nil, nil // already known from the create response
+				return nil, nil // the attributes are already known
 			}
 			a, err := get(ctx, r)
 			if err != nil {
@@ -146,8 +146,8 @@ func fromBucket(ctx context.Context, r *provider.Request, location string) (stri
 	return string(body), err
 }
 
-// inlined returns a copy of the request with the given properties downloaded from their S3
-// locations, which the API does not accept.
+// inlined returns a copy of the request in which each given property, such as Code, holds the
+// contents of its S3 location, such as CodeS3Location. The AppSync API accepts only inline text.
 func inlined(ctx context.Context, r *provider.Request, properties ...string) (*provider.Request, error) {
 	c := *r
 	for _, property := range properties {
@@ -165,8 +165,9 @@ func inlined(ctx context.Context, r *provider.Request, properties ...string) (*p
 	return &c, nil
 }
 
-// A schema is identified by its API's ID plus a fixed string, and is deleted with the API. Its
-// types are unavailable for the few seconds that parsing takes.
+// A GraphQL schema is identified by its API's ID followed by "GraphQLSchema". It is deleted only
+// with the API. An upload waits a few seconds for AppSync to parse the schema, because its types
+// cannot be used until then.
 func graphSchema() provider.Resource {
 	api := func(r *provider.Request) *string { return aws.String(text(r.Properties, "ApiId")) }
 	parsed := &provider.Waiter{

@@ -31,9 +31,10 @@ func readPart[T any](get func(context.Context, *provider.Request) (*T, error)) f
 	}
 }
 
-// graphPart completes the definition of an API's child resource with a composite key. State stores
-// the key. CloudFormation and Cloud Control use the ARN, in which each key part follows the
-// corresponding element of path.
+// graphPart completes the definition of an AppSync data source or resolver. State identifies the
+// resource by the properties in k, such as api|name, while CloudFormation and Cloud Control use its
+// ARN. path lists the ARN's fixed segments, such as "apis" and "datasources" in
+// apis/ID/datasources/NAME.
 func graphPart(k composite, path []string, arnAttribute string, res provider.Resource) provider.Resource {
 	res = childResource(k, res)
 	res.Adopt = adoptedBy(graphID)

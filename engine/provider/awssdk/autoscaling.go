@@ -65,7 +65,8 @@ func groupTags(r *provider.Request, group string, tags []any) []types.Tag {
 	return out
 }
 
-// scalingNotFound recognises a missing group, for which the API has no error code.
+// scalingNotFound converts the error for a missing group to ErrNotFound. It checks the message,
+// because Auto Scaling has no error code for that case.
 func scalingNotFound(err error) error {
 	if provider.HasCode(err, "ValidationError") && strings.Contains(err.Error(), "not found") {
 		return provider.ErrNotFound
@@ -81,8 +82,9 @@ func describeScalingGroup(ctx context.Context, r *provider.Request, name string)
 	return singleResult(out.AutoScalingGroups, nil, nil)
 }
 
-// groupInService waits for the desired capacity. Auto Scaling retries a failed
-// launch forever, so the latest activity's message goes into the timeout error.
+// groupInService waits until an Auto Scaling group has its desired capacity in service. Auto
+// Scaling retries a failed launch forever, so a failure appears only as a timeout. To explain it,
+// the error includes the message of the latest scaling activity.
 var groupInService = &provider.Waiter{
 	From: provider.WaitFull, What: "the group's instances to be in service", OK: []string{"in service"}, First: 5 * time.Second, Mendable: true,
 	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
@@ -195,7 +197,7 @@ func groupParts(name func(*provider.Request) *string) []provider.Satellite {
 		put := s.Put
 		s.Put = func(ctx context.Context, r *provider.Request) error {
 			if r.Previous == nil {
-				return nil // already sent with the create
+				return nil // CreateAutoScalingGroup has already set the property
 			}
 			return put(ctx, r)
 		}

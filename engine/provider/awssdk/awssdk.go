@@ -1,9 +1,12 @@
 // Package awssdk defines the resource types that are provisioned directly through the AWS SDK.
 //
 // Files are named after services. A definition holds only type-specific behavior; [provider.Driver]
-// handles names, tags, retries, waits and property coverage. Physical IDs must keep the format that
-// existing state uses. SDK operations are referenced statically, so that the linker can drop the
-// unused ones.
+// handles names, tags, retries and waits, and checks that every property is supported. A binding
+// ([provider.Binding]) maps template properties to the input of an SDK call.
+//
+// A comment such as "a queue is identified by its URL" gives the format of the physical ID. That
+// format must not change, because existing state uses it. SDK operations are referenced statically,
+// so that the linker can drop the unused ones.
 package awssdk
 
 import (
@@ -96,7 +99,7 @@ func names(rs []*provider.Request) []string {
 	return all
 }
 
-// globalARN is arn for services without regions.
+// globalARN builds an ARN without a region, for a global service such as IAM or CloudFront.
 func globalARN(r *provider.Request, service, resource string) string {
 	return fmt.Sprintf("arn:%s:%s::%s:%s", r.Stack.Partition, service, r.Stack.AccountID, resource)
 }
@@ -120,7 +123,8 @@ func urlSuffix(r *provider.Request) string {
 	return "amazonaws.com"
 }
 
-// byID returns a binding that sends only the physical ID.
+// byID returns a binding that puts the physical ID in the named fields of an SDK input, and sends
+// no properties.
 func byID[In any](members ...string) *provider.Binding[In] {
 	return provider.Bind[In](provider.Only(), provider.ID(members...))
 }
@@ -155,7 +159,7 @@ func tagSlice[T any](tags map[string]string, make func(k, v *string) T) []T {
 	return out
 }
 
-// tagMap is the inverse of tagSlice: the SDK's list of tags by key.
+// tagMap converts a list of SDK tags to a map.
 func tagMap[T any](list []T, of func(T) (k, v *string)) map[string]string {
 	tags := map[string]string{}
 	for _, t := range list {
@@ -250,8 +254,9 @@ func difference(a, b []string) []string {
 	return out
 }
 
-// nameWithin generates a name of at most limit letters, digits and hyphens, for types that the
-// planner does not name.
+// nameWithin generates a name of at most limit letters, digits and hyphens from the stack name and
+// logical ID. It is for types whose request does not already contain a generated name, such as a
+// CloudTrail trail.
 func nameWithin(r *provider.Request, limit int) string {
 	return plan.NameRule{Max: limit}.Generate(r.Stack.Name, r.LogicalID)
 }
@@ -268,15 +273,16 @@ func errEmpty(property string) error {
 
 func isARN(s string) bool { return strings.HasPrefix(s, "arn:") }
 
-// isUnresolved reports whether a property is set but unresolved, which can happen when Known runs
-// before the create.
+// isUnresolved reports whether a property is set but its value is not known yet. That can happen in
+// [provider.Resource.Known], which is also called before the resource is created.
 func isUnresolved(r *provider.Request, property string) bool {
 	_, known := value.Text(r.Properties.Value(property))
 	return r.Properties.Has(property) && !known
 }
 
-// withTags adds the result of reading tags to h. Tags are only one proof of ownership, so a denied
-// or unsupported read is stored in h.Unread. A transient error is returned instead.
+// withTags stores the result of reading an existing resource's tags in h. It returns only
+// throttling and server errors. Any other error, such as AccessDenied, is kept in h.Unread, because
+// the engine has other ways to decide whether the stack owns the resource.
 func withTags(h *provider.Holder, tags map[string]string, err error) (*provider.Holder, error) {
 	switch (retry.Classifier{}).Of(err) {
 	case retry.Throttle, retry.Server:
@@ -286,8 +292,9 @@ func withTags(h *provider.Holder, tags map[string]string, err error) (*provider.
 	return h, nil
 }
 
-// withoutCreationTime handles an error from reading h's creation time. Like withTags, it returns
-// only transient errors.
+// withoutCreationTime handles a failure to read the creation time of the existing resource h. It
+// returns throttling and server errors. After any other error, it returns h without a creation
+// time.
 func withoutCreationTime(h *provider.Holder, err error) (*provider.Holder, error) {
 	switch (retry.Classifier{}).Of(err) {
 	case retry.Throttle, retry.Server:
@@ -297,8 +304,8 @@ func withoutCreationTime(h *provider.Holder, err error) (*provider.Holder, error
 }
 
 // mayReconfigure reports whether a create that AWS rejected as a duplicate may update the existing
-// resource instead. The resource must have an ownership tag and belong to this stack. A tag from an
-// unrelated create does not show that.
+// resource h instead. The resource must have an ownership tag and must also belong to this stack.
+// The tag's presence is not enough, because another stack may have set it.
 func mayReconfigure(ctx context.Context, r *provider.Request, h *provider.Holder) bool {
 	return h != nil && h.Tags[provider.OwnerTagKey] != "" && owns(ctx, r, h)
 }
@@ -309,22 +316,26 @@ func mayReuse(ctx context.Context, r *provider.Request, h *provider.Holder) bool
 }
 
 // adoptsAny reports whether a create may reuse an existing resource with the requested name without
-// checking who owns it.
+// checking who owns it. That is allowed if an earlier lookup showed that the stack owns the
+// resource, or if the template declares the name and RejectAdoption is not set.
 func adoptsAny(r *provider.Request) bool { return r.Held || r.Declared && !r.RejectAdoption }
 
-// owns reports whether h, the existing resource with the requested name, belongs to the stack or
-// comes from an attempt of this create whose response was lost. If tagging is denied, neither h nor
-// the request has an ownership tag, which counts as a match.
+// owns reports whether h, the existing resource with the requested name, belongs to the stack. That
+// includes a resource from an earlier attempt of this create, which has the request's ownership
+// tag. If the deploy role may not tag resources, both tags are empty, and that also counts as a
+// match.
 func owns(ctx context.Context, r *provider.Request, h *provider.Holder) bool {
 	return r.Held || h != nil && (h.Tags[provider.OwnerTagKey] == r.OwnerTag || r.Owns != nil && r.Owns(ctx, h))
 }
 
-// errCreatedConcurrently wraps the service's error for an existing resource that mayReuse rejects.
+// errCreatedConcurrently wraps the error of a create whose name was free when the engine checked
+// it, but now belongs to a resource that the stack does not own.
 func errCreatedConcurrently(refusal error) error {
 	return fmt.Errorf("another process created it after the name check: %w", refusal)
 }
 
-// nonNilTags returns tags as a non-nil map, because nil means that tags could not be read.
+// nonNilTags returns tags as a non-nil map, because nil in [provider.Holder.Tags] means that the
+// tags could not be read.
 func nonNilTags(tags map[string]string) map[string]string {
 	if tags == nil {
 		return map[string]string{}
@@ -348,8 +359,9 @@ func asExisting(r *provider.Request, id string) *provider.Request {
 	return &c
 }
 
-// byTag wraps a Find that relies on the ownership tag, so that it returns ErrUntagged if the
-// request has none.
+// byTag wraps a [provider.Resource.Find] function that searches by the ownership tag, a tag whose
+// value is unique to one create. If the request has no such tag, the wrapper returns ErrUntagged
+// without searching.
 func byTag(find func(context.Context, *provider.Request) (string, error)) func(context.Context, *provider.Request) (string, error) {
 	return func(ctx context.Context, r *provider.Request) (string, error) {
 		if r.OwnerTag == "" {

@@ -21,9 +21,13 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// This file lists the possible results of a create with an unknown outcome, for types that have no
-// exact lookup. The engine decides which candidate belongs to the stack. If the parent does not
-// exist, these functions return the error, and the driver treats it as an empty list.
+// This file implements [provider.Resource.Candidates]. If the response to a create call is lost,
+// the engine must find out whether the resource was created. These types cannot be looked up by an
+// exact key, so each function lists the resources that the call may have created, and the engine
+// chooses among them.
+//
+// If the parent resource, such as the REST API, does not exist, the functions return the not-found
+// error. The driver treats it as an empty list.
 
 type candidates = []provider.Candidate
 
@@ -186,7 +190,8 @@ func layerVersions(ctx context.Context, r *provider.Request, _ time.Time) (all c
 			return nil, err
 		}
 		for _, v := range page.LayerVersions {
-			created, _ := time.Parse("2006-01-02T15:04:05.999Z0700", aws.ToString(v.CreatedDate)) // zero if not reported
+			// A missing or invalid date gives the zero time, which means unknown.
+			created, _ := time.Parse("2006-01-02T15:04:05.999Z0700", aws.ToString(v.CreatedDate))
 			all = append(all, provider.Candidate{PhysicalID: *v.LayerVersionArn, Created: created})
 		}
 	}
@@ -196,7 +201,9 @@ func layerVersions(ctx context.Context, r *provider.Request, _ time.Time) (all c
 func launchTemplates(ctx context.Context, r *provider.Request, _ time.Time) (all candidates, _ error) {
 	name, token := text(r.Properties, "LaunchTemplateName"), ""
 	if name == "" {
-		name, token = uniqueName(r, 128), r.Token // the generated name includes the token
+		// The generated name is derived from the client token, so a launch template with this name
+		// was created with that token.
+		name, token = uniqueName(r, 128), r.Token
 	}
 	out, err := ec2Client(r.Session).DescribeLaunchTemplates(ctx, &ec2.DescribeLaunchTemplatesInput{LaunchTemplateNames: []string{name}})
 	if err != nil {
@@ -226,8 +233,9 @@ func scheduleGroups(ctx context.Context, r *provider.Request, _ time.Time) (cand
 	return candidates{{PhysicalID: name, Created: aws.ToTime(out.CreationDate)}}, nil
 }
 
-// withToken appends a candidate whose client token needs a separate read. It skips a resource that
-// has no token or no longer exists.
+// withToken appends a resource to the candidates, with the idempotency token that it was created
+// with. List calls do not return that token, so the token function reads it. A resource that has no
+// token or no longer exists is skipped.
 func withToken(all candidates, id *string, gone string, token func() (*string, error)) (candidates, error) {
 	said, err := token()
 	if err != nil || aws.ToString(said) == "" {

@@ -130,7 +130,7 @@ func distribution() provider.Resource {
 		},
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("DomainName") {
-				return nil, nil // already known from the create response
+				return nil, nil // the attribute is already known
 			}
 			out, err := cdnClient(r.Session).GetDistribution(ctx, &cloudfront.GetDistributionInput{Id: &r.PhysicalID})
 			if err != nil {
@@ -170,8 +170,9 @@ func deployed(from provider.WaitMode, warns bool) *provider.Waiter {
 
 var distributionID = regexp.MustCompile(`\b[A-Z0-9]{12,16}\b`)
 
-// recoverDistribution recovers the result of an earlier attempt of this create. The error names a
-// distribution, whose caller reference must match the request's token.
+// recoverDistribution handles DistributionAlreadyExists, whose message contains the ID of the
+// existing distribution. If that distribution's caller reference equals the request's token, an
+// earlier attempt of this create produced it, and it is returned as the result.
 func recoverDistribution(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	var id string
 	if said, ok := errors.AsType[smithy.APIError](refusal); ok {
@@ -231,7 +232,8 @@ func deleteDistribution(ctx context.Context, r *provider.Request) error {
 	}
 	c := cdnClient(r.Session)
 	stale := func(err error) bool { return provider.HasCode(err, staleVersion...) }
-	return retry.UntilVisible(ctx, stale, func(ctx context.Context) error { // a read can return the previous ETag
+	// Retry on a stale ETag, because a read can still return the ETag from before the last update.
+	return retry.UntilVisible(ctx, stale, func(ctx context.Context) error {
 		now, err := c.GetDistributionConfig(ctx, &cloudfront.GetDistributionConfigInput{Id: &r.PhysicalID})
 		if err != nil {
 			return err

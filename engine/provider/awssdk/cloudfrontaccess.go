@@ -127,7 +127,8 @@ func originAccessIdentity() provider.Resource {
 		Candidates: originAccessIdentities,
 		Gone:       []string{"NoSuchCloudFrontOriginAccessIdentity"},
 		Known:      knownID("Id"),
-		// The create response has this attribute. Read it for a recovered or imported identity.
+		// S3CanonicalUserId normally comes from the create response. Read it if that response was
+		// lost or the identity was imported.
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("S3CanonicalUserId") {
 				return nil, nil

@@ -9,9 +9,10 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// distributionNames maps the properties whose name or position differs in the API. API lists carry
-// a Quantity; completeDistribution sets it in structs that have more fields than Quantity and
-// Items.
+// distributionNames maps template properties to the CloudFront API fields that have a different
+// name or nesting. The API wraps each list in a struct with Items and Quantity. Where that struct
+// has other fields too, as AllowedMethods does, the list is mapped to Items here and
+// completeDistribution sets Quantity.
 var distributionNames = provider.Rename{
 	"DistributionConfig.IPV6Enabled":                           "IsIPV6Enabled",
 	"DistributionConfig.Origins.OriginCustomHeaders":           "CustomHeaders",
@@ -39,7 +40,8 @@ func completeDistribution(c *types.DistributionConfig) {
 		orElse(&c.Logging.Bucket, "")
 		orElse(&c.Logging.Prefix, "")
 	}
-	// A multi-tenant distribution rejects many standard settings.
+	// A multi-tenant distribution rejects many standard settings, so their defaults are set only
+	// for other distributions.
 	single := c.ConnectionMode != types.ConnectionModeTenantOnly
 	if c.DefaultCacheBehavior != nil {
 		completeBehavior((*behavior)(c.DefaultCacheBehavior), single)
@@ -128,7 +130,9 @@ func completeBehavior(b *behavior, single bool) {
 	orElse(&b.LambdaFunctionAssociations, types.LambdaFunctionAssociations{Quantity: aws.Int32(0)})
 	orElse(&b.FunctionAssociations, types.FunctionAssociations{Quantity: aws.Int32(0)})
 	orElse(&b.FieldLevelEncryptionId, "")
-	if f := b.ForwardedValues; f != nil { // legacy settings, superseded by cache policies
+	// ForwardedValues is the legacy alternative to a cache policy. Only a behavior that uses it
+	// gets these defaults.
+	if f := b.ForwardedValues; f != nil {
 		orElse(&f.QueryString, false)
 		orElse(&f.Cookies, types.CookiePreference{Forward: types.ItemSelectionNone})
 		orElse(&f.Headers, types.Headers{Quantity: aws.Int32(0)})
@@ -160,8 +164,8 @@ func completeOrigin(o *types.Origin) {
 	}
 }
 
-// carryOver copies the caller reference and undeclared origin SSL protocols from the live
-// configuration.
+// carryOver copies two values that an update requires from the live configuration to c: the caller
+// reference, and each origin's SSL protocols if the template omits them.
 func carryOver(c, now *types.DistributionConfig) {
 	c.CallerReference = now.CallerReference
 	if c.Origins == nil || now.Origins == nil {
@@ -175,7 +179,9 @@ func carryOver(c, now *types.DistributionConfig) {
 				o.CustomOriginConfig.OriginSslProtocols = was.CustomOriginConfig.OriginSslProtocols
 			}
 		}
-		if o.CustomOriginConfig != nil { // an update requires OriginSslProtocols; use the defaults of a create
+		// UpdateDistribution requires OriginSslProtocols. For a new origin, use the defaults that
+		// CreateDistribution applies.
+		if o.CustomOriginConfig != nil {
 			protocols := []types.SslProtocol{types.SslProtocolTLSv1, types.SslProtocolTLSv11, types.SslProtocolTLSv12}
 			orElse(&o.CustomOriginConfig.OriginSslProtocols, types.OriginSslProtocols{Items: protocols, Quantity: count32(protocols)})
 		}

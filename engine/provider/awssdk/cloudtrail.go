@@ -23,7 +23,8 @@ func trailOnce(s *provider.Session) *cloudtrail.Client {
 
 func cloudTrailResources() []provider.Resource { return []provider.Resource{trail()} }
 
-// trailShape skips SnsTopicArn, because SnsTopicName accepts either a name or an ARN.
+// trailShape holds the binding options shared by CreateTrail and UpdateTrail. It skips SnsTopicArn,
+// because SnsTopicName accepts either a name or an ARN.
 var trailShape = provider.Options(provider.Rename{"TrailName": "Name"}, provider.Skip("SnsTopicArn"))
 
 var (
@@ -180,8 +181,9 @@ func trail() provider.Resource {
 	}
 }
 
-// putEventSelectors restores the default selector if the template has none.
-// The CDK emits an empty list for that, which CloudTrail rejects.
+// putEventSelectors sets a trail's event selectors. If the template has none, it sends the default
+// selector, which logs all management events. The CDK emits an empty list in that case, and
+// CloudTrail rejects an empty list.
 func putEventSelectors(ctx context.Context, r *provider.Request) error {
 	in, err := eventSelectorsInput.Input(r)
 	if err != nil {
@@ -201,8 +203,9 @@ func putEventSelectors(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
-// readSelectors reads every kind of selector, including undeclared kinds, to detect manual
-// additions.
+// readSelectors adds the trail's event, advanced event and insight selectors to props. It also
+// reads the kinds that the template omits, so that selectors added outside the stack appear as
+// drift.
 func readSelectors(ctx context.Context, r *provider.Request, props *value.Object, shape *schema.Type) error {
 	add := func(out any) {
 		for name, v := range provider.Unbind(out, shape, provider.Only("EventSelectors", "AdvancedEventSelectors", "InsightSelectors")).All() {

@@ -95,7 +95,7 @@ func alarmResource(typ string, create, change provider.Input, put, again func(co
 	}
 }
 
-// A metric alarm is read through Cloud Control.
+// A metric alarm has no Read function here, so it is read through Cloud Control.
 func alarm() provider.Resource {
 	return alarmResource("AWS::CloudWatch::Alarm", putAlarmInput, putAlarmAgainInput,
 		provider.Call(cloudwatchClient, (*cloudwatch.Client).PutMetricAlarm, putAlarmInput),

@@ -21,7 +21,8 @@ var (
 	// PutDashboard ignores tags for an existing dashboard.
 	putDashboardAgainInput = provider.Bind[cloudwatch.PutDashboardInput](provider.Skip("Tags"))
 	getDashboardInput      = provider.Bind[cloudwatch.GetDashboardInput]()
-	// The not-found codes of the query protocol and of the newer protocol.
+	// dashboardGone lists the error codes for a missing dashboard. The code differs between
+	// CloudWatch's query protocol and its newer protocol.
 	dashboardGone = []string{"ResourceNotFound", "DashboardNotFoundError"}
 )
 
@@ -96,8 +97,8 @@ func anomalyDetector() provider.Resource {
 	}
 }
 
-// readDetector finds the detector for the same metric. A template gives the metric at the top level
-// or in SingleMetricAnomalyDetector; the API returns both forms.
+// readDetector reads the anomaly detector that watches the metric in the request. A template gives
+// the metric at the top level or in SingleMetricAnomalyDetector; the API returns both forms.
 func readDetector(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	shape, _ := schema.Lookup(r.Type)
 	pages := cloudwatch.NewDescribeAnomalyDetectorsPaginator(cloudwatchClient(r.Session), &cloudwatch.DescribeAnomalyDetectorsInput{

@@ -46,8 +46,9 @@ var poolFactors = []string{
 	"WebAuthnFactorConfiguration", "WebAuthnRelyingPartyID", "WebAuthnUserVerification",
 }
 
-// withoutFactors defers MfaConfiguration to the call that configures the factors, because a pool
-// cannot enable MFA before it has a factor.
+// withoutFactors returns a function that removes MfaConfiguration from a create or update input if
+// the pool has no active MFA factor yet. Cognito cannot enable MFA without a factor, so
+// putPoolFactors sets both in a later call.
 func withoutFactors[In any](clear func(*In)) func(*provider.Request, *In) error {
 	return func(r *provider.Request, in *In) error {
 		if r.Properties.Has("EnabledMfas") && (len(r.Previous.List("EnabledMfas")) == 0 || cmp.Or(text(r.Previous, "MfaConfiguration"), "OFF") == "OFF") {
@@ -57,8 +58,9 @@ func withoutFactors[In any](clear func(*In)) func(*provider.Request, *In) error 
 	}
 }
 
-// A user pool is identified by its ID. An update resets every omitted setting to its default,
-// except for the properties that package catalog marks as keeping their value when removed.
+// A user pool is identified by its ID. UpdateUserPool resets every omitted setting to its default.
+// The exceptions, which keep their value when the template drops them, are listed in package
+// catalog.
 func userPool() provider.Resource {
 	return provider.Resource{
 		Type:        "AWS::Cognito::UserPool",
@@ -148,7 +150,7 @@ func putPoolFactors(ctx context.Context, r *provider.Request) error {
 		in.MfaConfiguration = types.UserPoolMfaTypeOff
 	}
 	enabled := func(factor string) bool { return slices.Contains(texts(r.Properties, "EnabledMfas"), factor) }
-	if enabled("SMS_MFA") || !r.Properties.Has("EnabledMfas") && r.Properties.Has("SmsConfiguration") { // SMS is the default factor
+	if enabled("SMS_MFA") || !r.Properties.Has("EnabledMfas") && r.Properties.Has("SmsConfiguration") { // without EnabledMfas, SMS is the default factor
 		config, err := updatePoolInput.Input(r)
 		if err != nil {
 			return err
@@ -160,7 +162,8 @@ func putPoolFactors(ctx context.Context, r *provider.Request) error {
 	if enabled("EMAIL_OTP") || message != "" || subject != "" {
 		in.EmailMfaConfiguration = &types.EmailMfaConfigType{Message: optional(message), Subject: optional(subject)}
 	}
-	if in.MfaConfiguration == types.UserPoolMfaTypeOff { // Cognito rejects any factor with OFF, even a disabled one
+	// When MFA is OFF, Cognito rejects a request that configures any factor, even a disabled one.
+	if in.MfaConfiguration == types.UserPoolMfaTypeOff {
 		in.SmsMfaConfiguration, in.SoftwareTokenMfaConfiguration, in.EmailMfaConfiguration = nil, nil, nil
 	}
 	if r.Properties.Has("WebAuthnRelyingPartyID") || r.Properties.Has("WebAuthnUserVerification") || r.Properties.Has("WebAuthnFactorConfiguration") {
@@ -174,7 +177,7 @@ func putPoolFactors(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
-// checkPoolSchema rejects a change to an existing attribute.
+// checkPoolSchema rejects an update that modifies an existing attribute in a user pool's Schema.
 func checkPoolSchema(d provider.Diff) (warning string, err error) {
 	key := provider.Key("Name")
 	for _, a := range d.New.List("Schema") {
@@ -199,7 +202,9 @@ func addAttributes(ctx context.Context, r *provider.Request) error {
 			added = append(added, a)
 		}
 	}
-	if r.Unsure || added != nil { // a recovered or rolled-back pool may already have the attributes
+	// Check the live schema, because an interrupted or rolled-back update may have added attributes
+	// that state does not list.
+	if r.Unsure || added != nil {
 		pool, err := describePool(ctx, r, r.PhysicalID)
 		if err != nil {
 			return err
@@ -274,8 +279,9 @@ var (
 	}))
 )
 
-// resetTokenUnits sends the default for a removed unit whose validity is still declared.
-// Cognito can otherwise keep the old unit.
+// resetTokenUnits sends the default time unit if the template drops a token's entry from
+// TokenValidityUnits but still sets its validity, such as AccessTokenValidity. Without that,
+// Cognito can interpret the number in the old unit.
 func resetTokenUnits(r *provider.Request, in *cognito.UpdateUserPoolClientInput) {
 	units := cmp.Or(in.TokenValidityUnits, &types.TokenValidityUnitsType{})
 	reset := func(token string, unit *types.TimeUnitsType, byDefault types.TimeUnitsType) {
@@ -396,7 +402,7 @@ func userPoolDomain() provider.Resource {
 			}
 			return err
 		},
-		// The pool cannot be deleted while it has a domain.
+		// Wait for the domain to be deleted, because its user pool cannot be deleted until then.
 		DeleteWait: &provider.Waiter{From: provider.WaitNone, What: "the domain to be deleted", Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 			d, err := describe(ctx, composite{"UserPoolId", "Domain"}.withKeyProperties(r))
 			if err != nil {
@@ -405,7 +411,8 @@ func userPoolDomain() provider.Resource {
 			return string(d.Status), "", nil
 		}},
 		Gone: cognitoGone,
-		// The domain matches only if it belongs to this pool.
+		// Domain names are shared by the whole region, so accept the domain only if it belongs to
+		// this pool.
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			if _, err := describe(ctx, r); errors.Is(err, provider.ErrNotFound) {
 				return "", nil

@@ -34,8 +34,9 @@ func userPoolGroup() provider.Resource {
 var readPoolGroup = readBy(cognitoClient, (*cognito.Client).GetGroup, provider.Bind[cognito.GetGroupInput](),
 	func(out *cognito.GetGroupOutput) any { return out.Group })
 
-// updatePoolGroup reports removed values that the group keeps. UpdateGroup has no
-// value that clears them: precedence 0 is the highest, and an empty ARN is invalid.
+// updatePoolGroup updates a user pool group, and warns if the group keeps a Precedence or RoleArn
+// that was removed from the template. UpdateGroup cannot clear them: 0 is the highest precedence,
+// and an empty ARN is invalid.
 func updatePoolGroup(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 	_, err := provider.Invoke(ctx, r, cognitoClient, (*cognito.Client).UpdateGroup, updatePoolGroupInput)
 	if err != nil || r.Notice == nil || !d.Removed("Precedence") && !d.Removed("RoleArn") {

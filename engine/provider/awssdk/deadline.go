@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// timeLeft is how long a wait inside an operation may take. It ends shortly before
-// the operation's deadline, so that the error names the cause and not the timeout.
+// timeLeft returns the timeout for a wait inside an operation. The wait ends shortly before the
+// context's deadline, so that the error says what was being waited for instead of "context deadline
+// exceeded".
 func timeLeft(ctx context.Context) time.Duration {
 	deadline, ok := ctx.Deadline()
 	if !ok {

@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// DirectUpdate updates a Cloud Control resource for which no valid patch exists. It returns
-// [errors.ErrUnsupported], and sends nothing, unless it can make the whole update.
+// DirectUpdate updates a resource that Cloud Control manages by calling the service's own API. It
+// supports OpenSearch domains and EventBridge pipes, which have updates that fail in Cloud Control.
+// If it cannot apply every change, it sends nothing and returns [errors.ErrUnsupported].
 func DirectUpdate(ctx context.Context, r *provider.Request) error {
 	var res provider.Resource
 	switch r.Type {

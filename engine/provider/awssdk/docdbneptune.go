@@ -126,7 +126,9 @@ func relatedInstance(typ string, in relatedInstanceInputs) provider.Resource {
 			}
 			o := value.NewObject("Id", r.PhysicalID)
 			if e := d.Endpoint; e != nil {
-				// CloudFormation uses Endpoint and Port; cdkd's state uses the dotted names.
+				// Store each attribute under two names. CloudFormation calls them Endpoint and
+				// Port, and state written by the cdkd CLI calls them Endpoint.Address and
+				// Endpoint.Port.
 				set(o, "Endpoint", e.Address)
 				set(o, "Endpoint.Address", e.Address)
 				if e.Port != nil {

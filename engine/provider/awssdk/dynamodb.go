@@ -41,13 +41,15 @@ var tableShape = []provider.Option{
 var (
 	createTableInput = provider.Bind[dynamodb.CreateTableInput](append(tableShape[:len(tableShape):len(tableShape)],
 		provider.Finish(func(r *provider.Request, in *dynamodb.CreateTableInput) error {
-			if in.StreamSpecification != nil { // the template has no StreamEnabled property
+			// The API requires StreamEnabled. In a template, the presence of StreamSpecification
+			// implies it.
+			if in.StreamSpecification != nil {
 				in.StreamSpecification.StreamEnabled = aws.Bool(true)
 			}
 			return nil
 		}))...)
 
-	// These two bindings define the properties that updateTable can change.
+	// updateTableInput and tableRest together cover the properties that updateTable can change.
 	updateTableInput = provider.Bind[dynamodb.UpdateTableInput](
 		provider.ID("TableName"),
 		provider.Rename{"SSESpecification.SSEEnabled": "Enabled"},
@@ -63,8 +65,8 @@ var (
 	kinesisPrecision = provider.Rename{"KinesisStreamSpecification.ApproximateCreationDateTimePrecision": "EnableKinesisStreamingConfiguration.ApproximateCreationDateTimePrecision"}
 )
 
-// tableActive applies in every wait mode, because a table rejects changes while it is being
-// created.
+// tableActive waits until a table and its indexes are ACTIVE. No wait mode skips it, because a
+// table rejects changes while it is being created.
 var tableActive = &provider.Waiter{
 	From: provider.WaitNone, What: "the table and its indexes to be ACTIVE",
 	OK:     []string{string(types.TableStatusActive)},
@@ -80,8 +82,8 @@ var tableActive = &provider.Waiter{
 				return string(i.IndexStatus), "index " + aws.ToString(i.IndexName), nil
 			}
 		}
-		// Wait for re-encryption: until it ends the table needs its old KMS key, which the deploy
-		// may delete next.
+		// Wait for re-encryption to finish. Until then, the table needs its old KMS key, which the
+		// deploy may delete next.
 		if sse := t.SSEDescription; sse != nil && sse.Status == types.SSEStatusUpdating && t.TableStatus == types.TableStatusActive {
 			return string(sse.Status), "encryption key", nil
 		}
@@ -246,13 +248,15 @@ func putContributorInsights(ctx context.Context, r *provider.Request) error {
 	if text(spec, "Enabled") == "true" {
 		in.ContributorInsightsAction = types.ContributorInsightsActionEnable
 	} else if r.Previous == nil {
-		return nil // disabled by default
+		return nil // a new table has Contributor Insights disabled
 	}
 	out, err := dynamoClient(r.Session).UpdateContributorInsights(ctx, in)
 	if err != nil || out.ContributorInsightsStatus != types.ContributorInsightsStatusEnabling || r.Wait == provider.WaitNone {
 		return err
 	}
-	if err := insightsEnabled.Wait(ctx, r); !provider.AccessDenied(err) { // older deploy roles may not read the status
+	// Tolerate AccessDenied, because a deploy role set up for an earlier release may lack
+	// dynamodb:DescribeContributorInsights.
+	if err := insightsEnabled.Wait(ctx, r); !provider.AccessDenied(err) {
 		return err
 	}
 	if r.Notice != nil {
@@ -261,7 +265,8 @@ func putContributorInsights(ctx context.Context, r *provider.Request) error {
 	return nil
 }
 
-// insightsEnabled detects an asynchronous failure, such as reaching the quota of CloudWatch rules.
+// insightsEnabled waits until Contributor Insights is enabled. Enabling it can fail after the call
+// returns, for example if the account has reached its quota of CloudWatch rules.
 var insightsEnabled = &provider.Waiter{
 	What: "Contributor Insights to be ENABLED", OK: []string{"ENABLED"}, Failed: []string{"FAILED"}, Timeout: 5 * time.Minute, TimeoutWarns: true,
 	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
@@ -315,8 +320,9 @@ func putKinesisDestination(ctx context.Context, r *provider.Request) error {
 	return awaitKinesisDestination(ctx, r, to, out.DestinationStatus)
 }
 
-// awaitKinesisDestination waits for a change that returned the given status. A
-// table has one destination at a time, and enabling one can fail asynchronously.
+// awaitKinesisDestination waits until a change to a table's Kinesis destination is complete. status
+// comes from the call that started the change. The wait is needed because a table has one
+// destination at a time, and because enabling a destination can fail asynchronously.
 func awaitKinesisDestination(ctx context.Context, r *provider.Request, streamARN string, status types.DestinationStatus) error {
 	target := types.DestinationStatusActive
 	switch status {
@@ -340,7 +346,9 @@ func awaitKinesisDestination(ctx context.Context, r *provider.Request, streamARN
 			return string(types.DestinationStatusDisabled), "", nil
 		},
 	}
-	if err := waiter.Wait(ctx, r); !provider.AccessDenied(err) { // older deploy roles may not read the destination's status
+	// Tolerate AccessDenied, because a deploy role set up for an earlier release may lack
+	// dynamodb:DescribeKinesisStreamingDestination.
+	if err := waiter.Wait(ctx, r); !provider.AccessDenied(err) {
 		return err
 	}
 	return nil

@@ -12,9 +12,10 @@ import (
 // global table to an ordinary one.
 const replicaRegion = "ReplicaRegion"
 
-// A global table with a single replica in the stack's region is recast as an ordinary table. Cloud
-// Control handles tables with several replicas, which take many minutes anyway, and tables with
-// provisioned capacity, which need Application Auto Scaling.
+// A global table whose only replica is in the stack's region is deployed with the same calls as an
+// ordinary table. Two kinds are left to Cloud Control: tables with several replicas, which take
+// many minutes with either provider, and tables with provisioned capacity, which need Application
+// Auto Scaling.
 func globalTable() provider.Resource {
 	res := table("AWS::DynamoDB::GlobalTable")
 	res.Recast = &provider.Recast{

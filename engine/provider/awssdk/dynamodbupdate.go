@@ -62,7 +62,8 @@ func updateTable(ctx context.Context, r *provider.Request, d provider.Diff) (pro
 	return out, err
 }
 
-// indexChangeApplied reports whether a step would create an existing index or delete a missing one.
+// indexChangeApplied reports whether an UpdateTable call is no longer needed, because the index
+// that it creates already exists or the index that it deletes is gone.
 func indexChangeApplied(t *types.TableDescription, step *dynamodb.UpdateTableInput) bool {
 	has := func(name *string) bool {
 		return slices.ContainsFunc(t.GlobalSecondaryIndexes, func(i types.GlobalSecondaryIndexDescription) bool {
@@ -74,7 +75,9 @@ func indexChangeApplied(t *types.TableDescription, step *dynamodb.UpdateTableInp
 	})
 }
 
-// streamSteps adjusts the stream-related steps to the table's live stream.
+// streamSteps corrects the planned UpdateTable calls after an interrupted update, when state may
+// not match the table's stream. It drops the stream calls if the live stream is already as desired,
+// and disables the stream first only if one is enabled.
 func streamSteps(r *provider.Request, t *types.TableDescription, steps []*dynamodb.UpdateTableInput) []*dynamodb.UpdateTableInput {
 	var has types.StreamViewType
 	if s := t.StreamSpecification; s != nil && aws.ToBool(s.StreamEnabled) {
@@ -106,7 +109,7 @@ func keepsWarmThroughput(r *provider.Request, what string, old, new any) bool {
 	return keeps
 }
 
-// tableSteps plans the calls of an update.
+// tableSteps returns the UpdateTable calls that an update needs, in the order to send them.
 func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableInput, error) {
 	want, err := updateTableInput.Input(r)
 	if err != nil {
@@ -220,8 +223,9 @@ var (
 	newIndex      = provider.Shape[types.CreateGlobalSecondaryIndexAction](asIs)
 )
 
-// encryptionKey returns the table's KMS key, "" for the AWS owned key. DynamoDB
-// rejects an update to the key that the table already uses.
+// encryptionKey returns the table's effective KMS key, or "" for the AWS owned key. An update
+// compares these values, because DynamoDB rejects a request for the key that the table already
+// uses.
 func encryptionKey(props *value.Object) string {
 	sse := props.Object("SSESpecification")
 	if !isTrue(sse, "SSEEnabled") {
@@ -241,8 +245,9 @@ func indexes(props *value.Object) *value.Object {
 	return out
 }
 
-// needsRebuild reports whether a change requires recreating an index, which makes its queries fail
-// meanwhile. CloudFormation also rejects such changes.
+// needsRebuild reports whether an index's keys or projection changed, which requires recreating the
+// index. Its queries would fail in the meantime, so the caller rejects such a change, as
+// CloudFormation does.
 func needsRebuild(old, new any) bool {
 	holds := func(v any) string {
 		index, _ := v.(*value.Object)

@@ -77,8 +77,8 @@ func taggable(id func(r *provider.Request) string) provider.Tags {
 
 func physicalID(r *provider.Request) string { return r.PhysicalID }
 
-// findTagged finds a resource by its ownership tag. The tag is unique to one create, so no type
-// filter is needed.
+// findTagged finds an EC2 resource by its ownership tag. Each create uses a unique tag value, so
+// there is no need to filter by resource type.
 func findTagged(ctx context.Context, r *provider.Request) (string, error) {
 	out, err := ec2Client(r.Session).DescribeTags(ctx, &ec2.DescribeTagsInput{Filters: []types.Filter{
 		ec2Filter("key", provider.OwnerTagKey), ec2Filter("value", r.OwnerTag),
@@ -153,9 +153,10 @@ func set(o *value.Object, name string, s *string) {
 	}
 }
 
-// deleteAfterLambdaENIs deletes a resource that Lambda's network interfaces may block, because they
-// outlive their function. It deletes detached interfaces, and waits up to 30 minutes for Lambda to
-// detach the rest.
+// deleteAfterLambdaENIs deletes a subnet or security group by calling remove. Lambda's network
+// interfaces remain after their function is deleted, and can block that call. If they do, it
+// deletes the detached interfaces, waits up to 30 minutes for Lambda to detach the rest, and tries
+// again.
 func deleteAfterLambdaENIs(ctx context.Context, r *provider.Request, filterName string, remove func() error) error {
 	err := remove()
 	if !provider.HasCode(err, "DependencyViolation") {

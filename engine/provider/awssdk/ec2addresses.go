@@ -57,8 +57,9 @@ func elasticIP() provider.Resource {
 			}
 			return aws.ToString(a.PublicIp) + "|" + id, nil
 		}),
-		// Only a running instance can be associated with an address. If the wait mode does not wait
-		// for instances, the user must run this command.
+		// This waiter exists only for its Command. An address can be associated only with a running
+		// instance, so a create that skips waits also skips the association, and shows the user the
+		// command to run.
 		Wait: &provider.Waiter{
 			From: provider.WaitDefault, What: "address to be associated", OK: []string{"associated"},
 			Read: func(context.Context, *provider.Request) (string, string, error) { return "associated", "", nil },
@@ -127,9 +128,9 @@ func disassociateAddress(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
-// releaseAddress releases an Elastic IP. EC2 has two error codes for an address in use. In that
-// case, it disassociates the address from its instance, or waits for a deleted NAT gateway to
-// release it.
+// releaseAddress releases an Elastic IP. EC2 reports an address that is still in use as
+// InvalidIPAddress.InUse or AuthFailure. releaseAddress then disassociates the address from its
+// instance, or waits for a deleted NAT gateway to free it, and tries again.
 func releaseAddress(ctx context.Context, r *provider.Request) error {
 	release := func() error {
 		_, err := ec2Client(r.Session).ReleaseAddress(ctx, &ec2.ReleaseAddressInput{

@@ -15,7 +15,8 @@ import (
 
 var endpointGone = []string{"InvalidVpcEndpointId.NotFound", "InvalidVpcEndpoint.NotFound"}
 
-// inboundOnly is the template value that corresponds to true in the API.
+// inboundOnly is the template value of PrivateDnsOnlyForInboundResolverEndpoint that means true.
+// The property is a string in templates and a boolean in the API.
 const inboundOnly = "OnlyInboundResolver"
 
 func isInboundOnly(v any) (bool, error) { return v == inboundOnly, nil }
@@ -124,14 +125,17 @@ func vpcEndpoint() provider.Resource {
 				return endpointState(e), "", nil
 			},
 		},
-		// Network interface attributes are available only after the interfaces are created.
+		// Read the endpoint again after the wait, because its network interfaces may not exist yet
+		// when the create call returns.
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if isGatewayEndpoint(r) {
 				return nil, nil
 			}
 			e, err := describeEndpoint(ctx, r)
 			if err == provider.ErrNotFound {
-				return nil, nil // not visible yet; keep the attributes from the create
+				// EC2 does not list the new endpoint yet, so keep the attributes from the create
+				// response.
+				return nil, nil
 			} else if err != nil {
 				return nil, err
 			}
@@ -146,7 +150,8 @@ func isGatewayEndpoint(r *provider.Request) bool {
 	return kind == "" || kind == string(types.VpcEndpointTypeGateway)
 }
 
-// endpointState returns the state in lowercase, because EC2 and its API model differ in case.
+// endpointState returns the state in lowercase, because EC2's responses and the SDK's constants are
+// capitalized differently.
 func endpointState(e *types.VpcEndpoint) string { return strings.ToLower(string(e.State)) }
 
 func endpointAttributes(e *types.VpcEndpoint) *value.Object {

@@ -21,7 +21,8 @@ var createFlowLogInput = bindTagged[ec2.CreateFlowLogsInput](types.ResourceTypeV
 		return []string{id}, nil
 	}))
 
-// Flow log calls are batch calls with per-item errors. Only tags can be updated.
+// Only a flow log's tags can be updated. CreateFlowLogs and DeleteFlowLogs are batch calls, which
+// report failures in the response instead of returning an error.
 func flowLog() provider.Resource {
 	return provider.Resource{
 		Type:   "AWS::EC2::FlowLog",
@@ -66,7 +67,8 @@ func flowLog() provider.Resource {
 	}
 }
 
-// flowLogSource infers the resource type from its ID, because the API does not return the type.
+// flowLogSource infers a flow log's ResourceType from the ID of the monitored resource, because
+// DescribeFlowLogs does not return the type.
 func flowLogSource(id string) string {
 	for prefix, kind := range map[string]string{
 		"vpc-": "VPC", "subnet-": "Subnet", "eni-": "NetworkInterface", "tgw-attach-": "TransitGatewayAttachment",

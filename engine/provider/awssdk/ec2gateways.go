@@ -41,7 +41,8 @@ func internetGateway() provider.Resource {
 	}
 }
 
-// idAs returns a Known function that exposes the physical ID as the named attributes.
+// idAs returns a [provider.Resource.Known] function that makes the physical ID available to
+// Fn::GetAtt under each of the given attribute names.
 func idAs(attributes ...string) func(r *provider.Request) *value.Object {
 	return func(r *provider.Request) *value.Object {
 		if r.PhysicalID == "" {
@@ -74,7 +75,7 @@ func gatewayAttachment() provider.Resource {
 		Type:    "AWS::EC2::VPCGatewayAttachment",
 		Inputs:  []provider.Input{attachInternetGateway, attachVPNGateway},
 		Updates: []provider.Input{attachInternetGateway, attachVPNGateway},
-		// An internet gateway attaches immediately.
+		// Only a VPN gateway needs this wait. An internet gateway attaches immediately.
 		Wait: &provider.Waiter{
 			What: "VPN gateway to be attached", OK: []string{"attached"}, From: provider.WaitNone,
 			Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
@@ -88,7 +89,9 @@ func gatewayAttachment() provider.Resource {
 		Create:    attachGateway,
 		// A VPC can have one gateway of each type, so detach the old one first.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			if r.PhysicalID == attachmentID(r) { // resuming an incomplete create
+			// If the gateway and VPC are unchanged, this update is finishing an interrupted create.
+			// Keep the attachment if it exists.
+			if r.PhysicalID == attachmentID(r) {
 				if _, err := readAttachment(ctx, r); !errors.Is(err, provider.ErrNotFound) {
 					return provider.Updated{Attributes: attachmentAttributes(r)}, err
 				}
@@ -162,7 +165,8 @@ func detachGateway(ctx context.Context, r *provider.Request) error {
 	return withInterfaces(ctx, r, err, ec2Filter("vpc-id", vpc), ec2Filter("association.public-ip", "*.*"))
 }
 
-// A VPN gateway that is still detaching can be neither deleted nor attached.
+// vpnDetached waits until a VPN gateway is detached. Until then, it can be neither deleted nor
+// attached.
 var vpnDetached = &provider.Waiter{
 	What: "VPN gateway to be detached", OK: []string{"detached"}, First: 2 * time.Second, Timeout: 30 * time.Minute,
 	Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
@@ -229,8 +233,9 @@ func natGateway() provider.Resource {
 		ReadFirst: []string{"SecondaryAllocationIds", "SecondaryPrivateIpAddresses"},
 		Inputs:    []provider.Input{createNATInput},
 		Updates:   []provider.Input{natAddresses},
-		Handled:   []string{"MaxDrainDurationSeconds"}, // used when addresses are removed
-		Tags:      taggable(physicalID),
+		// updateNAT sends this property when it removes addresses.
+		Handled: []string{"MaxDrainDurationSeconds"},
+		Tags:    taggable(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateNatGateway, createNATInput)
 			if err != nil {

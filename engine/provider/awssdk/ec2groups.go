@@ -27,8 +27,8 @@ var createSecurityGroupInput = bindTagged[ec2.CreateSecurityGroupInput](types.Re
 		return nil
 	}))
 
-// uniqueName generates a name for a resource that is identified by ID. A suffix from the client
-// token gives a replacement a different name.
+// uniqueName generates a name for a resource that is identified by ID. The name ends with part of
+// the client token, so that a replacement does not collide with the old resource.
 func uniqueName(r *provider.Request, most int) string {
 	name := strings.ReplaceAll(r.Stack.Name, "~", "-") + "-" + r.LogicalID
 	suffix := ""
@@ -87,8 +87,9 @@ func allowAllEgress() []any {
 	}
 }
 
-// putEgress updates the egress rules, treating an empty list as absent. Removing the last rule does
-// not restore the default rule, except in a rollback of a group that has no other rules. See
+// putEgress updates the egress rules, treating an empty list as absent. As in CloudFormation,
+// removing the last rule does not restore the default allow-all rule. A rollback does restore it,
+// if the group has no other egress rules. See
 // https://docs.aws.amazon.com/AWSCloudFormation/latest/TemplateReference/aws-resource-ec2-securitygroup.html
 func putEgress(ctx context.Context, r *provider.Request) error {
 	old, wanted := r.Previous.List(egress.property), r.Properties.List(egress.property)
@@ -102,7 +103,9 @@ func putEgress(ctx context.Context, r *provider.Request) error {
 		if err != nil {
 			return err
 		}
-		if len(wanted) > 0 { // an interrupted run may have left the default rules in place
+		// Also revoke the default allow-all rules. The group may still have them if it declared no
+		// egress rules before, or if an earlier run was interrupted.
+		if len(wanted) > 0 {
 			old = append(defaultEgress(live), old...)
 		} else if len(difference(live.Keys(), egress.byKey(append(allowAllEgress(), old...)).Keys())) == 0 {
 			wanted = allowAllEgress()[:1]
@@ -111,15 +114,20 @@ func putEgress(ctx context.Context, r *provider.Request) error {
 	return egress.change(ctx, r, r.PhysicalID, old, wanted)
 }
 
-// createEgress creates a rule and revokes the group's default egress rules, as CloudFormation does.
-// The CDK's allowAllOutbound: false relies on that: https://github.com/aws/aws-cdk/issues/987. The
-// defaults are revoked first, because a rule recovered after a kill counts as complete. displaced
-// lists the rules revoked from a group that existed before this run.
+// createEgress creates a standalone egress rule and revokes the group's default allow-all rules, as
+// CloudFormation does. The CDK's allowAllOutbound: false relies on that:
+// https://github.com/aws/aws-cdk/issues/987.
+//
+// The defaults are revoked first: if this run is killed and the next run finds the new rule, it
+// considers the create complete. If the group existed before this run, the revoked rules are
+// returned too, so that a rollback can restore them.
 func createEgress(ctx context.Context, r *provider.Request) (_ []types.SecurityGroupRule, displaced []any, _ error) {
 	group := ruleGroup(r)
 	live, err := readEgressRules(ctx, r, group)
 	if errors.Is(err, provider.ErrNotFound) {
-		err = &smithy.GenericAPIError{Code: groupGone[0], Message: "The security group '" + group + "' does not exist"} // the group may not be visible yet
+		// A new group may not be visible yet, so return EC2's own "does not exist" error, which is
+		// retried.
+		err = &smithy.GenericAPIError{Code: groupGone[0], Message: "The security group '" + group + "' does not exist"}
 	}
 	if err != nil {
 		return nil, nil, err
@@ -144,7 +152,8 @@ func createEgress(ctx context.Context, r *provider.Request) (_ []types.SecurityG
 	return nil, nil, err
 }
 
-// displacedRules is the attribute that stores the revoked default rules for a rollback.
+// displacedRules is the attribute in which a standalone egress rule stores the default allow-all
+// rules that its create revoked. A rollback restores them.
 const displacedRules = "cdkd-action:displaced"
 
 // readEgressRules reads a group's egress rules, indexed by key.
@@ -156,8 +165,8 @@ func readEgressRules(ctx context.Context, r *provider.Request, group string) (*v
 	return egress.byKey(egress.rules(g.IpPermissionsEgress)), nil
 }
 
-// defaultEgress returns the default egress rules that a group still has. A rule with a description
-// was added by a user.
+// defaultEgress returns the default allow-all egress rules that a group still has. It skips an
+// allow-all rule with a description, because a user must have added that rule.
 func defaultEgress(live *value.Object) (rules []any) {
 	for key := range egress.byKey(allowAllEgress()).All() {
 		if rule := live.Object(key); rule != nil && text(rule, "Description") == "" {

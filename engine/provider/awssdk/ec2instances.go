@@ -36,14 +36,16 @@ var (
 			in.MinCount, in.MaxCount = aws.Int32(1), aws.Int32(1)
 			if isTrue(r.Properties, "PropagateTagsToVolumeOnCreation") {
 				tags := provider.TagMap(r.Properties.Value("Tags"))
-				delete(tags, provider.OwnerTagKey) // the tag must identify a single resource
+				// Do not copy the ownership tag to the volumes, because a search by that tag must
+				// find only the instance.
+				delete(tags, provider.OwnerTagKey)
 				in.TagSpecifications = append(in.TagSpecifications, specifyTags(types.ResourceTypeVolume, tags)...)
 			}
 			return nil
 		}, "PropagateTagsToVolumeOnCreation"))
 
-	// The properties that updateInstance can change on a running instance, and those that require a
-	// stop.
+	// changedRunning lists the properties that updateInstance can change on a running instance.
+	// changedStopped lists the properties that require stopping the instance.
 	changedRunning = []string{
 		"CreditSpecification", "DisableApiTermination", "IamInstanceProfile", "InstanceInitiatedShutdownBehavior",
 		"MetadataOptions", "Monitoring", "SecurityGroupIds",
@@ -54,8 +56,9 @@ var (
 	updateInstanceInput = provider.Bind[ec2.RunInstancesInput](provider.Only(slices.Concat(changedRunning, changedStopped)...), instanceStructFields, placementFields)
 )
 
-// The wait for an instance ends when it is running, which Elastic IPs and target groups require,
-// and has its instance profile. EC2 may launch an instance without a newly created profile.
+// An EC2 instance is ready once it is running and has its instance profile. Elastic IPs and target
+// groups require a running instance. The profile is checked because EC2 may launch the instance
+// without it if the profile was only just created.
 func instance() provider.Resource {
 	volumes := provider.Members("Volumes", provider.Key("VolumeId"), attachVolume, detachVolume)
 	volumes.Settled = true
@@ -63,7 +66,8 @@ func instance() provider.Resource {
 		Type:    "AWS::EC2::Instance",
 		Inputs:  []provider.Input{runInstanceInput},
 		Updates: []provider.Input{updateInstanceInput},
-		Handled: []string{"PropagateTagsToVolumeOnCreation"}, // changing it after the launch has no effect
+		// This property applies only at launch, so an update accepts a change and sends nothing.
+		Handled: []string{"PropagateTagsToVolumeOnCreation"},
 		Satellites: []provider.Satellite{volumes, instanceAssociations(), {
 			Properties: []string{"SourceDestCheck"}, Settled: true,
 			Put: func(ctx context.Context, r *provider.Request) error {
@@ -113,7 +117,9 @@ func instance() provider.Resource {
 		Unprotect: func(ctx context.Context, r *provider.Request) error {
 			return modifyInstance(ctx, r, &ec2.ModifyInstanceAttributeInput{DisableApiTermination: boxedBool(false)})
 		},
-		Replaces: []string{"UnsupportedOperation"}, // the instance cannot be stopped
+		// EC2 returns this code for an instance that cannot be stopped, so the update needs a
+		// replacement.
+		Replaces: []string{"UnsupportedOperation"},
 	}
 }
 
@@ -154,7 +160,9 @@ func runningWithProfile(ctx context.Context, r *provider.Request) (state, detail
 		return state, detail, nil
 	}
 	err = associateProfile(ctx, r, profile)
-	if provider.HasCode(err, "IncorrectState", "InvalidParameterValue") { // association in progress, or the profile has not propagated
+	// Keep polling if an association is already in progress, or if EC2 cannot see the new profile
+	// yet.
+	if provider.HasCode(err, "IncorrectState", "InvalidParameterValue") {
 		detail, err = err.Error(), nil
 	}
 	return "running without its instance profile", detail, err
@@ -163,7 +171,9 @@ func runningWithProfile(ctx context.Context, r *provider.Request) (state, detail
 func instanceAttributes(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	i, err := describeInstance(ctx, r)
 	if err == provider.ErrNotFound {
-		return nil, nil // not visible yet; attributes are read on demand later
+		// EC2 does not list the new instance yet. Its attributes are read later, when they are
+		// needed.
+		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
@@ -176,7 +186,8 @@ func instanceAttributes(ctx context.Context, r *provider.Request) (*value.Object
 	set(known, "PrivateIp", i.PrivateIpAddress)
 	set(known, "PublicDnsName", i.PublicDnsName)
 	set(known, "PublicIp", i.PublicIpAddress)
-	if instanceState(i) == "running" { // a running instance without a public address will not get one
+	// A running instance without a public address will not get one later, so store empty values.
+	if instanceState(i) == "running" {
 		for _, name := range []string{"PublicDnsName", "PublicIp"} {
 			if !known.Has(name) {
 				known.Set(name, "")
@@ -207,7 +218,9 @@ func detachVolume(ctx context.Context, r *provider.Request, element any) error {
 	if !slices.Contains(keysIn(r.Properties.List("Volumes"), "Device"), text(v, "Device")) {
 		return nil
 	}
-	deviceFree := provider.Waiter{ // another volume needs the device name
+	// The new template attaches another volume under the same device name, so wait for the detach
+	// to finish.
+	deviceFree := provider.Waiter{
 		What: "volume " + text(v, "VolumeId") + " to be detached", OK: []string{"detached"}, Timeout: 5 * time.Minute,
 		Read: func(ctx context.Context, r *provider.Request) (string, string, error) {
 			i, err := describeInstance(ctx, r)
@@ -233,8 +246,8 @@ func readInstance(ctx context.Context, r *provider.Request) (*value.Object, erro
 	if s := instanceState(i); s == "terminated" || s == "shutting-down" {
 		return nil, provider.ErrNotFound
 	}
-	// Skip block devices and network interfaces: the live lists include those from the AMI and the
-	// subnet.
+	// Skip block devices and network interfaces. The live lists include entries that the template
+	// does not declare, such as the AMI's volumes and the subnet's default interface.
 	props := ec2Properties(r.Type, i, i.Tags, placementFields, provider.Skip("BlockDeviceMappings", "NetworkInterfaces", "SecurityGroups", "Monitoring", "IamInstanceProfile"))
 	if i.Monitoring != nil {
 		props.Set("Monitoring", i.Monitoring.State == types.MonitoringStateEnabled || i.Monitoring.State == types.MonitoringStatePending)

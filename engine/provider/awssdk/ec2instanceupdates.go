@@ -46,7 +46,9 @@ func updateInstance(ctx context.Context, r *provider.Request, d provider.Diff) (
 	}
 	for _, property := range changedRunning {
 		if property == "CreditSpecification" && d.Changed("InstanceType") {
-			continue // the old type may not be burstable; see changeStopped
+			// Credit settings are valid only for burstable instance types, and the old type may not
+			// be one. changeStopped applies them after it changes the type.
+			continue
 		}
 		if d.Changed(property) {
 			if err := changeRunning(ctx, r, property); err != nil {
@@ -86,7 +88,9 @@ func changeRunning(ctx context.Context, r *provider.Request, property string) er
 	case "InstanceInitiatedShutdownBehavior":
 		return modifyInstance(ctx, r, &ec2.ModifyInstanceAttributeInput{InstanceInitiatedShutdownBehavior: boxedText(r.Properties, property, "stop")})
 	case "MetadataOptions":
-		if !r.Properties.Has(property) { // a reset could turn IMDSv1 back on
+		// If the property was removed, keep the current options, because the defaults could
+		// re-enable IMDSv1.
+		if !r.Properties.Has(property) {
 			return nil
 		}
 		_, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).ModifyInstanceMetadataOptions, metadataOptions)
@@ -163,7 +167,9 @@ func changeCredits(ctx context.Context, r *provider.Request) error {
 		}
 	}
 	if declared == "" && provider.HasCode(err, "InstanceCreditSpecification.NotSupported") {
-		return nil // the type is not burstable, so there is nothing to reset
+		// The property was removed and the instance type is not burstable, so there is nothing to
+		// reset.
+		return nil
 	}
 	return err
 }
@@ -172,7 +178,8 @@ func changeCredits(ctx context.Context, r *provider.Request) error {
 func userData(r *provider.Request) (*ec2.ModifyInstanceAttributeInput, error) {
 	script, err := base64.StdEncoding.DecodeString(text(r.Properties, "UserData"))
 	if err != nil {
-		return nil, fmt.Errorf("UserData of %s is not Base64", r.LogicalID) // omit the cause, to keep the value out of the error
+		// Do not wrap the decoding error, so that no part of UserData appears in the message.
+		return nil, fmt.Errorf("UserData of %s is not Base64", r.LogicalID)
 	}
 	return &ec2.ModifyInstanceAttributeInput{UserData: &types.SecureBlobAttributeValue{Value: script}}, nil
 }
@@ -185,14 +192,17 @@ func boxedText(o *value.Object, property, otherwise string) *types.AttributeValu
 	return &types.AttributeValue{Value: &s}
 }
 
-// startInstance fails if the instance falls back to stopped, as it does when a
-// volume cannot be attached. The first reads may still show the earlier stop.
+// startInstance starts an instance and waits until it is running. It fails if the instance stops
+// again, as it does when a volume cannot be attached. The state "stopped" is ignored for the first
+// 30 seconds, because early reads can be stale.
 func startInstance(ctx context.Context, r *provider.Request) error {
 	err := retry.Do(ctx, retry.ForCreate(retry.Classifier{}), retry.Task{Name: r.LogicalID, Draining: r.Draining}, func(ctx context.Context) error {
 		_, err := ec2Client(r.Session).StartInstances(ctx, &ec2.StartInstancesInput{InstanceIds: []string{r.PhysicalID}})
 		return err
 	})
-	if err != nil { // a retry of the whole update would find the instance stopped and leave it so
+	// Do not let the engine retry the update. A retry would see a stopped instance, assume that a
+	// user had stopped it, and not start it.
+	if err != nil {
 		return retry.Terminal(fmt.Errorf("instance %s was stopped for the update and did not restart: %w", r.PhysicalID, err))
 	}
 	if r.Wait == provider.WaitNone {
@@ -263,8 +273,9 @@ func changeProfile(ctx context.Context, r *provider.Request, profile string) err
 		if !provider.HasCode(err, "IncorrectState") {
 			return err
 		}
-		// On a stopped instance, disassociate the old profile and associate the new one. Never do
-		// that on a running instance, which would lose its credentials in between.
+		// EC2 cannot replace the profile of a stopped instance, so disassociate the old profile and
+		// associate the new one. Never do that on a running instance, which would lose its
+		// credentials in between.
 		if i, unread := describeInstance(ctx, r); unread != nil || instanceState(i) != "stopped" {
 			return err
 		}

@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// withInterfaces adds the matching network interfaces to a DependencyViolation, which does
-// not name the dependency. Other errors are unchanged, as is this one if the lookup fails.
+// withInterfaces adds a list of the network interfaces that match the filters to a
+// DependencyViolation error, because EC2 does not say what blocks a delete. It returns err
+// unchanged if err has another code or the interfaces cannot be listed.
 func withInterfaces(ctx context.Context, r *provider.Request, err error, filters ...types.Filter) error {
 	if !provider.HasCode(err, "DependencyViolation") {
 		return err

@@ -50,7 +50,8 @@ func launchTemplate() provider.Resource {
 		KnownBy:    []string{"LaunchTemplateName"},
 		Gone:       launchTemplateGone,
 		Known:      idAs("LaunchTemplateId"),
-		// Create and update responses have the version numbers. Read them for an imported template.
+		// The version numbers normally come from the create or update response. Read them if they
+		// are not known, as for an imported launch template.
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("LatestVersionNumber") {
 				return nil, nil

@@ -23,8 +23,9 @@ var (
 	unassignNAT     = provider.Bind[ec2.UnassignPrivateNatGatewayAddressInput](provider.ID("NatGatewayId"), provider.Only("MaxDrainDurationSeconds"))
 )
 
-// updateNAT adds, then removes, secondary addresses: Elastic IPs for a public gateway (by zone if
-// it is regional), and private IPs for a private gateway.
+// updateNAT updates a NAT gateway's secondary addresses, adding the new ones before it removes the
+// old. A public gateway has Elastic IPs, which a regional gateway groups by Availability Zone. A
+// private gateway has private IPs.
 func updateNAT(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 	var err error
 	switch {
@@ -162,9 +163,10 @@ func changePrivateAddresses(ctx context.Context, r *provider.Request) error {
 	return awaitNATAddresses(ctx, r, out.NatGatewayAddresses)
 }
 
-// awaitNATAddresses waits for the addresses that a call reported as in progress. The gateway
-// stays available even if one fails. While one drains, the gateway accepts no other change
-// and the Elastic IP cannot be released.
+// awaitNATAddresses waits until each reported address has been added to or removed from a NAT
+// gateway. It checks the addresses, because the gateway's own state stays "available" even if an
+// address fails. While a removed address drains, the gateway rejects other changes and the Elastic
+// IP cannot be released.
 func awaitNATAddresses(ctx context.Context, r *provider.Request, reported []types.NatGatewayAddress) error {
 	id := func(a types.NatGatewayAddress) string { return aws.ToString(cmp.Or(a.AllocationId, a.PrivateIp)) }
 	for _, changing := range reported {
@@ -186,8 +188,9 @@ func awaitNATAddresses(ctx context.Context, r *provider.Request, reported []type
 				}
 				state, detail := "absent", ""
 				for _, a := range g.NatGatewayAddresses {
-					// An address requested by count may have no ID yet. In that case, report the
-					// first address that has not succeeded.
+					// An address requested with SecondaryPrivateIpAddressCount may have no IP yet,
+					// so it cannot be matched. In that case, wait until all of the gateway's
+					// addresses have succeeded.
 					if id(a) == id(changing) || id(changing) == "" && (state == "absent" || state == "succeeded") {
 						state, detail = string(a.Status), aws.ToString(a.FailureMessage)
 					}

@@ -112,7 +112,8 @@ func networkACLAssociation() provider.Resource {
 			var acl *types.NetworkAcl
 			var now *types.NetworkAclAssociation
 			notFound := func(err error) bool { return errors.Is(err, provider.ErrNotFound) }
-			err := retry.UntilVisible(ctx, notFound, func(ctx context.Context) (err error) { // the subnet may be new
+			// Retry, because EC2 may not list the association of a new subnet yet.
+			err := retry.UntilVisible(ctx, notFound, func(ctx context.Context) (err error) {
 				acl, now, err = aclAssociation(ctx, r, ec2Filter("association.subnet-id", subnet))
 				return err
 			})
@@ -120,8 +121,9 @@ func networkACLAssociation() provider.Resource {
 				return provider.Created{}, fmt.Errorf("find the network ACL of %s: %w", subnet, err)
 			}
 			if !aws.ToBool(acl.IsDefault) {
-				// This code is retried like a name conflict, because the read may be stale after a
-				// replaced association is deleted.
+				// If a replacement has just deleted the subnet's old association, the read above
+				// may still show it. Use an AlreadyExists code, so that the engine retries as it
+				// does for a name that is not free yet.
 				return provider.Created{}, &smithy.GenericAPIError{Code: "AssociationAlreadyExists",
 					Message: fmt.Sprintf("%s is already associated with the non-default network ACL %s; remove that association first", subnet, *acl.NetworkAclId)}
 			}

@@ -53,12 +53,14 @@ var (
 	replaceRouteInput = provider.Bind[ec2.ReplaceRouteInput]()
 )
 
-// A route is identified by its table and its destination, as table|destination. Its target is
-// replaced without interruption.
+// A route is identified by its table and its destination, as table|destination. An update changes
+// the target with ReplaceRoute, which does not interrupt traffic.
 func route() provider.Resource {
 	return provider.Resource{
-		Type:      "AWS::EC2::Route",
-		Adopt:     adoptComposite(routeID), // older CloudFormation stacks give it a random physical ID
+		Type: "AWS::EC2::Route",
+		// In older CloudFormation stacks, a route has a random physical ID, so an import rebuilds
+		// the ID.
+		Adopt:     adoptComposite(routeID),
 		Inputs:    []provider.Input{createRouteInput},
 		Updates:   []provider.Input{replaceRouteInput},
 		Exclusive: [][]string{{"DestinationCidrBlock", "DestinationIpv6CidrBlock", "DestinationPrefixListId"}},
@@ -108,7 +110,9 @@ func readRoute(ctx context.Context, r *provider.Request, id string) (*value.Obje
 		if !is(ro.DestinationCidrBlock) && !is(ro.DestinationIpv6CidrBlock) && !is(ro.DestinationPrefixListId) {
 			continue
 		}
-		if ro.Origin == types.RouteOriginEnableVgwRoutePropagation { // skip a propagated route: a static one can have the same destination
+		// Skip a route propagated from a VPN gateway, which can have the same destination as the
+		// stack's route.
+		if ro.Origin == types.RouteOriginEnableVgwRoutePropagation {
 			continue
 		}
 		props := ec2Properties("AWS::EC2::Route", ro, nil)
@@ -118,14 +122,17 @@ func readRoute(ctx context.Context, r *provider.Request, id string) (*value.Obje
 			props.Set("VpcEndpointId", endpoint)
 		}
 		if ro.InstanceId != nil && !r.Properties.Has("NetworkInterfaceId") {
-			props.Delete("NetworkInterfaceId") // EC2 also reports the target instance's interface
+			// For a route to an instance, EC2 also returns the instance's network interface, which
+			// is not drift.
+			props.Delete("NetworkInterfaceId")
 		}
 		return props, nil
 	}
 	return nil, provider.ErrNotFound
 }
 
-// findRoute treats a route with the desired destination and target as the result of this create.
+// findRoute looks for a route whose create response was lost. It accepts a route with the desired
+// destination and target.
 func findRoute(ctx context.Context, r *provider.Request) (string, error) {
 	id := routeID(r)
 	props, err := readRoute(ctx, r, id)
@@ -174,7 +181,9 @@ func routeTableAssociation() provider.Resource {
 		},
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			filter := "association.route-table-association-id"
-			if r.PhysicalID == text(r.Properties, "SubnetId") { // before a create, the lookup is by subnet ID
+			// Before a create, the engine checks for an existing association by passing the subnet
+			// ID as the physical ID.
+			if r.PhysicalID == text(r.Properties, "SubnetId") {
 				filter = "association.subnet-id"
 			}
 			a, err := association(ctx, r, ec2Filter(filter, r.PhysicalID))

@@ -14,8 +14,8 @@ import (
 
 var ruleGone = []string{"InvalidPermission.NotFound", "InvalidSecurityGroupRuleId.NotFound", "InvalidGroup.NotFound", "InvalidGroupId.NotFound"}
 
-// These bindings use IpPermissions, because the calls' top-level rule fields support fewer peer
-// types.
+// These bindings send the rule in IpPermissions, because the calls' top-level fields, such as
+// CidrIp, cannot express every kind of source or destination.
 var (
 	createIngressInput = provider.Bind[ec2.AuthorizeSecurityGroupIngressInput](provider.Finish(
 		func(r *provider.Request, in *ec2.AuthorizeSecurityGroupIngressInput) error {
@@ -36,12 +36,15 @@ var (
 )
 
 // groupRule defines a standalone security group rule. An ingress rule's physical ID is
-// group|protocol|from|to. That omits the peer and is not unique, so lookups compare the whole rule.
-// An egress rule's physical ID is its rule ID.
+// group|protocol|from|to. That ID omits the traffic source and is not unique, so lookups compare
+// the whole rule. An egress rule's physical ID is its rule ID.
 func groupRule(d direction) provider.Resource {
 	typ, input, parent := "AWS::EC2::SecurityGroupIngress", provider.Input(createIngressInput), "GroupId"
 	if d.outbound {
-		typ, input, parent = "AWS::EC2::SecurityGroupEgress", createEgressInput, "" // a matching rule may be the group's default rule
+		// Egress rules have no Parent. With one, the engine would take any matching rule in the
+		// group for the result of an interrupted create, and that rule could be the group's default
+		// allow-all rule.
+		typ, input, parent = "AWS::EC2::SecurityGroupEgress", createEgressInput, ""
 	}
 	return provider.Resource{
 		Type:    typ,
@@ -90,7 +93,8 @@ func groupRule(d direction) provider.Resource {
 			}
 			return ingressID(r), nil
 		},
-		// The create response has the rule ID. Read it for a recovered or imported rule.
+		// The rule ID normally comes from the create response. Look it up if that response was lost
+		// or the rule was imported.
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if id := ruleID(r); id != "" {
 				return value.NewObject("Id", id), nil

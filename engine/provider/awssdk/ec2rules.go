@@ -17,8 +17,8 @@ import (
 // A direction is ingress or egress. Both have the same structure, with different property names and
 // calls.
 type direction struct {
-	property    string // the group's property for these rules
-	peer        string // prefix of the peer properties: Source or Destination
+	property    string // SecurityGroupIngress or SecurityGroupEgress
+	peer        string // Source or Destination, as in SourcePrefixListId
 	outbound    bool
 	permissions func(*types.SecurityGroup) []types.IpPermission
 }
@@ -115,7 +115,7 @@ func (d direction) permissionsOf(rules []*value.Object) []types.IpPermission {
 	return out
 }
 
-// rules converts IpPermissions to template rules, one per peer.
+// rules converts IpPermissions to template rules, one per source or destination.
 func (d direction) rules(permissions []types.IpPermission) []any {
 	var out []any
 	for _, p := range permissions {
@@ -151,8 +151,9 @@ func (d direction) rules(permissions []types.IpPermission) []any {
 	return out
 }
 
-// inlineRules returns the live rules that the group declares inline, in their declared form. Other
-// rules belong to standalone resources. If props is empty, it returns all rules.
+// inlineRules returns the live rules that the security group's own properties declare, spelled as
+// in the template. It omits other rules, such as those of standalone rule resources. If props is
+// empty, it returns all live rules.
 func (d direction) inlineRules(props *value.Object, live []any) []any {
 	if props.Len() == 0 {
 		return live
@@ -175,9 +176,9 @@ func (d direction) inlineRules(props *value.Object, live []any) []any {
 	return out
 }
 
-// unclaimed returns the live rules that neither the group nor a standalone rule in any stack
-// declares. Egress rules are reported only if the group declares an egress list, because removing
-// the last rule of a list could restore the allow-all default.
+// unclaimed returns the rules that were added to a security group by hand: neither the group nor a
+// standalone rule in any stack declares them. It returns no egress rules for a group that declares
+// none, because such a group may have the default allow-all rule.
 func (d direction) unclaimed(r *provider.Request, g *types.SecurityGroup) ([]any, error) {
 	if r.Recorded == nil || r.Properties.Len() == 0 || d.outbound && len(r.Properties.List(d.property)) == 0 {
 		return nil, nil
@@ -185,7 +186,9 @@ func (d direction) unclaimed(r *provider.Request, g *types.SecurityGroup) ([]any
 	left := d.rules(d.permissions(g))
 	claim := func(rule *value.Object) {
 		key := d.key(rule) + "|"
-		if rule.Has("SourceSecurityGroupName") || strings.ContainsAny(key, "*{") { // the peer is a name or a secret, and cannot be compared
+		// A source or destination that is a group name or a masked secret cannot be compared with
+		// the live rules. Treat every live rule with the same protocol as declared.
+		if rule.Has("SourceSecurityGroupName") || strings.ContainsAny(key, "*{") {
 			key = protocol(rule) + "|"
 		}
 		left = slices.DeleteFunc(left, func(live any) bool { return strings.HasPrefix(d.key(live.(*value.Object))+"|", key) })
@@ -203,7 +206,9 @@ func (d direction) unclaimed(r *provider.Request, g *types.SecurityGroup) ([]any
 		}
 	}
 	if len(left) == 0 {
-		return nil, nil // every rule is accounted for, so unreadable state does not matter
+		// Every live rule is declared somewhere, so an error from reading other stacks' state does
+		// not matter.
+		return nil, nil
 	}
 	return left, err
 }
@@ -249,8 +254,8 @@ func (d direction) change(ctx context.Context, r *provider.Request, group string
 	return forEach(ctx, calls, func(ctx context.Context, call func(context.Context) error) error { return call(ctx) })
 }
 
-// allow adds rules in one call. If one already exists, for example after a lost response, it adds
-// only the missing ones.
+// allow adds rules to a security group in one call. If EC2 rejects the call because a rule already
+// exists, for example after a lost response, allow sends only the missing rules again.
 func (d direction) allow(ctx context.Context, r *provider.Request, group string, rules []*value.Object) error {
 	if len(rules) == 0 {
 		return nil
@@ -312,7 +317,6 @@ func (d direction) revoke(ctx context.Context, r *provider.Request, group string
 	return err
 }
 
-// updateDescriptions updates rule descriptions.
 func (d direction) updateDescriptions(ctx context.Context, r *provider.Request, group string, p []types.IpPermission) (err error) {
 	if d.outbound {
 		_, err = ec2Client(r.Session).UpdateSecurityGroupRuleDescriptionsEgress(ctx, &ec2.UpdateSecurityGroupRuleDescriptionsEgressInput{GroupId: &group, IpPermissions: p})

@@ -48,7 +48,8 @@ func subnet() provider.Resource {
 			set(known, "CidrBlock", s.CidrBlock)
 			set(known, "OutpostArn", s.OutpostArn)
 			set(known, "VpcId", s.VpcId)
-			// Do not store an empty list: a separate resource may associate blocks later.
+			// Store the Ipv6CidrBlocks attribute only if it is not empty, because a separate
+			// resource may associate a block later.
 			var blocks []string
 			for _, a := range s.Ipv6CidrBlockAssociationSet {
 				blocks = append(blocks, aws.ToString(a.Ipv6CidrBlock))
@@ -58,7 +59,9 @@ func subnet() provider.Resource {
 			}
 			created := *r
 			created.PhysicalID = aws.ToString(s.SubnetId)
-			err = awaitSubnetBlock(ctx, &created, blockAssociation(s, ""), "associated") // the subnet's IPv6 settings need the block
+			// Wait for the IPv6 block, because the calls that follow, such as enabling DNS64,
+			// require it.
+			err = awaitSubnetBlock(ctx, &created, blockAssociation(s, ""), "associated")
 			return provider.Created{PhysicalID: created.PhysicalID, Attributes: known}, err
 		},
 		Update: updateSubnet,
@@ -120,8 +123,8 @@ func putLocalInterfaces(ctx context.Context, r *provider.Request) error {
 
 var localInterfaces = provider.Bind[ec2.ModifySubnetAttributeInput](provider.Only("EnableLniAtDeviceIndex"))
 
-// putSubnetNames applies the three private DNS name options, one per call. Options missing from
-// state are compared with their defaults.
+// putSubnetNames applies the changed fields of PrivateDnsNameOptionsOnLaunch, one per call. An
+// absent field counts as having its default value.
 func putSubnetNames(ctx context.Context, r *provider.Request) error {
 	old, wanted := r.Previous.Object("PrivateDnsNameOptionsOnLaunch"), r.Properties.Object("PrivateDnsNameOptionsOnLaunch")
 	hostname := func(o *value.Object) types.HostnameType {
@@ -180,8 +183,9 @@ func updateSubnet(ctx context.Context, r *provider.Request, _ provider.Diff) (pr
 	return provider.Updated{Attributes: value.NewObject("Ipv6CidrBlocks", []any{block})}, putIPv6Switches(ctx, r)
 }
 
-// putIPv6Switches applies the request's values for the subnet settings that need an IPv6 block
-// (address assignment and DNS64). It skips those that were off before the update.
+// putIPv6Switches sets AssignIpv6AddressOnCreation and EnableDns64 to their values in r.Properties,
+// if they were enabled before the update. Both need an IPv6 block, so they are turned off while the
+// block is replaced and restored afterwards.
 func putIPv6Switches(ctx context.Context, r *provider.Request) error {
 	for _, s := range []provider.Satellite{assignIPv6, dns64} {
 		if isTrue(r.Previous, s.Properties[0]) {
@@ -208,7 +212,9 @@ func removeSubnetBlock(ctx context.Context, r *provider.Request) error {
 	}
 	off := *r
 	off.Properties = nil
-	if err := putIPv6Switches(ctx, &off); err != nil { // EC2 reports the block as in use while these settings are on
+	// Turn off the subnet's IPv6 settings first. While they are on, EC2 reports the block as in
+	// use.
+	if err := putIPv6Switches(ctx, &off); err != nil {
 		return err
 	}
 	out, err := ec2Client(r.Session).DisassociateSubnetCidrBlock(ctx, &ec2.DisassociateSubnetCidrBlockInput{AssociationId: association.AssociationId})
@@ -219,7 +225,9 @@ func removeSubnetBlock(ctx context.Context, r *provider.Request) error {
 }
 
 func addSubnetBlock(ctx context.Context, r *provider.Request, block string) error {
-	if r.Unsure { // in a rollback, the block is still associated if EC2 refused to remove it
+	// The block may already be associated, for example in the rollback of an update that failed to
+	// remove it.
+	if r.Unsure {
 		if s, err := describeSubnet(ctx, r); err != nil || blockAssociation(s, block) != nil {
 			return err
 		}

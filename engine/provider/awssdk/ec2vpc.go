@@ -109,7 +109,9 @@ func vpcAttributes(ctx context.Context, r *provider.Request) (*value.Object, err
 	}
 	each := func(ctx context.Context, read func(context.Context) error) error { return read(ctx) }
 	err := forEach(ctx, reads, each)
-	if err == nil && (group == "" || acl == "") { // the first reads ran before the VPC was visible
+	// Read the default security group and network ACL again, because the first attempt may have run
+	// before EC2 listed the new VPC.
+	if err == nil && (group == "" || acl == "") {
 		err = forEach(ctx, reads[1:], each)
 	}
 	if err != nil {

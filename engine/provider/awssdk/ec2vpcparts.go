@@ -52,8 +52,9 @@ func egressOnlyGateway() provider.Resource {
 	}
 }
 
-// errBlockUnknown is returned because a VPC can have several AWS-assigned blocks that cannot be
-// distinguished.
+// errBlockUnknown means that a CIDR block whose create response was lost cannot be found. If AWS
+// chooses the address range, nothing distinguishes the block from the VPC's other AWS-assigned
+// blocks.
 var errBlockUnknown = errors.New("an AWS-assigned CIDR block cannot be identified; check the VPC's CIDR blocks")
 
 var associateBlockInput = provider.Bind[ec2.AssociateVpcCidrBlockInput]()

@@ -43,8 +43,9 @@ func describeCapacity(ctx context.Context, r *provider.Request) (*types.Cluster,
 	return singleResult(out.Clusters, nil, nil)
 }
 
-// One call replaces all capacity providers of a cluster. Any that exist before the create are
-// managed elsewhere.
+// A ClusterCapacityProviderAssociations resource is identified by its cluster.
+// PutClusterCapacityProviders replaces all of the cluster's providers, so a create fails rather
+// than overwrite providers that something else manages.
 func capacityAssociations() provider.Resource {
 	put := func(ctx context.Context, r *provider.Request, in *provider.Binding[ecs.PutClusterCapacityProvidersInput]) error {
 		_, err := provider.Invoke(ctx, r, ecsClient, (*ecs.Client).PutClusterCapacityProviders, in)
@@ -79,7 +80,9 @@ func capacityAssociations() provider.Resource {
 			if err != nil {
 				return provider.Created{}, err
 			}
-			// Accept the desired providers, which an earlier attempt may have set.
+			// Fail if the cluster has providers or a strategy that the template does not declare.
+			// The declared values are allowed, because an earlier attempt of this create may have
+			// set them.
 			if len(difference(now.CapacityProviders, wanted.CapacityProviders)) > 0 ||
 				len(now.DefaultCapacityProviderStrategy) > 0 && !reflect.DeepEqual(now.DefaultCapacityProviderStrategy, wanted.DefaultCapacityProviderStrategy) {
 				return provider.Created{}, fmt.Errorf("cluster %s already has capacity providers that this stack does not manage; remove them first, or import %s", named.PhysicalID, r.LogicalID)

@@ -19,19 +19,22 @@ import (
 // A rolloutDiagnosis says why a deployment has not completed.
 type rolloutDiagnosis struct {
 	sentences []string
-	failing   bool // the rollout is failing now; earlier failures do not count
+	// failing means that the deployment is failing now. It is false once the deployment has
+	// recovered.
+	failing bool
 }
 
 // problemEvent matches the service events that report a failure to place, start or keep a task.
 var problemEvent = regexp.MustCompile(`unable to|unhealthy|failed to (launch|register)|failed container health`)
 
-// recentFailure reports whether a failure still counts against a rollout. at is nil for a task that
-// is still stopping.
+// recentFailure reports whether a failure at the given time is recent enough to show that a
+// deployment is still failing. A nil time belongs to a task that is still stopping, and counts as
+// recent.
 func recentFailure(at *time.Time) bool { return at == nil || time.Since(*at) < 5*time.Minute }
 
 // diagnoseRollout explains why an ECS deployment has not completed. It never fails, so that a role
-// without the read permissions can still deploy. It does not rely on FailedTasks, which ECS resets
-// as soon as one task runs.
+// without the read permissions can still deploy. It does not rely on FailedTasks alone, because ECS
+// resets that count as soon as one task runs.
 func diagnoseRollout(ctx context.Context, r *provider.Request, s *types.Service, d *types.Deployment) rolloutDiagnosis {
 	found := rolloutDiagnosis{failing: d.FailedTasks > 0 && d.RunningCount < d.DesiredCount}
 	found.addEvents(s.Events, d)
@@ -73,14 +76,17 @@ func (found *rolloutDiagnosis) addEvents(newestFirst []types.ServiceEvent, d *ty
 		} else if problem {
 			found.sentences = append(found.sentences, "Earlier event: "+message)
 		}
-		if problem { // ECS does not repeat an event while its cause persists
+		// ECS reports a persistent problem only once. An old event therefore still counts if it is
+		// the newest one and tasks are missing.
+		if problem {
 			found.failing = found.failing || recentFailure(event.CreatedAt) || i == 0 && d.RunningCount < d.DesiredCount
 			return
 		}
 	}
 }
 
-// failedTasks returns the tasks of a deployment that stopped through a fault of their own, newest first.
+// failedTasks returns a deployment's stopped tasks, newest first. It omits tasks stopped by scaling
+// or by a Spot interruption.
 func failedTasks(ctx context.Context, r *provider.Request, d *types.Deployment) ([]types.Task, error) {
 	client := ecsClient(r.Session)
 	listed, err := client.ListTasks(ctx, &ecs.ListTasksInput{
@@ -131,7 +137,9 @@ func containerLog(ctx context.Context, r *provider.Request, task types.Task) (st
 		if prefix := options["awslogs-stream-prefix"]; prefix != "" {
 			own.Name = prefix + "/" + name + "/" + lastSegment(aws.ToString(task.TaskArn), "/")
 		}
-		const killed, terminated = 137, 143 // exit codes of containers that ECS ends when their task stops
+		// ECS stops a task's other containers with SIGKILL or SIGTERM, so these exit codes do not
+		// indicate a crash.
+		const killed, terminated = 137, 143
 		if c.Reason != nil || !slices.Contains([]int32{0, killed, terminated}, *c.ExitCode) {
 			return own, true
 		}

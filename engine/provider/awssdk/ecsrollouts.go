@@ -15,8 +15,9 @@ import (
 
 const progressing = "progressing"
 
-// serviceRollout waits for the deployment that an update started, or, if that is
-// nil, for the primary one.
+// serviceRollout returns a waiter for an ECS service to finish a deployment. started is the
+// deployment that an update began. If it is nil, the waiter follows the service's primary
+// deployment.
 func serviceRollout(started *types.Deployment) *provider.Waiter {
 	return &provider.Waiter{
 		From: provider.WaitRollouts, What: "the service to be steady and rolled out",
@@ -55,8 +56,9 @@ func primaryDeployment(s *types.Service) *types.Deployment {
 	return nil
 }
 
-// rolloutState follows a deployment by its ID, because a service that ECS rolls
-// back becomes steady too, possibly with the same task definition.
+// rolloutState returns the state of the deployment that an update started. It matches the
+// deployment by ID, because a steady service does not prove success: a service that ECS rolls back
+// also becomes steady, possibly with the same task definition.
 func rolloutState(s *types.Service, started *types.Deployment) (state, detail string) {
 	primary := primaryDeployment(s)
 	if started == nil || primary == nil || aws.ToString(primary.Id) == aws.ToString(started.Id) {
@@ -70,20 +72,24 @@ func rolloutState(s *types.Service, started *types.Deployment) (state, detail st
 	if aws.ToTime(primary.UpdatedAt).After(aws.ToTime(started.UpdatedAt)) {
 		return "FAILED", fmt.Sprintf("deployment %s was rolled back or superseded; the service runs %s.", aws.ToString(started.Id), aws.ToString(primary.TaskDefinition))
 	}
-	return "on the previous deployment", "" // a stale read
+	return "on the previous deployment", "" // the read is stale and does not show the update yet
 }
 
-// steadiness is "steady" when all desired tasks run and no earlier deployment is left.
+// steadiness returns a service's state for a waiter. The state is "steady" when all desired tasks
+// are running and no earlier deployment is left.
 func steadiness(s *types.Service) (state, detail string) {
 	switch d := primaryDeployment(s); {
 	case aws.ToString(s.Status) != "ACTIVE":
 		return aws.ToString(s.Status), ""
 	case s.DeploymentController != nil && s.DeploymentController.Type == types.DeploymentControllerTypeExternal:
-		return "steady", "" // task sets are created after the service, so there is nothing to wait for
+		// With an external controller, the tasks belong to task sets, which are created after the
+		// service. There is nothing to wait for.
+		return "steady", ""
 	case d != nil && (d.RolloutState == types.DeploymentRolloutStateFailed || d.RolloutState == types.DeploymentRolloutStateInProgress):
 		return string(d.RolloutState), aws.ToString(d.RolloutStateReason)
 	case d != nil && d.RolloutState == types.DeploymentRolloutStateCompleted && succeedsEarly(s):
-		// ECS starts and stops the remaining tasks in the background.
+		// The deployment has met its EarlySuccessCriteria, so it counts as steady. ECS starts and
+		// stops the remaining tasks in the background.
 	case len(s.Deployments) > 1 || s.RunningCount != s.DesiredCount:
 		return "starting tasks", ""
 	}
@@ -95,7 +101,8 @@ func succeedsEarly(s *types.Service) bool {
 	return c != nil && c.EarlySuccessCriteria != nil && c.EarlySuccessCriteria.Enable
 }
 
-// followedDeployment returns the latest description of the deployment that a wait follows.
+// followedDeployment returns the service's current description of the started deployment, or of the
+// primary deployment if started is nil.
 func followedDeployment(s *types.Service, started *types.Deployment) *types.Deployment {
 	for i, d := range s.Deployments {
 		if started != nil && aws.ToString(d.Id) == aws.ToString(started.Id) {
@@ -105,9 +112,10 @@ func followedDeployment(s *types.Service, started *types.Deployment) *types.Depl
 	return cmp.Or(started, primaryDeployment(s), &types.Deployment{})
 }
 
-// advancing reports whether a deployment without failures has a reason to take long. Once
-// it has a task, it may be scaling, baking or draining. Before that, it may wait for a
-// lifecycle hook, or for old tasks to drain and make room.
+// advancing reports whether a deployment without failures is making progress, so that the stall
+// timeout does not apply. A deployment with a running task may be scaling, in its bake time or
+// draining. A deployment without tasks counts only if it may be waiting for a lifecycle hook, or
+// for old tasks to drain.
 func advancing(s *types.Service, d *types.Deployment) bool {
 	hooks := s.DeploymentConfiguration != nil && len(s.DeploymentConfiguration.LifecycleHooks) > 0
 	draining := len(s.Events) > 0 && strings.Contains(aws.ToString(s.Events[0].Message), "draining connections")

@@ -62,7 +62,8 @@ func hookDetails(v any) (ecsdocument.Interface, error) {
 
 var serviceGone = []string{"ServiceNotFoundException", "ServiceNotActiveException", clusterGone}
 
-// A service is identified by its ARN. Its calls take the cluster too.
+// An ECS service is identified by its ARN. Its API calls also need the cluster, which comes from
+// the properties.
 func ecsService() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::ECS::Service",
@@ -110,7 +111,8 @@ func ecsService() provider.Resource {
 			return r.PhysicalID + "|" + aws.ToString(clusterOf(r))
 		},
 		Wait: serviceRollout(nil),
-		// Draining tasks block the deletion of the cluster, the network and the target groups.
+		// Wait for the tasks to stop, because draining tasks block the deletion of the cluster, the
+		// network and the target groups.
 		DeleteWait: &provider.Waiter{
 			From: provider.WaitNone, What: "the service's tasks to stop", OK: []string{"INACTIVE", "MISSING"},
 			First: 2 * time.Second, TimeoutWarns: true,

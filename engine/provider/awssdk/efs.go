@@ -41,8 +41,8 @@ func efsTagList(tags []types.Tag) []any {
 	return tagList(tagMap(tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value }))
 }
 
-// efsSettled returns the waiter for an EFS resource. It applies in every wait mode, because a
-// resource cannot be mounted or changed until it is available.
+// efsSettled returns a waiter for an EFS resource to become available. No wait mode skips it,
+// because the resource cannot be mounted or changed until then.
 func efsSettled(what string, state func(ctx context.Context, r *provider.Request) (types.LifeCycleState, error)) *provider.Waiter {
 	return &provider.Waiter{
 		From: provider.WaitNone, What: what + " to be available", OK: []string{"available"}, Failed: []string{"error", "deleting", "deleted"},
@@ -87,13 +87,14 @@ var fileSystemAvailable = efsSettled("the file system", func(ctx context.Context
 	return f.LifeCycleState, nil
 })
 
-// A file system is identified by its ID. Its unique creation token links it to the create request.
+// A file system is identified by its ID. If the create response is lost, the file system is found
+// by its unique creation token.
 func fileSystem() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::EFS::FileSystem",
 		Inputs:  []provider.Input{createFileSystemInput},
 		Updates: []provider.Input{updateFileSystemInput},
-		// A file system takes one change at a time.
+		// These calls are serial, because a file system accepts one change at a time.
 		Satellites: []provider.Satellite{
 			{
 				Properties: []string{"LifecyclePolicies"}, Input: fileLifecycle, Settled: true, Serial: true,
@@ -147,7 +148,9 @@ func fileSystem() provider.Resource {
 		Tags:   efsTags("FileSystemTags"),
 		Create: createBy(efsOnce, (*efs.Client).CreateFileSystem, createFileSystemInput, func(o *efs.CreateFileSystemOutput) *string { return o.FileSystemId }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			if !d.Changed("ThroughputMode") && d.Removed("ProvisionedThroughputInMibps") { // keep the throughput while the mode is unchanged
+			// If the template drops the provisioned throughput but keeps the mode, leave the
+			// throughput as it is.
+			if !d.Changed("ThroughputMode") && d.Removed("ProvisionedThroughputInMibps") {
 				return provider.Updated{}, nil
 			}
 			_, err := provider.Invoke(ctx, r, efsClient, (*efs.Client).UpdateFileSystem, updateFileSystemInput)
@@ -192,7 +195,9 @@ func removeFilePolicy(ctx context.Context, r *provider.Request) error {
 
 func stopReplication(ctx context.Context, r *provider.Request) error {
 	_, err := efsClient(r.Session).DeleteReplicationConfiguration(ctx, &efs.DeleteReplicationConfigurationInput{SourceFileSystemId: &r.PhysicalID})
-	if err == nil { // stopping takes minutes, and blocks a delete or a new configuration
+	// Wait for replication to stop, which takes minutes. Until then, EFS refuses to delete the file
+	// system or to configure replication again.
+	if err == nil {
 		stopped := provider.Waiter{
 			What: "replication to stop", OK: []string{"stopped"}, First: 5 * time.Second, Timeout: timeLeft(ctx),
 			Read: func(ctx context.Context, r *provider.Request) (string, string, error) {

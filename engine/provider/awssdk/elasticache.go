@@ -61,7 +61,8 @@ func cacheTagsOf(ctx context.Context, r *provider.Request, kind, name string) (m
 	return tagMap(out.TagList, func(t types.Tag) (k, v *string) { return t.Key, t.Value }), nil
 }
 
-// cacheHolder returns a Holder function that looks up the name in the given property.
+// cacheHolder returns a function that finds the existing ElastiCache resource whose name is in the
+// given property. kind is the resource type in its ARN.
 func cacheHolder(property, kind string) func(context.Context, *provider.Request) (*provider.Holder, error) {
 	return func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 		name := strings.ToLower(text(r.Properties, property))
@@ -140,7 +141,7 @@ var (
 				return value.Equal(r.Properties.Value(property), r.Previous.Value(property))
 			}
 			if r.Rollback {
-				in.EngineVersion = nil // the engine cannot be downgraded
+				in.EngineVersion = nil // ElastiCache cannot downgrade a cache engine
 			}
 			if r.Previous.Has("NotificationTopicArn") && !r.Properties.Has("NotificationTopicArn") {
 				in.NotificationTopicStatus = aws.String("inactive")
@@ -168,8 +169,8 @@ func keysIn(list []any, member string) (keys []string) {
 	return keys
 }
 
-// resizeCacheNodes completes a change in node count. Scaling in removes the highest-numbered nodes.
-// Availability Zones are sent only for new nodes.
+// resizeCacheNodes fills in the fields that ModifyCacheCluster needs to change the number of nodes.
+// Scaling in removes the highest-numbered nodes. Availability Zones are sent only for new nodes.
 func resizeCacheNodes(r *provider.Request, in *elasticache.ModifyCacheClusterInput) error {
 	was, err := strconv.Atoi(cmp.Or(text(r.Previous, "NumCacheNodes"), "0"))
 	if err != nil {

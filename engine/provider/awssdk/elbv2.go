@@ -35,8 +35,8 @@ var (
 		provider.ID("LoadBalancerArn"), provider.Only("MinimumLoadBalancerCapacity"))
 )
 
-// A load balancer is identified by its ARN. The create call returns an existing load balancer with
-// the same name and settings.
+// A load balancer is identified by its ARN. If one with the same name and settings already exists,
+// CreateLoadBalancer returns it instead of failing.
 func loadBalancer() provider.Resource {
 	return provider.Resource{
 		Type:      "AWS::ElasticLoadBalancingV2::LoadBalancer",
@@ -81,7 +81,7 @@ func loadBalancer() provider.Resource {
 		},
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("DNSName") {
-				return nil, nil // already known from the create response
+				return nil, nil // the attributes are already known
 			}
 			lb, err := balancerAt(ctx, r)
 			if err != nil {

@@ -86,7 +86,7 @@ func healthCheckDefaults(group *value.Object) map[string]string {
 	if check == "" {
 		check = d["HealthCheckProtocol"]
 	}
-	if check == "TCP" { // TCP checks have no path
+	if check == "TCP" { // a TCP health check has no URL path
 		d["HealthCheckPath"] = ""
 	}
 	return d

@@ -51,8 +51,8 @@ func certificateARNs(properties *value.Object) []string {
 	return keysIn(properties.List("Certificates"), "CertificateArn")
 }
 
-// putListenerCertificates adds before it removes, so that a domain always has a
-// certificate. Adding one twice has no effect.
+// putListenerCertificates adds the new certificates before it removes the old ones, so that a
+// domain always has a certificate. Adding a certificate twice has no effect.
 func putListenerCertificates(ctx context.Context, r *provider.Request) error {
 	wanted := certificateARNs(r.Properties)
 	for _, id := range wanted {
@@ -85,8 +85,8 @@ func removeListenerCertificates(ctx context.Context, r *provider.Request, ids []
 	return nil
 }
 
-// attachedCertificates returns those of the ARNs that are in the listener's list.
-// The default certificate is a separate entry, which the listener manages.
+// attachedCertificates returns the ARNs in ids that are attached to the listener as additional
+// certificates. It ignores the listener's default certificate, which the Listener resource manages.
 func attachedCertificates(ctx context.Context, r *provider.Request, ids []string) ([]string, error) {
 	if len(ids) == 0 {
 		return nil, nil

@@ -20,7 +20,7 @@ var (
 		defaults("AWS::ElasticLoadBalancingV2::Listener"),
 		provider.Finish(func(r *provider.Request, in *elbv2.ModifyListenerInput) error {
 			if in.Protocol != types.ProtocolEnumHttps && in.Protocol != types.ProtocolEnumTls {
-				in.SslPolicy = nil // valid only for HTTPS and TLS
+				in.SslPolicy = nil // only HTTPS and TLS listeners accept an SSL policy
 			}
 			return nil
 		}))
@@ -54,7 +54,7 @@ func listener() provider.Resource {
 		},
 		Gone:  []string{"ListenerNotFound"},
 		Known: knownID("ListenerArn"),
-		// Port and protocol are unique within a load balancer.
+		// Find the listener by its port and protocol, which are unique within the load balancer.
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			pages := elbv2.NewDescribeListenersPaginator(elbClient(r.Session), &elbv2.DescribeListenersInput{
 				LoadBalancerArn: aws.String(text(r.Properties, "LoadBalancerArn")),
@@ -137,7 +137,7 @@ func listenerRule() provider.Resource {
 			}
 			return value.NewObject("RuleArn", r.PhysicalID, "IsDefault", false)
 		},
-		// Priorities are unique within a listener.
+		// Find the rule by its priority, which is unique within the listener.
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			pages := elbv2.NewDescribeRulesPaginator(elbClient(r.Session), &elbv2.DescribeRulesInput{
 				ListenerArn: aws.String(text(r.Properties, "ListenerArn")),

@@ -17,7 +17,9 @@ const targetGroupGone = "TargetGroupNotFound"
 
 var (
 	createTargetGroupInput = provider.Bind[elbv2.CreateTargetGroupInput](provider.Finish(func(r *provider.Request, in *elbv2.CreateTargetGroupInput) error {
-		if in.Protocol == types.ProtocolEnumHttps { // CloudFormation then defaults health checks to HTTPS; the API documents HTTP
+		// For an HTTPS target group, CloudFormation defaults the health check protocol to HTTPS.
+		// Send it explicitly, because the API's documented default is HTTP.
+		if in.Protocol == types.ProtocolEnumHttps {
 			in.HealthCheckProtocol = cmp.Or(in.HealthCheckProtocol, in.Protocol)
 		}
 		return nil
@@ -30,8 +32,8 @@ var (
 	target = provider.Shape[types.TargetDescription](func(v any) any { return v })
 )
 
-// A target group is identified by its ARN. The create call returns an existing group with the same
-// name and settings.
+// A target group is identified by its ARN. If one with the same name and settings already exists,
+// CreateTargetGroup returns it instead of failing.
 func targetGroup() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::ElasticLoadBalancingV2::TargetGroup",
@@ -83,9 +85,10 @@ func targetGroup() provider.Resource {
 	}
 }
 
-// modified returns the request with defaults for removed health check settings.
-// CloudFormation resets only the port. A rollback resets all that the failed
-// deploy added, since they may be why the targets are unhealthy.
+// modified returns a copy of the request with default values for the health check settings that
+// were removed. In a deploy, that affects only HealthCheckPort, because the driver keeps the other
+// settings, as CloudFormation does. A rollback resets every setting that the failed deploy added,
+// since any of them may have made the targets unhealthy.
 func modified(r *provider.Request) *provider.Request {
 	props, resets := r.Properties.Clone(), healthCheckDefaults(r.Properties)
 	for name, v := range resets {

@@ -44,7 +44,7 @@ var (
 func ruleName(id string) (name, bus string) {
 	_, path, ok := strings.Cut(id, ":rule/")
 	if !ok {
-		path = id // imported by name
+		path = id // an imported rule may have its name as the ID
 	}
 	if i := strings.LastIndex(path, "/"); i >= 0 {
 		return path[i+1:], path[:i]
@@ -154,7 +154,8 @@ func eventsTags() provider.Tags {
 // maxTargetsPerCall is EventBridge's limit on the targets in one request.
 const maxTargetsPerCall = 10
 
-// putTargets removes the targets that left the template, then puts new and changed ones.
+// putTargets removes the targets that the template no longer declares, then puts new and changed
+// ones.
 func putTargets(ctx context.Context, r *provider.Request) error {
 	c := eventsClient(r.Session)
 	name, bus := ruleOf(r)
@@ -172,7 +173,7 @@ func putTargets(ctx context.Context, r *provider.Request) error {
 		return out
 	}
 	was, now := byID(r.Previous), byID(r.Properties)
-	// Remove first: a rule has at most five targets.
+	// Remove the old targets first, because a rule can have at most five.
 	if err := removeTargets(ctx, r, name, bus, difference(slices.Sorted(maps.Keys(was)), slices.Collect(maps.Keys(now)))); err != nil {
 		return err
 	}

@@ -20,8 +20,8 @@ import (
 // snapshotOf is the tag that links a final snapshot to its volume. The cdkd CLI uses the same tag.
 const snapshotOf = "cdkd:final-snapshot-of"
 
-// A finalSnapshot defines how to snapshot a resource before a delete call that does not do so
-// itself.
+// A finalSnapshot defines how to snapshot a resource before it is deleted, for a type whose delete
+// does not take the snapshot itself.
 type finalSnapshot struct {
 	// find returns the snapshots of the resource, with their states.
 	find func(ctx context.Context, r *provider.Request) ([]snapshot, error)
@@ -55,10 +55,11 @@ func TakesSnapshotFirst(typ string) bool { return finalSnapshots[typ].take != ni
 func SnapshotActions(typ string) []string { return finalSnapshots[typ].actions }
 
 const (
-	// snapshotMisses is the number of reads that may fail to list a new snapshot.
+	// snapshotMisses is how many polls may fail to find a newly started snapshot before the wait
+	// gives up.
 	snapshotMisses = 24
-	// maxSnapshotAge is the maximum age for reusing an earlier attempt's completed snapshot, which
-	// lacks any later writes.
+	// maxSnapshotAge limits the age of a snapshot that is reused from an earlier attempt to delete
+	// the resource, because the snapshot lacks any data written since.
 	maxSnapshotAge = time.Hour
 )
 
@@ -67,9 +68,9 @@ var snapshotFailed = []string{"failed", "error", "deleting"}
 // TakeSnapshot takes a snapshot named r.FinalSnapshot, waits for it to complete, and returns its
 // ID. The ID is "" if the resource does not exist.
 //
-// It returns [provider.ErrDraining] when r.Draining closes, and a later call resumes waiting for
-// the same snapshot. A completed snapshot is not reused if it started before used, the time when
-// the resource may have returned to service.
+// If the run is cancelled, it returns [provider.ErrDraining], and a later call resumes waiting for
+// the same snapshot. The parameter "used" is the last time that the resource may have been put back
+// into service. A completed snapshot that started before then may lack data, and is not reused.
 func TakeSnapshot(ctx context.Context, r *provider.Request, used time.Time) (string, error) {
 	how := finalSnapshots[r.Type]
 	id, err := how.begin(ctx, r, used)
@@ -185,8 +186,9 @@ func snapGroup(ctx context.Context, r *provider.Request) (string, error) {
 	return namedSnapshotResult(r, err, "SnapshotAlreadyExistsFault")
 }
 
-// namedSnapshotResult returns the result of creating a named snapshot. An already-exists error
-// counts as success, because it follows a lost response to the same call.
+// namedSnapshotResult interprets the result of a call that creates the snapshot r.FinalSnapshot.
+// The already-exists error code counts as success, because it means that the call was retried after
+// a lost response.
 func namedSnapshotResult(r *provider.Request, err error, exists string) (string, error) {
 	if err != nil && !provider.HasCode(err, exists) {
 		return "", err

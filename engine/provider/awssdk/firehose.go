@@ -25,7 +25,8 @@ func firehoseResources() []provider.Resource { return []provider.Resource{delive
 
 var (
 	createDeliveryInput = provider.Bind[firehose.CreateDeliveryStreamInput]()
-	// The update call's destination and S3 fields end in Update instead of Configuration.
+	// In UpdateDestination, field names end in Update instead of Configuration, as in
+	// S3DestinationUpdate.
 	updateDeliveryInput = provider.Bind[firehose.UpdateDestinationInput](
 		provider.ID("DeliveryStreamName"), destinationDefaults(),
 		provider.Rename{
@@ -70,8 +71,8 @@ func destinationDefaults() provider.Clear {
 	return all
 }
 
-// usesLargeBuffer reports whether a destination uses the larger default buffer. Format conversion
-// and dynamic partitioning require at least 64 MiB.
+// usesLargeBuffer reports whether a destination needs a larger default buffer than the usual 5 MiB.
+// Format conversion and dynamic partitioning require at least 64 MiB.
 func usesLargeBuffer(to *value.Object) bool {
 	conversion := to.Object("DataFormatConversionConfiguration")
 	return !to.Has("BufferingHints") &&
@@ -117,8 +118,9 @@ var deliveryEncrypted = &provider.Waiter{
 	},
 }
 
-// hasDeclaredKey reports whether a stream already uses its customer managed key, as it can in
-// a resumed update or a rollback. Firehose rejects a change to the current key.
+// hasDeclaredKey reports whether a delivery stream is already encrypted with the KMS key in the
+// template, which can happen in a resumed update or a rollback. Firehose rejects a request for the
+// key that is already in use, so the caller ignores that error.
 func hasDeclaredKey(ctx context.Context, r *provider.Request) bool {
 	d, err := describeDelivery(ctx, r, r.PhysicalID)
 	if err != nil || d.DeliveryStreamEncryptionConfiguration == nil {
@@ -139,7 +141,7 @@ func deliveryStream() provider.Resource {
 			Properties: []string{"DeliveryStreamEncryptionConfigurationInput"}, Input: startDeliveryEncryption,
 			Put: func(ctx context.Context, r *provider.Request) error {
 				if r.Previous == nil {
-					return nil // already sent with the create
+					return nil // CreateDeliveryStream has already enabled encryption
 				}
 				if _, err := provider.Invoke(ctx, r, firehoseClient, (*firehose.Client).StartDeliveryStreamEncryption, startDeliveryEncryption); err != nil && !hasDeclaredKey(ctx, r) {
 					return err
@@ -174,7 +176,10 @@ func deliveryStream() provider.Resource {
 		},
 		// An update requires the current version ID and the ID of the single destination.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			kept := *r // do not reset the settings of a removed destination type
+			// If the destination type changed, drop the old destination from Previous. If it
+			// stayed, its settings would count as removed, and the request would include their
+			// defaults.
+			kept := *r
 			kept.Previous = provider.Without(r.Previous, difference(r.Previous.Keys(), r.Properties.Keys()))
 			in, err := updateDeliveryInput.Input(&kept)
 			if err != nil {

@@ -138,7 +138,9 @@ var (
 	updateGlueTableInput = provider.Bind[glue.UpdateTableInput](provider.Finish(func(r *provider.Request, in *glue.UpdateTableInput) error {
 		if in.TableInput != nil {
 			in.TableInput.Name = ownID(r)
-			if in.TableInput.ViewDefinition != nil { // required for a multi-dialect view, rejected for others
+			// Glue requires ViewUpdateAction for a multi-dialect view, and rejects it for other
+			// tables.
+			if in.TableInput.ViewDefinition != nil {
 				in.ViewUpdateAction, in.Force = types.ViewUpdateActionReplace, true
 			}
 		}

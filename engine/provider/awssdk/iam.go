@@ -17,7 +17,6 @@ func iamClient(s *provider.Session) *iam.Client {
 
 func iamOnce(s *provider.Session) *iam.Client { return provider.OnceClient(s, iam.NewFromConfig) }
 
-// iamTagMap converts IAM tags to a map.
 func iamTagMap(tags []types.Tag) map[string]string {
 	return tagMap(tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value })
 }
@@ -30,7 +29,6 @@ const noSuchEntity = "NoSuchEntity"
 
 var iamGone = []string{noSuchEntity, "NoSuchEntityException"}
 
-// ignoreIAMNotFound ignores IAM's not-found errors.
 func ignoreIAMNotFound(err error) error {
 	if provider.HasCode(err, iamGone...) {
 		return nil
@@ -46,8 +44,9 @@ func iamPath(r *provider.Request) string {
 	return "/"
 }
 
-// knownARN returns the Known function for the ARN of a role, user, group or instance profile. It
-// prefers the ARN in state, which is correct even for a resource imported with a different path.
+// knownARN returns a function that computes the Arn attribute of a role, user, group or instance
+// profile. It prefers the ARN in state, which is correct even for a resource imported with a
+// different path.
 func knownARN(kind string) func(*provider.Request) *value.Object {
 	return func(r *provider.Request) *value.Object {
 		if recorded, ok := r.Attributes.Get("Arn"); ok && !pathChanged(r) {
@@ -91,8 +90,8 @@ func forEachPrincipal(ctx context.Context, props *value.Object, do func(ctx cont
 	return forEach(ctx, all, func(ctx context.Context, n named) error { return do(ctx, n.kind, n.name) })
 }
 
-// removedPrincipals returns the principals that the old properties name and the new do
-// not, as properties.
+// removedPrincipals returns the roles, users and groups that old lists and new does not, as an
+// object with the keys Roles, Users and Groups.
 func removedPrincipals(old, new *value.Object) *value.Object {
 	out := &value.Object{}
 	for _, kind := range []principal{roles, users, groups} {
@@ -126,7 +125,9 @@ func inlinePolicy() provider.Resource {
 				if err := put(ctx, r); err != nil {
 					return err
 				}
-				if renamed := *r; r.Unsure && text(r.Properties, "PolicyName") != r.PhysicalID { // an interrupted update may have put it under the new name
+				// An interrupted update may already have put the policy under its new name. Remove
+				// that name too from the principals that are no longer listed.
+				if renamed := *r; r.Unsure && text(r.Properties, "PolicyName") != r.PhysicalID {
 					renamed.PhysicalID = text(r.Properties, "PolicyName")
 					if err := remove(ctx, &renamed, removedPrincipals(r.Previous, r.Properties)); err != nil {
 						return err
@@ -141,7 +142,9 @@ func inlinePolicy() provider.Resource {
 		// Renaming creates a new policy. The engine deletes the old one as a replaced resource.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			name := text(r.Properties, "PolicyName")
-			if sent := text(r.Previous, "PolicyName"); r.Unsure && sent != "" && sent != name && sent != r.PhysicalID { // an interrupted rename left a policy that is not in state
+			// An interrupted rename may have put the policy under a name that is neither the
+			// physical ID nor the desired name. Nothing else would delete that policy.
+			if sent := text(r.Previous, "PolicyName"); r.Unsure && sent != "" && sent != name && sent != r.PhysicalID {
 				half := *r
 				half.PhysicalID = sent
 				if err := remove(ctx, &half, r.Previous); err != nil {

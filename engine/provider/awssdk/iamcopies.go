@@ -18,7 +18,8 @@ import (
 // creates.
 const PolicyCopyPrefix = "cdkd-export-"
 
-// From "IAM and AWS STS quotas". Sizes exclude white space.
+// These are the maximum size of a managed policy, excluding white space, and the number of managed
+// policies that a principal can have. See "IAM and AWS STS quotas" in the IAM User Guide.
 const (
 	managedPolicySize = 6144
 	attachedPolicies  = 10
@@ -26,16 +27,17 @@ const (
 
 var inlineSizes = map[string]int{"Roles": 10240, "Groups": 5120, "Users": 2048}
 
-// policyPropagation is the time allowed for a new policy to take effect before the original or copy
-// that it replaces is deleted.
+// policyPropagation is how long to wait for a new IAM policy to take effect. The wait comes between
+// writing a temporary copy and deleting the original, and again before deleting the copy.
 const policyPropagation = 15 * time.Second
 
-// InlinePolicies are AWS::IAM::Policy resources that are about to be deleted and created again.
-// Temporary copies keep their permissions in effect meanwhile. A copy is an inline policy if the
-// principal's quota allows it, and otherwise one or more managed policies.
+// InlinePolicies are AWS::IAM::Policy resources that an export to CloudFormation deletes and
+// creates again. Temporary copies keep their permissions in effect in between. A copy is an inline
+// policy if the principal's quota allows it, and otherwise one or more managed policies.
 //
-// A copy's name is derived from the original's, so any run can find it. An original may be deleted
-// only after Copy returns, so a missing original implies a complete copy.
+// A copy's name is derived from the original's, so a later run can find it. Callers must not delete
+// an original until Copy returns, because DeleteCopies assumes that the copy of a missing original
+// is complete.
 type InlinePolicies []*provider.Request
 
 // A policyUse is one policy on one principal.
@@ -80,7 +82,8 @@ func policyObject(encoded string) (*value.Object, error) {
 	return value.ParseObject([]byte(value.JSON(documentOf(encoded))))
 }
 
-// A policyUsage is what counts against a principal's quotas.
+// A policyUsage holds a principal's inline and attached policies, which count against its IAM
+// quotas.
 type policyUsage struct {
 	inline   map[string]*value.Object
 	size     int
@@ -148,7 +151,8 @@ func (all InlinePolicies) plan(ctx context.Context) (copies []policyCopy, overQu
 	return copies, overQuota, nil
 }
 
-// splitPolicy distributes statements over managed policies. It returns nil if one is too large.
+// splitPolicy splits a policy's statements into documents that each fit in a managed policy. It
+// returns nil if a single statement is too large.
 func splitPolicy(document *value.Object) (parts []*value.Object) {
 	statements := document.List("Statement")
 	if statements == nil {
@@ -259,8 +263,9 @@ func (p policyUse) restore(ctx context.Context) (c policyCopy, _ error) {
 	}
 	whole := c.document
 	if whole == nil {
-		// Ignore AccessDenied if the original exists: a caller without access to managed policies
-		// cannot have created managed copies.
+		// Look for a copy made of managed policies. AccessDenied is harmless if the original
+		// exists, because a deploy role without access to managed policies cannot have made such a
+		// copy.
 		if c.parts, err = p.readParts(ctx); err != nil && (original == nil || !provider.HasCode(err, "AccessDenied")) {
 			return c, err
 		}
@@ -288,8 +293,9 @@ func (p policyUse) readParts(ctx context.Context) (parts []*value.Object, _ erro
 	}
 }
 
-// delete deletes the copy. It deletes numbered managed policies from last to first, so that a run
-// after an interruption still finds the rest.
+// delete deletes the temporary copy. Its numbered managed policies are deleted from last to first,
+// because after an interruption the next run reads them in order and stops at the first missing
+// number.
 func (c policyCopy) delete(ctx context.Context) error {
 	client := iamClient(c.Session)
 	if c.document != nil {

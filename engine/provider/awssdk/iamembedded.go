@@ -76,7 +76,8 @@ func (p principal) managedPolicies() provider.Satellite {
 	}
 }
 
-// boundary updates the permissions boundary. On create, it is part of the main call.
+// boundary sets or removes the permissions boundary during an update. CreateRole and CreateUser set
+// it for a new principal.
 func (p principal) boundary(ctx context.Context, r *provider.Request, d provider.Diff) error {
 	switch {
 	case !d.Changed("PermissionsBoundary"):

@@ -13,8 +13,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An AWS::IAM::UserToGroupAddition is not a separate IAM entity, and is identified by its location
-// in the app. Several can add the same user to the same group.
+// An AWS::IAM::UserToGroupAddition is not a separate IAM entity, so its physical ID is built from
+// the stack name and logical ID. Several such resources can add the same user to the same group.
 func userToGroup() provider.Resource {
 	join := func(ctx context.Context, r *provider.Request, users []string) error {
 		return forEach(ctx, users, func(ctx context.Context, name string) error {
@@ -33,7 +33,8 @@ func userToGroup() provider.Resource {
 		PutOn:    []string{"GroupName"},
 		GoesWith: []string{"GroupName", "Users"},
 		Strips:   []string{"Users"},
-		// Users are added here, not in Create, so that a resumed create still adds them.
+		// The users are added in a follow-up call, because a run that resumes an interrupted create
+		// repeats these calls but not Create.
 		Satellites: []provider.Satellite{{
 			Properties: []string{"GroupName", "Users"},
 			Put: func(ctx context.Context, r *provider.Request) error {
@@ -177,7 +178,7 @@ func oidcProvider() provider.Resource {
 			}
 			props := value.NewObject("Url", text(r.Properties, "Url"), "ClientIdList", list(out.ClientIDList), "ThumbprintList", list(out.ThumbprintList))
 			if withoutScheme(text(r.Properties, "Url")) != aws.ToString(out.Url) {
-				props.Set("Url", "https://"+aws.ToString(out.Url)) // IAM drops the scheme
+				props.Set("Url", "https://"+aws.ToString(out.Url)) // IAM returns the URL without its scheme
 			}
 			if tags := tagList(iamTagMap(out.Tags)); len(tags) > 0 {
 				props.Set("Tags", tags)
@@ -205,7 +206,8 @@ func updateOIDC(ctx context.Context, r *provider.Request, d provider.Diff) (prov
 	case !d.Changed("ThumbprintList"):
 		return provider.Updated{}, nil
 	case len(prints) == 0:
-		// IAM retrieves thumbprints automatically only at creation.
+		// An empty list is valid only in the create call, where IAM retrieves the thumbprints
+		// itself.
 		return provider.Updated{Partial: "the thumbprints are unchanged: IAM rejects an empty ThumbprintList"}, nil
 	}
 	_, err := c.UpdateOpenIDConnectProviderThumbprint(ctx, &iam.UpdateOpenIDConnectProviderThumbprintInput{OpenIDConnectProviderArn: &r.PhysicalID, ThumbprintList: prints})

@@ -17,7 +17,8 @@ import (
 var createPolicyInput = provider.Bind[iam.CreatePolicyInput](
 	provider.Rename{"ManagedPolicyName": "PolicyName"},
 	provider.Finish(func(r *provider.Request, in *iam.CreatePolicyInput) error {
-		if r.OwnerTag != "" { // the API accepts tags although the type has no Tags property
+		// The resource type has no Tags property, but CreatePolicy accepts the ownership tag.
+		if r.OwnerTag != "" {
 			in.Tags = iamTags(map[string]string{provider.OwnerTagKey: r.OwnerTag})
 		}
 		return nil
@@ -189,8 +190,8 @@ func deleteManagedPolicy(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
-// readManagedPolicy reads the policy and the attachments listed in its state. Other attachments
-// come from the principals' own properties.
+// readManagedPolicy reads a managed policy. It checks only the roles, users and groups that state
+// lists for the policy, because other principals may attach it through their own ManagedPolicyArns.
 func readManagedPolicy(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	c := iamClient(r.Session)
 	out, err := c.GetPolicy(ctx, &iam.GetPolicyInput{PolicyArn: &r.PhysicalID})

@@ -12,7 +12,7 @@ import (
 // A principal abstracts the policy operations of roles, users and groups, which differ only in
 // name.
 type principal struct {
-	property  string // the policy property that lists these principals
+	property  string // Roles, Users or Groups, as in AWS::IAM::Policy
 	put       func(ctx context.Context, c *iam.Client, name, policy, document string) error
 	remove    func(ctx context.Context, c *iam.Client, name, policy string) error
 	read      func(ctx context.Context, c *iam.Client, name, policy string) (document string, err error)

@@ -147,7 +147,9 @@ func instanceProfile() provider.Resource {
 			Put: func(ctx context.Context, r *provider.Request) error {
 				c := iamClient(r.Session)
 				want, had := texts(r.Properties, "Roles"), texts(r.Previous, "Roles")
-				if r.Unsure { // adding a role that is already present would fail
+				// After an interrupted update, read the profile's current role, because adding it
+				// again would fail.
+				if r.Unsure {
 					out, err := c.GetInstanceProfile(ctx, &iam.GetInstanceProfileInput{InstanceProfileName: &r.PhysicalID})
 					if err != nil {
 						return err
@@ -235,7 +237,9 @@ func instanceProfile() provider.Resource {
 var createInstanceProfileInput = provider.Bind[iam.CreateInstanceProfileInput](
 	provider.Only("InstanceProfileName", "Path"),
 	provider.Finish(func(r *provider.Request, in *iam.CreateInstanceProfileInput) error {
-		if r.OwnerTag != "" { // the API accepts tags although the type has no Tags property
+		// The resource type has no Tags property, but CreateInstanceProfile accepts the ownership
+		// tag.
+		if r.OwnerTag != "" {
 			in.Tags = iamTags(map[string]string{provider.OwnerTagKey: r.OwnerTag})
 		}
 		return nil

@@ -126,7 +126,9 @@ func putLoginProfile(ctx context.Context, r *provider.Request) error {
 		}
 	}
 	in := &iam.UpdateLoginProfileInput{UserName: &r.PhysicalID, PasswordResetRequired: &reset}
-	if password != text(r.Previous.Object("LoginProfile"), "Password") { // resending the same password would undo the user's own change
+	// Send the password only if the template changed it, because the user may have chosen a new one
+	// since.
+	if password != text(r.Previous.Object("LoginProfile"), "Password") {
 		in.Password = &password
 	}
 	_, err := c.UpdateLoginProfile(ctx, in)

@@ -11,10 +11,9 @@ import (
 //go:embed cfnresponse
 var cfnResponse embed.FS
 
-// zipInline packs a function's inline source as CloudFormation does: a file
-// named index, and beside it the response module for custom resources when the
-// source mentions it. Equal sources give equal bytes, so that Lambda's code
-// hash does not change with the time of the deploy.
+// zipInline zips a function's inline source as CloudFormation does. The archive holds index.js or
+// index.py, and the cfn-response module if the source mentions it. The same source always gives the
+// same bytes, so that Lambda's code hash does not depend on the time of the deploy.
 func zipInline(runtime, source string) ([]byte, error) {
 	type file struct{ name, text string }
 	var files []file
@@ -30,7 +29,8 @@ func zipInline(runtime, source string) ([]byte, error) {
 			if err := module("cfn-response.js", "cfn-response.js"); err != nil {
 				return nil, err
 			}
-			// Lambda searches the code's root for modules, node itself does not.
+			// Lambda resolves require('cfn-response') from the archive's root, but plain Node.js
+			// looks only in node_modules, so add a stub there.
 			files = append(files, file{"node_modules/cfn-response/index.js", "module.exports = require('../../cfn-response.js');\n"})
 		}
 	case strings.HasPrefix(runtime, "python"):

@@ -28,7 +28,8 @@ func noticeKeptValues(r *provider.Request, names []string) {
 	}
 }
 
-// irreversible reports a change that a rollback has to leave in place.
+// irreversible tells the user about a change that a rollback cannot undo, such as a database engine
+// upgrade.
 func irreversible(r *provider.Request, format string, args ...any) {
 	if r.Stays != nil {
 		r.Stays(fmt.Sprintf(format, args...))

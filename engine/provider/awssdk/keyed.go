@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A composite lists the properties that identify a resource in every call. Their values, joined by
-// "|", form the physical ID. "Property=value" gives a default.
+// A composite lists the properties that together identify a resource, such as UserPoolId and
+// GroupName. Their values, joined by "|", form the physical ID. An element such as "Egress=false"
+// gives the default for an optional property.
 type composite []string
 
 // of builds the physical ID from the properties.
@@ -26,9 +27,10 @@ func (k composite) of(r *provider.Request) string {
 	return strings.Join(values, "|")
 }
 
-// imported builds the composite ID of an imported resource. CloudFormation's physical ID supplies
-// the part that Ref returns, and the properties supply the rest. If Ref returns no part of the key,
-// CloudFormation's ID is random and is ignored.
+// imported builds the full physical ID of a resource imported from CloudFormation. CloudFormation's
+// ID is usually one of the parts, such as a log stream's name, and the properties supply the
+// others. If the type's schema does not name such a part, CloudFormation's ID is random and is
+// ignored.
 func (k composite) imported(r *provider.Request) string {
 	parts := strings.Split(k.of(r), "|")
 	if typ, ok := schema.Lookup(r.Type); ok && len(typ.RefIdentifier) == 1 {
@@ -39,8 +41,9 @@ func (k composite) imported(r *provider.Request) string {
 	return strings.Join(parts, "|")
 }
 
-// withKeyProperties returns a copy of the request with the key properties set from the physical ID,
-// because generated names are not in the template.
+// withKeyProperties returns a copy of the request in which the properties in k are set from the
+// parts of the physical ID. The template's properties are not enough, because they lack a generated
+// name.
 func (k composite) withKeyProperties(r *provider.Request) *provider.Request {
 	values := strings.SplitN(r.PhysicalID, "|", len(k))
 	if len(values) != len(k) {
@@ -68,8 +71,9 @@ func (k composite) creator(call func(context.Context, *provider.Request) error) 
 	}
 }
 
-// keyed completes the definition of a type with a composite ID. Update, Delete and Read receive the
-// ID's parts as properties, so that bindings can match them by name.
+// keyed adapts a resource definition to a physical ID that is made of the properties in k. It wraps
+// Update, Delete and Read so that they receive the ID's parts as properties, which bindings then
+// map to SDK fields by name.
 func keyed(k composite, res provider.Resource) provider.Resource {
 	if update := res.Update; update != nil {
 		res.Update = func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
@@ -87,8 +91,9 @@ func keyed(k composite, res provider.Resource) provider.Resource {
 	return res
 }
 
-// childResource is like keyed, for child resources. After a create with an unknown outcome, it
-// treats a resource with the same key as the result.
+// childResource is like [keyed], for a resource inside a parent, such as a group in a user pool. It
+// also adds a Find function: if a create's response is lost, an existing resource with the expected
+// ID is taken to be the result of that create.
 func childResource(k composite, res provider.Resource) provider.Resource {
 	res = keyed(k, res)
 	res.Find = func(ctx context.Context, r *provider.Request) (string, error) {
@@ -105,7 +110,8 @@ func childResource(k composite, res provider.Resource) provider.Resource {
 	return res
 }
 
-// readBy returns a Read function that makes one call. in selects the resource from the response.
+// readBy returns a Read function that makes one call. The callback extracts the resource from the
+// response.
 func readBy[C, In, Out, O any](client func(*provider.Session) *C, op provider.Operation[C, In, Out, O], b *provider.Binding[In], in func(*Out) any, opts ...provider.Option) func(context.Context, *provider.Request) (*value.Object, error) {
 	return func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 		out, err := provider.Invoke(ctx, r, client, op, b)

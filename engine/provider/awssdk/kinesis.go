@@ -43,7 +43,8 @@ var (
 	shardMetricsInput = provider.Bind[kinesis.EnableEnhancedMonitoringInput](provider.ID("StreamName"), provider.Only("DesiredShardLevelMetrics"), provider.Rename{"DesiredShardLevelMetrics": "ShardLevelMetrics"})
 )
 
-// streamActive applies in every wait mode, because a stream accepts one change at a time.
+// streamActive waits until a stream is ACTIVE. No wait mode skips it, because a stream accepts one
+// change at a time.
 var streamActive = &provider.Waiter{
 	From: provider.WaitNone, What: "the stream to be ACTIVE", OK: []string{string(types.StreamStatusActive)},
 	First: 500 * time.Millisecond, Cap: 5 * time.Second, Timeout: 15 * time.Minute,
@@ -169,8 +170,8 @@ func updateStream(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 			if err != nil {
 				return err
 			}
-			// Kinesis rejects an update to the current shard count. Read the count, because the
-			// template of an on-demand stream does not have it.
+			// Kinesis rejects a target that equals the current shard count. Read the live count,
+			// because state has none if the stream was in on-demand mode.
 			live, err := describeStream(ctx, r)
 			if err != nil || aws.ToInt32(live.OpenShardCount) == aws.ToInt32(in.TargetShardCount) {
 				return err
@@ -222,7 +223,9 @@ func putRetention(ctx context.Context, r *provider.Request) error {
 		return fmt.Errorf("RetentionPeriodHours of %s is not an integer", r.LogicalID)
 	}
 	old, _ := hours(r.Previous)
-	if r.Previous != nil && !r.Previous.Has("RetentionPeriodHours") { // the live period may not be the default: removing the property can leave it unchanged
+	// Read the current period instead of assuming 24 hours. An earlier deploy may have removed the
+	// property without resetting it.
+	if r.Previous != nil && !r.Previous.Has("RetentionPeriodHours") {
 		stream, err := describeStream(ctx, r)
 		if err != nil {
 			return err

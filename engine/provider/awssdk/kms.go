@@ -23,7 +23,7 @@ var kmsGone = []string{"NotFoundException"}
 
 var (
 	createKeyInput = provider.Bind[kms.CreateKeyInput](provider.Rename{"KeyPolicy": "Policy"}, provider.JSON("KeyPolicy"))
-	// The properties that updateKey can change.
+	// updateKeyInput covers the properties that updateKey can change.
 	updateKeyInput = provider.Bind[kms.CreateKeyInput](provider.Rename{"KeyPolicy": "Policy"},
 		provider.Only("KeyPolicy", "Description", "BypassPolicyLockoutSafetyCheck"))
 )
@@ -35,7 +35,7 @@ func key() provider.Resource {
 		Type:    "AWS::KMS::Key",
 		Inputs:  []provider.Input{createKeyInput},
 		Updates: []provider.Input{updateKeyInput},
-		Handled: []string{"PendingWindowInDays"}, // used by Delete
+		Handled: []string{"PendingWindowInDays"}, // only ScheduleKeyDeletion uses this property
 		Satellites: []provider.Satellite{{
 			Properties: []string{"Enabled", "EnableKeyRotation", "RotationPeriodInDays"}, Put: putKeyState,
 		}},
@@ -151,8 +151,9 @@ func putKeyState(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
-// findKey searches the account's keys for this create's ownership tag. Keys have no name or client
-// token, and an orphaned key is billed monthly.
+// findKey searches all of the account's KMS keys for this create's ownership tag. A key has no name
+// or client token to search by, and a key left untracked is billed monthly. It skips keys that are
+// pending deletion, which stay listed with their tags for weeks.
 func findKey(ctx context.Context, r *provider.Request) (string, error) {
 	c := kmsClient(r.Session)
 	var found string
@@ -166,7 +167,9 @@ func findKey(ctx context.Context, r *provider.Request) (string, error) {
 		err = forEach(ctx, page.Keys, func(ctx context.Context, k types.KeyListEntry) error {
 			out, err := c.ListResourceTags(ctx, &kms.ListResourceTagsInput{KeyId: k.KeyId})
 			if provider.AccessDenied(err) {
-				return nil // assume that an unreadable key is not ours
+				// If the deploy role cannot read a key's tags, assume that the key belongs to
+				// someone else.
+				return nil
 			} else if err != nil {
 				return ignoreNotFound(err, []string{"NotFoundException"})
 			}
@@ -179,7 +182,7 @@ func findKey(ctx context.Context, r *provider.Request) (string, error) {
 				defer mu.Unlock()
 				found = aws.ToString(k.KeyId)
 			}
-			return err // keys pending deletion stay listed, with their tags, for weeks
+			return err
 		})
 		if err != nil {
 			return "", err
@@ -211,9 +214,12 @@ func keyAlias() provider.Resource {
 			return err
 		},
 		Gone: kmsGone,
-		// An alias with this name on the target key is treated as the result of the create.
+		// If the create's response was lost, accept an alias with the desired name that points to
+		// the desired key.
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
-			if !r.Properties.Has("TargetKeyId") { // the key is not created yet
+			// TargetKeyId is absent if the key has not been created yet. No alias can point to the
+			// key then.
+			if !r.Properties.Has("TargetKeyId") {
 				return "", nil
 			}
 			name := text(r.Properties, "AliasName")

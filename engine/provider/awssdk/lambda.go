@@ -38,7 +38,8 @@ func inlineCode(r *provider.Request) ([]byte, error) {
 	return zipInline(text(r.Properties, "Runtime"), text(code, "ZipFile"))
 }
 
-// publishTo names the version that PublishToLatestPublished publishes to.
+// publishTo converts the boolean property PublishToLatestPublished to the API's PublishTo field,
+// where true becomes LATEST_PUBLISHED.
 var publishTo = provider.Options(
 	provider.Rename{"PublishToLatestPublished": "PublishTo"},
 	provider.Custom("PublishToLatestPublished", func(v any) (types.FunctionVersionLatestPublished, error) {
@@ -92,8 +93,9 @@ var (
 		provider.ID("FunctionName"), provider.Only("RecursiveLoop"))
 )
 
-// functionUpdated waits for a function update. It runs between changes, because Lambda accepts one
-// at a time, and after the last, to detect failure.
+// functionUpdated waits until a function's update is complete. It runs between the configuration
+// and code updates, because Lambda accepts one update at a time. It also runs after the last
+// update, to detect a failure.
 var functionUpdated = &provider.Waiter{
 	What: "the function's update", First: 300 * time.Millisecond, Cap: 3 * time.Second,
 	OK:     []string{string(types.LastUpdateStatusSuccessful)},
@@ -107,8 +109,9 @@ var functionUpdated = &provider.Waiter{
 	},
 }
 
-// A function is identified by its name. A create does not wait for it to be active: invocations,
-// versions and later updates perform their own wait.
+// A Lambda function is identified by its name. Create does not wait for the function to become
+// active. Operations that need an active function, such as invoking it or publishing a version, do
+// their own waiting.
 func function() provider.Resource {
 	return provider.Resource{
 		Type:   "AWS::Lambda::Function",
@@ -187,8 +190,9 @@ func function() provider.Resource {
 	}
 }
 
-// verifyFunction waits for a new function to leave Pending. A function in a VPC
-// is read only once: no wait mode waits minutes for its network interfaces.
+// verifyFunction waits for a new function to leave the Pending state, and reports whether it did. A
+// function in a VPC is checked only once, whatever the wait mode, because its network interfaces
+// take minutes to create.
 func verifyFunction(ctx context.Context, r *provider.Request) (ready bool, err error) {
 	waiter := *functionActive
 	if len(r.Properties.Object("VpcConfig").List("SubnetIds")) > 0 {
@@ -213,13 +217,16 @@ func snapStart(s *types.SnapStartResponse) *value.Object {
 }
 
 func updateFunction(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-	// The zip file for inline code depends on the runtime.
+	// A runtime change also updates inline code, because the file names in its zip archive depend
+	// on the runtime.
 	code := d.Changed("Code", "Architectures", "PublishToLatestPublished") || d.Changed("Runtime") && r.Properties.Object("Code").Has("ZipFile")
 	var out provider.Updated
 	if _, err := inlineCode(r); code && err != nil { // reject invalid inline code before changing the runtime
 		return out, err
 	}
-	if d.Changed("CodeSigningConfigArn") { // set first, because Lambda checks the new code and layers against it
+	// Update the code signing configuration first, because Lambda validates the new code and layers
+	// against it.
+	if d.Changed("CodeSigningConfigArn") {
 		if err := putCodeSigning(ctx, r); err != nil {
 			return out, err
 		}

@@ -57,8 +57,8 @@ var concurrencyReady = &provider.Waiter{
 }
 
 // aliasMoved waits for an alias with provisioned concurrency to switch versions. Lambda routes all
-// traffic to the previous version until the new one is ready. Until then, that version cannot be
-// deleted and the concurrency cannot be changed.
+// traffic to the previous version until the new one is ready. Until then, the previous version
+// cannot be deleted and the concurrency cannot be changed.
 var aliasMoved = &provider.Waiter{
 	From: provider.WaitNone, What: "the alias update", Timeout: concurrencyReady.Timeout,
 	OK: []string{"moved"}, Failed: concurrencyReady.Failed,
@@ -75,8 +75,9 @@ var aliasMoved = &provider.Waiter{
 	},
 }
 
-// updateAlias updates a Lambda alias. It also clears the routing weight left by a failed version
-// switch, because an alias cannot point to a version that has a weight.
+// updateAlias updates a Lambda alias. If provisioned concurrency fails for a new version, Lambda
+// leaves a routing weight that sends the traffic to the old version. updateAlias clears that
+// weight, because an alias cannot point to a version that also has a weight.
 func updateAlias(ctx context.Context, r *provider.Request, _ provider.Diff) (provider.Updated, error) {
 	in, err := updateAliasInput.Input(r)
 	if err != nil {

@@ -70,7 +70,9 @@ func layerVersion() provider.Resource {
 				props.Set("CompatibleArchitectures", list(architectures))
 			}
 			if c, ok := r.Properties.Get("Content"); ok {
-				props.Set("Content", c) // Lambda does not keep the source location
+				// Keep the value from state, because Lambda does not return the S3 location of a
+				// layer's code.
+				props.Set("Content", c)
 			}
 			return props, nil
 		},
@@ -138,7 +140,7 @@ func functionURL() provider.Resource {
 		},
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("FunctionUrl") {
-				return nil, nil // known from the create response, and immutable
+				return nil, nil // the URL is already known, and never changes
 			}
 			name, qualifier := target(r)
 			out, err := lambdaClient(r.Session).GetFunctionUrlConfig(ctx, &lambda.GetFunctionUrlConfigInput{FunctionName: name, Qualifier: qualifier})

@@ -27,7 +27,7 @@ var notInStatementID = regexp.MustCompile(`[^a-zA-Z0-9_-]+`)
 func statementID(r *provider.Request) string {
 	const longest = 100
 	content := r.Properties.Clone()
-	content.Delete("EventSourceToken") // may be a secret
+	content.Delete("EventSourceToken") // keep a possible secret out of the hash
 	sum := sha256.Sum256([]byte(r.Stack.Name + "\x00" + r.LogicalID + "\x00" + value.JSON(content)))
 	hash := hex.EncodeToString(sum[:4])
 	name := notInStatementID.ReplaceAllString(r.Stack.Name+"-"+r.LogicalID, "-")
@@ -112,10 +112,12 @@ func readPermission(ctx context.Context, r *provider.Request) (*value.Object, er
 	switch p := s.Value("Principal").(type) {
 	case string:
 		props.Set("Principal", p)
-	case *value.Object: // by kind: {"Service": …}, {"AWS": …}
+	case *value.Object: // the principal looks like {"Service": …} or {"AWS": …}
 		_, who, _ := p.Sole()
 		if account, ok := who.(string); ok && strings.HasSuffix(account, ":root") && text(r.Properties, "Principal") == strings.Split(account, ":")[4] {
-			who = r.Properties.Value("Principal") // Lambda stores an account ID as its root ARN
+			// Lambda stores an account ID as the account's root ARN. Keep the template's form,
+			// which is not drift.
+			who = r.Properties.Value("Principal")
 		}
 		props.Set("Principal", who)
 	}

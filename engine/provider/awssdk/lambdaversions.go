@@ -17,8 +17,9 @@ import (
 
 var scalingInput = provider.Bind[lambda.PutFunctionScalingConfigInput](provider.Only("FunctionScalingConfig"))
 
-// scalingOf defines the separate API call that limits a published version's execution environments.
-// A put without limits removes them.
+// scalingOf defines the API call that applies FunctionScalingConfig, which limits a published
+// version's execution environments. If the property is removed, the same call without limits clears
+// them.
 func scalingOf(version func(*provider.Request) (name, qualifier *string)) provider.Satellite {
 	return provider.Satellite{
 		Properties: []string{"FunctionScalingConfig"}, Input: scalingInput,
@@ -34,8 +35,7 @@ func scalingOf(version func(*provider.Request) (name, qualifier *string)) provid
 	}
 }
 
-// qualified splits the ARN of a version or an alias: the last segment is its
-// qualifier.
+// qualified splits the ARN of a version or an alias into the function's ARN and the qualifier.
 func qualified(r *provider.Request) (name, qualifier *string) {
 	q := lastSegment(r.PhysicalID, ":")
 	n := strings.TrimSuffix(r.PhysicalID, ":"+q)
@@ -44,8 +44,8 @@ func qualified(r *provider.Request) (name, qualifier *string) {
 
 var publishVersionInput = provider.Bind[lambda.PublishVersionInput](provider.Only("FunctionName", "Description", "CodeSha256"))
 
-// functionActive runs before a version is published, which fails while the function is being
-// created or updated.
+// functionActive waits until a function is not being created or updated, because PublishVersion
+// fails until then.
 var functionActive = &provider.Waiter{
 	What: "the function to be active", First: 300 * time.Millisecond, Cap: 3 * time.Second,
 	OK: []string{"settled"}, Failed: []string{string(types.StateFailed)},
@@ -68,8 +68,8 @@ func functionState(ctx context.Context, r *provider.Request, name, qualifier *st
 	return "settled", "", nil
 }
 
-// versionActive waits for a SnapStart snapshot. Until then the version cannot be invoked, so no
-// alias may point to it.
+// versionActive waits until a new version is active, which takes time if SnapStart must take a
+// snapshot. Until then, the version cannot be invoked, so no alias may point to it.
 var versionActive = &provider.Waiter{
 	From: provider.WaitNone, What: "the version to be active", Timeout: 20 * time.Minute,
 	OK: functionActive.OK, Failed: functionActive.Failed,
@@ -83,9 +83,11 @@ var versionActive = &provider.Waiter{
 // version gives that version again.
 func lambdaVersion() provider.Resource {
 	return provider.Resource{
-		Type:     "AWS::Lambda::Version",
-		PutOn:    []string{"FunctionName"},
-		GoesWith: []string{}, // cannot be restored: a new version gets a new number
+		Type:  "AWS::Lambda::Version",
+		PutOn: []string{"FunctionName"},
+		// Do not publish the version again when its function is recreated, because it would get a
+		// different number.
+		GoesWith: []string{},
 		Inputs:   []provider.Input{publishVersionInput},
 		Satellites: []provider.Satellite{
 			provisionedConcurrency(),
@@ -137,14 +139,14 @@ func latestVersion(ctx context.Context, r *provider.Request) (id string, _ error
 	versions, err := everyPage(ctx, pages, func(o *lambda.ListVersionsByFunctionOutput) []types.FunctionConfiguration { return o.Versions })
 	highest := 0
 	for _, v := range versions {
-		if n, _ := strconv.Atoi(aws.ToString(v.Version)); n > highest { // $LATEST is listed too
+		if n, _ := strconv.Atoi(aws.ToString(v.Version)); n > highest { // $LATEST parses as 0, and is skipped
 			highest, id = n, aws.ToString(v.FunctionArn)
 		}
 	}
 	return id, err
 }
 
-// routing turns the list of weights into the API's map.
+// routing converts an alias's list of version weights to the map that the API expects.
 var routing = provider.Custom("RoutingConfig", func(v any) (types.AliasRoutingConfiguration, error) {
 	o, _ := v.(*value.Object)
 	c := types.AliasRoutingConfiguration{AdditionalVersionWeights: map[string]float64{}}
@@ -194,8 +196,9 @@ func lambdaAlias() provider.Resource {
 	}
 }
 
-// findAlias accepts an alias with the desired name if its version has the same code. The version
-// number may differ, because a resumed deploy may have published the code again.
+// findAlias looks for an alias whose create response was lost. It accepts an alias with the desired
+// name that points to a version with the desired code. The version number may differ, because a
+// resumed deploy may have published the code again.
 func findAlias(ctx context.Context, r *provider.Request) (string, error) {
 	c, function, wanted := lambdaClient(r.Session), aws.String(text(r.Properties, "FunctionName")), text(r.Properties, "FunctionVersion")
 	alias, err := c.GetAlias(ctx, &lambda.GetAliasInput{FunctionName: function, Name: aws.String(text(r.Properties, "Name"))})
@@ -224,8 +227,10 @@ func eventInvokeConfig() provider.Resource {
 		return err
 	}
 	return provider.Resource{
-		Type:   "AWS::Lambda::EventInvokeConfig",
-		Adopt:  adoptComposite(composite{"FunctionName", "Qualifier"}.of), // older CloudFormation stacks give it a random physical ID
+		Type: "AWS::Lambda::EventInvokeConfig",
+		// In older CloudFormation stacks, this type has a random physical ID, so an import rebuilds
+		// the ID.
+		Adopt:  adoptComposite(composite{"FunctionName", "Qualifier"}.of),
 		PutOn:  []string{"FunctionName"},
 		Inputs: []provider.Input{eventInvokeInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {

@@ -25,7 +25,7 @@ var logsGone = []string{"ResourceNotFoundException"}
 
 var (
 	createLogGroupInput = provider.Bind[logs.CreateLogGroupInput]()
-	// The properties that updateLogGroup can change.
+	// updateLogGroupInput covers the properties that a log group's Update function can change.
 	updateLogGroupInput = provider.Bind[logs.CreateLogGroupInput](provider.Only("KmsKeyId", "DeletionProtectionEnabled"))
 	retentionInput      = provider.Bind[logs.PutRetentionPolicyInput](provider.ID("LogGroupName"), provider.Only("RetentionInDays"))
 	dataProtectionInput = provider.Bind[logs.PutDataProtectionPolicyInput](provider.ID("LogGroupIdentifier"),
@@ -37,7 +37,7 @@ var (
 // logGroupARN returns the ARN for API calls. The Arn attribute has an additional ":*" suffix.
 func logGroupARN(r *provider.Request) string { return arn(r, "logs", "log-group:"+r.PhysicalID) }
 
-// A log group is known by its name.
+// A log group is identified by its name.
 func logGroup() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::Logs::LogGroup",
@@ -141,7 +141,9 @@ func createLogGroup(ctx context.Context, r *provider.Request) (provider.Created,
 		named := *r
 		named.Name = made.PhysicalID
 		h, lookErr := lookupLogGroup(ctx, &named)
-		if lookErr != nil && r.Declared { // the name alone shows who owns a function's default log group
+		// If the lookup failed, decide ownership from the name alone. That is enough for the
+		// default log group of one of the stack's functions, /aws/lambda/NAME.
+		if lookErr != nil && r.Declared {
 			h = &provider.Holder{PhysicalID: made.PhysicalID}
 		}
 		if !owns(ctx, r, h) {
@@ -171,8 +173,8 @@ func createLogGroup(ctx context.Context, r *provider.Request) (provider.Created,
 	return made, nil
 }
 
-// putIndexPolicy writes the field indexes. The property is a list; a log group
-// has one policy.
+// putIndexPolicy sets or deletes a log group's field index policy. FieldIndexPolicies is a list,
+// but a log group accepts only one policy.
 func putIndexPolicy(ctx context.Context, r *provider.Request) error {
 	c := logsClient(r.Session)
 	switch policies := r.Properties.List("FieldIndexPolicies"); len(policies) {
@@ -194,9 +196,10 @@ func putIndexPolicy(ctx context.Context, r *provider.Request) error {
 
 func putLogGroupPolicy(ctx context.Context, r *provider.Request) error {
 	c, group := logsClient(r.Session), logGroupARN(r)
-	// Changing or deleting an existing policy requires its revision.
+	// Changing or deleting an existing policy requires its revision ID. Continue if the read is
+	// denied, because the log group's first policy can be created without one.
 	live, err := c.DescribeResourcePolicies(ctx, &logs.DescribeResourcePoliciesInput{ResourceArn: &group, PolicyScope: types.PolicyScopeResource})
-	if ignoreNotFound(err, logsGone) != nil && !provider.AccessDenied(err) { // a first policy needs no revision
+	if ignoreNotFound(err, logsGone) != nil && !provider.AccessDenied(err) {
 		return err
 	}
 	var revision *string
@@ -224,8 +227,9 @@ func lookupLogGroup(ctx context.Context, r *provider.Request) (*provider.Holder,
 	return logGroupHolder(ctx, r, out.LogGroups[0])
 }
 
-// lookupLogGroups looks up several log groups by exact name. A paginated response suggests that the
-// endpoint ignored the filter, so it then looks up each group separately.
+// lookupLogGroups looks up several log groups by exact name in one call. It falls back to one call
+// per group if the endpoint rejects the name filter, or returns several pages, which suggests that
+// it ignored the filter.
 func lookupLogGroups(ctx context.Context, rs []*provider.Request) ([]*provider.Holder, error) {
 	out, err := logsClient(rs[0].Session).DescribeLogGroups(ctx, &logs.DescribeLogGroupsInput{LogGroupIdentifiers: names(rs)})
 	if err != nil && !provider.HasCode(err, "ResourceNotFoundException", "InvalidParameterException") {

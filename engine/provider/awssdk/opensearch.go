@@ -18,8 +18,9 @@ func searchClient(s *provider.Session) *opensearch.Client {
 	return provider.Client(s, opensearch.NewFromConfig)
 }
 
-// searchDomainUpdates sends only the options that changed. Cloud Control also sends the
-// advanced option override_main_response_version, which the service returns but rejects:
+// searchDomainUpdates defines an update of an OpenSearch domain that sends only the changed
+// options. Cloud Control's update can fail, because it also sends the advanced option
+// override_main_response_version, which the service returns but rejects:
 // https://github.com/aws-cloudformation/cloudformation-coverage-roadmap/issues/2469
 func searchDomainUpdates() provider.Resource {
 	input := provider.Bind[opensearch.UpdateDomainConfigInput](provider.ID("DomainName"), provider.Sparse())
@@ -27,7 +28,9 @@ func searchDomainUpdates() provider.Resource {
 		Inputs: []provider.Input{input},
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			for _, name := range d.Properties() {
-				// The API keeps omitted settings, which is harmless only within capacity settings.
+				// UpdateDomainConfig keeps any setting that the request omits, so it cannot apply a
+				// removal. Within ClusterConfig and EBSOptions, keeping a removed setting is
+				// harmless.
 				if d.Removed(name) || lostSetting(d.Old.Object(name), d.New.Object(name)) && name != "ClusterConfig" && name != "EBSOptions" {
 					return provider.Updated{}, errors.ErrUnsupported
 				}
@@ -61,14 +64,16 @@ func searchDomainUpdates() provider.Resource {
 	}
 }
 
-// lostSetting reports whether a member was removed at any depth, other than from an option that is now disabled.
+// lostSetting reports whether new lacks a key that old has, at any depth. It ignores the keys of an
+// object that now has Enabled: false.
 func lostSetting(old, new *value.Object) bool {
 	return new.Value("Enabled") != false && slices.ContainsFunc(old.Keys(), func(name string) bool {
 		return !new.Has(name) || lostSetting(old.Object(name), new.Object(name))
 	})
 }
 
-// searchDomainChanged waits for a configuration change, or without its ID for an idle domain.
+// searchDomainChanged returns a waiter for a domain's configuration change to complete. If changeID
+// is "", it waits until the domain is not processing any change.
 func searchDomainChanged(changeID string) *provider.Waiter {
 	return &provider.Waiter{
 		From: provider.WaitNone, What: "the domain's configuration change", First: 5 * time.Second, Cap: 30 * time.Second, Timeout: time.Hour,

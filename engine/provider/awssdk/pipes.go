@@ -27,8 +27,9 @@ func pipeUpdates() provider.Resource {
 			"TargetParameters":                    value.NewObject(), "TargetParameters.InputTemplate": "",
 		})
 	return provider.Resource{
-		Inputs:  []provider.Input{input},
-		Handled: []string{"SourceParameters"}, // UpdatePipe accepts all of its fields except the create-only ones
+		Inputs: []provider.Input{input},
+		// UpdatePipe accepts every field of SourceParameters that can change without a replacement.
+		Handled: []string{"SourceParameters"},
 		Update: func(ctx context.Context, r *provider.Request, _ provider.Diff) (provider.Updated, error) {
 			_, err := provider.Invoke(ctx, r, pipesClient, (*pipes.Client).UpdatePipe, input)
 			return provider.Updated{}, err

@@ -46,8 +46,9 @@ func rdsTags(kind string) provider.Tags {
 	}
 }
 
-// databaseHolder returns a Holder function that looks up the name in the given property. created,
-// if set, returns the creation time or nil.
+// databaseHolder returns a function that finds the existing RDS resource whose name is in the given
+// property. kind is the resource type in its ARN. created, if not nil, reads the resource's
+// creation time.
 func databaseHolder(property, kind string, created func(context.Context, *provider.Request) (*time.Time, error)) func(context.Context, *provider.Request) (*provider.Holder, error) {
 	return func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 		name := text(r.Properties, property)
@@ -151,9 +152,12 @@ var (
 	}
 )
 
-// available returns the waiter for a database; command is the CLI equivalent. An update starts a
-// few seconds after it is requested. The wait also ends for a stopped database, which will not
-// progress, and during storage optimization, which takes hours but leaves the database usable.
+// available returns a waiter for a DB instance or cluster to become available. command is the
+// equivalent AWS CLI command, without the identifier. After an update, the status can remain
+// "available" for a few seconds before RDS starts the change.
+//
+// The wait also ends if the database is stopped, because it will not progress, or is optimizing
+// storage, which takes hours but leaves it usable.
 func available(what, command string, status func(ctx context.Context, r *provider.Request) (string, error)) *provider.Waiter {
 	return &provider.Waiter{
 		From: provider.WaitDefault, What: what + " to be available", OK: databaseReady, Failed: databaseFailed,
@@ -197,8 +201,7 @@ func roleMembers(add, remove func(ctx context.Context, r *provider.Request, role
 }
 
 // applyNow defaults ApplyImmediately to true, so that changes do not wait for the maintenance
-// window. As in CloudFormation, the template must allow an instance's major version upgrade:
-// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/aws-resource-rds-dbinstance.html
+// window.
 func applyNow(now **bool) {
 	if *now == nil {
 		*now = aws.Bool(true)
@@ -220,7 +223,8 @@ func postRestoreProperties(r *provider.Request, used, create, modify propertyBin
 		if p == "AllowMajorVersionUpgrade" {
 			return used.Takes("EngineVersion") || !r.Properties.Has("EngineVersion")
 		}
-		return used.Takes(p) || !create.Takes(p) || !modify.Takes(p) || p == "Engine" // inherited from the source
+		// Engine is excluded because a restored database or a replica inherits it from its source.
+		return used.Takes(p) || !create.Takes(p) || !modify.Takes(p) || p == "Engine"
 	})
 }
 

@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// clusterShape holds the binding options shared by all cluster inputs. Calls that create a master
-// user take the secret's KMS key as a top-level field.
+// clusterShape holds the binding options shared by all cluster inputs. masterSecret maps
+// MasterUserSecret.KmsKeyId to the API's top-level field, and skipMasterSecret is for the calls
+// that do not create a master user.
 var (
 	clusterShape     = provider.Options(provider.Skip("AssociatedRoles"), provider.Rename{"PerformanceInsightsEnabled": "EnablePerformanceInsights"})
 	masterSecret     = provider.Rename{"MasterUserSecret": ".", "MasterUserSecret.KmsKeyId": "MasterUserSecretKmsKeyId"}
@@ -28,15 +29,20 @@ var (
 		defaults("AWS::RDS::DBCluster"),
 		changedSettings, clusterChange)
 
-	// clusterChange completes a cluster update, omitting values that must not be resent.
+	// clusterChange adjusts the input of ModifyDBCluster. It sets ApplyImmediately and the log
+	// exports, and sends the engine version only for an upgrade.
 	clusterChange = provider.Finish(func(r *provider.Request, in *rds.ModifyDBClusterInput) error {
 		applyNow(&in.ApplyImmediately)
 		if in.EngineVersion == nil || r.Rollback || *in.EngineVersion == text(r.Previous, "EngineVersion") {
-			// Omit EngineVersion unless this is an upgrade, because AWS may already run a later
-			// version. DBInstanceParameterGroupName is valid only in an upgrade.
+			// This is not an upgrade. Omit EngineVersion, because RDS may have moved to a later
+			// version automatically. Omit DBInstanceParameterGroupName, which is valid only in an
+			// upgrade.
 			in.EngineVersion, in.DBInstanceParameterGroupName = nil, nil
 		} else {
-			in.AllowMajorVersionUpgrade = aws.Bool(true) // unlike an instance, a cluster has no template property for this flag
+			// A cluster has no template property for this flag. For a DB instance, the template
+			// must allow the upgrade itself, as in CloudFormation:
+			// https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/aws-resource-rds-dbinstance.html
+			in.AllowMajorVersionUpgrade = aws.Bool(true)
 		}
 		in.CloudwatchLogsExportConfiguration = logExportChanges(r)
 		return nil
@@ -116,7 +122,9 @@ func (in clusterInputs) source(r *provider.Request) propertyBinding {
 func (in clusterInputs) untaken(modify propertyBinding) func(*provider.Request) []string {
 	return func(r *provider.Request) []string {
 		later := postRestoreProperties(r, in.source(r), in.create, modify)
-		if anyGiven(r, "GlobalClusterIdentifier") && isTrue(r.Properties, "PerformanceInsightsEnabled") { // joining a global cluster resets the Performance Insights settings
+		// Joining a global cluster resets the Performance Insights settings, so send them again
+		// after the create.
+		if anyGiven(r, "GlobalClusterIdentifier") && isTrue(r.Properties, "PerformanceInsightsEnabled") {
 			insights := pickKeys(r.Properties, "PerformanceInsightsEnabled", "PerformanceInsightsKmsKeyId", "PerformanceInsightsRetentionPeriod", "DatabaseInsightsMode")
 			later = append(later, difference(insights.Keys(), later)...)
 		}
@@ -154,7 +162,9 @@ func createCluster(in clusterInputs) func(context.Context, *provider.Request) (p
 func deleteCluster(ctx context.Context, r *provider.Request) error {
 	if global := text(r.Properties, "GlobalClusterIdentifier"); global != "" {
 		c, err := describeCluster(ctx, r)
-		if err == nil && !aws.ToBool(c.DeletionProtection) { // a protected cluster will not be deleted, so it must stay in the global cluster
+		// Leave the global cluster first, unless deletion protection is going to make the delete
+		// fail.
+		if err == nil && !aws.ToBool(c.DeletionProtection) {
 			err = leaveGlobalCluster(ctx, r, global)
 		}
 		if err != nil {

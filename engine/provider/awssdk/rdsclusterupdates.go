@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// updateDBCluster returns the Update of an RDS, DocumentDB or Neptune cluster.
+// updateDBCluster returns the function that updates an RDS, DocumentDB or Neptune cluster.
 func updateDBCluster(modify *provider.Binding[rds.ModifyDBClusterInput]) func(context.Context, *provider.Request, provider.Diff) (provider.Updated, error) {
 	return func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 		in, err := modify.Input(r)
@@ -23,7 +23,8 @@ func updateDBCluster(modify *provider.Binding[rds.ModifyDBClusterInput]) func(co
 			return provider.Updated{}, err
 		}
 		modified := d.Properties()
-		// ModifyDBCluster switches the Data API of Aurora Serverless v1 only.
+		// ModifyDBCluster can turn the Data API on or off only for Aurora Serverless v1. Other
+		// clusters need EnableHttpEndpoint or DisableHttpEndpoint.
 		dataAPI := false
 		if text(r.Properties, "EngineMode") != "serverless" {
 			in.EnableHttpEndpoint, modified = nil, difference(modified, []string{"EnableHttpEndpoint"})
@@ -46,7 +47,9 @@ func modifyDBCluster(ctx context.Context, r *provider.Request, d provider.Diff, 
 			return err
 		}
 		if d.Changed("EngineVersion") && keepsUpgrade(r, live.EngineVersion) {
-			in.DBClusterParameterGroupName = nil // the previous parameter group may be for the old major version
+			// The upgrade cannot be rolled back, so keep the new parameter group too. The old group
+			// may work only with the old major version.
+			in.DBClusterParameterGroupName = nil
 		}
 		if size := aws.ToInt32(live.AllocatedStorage); in.AllocatedStorage != nil && size > *in.AllocatedStorage {
 			irreversible(r, "AllocatedStorage stays %d GiB: storage cannot be reduced", size)
@@ -54,7 +57,9 @@ func modifyDBCluster(ctx context.Context, r *provider.Request, d provider.Diff, 
 		}
 	}
 	_, err := rdsClient(r.Session).ModifyDBCluster(ctx, in)
-	if in.DBInstanceParameterGroupName != nil && invalidCombination(err, "specified for a major") { // not a major upgrade; each engine defines that differently, so RDS decides
+	// RDS accepts an instance parameter group only in a major version upgrade, and each engine
+	// numbers major versions differently. If RDS rejects the group, retry without it.
+	if in.DBInstanceParameterGroupName != nil && invalidCombination(err, "specified for a major") {
 		in.DBInstanceParameterGroupName = nil
 		_, err = rdsClient(r.Session).ModifyDBCluster(ctx, in)
 	}
@@ -77,7 +82,8 @@ func switchDataAPI(ctx context.Context, r *provider.Request) (err error) {
 	return err
 }
 
-// changeGlobalCluster handles the removal of GlobalClusterIdentifier and its rollback.
+// changeGlobalCluster detaches a cluster from its global cluster when GlobalClusterIdentifier is
+// removed. A cluster cannot rejoin, so a rollback only reports that it stays detached.
 func changeGlobalCluster(ctx context.Context, r *provider.Request) error {
 	global := text(r.Properties, "GlobalClusterIdentifier")
 	if global == "" {

@@ -26,7 +26,9 @@ var (
 		defaults("AWS::RDS::DBInstance"),
 		changedSettings, databaseChange)
 
-	// databaseChange completes an instance update, omitting values that must not be resent.
+	// databaseChange adjusts the input of ModifyDBInstance. It sets ApplyImmediately and the log
+	// exports, omits an unchanged engine and version, and sets the flags that clear removed
+	// properties.
 	databaseChange = provider.Finish(func(r *provider.Request, in *rds.ModifyDBInstanceInput) error {
 		applyNow(&in.ApplyImmediately)
 		in.CloudwatchLogsExportConfiguration = logExportChanges(r)
@@ -34,7 +36,8 @@ var (
 			return value.Equal(r.Properties.Value(property), r.Previous.Value(property))
 		}
 		if same("EngineVersion") {
-			in.EngineVersion = nil // AWS may have upgraded it automatically
+			// Do not resend the version, because RDS may have moved to a later one automatically.
+			in.EngineVersion = nil
 		}
 		if same("Engine") {
 			in.Engine = nil
@@ -134,8 +137,8 @@ func createReadReplica(ctx context.Context, r *provider.Request) (*types.DBInsta
 // databaseDeleted waits for an instance to be gone.
 var databaseDeleted = databaseDeleteWaiter(databaseAvailable, "the database")
 
-// deleteDatabase takes no final snapshot of a cluster member, because snapshots belong to the
-// cluster.
+// deleteDatabase deletes a DB instance. It takes no final snapshot of a cluster member, because
+// snapshots belong to the cluster.
 func deleteDatabase(ctx context.Context, r *provider.Request) error {
 	in := &rds.DeleteDBInstanceInput{DBInstanceIdentifier: &r.PhysicalID, SkipFinalSnapshot: aws.Bool(true)}
 	if r.FinalSnapshot != "" && !r.Properties.Has("DBClusterIdentifier") {
@@ -146,7 +149,8 @@ func deleteDatabase(ctx context.Context, r *provider.Request) error {
 		if err != nil {
 			return err
 		}
-		if isReplica(db) { // RDS rejects a final snapshot; the source has the data
+		// RDS rejects a final snapshot of a read replica. The source database still has the data.
+		if isReplica(db) {
 			in.FinalDBSnapshotIdentifier, in.SkipFinalSnapshot = nil, aws.Bool(true)
 		}
 	}
@@ -187,7 +191,9 @@ func dbInstance() provider.Resource {
 		},
 		Untaken: func(r *provider.Request) []string {
 			later := postRestoreProperties(r, databaseSource(r), createDatabaseInput, modifyDatabaseInput)
-			if databaseSource(r) == replicaInput && r.Properties.Has("DBParameterGroupName") { // some engines reject it when a replica is created
+			// Some engines reject a parameter group when a replica is created, so also set it
+			// afterwards.
+			if databaseSource(r) == replicaInput && r.Properties.Has("DBParameterGroupName") {
 				later = append(later, "DBParameterGroupName")
 			}
 			return later

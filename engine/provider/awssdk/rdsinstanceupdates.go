@@ -13,7 +13,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// RDS validates these together, so a change of one sends them all.
+// storageProperties lists the settings that RDS validates together. If any of them changes, the
+// update sends them all.
 var storageProperties = []string{"AllocatedStorage", "Iops", "StorageThroughput", "StorageType"}
 
 var domainProperties = []string{"Domain", "DomainIAMRoleName", "DomainFqdn", "DomainOu", "DomainAuthSecretArn", "DomainDnsIps"}
@@ -32,7 +33,7 @@ var changedSettings = provider.Options(
 	provider.Together("ManageMasterUserPassword", "MasterUserSecret"),
 	provider.Together("TdeCredentialArn", "TdeCredentialPassword"))
 
-// updateDatabase returns the Update of an RDS, DocumentDB or Neptune instance.
+// updateDatabase returns the function that updates an RDS, DocumentDB or Neptune instance.
 func updateDatabase(modify *provider.Binding[rds.ModifyDBInstanceInput]) func(context.Context, *provider.Request, provider.Diff) (provider.Updated, error) {
 	return func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 		if from, to := engineFamily(d.Old), engineFamily(d.New); from != "" && to != "" && from != to {
@@ -56,7 +57,9 @@ func updateDatabase(modify *provider.Binding[rds.ModifyDBInstanceInput]) func(co
 		if r.Rollback && d.Changed("EngineVersion") {
 			in.EngineVersion = nil
 			if keepsUpgrade(r, live.EngineVersion) {
-				in.DBParameterGroupName, in.OptionGroupName = nil, nil // the previous groups may be for the old major version
+				// The upgrade cannot be rolled back, so keep the new parameter and option groups
+				// too. The old groups may work only with the old major version.
+				in.DBParameterGroupName, in.OptionGroupName = nil, nil
 			}
 		}
 		return provider.Updated{}, modifyDatabase(ctx, r, d, in)
@@ -94,9 +97,11 @@ func modifyDatabase(ctx context.Context, r *provider.Request, d provider.Diff, i
 	return awaitInstance(ctx, r, "the reboot that applies the parameter group", inSync)
 }
 
-// nothingToModify reports whether RDS rejected a request for changing nothing, in a case where that
-// is expected. The request then has only call options such as ApplyImmediately, a parameter group
-// that the create already applied, or changes that a rollback cannot revert.
+// nothingToModify reports whether err is RDS's "No modifications were requested" and can be
+// ignored. That error is expected if the update changes only:
+//   - request options, such as ApplyImmediately
+//   - a parameter group that the create already applied
+//   - in a rollback, settings that cannot be reverted
 func nothingToModify(r *provider.Request, d provider.Diff, err error) bool {
 	settings := difference(d.Properties(), []string{"AllowMajorVersionUpgrade", "ApplyImmediately", "CertificateRotationRestart", "DBParameterGroupName", "DeleteAutomatedBackups"})
 	return invalidCombination(err, "No modifications were requested") && (r.Rollback || pickKeys(d.New, settings...).Len() == 0)
@@ -110,7 +115,7 @@ func fitStorage(r *provider.Request, d provider.Diff, in *rds.ModifyDBInstanceIn
 	previous, _ := strconv.Atoi(text(r.Previous, "AllocatedStorage"))
 	shrinks := in.AllocatedStorage != nil && int(declared) < previous
 	if d.Removed("MaxAllocatedStorage") {
-		in.MaxAllocatedStorage = &size // turns autoscaling off
+		in.MaxAllocatedStorage = &size // a maximum equal to the size turns storage autoscaling off
 	}
 	switch {
 	case shrinks && r.Rollback && size > declared:
@@ -130,7 +135,8 @@ func isReplica(db *types.DBInstance) bool {
 	return aws.ToString(db.ReadReplicaSourceDBInstanceIdentifier)+aws.ToString(db.ReadReplicaSourceDBClusterIdentifier) != ""
 }
 
-// promoteReplica makes a read replica whose source left the template a standalone instance.
+// promoteReplica promotes a read replica to a standalone instance when the template no longer names
+// its source.
 func promoteReplica(ctx context.Context, r *provider.Request, live *types.DBInstance) error {
 	if r.Rollback && !isReplica(live) && databaseSource(r) == replicaInput {
 		irreversible(r, "the database stays standalone: the promotion of a read replica cannot be undone")
@@ -138,8 +144,10 @@ func promoteReplica(ctx context.Context, r *provider.Request, live *types.DBInst
 	if r.Rollback || !isReplica(live) {
 		return nil
 	}
-	// A promotion resets the backup settings that it omits. Changes to them are applied afterwards.
-	// It also enables backups by default, which a later modification does only by suspending I/O.
+	// PromoteReadReplica resets the backup settings that the request omits, so send the live
+	// values. The template's changes are applied afterwards. If backups are off and should be on,
+	// omit the retention period: the promotion then enables them, whereas enabling them later
+	// suspends I/O.
 	in := &rds.PromoteReadReplicaInput{DBInstanceIdentifier: &r.PhysicalID, PreferredBackupWindow: live.PreferredBackupWindow}
 	if text(r.Properties, "BackupRetentionPeriod") == "0" || aws.ToInt32(live.BackupRetentionPeriod) > 0 {
 		in.BackupRetentionPeriod = live.BackupRetentionPeriod

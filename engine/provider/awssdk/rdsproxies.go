@@ -8,7 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// DirectDelete returns the delete of a type whose Cloud Control handler is known to fail, or nil.
+// DirectDelete returns a function that deletes a resource through its service's API, for a type
+// whose Cloud Control delete handler is known to fail. It returns nil for other types.
 func DirectDelete(typ string) func(context.Context, *provider.Request) error {
 	if typ == "AWS::RDS::DBProxyTargetGroup" {
 		return deregisterProxyTargets
@@ -18,8 +19,9 @@ func DirectDelete(typ string) func(context.Context, *provider.Request) error {
 
 var deregisterTargetsInput = provider.Bind[rds.DeregisterDBProxyTargetsInput]()
 
-// deregisterProxyTargets empties a target group, which exists as long as its proxy. Cloud
-// Control gives its handler only the ARN, which lacks the proxy's name (go-to-k/cdkd#385).
+// deregisterProxyTargets deletes an AWS::RDS::DBProxyTargetGroup by removing its targets. The group
+// itself exists as long as its proxy does. Cloud Control's handler fails, because it receives only
+// the ARN, which lacks the proxy's name. See https://github.com/go-to-k/cdkd/issues/385.
 func deregisterProxyTargets(ctx context.Context, r *provider.Request) error {
 	in, err := deregisterTargetsInput.Input(r)
 	if err != nil || len(in.DBClusterIdentifiers)+len(in.DBInstanceIdentifiers) == 0 {

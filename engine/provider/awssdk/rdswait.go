@@ -17,7 +17,7 @@ import (
 // RDS still reports "available" for a while after it accepts a modification, so
 // the status alone does not show that a change has been applied.
 
-// A databaseStatus is one read of an instance or a cluster.
+// A databaseStatus is the state of a DB instance or cluster, as one Describe call reported it.
 type databaseStatus struct {
 	status     string
 	properties *value.Object
@@ -29,12 +29,14 @@ type associatedRole struct{ arn, feature string }
 
 type statusReader func(context.Context, *provider.Request) (databaseStatus, error)
 
-// staleReads is how many consecutive reads of an idle database may show a
-// property's old value before RDS is assumed to have finished. They span about a minute.
+// staleReads limits the wait for a database that is available and has no pending modification, but
+// still shows a property's old value. After this many consecutive reads, which take about a minute,
+// RDS is assumed to have finished.
 const staleReads = 6
 
-// awaitModified waits until the changed properties are applied. RDS drops a class
-// change that lacks capacity and an upgrade that fails its checks; both are errors.
+// awaitModified waits until RDS has applied the changed properties. RDS silently abandons an
+// instance class change if it lacks capacity, and an engine upgrade if the prechecks fail.
+// awaitModified returns an error in both cases.
 func awaitModified(ctx context.Context, r *provider.Request, d provider.Diff, read statusReader) error {
 	idle := 0
 	w := databaseWaiter(ctx, "the database modification")
@@ -54,9 +56,10 @@ func awaitModified(ctx context.Context, r *provider.Request, d provider.Diff, re
 				stale = append(stale, p)
 			}
 		}
+		// A rollback cannot revert every property, so a value that has not changed is not an error.
 		if r.Rollback {
 			return s.status, "", nil
-		} // a rollback cannot revert every value, so old values are not an error
+		}
 		if idle++; stale != nil && idle < staleReads {
 			return "pending", strings.Join(stale, ", "), nil
 		}
@@ -86,7 +89,8 @@ func awaitInstance(ctx context.Context, r *provider.Request, what string, done f
 	return w.Wait(ctx, r)
 }
 
-// awaitRoleRemoved waits for a removal, so that the role or its feature can be associated again.
+// awaitRoleRemoved waits until an IAM role is no longer associated with a database. Until then,
+// neither the role nor its feature can be associated again.
 func awaitRoleRemoved(ctx context.Context, r *provider.Request, role associatedRole, read statusReader) error {
 	w := databaseWaiter(ctx, "the removal of role "+role.arn)
 	w.Read = func(ctx context.Context, r *provider.Request) (state, detail string, err error) {

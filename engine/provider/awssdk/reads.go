@@ -17,8 +17,9 @@ var completeReads = []string{
 	"AWS::SecretsManager::Secret",
 }
 
-// ReadsAll reports whether a read of the type returns every property that is set and not
-// write-only, so that a missing one was removed. Reads through Cloud Control do.
+// ReadsAll reports whether reading a resource of this type returns every property that is set,
+// except write-only properties. If it does, a property missing from the result has been removed in
+// AWS. That holds for all types that are read through Cloud Control.
 func ReadsAll(r provider.Resource) bool {
 	return r.Read == nil || slices.Contains(completeReads, r.Type)
 }

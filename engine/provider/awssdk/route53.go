@@ -52,7 +52,8 @@ var (
 	zoneLogging  = provider.Bind[route53.CreateQueryLoggingConfigInput](provider.ID("HostedZoneId"), provider.Only("QueryLoggingConfig"), provider.Rename{"QueryLoggingConfig": "."})
 )
 
-// A zone is identified by its ID. Its unique caller reference links it to the create request.
+// A zone is identified by its ID. If the create response is lost, the zone is found by its unique
+// caller reference.
 func hostedZone() provider.Resource {
 	return provider.Resource{
 		Type:      "AWS::Route53::HostedZone",
@@ -69,7 +70,9 @@ func hostedZone() provider.Resource {
 			{
 				Properties: []string{"QueryLoggingConfig"}, Input: zoneLogging, Reset: stopQueryLogging,
 				Put: func(ctx context.Context, r *provider.Request) error {
-					if r.Previous.Has("QueryLoggingConfig") { // a zone has one configuration, which is immutable
+					// A zone has one query logging configuration, which cannot be updated, so
+					// delete the old one first.
+					if r.Previous.Has("QueryLoggingConfig") {
 						if err := stopQueryLogging(ctx, r); err != nil {
 							return err
 						}
@@ -123,8 +126,8 @@ func hostedZone() provider.Resource {
 			}
 			return "", err
 		},
-		// The create response has the name servers. Read them for a recovered or imported public
-		// zone.
+		// A public zone's name servers normally come from the create response. Read them if that
+		// response was lost or the zone was imported.
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			if r.Attributes.Has("NameServers") || len(zoneVPCs(r.Properties)) > 0 {
 				return nil, nil
@@ -150,8 +153,8 @@ func zoneVPCs(o *value.Object) []types.VPC {
 	return out
 }
 
-// putZoneVPCs associates before it disassociates, because a zone's last VPC cannot be removed. The
-// create call associates the first VPC.
+// putZoneVPCs associates the new VPCs with a private zone before it disassociates the old ones,
+// because a zone's last VPC cannot be removed. The create call associates the first VPC.
 func putZoneVPCs(ctx context.Context, r *provider.Request) error {
 	c := route53Client(r.Session)
 	wanted, had := zoneVPCs(r.Properties), zoneVPCs(r.Previous)
@@ -218,7 +221,9 @@ var octalEscape = regexp.MustCompile(`\\[0-3][0-7]{2}`)
 func plainName(name string) string {
 	return strings.ToLower(octalEscape.ReplaceAllStringFunc(strings.TrimSuffix(name, "."), func(escape string) string {
 		code, _ := strconv.ParseUint(escape[1:], 8, 8)
-		if code == '.' { // a dot within a label is not a separator
+		// Keep an escaped dot as it is, because it is part of a label and does not separate two
+		// labels.
+		if code == '.' {
 			return escape
 		}
 		return string([]byte{byte(code)})
@@ -232,8 +237,9 @@ func disableAcceleratedRecovery(ctx context.Context, r *provider.Request) error 
 	return err
 }
 
-// endAcceleratedRecovery disables the feature, which blocks the delete of a zone, and waits
-// for that. A zone that still has records cannot be deleted either way, so it keeps the feature.
+// endAcceleratedRecovery disables a zone's accelerated recovery and waits until it is off, because
+// Route 53 cannot delete a zone that has it enabled. It does nothing if the zone still has records,
+// since the delete will fail anyway.
 func endAcceleratedRecovery(ctx context.Context, r *provider.Request) error {
 	if !r.Properties.Has("HostedZoneFeatures") {
 		return nil
@@ -303,7 +309,8 @@ func readZone(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	return props, nil
 }
 
-// asDeclared returns the template's spelling of a domain name if it is equivalent to live.
+// asDeclared returns the template's spelling of a domain name if it names the same domain as live,
+// so that case or a trailing dot does not appear as drift. Otherwise it returns live.
 func asDeclared(r *provider.Request, property, live string) string {
 	if declared := text(r.Properties, property); sameName(declared, live) {
 		return declared
@@ -311,7 +318,8 @@ func asDeclared(r *provider.Request, property, live string) string {
 	return live
 }
 
-// changeZoneTags sets the keys that have a value and removes the others, ten per call.
+// changeZoneTags updates the zone's tags with the given keys, ten per call. It sets each key that
+// is in values, and removes the rest.
 func changeZoneTags(ctx context.Context, r *provider.Request, keys []string, values map[string]string) error {
 	for some := range slices.Chunk(keys, 10) {
 		in := &route53.ChangeTagsForResourceInput{ResourceId: &r.PhysicalID, ResourceType: types.TagResourceTypeHostedzone}

@@ -24,7 +24,8 @@ type recordChanges struct {
 }
 
 type zoneChanges struct {
-	turn    chan struct{} // semaphore held by the sender
+	// turn is a semaphore, held by the goroutine that is sending the zone's current batch.
+	turn    chan struct{}
 	mu      sync.Mutex
 	waiting []*recordChange
 }
@@ -69,15 +70,17 @@ func (q *recordChanges) change(ctx context.Context, zone string, changes ...type
 			return context.Cause(ctx)
 		}
 	}
-	err := <-own.done // sent by this goroutine or another
+	// Wait for the result of the batch that included these changes, which another goroutine may
+	// have sent.
+	err := <-own.done
 	if errors.Is(err, context.Canceled) && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return ctx.Err()
 	}
 	return err
 }
 
-// take removes the next batch from the queue, starting with own. It returns nil if own was already
-// sent.
+// take removes the next batch from the zone's queue. The batch starts with own, the caller's
+// changes. It returns nil if another goroutine has already taken own.
 func (z *zoneChanges) take(own *recordChange) []*recordChange {
 	if !z.withdraw(own) {
 		return nil

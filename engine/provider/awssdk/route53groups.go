@@ -70,7 +70,8 @@ func groupRecords(r *provider.Request) (members []*provider.Request) {
 	return members
 }
 
-// recordGroupID resolves the zone, which the group or its records may name.
+// recordGroupID returns a record set group's physical ID. The hosted zone can be named by the group
+// or by its records, and they must agree.
 func recordGroupID(ctx context.Context, r *provider.Request) (string, error) {
 	var zones, seen []string
 	for _, holder := range append(groupRecords(r), r) {
@@ -118,7 +119,8 @@ func updateRecordGroup(ctx context.Context, r *provider.Request, _ provider.Diff
 	before := *r
 	before.Properties = r.Previous
 	owned, wanted := groupRecords(&before), groupRecords(r)
-	if r.Unsure || !r.Previous.Has("RecordSets") { // an interrupted run may have sent the batch
+	// An interrupted run may already have sent the changes, so check which records exist.
+	if r.Unsure || !r.Previous.Has("RecordSets") {
 		var err error
 		if owned, err = appliedRecords(ctx, zone, owned, wanted); err != nil {
 			return provider.Updated{}, err
@@ -127,9 +129,10 @@ func updateRecordGroup(ctx context.Context, r *provider.Request, _ provider.Diff
 	return provider.Updated{}, changeRecordGroup(ctx, r, zone, owned, wanted)
 }
 
-// appliedRecords returns the records that the group owns after a batch with an unknown outcome. A
-// record that is in only one of previous and wanted counts if its live values match the template's.
-// Otherwise it may be someone else's record, and the reason that the batch failed.
+// appliedRecords returns the records that a group owns when it is unknown whether an earlier change
+// batch was applied. A record in both previous and wanted is always owned. A record in only one
+// list is owned if its live values match the template. With other values, it may belong to someone
+// else, and may be why the batch failed.
 func appliedRecords(ctx context.Context, zone string, previous, wanted []*provider.Request) (owned []*provider.Request, err error) {
 	for _, member := range slices.Concat(previous, wanted) {
 		ours := slices.ContainsFunc(previous, sameRecordKey(member)) && slices.ContainsFunc(wanted, sameRecordKey(member))
@@ -145,8 +148,9 @@ func appliedRecords(ctx context.Context, zone string, previous, wanted []*provid
 	return owned, nil
 }
 
-// changeRecordGroup replaces the owned records with the wanted ones. A new record
-// is created, not upserted, so that Route 53 rejects overwriting a foreign one.
+// changeRecordGroup replaces the group's current records (owned) with the desired records in one
+// batch. New records use CREATE instead of UPSERT, so that the batch fails rather than overwrite a
+// record that belongs to someone else.
 func changeRecordGroup(ctx context.Context, r *provider.Request, zone string, owned, wanted []*provider.Request) error {
 	var changes []types.Change
 	for _, member := range owned {

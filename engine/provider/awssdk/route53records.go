@@ -18,7 +18,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// record binds the record set itself. The zone and comment belong to the enclosing request.
+// record maps a RecordSet's properties to a ResourceRecordSet. It accepts Comment, HostedZoneId and
+// HostedZoneName without mapping them, because they go in the enclosing ChangeResourceRecordSets
+// request.
 var record = provider.Bind[types.ResourceRecordSet](
 	provider.Custom("ResourceRecords", func(v any) ([]types.ResourceRecord, error) {
 		all, ok := v.([]any)
@@ -56,8 +58,8 @@ func recordSet() provider.Resource {
 			}
 			return provider.Created{PhysicalID: recordID(zone, wanted)}, nil
 		},
-		// The SDK does not retry record changes. Update and Delete are safe to repeat, so they
-		// retry once after an ambiguous error.
+		// The SDK client does not retry a record change that may have been applied, such as one
+		// that timed out. Update and Delete are safe to repeat, so they retry once themselves.
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			updated, first := updateRecord(ctx, r, d)
 			if !provider.Ambiguous(first) {
@@ -142,7 +144,9 @@ func updateRecord(ctx context.Context, r *provider.Request, d provider.Diff) (pr
 	if d.Changed("Type", "SetIdentifier") {
 		old, err := liveRecord(ctx, r, zone, r.Previous)
 		switch {
-		case err == nil: // the old set still exists, so any set with the new key is not ours
+		// The old record set still exists, so this update has not been applied yet. A record set
+		// with the new type and SetIdentifier must therefore belong to someone else.
+		case err == nil:
 			if _, err := liveRecord(ctx, r, zone, r.Properties); err != provider.ErrNotFound {
 				return provider.Updated{}, cmp.Or(err, errors.New("the zone already has a record with that name, type and SetIdentifier"))
 			}

@@ -14,9 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// deletableRecord reads the live record that is to be deleted. If its target was changed outside
-// the stack, someone else now uses it, so deletableRecord reports that and treats the record as not
-// found.
+// deletableRecord reads a DNS record that is about to be deleted. If the record was pointed at
+// another target outside the stack, someone else probably relies on it. In that case,
+// deletableRecord warns and returns ErrNotFound, so that the record is left in place.
 func deletableRecord(ctx context.Context, r *provider.Request, zone string) (*types.ResourceRecordSet, error) {
 	live, err := liveRecord(ctx, r, zone, r.Properties)
 	if err != nil || r.Unsure || !repointed(r, live) {
@@ -33,7 +33,8 @@ func deletableRecord(ctx context.Context, r *provider.Request, zone string) (*ty
 	return nil, provider.ErrNotFound
 }
 
-// repointed reports whether live has a target that the stack certainly did not set.
+// repointed reports whether a live DNS record has a value or alias target that is not in state. It
+// returns false if it cannot tell, for example because state masks a secret value.
 func repointed(r *provider.Request, live *types.ResourceRecordSet) bool {
 	stored, err := record.Input(r)
 	if err != nil {
@@ -46,7 +47,8 @@ func repointed(r *provider.Request, live *types.ResourceRecordSet) bool {
 	return own != nil && !slices.ContainsFunc(own, hidden) && len(difference(recordTargets(live), own)) > 0
 }
 
-// recordTargets returns a record's values or alias, without differences in spelling.
+// recordTargets returns a DNS record's values or alias target, normalized so that equivalent
+// spellings compare equal.
 func recordTargets(rs *types.ResourceRecordSet) (targets []string) {
 	if rs.AliasTarget != nil {
 		targets = append(targets, strings.TrimPrefix(plainName(aws.ToString(rs.AliasTarget.DNSName)), "dualstack."))

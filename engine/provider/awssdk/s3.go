@@ -47,8 +47,9 @@ var createBucketInput = provider.Bind[s3.CreateBucketInput](
 		return nil
 	}))
 
-// ownerTag returns the ownership tag for CreateBucket, which also receives the template's tags.
-// putBucketTags tags a bucket that already existed.
+// ownerTag returns the ownership tag with the given value. CreateBucket sets it together with the
+// template's tags. A bucket that already existed gets the template's tags from putBucketTags
+// instead.
 func ownerTag(create string) types.Tag {
 	return types.Tag{Key: aws.String(provider.OwnerTagKey), Value: &create}
 }
@@ -67,11 +68,12 @@ const autoDelete = "aws-cdk:auto-delete-objects"
 // bucketParts).
 func bucket() provider.Resource {
 	return provider.Resource{
-		Type:       "AWS::S3::Bucket",
-		Name:       "BucketName",
-		Inputs:     []provider.Input{createBucketInput},
-		Updates:    []provider.Input{},
-		Handled:    []string{"ObjectLockEnabled"}, // the only property that Update changes
+		Type:    "AWS::S3::Bucket",
+		Name:    "BucketName",
+		Inputs:  []provider.Input{createBucketInput},
+		Updates: []provider.Input{},
+		// Update changes only ObjectLockEnabled. The other properties have their own API calls.
+		Handled:    []string{"ObjectLockEnabled"},
 		Satellites: append(bucketParts(), bucketMetadata()...),
 		Tags: provider.Tags{
 			Property: "Tags",
@@ -96,7 +98,9 @@ func bucket() provider.Resource {
 			if text(r.Properties, "ObjectLockEnabled") != "true" {
 				return provider.Updated{}, &provider.UnsupportedUpdateError{Type: r.Type, LogicalID: r.LogicalID, Properties: d.Properties()}
 			}
-			if text(r.Properties.Object("VersioningConfiguration"), "Status") == "Enabled" { // Object Lock requires versioning, which is otherwise set after Update
+			// Object Lock requires versioning. Enable versioning here, because the driver applies
+			// VersioningConfiguration only after Update returns.
+			if text(r.Properties.Object("VersioningConfiguration"), "Status") == "Enabled" {
 				_, err := S3Client(r.Session).PutBucketVersioning(ctx, &s3.PutBucketVersioningInput{
 					Bucket: &r.PhysicalID, VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusEnabled},
 				})

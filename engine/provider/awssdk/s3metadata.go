@@ -22,7 +22,8 @@ var metadataTable = []provider.Option{
 }
 
 // bucketMetadata defines the API calls for both versions of the S3 Metadata configuration. Neither
-// can be overwritten: the newer one is updated table by table, and the older one is recreated.
+// can be overwritten: MetadataConfiguration is updated table by table, and the older
+// MetadataTableConfiguration is deleted and recreated.
 func bucketMetadata() []provider.Satellite {
 	dropMetadata := resetTo((*s3.Client).DeleteBucketMetadataConfiguration, func(b *string) *s3.DeleteBucketMetadataConfigurationInput {
 		return &s3.DeleteBucketMetadataConfigurationInput{Bucket: b}

@@ -125,9 +125,10 @@ func bucketParts() []provider.Satellite {
 			}),
 	}
 	after := map[string][]string{
-		"AccessControl":            {"OwnershipControls", "PublicAccessBlockConfiguration"},
-		"LifecycleConfiguration":   {"VersioningConfiguration"},
-		"LoggingConfiguration":     {"AccessControl"}, // the ACL can allow a bucket to log to itself
+		"AccessControl":          {"OwnershipControls", "PublicAccessBlockConfiguration"},
+		"LifecycleConfiguration": {"VersioningConfiguration"},
+		// A bucket that logs to itself may need its ACL to allow log delivery first.
+		"LoggingConfiguration":     {"AccessControl"},
 		"ObjectLockConfiguration":  {"VersioningConfiguration"},
 		"ReplicationConfiguration": {"VersioningConfiguration"},
 	}
@@ -219,7 +220,8 @@ var (
 
 func asIs(v any) any { return v }
 
-// The SDK represents the filters of the next two configurations as unions.
+// The SDK represents analytics and metrics filters as union types, so they need the custom
+// conversions below.
 
 func analyticsFilter(v any) (types.AnalyticsFilter, error) {
 	o, _ := v.(*value.Object)

@@ -6,11 +6,12 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// This file rewrites bucket configurations from CloudFormation's shape into
-// the API's where they differ by more than case. Nothing here changes its
-// argument.
+// This file converts bucket configurations from CloudFormation's structure to the S3 API's, where
+// the two differ by more than the case of their names. The conversions work on copies, and leave
+// the template's properties unchanged.
 
-// moves maps an object's keys to their slash-separated paths in the API.
+// moves maps a key in the template to its path in the API, such as ExpirationInDays to
+// Expiration/Days.
 type moves map[string]string
 
 // apply returns a copy of v with its keys moved.
@@ -93,7 +94,8 @@ func lifecycleRule(v any) any {
 		return v
 	}
 	if e := o.Object("Expiration"); e.Len() > 1 && text(e, "ExpiredObjectDeleteMarker") == "false" {
-		e.Delete("ExpiredObjectDeleteMarker") // S3 rejects it in combination with other expiration fields
+		// S3 rejects this field together with Days or Date, even if it is false.
+		e.Delete("ExpiredObjectDeleteMarker")
 	}
 	f := filter(o, "Prefix", "ObjectSizeGreaterThan", "ObjectSizeLessThan")
 	if f == nil {
@@ -136,7 +138,7 @@ func loggingStatus(v any) any {
 	}
 	l := moves{"DestinationBucketName": "TargetBucket", "LogFilePrefix": "TargetPrefix"}.apply(o).(*value.Object)
 	if !l.Has("TargetPrefix") {
-		l.Set("TargetPrefix", "") // required by the API
+		l.Set("TargetPrefix", "") // S3 requires a prefix, even an empty one
 	}
 	return value.NewObject("LoggingEnabled", l)
 }
@@ -195,11 +197,12 @@ func replicationRule(v any) any {
 		if and := f.Object("And"); and != nil {
 			out.Object("Filter").Set("And", moves{"TagFilters": "Tags"}.apply(and))
 		}
-		// The API requires this with a filter; CloudFormation supplies a default.
+		// S3 requires DeleteMarkerReplication and Priority in a rule that has a filter.
+		// CloudFormation supplies defaults, so do the same.
 		if !out.Has("DeleteMarkerReplication") {
 			out.Set("DeleteMarkerReplication", value.NewObject("Status", "Disabled"))
 		}
-		if !out.Has("Priority") { // also required with a filter
+		if !out.Has("Priority") {
 			out.Set("Priority", value.Int(0))
 		}
 	} else if !out.Has("Prefix") {

@@ -17,11 +17,12 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// putBucketTags applies the template's tags and keeps every tag that the previous
-// template did not declare: S3 rejects a tag set that omits an aws: tag.
+// putBucketTags applies the template's tags to a bucket. PutBucketTagging replaces all tags, and
+// fails if an existing aws: tag is left out, so the live tags are read first. Only tags that were
+// dropped from the template are removed.
 //
-// After a create the read also shows who created the bucket, because in us-east-1
-// CreateBucket succeeds for a bucket that the account already has.
+// After a create, it also checks the ownership tag, because in us-east-1 CreateBucket succeeds for
+// a bucket that the account already has.
 func putBucketTags(ctx context.Context, r *provider.Request, declared map[string]string) error {
 	live, err := bucketTags(ctx, r, r.PhysicalID)
 	if err != nil && !provider.AccessDenied(err) {
@@ -48,13 +49,16 @@ func putBucketTags(ctx context.Context, r *provider.Request, declared map[string
 	default:
 		_, err = S3Client(r.Session).PutBucketTagging(ctx, &s3.PutBucketTaggingInput{Bucket: &r.PhysicalID, Tagging: &types.Tagging{TagSet: bucketTagSet(wanted)}})
 	}
-	if provider.HasCode(err, "BadRequest") && strings.Contains(err.Error(), "(ABAC) enabled") { // ABAC stays enabled after AbacStatus is removed from the template
+	// The bucket can have ABAC enabled although the template does not say so, because removing
+	// AbacStatus does not disable it.
+	if provider.HasCode(err, "BadRequest") && strings.Contains(err.Error(), "(ABAC) enabled") {
 		return tagABACBucket(ctx, r, declared, removed)
 	}
 	return err
 }
 
-// tagABACBucket uses S3 Control: a bucket with ABAC enabled rejects PutBucketTagging.
+// tagABACBucket updates tags through the S3 Control API, because a bucket with attribute-based
+// access control (ABAC) enabled rejects PutBucketTagging.
 func tagABACBucket(ctx context.Context, r *provider.Request, tags map[string]string, removed []string) (err error) {
 	c := provider.Client(r.Session, s3control.NewFromConfig, func(o *s3control.Options) {
 		if o.BaseEndpoint != nil {

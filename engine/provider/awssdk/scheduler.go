@@ -28,8 +28,8 @@ var (
 	updateScheduleInput = provider.Bind[scheduler.UpdateScheduleInput](provider.ID("Name"))
 )
 
-// A schedule is identified by its name, which is unique within its group. Every call needs both,
-// and Cloud Control does not support groups.
+// A schedule is identified by its name, which is unique within its group. Every call needs the name
+// and the group, and Cloud Control does not support groups.
 func schedule() provider.Resource {
 	group := func(r *provider.Request) *string { return optional(text(r.Properties, "GroupName")) }
 	get := func(ctx context.Context, r *provider.Request) (*scheduler.GetScheduleOutput, error) {

@@ -92,8 +92,8 @@ func secret() provider.Resource {
 			return err
 		},
 		Gone: secretGone,
-		// The create's client token becomes the first version ID. A secret without a value has no
-		// version, so the ownership tag is also checked.
+		// Recognize the secret by the create's client token, which becomes the ID of its first
+		// version. A secret without a value has no version, so also check the ownership tag.
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			out, err := secretsClient(r.Session).DescribeSecret(ctx, &secretsmanager.DescribeSecretInput{SecretId: aws.String(text(r.Properties, "Name"))})
 			if provider.HasCode(err, secretGone...) || err == nil && out.DeletedDate != nil {
@@ -122,8 +122,8 @@ func secret() provider.Resource {
 	}
 }
 
-// readSecret returns the same model as Cloud Control, whose handler also requires access
-// to the secret's value.
+// readSecret returns the same properties as a Cloud Control read. It is used instead because Cloud
+// Control also requires permission to read the secret's value.
 func readSecret(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	out, err := secretsClient(r.Session).DescribeSecret(ctx, &secretsmanager.DescribeSecretInput{SecretId: &r.PhysicalID})
 	if err != nil {

@@ -13,9 +13,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// deployedVersion is the attribute that stores the ID of the secret version that was last deployed.
-// State masks NoEcho values, so a change to such a value is detected by comparing it with that
-// version. The current version would differ after every rotation.
+// deployedVersion is the attribute that stores the ID of the secret version that the last deploy
+// wrote. State masks NoEcho values, so the only way to tell whether such a value changed is to
+// compare it with that version. The secret's current version cannot be used, because rotation
+// changes it.
 const deployedVersion = "cdkd-action:version"
 
 func versionAttributes(r *provider.Request, versionID *string) *value.Object {
@@ -25,7 +26,8 @@ func versionAttributes(r *provider.Request, versionID *string) *value.Object {
 	return value.NewObject(deployedVersion, *versionID)
 }
 
-// nextSecretValue returns the value that an update must write, or nil if its source is unchanged.
+// nextSecretValue returns the value that an update must write, or nil if SecretString and
+// GenerateSecretString are unchanged.
 func nextSecretValue(ctx context.Context, r *provider.Request, d provider.Diff) (*string, error) {
 	switch {
 	case d.Changed("GenerateSecretString") && r.Properties.Has("GenerateSecretString"):
@@ -50,8 +52,9 @@ func nextSecretValue(ctx context.Context, r *provider.Request, d provider.Diff) 
 	return in.SecretString, nil
 }
 
-// sameGenerator reports whether GenerateSecretString is in fact unchanged, and differs from state
-// only because state masks NoEcho values.
+// sameGenerator reports whether GenerateSecretString only appears to have changed. If
+// SecretStringTemplate contains a NoEcho value, state masks it, so it always differs from the
+// template. sameGenerator compares its fields with the deployed secret instead.
 func sameGenerator(ctx context.Context, r *provider.Request) (bool, error) {
 	const template = "SecretStringTemplate"
 	old, wanted := r.Previous.Object("GenerateSecretString"), r.Properties.Object("GenerateSecretString")
@@ -70,7 +73,8 @@ func sameGenerator(ctx context.Context, r *provider.Request) (bool, error) {
 	if err != nil {
 		return false, nil
 	}
-	// Later versions have more fields: a target attachment adds the database's address.
+	// Ignore the generated password. If the deployed version was not available, also ignore extra
+	// fields, such as the database address that a SecretTargetAttachment adds.
 	return !slices.ContainsFunc(provider.Compare(stored, fields).Properties(), func(name string) bool {
 		return name != text(wanted, "GenerateStringKey") && (exact || fields.Has(name))
 	}), nil

@@ -91,8 +91,9 @@ func getNamespace(ctx context.Context, r *provider.Request) (*types.Namespace, e
 	return out.Namespace, nil
 }
 
-// namespace is the definition shared by all namespace types. A namespace is identified by its ID,
-// which only the create operation's status reports. Its services must be deleted first.
+// namespace is the definition shared by all namespace types. A namespace is identified by its ID.
+// The create call returns only an operation ID, so the namespace's ID comes from GetOperation. Its
+// services must be deleted first.
 func namespace(typ string, create, change provider.Input, begin, alter func(ctx context.Context, r *provider.Request) (operation *string, err error)) provider.Resource {
 	return provider.Resource{
 		Type:    typ,
@@ -101,7 +102,8 @@ func namespace(typ string, create, change provider.Input, begin, alter func(ctx 
 		Tags:    cloudMapTags("namespace"),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			operation, err := operationID(begin(ctx, r))
-			// An earlier attempt with this token already created it.
+			// If the existing namespace has this request's token, an earlier attempt of this create
+			// produced it.
 			if taken, ok := errors.AsType[*types.NamespaceAlreadyExists](err); ok && r.Token != "" && aws.ToString(taken.CreatorRequestId) == r.Token && taken.NamespaceId != nil {
 				return provider.Created{PhysicalID: *taken.NamespaceId}, nil
 			}
@@ -148,7 +150,8 @@ func namespace(typ string, create, change provider.Input, begin, alter func(ctx 
 			}
 			props, err := cloudMapProps(ctx, r, n, n.Arn)
 			if err == nil && r.Properties.Has("Vpc") {
-				props.Set("Vpc", r.Properties.Value("Vpc")) // Cloud Map does not return the VPC
+				// Keep the value from state, because Cloud Map does not return the VPC.
+				props.Set("Vpc", r.Properties.Value("Vpc"))
 			}
 			return props, err
 		},

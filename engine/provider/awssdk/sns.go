@@ -31,7 +31,8 @@ var (
 		provider.JSON("DataProtectionPolicy"),
 		provider.Finish(func(r *provider.Request, in *sns.CreateTopicInput) error {
 			if in.Attributes["FifoTopic"] == "false" {
-				delete(in.Attributes, "FifoTopic") // rejected on a standard topic
+				// SNS rejects this attribute for a standard topic, even if it is false.
+				delete(in.Attributes, "FifoTopic")
 			}
 			return nil
 		}))
@@ -43,11 +44,12 @@ var (
 	}
 )
 
-// An attribute is a property that is set by a call of its own.
+// An attribute is a property of an SNS topic or subscription that is set with its own API call.
+// reset is the value to send when the template drops the property.
 type attribute struct{ property, reset string }
 
-// CreateTopic returns an existing topic with the same name and attributes. Updates need one call
-// per attribute.
+// A topic is identified by its ARN. If a topic with the same name and attributes already exists,
+// CreateTopic returns it instead of failing. An update needs one call per attribute.
 func topic() provider.Resource {
 	return provider.Resource{
 		Type:   "AWS::SNS::Topic",
@@ -89,9 +91,9 @@ func topic() provider.Resource {
 	}
 }
 
-// deleteTopic disables the archive of a topic if SNS refuses the delete because of it. The
-// properties cannot predict that, because a topic keeps its ArchivePolicy after it is removed from
-// the template.
+// deleteTopic deletes a topic. If SNS refuses because the topic has an ArchivePolicy, deleteTopic
+// clears the policy and tries again. The properties in state do not show when that is needed,
+// because a topic keeps its ArchivePolicy after the template drops it.
 func deleteTopic(ctx context.Context, r *provider.Request) error {
 	in := &sns.DeleteTopicInput{TopicArn: &r.PhysicalID}
 	_, err := snsClient(r.Session).DeleteTopic(ctx, in)
@@ -130,9 +132,10 @@ func lookupTopic(ctx context.Context, r *provider.Request) (*provider.Holder, er
 	return withTags(h, tagMap(out.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value }), nil)
 }
 
-// reuseTopic reuses a retained topic and applies the desired attributes. CreateTopic rejects an
-// existing topic whose attributes or tags differ, and the ownership tag of an earlier create always
-// differs.
+// reuseTopic handles a CreateTopic that failed because the topic exists with other attributes or
+// tags. That always happens for a topic retained by an earlier deploy, because each create sets a
+// different ownership tag. If the stack may reuse the topic, reuseTopic applies the desired
+// attributes to it.
 func reuseTopic(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	named := *r
 	named.Name = text(r.Properties, "TopicName")
@@ -144,7 +147,8 @@ func reuseTopic(ctx context.Context, r *provider.Request, refusal error) (provid
 		return provider.Created{}, errCreatedConcurrently(refusal)
 	}
 	if h.Tags[provider.OwnerTagKey] == "" {
-		// The topic has no ownership tag, so repeat the create without one.
+		// The existing topic has no ownership tag, which may be the only difference. Repeat the
+		// create without that tag.
 		in, err := createTopicInput.Input(r)
 		if err != nil {
 			return provider.Created{}, err
@@ -235,7 +239,8 @@ func loggingChanges(previous, props *value.Object) (map[string]string, error) {
 	}
 	had, err := loggingOf(previous)
 	if err != nil {
-		return want, nil // invalid previous settings were never applied
+		// The previous settings are invalid, so they were never applied and need no reset.
+		return want, nil
 	}
 	for name, v := range had {
 		for _, m := range loggingMembers {
@@ -301,7 +306,9 @@ func putInlineSubscriptions(ctx context.Context, r *provider.Request) error {
 		for _, s := range page.Subscriptions {
 			e := endpoint{aws.ToString(s.Protocol), aws.ToString(s.Endpoint)}
 			if !slices.Contains(removed, e) || !isARN(aws.ToString(s.SubscriptionArn)) {
-				continue // an unconfirmed subscription has no ARN, and expires
+				// Skip subscriptions that stay. Also skip those pending confirmation, which have no
+				// ARN and expire by themselves.
+				continue
 			}
 			if _, err := client.Unsubscribe(ctx, &sns.UnsubscribeInput{SubscriptionArn: s.SubscriptionArn}); err != nil {
 				return err

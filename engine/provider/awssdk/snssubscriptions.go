@@ -17,8 +17,8 @@ import (
 // noValue marks an attribute that rejects an empty string and is reset by omitting the value.
 const noValue = "\x00"
 
-// subscriptionDefaults lists the attributes in the order they must be set: the scope determines how
-// the filter policy is interpreted.
+// subscriptionDefaults lists the attributes in the order they must be set: FilterPolicyScope
+// determines how FilterPolicy is interpreted.
 var subscriptionDefaults = []attribute{
 	{"FilterPolicyScope", "MessageAttributes"}, {"FilterPolicy", "{}"}, {"DeliveryPolicy", ""}, {"RawMessageDelivery", "false"},
 	{"RedrivePolicy", noValue}, {"ReplayPolicy", noValue}, {"SubscriptionRoleArn", ""},
@@ -28,7 +28,7 @@ var subscribeInput = provider.Bind[sns.SubscribeInput](
 	provider.Bag("Attributes", "DeliveryPolicy", "FilterPolicy", "FilterPolicyScope", "RawMessageDelivery",
 		"RedrivePolicy", "ReplayPolicy", "SubscriptionRoleArn"),
 	provider.Finish(func(r *provider.Request, in *sns.SubscribeInput) error {
-		in.ReturnSubscriptionArn = true // even if the subscription is unconfirmed
+		in.ReturnSubscriptionArn = true // return the ARN even while confirmation is pending
 		return nil
 	}))
 
@@ -72,7 +72,9 @@ func subscription() provider.Resource {
 		},
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			order := slices.Clone(subscriptionDefaults)
-			if text(r.Properties, "FilterPolicyScope") != "MessageBody" { // set the policy first: SNS rejects scope MessageAttributes while a nested policy is set
+			// Set FilterPolicy before FilterPolicyScope. SNS rejects a switch to the
+			// MessageAttributes scope while the old policy has nested keys.
+			if text(r.Properties, "FilterPolicyScope") != "MessageBody" {
 				slices.Reverse(order[:2])
 			}
 			for _, a := range order {
@@ -206,7 +208,9 @@ func topicPolicy() provider.Resource {
 				return nil, err
 			}
 			if isDefaultTopicPolicy(out.Attributes["Policy"]) && !strings.Contains(document(r.Properties, "PolicyDocument"), defaultPolicyID) {
-				return nil, provider.ErrNotFound // the default policy counts as deleted
+				// A topic always has a policy. If it has the default policy, the stack's policy has
+				// been removed.
+				return nil, provider.ErrNotFound
 			}
 			return value.NewObject("Topics", list(t), "PolicyDocument", parsed(out.Attributes["Policy"])), nil
 		},

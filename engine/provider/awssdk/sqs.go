@@ -19,7 +19,8 @@ func sqsClient(s *provider.Session) *sqs.Client { return provider.Client(s, sqs.
 
 func sqsResources() []provider.Resource { return []provider.Resource{queue(), queuePolicy()} }
 
-// The not-found codes of the query protocol and the JSON protocol.
+// queueGone lists the error codes for a missing queue, in SQS's query protocol and its JSON
+// protocol.
 var queueGone = []string{"AWS.SimpleQueueService.NonExistentQueue", "QueueDoesNotExist"}
 
 // queueAttributes lists the updatable properties that the API takes in its Attributes map.
@@ -35,7 +36,8 @@ var (
 		provider.Bag("Attributes", append(slices.Clone(queueAttributes), "FifoQueue")...),
 		provider.Finish(func(r *provider.Request, in *sqs.CreateQueueInput) error {
 			if in.Attributes["FifoQueue"] == "false" {
-				delete(in.Attributes, "FifoQueue") // rejected on a standard queue
+				// SQS rejects this attribute for a standard queue, even if it is false.
+				delete(in.Attributes, "FifoQueue")
 			}
 			return nil
 		}))
@@ -48,8 +50,9 @@ var (
 		provider.Bag("Attributes", queueAttributes...),
 		defaults("AWS::SQS::Queue"),
 		provider.Finish(func(r *provider.Request, in *sqs.SetQueueAttributesInput) error {
-			// A queue has one kind of encryption. Setting a key turns the SQS-managed kind
-			// off, and clearing the key does not turn it back on.
+			// A queue uses either a KMS key or SQS-managed encryption. Setting a key turns
+			// SQS-managed encryption off, but clearing the key does not turn it back on, so do that
+			// explicitly.
 			switch {
 			case r.Properties.Has("SqsManagedSseEnabled"):
 			case text(r.Properties, "KmsMasterKeyId") != "":
@@ -61,8 +64,8 @@ var (
 		}))
 )
 
-// A queue is identified by its URL. CreateQueue returns an existing queue with the same name and
-// attributes.
+// A queue is identified by its URL. If a queue with the same name and attributes already exists,
+// CreateQueue returns it instead of failing.
 func queue() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::SQS::Queue",
@@ -112,7 +115,9 @@ func queue() provider.Resource {
 	}
 }
 
-// reuseQueue reuses a retained queue and applies the desired attributes.
+// reuseQueue handles a CreateQueue that failed because the queue exists with other attributes. If
+// the stack owns the queue, for example because an earlier deploy retained it, reuseQueue applies
+// the desired attributes.
 func reuseQueue(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	named := *r
 	named.Name = text(r.Properties, "QueueName")
@@ -206,7 +211,8 @@ func lookupQueue(ctx context.Context, r *provider.Request) (*provider.Holder, er
 	return withTags(h, nonNilTags(tags.Tags), nil)
 }
 
-// A queue policy is an attribute of the queues it names, and is identified by the first of them.
+// A queue policy is an attribute of the queues it names, and is identified by the first queue's
+// URL.
 func queuePolicy() provider.Resource {
 	set := func(ctx context.Context, r *provider.Request, urls []string, policy string) error {
 		return forEach(ctx, urls, func(ctx context.Context, url string) error {

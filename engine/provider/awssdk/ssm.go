@@ -25,7 +25,8 @@ var (
 		provider.Skip("Tags"),
 		defaults("AWS::SSM::Parameter"),
 		provider.Finish(func(r *provider.Request, in *ssm.PutParameterInput) error {
-			// Overwrite replaces any parameter with the name, so use only the name from state.
+			// With Overwrite, PutParameter replaces whichever parameter has the name. Use the name
+			// in state, so that an update cannot overwrite another parameter.
 			in.Name, in.Overwrite = &r.PhysicalID, aws.Bool(true)
 			if advanced := string(types.ParameterTierAdvanced); r.Stays != nil && text(r.Previous, "Tier") == advanced && text(r.Properties, "Tier") != advanced {
 				r.Stays("it remains in the paid Advanced tier: Systems Manager cannot downgrade a parameter to Standard")
@@ -52,7 +53,8 @@ func ssmTags(kind types.ResourceTypeForTagging) provider.Tags {
 	}
 }
 
-// ssmHolder returns a Holder function that looks up the Name property.
+// ssmHolder returns a function that finds the existing parameter or document with the name in the
+// Name property.
 func ssmHolder(kind types.ResourceTypeForTagging) func(context.Context, *provider.Request) (*provider.Holder, error) {
 	return func(ctx context.Context, r *provider.Request) (*provider.Holder, error) {
 		name := text(r.Properties, "Name")

@@ -44,8 +44,9 @@ var documentActive = &provider.Waiter{
 	},
 }
 
-// A document is identified by its name. An update creates a new default version regardless of
-// UpdateMethod. Replacement would give the same content but lose the sharing permissions.
+// A document is identified by its name. An update always creates a new default version, even if
+// UpdateMethod is Replace. Replacing the document would give the same content, but lose its sharing
+// permissions.
 func ssmDocument() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::SSM::Document",
@@ -104,6 +105,7 @@ func updateDocument(ctx context.Context, r *provider.Request, d provider.Diff) (
 
 var deleteDocumentInput = provider.Bind[ssm.DeleteDocumentInput](provider.Only(), provider.ID("Name"),
 	provider.Finish(func(r *provider.Request, in *ssm.DeleteDocumentInput) error {
-		in.Force = text(r.Properties, "DocumentType") == "ApplicationConfigurationSchema" // required for this type
+		// SSM deletes a document of this type only if Force is set.
+		in.Force = text(r.Properties, "DocumentType") == "ApplicationConfigurationSchema"
 		return nil
 	}))

@@ -27,8 +27,8 @@ var (
 		defaults("AWS::StepFunctions::StateMachine"))
 )
 
-// A state machine is identified by its ARN. CreateStateMachine returns an existing state machine
-// with the same name and definition.
+// A state machine is identified by its ARN. If one with the same name and definition already
+// exists, CreateStateMachine returns it instead of failing.
 func stateMachine() provider.Resource {
 	return provider.Resource{
 		Type:    "AWS::StepFunctions::StateMachine",
@@ -121,7 +121,8 @@ func lookupMachine(ctx context.Context, r *provider.Request) (*provider.Holder, 
 	return withTags(h, tagMap(tags.Tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value }), nil)
 }
 
-// reuseStateMachine reuses a retained state machine and applies the desired properties.
+// reuseStateMachine handles StateMachineAlreadyExists. If the stack owns the state machine, for
+// example because an earlier deploy retained it, reuseStateMachine applies the desired properties.
 func reuseStateMachine(ctx context.Context, r *provider.Request, refusal error) (provider.Created, error) {
 	named := *r
 	named.Name = text(r.Properties, "StateMachineName")

@@ -50,7 +50,8 @@ func definitionFromS3(ctx context.Context, r *provider.Request) (string, error) 
 	if err != nil {
 		return "", fmt.Errorf("read the definition at s3://%s/%s: %w", *in.Bucket, *in.Key, err)
 	}
-	// Substitute first: a placeholder can stand where only a number is valid.
+	// Substitute before parsing, because an unquoted placeholder, such as one for a number, is not
+	// valid JSON.
 	raw = []byte(substituted(string(raw), r.Properties.Object("DefinitionSubstitutions")))
 	if json.Valid(raw) {
 		return string(raw), nil
@@ -83,8 +84,9 @@ func keepDatesAsText(n *yaml.Node) {
 
 var placeholder = regexp.MustCompile(`\$\{[^{}]+\}`)
 
-// substituted replaces ${name} by the substitution of that name. Other
-// placeholders stay: they may mean something to the definition.
+// substituted replaces each ${name} in a state machine definition with its value from
+// DefinitionSubstitutions. Placeholders without a value are left as they are, because they may be
+// literal text in the definition.
 func substituted(definition string, by *value.Object) string {
 	return placeholder.ReplaceAllStringFunc(definition, func(found string) string {
 		if v, ok := by.Get(found[2 : len(found)-1]); ok {

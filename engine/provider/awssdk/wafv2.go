@@ -105,8 +105,9 @@ func withLockToken(ctx context.Context, r *provider.Request, change func(live *w
 	}
 }
 
-// addedByShield reports whether a rule is Shield Advanced's automatic DDoS mitigation,
-// and the template has no copy of it. An update keeps that rule, and it is not drift.
+// addedByShield reports whether Shield Advanced added a rule to the web ACL for automatic DDoS
+// mitigation, and the template does not declare that rule. Updates keep such a rule, and reads do
+// not report it as drift.
 func addedByShield(r *provider.Request, rule types.Rule) bool {
 	name := aws.ToString(rule.Name)
 	return strings.HasPrefix(name, "ShieldMitigationRuleGroup_") && !slices.Contains(keysIn(r.Properties.List("Rules"), "Name"), name)

@@ -11,7 +11,9 @@ func (k *Stack) acquire(ctx context.Context, opt LockOptions) (*Lock, error) {
 	var (
 		attempts, counted, extras int
 
-		waiting  bool // past the default retries, within opt.Wait
+		// waiting is set once the default retries are used up and the extra time in opt.Wait has
+		// begun.
+		waiting  bool
 		deadline time.Time
 		reported time.Time
 	)
@@ -62,7 +64,8 @@ func (k *Stack) attempt(ctx context.Context, opt LockOptions) (*Lock, *HeldError
 	if ctx.Err() != nil {
 		return nil, nil, context.Cause(ctx)
 	}
-	// Wait for the response even after a cancel, or a lock could be written and never released.
+	// Wait for the response even if ctx is cancelled. A run that stopped waiting could have written
+	// the lock without knowing it, and would never release it.
 	writing, cancel := withResponseGrace(ctx)
 	defer cancel()
 	l, met, err := k.claim(writing, opt)
@@ -77,12 +80,15 @@ func (k *Stack) attempt(ctx context.Context, opt LockOptions) (*Lock, *HeldError
 	if ctx.Err() != nil {
 		return nil, nil, context.Cause(ctx)
 	}
-	// Record an interrupted destroy first: the expired lock is the only evidence of it, and this
-	// run may die before it holds the new lock.
+	// If the expired lock belongs to a destroy, it is the only sign that resources in state may
+	// have been deleted. Record that in pending.json before removing the lock, because this run may
+	// die before it holds the new one.
 	switch err := k.recordInterruptedDestroy(ctx, *old, met.etag); {
 	case contended(err):
 		return nil, held, nil
-	case is[*MalformedError](err), is[*VersionError](err): // only warn: repairing the unreadable object requires this lock
+	// The state file or pending.json is unreadable. Warn and continue, because the user needs the
+	// lock to repair it.
+	case is[*MalformedError](err), is[*VersionError](err):
 		opt.Warn(err.Error())
 	case err != nil:
 		return nil, nil, err
@@ -129,12 +135,15 @@ type lockConflict struct {
 	etag   ETag
 }
 
-// claim writes the lock if there is none. Otherwise it returns the existing one.
+// claim writes the lock file if there is none. If the stack is already locked, claim returns the
+// existing lock as a lockConflict.
 func (k *Stack) claim(ctx context.Context, opt LockOptions) (*Lock, *lockConflict, error) {
 	now := time.Now()
 	r := LockRecord{Owner: opt.Owner, Operation: opt.Operation, Acquired: now, Expires: now.Add(LockTTL)}
 	body := r.marshal()
-	r, _ = parseLock(body) // truncate times to milliseconds, for later comparison
+	// The lock file stores times in milliseconds. Parse it again, so that r equals the record that
+	// is later read from S3.
+	r, _ = parseLock(body)
 	etag, err := k.store.put(ctx, k.key(lockName), body, typeJSON, when(Absent))
 	if err != nil {
 		if !contended(err) && !isTransient(err) {

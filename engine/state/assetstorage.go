@@ -27,8 +27,8 @@ type AssetStorage struct {
 	ContainerRepo string
 }
 
-// AssetStorages returns the asset storage of every region that has any. If some markers are
-// unreadable, it returns the rest together with an error.
+// AssetStorages returns the asset storage of every region that has any. If it cannot read the
+// settings of some regions, it returns those of the others together with an error.
 func (s *Store) AssetStorages(ctx context.Context) ([]AssetStorage, error) {
 	var regions []string
 	err := s.list(ctx, storageFolder, "", func(key string) bool {
@@ -60,7 +60,7 @@ func (s *Store) assetStorage(ctx context.Context, region string) (*AssetStorage,
 		return nil, nil
 	}
 	if _, none := errors.AsType[*NoBucketError](err); none {
-		return nil, err // needs no added context
+		return nil, err // the error already says that the state bucket is missing
 	}
 	if err != nil {
 		return nil, fmt.Errorf("read the asset storage of %s: %w", region, err)
@@ -84,7 +84,8 @@ func (s *Store) assetStorage(ctx context.Context, region string) (*AssetStorage,
 }
 
 // AssetStorage returns a region's asset storage, or nil if it has none. It tries the region in
-// lower case, then as given, because a marker may be stored as the user typed it.
+// lower case, then as given, because the S3 key of the object that names the storage may spell the
+// region as the user typed it.
 func (s *Store) AssetStorage(ctx context.Context, region string) (*AssetStorage, error) {
 	a, err := s.assetStorage(ctx, strings.ToLower(region))
 	if a == nil && err == nil && region != strings.ToLower(region) {
@@ -93,8 +94,8 @@ func (s *Store) AssetStorage(ctx context.Context, region string) (*AssetStorage,
 	return a, err
 }
 
-// MarkAssetStorage records that a region has asset storage. Call it last: a marker implies that the
-// storage exists.
+// MarkAssetStorage writes the marker object that names a region's asset bucket and repository.
+// Create both first, because deploys assume that they exist once the marker does.
 func (s *Store) MarkAssetStorage(ctx context.Context, a AssetStorage) error {
 	body, err := value.MarshalIndent(value.NewObject("assetBucket", a.AssetBucket, "containerRepo", a.ContainerRepo,
 		"assetSupportVersion", value.Int(1), "createdAt", time.Now().UTC().Format(isoTime)))
@@ -107,7 +108,8 @@ func (s *Store) MarkAssetStorage(ctx context.Context, a AssetStorage) error {
 	return nil
 }
 
-// UnmarkAssetStorage deletes a region's marker, including its noncurrent versions.
+// UnmarkAssetStorage deletes the object that names a region's asset storage, including the object's
+// noncurrent versions.
 func (s *Store) UnmarkAssetStorage(ctx context.Context, region string) error {
 	key := storageFolder + region + ".json"
 	if err := s.remove(ctx, key); err != nil {
@@ -117,9 +119,9 @@ func (s *Store) UnmarkAssetStorage(ctx context.Context, region string) error {
 	return nil
 }
 
-// Mentions returns the keys of the state files and pending operations, under any prefix, that
-// contain one of the names. With no names it returns all their keys. An unreadable object is an
-// error, because it might contain one.
+// Mentions searches the state files and pending.json objects under every prefix, and returns the
+// keys of those whose text contains any of names. If names is empty, it returns the keys of all of
+// them. An unreadable object is an error, because it might contain a name.
 func (s *Store) Mentions(ctx context.Context, names ...string) (found []string, err error) {
 	keys, err := s.keysNamed(ctx, recordName, pendingName)
 	if err != nil || len(names) == 0 {
@@ -175,7 +177,8 @@ var base64Text = regexp.MustCompile(`[A-Za-z0-9+/]{24,}`)
 func withDecoded(body []byte) []byte {
 	out := slices.Clone(body)
 	for _, text := range base64Text.FindAll(body, -1) {
-		out, _ = base64.RawStdEncoding.AppendDecode(append(out, '\n'), text) // the match may not be base64
+		// Ignore decoding errors, because the pattern also matches text that is not base64.
+		out, _ = base64.RawStdEncoding.AppendDecode(append(out, '\n'), text)
 	}
 	return out
 }

@@ -14,11 +14,12 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 )
 
-// gatherWindow is how long the first of several changes waits for the others.
+// gatherWindow is how long a write is delayed, so that changes requested at nearly the same time
+// share one S3 request.
 const gatherWindow = 5 * time.Millisecond
 
-// A document is an object body that is cloned before each change. An empty document means that the
-// object is deleted.
+// A document is the parsed body of an S3 object that a [series] writes. It is cloned before each
+// change. If a change leaves the document empty, the object is deleted.
 type document[D any] interface {
 	clone() D
 	marshal() ([]byte, error)
@@ -34,22 +35,28 @@ type document[D any] interface {
 type series[D document[D]] struct {
 	store *Store
 	key   string
-	ctx   context.Context // used only for its values: a write continues when its caller stops waiting
+	// ctx is never cancelled, so that a write continues when its caller stops waiting.
+	ctx context.Context
 
 	mu          sync.Mutex
-	doc         D // as last written
+	doc         D // the document as it was last written or read
 	next        *round[D]
 	busy        chan struct{} // closed when the writer becomes idle; nil while idle
 	cancelWrite func()        // cancels the write in progress
-	refused     error         // the conflict that fails all later changes
+	// refused is set once a write conflicts with another process. All later changes fail with this
+	// error.
+	refused error
 
 	keepVersions atomic.Bool // keep the object's noncurrent S3 versions when it is deleted
 
 	// Owned by the writing goroutine.
-	writing    context.Context
-	etag       ETag
-	unanswered [][sha256.Size]byte // hashes of bodies whose write had no response
-	mayBeGone  bool                // a delete had no response
+	writing context.Context
+	etag    ETag
+	// unanswered holds the hash of each body that was sent without a definite response. S3 may have
+	// stored any of them.
+	unanswered [][sha256.Size]byte
+	// mayBeGone is set if a delete got no definite response, so the object may no longer exist.
+	mayBeGone bool
 }
 
 // A round holds the changes that share one write.
@@ -138,7 +145,8 @@ func (s *series[D]) end(ctx context.Context) {
 	}
 }
 
-// run writes until nothing is waiting.
+// run is the writing goroutine. It writes the queued changes in batches, and exits when the queue
+// is empty.
 func (s *series[D]) run(gather time.Duration, busy chan struct{}, done func()) {
 	defer close(busy)
 	defer done()
@@ -161,7 +169,9 @@ func (s *series[D]) run(gather time.Duration, busy chan struct{}, done func()) {
 				return err
 			})
 			if fault, ok := errors.AsType[*routine.PanicError](r.err); ok {
-				s.store.warn(fmt.Sprintf("write %s: %v", s.key, fault)) // there may be no caller to report it
+				// Report the panic here, because some callers do not wait for the result of their
+				// change.
+				s.store.warn(fmt.Sprintf("write %s: %v", s.key, fault))
 			}
 		}
 		s.mu.Lock()
@@ -190,8 +200,8 @@ func (s *series[D]) apply(doc D, edits []func(D) bool) (D, error) {
 	return next, nil
 }
 
-// write stores the document. If it conflicts with its own earlier write, whose response was lost,
-// it continues from that version.
+// write stores the document. An earlier write may have succeeded although its response was lost,
+// which makes this write conflict. In that case write retries with the ETag of the stored version.
 func (s *series[D]) write(next D) error {
 	body, err := next.marshal()
 	if err != nil {
@@ -211,7 +221,9 @@ func (s *series[D]) write(next D) error {
 		case errors.Is(readErr, errAbsent) && s.mayBeGone:
 			etag, err = s.send(next, body, Absent)
 		case readErr != nil && !errors.Is(readErr, errAbsent):
-			err = readErr // without the read, the conflict may have been with this run's own write
+			// Report the failed read instead of the conflict. A conflict stops all later writes,
+			// and this one may have been with this run's own earlier write.
+			err = readErr
 		}
 	}
 	switch {
@@ -233,7 +245,9 @@ func (s *series[D]) send(next D, body []byte, etag ETag) (ETag, error) {
 		}
 		return written, err
 	}
-	if etag == Absent { // an earlier write whose response was lost may have created the object; the conflict makes the caller check
+	// An earlier write whose response was lost may have created the object. Report a conflict, so
+	// that the caller reads the object to find out.
+	if etag == Absent {
 		return Absent, &ConflictError{Key: s.key, ETag: etag}
 	}
 	err := s.store.removeIf(s.writing, s.key, etag)
@@ -243,7 +257,9 @@ func (s *series[D]) send(next D, body []byte, etag ETag) (ETag, error) {
 	if errors.Is(err, errAbsent) {
 		err = nil
 	}
-	if name := path.Base(s.key); err == nil && !s.keepVersions.Load() && name != ledgerName && slices.Contains(withProperties[:], name) { // purge old versions that hold resource properties; those of the ledger stay, as the state file's do
+	// Noncurrent versions of the deleted object still hold resource properties, so delete them too.
+	// The create-token ledger is exempt: it keeps its versions, as the state file does.
+	if name := path.Base(s.key); err == nil && !s.keepVersions.Load() && name != ledgerName && slices.Contains(withProperties[:], name) {
 		s.store.Purge(s.writing, s.key)
 	}
 	return Absent, err

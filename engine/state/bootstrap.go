@@ -21,11 +21,13 @@ const bucketWait = 2 * time.Minute
 
 // BootstrapOptions configures Bootstrap.
 type BootstrapOptions struct {
-	Bucket    string // "": the account's default bucket
+	Bucket    string // if "", the account's default state bucket is used
 	AccountID string // the bucket's required owner
 	// Force adds the missing settings to an existing bucket. It removes none.
-	Force  bool
-	Assets bool // the bucket is for assets, and gets no versioning: nothing is overwritten, and gc must free the space
+	Force bool
+	// Assets selects the settings of an asset bucket, which has no versioning: assets are never
+	// overwritten, and deleting them with the gc command must free their space.
+	Assets bool
 }
 
 // Bootstrapped is the result of Bootstrap.
@@ -126,7 +128,8 @@ func (b *Bootstrapped) make(ctx context.Context, cfg aws.Config, opt BootstrapOp
 			return b.verify(ctx, client, opt.Assets)
 		}
 	}
-	// One successful HeadBucket does not mean that all of S3 knows a new bucket.
+	// S3 may still return 404 for a new bucket after a HeadBucket has succeeded, so retry that
+	// error.
 	err = retry.UntilVisible(retry.WithDefaultTask(ctx, retry.Task{Name: b.Bucket}),
 		func(err error) bool { return b.Created && status(err) == http.StatusNotFound },
 		func(ctx context.Context) error { return b.configure(ctx, client, opt) })
@@ -138,7 +141,8 @@ func (b *Bootstrapped) make(ctx context.Context, cfg aws.Config, opt BootstrapOp
 }
 
 func (b *Bootstrapped) create(ctx context.Context, cfg aws.Config, account string) error {
-	client := newClient(cfg, b.Region, "") // a new bucket has no expected owner
+	// Send no expected-owner header, because the bucket does not exist yet.
+	client := newClient(cfg, b.Region, "")
 	in := &s3.CreateBucketInput{Bucket: &b.Bucket}
 	if b.Region != "us-east-1" {
 		in.CreateBucketConfiguration = &types.CreateBucketConfiguration{LocationConstraint: types.BucketLocationConstraint(b.Region)}
@@ -185,7 +189,8 @@ func (b *Bootstrapped) verify(ctx context.Context, client *s3.Client, assets boo
 type Lack struct {
 	Text       string
 	Permission string // the permission that the check needs; "" if the check ran
-	forced     string // what bootstrap --force would do
+	// forced completes the advice "run bootstrap --force", for example with "to enable versioning".
+	forced string
 }
 
 // Lacks returns the bootstrap settings that the bucket is missing or that could not be checked.

@@ -152,8 +152,8 @@ func TestBootstrapExistingBucket(t *testing.T) {
 	})
 }
 
-// A partly failed bootstrap explains how to finish it. Later runs report the missing settings until
-// one is forced.
+// A bootstrap that fails after creating the bucket advises the user to run it with --force. Until
+// then, each bootstrap reports the missing settings.
 func TestForceCompletesAPartialBootstrap(t *testing.T) {
 	for op, missing := range map[string]string{"PutBucketVersioning": "versioning is disabled", "PutBucketPolicy": "no policy that denies other accounts"} {
 		t.Run(op, func(t *testing.T) {

@@ -30,7 +30,8 @@ type Account func(context.Context) (string, error)
 type Options struct {
 	Bucket string
 	Prefix string // used verbatim, even if it is "" or ends in a slash
-	// TrimPrefix ignores trailing slashes in Prefix, unless state already exists under it.
+	// TrimPrefix removes trailing slashes from Prefix, unless the bucket already has state under
+	// the untrimmed prefix.
 	TrimPrefix bool
 
 	// Version is the schema version of new state files, and the highest version that is written. It
@@ -40,8 +41,9 @@ type Options struct {
 	// Region is the bucket's region. If it is "", Open looks it up.
 	Region string
 
-	// Account is called concurrently with the region lookup. Every object request then sends the
-	// account as the expected bucket owner, unless Account is nil or fails.
+	// Account returns the account that must own the bucket. Open calls it while it looks up the
+	// region. Every object request then sends the result as the expected bucket owner, unless
+	// Account is nil or fails.
 	Account Account
 
 	// Profile is included in the commands that error messages suggest.
@@ -69,7 +71,7 @@ type Store struct {
 	warned  sync.Map // kinds of warning already issued
 	scanner scanner
 
-	downloads sync.Map // *download by Ref
+	downloads sync.Map // caches the state files that queries read, as a *download for each Ref
 
 	mu      sync.Mutex
 	exports map[string]*Exports // by region
@@ -217,7 +219,9 @@ type Wanted struct {
 	Input       string
 	Environment string // CDKD_STATE_BUCKET
 	CDKJSON     string // context.cdkd.stateBucket
-	Prefix      string // the run's state prefix; of the two default buckets, the one with objects under it is used
+	// Prefix is the run's state prefix. If both [DefaultBucket] and [LegacyBucket] exist, Resolve
+	// prefers the one that has objects under Prefix.
+	Prefix string
 }
 
 // A Choice is the bucket that Resolve selected.

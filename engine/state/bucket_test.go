@@ -300,7 +300,7 @@ func TestResolveWithoutCredentials(t *testing.T) {
 	}
 }
 
-// The S3 requests of a deploy without changes, in order.
+// A deploy without changes sends eight S3 requests, from opening the bucket to releasing the lock.
 func TestRequestsOfANoChangeDeploy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCloud(t)

@@ -15,10 +15,11 @@ const (
 	commandsKept      = 100
 )
 
-// A LoggedCommand is a change by a command that the run index cannot list: the cdkd CLI
-// knows only deploy, destroy and rollback.
+// A LoggedCommand records who changed a stack with a command other than deploy, destroy or
+// rollback. Such commands have their own log, because the index of runs is shared with the cdkd
+// CLI, which knows only those three.
 type LoggedCommand struct {
-	RunID     string   `json:"runId"` // starts with the time
+	RunID     string   `json:"runId"` // begins with the run's start time; see NewRunID
 	Command   string   `json:"command"`
 	Caller    string   `json:"caller"`
 	Resources []string `json:"resources,omitempty"` // logical IDs, as Nested/ID in a nested stack

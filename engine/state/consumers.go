@@ -44,8 +44,8 @@ func (s *Store) consumers(ctx context.Context, stack, region string, of func(nam
 	return found, nil
 }
 
-// Referrers reads the state of the wanted stacks for their references to other stacks.
-// State that is denied or malformed is skipped with a warning.
+// Referrers reads the state of the stacks that want selects, so that the caller can find their
+// references to other stacks. It skips inaccessible and malformed state files with a warning.
 func (s *Store) Referrers(ctx context.Context, want func(Ref) bool) ([]Surveyed, error) {
 	return s.QueryReferrers(ctx, Query{Stacks: want})
 }

@@ -8,8 +8,9 @@ import (
 	"time"
 )
 
-// deployTwo simulates the state operations of a two-resource deploy. It creates those whose names
-// are free or provably its own, and returns the rejected ones.
+// deployTwo simulates the state operations of deploying a queue and a topic. holders lists the
+// existing resources that already have their names. deployTwo returns the creates that were
+// rejected because the stack cannot prove that it owns such a resource.
 func deployTwo(t *testing.T, k *Stack, holders map[string]Holder) (refused map[string]*NameHeldError, lock *Lock, end func(Settlement)) {
 	t.Helper()
 	opt := lockOptions(new(notes))
@@ -56,8 +57,8 @@ func TestRunAfterACrash(t *testing.T) {
 	}
 	topic := Holder{LogicalID: "T", Type: typeTopic, Name: "shop-T", PhysicalID: "arn:aws:sns:eu-west-1:1:shop-T"}
 
-	// crash simulates a run that dies after both creates. It returns their time and the topic's
-	// tag.
+	// crash simulates a run that dies after creating both resources. It returns their creation time
+	// and the topic's ownership tag.
 	crash := func(t *testing.T, c *cloud, k *Stack) (made time.Time, tag string) {
 		r := LockRecord{Owner: "dead", Operation: "deploy", Acquired: time.Now(), Expires: at(LockTTL)}
 		c.PutObject(bucket, lockKey, r.marshal())
@@ -80,8 +81,8 @@ func TestRunAfterACrash(t *testing.T) {
 			if len(refused) != 0 {
 				t.Fatalf("refused %v; want none", refused)
 			}
-			// This run also dies before its first save. The ledger must still prove that the stack
-			// owns both resources.
+			// The second run also dies before it saves any state. The create-token ledger must
+			// still prove to a third run that the stack owns both resources.
 			lock.Release(t.Context())
 			refused, _, end := deployTwo(t, k, holders)
 			if len(refused) != 0 {

@@ -9,18 +9,19 @@ import (
 
 const (
 	// lockSilence is how long a lock must go without renewal before its holder is presumed dead:
-	// one interval, plus a margin for a slow request.
+	// one renewal interval, plus a margin for a slow request.
 	lockSilence = LockInterval + 30*time.Second
 
 	silencePoll = 10 * time.Second
 )
 
-// ReleaseDead removes the lock of a dead run, after recording the run's end time in the ledger.
-// ended is when the run's process is known to have exited. If it is zero, ReleaseDead waits until
-// the lock has missed a renewal. It does nothing if the lock is gone or has a different owner.
+// ReleaseDead removes the lock of a run that died, and reports whether it did. It first records the
+// run's end time in the create-token ledger. It does nothing if the lock is gone or does not belong
+// to owner.
 //
-// It reports whether it removed the lock. If ctx is done first, the error says when the lock
-// expires.
+// ended is when the run's process is known to have exited. If ended is zero, ReleaseDead makes sure
+// that the run is dead by waiting until the lock misses a renewal. If ctx is done first, the error
+// says when the lock expires.
 func (k *Stack) ReleaseDead(ctx context.Context, owner string, ended time.Time) (released bool, err error) {
 	defer func() {
 		if err != nil {
@@ -36,13 +37,14 @@ func (k *Stack) ReleaseDead(ctx context.Context, owner string, ended time.Time) 
 		case ctx.Err() != nil:
 		case err != nil && !isTransient(err):
 			return false, err
-		case err != nil: // transient: poll again
+		case err != nil: // the error is transient, so poll again
 		case r == nil || r.Owner != owner:
 			return false, nil
 		case !dead && !r.same(last):
 			last, since = *r, time.Now()
 		case dead || time.Since(since) >= lockSilence:
-			// Update the ledger first, while the lock still keeps other runs out.
+			// Record the dead run's end time before removing its lock, because the lock keeps other
+			// runs from writing to the create-token ledger.
 			if err := k.endDead(ctx, *r, ended); err != nil {
 				k.store.warn(err.Error())
 			}
@@ -60,8 +62,9 @@ func (k *Stack) ReleaseDead(ctx context.Context, owner string, ended time.Time) 
 	}
 }
 
-// endDead records a dead run's end time in the ledger: when its process exited or, if that is
-// unknown, when its next renewal was due. For a destroy, it also records the possible deletes.
+// endDead records a dead run's end time in the create-token ledger: when its process exited or, if
+// that is unknown, when its next lock renewal was due. If the run was a destroy, endDead also
+// records in pending.json that the stack's resources may have been deleted.
 func (k *Stack) endDead(ctx context.Context, lock LockRecord, ended time.Time) error {
 	if ended.IsZero() {
 		return errors.Join(k.abandon(ctx, &lock), k.recordInterruptedDestroy(ctx, lock, Absent))

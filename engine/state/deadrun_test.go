@@ -96,8 +96,8 @@ func TestLockIsReleasedOnlyIfItsRunIsDead(t *testing.T) {
 	}
 }
 
-// Releasing a dead run's lock records in the ledger the latest time at which that run could have
-// created a resource.
+// Releasing a dead run's lock records in the create-token ledger the latest time at which that run
+// could have created a resource.
 func TestReleasingADeadRunsLockRecordsItsEndTime(t *testing.T) {
 	const owner = "runner@gha-1-1-abcdef01:1"
 	for _, tt := range []struct {
@@ -131,7 +131,8 @@ func TestReleasingADeadRunsLockRecordsItsEndTime(t *testing.T) {
 	}
 }
 
-// Unsettled, which the post step reports, lists pending operations and unconfirmed creates.
+// Unsettled lists both the operations in pending.json and the recorded creates whose resource is
+// not in state. The Action's post step reports this list.
 func TestPendingOperationsAndUnconfirmedCreatesAreListed(t *testing.T) {
 	c, k := shop(t)
 	if open, err := k.Unsettled(t.Context()); err != nil || len(open) > 0 {

@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Own returns an error if r names a different stack than its key. It returns a *PinError if r is
-// newer than the pinned schema version, and a *MovingError if r has an incomplete move.
+// Own checks that this stack may be changed on the basis of the state r. It returns an error if r
+// names a different stack than its S3 key does, a *PinError if r has a newer schema version than
+// [Options.Version], and a *MovingError if a move of a resource between stacks is incomplete.
 func (k *Stack) Own(r *Record) error {
 	if err := cmp.Or(k.notAbovePin(r), k.notMoving(r)); err != nil {
 		return err
@@ -22,9 +23,10 @@ func (k *Stack) Own(r *Record) error {
 	return k.misplaced(k.key(recordName), r)
 }
 
-// OwnLegacy is like Own for state read from the legacy key, which has no region and so can collide
-// with the key of another stack under a different prefix. err is the error from reading r.
-// Malformed state belongs to this stack only if it names the stack.
+// OwnLegacy checks that r, read from the old-format key PREFIX/STACK/state.json, belongs to this
+// stack. That key has no region, so it can equal the key of another stack under a different prefix.
+// err is the error from reading r. Malformed state belongs to this stack only if it names the
+// stack.
 func (k *Stack) OwnLegacy(r *Record, err error) error {
 	switch {
 	case r != nil && r.StackName == k.Name, r != nil && r.StackName == "" && err == nil:
@@ -43,8 +45,9 @@ func (k *Stack) misplaced(key string, r *Record) error {
 	}
 }
 
-// Deletable returns an error if r has resources and names a different region than its key, because
-// deletes would target the wrong resources.
+// Deletable returns an error if the state r has resources and names a different region than its S3
+// key does. Delete requests go to the key's region, where the same physical IDs may belong to other
+// resources.
 func (k *Stack) Deletable(r *Record) error {
 	if r == nil || r.Region == "" || r.Region == k.Region || len(r.Resources) == 0 {
 		return nil
@@ -60,7 +63,9 @@ func (k *Stack) Deletable(r *Record) error {
 type Remains struct {
 	Journal, Ledger, Pending, Deployments, Parameters bool
 
-	old error // the error from reading the legacy state file; nil if it exists
+	// old is the result of reading the state file at the old-format key, which has no region. It is
+	// nil if that file exists, and errAbsent if this stack has none.
+	old error
 }
 
 // Remains finds the objects to delete with the state. The caller must hold the lock, so that no
@@ -73,7 +78,7 @@ func (k *Stack) Remains(ctx context.Context) (r Remains, err error) {
 			return
 		}
 		if o, err := value.ParseObject(body); err == nil && k.OwnLegacy(&Record{StackName: o.String("stackName")}, nil) != nil {
-			r.old = errAbsent // it belongs to another stack
+			r.old = errAbsent // the file belongs to another stack, so do not delete it
 		}
 	})
 	found, err := k.Presence(ctx)
@@ -83,13 +88,13 @@ func (k *Stack) Remains(ctx context.Context) (r Remains, err error) {
 	return r, err
 }
 
-// Delete removes a stack's state and related objects, and stops at the first failure. The
-// create-token ledger goes first, because its proofs of ownership must not outlive the state. The
-// deployment record, state file, legacy state file, parameters, rollback journal and pending
-// operations follow. A journal that cannot be parsed is kept, because its resources may still
-// exist.
+// Delete removes a stack's state and related objects, and stops at the first failure. read is the
+// state file's expected ETag, or Absent if there was none.
 //
-// read is the state file's expected ETag, or Absent if there was none.
+// The create-token ledger is deleted first, so that a later stack of the same name cannot use it to
+// adopt resources. Then come the deployment record, state file, old-format state file, parameters,
+// rollback journal and pending operations. A journal that cannot be parsed is kept, because the
+// resources that it lists may still exist.
 func (k *Stack) Delete(ctx context.Context, read ETag) error {
 	r, err := k.Remains(ctx)
 	if err != nil {
@@ -126,12 +131,16 @@ func (k *Stack) delete(ctx context.Context, read ETag, found Remains, unread boo
 			return err
 		}
 	}
-	if found.Deployments { // delete deployed.json before the state file: left alone by a crash, it would suggest that the state was lost
+	// Delete deployed.json before the state file. If a crash left deployed.json without a state
+	// file, the next run would conclude that the state was lost.
+	if found.Deployments {
 		if err := k.store.remove(ctx, k.key(deploymentsName)); err != nil && !is[*AccessError](err) {
 			return err
 		}
 	}
-	if read != Absent && read != Legacy { // otherwise nothing exists at this key
+	// If the state was absent, or was read from the old-format key without a region, there is
+	// nothing to delete at the current key.
+	if read != Absent && read != Legacy {
 		err = k.store.removeIf(ctx, k.key(recordName), read)
 	}
 	if errors.Is(err, errUnsupported) {
@@ -177,16 +186,18 @@ func (k *Stack) delete(ctx context.Context, read ETag, found Remains, unread boo
 	return nil
 }
 
-// Vacate saves the list of retained resources, even if it is empty, and releases the stack's name
-// in the registry. Call it after Delete, with the lock still held. Rerunning the command would
-// repeat neither step, so the second is attempted even if the first fails. Show its error to the
-// user.
+// Vacate completes the removal of a stack. It saves the list of retained resources, even if it is
+// empty, and releases the stack's name in the stack registry. Call it after Delete, with the lock
+// still held, and show its error to the user.
+//
+// The name is released even if saving the list fails, because rerunning the command repeats neither
+// step.
 func (k *Stack) Vacate(ctx context.Context, kept []Kept, g *Registry) error {
 	return errors.Join(k.RetainLast(ctx, kept), g.Release(ctx))
 }
 
-// HandOver is like Vacate for a stack whose resources pass to another owner. It empties the
-// retained list, so that this stack cannot adopt them again.
+// HandOver is like Vacate for a stack whose resources pass to another owner. It empties the list of
+// retained resources, so that this stack cannot adopt them again.
 func (k *Stack) HandOver(ctx context.Context, g *Registry) error {
 	return errors.Join(k.RetainNothing(ctx), g.Release(ctx))
 }

@@ -22,13 +22,13 @@ type Origin struct {
 	PullRequest int    `json:"pullRequest,omitempty"`
 	RunURL      string `json:"runUrl,omitempty"`
 
-	// Earlier releases ignore these, and drop them when they write the record.
-	RepositoryID    string `json:"repositoryId,omitempty"` // survives a rename
+	// Older releases ignore the following fields, and drop them when they rewrite deployed.json.
+	RepositoryID    string `json:"repositoryId,omitempty"` // stays the same if the repository is renamed
 	BehaviorVersion int    `json:"behaviorVersion,omitempty"`
 }
 
-// OtherRepository reports whether two origins are in different repositories. If either lacks
-// the ID it compares their names, which also differ after a rename.
+// OtherRepository reports whether two deploys came from different repositories. If either lacks a
+// RepositoryID it compares the names, so a renamed repository then counts as a different one.
 func (o Origin) OtherRepository(other Origin) bool {
 	if o.RepositoryID != "" && other.RepositoryID != "" {
 		return o.RepositoryID != other.RepositoryID
@@ -53,7 +53,7 @@ type Deployment struct {
 	Origin
 	RunID      string            `json:"runId"`
 	StartedAt  time.Time         `json:"startedAt"`
-	PlanDigest string            `json:"planDigest,omitempty"` // of the approved plan
+	PlanDigest string            `json:"planDigest,omitempty"` // the hash of the approved plan
 	Outcome    DeploymentOutcome `json:"outcome"`
 	Unchanged  bool              `json:"unchanged,omitempty"` // the plan had no changes
 }
@@ -89,9 +89,9 @@ func (d Deployments) find(matches func(Deployment) bool) *Deployment {
 	return nil
 }
 
-// With returns the record with a new deploy added and old ones dropped. Deploys with and without
-// changes are limited separately, to the same number. The entries that LatestCommit and
-// LatestSuccess return are always kept.
+// With returns a copy of d with latest added and the oldest deploys dropped. It keeps 20 deploys
+// with changes and 20 without. The entries that LatestCommit and LatestSuccess return are always
+// kept.
 func (d Deployments) With(latest Deployment) Deployments {
 	next := Deployments{ReviewKey: d.ReviewKey, Entries: []Deployment{latest}}
 	if next.ReviewKey == "" {

@@ -9,7 +9,7 @@ import (
 // A VersionError means that an object has a schema version that this engine does not support.
 type VersionError struct {
 	Key        string
-	Found      string // as written
+	Found      string // the version that the object declares
 	Understood string // such as "1 to 11"
 
 	isNewer bool
@@ -32,7 +32,7 @@ const CodeMalformed = "STATE_RESOURCES_MALFORMED"
 type MalformedError struct {
 	Key      string
 	Problems []string
-	// Hint, if set, replaces the default remedy.
+	// Hint, if set, replaces the default advice that Remedy returns.
 	Hint string
 }
 
@@ -107,7 +107,7 @@ func (e *AccessError) Remedy() string {
 // A NoBucketError means that there is no state bucket.
 type NoBucketError struct {
 	Bucket string
-	Legacy string // the older default name, when both were looked for
+	Legacy string // the old per-region bucket name, if that bucket was also not found
 }
 
 func (e *NoBucketError) Error() string {
@@ -158,7 +158,7 @@ func (e *RequestError) Error() string {
 
 func (e *RequestError) Unwrap() error { return e.Err }
 
-// Remedy returns the cause's remedy if it has one, otherwise general advice.
+// Remedy returns the advice of the wrapped error if it has any, and general advice otherwise.
 func (e *RequestError) Remedy() string {
 	if cause, known := errors.AsType[interface {
 		error

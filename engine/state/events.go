@@ -102,11 +102,13 @@ type RunOptions struct {
 	ID      string    // from NewRunID
 	Command string    // deploy, destroy or rollback
 	Engine  string    // name/version
-	Start   time.Time // zero: now
-	Caller  string    // stored as the reason of RunStarted, since cdkd's format has no field for it
+	Start   time.Time // if zero, the current time is used
+	// Caller identifies who started the run. It is stored as the Reason of the RunStarted event,
+	// because cdkd's format has no field for it.
+	Caller string
 
-	// Index, from RunIndex, and Histories, from Presence, are optional. They let Finish write
-	// without reading first.
+	// Index and Histories are optional results of earlier calls to [Stack.RunIndex] and
+	// [Stack.Presence]. They let Finish update the index of runs without reading it first.
 	Index     *RunIndex
 	Histories []string
 }
@@ -163,7 +165,7 @@ func (r *Run) Emit(e Event) {
 		return
 	}
 	r.finished = e.EventType == RunFinished
-	enc := json.NewEncoder(&r.body) // ends with a newline
+	enc := json.NewEncoder(&r.body) // Encode ends each event with a newline
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(e); err != nil {
 		return // an event has only strings and numbers, so encoding cannot fail
@@ -194,7 +196,9 @@ func (r *Run) Finish(ctx context.Context, result string, counts *Counts, failure
 	case <-r.over:
 	case <-time.After(eventGrace):
 	}
-	r.abort() // the final save covers any aborted write
+	// Cancel any background write that is still in progress. The save below writes the whole
+	// history.
+	r.abort()
 	<-r.over
 	var wg routine.Group
 	var saveErr error

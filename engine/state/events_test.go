@@ -65,7 +65,7 @@ func TestRunEventsAreWrittenInBatches(t *testing.T) {
 		name  string
 		emit  int // events after RunStarted
 		after time.Duration
-		want  int // writes of the history by then
+		want  int // how many times the events have been written after that delay
 	}{
 		{"not before two seconds", 10, 1999 * time.Millisecond, 0},
 		{"two seconds after an event", 10, 2 * time.Second, 1},
@@ -139,7 +139,8 @@ func TestFinishUsesThePrefetchedIndex(t *testing.T) {
 		t.Errorf("requests %q; want three", got)
 	}
 
-	late.ID = id(21) // its index was read before the run above finished
+	// This run's copy of the index is stale, because it was read before run 20 finished.
+	late.ID = id(21)
 	k.StartRun(t.Context(), late).Finish(t.Context(), Succeeded, nil, nil)
 	runs, err := allRuns(t, k)
 	if err != nil {

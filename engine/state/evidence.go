@@ -14,18 +14,19 @@ import (
 
 // A Holder is an existing resource that has the name that a create would use.
 type Holder struct {
-	LogicalID, Type string // identify the resource that the stack wants to create
+	LogicalID, Type string // the logical ID and type of the resource to create
 	Name            string // the physical name
 	Declared        bool   // the template declares the name
 
 	PhysicalID string
 	Created    time.Time // zero if the service does not report it, or access is denied
 	OwnerTag   string    // the value of its ownership tag, "" when it has none
-	// CompareTag requires a retained resource to still have the tag with which it was retained.
+	// CompareTag makes the match with the stack's retained resources stricter: OwnerTag must equal
+	// the ownership tag that the resource had when the stack retained it.
 	CompareTag bool
 }
 
-// A Proof is a kind of evidence that a Holder belongs to the stack.
+// A Proof is a kind of evidence that an existing resource belongs to the stack.
 type Proof string
 
 // The kinds of proof. Those that need no request are checked first.
@@ -39,7 +40,8 @@ const (
 	ProvedByHistory  Proof = "history"
 )
 
-// A Verdict says whether a create may adopt the existing resource with its name.
+// A Verdict says whether a create may adopt an existing resource that already has the requested
+// name.
 type Verdict struct {
 	// Proof is the evidence that the stack owns the existing resource. If it is "", the create must
 	// fail.
@@ -115,14 +117,16 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 		return r, err
 	})
 	switch {
-	case unread(err): // the history is only for stacks without retained.json, and this stack may have one that is unreadable
+	// retained.json may exist, but could not be read. Do not fall back to old state versions and
+	// run events, because they count as evidence only for a stack without that file.
+	case unread(err):
 		return v
 	case retained != nil && retained.licenses(h):
 		return Verdict{Proof: ProvedByRetained}
 	case h.Declared && (retained == nil || !slices.ContainsFunc(retained.Resources, h.hasIDOf)):
-		// Earlier releases omitted resources with declared names from retained.json, so look in the
-		// run events. Old state versions do not prove ownership here, because they also contain
-		// resources that the stack adopted and later released.
+		// Older releases did not list a resource in retained.json if the template set its name, so
+		// search the run events for it. Old state versions are no proof for such a resource,
+		// because they also list resources that the stack adopted and later gave up.
 		kept, err := e.events.get(ctx, func() ([]Kept, error) { return e.stack.keptByEvents(ctx) })
 		if unread(err); (&Retained{Resources: kept}).licenses(h) {
 			return Verdict{Proof: ProvedByHistory}
@@ -181,8 +185,8 @@ func (r *Record) orphaned(typ, physicalID string) bool {
 	return false
 }
 
-// names reports whether the journal has a completed create or update of the resource, or a failed
-// operation with its ID.
+// names reports whether the rollback journal records a completed create or update of the resource,
+// or any failed operation on it.
 func (j *Journal) names(typ, physicalID string) bool {
 	if j == nil {
 		return false
@@ -205,8 +209,8 @@ func (j *Journal) names(typ, physicalID string) bool {
 	return false
 }
 
-// tagged reports whether h has the ownership tag of an earlier run's unfinished create for the same
-// logical ID.
+// tagged reports whether the existing resource h carries the ownership tag that an earlier run sent
+// with an unfinished create for the same logical ID.
 func (l *Ledger) tagged(h Holder) bool {
 	before := l.before.Load()
 	for id, e := range before.sent {
@@ -217,9 +221,10 @@ func (l *Ledger) tagged(h Holder) bool {
 	return false
 }
 
-// licenses reports whether an earlier run's ledger entry proves ownership of h, and whether any
-// entry has h's name. A resource with another create's tag never matches, regardless of its
-// creation time.
+// licenses looks for creates that earlier runs recorded with the name of the existing resource h.
+// The first result reports whether such a create proves that the stack owns h, and the second
+// whether there is any such create. A create proves nothing if h has a different ownership tag,
+// regardless of when h was created.
 func (l *Ledger) licenses(h Holder) (licensed, own bool) {
 	before := l.before.Load()
 	for id, e := range before.sent {
@@ -244,7 +249,8 @@ type NameHeldError struct {
 	Unread        []error
 }
 
-// Refusal returns the error for a verdict without a proof.
+// Refusal returns the error that rejects a create because the existing resource h has its name, and
+// [Evidence.License] found no proof that the stack owns h.
 func (e *Evidence) Refusal(h Holder, v Verdict) *NameHeldError {
 	recorded := cmp.Or(e.record.Row(h.LogicalID), &Resource{}).PhysicalID
 	return &NameHeldError{Recorded: recorded, Stack: e.stack.Name, Region: e.stack.Region, Holder: h, Own: v.Own, Unread: v.Unread}

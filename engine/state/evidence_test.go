@@ -34,7 +34,9 @@ type licenseCase struct {
 
 func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 	created := time.UnixMilli(1_000_000_000_000)
-	late := created.Add(-time.Minute - time.Millisecond).UnixMilli() // retained before the holder was created
+	// A resource that was retained at this time cannot be the existing queue, which was created
+	// over a minute later.
+	late := created.Add(-time.Minute - time.Millisecond).UnixMilli()
 	queue := Holder{LogicalID: "Q", Type: typeQueue, Name: heldName, PhysicalID: heldURL, Created: created}
 	untimed := queue
 	untimed.Created = time.Time{}
@@ -52,12 +54,13 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 	record := func(policy string) []byte {
 		return fmt.Appendf(nil, `{"version":11,"resources":{"Q":{"physicalId":%q,"resourceType":"AWS::SQS::Queue","properties":{},"deletionPolicy":%q}}}`, heldURL, policy)
 	}
-	// past writes state with a policy, then changes it n times and deletes it.
+	// past returns a setup that writes a state file in which the queue has the given
+	// DeletionPolicy, overwrites the file n times without the queue, and deletes it.
 	past := func(policy string, n int) func(*testing.T, *cloud, *Stack) {
 		return func(t *testing.T, c *cloud, k *Stack) {
 			versioned(t, k.store)
 			c.PutObject(bucket, recordKey, record(policy))
-			c.PutObject(bucket, recordKey+"x", record("Retain")) // another key with this one as its prefix
+			c.PutObject(bucket, recordKey+"x", record("Retain")) // versions of a key that merely begins with the state file's key must not count
 			for range n {
 				c.PutObject(bucket, recordKey, []byte(`{"version":11,"resources":{}}`))
 			}
@@ -189,7 +192,7 @@ func TestResourceCreatedByThisRunIsOwned(t *testing.T) {
 	}
 }
 
-// Only the newest 20 run histories are read.
+// The search for retained resources reads the events of only the 20 newest runs.
 func TestHistoryReadsOnlyTheNewestRuns(t *testing.T) {
 	c, k := shop(t)
 	const kept = `{"timestamp":"2026-01-01T00:00:00.000Z","eventType":"RESOURCE_RETAINED","stackName":"Shop","logicalId":"Q","resourceType":"AWS::SQS::Queue","physicalId":"` + heldURL + `"}`

@@ -14,9 +14,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/s3"
 )
 
-// A first deploy registers the stack, records each create in the ledger before sending it, and
-// settles the ledger at the end. Here an existing topic that the stack does not own blocks one
-// create.
+// A first deploy registers the stack's name, records each create in the create-token ledger before
+// sending it, and removes the finished creates from the ledger at the end. Here one create is
+// rejected, because a topic that the stack does not own already has the name.
 func Example_create() {
 	bucket := s3.New(s3.Options{})
 	bucket.AddBucket("my-state", "eu-west-1", "")
@@ -64,7 +64,8 @@ func create(ctx context.Context, stack *state.Stack) (err error) {
 		return err
 	}
 
-	// The plan has creates, so claim the stack name while the lookups run.
+	// Before creating anything, make sure that no other state prefix owns the stack. This runs
+	// while the resource names are looked up below.
 	name := stack.Registry()
 	var wg sync.WaitGroup
 	var nameErr error

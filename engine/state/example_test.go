@@ -66,7 +66,7 @@ func deploy(ctx context.Context, cfg aws.Config) error {
 	record = state.NewRecord("Shop", "eu-west-1")
 	saver := state.NewSaver(ctx, stack, etag, state.SaverOptions{})
 	record.Set("Queue", &state.Resource{PhysicalID: "q", ResourceType: "AWS::SQS::Queue", ProvisionedBy: state.BySDK})
-	if err := saver.Save(record); err != nil { // after every resource; it does not wait
+	if err := saver.Save(record); err != nil { // call Save after each resource change; it does not wait for S3
 		return err
 	}
 	if err := saver.Flush(ctx); err != nil {

@@ -34,11 +34,11 @@ type Exports struct {
 }
 
 type exportIndex struct {
-	entries *value.Object // as in the object; unknown members kept
+	entries *value.Object // the JSON entries by export name, including unknown members
 	read    *value.Object
 	etag    ETag
 	serial  int64 // the sequence number, from Exports.reads, of the read that loaded this copy
-	usable  bool  // false: missing or broken, and entries is empty
+	usable  bool  // false if the index is missing or malformed; entries is then empty
 }
 
 // Exports returns the index of a region. It sends no request.
@@ -61,7 +61,8 @@ func (x *Exports) Lookup(ctx context.Context, importer, name string) (e Export, 
 	return x.lookup(ctx, importer, name, true)
 }
 
-// Peek is like Lookup, but never adds a missing export to the index.
+// Peek is like Lookup, but never writes. If an export is in a state file but missing from the
+// index, only Lookup adds it to the index.
 func (x *Exports) Peek(ctx context.Context, importer, name string) (e Export, found bool, err error) {
 	return x.lookup(ctx, importer, name, false)
 }
@@ -103,8 +104,8 @@ func (x *Exports) Of(ctx context.Context, stack string) (*value.Object, error) {
 	return all, nil
 }
 
-// Others maps each of names that another stack exports to that stack. It uses the index, which may
-// be stale.
+// Others finds which of the export names are already exported by another stack, and returns that
+// stack for each. It uses the index, which may be stale.
 func (x *Exports) Others(ctx context.Context, stack string, names []string) (map[string]string, error) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -149,8 +150,9 @@ func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	var known *exportIndex
-	// Another run may have added exports of a destroyed stack, so that case needs a
-	// read that started after this call. Concurrent callers share one.
+	// The cached index is good enough unless the stack was destroyed (r is nil). Another run may
+	// have added that stack's exports since the cache was filled, and they must all be removed. The
+	// cache is then used only if a concurrent call refreshed it after this call began.
 	if x.loaded != nil && (r != nil || x.loaded.serial > earlier) {
 		index := *x.loaded
 		index.entries = index.entries.Clone() // leave the cached copy unchanged until the write succeeds
@@ -163,7 +165,8 @@ func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
 	return nil
 }
 
-// patch adds an export that a scan found. The index is only a cache, so a failure is a warning.
+// patch adds an export that was found in a state file to the index. The index is only a cache, so a
+// failure is a warning.
 func (x *Exports) patch(ctx context.Context, scanned *value.Object, name string, e Export) {
 	err := x.change(ctx, nil, scanned, true, func(entries *value.Object) bool {
 		changed := !value.Equal(entries.Value(name), e.object())
@@ -175,9 +178,11 @@ func (x *Exports) patch(ctx context.Context, scanned *value.Object, name string,
 	}
 }
 
-// change applies edit to the index and saves it, retrying on conflicts. The first attempt uses
-// known, unless it is nil. If needed is set, a missing or malformed index is rebuilt from scanned,
-// or from a new scan of the state files.
+// change applies edit to the index and saves it, retrying on conflicts. If known is not nil, the
+// first attempt uses that copy instead of reading the index.
+//
+// A missing or malformed index is left alone unless needed is set. It is then rebuilt from scanned,
+// the exports found in the state files; if scanned is nil, change reads those files itself.
 func (x *Exports) change(ctx context.Context, known *exportIndex, scanned *value.Object, needed bool, edit func(*value.Object) bool) error {
 	wait := 100 * time.Millisecond
 	for tries := 1; ; tries++ {

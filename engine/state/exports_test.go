@@ -14,7 +14,8 @@ import (
 
 const exportsKey = "cdkd/_index/eu-west-1/exports.json"
 
-// record puts a record of one stack into the bucket.
+// record puts a state file without resources into the bucket. members is JSON text to append to its
+// top-level members.
 func (c *cloud) record(stack, region, members string) {
 	c.PutObject(bucket, "cdkd/"+stack+"/"+region+"/state.json", []byte(`{"version":11,"resources":{}`+members+`}`))
 }
@@ -23,7 +24,8 @@ func outputs(pairs ...any) *Record {
 	return &Record{Outputs: value.NewObject(pairs...), Resources: map[string]*Resource{}}
 }
 
-// index is the index in the bucket as name -> [value, stack].
+// index reads the exports index from the bucket, and returns each export's value and stack by
+// export name.
 func (c *cloud) index(t *testing.T) map[string][]any {
 	t.Helper()
 	o, err := parseExports(exportsKey, []byte(c.body(t, exportsKey)))
@@ -71,7 +73,7 @@ func TestExportsLookup(t *testing.T) {
 		"net":{"value":2,"producerStack":"Net","producerRegion":"eu-west-1"}},"future":1}`
 	for _, tt := range []struct {
 		name, index, export string
-		want                any // the value's JSON; nil is not found
+		want                any // the value's JSON, or nil if the export must not be found
 		patched             bool
 	}{
 		{"a hit", index, "net", "2", false},
@@ -182,9 +184,9 @@ func TestExportsUpdate(t *testing.T) {
 func TestPrefetchedExportsIndexIsReused(t *testing.T) {
 	const theirs = `{"indexVersion":1,"exports":{"net":{"value":1,"producerStack":"Net","producerRegion":"eu-west-1"}}}`
 	for name, tt := range map[string]struct {
-		between string // another writer's index
+		between string // the index that another run writes after the prefetch, if any
 		record  *Record
-		want    []string // requests
+		want    []string // the expected S3 operations
 		index   map[string][]any
 	}{
 		"and changed":             {"", outputs("A", "1"), []string{"PutObject"}, map[string][]any{"A": {`"1"`, "Shop"}}},

@@ -129,7 +129,7 @@ var fuzzed = []fuzzedObject{
 		}
 		return f.Write(ctx, Handover{Direction: ToCloudFormation, Step: Importing, Stack: "Shop"})
 	}},
-	{"cdkd/Shop/" + recordName, func(ctx context.Context, k *Stack) error { // the legacy key
+	{"cdkd/Shop/" + recordName, func(ctx context.Context, k *Stack) error { // the old-format key, which has no region
 		r, etag, err := k.Read(ctx)
 		if err != nil || r == nil { // r is nil if the state file names another region
 			return err
@@ -157,7 +157,7 @@ var fuzzed = []fuzzedObject{
 	}},
 }
 
-// Every object with a schema in stateshape is fuzzed.
+// FuzzObjects covers every kind of bucket object that package stateshape has a schema for.
 func TestEveryObjectIsFuzzed(t *testing.T) {
 	for _, key := range stateshape.Keys() {
 		if !slices.ContainsFunc(fuzzed, func(o fuzzedObject) bool { return key.MatchString(o.key) }) {

@@ -33,9 +33,10 @@ const (
 	Forgetting HandoverStep = "forgetting" // CloudFormation has all resources; state is being deleted
 )
 
-// A Handover is a migration from or to CloudFormation that is in progress: handover.json. It exists
-// from before the first change on either side until only the destination manages the stack, and
-// blocks deploys and destroys. The top-level stack's object also covers its nested stacks.
+// A Handover records a migration from or to CloudFormation that is in progress. It is stored as
+// handover.json, which blocks deploys and destroys of a top-level stack and its nested stacks. The
+// object is written before the migration changes anything, and deleted once only the destination
+// manages the stack.
 type Handover struct {
 	Direction Direction
 	Step      HandoverStep
@@ -48,13 +49,13 @@ type Handover struct {
 	read *value.Object
 }
 
-// Abandonable reports whether CloudFormation still manages the whole stack, so that its state can
-// be deleted safely.
+// Abandonable reports whether the migration can be abandoned by deleting the state that it has
+// written. That is safe while CloudFormation still manages the whole stack.
 func (h *Handover) Abandonable() bool {
 	return len(h.Stacks) == 0 && (h.Step == Recording || h.Step == Retaining)
 }
 
-// Is reports whether name is the handover's CloudFormation stack.
+// Is reports whether name is the name or ARN of the CloudFormation stack that is being migrated.
 func (h *Handover) Is(name string) bool { return name == h.Stack || name == h.StackID }
 
 // Ident returns the CloudFormation stack's ARN, which stays unique if the name is reused, or its
@@ -160,10 +161,10 @@ func (f *HandoverFile) Confirm(ctx context.Context) error {
 	return err
 }
 
-// Current returns the last saved handover, or nil if no migration is in progress.
+// Current returns the last saved migration status, or nil if no migration is in progress.
 func (f *HandoverFile) Current() *Handover { return f.found }
 
-// Write saves the handover.
+// Write saves h as the status of the migration.
 func (f *HandoverFile) Write(ctx context.Context, h Handover) error {
 	if f.found != nil {
 		h.Since, h.Owner, h.read = f.found.Since, f.found.Owner, f.found.read
@@ -179,7 +180,8 @@ func (f *HandoverFile) Write(ctx context.Context, h Handover) error {
 	return fmt.Errorf("save the migration status of stack %s in %s: %w", f.stack.Name, f.stack.Region, err)
 }
 
-// Remove ends the migration. Call it once only one side manages the stack.
+// Remove ends the migration by deleting handover.json. Call it when the stack is managed by either
+// CloudFormation or this engine, and no longer by both.
 func (f *HandoverFile) Remove(ctx context.Context) error {
 	if f.found == nil {
 		return nil

@@ -161,7 +161,7 @@ func (c *cloud) wantRequests(t *testing.T, want ...string) {
 	}
 }
 
-// overHTTP is a configuration that reaches the cloud over a socket.
+// overHTTP returns an AWS configuration that reaches the fake S3 through a local HTTP server.
 func (c *cloud) overHTTP(t *testing.T) aws.Config {
 	server := httptest.NewServer(c)
 	t.Cleanup(server.Close)
@@ -323,12 +323,14 @@ type source func(t testing.TB, name string) []byte
 // fixtures reads an object from testdata/cdkd, so it needs no data outside the repository.
 func fixtures(t testing.TB, name string) []byte { return testdata(t, "cdkd/"+path.Base(name)) }
 
-// recorded is the source of the objects that the cdkd CLI wrote to a directory of a bucket.
+// recorded returns a source that reads from dir in a captured copy of a bucket that the cdkd CLI
+// wrote.
 func recorded(dir string) source {
 	return func(t testing.TB, name string) []byte { return outside.ReadInterop(t, path.Join(dir, name)) }
 }
 
-// failedDeploy is a stack after a deploy that failed without a rollback.
+// failedDeploy reads the objects that the cdkd CLI left after a deploy that failed without a
+// rollback.
 var failedDeploy = recorded("mutate/61-bucket/cdkd/Mutate/us-east-1")
 
 func testdata(t testing.TB, name string) []byte {

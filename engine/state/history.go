@@ -14,12 +14,12 @@ import (
 )
 
 const (
-	versionsRead = 10 // noncurrent versions of the state file
-	historyRuns  = 20 // runs whose events are read
+	versionsRead = 10 // how many noncurrent state versions are searched for retained resources
+	historyRuns  = 20 // how many runs' events are searched for retained resources
 )
 
 // A history lists retained resources, reconstructed from earlier state versions and run events. It
-// is used only for stacks that have no retained list.
+// is used only for stacks that have no retained.json.
 type history struct {
 	kept   []Kept
 	unread []error
@@ -139,14 +139,16 @@ func (k *Stack) keptByEvents(ctx context.Context) (kept []Kept, err error) {
 		switch {
 		case ev.EventType == ResourceSucceeded && ev.Operation == OpCreate && ev.PhysicalID != "":
 			made[ev.LogicalID] = resource{ev.ResourceType, ev.PhysicalID}
-			kept = slices.DeleteFunc(kept, Kept{ResourceType: ev.ResourceType, PhysicalID: ev.PhysicalID}.same) // a retained resource that the stack adopted again is no longer retained
+			// If this create adopted a resource that the stack had retained, that resource no
+			// longer counts as retained.
+			kept = slices.DeleteFunc(kept, Kept{ResourceType: ev.ResourceType, PhysicalID: ev.PhysicalID}.same)
 		case ev.EventType == ResourceRetained:
 			r := resource{ev.ResourceType, ev.PhysicalID}
 			if r.id == "" {
 				r = made[ev.LogicalID]
 			}
-			// The event proves ownership only of a resource created before it, so it needs a valid
-			// timestamp.
+			// Skip an event without a valid timestamp. The time is needed to tell the retained
+			// resource from one that someone created later with the same ID.
 			at, err := time.Parse(time.RFC3339, ev.Timestamp)
 			if err == nil && r.id != "" {
 				kept = append(kept, Kept{LogicalID: ev.LogicalID, ResourceType: r.typ, PhysicalID: r.id, KeptAt: at.UnixMilli()})
@@ -156,8 +158,8 @@ func (k *Stack) keptByEvents(ctx context.Context) (kept []Kept, err error) {
 	return kept, errors.Join(errs...)
 }
 
-// EarlierVersions counts the noncurrent versions that match wanted, among the stack's objects that
-// PurgeVersions covers.
+// EarlierVersions counts the noncurrent S3 versions whose body matches wanted. It searches the
+// stack's state file, rollback journal, pending operations and create-token ledger.
 func (k *Stack) EarlierVersions(ctx context.Context, wanted func(body []byte) bool) (n int, err error) {
 	var errs []error
 	for _, name := range withProperties {
@@ -165,7 +167,7 @@ func (k *Stack) EarlierVersions(ctx context.Context, wanted func(body []byte) bo
 		n += found
 		errs = append(errs, err)
 		if is[*AccessError](err) {
-			break // the other objects would be denied too
+			break // the remaining objects need the same permission
 		}
 	}
 	return n, errors.Join(errs...)

@@ -8,7 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Is reports whether r and o describe the same physical resource. Either may be nil.
+// Is reports whether r and o describe the same physical resource. It returns false if either is
+// nil.
 func (r *Resource) Is(o *Resource) bool {
 	return r != nil && o != nil && r.ResourceType == o.ResourceType &&
 		SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Sent(), o.Sent()) == "" && !r.otherRule(o)
@@ -23,14 +24,17 @@ func (r *Resource) Sent() *value.Object {
 	return r.Properties
 }
 
-// otherRule reports whether two ingress rules with masked sources have different rule IDs.
+// otherRule reports whether r and o are security group ingress rules with different EC2 rule IDs.
+// It applies only if r has masked NoEcho values, because two rules that differ only in a masked
+// source look the same in state.
 func (r *Resource) otherRule(o *Resource) bool {
 	a, b := r.Attributes.String("Id"), o.Attributes.String("Id")
 	return r.ResourceType == "AWS::EC2::SecurityGroupIngress" && len(r.NoEchoLeaves) > 0 && a != "" && b != "" && a != b
 }
 
-// Apart returns a property that distinguishes two resources with the same type and physical ID. It
-// returns "" if there is none, or if either resource's properties are unknown.
+// Apart returns a property that distinguishes two resources with the same type and physical ID,
+// such as Roles for two inline policies of the same name. It returns "" if there is none, or if
+// either resource's properties are unknown.
 func Apart(typ string, a, b *value.Object) (property string) {
 	if a.Len() == 0 || b.Len() == 0 {
 		return ""
@@ -50,8 +54,8 @@ func Apart(typ string, a, b *value.Object) (property string) {
 	return ""
 }
 
-// scope returns the normalized value of a property within which a physical ID is unique, such as
-// FunctionName.
+// scope returns the normalized value of a property that qualifies a physical ID. For example, some
+// IDs are unique only among the resources with the same FunctionName.
 func scope(properties *value.Object, name string) string {
 	text, _ := value.Text(properties.Value(name))
 	if _, function, ok := strings.Cut(text, ":function:"); ok && name == "FunctionName" {
@@ -63,7 +67,7 @@ func scope(properties *value.Object, name string) string {
 	return text
 }
 
-// Row returns the resource state needed to delete the leftover.
+// Row returns the state entry that a provider needs to delete the resource.
 func (l Leftover) Row() *Resource {
 	row := l.Previous.Clone()
 	if row == nil {

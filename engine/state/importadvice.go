@@ -7,10 +7,12 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// ImportAdvice explains how to import an existing resource, both as a command and as step inputs.
-// It omits both if a name is unsafe to paste into a shell. An empty physicalID becomes a
-// placeholder. recorded is the ID now in state under the logical ID, or ""; replacing it requires
-// force.
+// ImportAdvice explains how to import an existing resource, both as a command and as workflow step
+// inputs. It omits both if a name is unsafe to paste into a shell. An empty physicalID becomes a
+// placeholder.
+//
+// recorded is the physical ID that state already has for logicalID, or "". If there is one, the
+// advice includes --force.
 func ImportAdvice(stack, logicalID, physicalID, recorded string) string {
 	const unknown = "PHYSICAL-ID"
 	fill := ""

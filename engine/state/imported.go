@@ -7,13 +7,14 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An imported resource was not created by a failed deploy, even if it has the same ID. The journal
-// marks it so that rollbacks leave it alone.
+// A user may import a resource under a logical ID that a failed deploy had changed. Rolling back
+// that deploy must leave the imported resource alone, so the import is noted in the rollback
+// journal.
 
 const importedMember = "importedResources"
 
-// MarkImported marks resources of r as imported in each journal segment that mentions them. The
-// caller must hold the lock.
+// MarkImported notes in the rollback journal that the given resources of r were imported, so that
+// rolling back an earlier run does not change or delete them. The caller must hold the lock.
 func (k *Stack) MarkImported(ctx context.Context, r *Record, logicalIDs []string) error {
 	j, err := k.ReadJournal(ctx)
 	if j == nil {
@@ -30,7 +31,8 @@ func (k *Stack) MarkImported(ctx context.Context, r *Record, logicalIDs []string
 	return k.WriteJournal(ctx, j)
 }
 
-// Imported reports whether a resource was imported since the segment's run.
+// Imported reports whether a resource was imported after the run that wrote this part of the
+// rollback journal.
 func (g *Segment) Imported(logicalID string) bool {
 	return slices.ContainsFunc(g.read.List(importedMember), func(v any) bool {
 		o, _ := v.(*value.Object)
@@ -38,7 +40,8 @@ func (g *Segment) Imported(logicalID string) bool {
 	})
 }
 
-// SpareImported removes the operations on imported resources from the segment, and returns them.
+// SpareImported removes the operations on imported resources from this part of the rollback
+// journal, so that they are not rolled back. It returns the removed operations.
 func (g *Segment) SpareImported() (spared []*Operation) {
 	spare := func(op *Operation) bool {
 		if g.Imported(op.LogicalID) {

@@ -9,18 +9,20 @@ import (
 	"time"
 )
 
-// Destroying is the lock operation of a destroy. The lock is a destroy's only write-ahead record,
-// so a destroy that finishes needs no extra writes. A process that removes or takes over such a
-// lock first records the possible deletes as pending. The next run then checks each resource
-// instead of treating a deleted one as unchanged.
+// Destroying is the Operation in the lock of a destroy.
+//
+// To save writes, a destroy does not record its deletes before it sends them, so its lock is the
+// only sign that it was interrupted. A process that removes or takes over such a lock first records
+// a pending delete for the resources in state. The next run then checks whether each resource still
+// exists.
 const Destroying = "destroy"
 
-// recordInterruptedDestroy records a pending delete for each resource that an interrupted destroy left in state.
-// It includes nested stacks, so that the next run visits them and finds their locks. It excludes
-// custom resources, whose requests are recorded when they are sent.
+// recordInterruptedDestroy records a pending delete for each resource that an interrupted destroy
+// left in state. It includes nested stacks, so that the next run visits them and finds their locks.
+// It excludes custom resources, whose requests are recorded when they are sent.
 //
-// still is the lock's expected ETag, or Absent to skip that check, as when the caller holds the
-// lock.
+// Nothing is recorded if the lock file no longer has the given ETag. Pass Absent to skip that
+// check, for example if the caller holds the lock.
 func (k *Stack) recordInterruptedDestroy(ctx context.Context, lock LockRecord, still ETag) error {
 	if lock.Operation != Destroying {
 		return nil
@@ -45,7 +47,7 @@ func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, still ET
 	nonce := ""
 	if ledger, _, err := k.readLedger(ctx); err == nil && ledger != nil {
 		nonce = ledger.nonce
-	} // without a ledger nonce, Pending.Live matches the entries to the stack by the state's timestamp
+	} // an empty nonce is fine: Pending.Live then relies on the state's LastModified
 	open := file.Current()
 	if !open.Live(nonce, record) {
 		open.Avoid()
@@ -67,7 +69,9 @@ func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, still ET
 	}
 	if still != Absent {
 		if _, etag, err := k.peek(ctx); err != nil || etag != still {
-			return err // another run took over, and may have written the state that was read
+			// Another run may have taken over the lock and saved the state that was read above, so
+			// record nothing.
+			return err
 		}
 	}
 	defer file.End(ctx)

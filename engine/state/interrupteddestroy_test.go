@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// Removing a destroy's lock adds its possible deletes to the pending operations. Removing any other
-// lock adds nothing.
+// Removing the lock of an interrupted destroy records a pending delete for each resource that the
+// destroy may have deleted. Removing a deploy's lock records none.
 func TestUnlockRecordsDeletesOfAnInterruptedDestroy(t *testing.T) {
 	const record = `{"version":9,"stackName":"Shop","region":"eu-west-1","resources":{
 		"Queue":{"physicalId":"q","resourceType":"AWS::SQS::Queue","properties":{},"provisionedBy":"cc-api"},
@@ -81,8 +81,8 @@ func TestUnlockRecordsDeletesOfAnInterruptedDestroy(t *testing.T) {
 	}
 }
 
-// A destroy's possible deletes stay recorded if a run removes its lock but fails to acquire a new
-// one.
+// A run that takes over an interrupted destroy's lock records which resources may have been
+// deleted, even if it then fails to write its own lock.
 func TestFailedTakeoverKeepsPendingDeletes(t *testing.T) {
 	cloud, k := shop(t)
 	cloud.PutObject(bucket, lockKey, []byte(`{"owner":"dead","operation":"destroy","timestamp":4,"expiresAt":5}`))
@@ -97,8 +97,8 @@ func TestFailedTakeoverKeepsPendingDeletes(t *testing.T) {
 	}
 }
 
-// Unlocking stores the dead run's end time in each ledger entry that has an idempotency token, and
-// not for the whole ledger.
+// If a dead run's creates all use idempotency tokens, force-unlock stores the run's end time in
+// each create's ledger entry instead of once for the whole ledger.
 func TestUnlockRecordsEndTimeOfCreatesWithIdempotencyTokens(t *testing.T) {
 	cloud, k := shop(t)
 	cloud.PutObject(bucket, lockKey, fmt.Appendf(nil, `{"owner":"dead","operation":"deploy","timestamp":4,"expiresAt":%d}`, LockTTL.Milliseconds()+5))

@@ -15,8 +15,9 @@ import (
 
 const journalVersion = 1
 
-// A Journal records the changes of failed and interrupted deploys, for rollback:
-// rollback-journal.json. The stack's lock guards it.
+// A Journal is a stack's rollback journal, stored as rollback-journal.json. It records the changes
+// of failed and interrupted deploys, so that they can be rolled back. Only the holder of the
+// stack's lock may write it.
 type Journal struct {
 	StackName, Region string
 	Segments          []*Segment // oldest first
@@ -24,31 +25,36 @@ type Journal struct {
 	read *value.Object
 }
 
-// A Segment is one run's part of the journal.
+// A Segment is one run's part of the rollback journal.
 type Segment struct {
 	RunID         string
 	Timestamp     int64 // Unix milliseconds
 	Reason        Reason
 	InitialDeploy bool
-	Live          bool   // the run's changes have served traffic, so the data stores that it created may hold data
+	// Live means that the run's changes have already served traffic, so a data store that the run
+	// created may no longer be empty.
+	Live          bool
 	RoleARN       string // the role that the run used
 	EngineVersion string
 
 	Operations []*Operation // in order of completion
 	Failed     []*Operation
 
-	// For PendingParent: the nested stack's outputs and cross-stack references before the run.
+	// PreviousOutputs and PreviousReads hold a nested stack's outputs and cross-stack references
+	// from before the run. They are set if Reason is PendingParent.
 	PreviousOutputs, PreviousReads *value.Object
 
-	Superseded []string // logical IDs
+	// Superseded is a list of logical IDs in cdkd's format. This engine preserves it but does not
+	// use it.
+	Superseded []string
 
 	read *value.Object
 }
 
-// A Reason says why a segment was written.
+// A Reason says why a run wrote its changes to the rollback journal.
 type Reason string
 
-// The reasons for writing a journal segment.
+// The reasons for writing to the rollback journal.
 const (
 	NoRollback      Reason = "no-rollback-failure"
 	Interrupted     Reason = "interrupted"
@@ -70,17 +76,20 @@ type Operation struct {
 	ChangeType              string // OpCreate, OpUpdate or OpDelete
 	PhysicalID              string // "" when it was not known
 	ProvisionedBy           string
-	Properties              *value.Object // as applied or attempted, with secrets as expressions
+	Properties              *value.Object // the properties sent; secrets appear as their unresolved expressions
 	Previous                *Resource     // the resource's state before an update or delete
 
-	// Existing is what a create or update found in place without owning it, or nil.
+	// Existing lists the resources that were already in AWS and that this create or update adopted
+	// or overwrote. It is nil if there were none.
 	Existing *Existing
 
 	// Fields of a completed replacement.
-	OldRetained     bool  // the old resource still exists
-	OldDeletedFirst bool  // it was deleted before the new one was made
-	WasReplaced     *bool // false: the physical ID may have changed without a replacement
-	PreviousType    string
+	OldRetained     bool // the old resource still exists
+	OldDeletedFirst bool // the old resource was deleted before the new one was created
+	// WasReplaced points to false if the operation is rolled back as an update even though the
+	// physical ID changed, as when a custom resource's handler returns a new ID.
+	WasReplaced  *bool
+	PreviousType string
 
 	// Fields of a failed operation.
 	IDFromError         bool // the physical ID was found in the error
@@ -88,23 +97,25 @@ type Operation struct {
 	ReplacedID          string
 	ReplacedType        string
 	ReplacedDeleted     bool
-	ReplacementOrphaned string // create-first or delete-first
+	ReplacementOrphaned string // "create-first" or "delete-first"; preserved for the cdkd CLI
 
 	read *value.Object
 }
 
 // Existing lists the resources that an operation adopted or overwrote, and that its rollback must
-// not delete. In each of Rows, Properties identifies the resource, for example by a role and a
-// policy name. Observed is its previous content, or nil if the operation did not change it.
+// not delete. In each element of Rows, Properties identifies the resource, for example by a role
+// and a policy name, and Observed holds the resource's previous content, or nil if the operation
+// did not change it.
 type Existing struct{ Rows []*Resource }
 
-// keptByPolicy infers OldRetained for journals that predate the field.
+// keptByPolicy reports whether op replaced a resource whose UpdateReplacePolicy is Retain. It is
+// the default for OldRetained in journals that do not store that field.
 func (op *Operation) keptByPolicy() bool {
 	return op.ChangeType == OpUpdate && !op.OldDeletedFirst && op.Previous != nil &&
 		op.Previous.PhysicalID != op.PhysicalID && op.Previous.UpdateReplacePolicy == "Retain"
 }
 
-// Put appends a segment, or replaces the segment of the same run.
+// Put adds a run's part to the journal, replacing any that the same run added before.
 func (j *Journal) Put(g *Segment) {
 	if i := j.find(g.RunID); i >= 0 {
 		j.Segments[i] = g
@@ -113,7 +124,7 @@ func (j *Journal) Put(g *Segment) {
 	j.Segments = append(j.Segments, g)
 }
 
-// Pop removes a run's segment, and reports whether it existed.
+// Pop removes a run's part of the journal, and reports whether it existed.
 func (j *Journal) Pop(runID string) bool {
 	i := j.find(runID)
 	if i < 0 {
@@ -123,7 +134,7 @@ func (j *Journal) Pop(runID string) bool {
 	return true
 }
 
-// Remove removes a segment.
+// Remove removes g from the journal.
 func (j *Journal) Remove(g *Segment) {
 	j.Segments = slices.DeleteFunc(j.Segments, func(o *Segment) bool { return o == g })
 }
@@ -152,9 +163,9 @@ func (k *Stack) ReadJournal(ctx context.Context) (*Journal, error) {
 	return j, nil
 }
 
-// ReadUndoable is ReadJournal without the changes that precede a successful deploy in the
-// run index. Either that deploy could not delete the journal, or a run that had lost its
-// lock wrote it afterwards.
+// ReadUndoable is like ReadJournal, but omits the changes of runs that were followed by a
+// successful deploy, because those must not be rolled back. The journal can still have them if the
+// successful deploy failed to delete it, or if a run that had lost its lock wrote to it afterwards.
 func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
 	j, err := k.ReadJournal(ctx)
 	if j == nil {
@@ -163,13 +174,13 @@ func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
 	top, _, _ := strings.Cut(k.Name, "~")
 	runs, err := k.store.Stack(top, k.Region).RunIndex(ctx)
 	if is[*AccessError](err) || err == nil && runs.index == nil {
-		return j, nil // no run index is available
+		return j, nil // without the index of runs, later deploys cannot be detected
 	} else if err != nil {
 		return nil, err
 	}
 	j.Segments = slices.DeleteFunc(j.Segments, func(g *Segment) bool {
-		// Keep a segment that has only failed creates: a successful deploy leaves those in the
-		// journal if it could not clean them up.
+		// Keep a run's part of the journal if it has only failed creates. A successful deploy
+		// leaves those there on purpose if it could not clean up their resources.
 		if len(g.Operations) == 0 && !slices.ContainsFunc(g.Failed, func(op *Operation) bool { return op.ChangeType != OpCreate }) {
 			return false
 		}
@@ -182,9 +193,11 @@ func (k *Stack) ReadUndoable(ctx context.Context) (*Journal, error) {
 	return j, nil
 }
 
-// deployAfter returns the run ID of the last successful deploy if that came after the run of
-// journal segment g, or "". A run that lost its lock enters the index late or never, but its
-// segment's timestamp is reliable, because it was taken before the last lock check.
+// deployAfter returns the run ID of the last successful deploy if that deploy came after the run
+// that wrote g, or "".
+//
+// The order of the index is not enough, because a run that lost its lock is added late or never.
+// g.Timestamp is reliable, because the run took it before it last verified that it held the lock.
 func (index *runIndex) deployAfter(g *Segment) string {
 	i := slices.IndexFunc(index.Runs, func(r RunSummary) bool { return r.Command == "deploy" && r.Result == Succeeded })
 	if i < 0 {
@@ -198,8 +211,8 @@ func (index *runIndex) deployAfter(g *Segment) string {
 	return ""
 }
 
-// WriteJournal saves the journal, or deletes it if it has no segments. The caller must hold the
-// lock. Rollback depends on the journal, so transient errors are retried beyond the SDK's attempts.
+// WriteJournal saves the journal, or deletes it if it is empty. The caller must hold the lock.
+// Rollback depends on the journal, so transient errors are retried beyond the SDK's attempts.
 func (k *Stack) WriteJournal(ctx context.Context, j *Journal) error {
 	if len(j.Segments) == 0 {
 		return k.DeleteJournal(ctx)
@@ -221,28 +234,31 @@ func (k *Stack) WriteJournal(ctx context.Context, j *Journal) error {
 	}
 }
 
-// maxLockCheckAge is the maximum age of a lock check before a journal write.
+// maxLockCheckAge is how recently a run must have verified that it holds the lock when it writes
+// the rollback journal.
 const maxLockCheckAge = time.Second
 
-// appended caches the journal that the lock's holder last wrote, and the time of that write's lock
-// check.
+// appended caches the rollback journal that AppendSegment last wrote, and the time at which that
+// call verified the lock.
 type appended struct {
 	journal *Journal
 	lock    *Lock
 	looked  time.Time
 }
 
-// AppendSegment adds or replaces a run's segment in the journal. It skips a segment without
-// operations, unless the stack is nested and only its outputs may have changed. It never overwrites
-// an unreadable journal.
+// AppendSegment writes a run's changes, g, to the rollback journal, replacing any that the run
+// wrote before. It writes nothing if g has no operations, unless g holds a nested stack's previous
+// outputs. It never overwrites an unreadable journal.
 //
-// Only the lock guards the journal, and another run may have taken it over. AppendSegment therefore
-// verifies the lock while it reads the journal, and returns ErrLost if the lock is lost.
+// Journal writes are unconditional, so only the lock keeps two runs from overwriting each other.
+// AppendSegment therefore verifies the lock while it reads the journal, and returns ErrLost if this
+// run no longer holds it.
 func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	if !g.tells() {
 		return nil
 	}
-	// A cancelled run writes twice in quick succession, and has no time to read again.
+	// A cancelled run writes the journal twice in quick succession and is short of time, so the
+	// second write reuses the journal and lock check of the first.
 	if a := l.stack.appended.Swap(nil); a != nil && a.lock == l && g.Reason == Interrupted && time.Since(a.looked) <= maxLockCheckAge {
 		a.journal.Put(g)
 		return l.stack.WriteJournal(ctx, a.journal)
@@ -270,7 +286,7 @@ func (g *Segment) tells() bool {
 	return len(g.Operations) > 0 || len(g.Failed) > 0 || g.Reason == PendingParent
 }
 
-// PopSegment removes a run's segment from the journal.
+// PopSegment removes a run's changes from the stored rollback journal.
 func (k *Stack) PopSegment(ctx context.Context, runID string) error {
 	return k.changeJournal(ctx, func(j *Journal) bool { return j.Pop(runID) })
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A deployed nested stack keeps its segment until the top-level stack finishes, so that it can be
-// rolled back if that stack fails. The segment also holds the previous outputs and cross-stack
-// references.
+// A nested stack that deployed successfully keeps its changes in its rollback journal until the
+// top-level stack finishes, because they must be rolled back if the top-level stack fails. The
+// journal also holds the nested stack's previous outputs and cross-stack references.
 
 // Segment returns a run's part of the journal, nil when there is none; j may be
 // nil.

@@ -279,7 +279,9 @@ func FuzzJournal(f *testing.F) {
 func TestOldRetainedIsInferredForOlderJournals(t *testing.T) {
 	body := []byte(`{"journalVersion":1,"stackName":"S","region":"r","segments":[{"operations":[{"logicalId":"A","changeType":"UPDATE","resourceType":"T","physicalId":"new",
 		"previousState":{"physicalId":"old","resourceType":"T","properties":{},"updateReplacePolicy":"Retain"}}]}]}`)
-	for _, want := range []bool{true, false} { // inferred from the policy until it is set explicitly
+	// The first pass infers OldRetained from UpdateReplacePolicy. The second reads the explicit
+	// false that the first pass saved.
+	for _, want := range []bool{true, false} {
 		j, err := ParseJournal("key", body)
 		if err != nil || j.Segments[0].Operations[0].OldRetained != want {
 			t.Fatalf("%v: want it kept: %v, in %s", err, want, body)
@@ -289,7 +291,7 @@ func TestOldRetainedIsInferredForOlderJournals(t *testing.T) {
 	}
 }
 
-// appendSegment acquires a lock and appends a segment under it.
+// appendSegment acquires the lock, writes g to the rollback journal, and releases the lock.
 func (k *Stack) appendSegment(ctx context.Context, g *Segment) error {
 	l, err := k.Lock(ctx, LockOptions{Owner: "me", Operation: "deploy", FailFast: true})
 	if err != nil {

@@ -11,30 +11,31 @@ import (
 	"time"
 )
 
-// A Ledger is the create-token ledger: create-tokens.json. It covers creates that are unsafe to
-// repeat, or whose name may already exist. Each is recorded before it is sent, so that a later run
-// knows what an earlier one may have created.
+// A Ledger is a stack's create-token ledger, stored as create-tokens.json. A create that is unsafe
+// to repeat, or whose name may already exist, is recorded here before it is sent. If the run dies,
+// the next run then knows which resources may exist without being in state.
 //
-// Only the entries of earlier runs, as they were when the ledger was opened, count as evidence of
-// ownership. The entries that a run adds do not prove to that run that it owns an existing
-// resource.
+// Only entries that earlier runs wrote count as evidence that the stack owns an existing resource.
+// Entries that the current run adds do not.
 type Ledger struct {
 	stack    *Stack
 	unusable error
-	before   atomic.Pointer[ledgerDoc] // the unfinished entries of earlier runs
+	before   atomic.Pointer[ledgerDoc] // the creates of earlier runs whose resources are not in state
 	series   *series[*ledgerDoc]
-	recorded atomic.Bool               // this run has saved state
-	untagged bool                      // new creates get no ownership tag; see Untag
-	ahead    atomic.Pointer[ledgerDoc] // the ledger as it was before SettleAhead removed entries, or nil
+	recorded atomic.Bool // this run has saved state
+	untagged bool        // new creates get no ownership tag; see Untag
+	// ahead is the ledger as it was before SettleAhead removed the finished creates, or nil. Sent
+	// still finds those creates here.
+	ahead atomic.Pointer[ledgerDoc]
 }
 
-// OpenLedger reads the ledger. The caller must hold the lock. The parameter there is
-// Presence.Ledger; if it is false, no request is sent. r is the state as read, or nil. If the state
-// has been deleted since the ledger was written, the entries no longer prove ownership and the
-// ledger is reset.
+// OpenLedger reads the create-token ledger. The caller must hold the lock. Pass [Presence.Ledger]
+// as exists; if it is false, no request is sent. r is the state as read, or nil. If the state has
+// been deleted since the ledger was written, the entries no longer prove ownership and the ledger
+// is reset.
 //
-// An unreadable ledger is never overwritten, and every Intend returns the read error. Only creates
-// are affected.
+// An unreadable ledger is never overwritten. [Ledger.Intend] then returns the read error, so
+// creates that must be recorded fail.
 func (k *Stack) OpenLedger(ctx context.Context, there bool, r *Record) *Ledger {
 	l := &Ledger{stack: k}
 	doc, etag := newLedgerDoc(), Absent
@@ -76,7 +77,7 @@ func (l *Ledger) Remove(ctx context.Context) (gone bool, err error) {
 	return l.series.current().removed, l.stack.deleting(err)
 }
 
-// readLedger returns nil when there is no ledger.
+// readLedger reads create-tokens.json. It returns nil if there is none.
 func (k *Stack) readLedger(ctx context.Context) (*ledgerDoc, ETag, error) {
 	key := k.key(ledgerName)
 	body, etag, err := k.store.get(ctx, key)
@@ -96,7 +97,8 @@ func (k *Stack) readLedger(ctx context.Context) (*ledgerDoc, ETag, error) {
 // Err returns the error that made the ledger unusable, or nil.
 func (l *Ledger) Err() error { return l.unusable }
 
-// Nonce returns the value that distinguishes this ledger from the stack's earlier ones.
+// Nonce returns the ledger's random ID, which changes when the ledger is deleted or reset. It
+// returns "" if the ledger is unreadable.
 func (l *Ledger) Nonce() string {
 	if l.unusable != nil {
 		return ""
@@ -104,11 +106,12 @@ func (l *Ledger) Nonce() string {
 	return l.series.current().nonce
 }
 
-// Open returns the entries of earlier runs that have no result in state, by logical ID.
+// Open returns, by logical ID, the creates that earlier runs recorded and whose resources are not
+// in state.
 func (l *Ledger) Open() map[string]Entry { return maps.Clone(l.before.Load().sent) }
 
-// Sent returns a create's entry and ownership tag, even if its result is in state. It returns the
-// zero Entry if there is none.
+// Sent returns the recorded create of a logical ID and its ownership tag, even if the resource is
+// already in state. It returns the zero Entry if no create is recorded.
 func (l *Ledger) Sent(logicalID string) (e Entry, ownerTag string) {
 	if l.unusable != nil {
 		return Entry{}, ""
@@ -124,8 +127,8 @@ func (l *Ledger) Sent(logicalID string) (e Entry, ownerTag string) {
 	return e, e.OwnerTag(d.nonce, logicalID)
 }
 
-// Abandoned returns the latest time at which the run that left the open entries could have created
-// a resource, or the zero time if unknown.
+// Abandoned returns the latest time at which the earlier run that left unfinished creates can have
+// been running, or the zero time if that is unknown.
 func (l *Ledger) Abandoned() time.Time {
 	if at := l.before.Load().abandonedAt; at != 0 {
 		return time.UnixMilli(at)
@@ -139,9 +142,9 @@ type Ticket struct {
 	OwnerTag string // the value of the ownership tag, or ""
 }
 
-// Intend records creates, and returns when they may be sent. After an error, none may be sent.
-// Writes are batched: a single intent waits a few milliseconds for others, and calls made during a
-// write share the next one.
+// Intend records creates in the ledger and waits for the write. The caller may send the creates
+// only if Intend succeeds. Writes are batched: a single intent waits a few milliseconds for others,
+// and calls made during a write share the next one.
 func (l *Ledger) Intend(ctx context.Context, intents ...Intent) ([]Ticket, error) {
 	err := l.unusable
 	tickets := make([]Ticket, len(intents))
@@ -170,13 +173,16 @@ func (l *Ledger) Intend(ctx context.Context, intents ...Intent) ([]Ticket, error
 	return tickets, nil
 }
 
-// enter adds an entry for an intent or, with Intent.Keep, merges it into the matching entry.
+// enter adds an entry for the create i. If i.Keep is set and the ledger already has an entry for
+// the same create, enter updates that entry and keeps its token.
 func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	if old, ok := d.sent[i.LogicalID]; ok && i.Keep && old.Answers(i) {
 		kept := old
 		kept.settings, kept.Repeated = old.withSettings(i.Settings), i.Repeated
 		kept.OwnStack = old.OwnStack || i.OwnStack
-		if old.members != "" { // an entry without members may have been sent with unknown ones, so its list stays empty
+		// An empty old.members can mean that the list elements of the earlier attempt are unknown.
+		// It then stays empty, because adding this attempt's elements would make it look complete.
+		if old.members != "" {
 			kept.members = union(old.members, i.Members)
 		}
 		if old.Parent != i.Parent {
@@ -204,10 +210,11 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 	return true
 }
 
-// Sending records the time and properties of a create that is about to be sent. The caller must
-// already have searched for the result of any earlier attempt. Sending does not wait for the write,
-// because the entry is valid without it. vacant means that the resources in Intent.LookAlikes no
-// longer exist.
+// Sending adds the current time and the properties to the entry of a create that is about to be
+// sent. The caller must already have searched AWS for a resource from any earlier attempt. Set
+// vacant if the similar resources in [Intent.LookAlikes] no longer exist.
+//
+// Sending does not wait for the write, because the entry is valid without this update.
 func (l *Ledger) Sending(logicalID, properties string, vacant bool) {
 	if l.unusable != nil {
 		return
@@ -226,7 +233,7 @@ func (l *Ledger) Sending(logicalID, properties string, vacant bool) {
 	})
 }
 
-// Entries returns all entries, including those whose result is in state.
+// Entries returns all entries, including those whose resource is already in state.
 func (l *Ledger) Entries() (map[string]Entry, error) {
 	return maps.Clone(l.series.current().sent), l.unusable
 }
@@ -243,8 +250,9 @@ func (l *Ledger) Renote(ctx context.Context, properties map[string]string) error
 	})
 }
 
-// SetAside moves unfinished entries to new keys, so that another create for the same logical ID
-// does not erase the evidence of their resources. They stay open; see Aside and Subject.
+// SetAside moves the entries of unfinished creates to new keys (see [Aside]). A new create for the
+// same logical ID would otherwise overwrite the entry, and with it the evidence that a resource may
+// exist. [Ledger.Open] still returns the moved entries.
 func (l *Ledger) SetAside(ctx context.Context, logicalIDs ...string) error {
 	err := l.amend(ctx, func(d *ledgerDoc) bool { return d.setAside(logicalIDs) })
 	for stored := err != nil; !stored; {
@@ -261,8 +269,9 @@ func (d *ledgerDoc) setAside(logicalIDs []string) (changed bool) {
 		if e, ok := d.sent[id]; ok {
 			delete(d.sent, id)
 			if other, taken := d.sent[Aside(id, e)]; taken && e.ByName() && other.FirstSentAt != e.FirstSentAt {
-				// The key holds an earlier create with the same physical name. Keep that entry
-				// under another key, because its ownership tag is different.
+				// The new key is taken by an earlier create with the same physical name. Move that
+				// entry to a third key instead of overwriting it, because its resource has a
+				// different ownership tag.
 				d.sent[id+"@"+shortHash(fmt.Sprint(other.Token, " ", other.FirstSentAt))] = other
 			}
 			d.sent[Aside(id, e)], d.fresh[Aside(id, e)] = e, d.fresh[id]
@@ -272,8 +281,9 @@ func (d *ledgerDoc) setAside(logicalIDs []string) (changed bool) {
 	return changed
 }
 
-// Recorded notes that state was saved, and updates the ledger if one exists. It does not wait,
-// because only later runs read the flag.
+// Recorded notes in the ledger, if there is one, that the stack's state has been saved. A later run
+// that finds this flag but no state knows that the state was deleted. Recorded does not wait for
+// the write.
 func (l *Ledger) Recorded() {
 	if l.recorded.Swap(true) || l.unusable != nil {
 		return
@@ -285,8 +295,8 @@ func (l *Ledger) Recorded() {
 	})
 }
 
-// Begin creates the ledger if there is none, for callers that need a stored nonce but record no
-// create.
+// Begin writes an empty ledger if there is none. Call it before storing [Ledger.Nonce] in another
+// object, such as pending.json.
 func (l *Ledger) Begin(ctx context.Context) error {
 	if l.unusable == nil && l.series.current().there {
 		return nil
@@ -303,12 +313,14 @@ func (l *Ledger) Drop(ctx context.Context, logicalIDs ...string) error {
 	return l.amend(ctx, func(d *ledgerDoc) bool { return d.drop(logicalIDs) })
 }
 
-// Renew is like Drop for deliberately abandoned resources. It also changes the nonce, so that a
-// later create does not reuse a token.
+// Renew is like Drop for resources that the stack gives up on purpose, for example by orphaning
+// them. It also changes the ledger's nonce, so that a later create does not reuse a token.
 func (l *Ledger) Renew(ctx context.Context, logicalIDs ...string) error {
 	return l.amend(ctx, func(d *ledgerDoc) bool {
 		d.drop(logicalIDs)
-		if !slices.ContainsFunc(slices.Collect(maps.Values(d.sent)), Entry.ByName) { // keep the nonce while entries identified by name remain, because their ownership tags derive from it
+		// An entry whose Token is a physical name derives its ownership tag from the nonce, so the
+		// nonce must not change while such an entry remains.
+		if !slices.ContainsFunc(slices.Collect(maps.Values(d.sent)), Entry.ByName) {
 			d.nonce = newLedgerDoc().nonce
 		}
 		return d.there

@@ -29,13 +29,14 @@ type Intent struct {
 	// Name is the generated physical name, for a type that is looked up by name before it is
 	// created. For other types it is "", and the create gets an idempotency token.
 	Name string
-	// Called is the physical name for types that do not use Name, or "" if it is not known in
-	// advance. A different name means a different resource.
+	// Called is the physical name that the create requests if Name is not set, or "" if it is not
+	// known in advance. Two creates that request different names are never treated as the same
+	// create.
 	Called string
 	// Replaces is the physical ID of the old resource, if the create is part of a replacement.
 	Replaces string
-	// Clears is the physical ID of an old resource that is deleted first and that the stack
-	// certainly owns.
+	// Clears is the physical ID of the old resource in a replacement that deletes before it
+	// creates. It is set only if the stack is known to own that resource.
 	Clears string
 	// LookAlikes are the physical IDs of existing resources that could be mistaken for the create's
 	// result. Planned holds the properties used to search for them.
@@ -44,9 +45,11 @@ type Intent struct {
 	// Properties holds the properties to send, as JSON, if they are known in advance. Otherwise
 	// [Ledger.Sending] records them later.
 	Properties string
-	// Settings holds the properties that an update can remove again.
+	// Settings holds the create's properties as the template writes them. Their hashes tell a run
+	// that resumes the create which properties the app has since changed or removed.
 	Settings *value.Object
-	// Members identify the elements of the resource's list properties. They contain no spaces.
+	// Members has a PROPERTY=ID string, without spaces, for each element of the resource's list
+	// properties. It tells a run that resumes the create which elements the app has since removed.
 	Members []string
 	// Parent is the logical ID of the resource whose delete also deletes this one, or "".
 	Parent string
@@ -55,14 +58,15 @@ type Intent struct {
 	// Undo means that a rollback, not a deploy, is recreating an old resource.
 	Undo bool
 
-	// Keep reuses an earlier run's ledger entry, so that it still proves ownership of what that run
-	// created. Set it when adopting that resource, or when resending the create with the same
-	// token.
+	// Keep reuses an earlier run's entry for this create instead of replacing it, because that
+	// entry proves that the stack owns the resource which the run may have created. Set Keep when
+	// adopting that resource, or when resending the create with the same token.
 	Keep bool
-	// Repeated means that an earlier request may produce, or has produced, the same resource.
+	// Repeated means that an earlier create request for the same resource has taken effect, or may
+	// still do so.
 	Repeated bool
-	// OwnStack means that the create is sent to the CloudFormation provider. An entry reused with
-	// Keep never loses this flag.
+	// OwnStack means that the CloudFormation provider creates the resource, in a CloudFormation
+	// stack of its own. Once set in an entry, the flag stays set when Keep reuses the entry.
 	OwnStack bool
 }
 
@@ -104,11 +108,13 @@ func (e Entry) Answers(i Intent) bool {
 // [Intent.Clears].
 func (e Entry) Clears(physicalID string) bool { return e.clears == shortHash(physicalID) }
 
-// Older reports whether a resource existed before the create was recorded.
+// Older reports whether physicalID is one of the similar resources that existed before the create
+// was recorded; see [Intent.LookAlikes].
 func (e Entry) Older(physicalID string) bool { return strings.Contains(e.older, shortHash(physicalID)) }
 
-// PlannedOtherwise reports whether any property of Intent.Planned is missing or different in
-// properties.
+// PlannedOtherwise reports whether any property in [Intent.Planned] is missing or different in
+// properties. Those properties were used to search for similar existing resources, so the search
+// may then have missed some.
 func (e Entry) PlannedOtherwise(properties *value.Object) bool {
 	are := propertyHashes(properties)
 	return slices.ContainsFunc(strings.Fields(e.planned), func(was string) bool { return !slices.Contains(are, was) })
@@ -122,8 +128,8 @@ func propertyHashes(properties *value.Object) (all []string) {
 	return all
 }
 
-// Withdrawn returns the names of the properties that an earlier attempt at this create recorded in
-// Intent.Settings, and that are missing or different in settings.
+// Withdrawn returns the names of the properties that an earlier attempt at this create had, and
+// that are missing or different in settings. See [Intent.Settings].
 func (e Entry) Withdrawn(settings *value.Object) (names []string) {
 	are := propertyHashes(settings)
 	for _, was := range strings.Fields(e.settings) {
@@ -134,8 +140,8 @@ func (e Entry) Withdrawn(settings *value.Object) (names []string) {
 	return names
 }
 
-// SentOtherwise reports whether the attempts at this create recorded other Intent.Settings than
-// settings.
+// SentOtherwise reports whether settings differs from the properties that earlier attempts at this
+// create recorded in [Intent.Settings].
 func (e Entry) SentOtherwise(settings *value.Object) bool {
 	return e.withSettings(nil) != Entry{}.withSettings(settings)
 }
@@ -156,13 +162,14 @@ func union(set string, words []string) string {
 // before the create was recorded.
 func (e Entry) HasOlder() bool { return e.older != "" }
 
-// Aside returns the key for an entry whose logical ID now belongs to another create. It cannot
-// collide with a logical ID, which has no @.
+// Aside returns the key, LOGICALID@HASH, to which an entry moves when a new create needs its
+// logical ID. The key cannot collide with a logical ID, because those never contain @.
 func Aside(logicalID string, e Entry) string {
 	return logicalID + "@" + shortHash(e.Base+" "+e.Token)
 }
 
-// Subject returns the logical ID in an entry's key.
+// Subject returns the logical ID in the key of a ledger entry, without any suffix that [Aside]
+// added.
 func Subject(name string) string {
 	id, _, _ := strings.Cut(name, "@")
 	return id
@@ -185,9 +192,12 @@ func (e Entry) done(row *Resource) bool {
 	return true
 }
 
-// licenses reports whether the entry proves ownership of a resource with its name and the given
-// creation time. created is zero if the service does not report it or access is denied. Then only
-// an entry without an upper time bound counts, because a bound could not be checked.
+// licenses reports whether the entry's create can have made an existing resource of the same name.
+// The resource must have been created after the request was recorded, and before the request failed
+// or its run ended (abandonedAt).
+//
+// created is zero if the service does not report it or access is denied. The result is then true
+// only if neither end time is recorded, because they cannot be checked.
 func (e Entry) licenses(created time.Time, abandonedAt int64) bool {
 	bounded := abandonedAt > 0 && e.FirstSentAt <= abandonedAt
 	if created.IsZero() {
@@ -203,12 +213,13 @@ func within(created time.Time, ms int64) bool {
 	return !created.After(time.UnixMilli(ms).Add(Skew))
 }
 
-// untagged is the token prefix of a create sent without an ownership tag. Other tokens have no
-// capital letters.
+// untagged is the first character of the idempotency token of a create that is sent without an
+// ownership tag. Other tokens are lowercase hexadecimal.
 const untagged = "F"
 
-// OwnerTagOf returns the ownership tag for a create's token, or "" if the create is untagged. It
-// ignores the numeric suffix of a Cloud Control attempt.
+// OwnerTagOf returns the ownership tag for a create's idempotency token, or "" if the create is
+// sent without a tag. It ignores the "-N" suffix that numbers the attempts of a Cloud Control
+// create.
 func OwnerTagOf(token string) string {
 	tag, _, _ := strings.Cut(token, "-")
 	if strings.HasPrefix(tag, untagged) {
@@ -217,9 +228,11 @@ func OwnerTagOf(token string) string {
 	return tag
 }
 
-// OwnerTag returns the value of the tag that ties a resource to this create. It is the entry's
-// token or, if that is a name and therefore guessable, a keyed hash of the entry. It is "" for an
-// untagged create, except that a by-name entry always has a value, even if it was not sent.
+// OwnerTag returns the value of the tag that ties a resource to this create. That is normally the
+// idempotency token, or "" if the create was sent without a tag.
+//
+// If Token is a physical name, anyone could guess it, so the value is a hash keyed with the
+// ledger's nonce. That hash is returned even if the create was sent without a tag.
 func (e Entry) OwnerTag(nonce, logicalID string) string {
 	if !e.ByName() {
 		return OwnerTagOf(e.Token)

@@ -146,7 +146,8 @@ func TestOwnerTag(t *testing.T) {
 	}
 }
 
-// An untagged create is marked in its token, so later runs know regardless of their own setting.
+// The idempotency token shows whether a create was sent with an ownership tag. A later run resends
+// the create the same way, whether or not that run has tagging enabled.
 func TestCreateWithoutOwnershipTagIsMarkedInItsToken(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)

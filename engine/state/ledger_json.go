@@ -12,10 +12,11 @@ import (
 
 const ledgerVersion = 1
 
-// Fields that the entry format lacks are stored as sibling entries, under the entry's key plus one
-// of these suffixes. Siblings have the shape of an entry, so that other readers accept them.
+// The file format has no place for some fields of an Entry. Each is stored in the token of an extra
+// entry, whose key is the real entry's key plus one of these suffixes, such as "Queue@name". The
+// extra entries look like ordinary ones, so other tools accept them.
 const (
-	calledKey   = "@name" // this sibling entry holds Entry.Called in its token field
+	calledKey   = "@name" // holds Entry.Called
 	retainKey   = "@retain"
 	undoKey     = "@undo"
 	sentKey     = "@properties"
@@ -25,7 +26,8 @@ const (
 	settingsKey = "@settings"
 )
 
-// These store Entry.Repeated and Entry.OwnStack among the settings, because the format allows no new member.
+// These words store Entry.Repeated and Entry.OwnStack in the extra "@settings" entry, because the
+// file format allows no new JSON member.
 const (
 	repeatedMark = "repeated!=true"
 	ownStackMark = "ownStack!=true"
@@ -33,36 +35,42 @@ const (
 
 // An Entry records a create that was about to be sent.
 type Entry struct {
-	Base         string // the kind of create and the resource type, from Intent
-	Token        string // the physical name or the idempotency token
-	FirstSentAt  int64  // Unix milliseconds, by the run's clock
-	FailedAt     int64  // when the create failed ambiguously, or the latest end of its killed run; 0: unknown
-	Called       string // the physical name if Token is not one; "" if unknown
-	Retain, Undo bool   // as in Intent
-	Repeated     bool   // as in Intent
-	OwnStack     bool   // as in Intent
+	Base        string // the kind of create and the resource type, such as "create:AWS::KMS::Key"
+	Token       string // the physical name or the idempotency token
+	FirstSentAt int64  // Unix milliseconds, by the run's clock
+	// FailedAt is when the create failed without a definite outcome or, if its run was killed, the
+	// latest time at which the run can have ended. It is 0 if unknown.
+	FailedAt int64
+	Called   string // the physical name, if Token is an idempotency token; "" if unknown
+	// Retain means that the resource must never be deleted, and Undo that a rollback sent the
+	// create.
+	Retain, Undo bool
+	Repeated     bool   // an earlier request for the same resource may also take effect
+	OwnStack     bool   // the create is sent through a CloudFormation stack of its own
 	Properties   string // the properties sent, as JSON; "" if unknown or not needed to find the resource
-	older        string // hashes of Intent.LookAlikes
-	clears       string // hash of Intent.Clears
-	planned      string // hashes of Intent.Planned, until Properties is set
+	older        string // hashes of the IDs of similar resources that predate the create
+	clears       string // hash of the ID of the old resource that is deleted first
+	planned      string // hashes of Intent.Planned; cleared when the create is sent
 	settings     string // hashes of Intent.Settings
 	members      string // Intent.Members, separated by spaces
-	Parent       string // as in Intent
+	Parent       string // the logical ID of the resource whose delete also deletes this one
 
 	read *value.Object
 }
 
-// A ledgerDoc is the body of a ledger.
+// A ledgerDoc is the parsed content of create-tokens.json.
 type ledgerDoc struct {
-	nonce       string
-	sent        map[string]Entry // by logical ID
-	recorded    bool             // state has been saved since the ledger was created
-	abandonedAt int64            // the latest time at which the entries' run could have created a resource; 0: no bound
+	nonce    string
+	sent     map[string]Entry // by logical ID
+	recorded bool             // state has been saved since the ledger was created
+	// abandonedAt is the latest time at which the run that left the entries can have ended, or 0 if
+	// unknown. A resource that was created later does not come from that run.
+	abandonedAt int64
 
 	read *value.Object
 
-	// Not stored: whether the object exists, whether to delete it, and which entries this run
-	// added.
+	// These fields are not stored in S3. They say whether the object exists, whether to delete it,
+	// and which entries this run added.
 	there, removed bool
 	fresh          map[string]bool
 }
@@ -79,9 +87,9 @@ func (d *ledgerDoc) clone() *ledgerDoc {
 	return &c
 }
 
-// parseLedger parses a ledger. A malformed entry cannot prove ownership, and is skipped. Any other
-// problem is an error: without its time bound, the ledger could claim resources that others created
-// later.
+// parseLedger parses create-tokens.json. It skips a malformed entry, which cannot prove ownership.
+// Any other problem is an error. For example, ignoring an invalid abandonedAt would let the stack
+// adopt resources that others created after that time.
 func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 	o, err := parseObject(key, b)
 	if err != nil {
@@ -110,7 +118,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 			if b, ok := parseEntry(sent.Value(key + ending)); ok && b.Base == e.Base && b.FirstSentAt == e.FirstSentAt {
 				return b.Token
 			}
-			return "" // missing, or left from an earlier entry under this key
+			return "" // the extra entry is missing, or belongs to an earlier create
 		}
 		e.Called, e.Retain, e.Undo = beside(calledKey), beside(retainKey) != "", beside(undoKey) != ""
 		e.clears = beside(clearsKey)
@@ -144,7 +152,9 @@ func parseEntry(v any) (Entry, bool) {
 	in := reader{o, "", &problems}
 	e := Entry{Base: in.text("base"), Token: in.text("token"), FirstSentAt: in.time("firstSentAt"), FailedAt: in.time("failedAt"), read: o}
 	if o.Has("failedAt") && e.FailedAt <= 0 {
-		return Entry{}, false // without its end time, the entry could claim a resource that someone else created later
+		// Without a valid end time, the entry would let the stack adopt a resource that someone
+		// else created later.
+		return Entry{}, false
 	}
 	return e, len(problems) == 0 && e.Base != "" && e.Token != "" && e.FirstSentAt > 0
 }
@@ -191,9 +201,9 @@ func (e Entry) object() *value.Object {
 	return w.o
 }
 
-// These prefixes store an entry's members and parent inside its @settings entry, because earlier
-// releases would read a new ledger key as a create. Those releases take the prefixed words for
-// immutable properties that no resource has.
+// These prefixes mark an entry's list elements and parent among the words of its extra "@settings"
+// entry. They cannot have extra entries of their own, because older releases read an unknown key as
+// a create. Those releases read the prefixed words as immutable properties that no resource has.
 const (
 	memberPrefix = "member!="
 	parentPrefix = "parent!="

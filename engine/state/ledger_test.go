@@ -265,7 +265,7 @@ func TestOnlyUnconfirmedCreatesStayRecordedAfterARun(t *testing.T) {
 		}
 		c.wantRequests(t, "PutObject "+ledgerKey)
 		d := c.ledger(t)
-		failed := time.Now().UnixMilli() // Settle has no batching delay
+		failed := time.Now().UnixMilli() // virtual time has not advanced since Settle was called
 		if len(d.sent) != 2 || d.sent["Failed"].FailedAt != failed || d.sent["Unnamed"].FailedAt != failed || !d.recorded || d.abandonedAt != 0 {
 			t.Errorf("ledger %+v; want only Failed and Unnamed, each with the failure time", d)
 		}
@@ -275,7 +275,7 @@ func TestOnlyUnconfirmedCreatesStayRecordedAfterARun(t *testing.T) {
 			t.Errorf("got %d open entries; want 2", n)
 		}
 		r := recordOf("Failed", typeQueue, url+"Failed", "Unnamed", typeQueue, url+"Unnamed")
-		for _, want := range [][]string{{"GetObject " + ledgerKey, "PutObject " + ledgerKey}, nil} { // nothing changed: no write
+		for _, want := range [][]string{{"GetObject " + ledgerKey, "PutObject " + ledgerKey}, nil} { // the second call changes nothing, so it sends no request
 			if err := l.Settle(t.Context(), Settlement{Record: r}); err != nil {
 				t.Fatal(err)
 			}
@@ -460,7 +460,7 @@ func TestLedgerDropAndRenew(t *testing.T) {
 	if err := l.Renew(t.Context(), "B"); err != nil {
 		t.Fatal(err)
 	}
-	if d := c.ledger(t); len(d.sent) != 1 || d.nonce != nonce { // C's tag derives from the nonce
+	if d := c.ledger(t); len(d.sent) != 1 || d.nonce != nonce { // the nonce must stay, because C's ownership tag derives from it
 		t.Errorf("ledger %+v; want one entry and the same nonce", d)
 	}
 	if err := l.Renew(t.Context(), "C"); err != nil {
@@ -471,8 +471,8 @@ func TestLedgerDropAndRenew(t *testing.T) {
 	}
 }
 
-// A ledger entry that SetAside moved still proves ownership of its resource after another create
-// takes its logical ID.
+// When a new create needs the logical ID of an unfinished one, SetAside moves the old ledger entry
+// to another key. That entry must still prove that the stack owns the old resource.
 func TestSetAsideEntryStillProvesOwnership(t *testing.T) {
 	c, k := shop(t)
 	first := k.OpenLedger(t.Context(), false, nil)
@@ -525,10 +525,10 @@ func TestRemovingAnotherRunsLockRecordsItsEndTime(t *testing.T) {
 			},
 		}
 	}
-	const renewed = 28 * time.Minute // from the end of the run to the expiry of its lock
+	const renewed = 28 * time.Minute // the time from the run's first missed renewal to its lock's expiry
 	for _, tt := range []struct {
 		name   string
-		before time.Duration // the existing bound, relative to the end of the run
+		before time.Duration // the end time already in the ledger, relative to this run's end
 		base   string
 		moved  bool
 	}{
@@ -626,9 +626,9 @@ func FuzzLedger(f *testing.F) {
 	})
 }
 
-// The physical name that a create requests is stored in a separate ID@name entry, which any ledger
-// reader accepts. A different name means a different create, and the old entry keeps its name when
-// SetAside moves it.
+// The physical name that a create requests is stored in an extra ledger entry, LOGICALID@name. A
+// create that requests another name does not match the old entry, and the old entry keeps its name
+// when SetAside moves it to another key.
 func TestRequestedPhysicalNamesAreRecorded(t *testing.T) {
 	c, k := shop(t)
 	before := Intent{LogicalID: "A", Type: "AWS::IAM::Role", Called: "before"}
@@ -668,7 +668,8 @@ func TestRequestedPhysicalNamesAreRecorded(t *testing.T) {
 	if len(names) != 3 || !names["A before"] || !names["A after"] || !names["B "] {
 		t.Errorf("kept: %v; want both names of A, and B", names)
 	}
-	// The name does not apply to an entry that another writer has replaced.
+	// Another tool has rewritten entry A and left the old A@name behind. Their times differ, so the
+	// name is ignored.
 	c.PutObject(bucket, ledgerKey, []byte(`{"ledgerVersion":1,"nonce":"n","sent":{"A":{"base":"create:X","token":"t","firstSentAt":2},"A@name":{"base":"create:X","token":"before","firstSentAt":1},"B@name":{"base":"create:X","token":"b","firstSentAt":1}}}`))
 	if open := k.OpenLedger(t.Context(), true, nil).Open(); len(open) != 1 || open["A"].Called != "" {
 		t.Errorf("open: %+v; want A without a name", open)

@@ -13,9 +13,9 @@ import (
 // Lock timings. They are part of the format: other tools that write to the bucket rely on them.
 const (
 	LockTTL      = 30 * time.Minute
-	LockInterval = 2 * time.Minute // between renewals
+	LockInterval = 2 * time.Minute // the time between renewals
 
-	lockRetries = 3 // after the first attempt
+	lockRetries = 3 // the number of retries after the first attempt
 	lockExtras  = 3 // extra attempts for locks that vanish before they are read
 	lockPause   = 2 * time.Second
 
@@ -24,7 +24,7 @@ const (
 	lockReport    = 30 * time.Second
 )
 
-// A LockRecord describes a lock's holder: lock.json.
+// A LockRecord is the content of lock.json. It describes the run that holds the lock.
 type LockRecord struct {
 	Owner     string
 	Operation string
@@ -101,11 +101,13 @@ type Lock struct {
 
 	contended bool // the first attempt found an existing lock
 
-	lost    chan struct{}
-	hurry   chan struct{}      // requests an immediate renewal
-	tell    chan chan error    // requests a renewal with a new operation, and receives its result
+	lost  chan struct{}
+	hurry chan struct{} // requests an immediate renewal
+	// Announce sends on tell to have the lock rewritten with a new Operation, and receives the
+	// result on the channel that it sent.
+	tell    chan chan error
 	stop    context.CancelFunc // prevents further renewals
-	abort   context.CancelFunc // also cancels the renewal in progress
+	abort   context.CancelFunc // cancels the renewal in progress
 	stopped chan struct{}      // closed when the renewal goroutine exits
 
 	once       sync.Once
@@ -116,11 +118,12 @@ type Lock struct {
 	etag   ETag
 	gone   bool // the lock was lost and must not be deleted
 
-	sent []LockRecord // renewals without a response
+	sent []LockRecord // renewals that got no response, and that S3 may have stored
 }
 
-// Follows reports whether another run held the lock at the first attempt, or during the concurrent
-// listing that produced beside. If so, objects read at that time may be stale.
+// Follows reports whether another run held the lock while this run was acquiring it. If so, objects
+// that were read during that time may be stale. The argument is the result of a [Stack.Presence]
+// call made during that time.
 func (l *Lock) Follows(beside Presence) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -190,7 +193,8 @@ func (k *Stack) peek(ctx context.Context) (*LockRecord, ETag, error) {
 	return nil, etag, nil
 }
 
-// Held describes the holder of a lock from Peek, for commands that do not lock.
+// Held returns an error that describes the lock r, as returned by Peek. It is for commands that
+// report a lock without trying to acquire it.
 func (k *Stack) Held(r LockRecord) *HeldError { return k.heldBy(LockOptions{Subject: "stack"}, &r) }
 
 // Held returns the error that another run would get when it tries to acquire this lock.
@@ -210,10 +214,12 @@ func (k *Stack) heldBy(opt LockOptions, r *LockRecord) *HeldError {
 	return e
 }
 
-// ForceUnlock removes the lock and any legacy lock, regardless of the holder. there reports whether
-// a lock file existed; holder is nil if it was unreadable. ForceUnlock first records the holder's
-// latest possible end in the ledger, and an interrupted destroy's deletes as pending. Failing to do
-// so is a warning.
+// ForceUnlock removes the stack's lock, at both the current and the old-format key, regardless of
+// who holds it. It returns the holder, which is nil if the lock file was unreadable, and whether a
+// lock file existed.
+//
+// It first records in the create-token ledger when the holder's run ended at the latest. If that
+// run was a destroy, it also records pending deletes. A failure to record either is only a warning.
 func (k *Stack) ForceUnlock(ctx context.Context) (holder *LockRecord, there bool, err error) {
 	r, etag, readErr := k.peek(ctx)
 	there = r != nil || etag != Absent || readErr != nil
@@ -232,5 +238,5 @@ func (k *Stack) ForceUnlock(ctx context.Context) (holder *LockRecord, there bool
 		}
 	}
 	k.store.Purge(ctx, k.key(lockName))
-	return r, there, nil // an unreadable lock can still be removed
+	return r, there, nil // readErr is ignored, because an unreadable lock can still be removed
 }

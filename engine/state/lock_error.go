@@ -11,14 +11,14 @@ import (
 // A HeldError means that a lock could not be acquired, because another run holds it or the lock
 // file is unreadable.
 type HeldError struct {
-	Subject       string // "stack", or what the caller calls it
+	Subject       string // the noun for the stack in messages, such as "stack"
 	Stack, Region string
 
 	// Readable is false if the last attempt failed and the lock file was then missing or invalid.
 	Readable  bool
 	Owner     string // "" when the holder is not named
 	Operation string
-	ExpiresAt time.Time // zero: unknown
+	ExpiresAt time.Time // zero if unknown
 	Seen      time.Time // when the lock was read
 	Attempts  int       // total attempts; 0 if the lock was only inspected
 

@@ -248,10 +248,10 @@ func TestLockTakeover(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
 		hold  func(*testing.T, *cloud, *Stack)
-		owner string // of the lock in the bucket afterwards
+		owner string // the expected owner of the lock afterwards
 		taken bool
 		warns string
-		says  string // the error, with its remedy
+		says  string // text that the error must contain
 	}{
 		{
 			name:  "an expired lock is taken over with a warning",
@@ -362,7 +362,7 @@ func TestLockTakeoverKeepsOldObjectVersions(t *testing.T) {
 		}
 		defer l.Release(t.Context())
 		c.wantRequests(t, "PutObject "+lockKey, "GetObject "+lockKey,
-			"GetObject "+recordKey, "GetObject "+"cdkd/Shop/state.json", // to record a destroy's possible deletes
+			"GetObject "+recordKey, "GetObject "+"cdkd/Shop/state.json", // the expired lock was a destroy's, so state is read to record pending deletes
 			"DeleteObject "+lockKey, "PutObject "+lockKey, "GetObject "+ledgerKey)
 	})
 }
@@ -713,7 +713,7 @@ func TestLockRelease(t *testing.T) {
 func TestLockReleaseDoesNotWaitForARenewal(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
-		arrives bool // the renewal has its effect, only its answer is late
+		arrives bool // S3 applies the renewal, and only the response hangs
 	}{{"that hangs", false}, {"whose answer hangs", true}} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 // absent, as it does for the tools that write these objects.
 type reader struct {
 	from     *value.Object
-	where    string // names the object in problems
+	where    string // describes the object in error messages
 	problems *[]string
 }
 
@@ -105,8 +105,8 @@ func parseMillis(v any) time.Time {
 	return time.UnixMilli(int64(max(0, min(f, latest))))
 }
 
-// version reads an object's version member, which defaults to missing. It returns a *VersionError
-// unless the version is from 1 to newest.
+// version reads an object's version member, or uses the value of missing if there is none. It
+// returns a *VersionError unless the version is from 1 to newest.
 func version(key string, o *value.Object, name string, missing, newest int64) (int64, error) {
 	v, there := o.Get(name)
 	if !there {

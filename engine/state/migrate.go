@@ -31,14 +31,14 @@ type MigrateOptions struct {
 // Migrated is the result of Migrate.
 type Migrated struct {
 	From, To string
-	Region   string // of the new bucket
+	Region   string // the region of the new bucket
 	Objects  int    // objects in the old bucket
 	Copied   int    // objects that the new bucket did not have
 	// Superseded counts objects that were copied earlier and have since been changed or deleted in
 	// the new bucket. They are not copied again.
 	Superseded int
 	Created    bool   // the new bucket was made
-	Removed    bool   // the old one was deleted
+	Removed    bool   // the old bucket was deleted
 	Notice     string // a message for the user, or ""
 }
 
@@ -58,8 +58,9 @@ func (e *BucketLockedError) Remedy() string {
 	return "wait for those runs to finish; remove stale locks with `cdkd-action force-unlock STACK`"
 }
 
-// A DifferingError lists objects that differ between the two buckets, or were deleted from the new
-// one, where neither version derives from the other. The user must decide which is correct.
+// A DifferingError lists objects that a bucket migration cannot reconcile. Each is different or
+// deleted in the new bucket, and the old bucket's copy is not merely an earlier version. The user
+// must decide which is correct.
 type DifferingError struct {
 	From, To string
 	Keys     []string
@@ -74,8 +75,9 @@ func (e *DifferingError) Remedy() string {
 	return "nothing was overwritten; compare both versions of each object, delete the outdated one and migrate again"
 }
 
-// A MigratingError means that the legacy bucket has been only partly copied to the default bucket.
-// A stack that is still missing would be deployed twice.
+// A MigratingError means that the old per-region state bucket has been only partly copied to the
+// default bucket. Deploying now could create a stack's resources a second time, because its state
+// may not have been copied yet.
 type MigratingError struct{ From, To, Region string }
 
 func (e *MigratingError) Error() string {
@@ -87,7 +89,8 @@ func (e *MigratingError) Remedy() string {
 	return "finish it: " + advice.Command("state migrate", "--region", e.Region)
 }
 
-// migrationKey returns the key of the marker that exists in the destination during a migration.
+// migrationKey returns the key of the object whose presence in the new bucket shows that the
+// migration is incomplete.
 func migrationKey(from string) string { return "_cdkd-migrating/" + from }
 
 func firstOf(keys []string) []string {
@@ -112,9 +115,9 @@ func Migrate(ctx context.Context, cfg aws.Config, opt MigrateOptions) (Migrated,
 type migration struct {
 	Migrated
 	opt      MigrateOptions
-	from, to *Store // to is nil while there is no such bucket
+	from, to *Store // to is nil until the new bucket exists
 
-	superseded map[string]bool // by key in the old bucket
+	superseded map[string]bool // keys that were copied earlier, then changed or deleted in the new bucket
 }
 
 // A content holds the ETag and size of each object, by key.
@@ -224,7 +227,9 @@ func (c content) unlocked(bucket string) error {
 
 // compare returns the keys to copy: those that the new bucket does not have.
 func (m *migration) compare(ctx context.Context, source, there content) (missing []string, err error) {
-	var unlike []string // the ETags differ, which encryption alone can cause
+	// Objects with different ETags are compared by content, because encryption alone can change an
+	// ETag.
+	var unlike []string
 	for _, key := range slices.Sorted(maps.Keys(source)) {
 		switch have, ok := there[key]; {
 		case !ok:

@@ -41,11 +41,13 @@ func (e *MissingError) Remedy() string {
 	return restore + ". Or start over without the existing resources, which stay in AWS: `" + orphan + "`"
 }
 
-// Missing returns nil unless the stack should have a state file and has none. A nested stack
-// must be in its parent's state. A stack with state, or a new one, costs no request.
+// Missing returns a *MissingError if the stack was deployed but its state file is gone, and nil
+// otherwise. Call it for a nested stack only if the parent's state lists that stack. It sends no
+// request for a new stack or one that has state.
 //
-// This program removes the deployment record with the state. Older releases and the cdkd CLI
-// leave it, but add a destroy to the history, purge the history, or write the retained list.
+// State that was removed on purpose is not reported. This program deletes deployed.json together
+// with the state. Older releases and the cdkd CLI leave that file, but they add a destroy to the
+// run history, delete the history, or write retained.json.
 func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*MissingError, error) {
 	nested := k.Top() != k.Name
 	recorded := slices.ContainsFunc(d.Entries, func(e Deployment) bool { return e.Outcome == DeploymentSucceeded || e.Outcome == DeploymentPartial })
@@ -80,7 +82,9 @@ func (k *Stack) Missing(ctx context.Context, p Presence, d Deployments) (*Missin
 			return nil, nil
 		}
 	}
-	if _, etag, err := k.Read(ctx); etag != Absent || err != nil { // the state may exist after all: at the legacy key, or written after the listing p
+	// The listing p can miss a state file that was written later, or that is at the old-format key
+	// without a region.
+	if _, etag, err := k.Read(ctx); etag != Absent || err != nil {
 		return nil, err
 	}
 	return &MissingError{Ref{k.Name, k.Region}, k.store.bucket, k.prefix, version}, nil
@@ -97,8 +101,8 @@ func (x *RunIndex) lastDeployOrDestroy() RunSummary {
 	return RunSummary{}
 }
 
-// lastVersion returns the newest version of a deleted state file and the time of the deletion,
-// as far as the bucket keeps versions and the caller may list them.
+// lastVersion returns the newest version of a deleted state file and the time of the deletion. Both
+// are zero if the bucket keeps no versions or the caller may not list them.
 func (k *Stack) lastVersion(ctx context.Context) (id string, deleted time.Time) {
 	key := k.RecordKey()
 	out, err := k.store.client.ListObjectVersions(ctx, &s3.ListObjectVersionsInput{Bucket: &k.store.bucket, Prefix: &key})

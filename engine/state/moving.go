@@ -18,8 +18,9 @@ func (e *MovingError) Remedy() string {
 	return "deploy again with the mapping file, or run cdkd-action refactor"
 }
 
-// movedAway reports whether h, the existing resource with a generated name, was moved to another
-// logical ID. A new resource with the old logical ID gets the same name, and must not adopt h.
+// movedAway reports whether the existing resource h was moved to another logical ID. A moved
+// resource keeps the name that was generated from its old logical ID, so a new resource with that
+// ID gets the same name, but must not adopt h.
 func (r *Record) movedAway(h Holder) bool {
 	return slices.ContainsFunc(r.LogicalIDs(), func(id string) bool {
 		row := r.Row(id)

@@ -22,7 +22,8 @@ type ETag string
 const (
 	// Absent means that the object does not exist. A write with it creates the object.
 	Absent ETag = ""
-	// Legacy marks state that was read from the legacy key. The first save moves it.
+	// Legacy marks state that was read from the old-format key, which has no region. The first save
+	// moves the state to the current key.
 	Legacy ETag = "legacy"
 
 	// unseen means that the object was not read. A write with it creates the object and never
@@ -172,7 +173,9 @@ func (s *Store) persist(ctx context.Context, key string, body []byte, etag ETag)
 		case err == nil:
 			return "", &RequestError{s.bucket, key, "write", errors.New("the response has no ETag")}
 		case errors.Is(err, errUnsupported) && cond.absent && etag == Absent:
-			cond = always // on this endpoint, only the lock guards the first write
+			// The endpoint has no conditional writes, so only the stack lock keeps another run from
+			// creating the object.
+			cond = always
 			continue
 		case !isTransient(err):
 			return "", err

@@ -10,9 +10,9 @@ import (
 
 const parametersVersion = 1
 
-// Parameters are the template parameter values of a top-level stack, without
-// NoEcho ones: parameters.json. The cdkd CLI neither reads nor deletes this
-// object, so it counts only while the stack has a state file.
+// Parameters holds the template parameter values of a top-level stack, except NoEcho ones. It is
+// stored as parameters.json. The cdkd CLI leaves that object behind when it destroys a stack, so
+// ignore it if the stack has no state file.
 type Parameters struct {
 	Values map[string]string `json:"values,omitempty"`
 	// Unfinished names the parameters that a deploy began to change. Until a

@@ -20,14 +20,16 @@ const (
 	pendingProperties = 256 << 10
 )
 
-// Pending holds the work that a run left for a later run to finish: pending.json. The object exists
-// only while it has operations or leftovers.
+// Pending is the content of pending.json: the operations that a run did not see finish, and the
+// resources outside state that must still be deleted. The object is deleted when it lists neither.
 type Pending struct {
-	RunID, Owner   string
-	WrittenAt      int64 // Unix milliseconds
-	SealedAt       int64 // when the run stopped waiting for its operations; 0 if it did not record that
-	LedgerNonce    string
-	RecordModified int64 // LastModified of the state saved last or concurrently; 0: none
+	RunID, Owner string
+	WrittenAt    int64 // Unix milliseconds
+	SealedAt     int64 // when the run stopped waiting for its operations; 0 if it did not record that
+	LedgerNonce  string
+	// RecordModified is the LastModified of the state that was saved before or together with this
+	// object, or 0 if there was none. See [Pending.Live].
+	RecordModified int64
 
 	Operations []OpenOperation
 	Leftovers  []Leftover
@@ -51,11 +53,11 @@ type OpenOperation struct {
 	StartedAt               int64 // just before the call was sent
 	Replacing               bool  // the create of a replacement; Previous is the old resource
 
-	RequestToken string // of Cloud Control, once accepted
+	RequestToken string // set once Cloud Control has accepted the request
 	ClientToken  string // the create's idempotency token, as in the create-token ledger
 	PhysicalID   string // "" until the ID is known
 	Name         string // the physical name that the create requested
-	NameOrigin   string // generated or declared
+	NameOrigin   string // whether Name was "generated" or "declared" in the template
 
 	ResponseKey, RequestID string // for a custom resource: the S3 key of its response, and the ID of its request
 	AnswerBy               int64
@@ -64,8 +66,9 @@ type OpenOperation struct {
 	// omitted or there are none.
 	Properties        *value.Object
 	PropertiesOmitted bool
-	// Sent holds the properties that an update actually sent, if Properties also includes values
-	// that an earlier update may have left.
+	// Sent holds exactly the properties that an update sent. It is set only if Properties differs,
+	// because Properties also includes values that an earlier unfinished update may have left in
+	// AWS.
 	Sent     *value.Object
 	Previous *Resource // the resource's state before an update, delete or replacement
 
@@ -73,13 +76,15 @@ type OpenOperation struct {
 	Dependencies                        []string
 	RoleARN                             string
 
-	// RunID is the run that sent the request, if that is not the object's last writer.
+	// RunID identifies the run that sent the request. If it is "", that run is [Pending.RunID],
+	// which last wrote pending.json.
 	RunID string
 	// SealedAt is when the run that sent the request stopped waiting for it, or 0 if that run was
 	// still waiting when it wrote the entry.
 	SealedAt int64
-	// Void is set once the state has been deleted or migrated. The entry then no longer proves that
-	// the stack owns the resource, even if the stack is deployed again.
+	// Void is set if the stack's state was deleted or migrated after this entry was written. The
+	// entry then no longer proves that the stack owns the resource, even if the stack is deployed
+	// again.
 	Void bool
 
 	// Malformed describes why the entry is invalid. Such an operation stays pending until the user
@@ -89,7 +94,7 @@ type OpenOperation struct {
 	read any
 }
 
-// The reasons why a resource is a leftover.
+// The values of [Leftover.Reason], which say why a resource awaits deletion.
 const (
 	LeftReplaced   = "replaced"   // replaced, and awaiting cleanup
 	LeftRemnant    = "remnant"    // left by a failed create
@@ -106,14 +111,14 @@ type Leftover struct {
 	Undone                                             bool // the new resource of a replacement that was rolled back
 	Deleting                                           bool // a later run has begun to delete it
 
-	Void      bool   // as for an OpenOperation
-	Malformed string // as for an OpenOperation
+	Void      bool   // the state was deleted or migrated since, so the entry proves no ownership
+	Malformed string // why the entry is invalid, or ""
 
 	read any
 }
 
-// By describes the runs that left the operations. A run that recorded nothing itself is identified
-// by its lock's owner.
+// By names the runs that left the operations, for use in messages. If no run ID was recorded, as
+// after a killed destroy, it names the owner of the run's lock instead.
 func (p *Pending) By() string {
 	runs := []string{p.RunID}
 	if len(p.Operations) > 0 {
@@ -132,14 +137,15 @@ func (p *Pending) By() string {
 	return strings.Join(runs, " and ")
 }
 
-// Empty reports whether there are no operations or leftovers.
+// Empty reports whether there are no pending operations and no resources that await deletion.
 func (p *Pending) Empty() bool { return len(p.Operations)+len(p.Leftovers) == 0 }
 
 func (p *Pending) empty() bool { return p.Empty() }
 
-// Live reports whether the entries still belong to the stack: either the ledger is the same, or the
-// state has not been saved since. Otherwise the state was deleted or migrated, and the entries do
-// not prove that the stack owns their resources.
+// Live reports whether the entries still belong to the stack. They do if the create-token ledger's
+// nonce or the state's LastModified is the same as when p was written. If both differ, the state
+// has since been deleted or migrated, and the entries do not prove that the stack owns their
+// resources.
 func (p *Pending) Live(ledgerNonce string, r *Record) bool {
 	return p.LedgerNonce != "" && p.LedgerNonce == ledgerNonce ||
 		p.RecordModified != 0 && r != nil && r.LastModified == p.RecordModified
@@ -151,7 +157,7 @@ func (p *Pending) clone() *Pending {
 	return &c
 }
 
-// Avoid sets Void on every operation and leftover, so that none counts as proof of ownership.
+// Avoid sets Void on every entry, so that none counts as proof that the stack owns a resource.
 func (p *Pending) Avoid() {
 	for i := range p.Operations {
 		p.Operations[i].Void = true
@@ -173,7 +179,7 @@ func (p *Pending) Enter(op OpenOperation) {
 	}
 }
 
-// Leave adds a leftover, or replaces the one of the same resource.
+// Leave adds a resource that awaits deletion, replacing any entry for the same resource.
 func (p *Pending) Leave(l Leftover) {
 	i := slices.IndexFunc(p.Leftovers, func(o Leftover) bool {
 		return o.Malformed == "" && o.PhysicalID == l.PhysicalID && o.Row().Is(l.Row())
@@ -215,8 +221,8 @@ func (k *Stack) OpenBelow(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// UnfinishedBelow is OpenBelow that also lists the stacks with unconfirmed creates in
-// their ledger, which may be the only trace of a killed run.
+// UnfinishedBelow is like OpenBelow, but also returns the nested stacks whose create-token ledger
+// has entries. A killed run may have left no other sign of its creates.
 func (k *Stack) UnfinishedBelow(ctx context.Context) (open, unconfirmed []string, err error) {
 	err = k.store.listObjects(ctx, k.prefix+"/"+k.Name+"~", "", func(key string, size int64, _ ETag) bool {
 		switch name, object, _ := strings.Cut(strings.TrimPrefix(key, k.prefix+"/"), "/"+k.Region+"/"); {
@@ -253,8 +259,8 @@ type PendingFile struct {
 	found  *Pending
 }
 
-// OpenPending reads the pending operations. The caller must hold the lock. The parameter there is
-// Presence.Pending; if it is false, no request is sent. A malformed object is an error and is never
+// OpenPending reads the pending operations. The caller must hold the lock. Pass [Presence.Pending]
+// as exists; if it is false, no request is sent. A malformed object is an error and is never
 // overwritten, because treating it as empty could create a resource twice.
 func (k *Stack) OpenPending(ctx context.Context, there bool) (*PendingFile, error) {
 	f := &PendingFile{stack: k}
@@ -301,8 +307,8 @@ func (f *PendingFile) Change(ctx context.Context, edit func(*Pending)) error {
 	return nil
 }
 
-// Lines returns one line of JSON per operation and leftover, to log if they cannot be saved. It
-// omits tokens and response keys, which would let a reader act on the operations.
+// Lines returns one line of JSON per entry, to log if pending.json cannot be saved. It omits tokens
+// and response keys, because anyone who reads the log could use them to act on the operations.
 func (p *Pending) Lines() []string {
 	var entries []any
 	for _, op := range p.Operations {

@@ -18,8 +18,9 @@ const oldestWritten = 8
 // ListsExports reports whether the record's version stores ExportNames.
 func (r *Record) ListsExports() bool { return r.Version >= versionOfExportNames }
 
-// versionFor returns the version to write: the record's own, so that whoever wrote it can still
-// read it, unless its content needs a later one. reason then says why.
+// versionFor returns the schema version in which to write r. That is normally the version that r
+// already has, so that the tool that wrote it can still read it. If r's content needs a later
+// version, versionFor returns that version and the reason.
 func (k *Stack) versionFor(r *Record) (version int, reason string) {
 	version = min(cmp.Or(r.Version, Version), k.store.version)
 	need := func(needed int, why string) {
@@ -60,7 +61,8 @@ func (e *PinError) Remedy() string {
 	return fmt.Sprintf("set state-schema-version to %d for this stack, and use a cdkd CLI release that supports it", e.Needed)
 }
 
-// MayMask returns a *PinError if the pinned schema version cannot mark values as masked.
+// MayMask returns a *PinError if the schema version set by [Options.Version] is too old to record
+// that a resource has masked secrets.
 func (k *Stack) MayMask(logicalID string) error {
 	if k.store.version >= versionOfMasks {
 		return nil
@@ -68,7 +70,7 @@ func (k *Stack) MayMask(logicalID string) error {
 	return &PinError{k.Name, logicalID + " contains a masked secret, and older releases would send the mask to AWS", k.store.version, versionOfMasks}
 }
 
-// notAbovePin returns a *PinError if r was read in a version newer than the pinned one.
+// notAbovePin returns a *PinError if r was read in a schema version newer than [Options.Version].
 func (k *Stack) notAbovePin(r *Record) error {
 	if r == nil || r.read == nil || r.Version <= k.store.version {
 		return nil
@@ -76,7 +78,7 @@ func (k *Stack) notAbovePin(r *Record) error {
 	return &PinError{k.Name, fmt.Sprintf("it already uses version %d", r.Version), k.store.version, r.Version}
 }
 
-// Fits returns a *PinError if the pinned schema version cannot represent r.
+// Fits returns a *PinError if the schema version set by [Options.Version] cannot represent r.
 func (k *Stack) Fits(r *Record) error {
 	if k.store.version >= versionOfMasks {
 		return nil
@@ -92,8 +94,9 @@ func (k *Stack) Fits(r *Record) error {
 	return k.notAbovePin(r)
 }
 
-// body encodes r in the schema version to write. Below versionOfMasks it omits secret attributes
-// instead of failing, because they appear only once the resource exists and must be saved.
+// body encodes r as a state file. If the configured schema version cannot record masked values,
+// body omits secret attributes instead of failing. Attributes become known only after a resource is
+// created, and by then the resource must be saved.
 func (k *Stack) body(r *Record, cache *rowCache) ([]byte, error) {
 	if k.store.version < versionOfMasks {
 		r = r.Clone()

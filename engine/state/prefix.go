@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// trimPrefix removes trailing slashes from the prefix, unless stacks are already
-// stored under it as written, with two slashes in their keys.
+// trimPrefix removes trailing slashes from the prefix, unless stacks are already stored under the
+// untrimmed prefix, with keys such as "cdkd//Shop/...".
 func (s *Store) trimPrefix(ctx context.Context) error {
 	trimmed := strings.TrimRight(s.prefix, "/")
 	if trimmed == s.prefix {

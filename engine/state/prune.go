@@ -16,8 +16,8 @@ import (
 // A Retention selects the run histories to keep. The zero value keeps the default number.
 type Retention struct {
 	Nothing   bool          // keep none
-	Newest    int           // keep this many of the newest runs; 0: keep none by count
-	OlderThan time.Duration // keep runs newer than this; 0: keep none by age
+	Newest    int           // keep this many of the newest runs; 0 disables this rule
+	OlderThan time.Duration // keep runs newer than this; 0 disables this rule
 }
 
 // drops returns the IDs whose histories should be deleted. ids may be in any order. An invalid run
@@ -83,7 +83,8 @@ func (k *Stack) removeFromIndex(ctx context.Context, ids []string) error {
 		}
 		var index runIndex
 		if json.Unmarshal(body, &index) != nil || index.IndexVersion != 1 {
-			return nil // runs can be listed without the index
+			// Leave an unreadable index alone, because runs can be listed without it.
+			return nil
 		}
 		before := len(index.Runs)
 		index.Runs = slices.DeleteFunc(index.Runs, func(r RunSummary) bool { return slices.Contains(ids, r.RunID) })

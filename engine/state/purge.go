@@ -115,16 +115,16 @@ func (k *Stack) PurgeLock(ctx context.Context) error { return k.store.purge(ctx,
 // withProperties are the objects that hold the properties of resources.
 var withProperties = [...]string{recordName, journalName, pendingName, ledgerName}
 
-// PurgeVersions deletes the noncurrent versions of the state file, journal, ledger and pending
-// operations, and of the exports index, which repeats outputs. These versions are the backups, so
-// purge them only to remove sensitive data.
+// PurgeVersions deletes the noncurrent versions of the state file, rollback journal, create-token
+// ledger and pending operations, and of the exports index, which repeats outputs. These versions
+// are the backups, so purge them only to remove sensitive data.
 func (k *Stack) PurgeVersions(ctx context.Context) error {
 	var errs []error
 	for _, name := range withProperties {
 		err := k.store.purge(ctx, k.key(name))
 		errs = append(errs, err)
 		if is[*AccessError](err) {
-			return errors.Join(errs...) // the other objects would be denied too
+			return errors.Join(errs...) // the remaining objects need the same permission
 		}
 	}
 	return errors.Join(append(errs, k.store.purge(ctx, k.store.Exports(k.Region).key()))...)

@@ -40,7 +40,7 @@ func TestAllNoncurrentVersionsAreSearchedAndPurged(t *testing.T) {
 			deletes++
 		}
 	}
-	if deletes != 2+1+1 { // the state file needs two batches
+	if deletes != 2+1+1 { // two batches for the state file, and one for each other object
 		t.Errorf("%d requests to delete, want 4", deletes)
 	}
 	if got, err := k.EarlierVersions(t.Context(), func([]byte) bool { return true }); err != nil || got != 0 {

@@ -15,7 +15,8 @@ import (
 type Query struct {
 	// Stacks, if set, selects the stacks to read.
 	Stacks func(Ref) bool
-	// Producers, if set, omits readable state that uses no export or output of a matching stack.
+	// Producers, if set, limits the result to stacks that use an export or output of a stack for
+	// which it returns true. Stacks whose state is unreadable are always included.
 	Producers func(Ref) bool
 	// Shared returns the same records to every caller, who must not modify them.
 	Shared bool
@@ -54,7 +55,9 @@ type download struct {
 // readListed returns nil if the state was deleted after the listing, or the query omits it.
 func (s *Store) readListed(ctx context.Context, ref Ref, listed ETag, q Query) (r *Record, err error) {
 	k := s.Stack(ref.Stack, ref.Region)
-	if listed == Absent { // the listing has no ETag for a state file at the legacy key, so it is not cached
+	// The state file is at the old-format key without a region. The listing has no ETag for such
+	// files, so they are not cached.
+	if listed == Absent {
 		if r, _, err = k.Read(ctx); err == nil && r != nil && q.omits(r.producers()) {
 			return nil, nil
 		}

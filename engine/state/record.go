@@ -24,9 +24,9 @@ type Record struct {
 	// if there are none.
 	Outputs *value.Object
 
-	Imports     []Import     // strong references to other stacks' exports
-	OutputReads []OutputRead // weak references to other stacks' outputs
-	ExportNames []string     // keys of Outputs that are exports; nil: unknown (an old record)
+	Imports     []Import     // other stacks' exports that this stack imports
+	OutputReads []OutputRead // other stacks' outputs that this stack reads
+	ExportNames []string     // the keys of Outputs that are exports; nil if an old state file lacks them
 	Orphans     []Orphan     // resources that a rollback kept
 
 	ParentStack, ParentLogicalID, ParentRegion string
@@ -50,8 +50,9 @@ type Record struct {
 	// removed resources are not deleted until those stacks are deployed. The field extends cdkd's
 	// format.
 	CleanupAwaits []StackAddress
-	// ValuesRead lists what a top-level stack and its nested stacks took from other stacks, and
-	// still use or would restore in a rollback. nil means unknown. The field extends cdkd's format.
+	// ValuesRead lists the values that a top-level stack and its nested stacks read from other
+	// stacks. It includes the values in use and those that a rollback would restore, and is nil if
+	// they are unknown. The field extends cdkd's format.
 	ValuesRead []ValueRead
 
 	LastModified int64 // Unix milliseconds of the save
@@ -83,8 +84,8 @@ type Resource struct {
 	// a NoEcho value. NoEchoAttributes lists the masked attributes.
 	NoEchoLeaves     []any
 	NoEchoAttributes []string
-	// Sources holds, by property name, a digest of the expression behind each masked property, or nil if
-	// unknown.
+	// Sources maps the name of each masked property to a hash of the template expression that
+	// produced its value. It is nil if the expressions are unknown.
 	Sources *value.Object
 	// OwnerTag is the value of the ownership tag set at creation, or "" if unknown. It distinguishes the
 	// resource from a later one with the same physical ID, but does not prove ownership.
@@ -92,12 +93,15 @@ type Resource struct {
 
 	// UpdatePolicy is the resolved policy that the latest update followed, or nil.
 	UpdatePolicy *value.Object
-	// Overwritten is set on the copy that a rollback restores. By dotted path, it holds the live values of
-	// settings that the update declared for the first time; null if a setting had none.
+	// Overwritten holds the values that AWS had for properties which an update declared for the
+	// first time, so that a rollback can restore them. It is keyed by dotted path, and null means
+	// that the property had no value. It is set only in the copy of the state entry from before the
+	// update.
 	Overwritten *value.Object
-	// PasswordHashed reports that the stored hash of the resource's NoEcho password is current. It
-	// is saved as a copy of the state file's modification time, so that it becomes false when
-	// another tool saves the state.
+	// PasswordHashed reports that the stored hash of the resource's NoEcho password is current.
+	// Other tools can change the password without updating the hash. The flag is therefore stored
+	// as a copy of the state's LastModified, and reads as false once another tool has saved the
+	// state.
 	PasswordHashed bool
 
 	// Begun holds the requested properties of an unfinished create. Properties then holds only those that were
@@ -108,13 +112,14 @@ type Resource struct {
 
 	// DeleteSent is the time of an unsuccessful delete request in Unix milliseconds, or 0.
 	DeleteSent int64
-	// Stripped means that the unsuccessful delete in DeleteSent may have removed attachments, such
-	// as a role's policies.
+	// Stripped means that an unsuccessful delete of the resource may already have removed its
+	// attachments, such as a role's policies.
 	Stripped bool
-	// Off is set on a resource that attaches to others, such as a policy on roles. It lists the
-	// targets that were later deleted or lost their attachments (see Stripped). For a nested stack,
-	// each entry is the "type name" of a target whose attachment is in another stack under the same
-	// top-level stack.
+	// Off lists the targets to which this resource must be attached again, such as the roles of a
+	// policy. A target is listed if it was deleted or lost its attachments (see Stripped).
+	//
+	// In the state entry of a nested stack, each element is the type and name, separated by a
+	// space, of a target whose attachment is in another stack under the same top-level stack.
 	Off []string
 
 	// MovedFrom is the resource's previous location, as Stack.LogicalID. MovingTo is its destination
@@ -122,12 +127,13 @@ type Resource struct {
 	// holds the real one. All three are stored in the metadata.
 	MovedFrom, MovingTo, PolicyAfterMove string
 
-	// BaselineRefused forbids deriving Observed from Properties. BaselineRefusalReason is a reason code of the
-	// state format, or "".
+	// BaselineRefused means that no drift baseline (Observed) may be recorded, for example because
+	// an import could not resolve all of Properties. BaselineRefusalReason is a code such as
+	// "incomplete-resolution", or "".
 	BaselineRefused       bool
 	BaselineRefusalReason string
-	// BaselineFailed is when a read of the baseline was last denied or unsupported,
-	// in Unix milliseconds, or 0. It is kept in the metadata while Observed is nil.
+	// BaselineFailed is when reading the resource for its drift baseline was last denied or
+	// unsupported, in Unix milliseconds, or 0. It is saved only while Observed is nil.
 	BaselineFailed int64
 
 	read *value.Object
@@ -146,7 +152,8 @@ const Masked = "***"
 // An Import is a strong reference to an export, which prevents the export's removal.
 type Import struct{ SourceStack, SourceRegion, ExportName string }
 
-// An OutputRead is a weak reference: it orders stacks, but blocks no change.
+// An OutputRead is a weak reference to another stack's output. It determines the order of stacks
+// but, unlike an [Import], does not prevent the output from being changed or removed.
 type OutputRead struct {
 	SourceStack, SourceRegion, OutputName string
 	// SourceAccount is "" for the stack's own account. Reads from other accounts are stored in a
@@ -197,8 +204,8 @@ func (r *Record) Remove(logicalID string) {
 	r.order = slices.DeleteFunc(r.order, func(id string) bool { return id == logicalID })
 }
 
-// Orphan moves a resource to Orphans, which holds one resource per logical ID. If that displaces a
-// different resource, Orphan returns it.
+// Orphan moves a resource to Orphans, which holds one resource per logical ID. If Orphans had a
+// different resource under that ID, Orphan removes and returns it.
 func (r *Record) Orphan(logicalID string, row *Resource, at time.Time) (displaced *Orphan) {
 	r.Remove(logicalID)
 	r.Orphans = slices.DeleteFunc(r.Orphans, func(o Orphan) bool {

@@ -288,7 +288,9 @@ func (r *Resource) object() *value.Object {
 	metadata.object(sourcesKey, r.Sources)
 	metadata.object(updatePolicyKey, r.UpdatePolicy)
 	metadata.object(overwrittenKey, r.Overwritten)
-	metadata.o.Delete(passwordKey) // rowCache.encode adds this key again, and only when it writes a state file
+	// This key is valid only in a state file, where rowCache.encode sets it to the time of the
+	// save.
+	metadata.o.Delete(passwordKey)
 	metadata.text(ownerTagKey, r.OwnerTag)
 	metadata.put(deleteSentKey, value.Int(r.DeleteSent), r.DeleteSent != 0)
 	metadata.put(baselineKey, value.Int(r.BaselineFailed), r.BaselineFailed != 0 && r.Observed == nil)

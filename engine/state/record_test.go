@@ -318,7 +318,7 @@ func TestStateKeepsResourceOrder(t *testing.T) {
 	if diff := cmp.Diff([]string{"A", "B"}, r.LogicalIDs()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	// A row added to the map without Set is still written.
+	// A resource that was added to the map without Set is still written.
 	r.Resources["Z"] = &Resource{ResourceType: "direct"}
 	b, err := r.Marshal()
 	if err != nil {

@@ -12,22 +12,24 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// registryFolder holds a marker for each stack. It is outside all state prefixes.
+// registryFolder holds the stack registry: one object for each stack, which names the state prefix
+// that owns the stack. The folder is outside all state prefixes.
 const registryFolder = "_cdkd-registry/"
 
-// A Registry manages one stack's marker, an S3 object under _cdkd-registry/. The marker records the
-// prefix under which a stack name and region are stored, so that two prefixes of a bucket cannot
-// own the same stack. Nested stacks have no marker of their own.
+// A Registry manages one stack's entry in the stack registry, a marker object under
+// _cdkd-registry/. The entry records the prefix under which a stack name and region are stored, so
+// that two prefixes of a bucket cannot own the same stack. Nested stacks have no entry of their
+// own.
 //
-// If access to the marker is denied, the other prefixes are scanned instead. If that is also
-// denied, a warning is issued. A Registry is not safe for concurrent use.
+// If access to the entry is denied, the other prefixes are searched for the stack instead. If that
+// is also denied, a warning is issued. A Registry is not safe for concurrent use.
 type Registry struct {
 	stack *Stack
 	key   string
 
-	etag    ETag // the last known ETag of our marker
-	claimed bool // this run wrote the marker
-	scanned bool // a scan found the stack under no other prefix
+	etag    ETag // the last known ETag of the registry entry
+	claimed bool // this run wrote the registry entry
+	scanned bool // the other prefixes were searched, and none has the stack
 }
 
 // Registry returns a handle for the S3 object that records which state prefix owns the stack. It
@@ -42,7 +44,7 @@ func ValidPrefix(prefix string) bool {
 	return len([]rune(prefix)) <= 1024 && !strings.ContainsFunc(prefix, unprintable)
 }
 
-// parseMarker returns the prefix that a marker names.
+// parseMarker returns the state prefix that a stack's registry entry names.
 func parseMarker(key string, b []byte) (prefix string, err error) {
 	const hint = "restore a previous version of the object, or delete it if the stack exists under only one prefix"
 	o, err := parseObject(key, b)
@@ -66,7 +68,7 @@ func (g *Registry) body() []byte {
 	return b
 }
 
-// read returns the prefix that the marker names; errAbsent when there is none.
+// read returns the state prefix in the stack's registry entry, or errAbsent if there is no entry.
 func (g *Registry) read(ctx context.Context) (prefix string, etag ETag, err error) {
 	body, etag, err := g.stack.store.get(ctx, g.key)
 	if err != nil {
@@ -76,14 +78,15 @@ func (g *Registry) read(ctx context.Context) (prefix string, etag ETag, err erro
 	return prefix, etag, err
 }
 
-// Claim registers a stack that has no state, before anything is created. It takes one request if
-// the name is free, and returns a *RegisteredError if another prefix has it.
+// Claim registers a new stack under this state prefix. Call it before creating any resource. It
+// takes one request if the stack name is free, and returns a *RegisteredError if another prefix has
+// the name.
 func (g *Registry) Claim(ctx context.Context) error {
 	return g.decided(g.decide(ctx, true, true))
 }
 
 // Check verifies that an existing stack belongs to this prefix, so that its resources may be
-// deleted. It claims the name if it is free.
+// deleted. It registers the stack if no prefix has its name.
 func (g *Registry) Check(ctx context.Context) error {
 	return g.decided(g.decide(ctx, false, true))
 }
@@ -100,8 +103,9 @@ func (g *Registry) decided(err error) error {
 	return &UnansweredError{Stack: g.stack.Name, Region: g.stack.Region, Key: g.key, Err: err}
 }
 
-// decide checks the marker and, if write is set, claims it. After a concurrent write it reads the
-// marker once more.
+// decide checks that no other state prefix owns the stack and, if write is set, registers the stack
+// under this prefix. If another run writes the registry entry at the same time, decide checks once
+// more.
 func (g *Registry) decide(ctx context.Context, isNew, write bool) error {
 	if strings.Contains(g.stack.Name, "~") {
 		return nil
@@ -122,7 +126,9 @@ func (g *Registry) decide(ctx context.Context, isNew, write bool) error {
 		case prefix == g.stack.prefix:
 			g.etag = etag
 			if g.claimed && !isNew && !g.scanned {
-				return g.scan(ctx) // Claim skipped the scan of other prefixes for a new stack, but this one has state
+				// Claim registered the stack as new, without searching the other prefixes. Search
+				// them now, because the caller may delete resources.
+				return g.scan(ctx)
 			}
 			return nil
 		default:
@@ -146,12 +152,13 @@ func (g *Registry) decide(ctx context.Context, isNew, write bool) error {
 // Claimed reports whether this run registered the name.
 func (g *Registry) Claimed() bool { return g.claimed }
 
-// claim writes the marker if it still has the ETag read.
+// claim writes the stack's registry entry, provided that the entry still has the given ETag.
 func (g *Registry) claim(ctx context.Context, read ETag) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	// Wait for the response even after a cancel, or a name could be claimed and never released.
+	// Wait for the response even if ctx is cancelled. A run that stopped waiting could have
+	// registered the name without knowing it, and would never release it.
 	ctx, cancel := withResponseGrace(ctx)
 	defer cancel()
 	etag, err := g.stack.store.put(ctx, g.key, g.body(), typeJSON, when(read))
@@ -161,7 +168,8 @@ func (g *Registry) claim(ctx context.Context, read ETag) error {
 	return err
 }
 
-// degraded turns a denied or unsupported request into a warning. It returns other errors.
+// degraded warns and returns nil if err means that a registry request was denied or is not
+// supported by the endpoint. It returns any other error unchanged.
 func (g *Registry) degraded(err error, permission string) error {
 	denied := is[*AccessError](err)
 	if !denied && !errors.Is(err, errUnsupported) {
@@ -176,7 +184,8 @@ func (g *Registry) degraded(err error, permission string) error {
 	return nil
 }
 
-// orScan falls back to a scan if the marker request was denied or unsupported.
+// orScan handles the result, err, of a registry request. If the request was denied or unsupported,
+// it searches the other state prefixes for the stack instead.
 func (g *Registry) orScan(ctx context.Context, err error, permission string) error {
 	if err == nil {
 		return nil
@@ -217,9 +226,9 @@ func (g *Registry) refusal(prefix, key string, working bool) error {
 	}
 }
 
-// Release removes the marker after the state is deleted, unless another prefix has claimed it. The
-// caller must hold the lock. An error does not affect the run's result, because the next run takes
-// over an unused marker.
+// Release removes the stack's registry entry, unless it names another prefix. Call it after
+// deleting the state, with the lock still held. An error need not fail the run, because the next
+// run takes over an entry whose prefix no longer has the stack.
 func (g *Registry) Release(ctx context.Context) error {
 	if strings.Contains(g.stack.Name, "~") {
 		return nil
@@ -241,7 +250,7 @@ func (g *Registry) release(ctx context.Context) error {
 	err := s.removeIf(ctx, g.key, g.etag)
 	switch {
 	case errors.Is(err, errAbsent), contended(err):
-		return nil // the marker is already deleted, or another run has claimed the name
+		return nil // the entry is already deleted, or another run has rewritten it
 	case errors.Is(err, errUnsupported), is[*AccessError](err):
 		ours, readErr := g.reread(ctx)
 		if readErr != nil || !ours {
@@ -252,7 +261,7 @@ func (g *Registry) release(ctx context.Context) error {
 	return err
 }
 
-// reread reports whether the marker names our prefix.
+// reread reads the registry entry again, and reports whether it names this run's prefix.
 func (g *Registry) reread(ctx context.Context) (ours bool, err error) {
 	prefix, etag, err := g.read(ctx)
 	if errors.Is(err, errAbsent) {
@@ -262,8 +271,9 @@ func (g *Registry) reread(ctx context.Context) (ours bool, err error) {
 	return err == nil && prefix == g.stack.prefix, err
 }
 
-// ReleaseUnused calls Release after a failed first deploy, unless the deploy left state, a journal
-// that names a resource, pending operations or unconfirmed creates.
+// ReleaseUnused calls Release after a failed first deploy, unless the stack may own resources. It
+// may if the deploy left a state file, pending operations, or a resource in the rollback journal or
+// create-token ledger.
 func (g *Registry) ReleaseUnused(ctx context.Context) error {
 	var (
 		wg      routine.Group
@@ -282,7 +292,7 @@ func (g *Registry) ReleaseUnused(ctx context.Context) error {
 		return nil
 	}
 	if err := cmp.Or(errs[:]...); is[*MalformedError](err) || is[*VersionError](err) {
-		return nil // an unreadable object may name resources
+		return nil // keep the stack registered, because the unreadable object may list resources
 	} else if err != nil {
 		return fmt.Errorf("stack %s in %s remains in the stack registry: could not check for remaining state: %w", g.stack.Name, g.stack.Region, err)
 	}

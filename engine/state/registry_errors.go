@@ -11,7 +11,7 @@ type RegisteredError struct {
 	Stack, Region string
 	Prefix, Ours  string
 	Key           string // the object that shows the conflict
-	Working       bool   // that prefix has no resources yet, but holds a lock
+	Working       bool   // the stack has no resources under Prefix yet, but is locked there
 
 	bucket, profile string
 }
@@ -35,7 +35,9 @@ func (e *RegisteredError) Remedy() string {
 		command = cli("cdkd-action", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.Prefix)
 	}
 	if command != "" && e.Prefix == DefaultPrefix {
-		command += " --state-prefix " + DefaultPrefix // otherwise the command could use this run's prefix
+		// Name even the default prefix, because the user's configuration may select a different
+		// one.
+		command += " --state-prefix " + DefaultPrefix
 	}
 	if command != "" {
 		advice += ":\n" + command
@@ -46,7 +48,7 @@ func (e *RegisteredError) Remedy() string {
 // An UnansweredError means that the check for a stack of the same name under another prefix failed.
 type UnansweredError struct {
 	Stack, Region string
-	Key           string // the key of the registry marker
+	Key           string // the S3 key of the stack's registry entry
 	Err           error
 }
 

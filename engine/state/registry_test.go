@@ -32,7 +32,7 @@ type registryCase struct {
 	working  bool
 	failed   string // a part of the error
 	warned   string // a part of the warning
-	after    string // the marker's prefix afterwards; "" for no marker
+	after    string // the prefix in the registry entry afterwards; "" for no entry
 }
 
 func TestOnlyOneStatePrefixMayOwnAStack(t *testing.T) {

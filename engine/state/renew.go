@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	renewalTimeout = 20 * time.Second // of one renewal
+	renewalTimeout = 20 * time.Second // the time limit for one lock renewal
 	renewalGrace   = time.Second      // how long Release waits for a renewal in progress
 )
 
@@ -41,7 +41,7 @@ func (l *Lock) Assure(ctx context.Context) error {
 			return nil
 		}
 		select {
-		case l.hurry <- struct{}{}: // the renewal goroutine checks the expiry again
+		case l.hurry <- struct{}{}: // ask for an immediate renewal, then check the expiry again
 		case <-l.stopped: // the lock was lost, or the endpoint returns no ETag to renew with
 			renewing = false
 		case <-ctx.Done():
@@ -97,7 +97,7 @@ func (l *Lock) renew(ctx context.Context) {
 			case answer = <-l.tell:
 			case <-l.hurry:
 				if hurried = true; !l.Record().Expired(time.Now()) {
-					continue // already renewed for another caller
+					continue // another call to Assure has just had the lock renewed
 				}
 			}
 			err := routine.Try(func() error { return l.renewOnce(ctx) })
@@ -131,7 +131,7 @@ func (l *Lock) announced(err error) error {
 	if l.gone {
 		return ErrLost
 	}
-	return nil // still held, but it cannot be rewritten
+	return nil // this run still holds the lock, but has no ETag to rewrite it with
 }
 
 // renewalInterval returns the time between lock renewals. It is short enough that several can fail
@@ -161,7 +161,7 @@ func (l *Lock) renewOnce(ctx context.Context) error {
 		found, e, readErr := k.peek(ctx)
 		switch {
 		case readErr != nil:
-			return readErr // ownership is unknown until the next renewal
+			return readErr // the next renewal will show whether this run still holds the lock
 		case found != nil && slices.ContainsFunc(l.sent, found.same):
 			// An earlier renewal succeeded, but its response was lost.
 			next, etag, err = *found, e, nil
@@ -246,7 +246,7 @@ func (l *Lock) Release(ctx context.Context) error {
 }
 
 // GiveUp is like Release for a run that ends with operations in progress or with unsaved state. For
-// a destroy, it first records the possible deletes as pending.
+// a destroy, it first records in pending.json that the resources in state may have been deleted.
 func (l *Lock) GiveUp(ctx context.Context) error {
 	var err error
 	select {
@@ -261,14 +261,16 @@ var errNotOurs = errors.New("this run no longer holds it")
 
 func (l *Lock) remove(ctx context.Context) error {
 	if l.gone {
-		return nil // the loss was already reported
+		return nil // the lock was lost, and the user has already been warned
 	}
 	k := l.stack
 	key := k.key(lockName)
 	err := k.store.removeIf(ctx, key, l.etag)
 	if isConflict(err) && len(l.sent) > 0 {
 		if found, etag, readErr := k.peek(ctx); readErr == nil && found != nil && slices.ContainsFunc(l.sent, found.same) {
-			err = k.store.removeIf(ctx, key, etag) // the last renewal succeeded without a response
+			// The ETag was stale because one of this run's renewals succeeded although its response
+			// was lost.
+			err = k.store.removeIf(ctx, key, etag)
 		}
 	}
 	if errors.Is(err, errAbsent) {

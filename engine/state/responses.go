@@ -9,8 +9,9 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 )
 
-// A custom resource's response object is deleted once no pending operation refers to it. A run
-// killed at that moment leaves it behind, and only its body identifies its stack.
+// A custom resource's handler uploads its response to the state bucket, and the object is deleted
+// once no pending operation refers to it. A run that is killed before that delete leaves the object
+// behind. Its key does not name the stack, so it can be found only by its body.
 
 const answersFolder = "custom-resource-responses"
 
@@ -36,7 +37,9 @@ func (k *Stack) LeftAnswers(ctx context.Context, wanted func(body []byte) bool) 
 	if left == nil {
 		return nil, nil
 	}
-	open, err := k.ReadPending(ctx) // read after listing: a request is recorded before its response exists
+	// Read the pending operations after the listing. A request is recorded there before its
+	// response is uploaded, so every listed response that is still needed is found.
+	open, err := k.ReadPending(ctx)
 	if open == nil || err != nil {
 		return left, err
 	}

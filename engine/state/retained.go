@@ -17,9 +17,9 @@ import (
 
 const retainedVersion = 1
 
-// Retained lists the resources that a stack left in AWS: retained.json. The stack may adopt them
-// when it is deployed again. The object is never deleted, because an empty list proves that nothing
-// was retained and a missing one does not.
+// Retained is the content of retained.json, which lists the resources that a stack left in AWS. The
+// stack may adopt them when it is deployed again. The object is never deleted, because an empty
+// list proves that nothing was retained and a missing one does not.
 type Retained struct {
 	Resources []Kept
 
@@ -46,7 +46,8 @@ func (h Holder) hasIDOf(k Kept) bool {
 }
 
 // licenses reports whether the existing resource h is one that the stack retained, and not a later
-// one with the same ID. An unknown creation time does not count against h.
+// one with the same ID. If h's creation time is unknown, h is assumed to have existed when the
+// stack retained the resource.
 func (r *Retained) licenses(h Holder) bool {
 	return slices.ContainsFunc(r.Resources, func(k Kept) bool {
 		recreated := k.KeptAt != 0 && !within(h.Created, k.KeptAt) || h.CompareTag && k.OwnerTag != "" && k.OwnerTag != h.OwnerTag
@@ -131,8 +132,9 @@ func (k *Stack) RetainedResources(ctx context.Context) ([]Kept, error) {
 	return list.Resources, nil
 }
 
-// Retain updates the retained list at the end of a deploy: it adds kept, and removes resources that
-// are in r again. The parameter there is Presence.Retained. An unchanged list is not written.
+// Retain updates the list of retained resources at the end of a deploy: it adds kept, and removes
+// resources that are back in the state r. Pass [Presence.Retained] as exists. An unchanged list is
+// not written.
 func (k *Stack) Retain(ctx context.Context, there bool, kept []Kept, r *Record) error {
 	if !there && len(kept) == 0 {
 		return nil
@@ -158,7 +160,8 @@ func (k *Stack) RetainLast(ctx context.Context, kept []Kept) error {
 	if len(kept) == 0 {
 		return k.tombstone(ctx)
 	}
-	err := k.keep(ctx, &Retained{}, unseen, kept) // usually no list exists, so skip the read
+	// Usually no list exists yet, so try to create it without reading first.
+	err := k.keep(ctx, &Retained{}, unseen, kept)
 	if !isConflict(err) && !errors.Is(err, errUnsupported) {
 		return err
 	}

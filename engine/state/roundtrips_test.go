@@ -61,7 +61,7 @@ func TestFirstDeployCreatesAfterThreeRoundTrips(t *testing.T) {
 				t.Error(err)
 			}
 		})
-		wg.Wait() // a deploy's lookups of resource names would finish within this wait
+		wg.Wait() // a real deploy also looks up its resource names during this round trip
 		var creates sync.WaitGroup
 		for _, i := range []Intent{queueIntent("Q"), topicIntent("T"), {LogicalID: "K", Type: "AWS::KMS::Key"}} {
 			creates.Go(func() {

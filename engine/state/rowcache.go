@@ -12,7 +12,9 @@ func (c *rowCache) encode(r *Record) (*value.Object, error) {
 	rows, encoded := &value.Object{}, make(map[*Resource]value.Fragment, len(r.Resources))
 	for _, id := range r.rowOrder() {
 		row := r.Resources[id]
-		if row.PasswordHashed { // not cached: the flag is stored as the state's modification time, which changes with every save
+		// This resource cannot be cached, because PasswordHashed is stored as the state's
+		// LastModified, which changes with every save.
+		if row.PasswordHashed {
 			o := row.object()
 			metadata := over(o.Object("metadata")).o
 			metadata.Set(passwordKey, value.Int(r.LastModified))

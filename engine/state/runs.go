@@ -27,7 +27,8 @@ type RunSummary struct {
 	Events     int    `json:"eventCount"`
 }
 
-// A runIndex names the latest runs, newest first. The last writer wins.
+// A runIndex is the content of deployments/index.json, which lists a stack's latest runs, newest
+// first. If two runs update it at once, one's entry may be lost.
 type runIndex struct {
 	IndexVersion int          `json:"indexVersion"`
 	StackName    string       `json:"stackName"`
@@ -36,14 +37,14 @@ type runIndex struct {
 	LastModified int64        `json:"lastModified"`
 }
 
-// A RunIndex is a stack's index of runs as it was read; see RunOptions.
+// A RunIndex is a stack's list of recent runs, as it was read from S3.
 type RunIndex struct {
 	index  *runIndex
 	etag   ETag
 	unread error // a parse error, which prevents overwriting the index
 }
 
-// RunIndex reads the index of runs; one that is missing or broken is empty.
+// RunIndex reads the stack's list of recent runs. A missing or malformed index reads as empty.
 func (k *Stack) RunIndex(ctx context.Context) (*RunIndex, error) {
 	key := k.key(eventsFolder + eventIndexName)
 	body, etag, err := k.store.get(ctx, key)
@@ -80,8 +81,8 @@ func parseRunIndex(key string, body []byte) (*runIndex, error) {
 	return index, nil
 }
 
-// enterRun adds a run to the index and deletes the evicted histories. It starts from opt.Index, and
-// reads the index again after a conflict.
+// enterRun adds a run to the index of runs, and deletes the events of the runs that no longer fit.
+// It starts from opt.Index, and reads the index again after a conflict.
 func (k *Stack) enterRun(ctx context.Context, opt RunOptions, run RunSummary) error {
 	read, histories, err := opt.Index, opt.Histories, error(nil)
 	if read != nil && read.unread == nil {
@@ -103,8 +104,8 @@ func (k *Stack) enterRun(ctx context.Context, opt RunOptions, run RunSummary) er
 	return k.writeRunIndex(ctx, read.index, always, run, histories)
 }
 
-// writeRunIndex writes the index, and concurrently deletes the histories that it evicts or that are
-// older than all its entries.
+// writeRunIndex writes the index with run added. At the same time it deletes the events of runs
+// that no longer fit in the index, or that are older than every run in it.
 func (k *Stack) writeRunIndex(ctx context.Context, read *runIndex, cond condition, run RunSummary, histories []string) error {
 	index := runIndex{IndexVersion: 1, StackName: k.Name, Region: k.Region, LastModified: time.Now().UnixMilli(), Runs: []RunSummary{run}}
 	for _, r := range read.Runs {
@@ -143,9 +144,9 @@ func (k *Stack) writeRunIndex(ctx context.Context, read *runIndex, cond conditio
 	return errors.Join(err, purgeErr)
 }
 
-// expendable returns the position of the run to evict from a full index: the oldest deploy without
-// changes, or else the oldest run. The first choice excludes the latest successful deploy, which
-// DeployedSince needs.
+// expendable returns the position of the run to evict from a full index. It prefers the oldest
+// deploy without changes, unless that is the latest successful deploy, which DeployedSince needs.
+// Otherwise it picks the oldest run.
 func expendable(runs []RunSummary) int {
 	const startAndFinish = 2
 	latest := slices.IndexFunc(runs, RunSummary.deployed)
@@ -182,7 +183,7 @@ func (s *Store) Histories(ctx context.Context, stack string) (map[string][]strin
 			if id, ok := strings.CutSuffix(name, eventsSuffix); ok {
 				found[region] = append(found[region], id)
 			} else if found[region] == nil {
-				found[region] = []string{} // only an index is left
+				found[region] = []string{} // include a region that has an index of runs but no events
 			}
 		}
 		return true
@@ -193,8 +194,9 @@ func (s *Store) Histories(ctx context.Context, stack string) (map[string][]strin
 	return found, nil
 }
 
-// Runs returns the stack's runs, newest first. It includes the runs in ids, from Histories, that
-// are not in the index because they are in progress, were killed, or the index is unreadable.
+// Runs returns the stack's runs, newest first. ids, from [Store.Histories], lets it include runs
+// that are missing from the index because they are in progress, were killed, or the index is
+// unreadable.
 func (k *Stack) Runs(ctx context.Context, ids []string) ([]RunSummary, error) {
 	read, err := k.RunIndex(ctx)
 	if err != nil {

@@ -28,21 +28,23 @@ type Saver struct {
 	conflict chan struct{}
 
 	// Owned by the writing goroutine.
-	writing    context.Context
-	rows       rowCache
-	unanswered [][sha256.Size]byte // hashes of bodies whose write had no response
-	upgraded   int                 // the schema version that a write raised the record to
-	warned     bool                // a failure has been reported since the last successful write
+	writing context.Context
+	rows    rowCache
+	// unanswered holds the hash of each body that was sent without a definite response. S3 may have
+	// stored any of them.
+	unanswered [][sha256.Size]byte
+	upgraded   int  // the newest schema version that an upgrade warning has named
+	warned     bool // a failure has been reported since the last successful write
 
 	mu          sync.Mutex
 	etag        ETag
-	written     *Record       // as last written or read
+	written     *Record       // the state as it was last written or read
 	next        *Record       // waiting to be written
-	sent        *Record       // as last sent
+	sent        *Record       // the state in the latest write, which may be in progress
 	busy        chan struct{} // closed when the writer becomes idle; nil while idle
 	awaited     int           // callers waiting in Flush
 	due         int           // outstanding Expect calls
-	expecting   bool          // the current batching delay is for an expected save
+	expecting   bool          // the next write is waiting for a save that Expect announced
 	hurry       func()        // ends the batching delay; nil if there is none
 	cancelWrite func()        // cancels the write in progress
 	err         error         // the latest write's error; a conflict is permanent
@@ -59,8 +61,8 @@ type SaverOptions struct {
 	Warn func(text string)
 	// Gather is how long a write waits to batch further saves, unless a caller is waiting for it.
 	Gather time.Duration
-	// Patience replaces Gather for a write that directly follows another while an Expect call is
-	// outstanding.
+	// Patience is how long a write waits, instead of Gather, for a save that [Saver.Expect] has
+	// announced. It applies only to a write that directly follows another.
 	Patience time.Duration
 	// Saved, when set, is called after every write, one call at a time.
 	Saved func(ETag)
@@ -95,8 +97,9 @@ func (s *Saver) enqueue(next *Record) error {
 	return nil
 }
 
-// Expect announces an imminent Save, so that it does not narrowly miss a write and have to wait for
-// the next. Call came after the Save, or when it will not happen.
+// Expect announces that Save is about to be called, so that the next write can wait briefly to
+// include it. Call the returned function after that Save, or once it is clear that there will be
+// none.
 func (s *Saver) Expect() (came func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -242,7 +245,8 @@ func (s *Saver) Written() *Record {
 	return s.written
 }
 
-// run writes until nothing is waiting.
+// run is the writing goroutine. It writes the latest queued state, and exits when no more is
+// queued.
 func (s *Saver) run(busy chan struct{}, done func()) {
 	defer close(busy)
 	defer done()
@@ -291,15 +295,16 @@ func (s *Saver) run(busy chan struct{}, done func()) {
 			}
 		case isConflict(err):
 			close(s.conflict)
-		case !s.warned && s.writing.Err() == nil: // a cancelled write is reported by its canceller
+		// Do not warn about a cancelled write, because the caller that cancelled it reports that.
+		case !s.warned && s.writing.Err() == nil:
 			s.warned = true
 			s.warn(err.Error())
 		}
 	}
 }
 
-// write saves the state once. If it conflicts with its own earlier write, whose response was lost,
-// it continues from that version.
+// write saves the state. An earlier write may have succeeded although its response was lost, which
+// makes this write conflict. In that case write retries with the ETag of the stored version.
 func (s *Saver) write(r *Record, etag ETag) (ETag, error) {
 	if version, reason := s.stack.versionFor(r); reason != "" && version > s.upgraded {
 		s.upgraded = version
@@ -316,7 +321,9 @@ func (s *Saver) write(r *Record, etag ETag) (ETag, error) {
 		case readErr == nil && slices.Contains(s.unanswered, sha256.Sum256(found)):
 			written, err = s.stack.saveRecord(s.writing, body, e)
 		case readErr != nil && !errors.Is(readErr, errAbsent):
-			err = readErr // without the read, the conflict may have been with this run's own write
+			// Report the failed read instead of the conflict. A conflict stops all later writes,
+			// and this one may have been with this run's own earlier write.
+			err = readErr
 		}
 	}
 	switch {
@@ -338,7 +345,8 @@ func (s *Saver) saving(err error) error {
 	return fmt.Errorf("save the state of stack %s in %s: %w", s.stack.Name, s.stack.Region, err)
 }
 
-// dropLegacy deletes the legacy state file once the new one is written.
+// dropLegacy deletes the state file at the old-format key, which has no region, after the state has
+// been saved at the current key.
 func (s *Saver) dropLegacy() {
 	key := s.stack.legacyKey(recordName)
 	if err := s.stack.store.remove(s.writing, key); err != nil {

@@ -44,7 +44,7 @@ func TestSavesAreSerializedAndBatched(t *testing.T) {
 			t.Fatal(err)
 		}
 		if i == 0 {
-			<-under // the first is in flight; the other five must share one write
+			<-under // wait until the first write starts, so that the other five saves share the next
 		}
 	}
 	close(release)
@@ -60,7 +60,8 @@ func TestSavesAreSerializedAndBatched(t *testing.T) {
 	}
 }
 
-// State that is in flight or written needs no further save. Queued or failed state does.
+// State need not be saved again if it has been written or is being written. It must be saved again
+// if the write failed or a different state is queued.
 func TestSentStateNeedsNoFurtherSave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := bubbleShop(t)
@@ -193,7 +194,7 @@ func TestSaveRecognisesItsOwnWrite(t *testing.T) {
 				if err := s.Flush(t.Context()); err != nil {
 					t.Fatal(err)
 				}
-				s.Save(rows(2)) // continues from the adopted ETag
+				s.Save(rows(2)) // this save needs the ETag of the write whose response was lost
 				if err := s.Flush(t.Context()); err != nil {
 					t.Fatal(err)
 				}
@@ -459,7 +460,8 @@ func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
 	})
 }
 
-// A write that follows another waits for an expected save, but no longer than necessary.
+// A write that directly follows another waits for a save that Expect announced, for at most
+// SaverOptions.Patience.
 func TestWriteWaitsForAnExpectedSave(t *testing.T) {
 	for name, tt := range map[string]struct {
 		comes time.Duration // when the expected save arrives, after the first write
@@ -491,5 +493,6 @@ func TestWriteWaitsForAnExpectedSave(t *testing.T) {
 	}
 }
 
-// finalDenial is an error code after which a write is not repeated with encryption headers.
+// finalDenial is an S3 error code that fails a write in one request. After AccessDenied, the client
+// may repeat the write with encryption headers.
 const finalDenial = "AllAccessDisabled"

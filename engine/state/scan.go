@@ -20,11 +20,12 @@ type scanner struct {
 	slots chan struct{}
 
 	mu    iosync.Mutex
-	roots []string // nil: not listed yet
+	roots []string // nil until the bucket has been listed
 }
 
-// prefixes returns the candidate state prefixes: each top-level folder, with and without a trailing
-// slash. It does not find prefixes with an inner slash.
+// prefixes returns the state prefixes that the bucket may contain. For a top-level folder "a",
+// those are "a" and "a/", because a prefix can end in a slash. It does not find prefixes such as
+// "a/b".
 func (s *Store) prefixes(ctx context.Context) ([]string, error) {
 	s.scanner.mu.Lock()
 	defer s.scanner.mu.Unlock()
@@ -46,8 +47,8 @@ func (s *Store) prefixes(ctx context.Context) ([]string, error) {
 	return roots, nil
 }
 
-// scan looks for another prefix that owns the stack. A conflict takes precedence over a failed
-// read, and a failed read over denied access.
+// scan returns a *RegisteredError if another state prefix owns the stack. If it finds none, it
+// returns the error of any failed read, except that denied access is only a warning.
 func (g *Registry) scan(ctx context.Context) error {
 	k := g.stack
 	all, err := k.store.prefixes(ctx)

@@ -76,26 +76,30 @@ func refusedOutright(err error) bool {
 	return answered && !open
 }
 
-// A Settlement describes how a run ended, for updating its ledger.
+// A Settlement describes how a run's creates ended, so that [Ledger.Settle] can update the
+// create-token ledger.
 type Settlement struct {
-	// Record is the final state. Entries whose result is in it are removed.
+	// Record is the final state. A create whose resource is in Record is removed from the ledger.
 	Record *Record
 	// Fates holds the outcomes of this run's creates by logical ID. A create that is in neither
 	// Fates nor Record counts as FateUnknown.
 	Fates map[string]Fate
-	// Keep, if set, selects entries to keep even though their result is in Record, because a later
-	// rollback needs them.
+	// Keep, if set, selects creates that stay in the ledger even though their resource is in
+	// Record, because a later rollback needs their entries.
 	Keep func(logicalID string, row *Resource) bool
-	// Sealed, if not zero, is when the run stopped waiting for its FateOpen creates.
+	// Sealed, if not zero, is when the run stopped waiting for the creates that had no response
+	// yet.
 	Sealed time.Time
 }
 
-// Settle updates the ledger at the end of a run, with the lock still held. It makes one write, or
-// none if nothing changes. If that fails twice, it tries to save just the run's end time. Show its
-// error to the user; it does not affect the run's result.
+// Settle removes from the create-token ledger each create whose outcome is known. Call it at the
+// end of a run, with the lock still held. It writes only if something changes. If the write fails
+// twice, Settle tries to save just the run's end time.
+//
+// Show its error to the user, but do not fail the run.
 func (l *Ledger) Settle(ctx context.Context, s Settlement) error {
 	if l.unusable != nil {
-		return nil // already reported to any caller that needed the ledger
+		return nil // any create that needed the ledger has already failed with this error
 	}
 	now := time.Now()
 	var err error
@@ -119,7 +123,8 @@ func (l *Ledger) Settle(ctx context.Context, s Settlement) error {
 		"may require a manual import: %w", l.stack.Name, l.stack.Region, err)
 }
 
-// Settles reports whether Settle would leave the ledger without entries.
+// Settles reports whether every recorded create has a known outcome, so that Settle would leave the
+// ledger empty. It writes nothing.
 func (l *Ledger) Settles(s Settlement) bool {
 	if l.unusable != nil {
 		return false
@@ -129,8 +134,8 @@ func (l *Ledger) Settles(s Settlement) bool {
 	return len(d.sent) == 0
 }
 
-// SettleAhead is like Settle for a run that may still roll back its creates. Sent continues to
-// return the removed entries.
+// SettleAhead is like Settle for a run that may still roll back its creates. [Ledger.Sent]
+// continues to return the removed entries, because a rollback needs them.
 func (l *Ledger) SettleAhead(ctx context.Context, s Settlement) error {
 	if l.unusable == nil {
 		l.ahead.Store(l.series.current())
@@ -138,8 +143,9 @@ func (l *Ledger) SettleAhead(ctx context.Context, s Settlement) error {
 	return l.Settle(ctx, s)
 }
 
-// Unanswered returns the creates of earlier runs that Settle would leave open. It writes nothing.
-// An unreadable ledger is an error, because it may have some.
+// Unanswered returns the creates of earlier runs whose outcome is still unknown, and that Settle
+// would therefore keep. It writes nothing. An unreadable ledger is an error, because it may list
+// such creates.
 func (l *Ledger) Unanswered(s Settlement) (logicalIDs []string, err error) {
 	if l.unusable != nil {
 		return nil, l.unusable
@@ -155,14 +161,16 @@ func (l *Ledger) Unanswered(s Settlement) (logicalIDs []string, err error) {
 	return logicalIDs, nil
 }
 
-// wasInState reports whether an entry's result was already in state when the ledger was opened.
+// wasInState reports whether the resource of a recorded create was already in state when the ledger
+// was opened.
 func (l *Ledger) wasInState(logicalID string, e Entry) bool {
 	open, ok := l.before.Load().sent[logicalID]
 	return !ok || open.Token != e.Token
 }
 
-// settle applies s to the document. An earlier run's entry stays unchanged unless its resource is
-// accounted for: it is in state, or was and has since been removed.
+// settle removes the entries of creates whose outcome is known, and records an end time for this
+// run's other creates. An earlier run's create counts as known if its resource is in state, or was
+// in state and has since been removed.
 func (d *ledgerDoc) settle(s Settlement, answered func(string, Entry) bool, now time.Time) (changed bool) {
 	before := d.clone()
 	maps.DeleteFunc(d.sent, func(id string, e Entry) bool {
@@ -185,12 +193,13 @@ func (d *ledgerDoc) settle(s Settlement, answered func(string, Entry) bool, now 
 		d.end(s.Sealed)
 	}
 	if len(d.sent) == 0 {
-		d.abandonedAt = 0 // the time bound applies only to entries, and none is left
+		d.abandonedAt = 0 // the run's end time matters only while there are entries
 	}
 	return d.recorded != before.recorded || d.abandonedAt != before.abandonedAt || !maps.Equal(d.sent, before.sent)
 }
 
-// end sets the entries' upper time bound to the end of the run, unless it is already later.
+// end records the end time of the run that left the entries, unless a later time is already
+// recorded.
 func (d *ledgerDoc) end(at time.Time) (changed bool) {
 	if ms := at.UnixMilli(); ms > d.abandonedAt {
 		d.abandonedAt = ms
@@ -199,8 +208,8 @@ func (d *ledgerDoc) end(at time.Time) (changed bool) {
 	return false
 }
 
-// abandon records the latest time at which the holder of lock can have been running: one interval
-// after its last renewal or, if the lock has no expiry time, now.
+// abandon records in the create-token ledger the latest time at which the holder of lock can have
+// been running. That is when its next lock renewal was due or, if the lock has no expiry time, now.
 func (k *Stack) abandon(ctx context.Context, lock *LockRecord) error {
 	at := time.Now()
 	if lock != nil && !lock.Expires.IsZero() {
@@ -209,9 +218,11 @@ func (k *Stack) abandon(ctx context.Context, lock *LockRecord) error {
 	return k.abandonAt(ctx, at)
 }
 
-// abandonAt records in the ledger that the previous run created nothing after at. If any entry is
-// identified by a physical name, the time is stored once for the whole ledger; otherwise it is
-// stored in each entry.
+// abandonAt records in the create-token ledger that the previous run created nothing after at, so
+// that a newer resource is not mistaken for one of that run's.
+//
+// If the Token of any entry is a physical name, the time is stored once for the whole ledger.
+// Otherwise it is stored in each entry's FailedAt.
 func (k *Stack) abandonAt(ctx context.Context, at time.Time) error {
 	d, etag, err := k.readLedger(ctx)
 	if err != nil || d == nil {
@@ -224,7 +235,10 @@ func (k *Stack) abandonAt(ctx context.Context, at time.Time) error {
 		changed = adopts && d.end(at)
 		for id, e := range d.sent {
 			if adopts && (e.ByName() || e.FailedAt == 0) {
-				continue // the ledger-wide time covers this entry; one with its own end time is extended below, as the run may have resent it
+				// The time stored for the whole ledger applies to this entry. Entries that have an
+				// idempotency token and their own FailedAt are updated below, because the run may
+				// have sent those creates again.
+				continue
 			}
 			if e.FirstSentAt <= at.UnixMilli() && e.FailedAt < at.UnixMilli() {
 				e.FailedAt = at.UnixMilli()

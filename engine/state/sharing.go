@@ -14,9 +14,10 @@ import (
 	"github.com/org/cdkd-action/engine/amount"
 )
 
-// Sharers lists the state buckets that use the same asset storage. A deploy publishes there only if
-// its state bucket has a marker object that names the storage, and an account uses only its own
-// state buckets, so checking each of the account's buckets finds them all.
+// Sharers lists the state buckets whose stacks publish to the same asset storage.
+//
+// Checking each bucket in the account finds them all. An account uses only its own state buckets,
+// and a deploy publishes to the storage only if an object in its state bucket names that storage.
 type Sharers struct {
 	Stores []*Store // the store that Sharing was called on comes first
 	// Unseen describes the buckets that could not be checked, or is nil.
@@ -86,7 +87,7 @@ func (s *Store) Sharing(ctx context.Context, cfg aws.Config, account string, a A
 		switch {
 		case stores[i] != nil:
 			found.Stores = append(found.Stores, stores[i])
-		case err == nil || is[*NoBucketError](err): // deleted since the listing
+		case err == nil || is[*NoBucketError](err): // the bucket does not use the storage, or does not exist
 		case !isPermanent(err):
 			return found, fmt.Errorf("look for state buckets that share the asset storage of %s: %w", a.Region, err)
 		case found.Unseen == nil:
@@ -98,7 +99,8 @@ func (s *Store) Sharing(ctx context.Context, cfg aws.Config, account string, a A
 	return found, nil
 }
 
-// hasMarkerFor reports whether the bucket has a marker, for any region, that names the storage.
+// hasMarkerFor reports whether the state bucket is configured, for any region, to use the asset
+// bucket or container repository of a.
 func (s *Store) hasMarkerFor(ctx context.Context, a AssetStorage) (bool, error) {
 	all, err := s.AssetStorages(ctx)
 	return slices.ContainsFunc(all, func(o AssetStorage) bool {
@@ -106,7 +108,7 @@ func (s *Store) hasMarkerFor(ctx context.Context, a AssetStorage) (bool, error) 
 	}), err
 }
 
-// isPermanent reports whether err is permanent: a 4xx response or an invalid marker.
+// isPermanent reports whether err is permanent: a 4xx response or an object that cannot be parsed.
 func isPermanent(err error) bool {
 	st := status(err)
 	return st >= 400 && st < 500 || is[*MalformedError](err) || is[*VersionError](err)

@@ -20,7 +20,7 @@ type Stack struct {
 	Name   string
 	Region string
 
-	appended atomic.Pointer[appended] // cleared by any other write to the journal
+	appended atomic.Pointer[appended] // the journal that AppendSegment last wrote; any other write clears it
 }
 
 // Stack returns a handle for a stack's objects. It sends no request.
@@ -77,7 +77,7 @@ type Presence struct {
 
 	Record, Lock, Journal, Ledger, Pending, Retained, Handover, Events, Deployments, Parameters bool
 
-	// OpenCreates is set if the ledger's size shows that it has entries.
+	// OpenCreates is set if the create-token ledger has entries, judging by the object's size.
 	OpenCreates bool
 
 	// Histories lists the IDs of the runs with stored events, oldest first.
@@ -131,8 +131,8 @@ func (k *Stack) Read(ctx context.Context) (*Record, ETag, error) {
 	return r, etag, err
 }
 
-// ReadProvisional is like Read, but skips the legacy key. The caller must later call Confirm, which
-// checks it.
+// ReadProvisional is like Read, but does not fall back to the old-format key without a region,
+// which saves a request for a new stack. The caller must later call Confirm, which checks that key.
 func (k *Stack) ReadProvisional(ctx context.Context) (*Record, ETag, error) {
 	key := k.key(recordName)
 	body, etag, err := k.store.get(ctx, key)
@@ -156,7 +156,7 @@ func (k *Stack) reading(err error) error {
 	return fmt.Errorf("read the state of stack %s in %s: %w", k.Name, k.Region, err)
 }
 
-// readLegacy reads the state file at the legacy key.
+// readLegacy reads the state file at the old-format key, which has no region.
 func (k *Stack) readLegacy(ctx context.Context) (*Record, ETag, error) {
 	body, err := k.legacyBody(ctx)
 	if errors.Is(err, errAbsent) {
@@ -172,7 +172,8 @@ func (k *Stack) readLegacy(ctx context.Context) (*Record, ETag, error) {
 	return r, Legacy, err
 }
 
-// legacyBody returns the state file at the legacy key, unless it names another region.
+// legacyBody returns the body of the state file at the old-format key, which has no region. A file
+// that names another region counts as absent.
 func (k *Stack) legacyBody(ctx context.Context) ([]byte, error) {
 	body, _, err := k.store.get(ctx, k.legacyKey(recordName))
 	if err != nil {
@@ -233,7 +234,7 @@ func (s *Store) List(ctx context.Context) ([]Ref, error) {
 type Trace struct {
 	Ref
 	Objects  []string // object names, in order
-	Handover bool     // see ReadHandover
+	Handover bool     // the stack is migrating from or to CloudFormation
 }
 
 // ListAll is like List, but also returns a Trace for each stack that has unfinished work but no
@@ -246,7 +247,7 @@ func (s *Store) ListAll(ctx context.Context) (refs []Ref, traces []Trace, err er
 type stackListing struct {
 	refs   []Ref
 	traces []Trace
-	etags  map[Ref]ETag // of the state files, except under legacy keys
+	etags  map[Ref]ETag // the ETag of each state file whose key includes the region
 	locked map[Ref]bool
 }
 

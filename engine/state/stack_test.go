@@ -120,7 +120,7 @@ func TestStateChangedSinceItWasReadIsAConflict(t *testing.T) {
 	if r, etag, err := k.ReadProvisional(t.Context()); r != nil || etag != Absent || err != nil {
 		t.Errorf("read %v, %s, %v; want nil and Absent", r, etag, err)
 	}
-	as[*ConflictError](t, k.Confirm(t.Context(), Absent)) // ReadProvisional skipped the legacy key
+	as[*ConflictError](t, k.Confirm(t.Context(), Absent)) // Confirm finds the old-format state file that ReadProvisional skipped
 }
 
 func TestStateFromAnotherRegionBlocksDeletes(t *testing.T) {
@@ -191,7 +191,8 @@ func TestDeleteStateAndRelatedObjects(t *testing.T) {
 		if err := k.Delete(t.Context(), etag); err != nil {
 			t.Fatal(err)
 		}
-		for name, want := range map[string]int{journalName: 1, pendingName: 1, recordName: 2} { // delete markers, and the record's history
+		// Each object has a delete marker. Only the state file also keeps its earlier version.
+		for name, want := range map[string]int{journalName: 1, pendingName: 1, recordName: 2} {
 			if v := c.Versions(bucket, shopKey+name); len(v) != want {
 				t.Errorf("%s has %d versions, want %d", name, len(v), want)
 			}

@@ -35,12 +35,12 @@ func (s *Store) allNoncurrentVersions(ctx context.Context) (map[string][]types.O
 	return found, nil
 }
 
-// supersede filters out the keys whose source contents match an earlier version in the new bucket.
-// They were copied before and have since been changed or deleted, so the source is stale. It
-// returns the keys that the new bucket never had, and those that still conflict.
+// supersede finds the objects that an earlier migration copied and that were then changed or
+// deleted in the new bucket: the old bucket's copy equals a noncurrent version in the new one. It
+// returns the other keys, split into those that the new bucket never had and those that conflict.
 //
-// Journals and similar objects have no earlier versions. They are stale if their stack's state file
-// is.
+// Some objects, such as rollback journals, keep no noncurrent versions. They count as outdated in
+// the old bucket if their stack's state file does.
 func (m *migration) supersede(ctx context.Context, missing, differing []string) (copied, disputed []string, err error) {
 	pasts, err := m.to.allNoncurrentVersions(ctx)
 	if err != nil {

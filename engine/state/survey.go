@@ -22,7 +22,8 @@ func (s *Store) Survey(ctx context.Context) ([]Surveyed, error) {
 	return all, err
 }
 
-// SurveyAll is like Survey, but also returns the traces that ListAll finds.
+// SurveyAll is like Survey, but also returns the stacks that are being migrated, or that have
+// unfinished work but no state file. See [Store.ListAll].
 func (s *Store) SurveyAll(ctx context.Context) ([]Surveyed, []Trace, error) {
 	l, err := s.listStacks(ctx)
 	if err != nil {
@@ -79,7 +80,7 @@ func (s *Store) Examine(ctx context.Context, refs []Ref) [][]error {
 		_, _, err := k.Read(ctx)
 		note(err)
 		if k.Region == "" {
-			return // the legacy format has no other objects
+			return // the old format without a region has none of the objects below
 		}
 		_, err = k.ReadJournal(ctx)
 		note(err)
@@ -93,11 +94,12 @@ func (s *Store) Examine(ctx context.Context, refs []Ref) [][]error {
 	return all
 }
 
-// LookUp calls [Registry.Look] for each stack, and returns the errors in the order of refs.
+// LookUp checks that no other state prefix owns any of the stacks (see [Registry.Look]), and
+// returns the errors in the order of refs.
 func (s *Store) LookUp(ctx context.Context, refs []Ref) []error {
 	errs := make([]error, len(refs))
 	parallel(len(refs), func(i int) {
-		if refs[i].Region != "" { // the legacy format has no registry
+		if refs[i].Region != "" { // a stack in the old format without a region has no registry entry
 			errs[i] = s.Stack(refs[i].Stack, refs[i].Region).Registry().Look(ctx)
 		}
 	})

@@ -17,10 +17,10 @@ import (
 // objects are small, and S3 normally responds in well under a second.
 const (
 	attemptTimeout  = 5 * time.Second
-	drainingTimeout = 1500 * time.Millisecond // the initial timeout after a signal
-	timeoutStep     = time.Second             // added after each such timeout, in case S3 is just slow
+	drainingTimeout = 1500 * time.Millisecond // replaces attemptTimeout once the run is cancelled
+	timeoutStep     = time.Second             // added to drainingTimeout each time it expires, in case S3 is just slow
 
-	minBytesPerSecond = 256 << 10 // bytes per second; extends the timeout for the body
+	minBytesPerSecond = 256 << 10 // the assumed upload rate, which extends the timeout for a large body
 )
 
 // A timeoutClient is an HTTP client with a timeout per attempt, so that a stalled connection
@@ -98,7 +98,8 @@ func (p timeoutClient) watch(ctx context.Context, length int64, answered <-chan 
 			draining, lapses = nil, p.timeouts.Load()
 			limit.Reset(min(time.Until(end), drainingTimeout+time.Duration(lapses)*timeoutStep+sending))
 		case <-limit.C:
-			p.timeouts.CompareAndSwap(lapses, lapses+1) // count concurrent timeouts once
+			// Requests that time out together lengthen later timeouts by only one step.
+			p.timeouts.CompareAndSwap(lapses, lapses+1)
 			giveUp()
 			return
 		}

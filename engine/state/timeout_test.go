@@ -20,7 +20,7 @@ func hangs(end <-chan struct{}, taken bool) func(http.ResponseWriter, *http.Requ
 	}
 }
 
-// A stalled connection delays a save by a few seconds, and by less after a signal.
+// A stalled connection delays a save by a few seconds, and by less once the run is cancelled.
 func TestSaveOverAConnectionThatHangs(t *testing.T) {
 	const backOff = time.Second // the SDK's maximum delay before its first retry
 	for _, tt := range []struct {
@@ -112,7 +112,8 @@ func TestDeleteWithALostResponseSucceeds(t *testing.T) {
 	}
 }
 
-// A timed-out save is distinguished from a failed one, because its lock must be kept.
+// TimedOut tells a save that got no response from one that was denied. A timed-out save may still
+// reach S3, so the run must keep its lock.
 func TestSaveThatTimedOut(t *testing.T) {
 	for _, hung := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {

@@ -17,8 +17,8 @@ type Unsettled struct {
 	Since           time.Time
 }
 
-// Unsettled returns the pending operations of an idle stack, and the creates in its ledger that
-// have no result in state. It writes nothing.
+// Unsettled returns a stack's pending operations, and the creates in its create-token ledger whose
+// resource is not in state. It is for a stack that no run is changing, and writes nothing.
 func (k *Stack) Unsettled(ctx context.Context) ([]Unsettled, error) {
 	fail := func(err error) ([]Unsettled, error) {
 		return nil, fmt.Errorf("check for unfinished work of stack %s in %s: %w", k.Name, k.Region, err)

@@ -8,12 +8,12 @@ type ValueRead struct {
 	// for a stack that CloudFormation manages.
 	Source    StackAddress
 	Parameter string // the name of the SSM parameter, or ""
-	Value     string // Masked if it is secret or has no Source
+	Value     string // the constant [Masked] if the value is secret or Source is zero
 }
 
-// parseValuesRead parses the valuesRead member of a state file. Other tools and earlier releases
-// preserve that member without updating it, so it carries the time of the save that wrote it. The
-// result is nil if that time differs from lastModified.
+// parseValuesRead parses the valuesRead member of a state file, or returns nil if the member is
+// stale. Other tools and older releases preserve it without updating it. To detect that, the member
+// carries the time of the save that wrote it, which must equal lastModified.
 func parseValuesRead(o *value.Object, lastModified int64) []ValueRead {
 	if !value.Equal(o.Value("lastModified"), value.Int(lastModified)) {
 		return nil

@@ -139,7 +139,7 @@ func updateParameters(stack *Stack, template *value.Object, parameters map[strin
 		} else if _, ok := stack.Parameters[name]; ok {
 			p.UsePreviousValue = new(true)
 		} else {
-			continue // use its default
+			continue // CloudFormation uses the parameter's default
 		}
 		all = append(all, p)
 	}

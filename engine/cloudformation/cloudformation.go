@@ -1,8 +1,9 @@
 // Package cloudformation calls the CloudFormation API to migrate stacks from and to CloudFormation.
 //
 // Every operation is safe to repeat after a crash: it inspects the stack before changing it, and
-// waits for any operation in progress. Results are verified by reading them back, because an update
-// that has no effect is reported only as having no changes.
+// waits for any operation in progress. The result of an update is verified by reading the stack
+// again, because CloudFormation answers an update that has no effect with "no changes", which does
+// not count as a failure.
 package cloudformation
 
 import (
@@ -43,7 +44,7 @@ type Client struct {
 	Wait func(context.Context, time.Duration) error
 	// Observe receives progress messages during waits.
 	Observe func(text string)
-	// Warn, if set, is told of checks that the credentials do not allow.
+	// Warn, if set, receives a warning when a safety check is skipped for lack of IAM permissions.
 	Warn func(text string)
 }
 
@@ -54,11 +55,13 @@ type Stack struct {
 	ParentID       string // "" for a top-level stack
 	Protected      bool   // termination protection is enabled
 	Parameters     map[string]string
-	Stored         map[string]string // the resolved values of SSM parameters at the last deploy
-	Exports        []string
-	Capabilities   []types.Capability
-	Resources      []Resource
-	Outputs, Tags  map[string]string
+	// Stored has, for each template parameter of an SSM parameter type, the value that
+	// CloudFormation read from SSM at the last deploy.
+	Stored        map[string]string
+	Exports       []string
+	Capabilities  []types.Capability
+	Resources     []Resource
+	Outputs, Tags map[string]string
 
 	RollbackAlarms    []string // the ARNs of its rollback triggers
 	MonitoringMinutes int
@@ -107,8 +110,8 @@ func absent(err error) bool {
 	return ok && api.ErrorCode() == "ValidationError" && strings.Contains(api.ErrorMessage(), "does not exist")
 }
 
-// Status returns a stack's status. It returns "" if the stack does not exist, or is empty because
-// its creation never ran or was rolled back.
+// Status returns a stack's status. It returns "" if the stack does not exist or was never
+// successfully created (REVIEW_IN_PROGRESS or ROLLBACK_COMPLETE).
 func (c *Client) Status(ctx context.Context, name string) (string, error) {
 	out, err := c.API.DescribeStacks(ctx, &sdk.DescribeStacksInput{StackName: &name})
 	if absent(err) {
@@ -128,7 +131,7 @@ func (c *Client) Status(ctx context.Context, name string) (string, error) {
 	}
 }
 
-// describe is Stack without the resources.
+// describe is like [Client.Stack], but does not list the stack's resources.
 func (c *Client) describe(ctx context.Context, name string) (*Stack, error) {
 	out, err := c.API.DescribeStacks(ctx, &sdk.DescribeStacksInput{StackName: &name})
 	if absent(err) {
@@ -200,8 +203,8 @@ type Owner struct {
 	LogicalID string // "" if CloudFormation did not report it
 }
 
-// OwnerOf returns the stack that manages a resource, or nil. Resources that a stack retained, and
-// those of deleted stacks, have no owner.
+// OwnerOf returns the CloudFormation stack that manages a resource, or nil. A resource has no owner
+// once its stack is deleted, or once it has left the stack under DeletionPolicy Retain.
 func (c *Client) OwnerOf(ctx context.Context, typ, physicalID string) (*Owner, error) {
 	all, err := c.resources(ctx, &sdk.DescribeStackResourcesInput{PhysicalResourceId: &physicalID})
 	if err != nil {
@@ -210,7 +213,9 @@ func (c *Client) OwnerOf(ctx context.Context, typ, physicalID string) (*Owner, e
 	if len(all) == 0 {
 		return nil, nil
 	}
-	owner := all[0] // the list for a large stack is truncated, and may omit the resource
+	// DescribeStackResources lists the resources of the owning stack, but truncates a long list. If
+	// the wanted resource is cut off, any other entry still identifies the stack.
+	owner := all[0]
 	for _, r := range all {
 		if aws.ToString(r.PhysicalResourceId) != physicalID {
 			continue
@@ -334,12 +339,13 @@ func (c *Client) Importers(ctx context.Context, export string) (stacks []string,
 	return stacks, nil
 }
 
-// Identifiers returns the alternative import identifiers of each type that CloudFormation
-// can import. An alternative is a comma-separated list of keys.
+// Identifiers returns, for each of typs that CloudFormation can import, the ways to identify a
+// resource of that type in an import. Each way is a comma-separated list of property names, such as
+// "RestApiId,StageName".
 func (c *Client) Identifiers(ctx context.Context, typs []string) (map[string][]string, error) {
 	all := map[string][]string{}
 	for some := range slices.Chunk(typs, 400) { // a template allows 500 resources
-		// The request needs only the types, so send nothing else.
+		// GetTemplateSummary needs only the resource types, so build a template without properties.
 		resources := value.NewObject()
 		for i, typ := range some {
 			resources.Set(fmt.Sprintf("R%d", i), value.NewObject("Type", typ))

@@ -60,7 +60,8 @@ func outcome(stack, what string, after *Stack, confirmed bool, want types.StackS
 func (c *Client) execute(ctx context.Context, stack, set, what string, want types.StackStatus) error {
 	var execution types.ExecutionStatus
 	after, changed, err := c.operate(ctx, stack, func() error {
-		// The token identifies a retry after a lost response.
+		// If a response is lost and the SDK retries, CloudFormation rejects the repeated token.
+		// That error means that the first request succeeded.
 		_, err := c.API.ExecuteChangeSet(ctx, &sdk.ExecuteChangeSetInput{ChangeSetName: &set, ClientRequestToken: new(rand.Text())})
 		if errors.As(err, new(*types.TokenAlreadyExistsException)) {
 			err = nil

@@ -9,8 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// No API returns the attributes of a custom resource, so the update that retains a stack's
-// resources also adds outputs for them. Base64 protects their non-ASCII text.
+// No API returns the attributes of a custom resource. To read them, [Client.Retain] adds them to
+// the stack as outputs. The outputs are Base64-encoded, because DescribeStacks replaces non-ASCII
+// characters with question marks.
 
 const (
 	exposedPrefix = "CdkdMigration"
@@ -37,8 +38,9 @@ func (l *Live) Expose(expression *value.Object, list bool) error {
 	return nil
 }
 
-// Exposed returns the value of an expression, if this run or an earlier one has exposed it
-// and CloudFormation does not mask it.
+// Exposed returns the value of an expression from the stack output that was added for it (see
+// [Live.Expose]), in this run or an earlier one. It returns false if there is no such output or
+// CloudFormation masks the value.
 func (l *Live) Exposed(expression *value.Object) (any, bool) {
 	for _, list := range []bool{true, false} {
 		encoded, ok := l.Outputs[exposedKey(expression, list)]

@@ -17,11 +17,14 @@ import (
 
 const updateSet = "cdkd-update"
 
-// Allowed lists, by logical ID, what an update may change besides policies, metadata and
-// outputs. No update may remove or replace a resource.
+// Allowed lists the logical IDs of the resources that a stack update may add or modify. Changes to
+// outputs, metadata and attributes such as DeletionPolicy are always allowed. Removing or replacing
+// a resource never is.
 type Allowed struct {
 	Add, Modify []string
-	Tags        map[string]string // if set, the stack's new tags, which reach its resources
+	// Tags, if set, are the stack's new tags. CloudFormation copies them to the resources, so the
+	// update may then change the tags of any resource.
+	Tags map[string]string
 }
 
 // An UnsafeChangeError reports a change set that was discarded because it would have
@@ -40,7 +43,8 @@ func (e *UnsafeChangeError) Remedy() string {
 	return "review cdk diff and run cdk deploy, so that CloudFormation has this revision of the app; then rerun the command"
 }
 
-// Apply is Update through a change set, which is executed only if its changes are allowed.
+// Apply is like [Client.Update], but creates a change set and inspects it first. If the change set
+// does more than allowed permits, Apply discards it and returns an [UnsafeChangeError].
 func (c *Client) Apply(ctx context.Context, stack *Stack, template *value.Object, parameters map[string]string, allowed Allowed) error {
 	var tags []types.Tag
 	for _, key := range sorted(allowed.Tags) {
@@ -71,9 +75,11 @@ func noChanges(reason string) bool {
 	return strings.Contains(reason, "didn't contain changes") || strings.Contains(reason, "No updates are to be performed")
 }
 
-// inspect describes the changes of a change set that are not allowed. It calls DescribeChangeSet
-// with and without IncludePropertyValues. With it, CloudFormation resolves references and omits
-// those whose values stay equal. Without it, only the changes that are certain count.
+// inspect returns a description of each change in a change set that is not allowed.
+//
+// It calls DescribeChangeSet twice. With IncludePropertyValues, CloudFormation resolves references
+// and omits properties whose values stay the same. Without that option it also lists changes that
+// are merely possible, which inspect ignores.
 func (c *Client) inspect(ctx context.Context, set string, allowed Allowed) (unsafe []string, _ error) {
 	for _, resolved := range []bool{false, true} {
 		pages := sdk.NewDescribeChangeSetPaginator(c.API, &sdk.DescribeChangeSetInput{ChangeSetName: &set, IncludePropertyValues: &resolved})
@@ -92,7 +98,8 @@ func (c *Client) inspect(ctx context.Context, set string, allowed Allowed) (unsa
 	return unsafe, nil
 }
 
-// violation describes a change that is not allowed, without its values, or returns "".
+// violation returns "" if a change is allowed, and otherwise a description that contains no
+// property values. resolved is whether the change was read with IncludePropertyValues.
 func (a Allowed) violation(change *types.ResourceChange, resolved bool) string {
 	if change == nil {
 		return ""

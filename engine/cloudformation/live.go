@@ -22,11 +22,13 @@ const nestedType = "AWS::CloudFormation::Stack"
 // A Live is a stack to migrate, with its deployed template and nested stacks.
 type Live struct {
 	*Stack
-	Template *value.Object    // as CloudFormation expanded it
-	Nested   map[string]*Live // by logical ID; nil for one that is gone
-	// Ambiguous lists the paths in Template whose question marks may stand for non-ASCII text.
+	Template *value.Object    // the deployed template, with macros expanded
+	Nested   map[string]*Live // by logical ID; nil for a deleted nested stack
+	// Ambiguous lists the paths in Template that have a question mark which [Live.RecoverText]
+	// could not explain. GetTemplate may have put it there in place of a non-ASCII character.
 	Ambiguous []string
-	// Abandoned marks the stack of a cancelled export.
+	// Abandoned is set if the stack was created by an unfinished export to CloudFormation that is
+	// now being cancelled.
 	Abandoned bool
 
 	app     *value.Object // the app's template, from which RecoverText restores non-ASCII text
@@ -41,7 +43,7 @@ func (c *Client) Live(ctx context.Context, name string) (*Live, error) {
 	}
 	l := &Live{Stack: s, Nested: map[string]*Live{}}
 	if s.Status == string(types.StackStatusReviewInProgress) {
-		return l, nil // it has no template yet
+		return l, nil // a stack in this status has no template yet
 	}
 	if l.Template, err = c.template(ctx, s); err != nil {
 		return nil, err
@@ -93,8 +95,9 @@ func (c *Client) Retirable(ctx context.Context, l *Live) error {
 	return cmp.Or(c.Obstacles(ctx, l, func(string) bool { return false })...)
 }
 
-// Obstacles returns all reasons why a stack cannot be retired. deletedFirst reports whether
-// a stack that imports from it will be gone by then.
+// Obstacles returns all reasons why [Client.Retire] could not delete a stack while keeping its
+// resources. Another stack that imports its exports is such a reason, unless deletedFirst reports
+// that the other stack will be deleted earlier.
 func (c *Client) Obstacles(ctx context.Context, l *Live, deletedFirst func(stack string) bool) (all []error) {
 	if l.ParentID != "" {
 		return []error{&NotRetirableError{l.Name, "it is nested in " + l.ParentID, "import its parent stack"}}
@@ -107,15 +110,17 @@ func (c *Client) Obstacles(ctx context.Context, l *Live, deletedFirst func(stack
 
 func (c *Client) obstacles(ctx context.Context, l *Live, deletedFirst func(stack string) bool) (all []error) {
 	add := func(reason, next string) { all = append(all, &NotRetirableError{l.Name, reason, next}) }
-	// The stack of a cancelled export can be deleted even in a failed status, if its template
-	// already retains every resource: it needs no update, and its resources are not read.
+	// When an export to CloudFormation is cancelled, the stack's failed status is no obstacle as
+	// long as its template already retains every resource. Such a stack only has to be deleted: it
+	// needs no update, and its resources are not read.
 	deletable := l.Abandoned && CheckRetained(l.Template) == nil
 	switch {
 	case l.Busy():
 		add("it is "+l.Status, "wait for the operation to finish")
 		return all
 	case deletable:
-	case l.Status == string(types.StackStatusDeleteFailed) && CheckRetained(l.Template) == nil: // an earlier run's delete failed
+	// An earlier run set every resource to Retain but failed to delete the stack, so try again.
+	case l.Status == string(types.StackStatusDeleteFailed) && CheckRetained(l.Template) == nil:
 	case !slices.Contains(settled, types.StackStatus(l.Status)):
 		add("it is "+l.Status, "deploy or repair it with CloudFormation first, so that it matches its template")
 		return all
@@ -139,7 +144,8 @@ func (c *Client) obstacles(ctx context.Context, l *Live, deletedFirst func(stack
 		switch {
 		case !strings.HasSuffix(r.Status, "_COMPLETE") && !deletable:
 			add(r.LogicalID+" is "+r.Status, "repair it with CloudFormation first")
-		case !l.Template.Object("Resources").Has(r.LogicalID): // the stack's next update would delete this resource
+		// CloudFormation would delete this resource in the stack's next update.
+		case !l.Template.Object("Resources").Has(r.LogicalID):
 			add(fmt.Sprintf("it still contains %s (%s), which is no longer in its template", r.LogicalID, r.Type), "deploy it with CloudFormation first, so that it matches its template")
 		}
 	}
@@ -196,9 +202,9 @@ func (c *Client) Deleted(ctx context.Context, name string) (bool, error) {
 	return false, nil
 }
 
-// Retain sets every resource of a stack and its nested stacks to Retain, adds the exposed
-// outputs, and reads the result into l. It changes no resource. Parents go first, because
-// their update resets the templates of nested stacks.
+// Retain updates a stack and its nested stacks so that every resource has the policy Retain, adds
+// the outputs registered with [Live.Expose], and reads the result into l. It changes no resource.
+// Parents go first, because updating a parent resets the templates of its nested stacks.
 func (c *Client) Retain(ctx context.Context, l *Live) error {
 	for _, stack := range l.Tree() {
 		if err := c.retain(ctx, stack); err != nil {
@@ -208,7 +214,7 @@ func (c *Client) Retain(ctx context.Context, l *Live) error {
 	return nil
 }
 
-// NeedsUpdate reports whether Retain has to update the stack itself.
+// NeedsUpdate reports whether [Client.Retain] has to update this stack. It ignores nested stacks.
 func (l *Live) NeedsUpdate() bool {
 	return CheckRetained(l.Template) != nil || !value.Equal(l.Template, l.withExposed(l.Template))
 }
@@ -219,8 +225,8 @@ func (c *Client) retain(ctx context.Context, l *Live) error {
 	}
 	template := l.retainedTemplate()
 	err := c.Apply(ctx, l.Stack, template, nil, Allowed{})
-	// The IAM policy that earlier releases printed for imports allows UpdateStack, but no change
-	// sets.
+	// Fall back to UpdateStack if change sets are denied. A role may still have the IAM policy that
+	// earlier releases of `permissions --for import` printed, which does not allow them.
 	if changeSetsDenied(err) && len(l.Ambiguous) == 0 {
 		if c.Warn != nil {
 			c.Warn(fmt.Sprintf("updating CloudFormation stack %s without inspecting a change set: %v; grant the permissions printed by `cdkd-action permissions --for import`", l.Name, err))

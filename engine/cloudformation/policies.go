@@ -7,8 +7,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// originalPolicies is the key in a template's Metadata that holds the policies that Retain
-// replaced. A resumed migration has no other source for them.
+// originalPolicies is the key in a template's Metadata under which [Client.Retain] saves each
+// resource's DeletionPolicy and UpdateReplacePolicy before overwriting them. A migration that
+// resumes after that update has no other source for the original values.
 const originalPolicies = "CdkdMigrationPolicies"
 
 var policyNames = []string{"DeletionPolicy", "UpdateReplacePolicy"}

@@ -9,9 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// ForImport prepares a template for an import. It removes the outputs and the resources in left,
-// and gives every resource a DeletionPolicy. References to removed resources are replaced with the
-// result of resolve.
+// ForImport prepares a template for a CloudFormation import. left holds the logical IDs to leave
+// out. ForImport removes those resources and all outputs, and gives every remaining resource a
+// DeletionPolicy. References to removed resources are replaced with the result of resolve.
 func ForImport(body *value.Object, left map[string]bool, resolve func(logicalID string, reference any) (any, error)) (*value.Object, error) {
 	out := body.Clone()
 	out.Delete("Outputs")
@@ -43,7 +43,7 @@ func ForImport(body *value.Object, left map[string]bool, resolve func(logicalID 
 	return out, nil
 }
 
-// remaining returns a DependsOn value without the resources in left.
+// remaining returns the DependsOn value v without the omitted resources, or nil if none remain.
 func remaining(v any, left map[string]bool) any {
 	switch v := v.(type) {
 	case string:
@@ -62,7 +62,8 @@ func remaining(v any, left map[string]bool) any {
 	return nil
 }
 
-// without resolves the intrinsics in v that reference resources in left.
+// without returns v with each intrinsic function that refers to an omitted resource replaced by the
+// result of resolve.
 func without(v any, left map[string]bool, resolve func(any) (any, error)) (any, error) {
 	switch v := v.(type) {
 	case []any:
@@ -91,7 +92,7 @@ func without(v any, left map[string]bool, resolve func(any) (any, error)) (any, 
 	return v, nil
 }
 
-// refers reports whether an intrinsic references a resource in left.
+// refers reports whether o is a Ref, Fn::GetAtt or Fn::Sub that refers to an omitted resource.
 func refers(o *value.Object, left map[string]bool) bool {
 	function, arg, ok := o.Sole()
 	if !ok {
@@ -120,7 +121,8 @@ func refers(o *value.Object, left map[string]bool) bool {
 	return false
 }
 
-// Retained returns a copy of a template with both policies of every resource set to Retain.
+// Retained returns a copy of a template with the DeletionPolicy and UpdateReplacePolicy of every
+// resource set to Retain.
 func Retained(body *value.Object) *value.Object {
 	out := body.Clone()
 	resources := out.Object("Resources")

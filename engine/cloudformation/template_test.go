@@ -18,7 +18,7 @@ func object(t *testing.T, text string) *value.Object {
 	return o
 }
 
-// An import template has only the imported resources, each with a policy, and no dangling
+// An import template has only the imported resources, each with a DeletionPolicy, and no dangling
 // references.
 func TestImportTemplateHasOnlyImportedResources(t *testing.T) {
 	body := object(t, `{"Parameters": {"P": {"Type": "String"}}, "Resources": {
@@ -45,7 +45,6 @@ func TestImportTemplateHasOnlyImportedResources(t *testing.T) {
 	}
 }
 
-// A stack can be retired only if all of its resources are retained.
 func TestStackDeletionRequiresRetainOnEveryResource(t *testing.T) {
 	body := object(t, `{"Resources": {"A": {"Type": "A::B::C", "DeletionPolicy": "Snapshot"}, "B": {"Type": "A::B::C"}}}`)
 	if err := cloudformation.CheckRetained(body); err == nil {

@@ -19,8 +19,9 @@ func Lossy(text string) string {
 	}, text)
 }
 
-// RecoverText restores the non-ASCII text of the stack's template from the app's, now and
-// whenever the template is read again.
+// RecoverText restores the non-ASCII characters that GetTemplate replaced with question marks, by
+// taking them from app, the CDK app's template. This is repeated whenever the template is read
+// again.
 func (l *Live) RecoverText(app *value.Object) {
 	l.app, l.Ambiguous = app, nil
 	l.Template = l.recovered(l.Template, app, "").(*value.Object)
@@ -51,8 +52,9 @@ func (l *Live) recovered(deployed, app any, path string) any {
 	return deployed
 }
 
-// original undoes [Lossy]: it returns the one candidate that CloudFormation would have returned as
-// text. If none or several match, it adds path to l.Ambiguous and returns text.
+// original returns the candidate that equals text once its non-ASCII characters are replaced with
+// question marks (see [Lossy]). If none or several match, it adds path to l.Ambiguous and returns
+// text unchanged.
 func (l *Live) original(text string, candidates []string, path string) string {
 	if !strings.Contains(text, "?") {
 		return text

@@ -45,7 +45,8 @@ const (
 	maxDepth     = 1000
 )
 
-// expandsWithin subtracts a node's size, with aliases expanded, from a budget.
+// expandsWithin reports whether n, with its aliases expanded, fits in *budget bytes and depth
+// levels. It subtracts the node's size from *budget.
 func expandsWithin(n *yaml.Node, budget *int, depth int) bool {
 	if *budget -= 1 + len(n.Value); *budget < 0 || depth == 0 {
 		return false

@@ -7,8 +7,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Apply returns a copy of to, with the values of from at the paths that differ in c. It is used to
-// accept or revert drift. Lists are replaced whole. takes, if set, selects the paths to change.
+// Apply accepts or reverts drift by copying values between two sets of properties. It returns a
+// copy of the first set in which each path that differs in c has its value from the second set.
+// Lists are replaced whole. takes, if set, selects the paths to change.
 func Apply(to, from *value.Object, c Comparison, takes func(Path) bool) *value.Object {
 	out := to.Clone()
 	if out == nil {
@@ -40,22 +41,24 @@ func apply(to, from *value.Object, path Path) {
 	}
 }
 
-// Accepted returns a resource's declared properties, with accepted drift from its baseline applied
-// to the named ones. An update sends a whole property, so it must include that drift.
+// Accepted returns a resource's declared properties, except that the listed properties take their
+// values from the drift baseline where it differs, as it can after drift was accepted. An update
+// sends each property whole, so sending only the declared value would undo the accepted drift.
 func Accepted(row *state.Resource, properties []string) *value.Object {
 	baseline := Baseline(row)
 	c := Compare(&state.Resource{ResourceType: row.ResourceType, Properties: row.Properties}, baseline)
 	return Apply(row.Properties, baseline, c, func(at Path) bool { return slices.Contains(properties, at.Property()) })
 }
 
-// Revert returns the old and new properties of the update that reverts drift. from has the values
-// that were read. to has the declared values, and the baseline's at undeclared paths.
+// Revert returns the old and new properties for an update that reverts drift. Both start from the
+// declared properties. At each drifted path, from has the value that was read from AWS, and to has
+// the declared value or, if the template declares none, the baseline's value.
 func Revert(declared, baseline, read *value.Object, c Comparison) (from, to *value.Object) {
 	return Apply(declared, read, c, nil), Apply(declared, baseline, c, func(at Path) bool { return !Declares(declared, at) })
 }
 
-// Declares reports whether properties has a value at path, or a list or scalar at one of its
-// ancestors.
+// Declares reports whether properties determines the value at path. Lists and scalars are declared
+// as a whole, so any path that leads into one counts as declared.
 func Declares(properties *value.Object, path Path) bool {
 	name, _ := path[0].(string)
 	v, there := properties.Get(name)

@@ -1,9 +1,10 @@
 // Package drift compares a resource's stored state with its current properties in AWS.
 //
-// There are two kinds of baseline. An observed baseline holds everything that AWS returned at the
-// time, so any difference is drift. A declared baseline has only the template's properties, so
-// additional values count as defaults and AWS may have normalized the rest. A declared property
-// that the observed baseline lacks is compared the second way.
+// The expected properties are called the baseline. An observed baseline was read from AWS earlier,
+// usually after a deploy, so any difference from it is drift. Without one, the properties declared
+// in the template are the baseline, and the comparison is lenient: additional values count as
+// defaults, and AWS may have normalized the declared values. A declared property that an observed
+// baseline lacks is also compared leniently.
 //
 // To avoid false alarms, the comparison ignores differences that mean nothing to AWS: the order of
 // unordered lists, numbers as strings, equivalent policy documents, tags added by AWS, and values
@@ -96,8 +97,9 @@ func (c Comparison) Properties() []string {
 	return names
 }
 
-// Baseline returns a resource's expected properties: the observed ones, plus any declared ones that
-// were not observed.
+// Baseline returns the properties that a resource is expected to have: those that were read from
+// AWS and saved in state (row.Observed), plus any of the template's properties that are not among
+// them.
 func Baseline(row *state.Resource) *value.Object {
 	if row.Observed == nil {
 		return row.Properties
@@ -116,8 +118,9 @@ func Compare(row *state.Resource, read *value.Object) Comparison {
 	return compare(row, read, row.ProvisionedBy == state.ByCloudControl)
 }
 
-// CompareModel is Compare for a read that returns every property that is set and not
-// write-only, as Cloud Control's does. A declared property that it lacks was removed.
+// CompareModel is like [Compare], but assumes that model has every property that is set and not
+// write-only, as a Cloud Control read does. A declared property that is missing from model
+// therefore counts as removed, not as unreadable.
 func CompareModel(row *state.Resource, model *value.Object) Comparison {
 	return compare(row, model, true)
 }
@@ -141,7 +144,9 @@ func compare(row *state.Resource, read *value.Object, complete bool) Comparison 
 	for name, v := range row.Properties.All() {
 		switch at := (place{}).member(name); {
 		case row.Observed.Has(name), c.silent[name]:
-		case containsSecret(v): // omitted from the observed baseline, where its secrets could not be located
+		// A property is left out of the saved baseline if the secrets in it could not be located
+		// for redaction. Report it as not comparable.
+		case containsSecret(v):
 			c.gap(at, Secret)
 		case read.Value(name) != nil && !c.transformed(at, row.Properties, read.Value(name)):
 			c.value(shape.Member(name), at, v, read.Value(name))
@@ -152,10 +157,13 @@ func compare(row *state.Resource, read *value.Object, complete bool) Comparison 
 
 // A place is the current position in a comparison, as both a display path and a schema path.
 type place struct {
-	path      Path
-	schema    string
-	userKey   bool // the last path element is a map key that the user chose, so rules about property names do not apply
-	defaulted bool // in a JSON document that AWS completes with defaults
+	path   Path
+	schema string
+	// userKey is set if the last path element is a map key that the user chose, such as the name of
+	// an environment variable. Rules that depend on a property's name do not apply to it.
+	userKey bool
+	// defaulted is set inside a JSON document to which AWS adds default values.
+	defaulted bool
 }
 
 // name is the name of the innermost property.
@@ -183,13 +191,16 @@ type comparer struct {
 	Comparison
 	typ      *schema.Type
 	observed bool
-	complete bool            // the read returns every property that is set; see CompareModel
-	declared *value.Object   // the template's properties, which locate the secrets
+	complete bool // the read returns every property that is set; see CompareModel
+	// declared holds the template's properties. Their dynamic references and masks show which paths
+	// hold secrets.
+	declared *value.Object
 	silent   map[string]bool // read-only and write-only schema paths
 	dnsNames []string
 }
 
-// silenced reports whether a property is read-only or write-only. Some schemas omit the * of a list.
+// silenced reports whether a property is read-only or write-only, and therefore not compared. Some
+// schemas write a path through a list as A/B instead of A/*/B, so both forms are tried.
 func (c *comparer) silenced(at place) bool {
 	return c.silent[at.schema] || c.silent[strings.ReplaceAll(at.schema, "/*/", "/")]
 }
@@ -202,8 +213,8 @@ func (c *comparer) differ(at place, expected, actual any) {
 	c.Differences = append(c.Differences, d)
 }
 
-// valueAt returns the value at path, or the value at which the path stops. A missing member gives
-// nil.
+// valueAt returns the value at path in v, or nil if an object lacks a member on the path. If the
+// path cannot be followed into a list or a scalar, it returns that list or scalar.
 func valueAt(v any, path Path) any {
 	for _, step := range path {
 		switch in := v.(type) {
@@ -241,7 +252,10 @@ func (c *comparer) value(shape *schema.Property, at place, want, is any) {
 			c.object(shape, at, w, o)
 			if _, inList := at.path[len(at.path)-1].(int); inList && w.Has("Value") && len(c.Differences) > len(before.Differences) {
 				c.Comparison = before
-				c.differ(at, w, o) // report the whole pair: its name identifies the value and decides whether to hide it
+				// For a list element such as {Name, Value}, report the whole element. The name
+				// tells the user which value changed, and determines whether the value is hidden as
+				// a secret.
+				c.differ(at, w, o)
 			}
 			return
 		}
@@ -291,7 +305,9 @@ func (c *comparer) object(shape *schema.Property, at place, want, is *value.Obje
 			continue
 		}
 		if c.observed && at.schema == "" && c.declared.Has(name) {
-			continue // compared later with the declared value
+			// The observed baseline lacks this declared property. compare checks it against the
+			// template afterwards.
+			continue
 		}
 		if c.observed || at.schema != "" && whole && !defaultMember(at, is, name) {
 			c.differ(next, nil, v)
@@ -299,8 +315,9 @@ func (c *comparer) object(shape *schema.Property, at place, want, is *value.Obje
 	}
 }
 
-// missing judges a value that is in the baseline and was not read. inSchema is false
-// within maps and documents, which AWS returns whole.
+// missing handles a value that the baseline has but AWS did not return: it reports drift, reports a
+// [Gap], or ignores the value. inSchema is false inside maps and JSON documents, from which AWS
+// omits no members.
 func (c *comparer) missing(at place, want any, inSchema bool) {
 	switch {
 	case c.unset(at, want) || onlySystemTags(at, want):
@@ -317,8 +334,8 @@ func (c *comparer) missing(at place, want any, inSchema bool) {
 	}
 }
 
-// closed reports whether all of an object's members are user-defined, because no schema identifies
-// defaults among them.
+// closed reports whether an object's schema lists no properties, as for a map or a JSON document.
+// The members of such an object are assumed to come from the user, not from AWS defaults.
 func closed(shape *schema.Property) bool { return shape == nil || len(shape.Properties) == 0 }
 
 func (c *comparer) list(shape *schema.Property, at place, want, is []any) {
@@ -351,7 +368,8 @@ func (c *comparer) list(shape *schema.Property, at place, want, is []any) {
 		return
 	}
 	c.differ(at, elements(wanted), elements(found))
-	if d := &c.Differences[len(c.Differences)-1]; containsSecret(want) { // any element could hold the secret
+	// Hide the values, because any element that AWS returned could be the secret in plaintext.
+	if d := &c.Differences[len(c.Differences)-1]; containsSecret(want) {
 		d.Expected, d.Actual, d.Hidden = nil, nil, true
 		c.Gaps = c.Gaps[:before]
 	}
@@ -402,9 +420,9 @@ func (c *comparer) unmatched(item *schema.Property, at place, want, is []any) (w
 	return wanted, found
 }
 
-// mostSpecificFirst orders the indexes of a list by descending size of the element. A declared
-// element also matches an actual one with more members, so a small element that went first could
-// take the only match of a larger one.
+// mostSpecificFirst returns the indexes of a list, largest element first. Matching in this order
+// prevents false drift: a declared element also matches an actual element with additional members,
+// so a declared {A} could otherwise use up the only match of a declared {A, B}.
 func mostSpecificFirst(l []any) []int {
 	order, size := make([]int, len(l)), make([]int, len(l))
 	for i, v := range l {
@@ -445,7 +463,9 @@ func (c *comparer) tags(at place, want, is []any) {
 		}
 	}
 	if !c.observed && at.named(settings...) {
-		return // these are key-value settings, so the extra ones are defaults
+		// This list holds settings in the form of tags, such as LoadBalancerAttributes. Its
+		// additional keys are defaults that AWS added.
+		return
 	}
 	for _, t := range is {
 		key, v := tag(t)
@@ -455,13 +475,14 @@ func (c *comparer) tags(at place, want, is []any) {
 	}
 }
 
-// standsForSecret reports whether v is a mask or a string with a dynamic reference.
+// standsForSecret reports whether v is a placeholder for a secret: either [secret.Masked] or a
+// string with a {{resolve:...}} dynamic reference.
 func standsForSecret(v any) bool {
 	text, _ := v.(string)
 	return text == secret.Masked || strings.Contains(text, "{{resolve:")
 }
 
-// containsSecret reports whether v contains a mask or dynamic reference at any depth.
+// containsSecret reports whether v contains a masked value or a dynamic reference at any depth.
 func containsSecret(v any) bool {
 	switch v := v.(type) {
 	case []any:

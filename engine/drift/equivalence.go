@@ -83,7 +83,7 @@ func equalSwitches(a, b any) bool {
 
 func equalPrefixes(s, t string) bool {
 	if strings.Count(s, ":") < 2 || strings.Count(t, ":") < 2 {
-		return false // fast path for other strings
+		return false // not IPv6 CIDR blocks, so skip parsing
 	}
 	p, err1 := netip.ParsePrefix(s)
 	q, err2 := netip.ParsePrefix(t)
@@ -156,7 +156,7 @@ func byKey(l []any) map[string]any {
 	return m
 }
 
-// onlySystemTags reports whether v holds only system tags: those of AWS, and the ownership tag.
+// onlySystemTags reports whether v holds only tags with the prefix aws: or cdkd-action:.
 func onlySystemTags(at place, v any) bool {
 	if o, ok := v.(*value.Object); ok {
 		return at.tagMap() && !slices.ContainsFunc(o.Keys(), func(key string) bool { return !reserved(key) })
@@ -176,8 +176,8 @@ func reserved(tagKey string) bool {
 	return strings.HasPrefix(tagKey, "aws:") || strings.HasPrefix(tagKey, "cdkd-action:")
 }
 
-// tagMap reports whether the object at this path holds tags. The prefix aws: alone does not
-// identify a system tag, because policy condition keys have it too.
+// tagMap reports whether the object at this path is a map of tags. Keys that start with aws: are
+// ignored only in such a map, because policy condition keys have the same prefix.
 func (p place) tagMap() bool { return p.named("Tags") }
 
 // sameDNSName reports whether two values at a place that holds a DNS name differ only in case or a final dot.
@@ -192,8 +192,8 @@ func sameHost(a, b string) bool {
 	return strings.EqualFold(strings.TrimSuffix(a, "."), strings.TrimSuffix(b, "."))
 }
 
-// unset reports whether a value means the same as its absence. Zero, false and empty do,
-// except where the catalog says otherwise.
+// unset reports whether v is equivalent to omitting the property. That is true of zero, false and
+// empty values, except where [comparer.zeroIsSet] says otherwise.
 func (c *comparer) unset(at place, v any) bool {
 	if members, ok := v.(*value.Object); ok {
 		return !slices.ContainsFunc(members.Keys(), func(name string) bool { return !c.unset(at.member(name), members.Value(name)) })
@@ -207,8 +207,9 @@ func (c *comparer) zeroIsSet(at place) bool {
 	if slices.ContainsFunc(entry.ZeroIsSet, func(pattern string) bool { ok, _ := path.Match(pattern, dotted); return ok }) {
 		return true
 	}
-	// A non-zero default counts only with an observed baseline. Without one, it is unknown whether
-	// AWS returns the property at all.
+	// Zero also differs from an absent value if the property's default is true or non-zero. This
+	// applies only if the baseline was read from AWS, because it is otherwise unknown whether AWS
+	// returns the property at all.
 	byDefault := entry.Removals[dotted].Default.Value()
 	_, isNumber := byDefault.(json.Number)
 	return c.observed && (byDefault == true || isNumber && !meansUnset(byDefault))

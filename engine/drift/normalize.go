@@ -11,9 +11,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// AWS normalizes many values that it is sent, and its schemas describe only some of that. The
-// rules here cover the rest by the naming conventions that services share. They apply only when
-// the baseline is the template: one that was read from AWS is normalized already.
+// AWS normalizes many values that it receives, for example by lowercasing a name, and resource
+// schemas describe only some of these cases. This file recognizes the others from the property's
+// name. Its rules apply only when comparing with the template, because a baseline that was read
+// from AWS is already normalized.
 
 // Suffixes of the names of properties, by how AWS treats their values.
 var (
@@ -23,7 +24,8 @@ var (
 	settings = []string{"Attributes", "AttributeMapping", "Settings", "Details", "Options", "Configuration", "Properties"}
 	// Lists of objects that AWS processes in order.
 	sequences = []string{"Stages", "Steps", "Behaviors", "Rules", "Columns", "Keys", "KeySchema", "Processors", "Strategies", "Overrides", "Activities", "Containers"}
-	// Lists that grant access, and therefore stay empty when they are declared empty.
+	// Lists that grant access. If one is declared empty, any element in AWS is drift, not a
+	// default.
 	grants      = []string{"Ingress", "Policies", "Rules", "Statement", "Targets"}
 	credentials = []string{"Password", "Secret", "Token", "PrivateKey"}
 )
@@ -64,14 +66,16 @@ func sameAPIResource(short, arn string) bool {
 	return ok && strings.Contains(api, ":execute-api:") && path == expanded
 }
 
-// refines reports whether a version is a release of a series: 8.0.45 of 8.0, 6.2 of 6.x.
+// refines reports whether version belongs to a release series. For example, 8.0.45 belongs to 8.0,
+// and 6.2 to 6.x.
 func refines(series, version string) bool {
 	return strings.HasPrefix(version, strings.TrimSuffix(series, ".x")+".")
 }
 
 var rate = regexp.MustCompile(`^rate\((\d+) (minute|hour|day)s?\)$`)
 
-// canonicalText returns one spelling for values that have several.
+// canonicalText normalizes values that can be written in several ways, such as rate(1 hour) and
+// rate(60 minutes).
 func canonicalText(text string) string {
 	text = strings.TrimSpace(text)
 	if m := rate.FindStringSubmatch(text); m != nil {
@@ -85,7 +89,7 @@ func canonicalText(text string) string {
 		return t.UTC().Format(time.RFC3339)
 	}
 	if fields := strings.Fields(text); len(fields) > 2 && strings.HasPrefix(text, "ssh-") {
-		return fields[0] + " " + fields[1] // without the key's comment
+		return fields[0] + " " + fields[1] // drop the comment at the end of an SSH public key
 	}
 	if strings.HasPrefix(text, "arn:") && strings.Contains(text, ":log-group:") {
 		return strings.TrimSuffix(text, ":*")
@@ -101,8 +105,9 @@ func defaultMember(at place, object *value.Object, name string) bool {
 	return (at.defaulted || at.named(settings...)) && scalars([]any{object.Value(name)})
 }
 
-// defaultElements reports whether AWS may have added elements to a declared list: to a list of
-// named settings, or in place of an empty list, which services take for an omitted one.
+// defaultElements reports whether added, the elements that only AWS has, may be defaults. AWS adds
+// defaults to lists of named settings. It also fills a list that was declared empty, because
+// services treat an empty list as omitted.
 func defaultElements(at place, declared, added []any) bool {
 	if len(declared) == 0 {
 		return !scalars(added) && !at.named(grants...)
@@ -120,7 +125,8 @@ func reorderable(shape *schema.Property, at place, list []any) bool {
 	return shape != nil && (first.Has("Priority") || !at.named(sequences...))
 }
 
-// omitsDefault reports whether a declared value switches a feature off, which many reads omit.
+// omitsDefault reports whether a declared value turns a feature off. Many services leave such
+// values out of their responses.
 func omitsDefault(declared any) bool {
 	text, _ := declared.(string)
 	return slices.Contains([]string{"false", "0", "none", "off", "disabled"}, strings.ToLower(text))
@@ -138,7 +144,8 @@ func (c *comparer) unreadable(at place, declared any) bool {
 	return c.silenced(at) || meansUnset(declared)
 }
 
-// schemaSpelling renames the members that differ from the schema's only in case.
+// schemaSpelling returns declared with the capitalization of its property names corrected to match
+// the schema.
 func schemaSpelling(shape *schema.Property, declared, actual *value.Object) *value.Object {
 	if closed(shape) {
 		return declared

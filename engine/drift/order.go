@@ -11,13 +11,15 @@ import (
 // any resource type.
 var commandLines = []string{"Command", "Commands", "EntryPoint", "Entrypoint", "Args", "Arguments"}
 
-// positional reports whether the order of a list is known to matter. The schemas cannot
-// decide that: they call a list ordered by default, and AWS returns many of those sorted.
+// positional reports whether the order of a list is known to matter, as it does for a command line.
+// Resource schemas are not enough to tell: they mark a list as ordered by default, even though AWS
+// returns many such lists sorted.
 func (c *comparer) positional(shape *schema.Property, at place) bool {
 	return shape != nil && !shape.Unordered && at.named(commandLines...) || slices.Contains(catalog.Of(c.typ.Name).OrderedLists, at.schema)
 }
 
-// sequence compares lists of scalars by position, and reports them whole.
+// sequence compares two lists of scalars by position. If they differ, it reports both complete
+// lists as one difference.
 func (c *comparer) sequence(item *schema.Property, at place, want, is []any) {
 	try := c.try()
 	for i := range min(len(want), len(is)) {

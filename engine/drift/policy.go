@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// policy reports whether an object is an IAM policy document. WAF rules have a Statement too.
+// policy reports whether an object is an IAM policy document. It requires a statement with an
+// Effect, because WAF rules also have a member named Statement.
 func policy(o *value.Object) bool {
 	return slices.ContainsFunc(several(o.Value("Statement")), func(v any) bool {
 		statement, _ := v.(*value.Object)

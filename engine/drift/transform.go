@@ -24,7 +24,8 @@ func (c *comparer) transformed(at place, parent *value.Object, actual any) bool 
 	if c.observed || transform == "" || containsSecret(declared) || value.Equal(declared, actual) {
 		return false
 	}
-	// Schemas name a nested property either from the root or from its parent.
+	// An expression may refer to a nested property relative to the resource or to the enclosing
+	// object, so the scope has the members of both.
 	var scope map[string]any
 	for _, o := range []*value.Object{c.declared, parent} {
 		if json.Unmarshal([]byte(value.JSON(o)), &scope) != nil {

@@ -15,8 +15,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// accept stores the values in AWS as the baseline and in the declared properties, so
-// that the next diff shows what a deploy would change back.
+// accept saves the drifted values from AWS in state, both as the drift baseline and in place of the
+// declared properties. State then differs from the template, so the next diff shows the values that
+// a deploy would change back.
 func (c *comparison) accept(ctx context.Context) error {
 	var accepted []*result.DriftedResource
 	err := c.recorded.amend(ctx, "drift-accept", func(record *state.Record, pending map[string]bool) (bool, error) {
@@ -54,9 +55,11 @@ func acceptRefusal(r *result.DriftedResource, actual *value.Object, orphanComman
 	return ""
 }
 
-// WithActualValues returns row with the values in AWS for the declared properties that an
-// update can change. An update from that row repairs the effects of an interrupted update
-// or delete. It returns row if the read is unsupported or denied, or misses the resource.
+// WithActualValues returns a copy of the state entry row in which the declared properties have
+// their current values in AWS, except for secrets and properties that an update cannot change.
+// Using the copy as the "before" of an update repairs the effects of an interrupted update or
+// delete. It returns row itself if the type cannot be read, access is denied or the resource is not
+// found.
 func WithActualValues(ctx context.Context, client *cloud.Client, logicalID string, row *state.Resource) (*state.Resource, error) {
 	actual, err := readOwn(ctx, client, logicalID, row)
 	if run.Is[*cloud.NotReadableError](err) || provider.AccessDenied(err) || errors.Is(err, provider.ErrNotFound) {
@@ -67,7 +70,9 @@ func WithActualValues(ctx context.Context, client *cloud.Client, logicalID strin
 	fixed := restype.FixedProperties(client.Router(), row.ResourceType, row.Properties)
 	next := row.Clone()
 	next.Properties = drift.Apply(row.Properties, client.Storable(actual, row.Properties), differences(client.Router(), row, actual), func(at drift.Path) bool {
-		name := at.Property() // a dynamic reference from AWS must not be stored, because a rollback would resolve it
+		// Skip properties with secrets. In particular, a {{resolve:...}} string that was read from
+		// AWS must not be stored, because a rollback would resolve it to the secret.
+		name := at.Property()
 		return drift.Declares(row.Properties, at) && !fixed.Has(name) &&
 			!staterow.HasSecret(row.Properties.Value(name)) && !staterow.HasSecret(actual.Value(name))
 	})

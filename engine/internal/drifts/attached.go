@@ -11,15 +11,16 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Policies and groups that another resource attaches to a role, user or group appear
-// when that principal is read. They are not its drift.
+// Reading an IAM role, user or group also returns the policies and groups that other resources have
+// attached to it, such as an AWS::IAM::ManagedPolicy that lists the role. The functions in this
+// file remove those attachments, so that they are not reported as drift.
 
-// attachable are the properties of a principal that other resources add to.
+// attachable are the properties of an IAM role, user or group that other resources add to.
 var attachable = []string{"ManagedPolicyArns", "Groups"}
 
-// WithoutAttached returns found, the properties in AWS of the IAM principal row, without the
-// policies and groups that other resources in rows attach to it. Attachments that are in the
-// principal's drift baseline are kept.
+// WithoutAttached removes the policies and groups that other resources attach to an IAM principal,
+// unless they are in its drift baseline. found holds the principal's properties in AWS and is not
+// modified, row is its state entry, and rows are the state entries to search for attachments.
 func WithoutAttached(rows map[string]*state.Resource, row *state.Resource, found *value.Object) *value.Object {
 	if !slices.ContainsFunc(attachable, found.Has) {
 		return found
@@ -34,7 +35,7 @@ func WithoutAttached(rows map[string]*state.Resource, row *state.Resource, found
 	return out
 }
 
-// WithoutAttachedByAny is WithoutAttached for the resources of several stacks.
+// WithoutAttachedByAny is like [WithoutAttached], but searches several stacks for attachments.
 func WithoutAttachedByAny(stacks []state.Surveyed, row *state.Resource, found *value.Object) *value.Object {
 	for _, s := range stacks {
 		if s.Record != nil {
@@ -51,9 +52,10 @@ func AgainstTemplate(rows map[string]*state.Resource, row *state.Resource, found
 	return drift.Compare(declared, WithoutAttached(rows, declared, found))
 }
 
-// readOwn reads a resource from AWS and omits the policies and groups that resources of any stack,
-// in any region, attach to it. Other stacks are read only if its own stack does not explain an
-// attachment.
+// readOwn reads a resource from AWS. For an IAM principal, it omits the policies and groups that
+// other resources attach to it. It looks for those resources in the principal's own stack first,
+// and reads the state of all stacks and regions only if the attachments still differ from the drift
+// baseline.
 func readOwn(ctx context.Context, client *cloud.Client, logicalID string, row *state.Resource) (*value.Object, error) {
 	found, err := client.Read(ctx, logicalID, row)
 	if err != nil {

@@ -16,17 +16,17 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// captureConcurrency is how many stacks a backlog works on at once.
+// captureConcurrency is the number of stacks whose drift baselines [Backlog.Capture] reads at once.
 const captureConcurrency = 32
 
-// A Backlog holds the deployed stacks that still lack baselines. The zero value is
-// empty. It is safe for concurrent use.
+// A Backlog holds the stacks whose deploy finished before all their drift baselines were saved. The
+// zero value is empty. It is safe for concurrent use.
 type Backlog struct {
 	mu     sync.Mutex
 	stacks []*Baselines
 }
 
-// Add queues a successfully deployed stack if it lacks baselines.
+// Add queues a successfully deployed stack if any of its resources still needs a drift baseline.
 func (q *Backlog) Add(b *Baselines) {
 	if len(b.missing()) == 0 {
 		return
@@ -36,9 +36,9 @@ func (q *Backlog) Add(b *Baselines) {
 	q.stacks = append(q.stacks, b)
 }
 
-// Capture reads and saves the missing baselines. It runs after the deploy has been
-// reported and has released its locks, and locks a stack again only to write. Baselines
-// that cannot be captured are left to the next deploy.
+// Capture reads and saves the missing drift baselines. It runs after the deploy has been reported
+// and has released its locks, and locks a stack again only to write. Baselines that cannot be
+// captured are left to the next deploy.
 func (q *Backlog) Capture(ctx context.Context, env *run.Env) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -83,7 +83,9 @@ func (b *Baselines) capture(ctx context.Context) error {
 	}
 	var errs []error
 	for _, r := range reads {
-		if !run.Is[*cloud.NotReadableError](r.err) && !errors.Is(r.err, provider.ErrNotFound) { // the drift command reports unreadable and missing resources
+		// Ignore unreadable types and missing resources here, because the drift command reports
+		// them.
+		if !run.Is[*cloud.NotReadableError](r.err) && !errors.Is(r.err, provider.ErrNotFound) {
 			errs = append(errs, r.err)
 		}
 	}

@@ -19,15 +19,17 @@ import (
 )
 
 const (
-	// drainTimeout is how long the final save waits for reads in progress.
+	// drainTimeout is how long a deploy delays its final state save for drift baselines that are
+	// still being read.
 	drainTimeout = 2 * time.Second
-	// retryInterval is how long deploys skip an unchanged resource whose read was denied
-	// or unsupported.
+	// retryInterval is how long deploys wait before they try again to read the drift baseline of an
+	// unchanged resource, after a read was denied or unsupported.
 	retryInterval = 24 * time.Hour
 )
 
-// Baselines reads the drift baselines of one stack during its deploy. Only the final state save
-// waits for the reads, briefly. A [Backlog] saves the baselines that are not ready by then.
+// Baselines reads the drift baselines of one stack in the background while the stack deploys. The
+// deploy waits for the reads only briefly, before it saves state for the last time. A [Backlog]
+// later saves the baselines that were not ready by then.
 type Baselines struct {
 	stack   *checkpoint.Stack
 	client  *cloud.Client
@@ -35,31 +37,36 @@ type Baselines struct {
 	cancel  context.CancelFunc
 	reading routine.Group
 
-	mu       sync.Mutex
-	blockers map[string]int // by logical ID, the unfinished tasks of the resource and its dependents
+	mu sync.Mutex
+	// blockers counts, by logical ID, the deploy tasks that must finish before a resource is read:
+	// its own task and those of its dependents.
+	blockers map[string]int
 	reads    map[string]baselineRead
-	started  []chan struct{} // each closes when its read ends
+	// started has a channel for each read, which is closed when that read ends.
+	started []chan struct{}
 }
 
-// A baselineRead is the result of reading the resource that row describes.
+// A baselineRead is the result of reading a resource's drift baseline from AWS. row is its state
+// entry at the time of the read.
 type baselineRead struct {
 	row      *state.Resource
 	observed *value.Object
 	err      error
 }
 
-// conclusive reports whether another read would have the same result. A new resource
-// that was not found may not be visible yet.
+// conclusive reports whether retrying the read is pointless, because it succeeded, is unsupported
+// or was denied. "Not found" is not conclusive, because a new resource may not be visible yet.
 func (r baselineRead) conclusive() bool {
 	return r.err == nil || run.Is[*cloud.NotReadableError](r.err) || provider.AccessDenied(r.err)
 }
 
-// appliesTo reports whether row is unchanged since the read.
+// appliesTo reports whether the state entry row still has the physical ID and properties that it
+// had when the resource was read.
 func (r baselineRead) appliesTo(row *state.Resource) bool {
 	return row != nil && r.row != nil && row.PhysicalID == r.row.PhysicalID && value.Equal(row.Properties, r.row.Properties)
 }
 
-// NewBaselines returns the baseline reader of a stack.
+// NewBaselines returns a [Baselines] for the client's stack.
 func NewBaselines(client *cloud.Client) *Baselines {
 	concurrency := ReadConcurrency
 	if n := client.Stack().Run.Options.Concurrency; n > 0 {
@@ -71,9 +78,10 @@ func NewBaselines(client *cloud.Client) *Baselines {
 	}
 }
 
-// ReadAfter wraps tasks so that each resource is read once it and its dependents are
-// done, because a dependent can change it: an attached policy appears in its role. For
-// the same reason it must not be used in a deploy that deletes resources.
+// ReadAfter wraps a deploy's tasks so that each resource's drift baseline is read as soon as the
+// resource and its dependents are deployed. It waits for dependents because they can change the
+// resource, as a policy changes the role that it is attached to. Deleting a dependent can do the
+// same, so ReadAfter must not be used in a deploy that deletes resources.
 func (b *Baselines) ReadAfter(ctx context.Context, tasks []graph.Task, after graph.Edges) {
 	reads, cancel := b.stack.Run.Env.Config.Window.Interruptible(context.WithoutCancel(ctx))
 	b.cancel = cancel
@@ -122,7 +130,7 @@ func (b *Baselines) readEarly(ctx context.Context, id string) {
 	defer cancel()
 	observed, err := readBaseline(ctx, b.client, id, row)
 	if err != nil && !run.Is[*cloud.NotReadableError](err) {
-		return // the backlog retries it and reports the error
+		return // Backlog.Capture retries the read and reports errors
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -145,8 +153,8 @@ func (b *Baselines) completed() map[string]baselineRead {
 	return maps.Clone(b.reads)
 }
 
-// Drain waits briefly for reads in progress. If they join the final save, the stack
-// need not be locked again for them.
+// Drain waits up to drainTimeout for reads in progress. Baselines that arrive in time are written
+// with the deploy's final state save, which avoids locking the stack again to save them.
 func (b *Baselines) Drain() {
 	ctx, cancel := b.stack.Run.Env.Config.Window.Interruptible(context.Background())
 	defer cancel()
@@ -165,7 +173,8 @@ func (b *Baselines) Drain() {
 	}
 }
 
-// Record adds the baselines read so far to the inventory, without saving it.
+// Record adds the drift baselines read so far to the stack's state in memory. It does not write to
+// S3.
 func (b *Baselines) Record() {
 	for id, read := range b.completed() {
 		if read.observed != nil && read.appliesTo(b.stack.Inventory.Row(id)) {

@@ -14,14 +14,15 @@ import (
 // DriftOptions configure drift detection.
 type DriftOptions struct {
 	Recorded app.RecordSelection
-	App      *app.Selection // if set, selects the stacks of an app instead
+	// App, if set, selects the stacks from a CDK app, and Recorded is ignored.
+	App *app.Selection
 
 	Mode   result.DriftMode
 	DryRun bool // report what Mode would do without doing it
 	// Consent, if set, is asked before a drifted stack is accepted or reverted.
 	Consent func(*result.DriftedStack) bool
 
-	Concurrency     int                      // resources at once; 0 means 4
+	Concurrency     int                      // resources processed in parallel; 0 means 4
 	ResourceTimeout time.Duration            // 0 means 30 minutes
 	TypeTimeouts    map[string]time.Duration // overrides ResourceTimeout by resource type
 }

@@ -25,7 +25,7 @@ type comparison struct {
 	recorded Recorded
 	options  DriftOptions
 	result   *result.DriftedStack
-	actual   map[string]*value.Object // by logical ID; not redacted
+	actual   map[string]*value.Object // properties read from AWS, by logical ID; not redacted
 }
 
 func newComparison(env *run.Env, store *state.Store, ref state.Ref, opt DriftOptions) *comparison {
@@ -40,11 +40,14 @@ func newComparison(env *run.Env, store *state.Store, ref state.Ref, opt DriftOpt
 	}
 }
 
-// run compares the stack and applies the mode. A signal cancels reads at once.
+// run detects the stack's drift, and accepts or reverts it if the options ask for that. reads is
+// the context for read-only calls, which a signal cancels immediately.
 func (c *comparison) run(ctx, reads context.Context) error {
 	defer func() {
 		if c.result.Drifted() {
-			c.result.Deployments, _ = c.recorded.Stack.Objects.ReadDeployments(reads) // only for the report
+			// The list of recent deploys only adds detail to the drift report, so a failed read is
+			// ignored.
+			c.result.Deployments, _ = c.recorded.Stack.Objects.ReadDeployments(reads)
 		}
 	}()
 	switch {
@@ -79,7 +82,8 @@ func (c *comparison) finish(err error) *result.DriftedStack {
 	return s
 }
 
-// detect compares without a lock. A dry run also reports what its mode could resolve.
+// detect compares the stack with AWS without locking it. In a dry run of accept or revert, it also
+// marks the resources whose drift would be resolved.
 func (c *comparison) detect(ctx context.Context) error {
 	objects := c.recorded.Stack.Objects
 	if err := c.env.CheckStack(ctx, objects); err != nil {
@@ -89,7 +93,9 @@ func (c *comparison) detect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, id := range record.LogicalIDs() { // check nested stacks here, because one that lost its state is never selected
+	// Check the nested stacks from their parent. Stacks are selected by listing state files, so a
+	// nested stack whose state file is missing would otherwise go unnoticed.
+	for _, id := range record.LogicalIDs() {
 		if record.Row(id).ResourceType == restype.NestedStack {
 			if err := c.env.CheckStack(ctx, c.recorded.Stack.Run.Store.Stack(objects.Name+"~"+id, objects.Region)); err != nil {
 				return err
@@ -115,8 +121,8 @@ func (c *comparison) detect(ctx context.Context) error {
 	return nil
 }
 
-// resolvable returns the drifted resources that the mode can resolve, and records why
-// it cannot resolve the others.
+// resolvable returns the drifted resources that can be accepted or reverted, whichever was
+// requested. For each of the others, it sets Left to the reason.
 func (c *comparison) resolvable(record *state.Record) (all []*result.DriftedResource) {
 	for i := range c.result.Resources {
 		r := &c.result.Resources[i]
@@ -150,7 +156,8 @@ func (c *comparison) compare(ctx context.Context, record *state.Record, pending 
 	if err := c.recorded.load(ctx, record); err != nil {
 		return err
 	}
-	// A nested stack has its own state, and metadata does not exist in AWS.
+	// Skip nested stacks, which have their own state, and AWS::CDK::Metadata, which does not exist
+	// in AWS.
 	ids := slices.DeleteFunc(record.LogicalIDs(), func(id string) bool {
 		typ := record.Row(id).ResourceType
 		return typ == restype.NestedStack || typ == restype.CDKMetadata

@@ -16,7 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// readBaseline reads the baseline of a resource after a deploy.
+// readBaseline reads the drift baseline of a resource after a deploy.
 func readBaseline(ctx context.Context, client *cloud.Client, id string, row *state.Resource) (*value.Object, error) {
 	stack := client.Stack()
 	if delay := stack.Run.Env.BaselineLimiter(stack.Target.Region).Reserve().Delay(); delay > 0 {
@@ -35,13 +35,16 @@ func readBaseline(ctx context.Context, client *cloud.Client, id string, row *sta
 	return baseline, nil
 }
 
-// explicitOnly are properties that never change as a side effect of updating others.
+// explicitOnly lists properties that AWS never changes as a side effect of an update. An unexpected
+// value in one of them is therefore drift.
 var explicitOnly = []string{"Tags", "ManagedPolicyArns", "PermissionsBoundary", "SecurityGroupIngress"}
 
-// rebase derives a resource's new drift baseline from actual, its properties in AWS, which it may
-// modify. previous and row are its state entries before and after the deploy; previous is nil for a
-// new resource. An update sends only what the app changed, so properties that had drifted keep
-// their previous baseline. rows are all state entries of the stack.
+// rebase returns a resource's drift baseline after a deploy. It starts from actual, the properties
+// in AWS, which it may modify. An update sends only what the app changed and leaves earlier drift
+// in place, so drifted properties keep their previous baseline and are still reported.
+//
+// previous and row are the resource's state entries before and after the deploy; previous is nil
+// for a new resource. rows are all state entries of the stack.
 func rebase(rows map[string]*state.Resource, previous, row *state.Resource, actual *value.Object) (baseline *value.Object, notices []string) {
 	baseline = WithoutAttached(rows, staterow.New(row.ResourceType, row.PhysicalID, row.Properties), actual)
 	if previous == nil || previous.PhysicalID != row.PhysicalID {
@@ -50,7 +53,9 @@ func rebase(rows map[string]*state.Resource, previous, row *state.Resource, actu
 	before := plan.WithoutDefaults(row.ResourceType, previous.Properties)
 	if row.ProvisionedBy == state.BySDK {
 		for path, removal := range catalog.Of(row.ResourceType).Removals.Between(previous.Properties, row.Properties) {
-			if removal.Under(true).Stays() { // the update has already reset the value or warned that it stays
+			// This removed property needs no notice below, because the provider's update has either
+			// reset it or already warned that it keeps its value.
+			if removal.Under(true).Stays() {
 				before = provider.Without(before, []string{path})
 			}
 		}
@@ -65,7 +70,10 @@ func rebase(rows map[string]*state.Resource, previous, row *state.Resource, actu
 		switch {
 		case !value.Equal(previous.Properties.Value(name), row.Properties.Value(name)):
 			if explicit && slices.Contains(drifted, name) {
-				baseline.Delete(name) // only the difference was sent
+				// The update sent only the changed elements, such as one tag, so drift in the
+				// others remains. Without a baseline value, the property is compared with the
+				// template.
+				baseline.Delete(name)
 			}
 		case declared && baseline.Has(name) && !slices.Contains(drifted, name):
 		case !declared && !explicit:

@@ -29,7 +29,8 @@ const (
 	reasonDisabled = "a drift baseline is disabled in state: "
 )
 
-// Recorded holds the components of a stack that is known only from state.
+// Recorded bundles the objects needed to read and change a stack from its state alone, without the
+// CDK app.
 type Recorded struct {
 	Stack    *checkpoint.Stack
 	Client   *cloud.Client
@@ -38,7 +39,7 @@ type Recorded struct {
 	Settler  *settle.Settler
 }
 
-// OpenRecorded returns the components of a stack. It sends no request.
+// OpenRecorded returns a [Recorded] for the stack ref. It sends no request.
 func OpenRecorded(r *run.Run, ref state.Ref) Recorded {
 	stack := checkpoint.New(r, &app.Target{Name: ref.Stack, Region: ref.Region, DisplayName: ref.Stack}, nil)
 	client := cloud.New(stack)
@@ -47,13 +48,15 @@ func OpenRecorded(r *run.Run, ref state.Ref) Recorded {
 	return Recorded{Stack: stack, Client: client, Prover: prover, Executor: executor, Settler: settle.New(repair.New(executor, nil))}
 }
 
-// withRegion assigns the default region to state that has a legacy key.
+// withRegion fills in the default region if ref has none, which is the case for state stored under
+// the old S3 key layout without a region.
 func withRegion(env *run.Env, ref state.Ref) state.Ref {
 	ref.Region = cmp.Or(ref.Region, env.Region())
 	return ref
 }
 
-// load puts record into the inventory. It fails if the stack has no state.
+// load uses record as the stack's in-memory state. It fails if record is nil, which means that the
+// stack has no state.
 func (s Recorded) load(ctx context.Context, record *state.Record) error {
 	if record == nil {
 		return run.StackNotFound(s.Stack.Target.Name, s.Stack.Run.Store)

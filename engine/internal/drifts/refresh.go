@@ -19,14 +19,14 @@ type RefreshOptions struct {
 	DryRun bool // report the differences without saving them
 }
 
-// A Refresh is the result of refreshing one resource's baseline.
+// A Refresh is the result of refreshing one resource's drift baseline.
 type Refresh string
 
 // The results of a refresh.
 const (
 	Refreshed      Refresh = "refreshed"  // the baseline was replaced
 	RefreshSame    Refresh = "unchanged"  // the baseline was up to date
-	RefreshRefused Refresh = "refused"    // state disables the baseline
+	RefreshRefused Refresh = "refused"    // the resource's state entry disables drift baselines
 	RefreshOpen    Refresh = "open"       // the resource has a pending operation
 	Unreadable     Refresh = "unreadable" // the type cannot be read
 	RefreshFailed  Refresh = "failed"     // the read failed, or the resource no longer exists
@@ -49,8 +49,8 @@ type RefreshedResource struct {
 // refreshOperation is the operation that a stack's lock shows while drift baselines are written.
 const refreshOperation = "state-refresh-observed"
 
-// RefreshObserved replaces the baselines of stacks with what AWS returns now. A resource
-// that cannot be read keeps its baseline. A stack that fails does not stop the others.
+// RefreshObserved replaces the drift baselines of stacks with what AWS returns now. A resource that
+// cannot be read keeps its baseline. A stack that fails does not stop the others.
 func RefreshObserved(ctx context.Context, env *run.Env, opt RefreshOptions) ([]RefreshedStack, error) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -107,7 +107,8 @@ func refreshStack(ctx context.Context, s Recorded, dryRun bool) (all []Refreshed
 	return all, err
 }
 
-// refreshRow reads a resource and sets the baseline of row.
+// refreshRow reads a resource from AWS and stores the result as the drift baseline in its state
+// entry, row.
 func refreshRow(ctx context.Context, client *cloud.Client, logicalID string, row *state.Resource) (_ Refresh, reason string) {
 	if row.BaselineRefused {
 		return RefreshRefused, reasonDisabled + row.BaselineRefusalReason

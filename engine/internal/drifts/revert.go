@@ -21,8 +21,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// revert updates the drifted resources to match state. If it does not complete, the
-// journal allows a rollback, and the next run settles unanswered updates.
+// revert updates the drifted resources to match state. If it does not complete, it writes the
+// rollback journal so that the user can roll back. The next run determines the outcome of any
+// update whose response was never received.
 func (c *comparison) revert(ctx, reads context.Context) error {
 	stack := c.recorded.Stack
 	defer stack.Release()
@@ -60,7 +61,8 @@ func (c *comparison) revert(ctx, reads context.Context) error {
 	return c.saveRevert(outcomes)
 }
 
-// saveRevert writes state, the pending operations and, after an incomplete revert, the journal.
+// saveRevert writes state, the pending operations and, after an incomplete revert, the rollback
+// journal.
 func (c *comparison) saveRevert(outcomes map[string]graph.Outcome) error {
 	complete := true
 	for _, o := range outcomes {

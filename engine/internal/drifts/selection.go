@@ -73,7 +73,9 @@ func deployedRefs(ctx context.Context, a *app.AccountStacks, skipUndeployed bool
 		switch {
 		case i >= 0:
 			refs = append(refs, all[i])
-		case a.Env.CheckStack(ctx, a.Store.Stack(t.Name, t.Region)) != nil: // select the stack anyway, so that its comparison reports the error
+		// The stack has no state file and CheckStack rejects it. Select it anyway, so that
+		// comparing it reports that error.
+		case a.Env.CheckStack(ctx, a.Store.Stack(t.Name, t.Region)) != nil:
 			refs = append(refs, state.Ref{Stack: t.Name, Region: t.Region})
 		case skipUndeployed:
 			a.Env.Observe(run.Event{Kind: run.Notice, Stack: t.Name, Region: t.Region, Text: "not compared: the stack is not deployed"})
@@ -102,8 +104,9 @@ func withNested(ctx context.Context, store *state.Store, refs []state.Ref) ([]st
 	return out, nil
 }
 
-// refusedAsMissing returns the stacks that have lost their state file and that Config.CheckStack
-// therefore refuses. If the check only warns, it logs the warning.
+// refusedAsMissing finds the stacks whose state file is missing, and returns those that
+// [run.Config.CheckStack] rejects. If CheckStack only warns about a stack, the warning is logged
+// and the stack is omitted.
 func refusedAsMissing(ctx context.Context, env *run.Env, store *state.Store) (refs []state.Ref) {
 	missing, err := env.MissingStates(ctx, store, false)
 	if err != nil {

@@ -19,7 +19,7 @@ import (
 type History struct {
 	Stack, Region string
 	Runs          []state.RunSummary
-	Deployments   state.Deployments // empty if the record cannot be read
+	Deployments   state.Deployments // empty if deployed.json cannot be read
 	// Changes lists, for each run and each other command that changed state, who ran it and which
 	// resources it changed.
 	Changes []state.LoggedCommand
@@ -46,7 +46,8 @@ func Events(ctx context.Context, env *run.Env, stack, region string) (*History, 
 	return &History{Stack: stack, Region: region, Runs: runs, Deployments: deployments, Changes: changes(ctx, env, store.Stack(stack, region), runs)}, err
 }
 
-// changes merges the runs with the command log, newest first. A failed read is a warning.
+// changes returns one list, newest first, of the given runs and the other logged commands that
+// changed the stack's state. If part of the history cannot be read, it warns and returns the rest.
 func changes(ctx context.Context, env *run.Env, place *state.Stack, runs []state.RunSummary) []state.LoggedCommand {
 	all, errs := make([]state.LoggedCommand, len(runs)), make([]error, len(runs))
 	var wg routine.Group
@@ -125,7 +126,7 @@ func historyOf(ctx context.Context, store *state.Store, stack, region string) (s
 
 // PruneOptions select the runs to delete from the history.
 type PruneOptions struct {
-	Region string // "" selects the only region with a history
+	Region string // may be "" if the stack has a history in only one region
 	Keep   state.Retention
 	// Consent, if set, must approve the deletion.
 	Consent func(*Pruned) bool
@@ -147,7 +148,8 @@ func PruneEvents(ctx context.Context, env *run.Env, stack string, opt PruneOptio
 		return nil, err
 	}
 	region, ids, err := historyOf(reads, store, stack, opt.Region)
-	// Old S3 object versions may be left to delete even if the history has no runs.
+	// A missing history is no error when deleting everything, because old S3 object versions of it
+	// may remain.
 	if remains := opt.Keep.Nothing && opt.Region != ""; run.Is[*run.InputError](err) && remains {
 		err = nil
 	}

@@ -23,7 +23,7 @@ func List(ctx context.Context, env *run.Env) ([]state.Ref, error) {
 	return refs, err
 }
 
-// Survey is List with each stack's state and lock.
+// Survey is like [List], but also reads each stack's state and lock.
 func Survey(ctx context.Context, env *run.Env) ([]state.Surveyed, error) {
 	store, err := env.Store(ctx)
 	if err != nil {
@@ -34,8 +34,8 @@ func Survey(ctx context.Context, env *run.Env) ([]state.Surveyed, error) {
 	return all, err
 }
 
-// reportTraces reports stacks that have objects but no state file, and stacks that are
-// being migrated.
+// reportTraces reports stacks that have files in the state bucket but no state file, and stacks
+// that are being migrated.
 func reportTraces(ctx context.Context, env *run.Env, store *state.Store, traces []state.Trace) {
 	for _, t := range traces {
 		if t.Handover {
@@ -56,7 +56,7 @@ type Overview struct {
 	Bucket  string
 	Source  state.Source // how the bucket was chosen
 	Region  string       // "" if unknown
-	Version int          // schema of the first state file; 0 if none is readable
+	Version int          // schema version of the first stack's state; 0 if unknown
 	Stacks  int
 	Assets  []state.AssetStorage
 }

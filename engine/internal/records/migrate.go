@@ -12,13 +12,14 @@ import (
 
 // MigrateOptions name the source and destination buckets.
 type MigrateOptions struct {
-	From   string // "" selects the region's legacy bucket
+	From   string // "" selects the old default bucket, named for the region
 	To     string // "" selects the account's default bucket
 	DryRun bool
 	Remove bool // delete the old bucket after a complete copy
 }
 
-// Migrate copies a legacy state bucket to a new one.
+// Migrate copies all state from one bucket to another. By default it copies from the old per-region
+// bucket to the account's default bucket.
 func Migrate(ctx context.Context, env *run.Env, opt MigrateOptions) (state.Migrated, error) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()

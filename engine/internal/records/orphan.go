@@ -43,7 +43,7 @@ type Orphaned struct {
 	Pending   []string // descriptions of pending operations
 
 	etag    state.ETag
-	outputs bool // other stacks may use its exports or outputs
+	outputs bool // the stack may have outputs, which other stacks could use
 }
 
 // Orphan removes stacks, resources or pending operations from state without changing AWS.
@@ -105,7 +105,9 @@ func orphanTargets(ctx context.Context, env *run.Env, store *state.Store, opt Or
 				}
 			}
 		}
-		if found == nil { // a journal or a marker may remain without state
+		// The stack has no state file, but may still have other files to remove, such as a rollback
+		// journal.
+		if found == nil {
 			regions, err := store.Regions(ctx, name)
 			if err != nil {
 				return nil, err
@@ -162,8 +164,8 @@ func warnOfImporters(ctx context.Context, env *run.Env, store *state.Store, targ
 	return nil
 }
 
-// An IllegibleError rejects the removal of unreadable state, whose resources could not be
-// listed afterwards.
+// An IllegibleError reports that a stack was not removed from state because its state file cannot
+// be parsed. Removing it would leave resources unmanaged, with no list of them.
 type IllegibleError struct{ Err error }
 
 func (e *IllegibleError) Error() string { return e.Err.Error() }
@@ -194,13 +196,15 @@ func readOrphan(ctx context.Context, env *run.Env, store *state.Store, t *Orphan
 		return err
 	}
 	t.Recorded, t.etag, t.Resources = etag != state.Absent, etag, record.LogicalIDs()
-	t.outputs = t.Recorded && (record == nil || record.Outputs.Len() > 0) // unreadable state may have outputs
+	// If the state is unreadable, assume that it has outputs.
+	t.outputs = t.Recorded && (record == nil || record.Outputs.Len() > 0)
 	p, err := place.ReadPending(ctx)
 	if err != nil {
 		env.WarnStack(place, err.Error())
 	}
 	var sent map[string]state.Entry
-	if t.Region != "" { // legacy state has no ledger
+	// State under the old key layout, which lacks a region, has no create-token ledger.
+	if t.Region != "" {
 		if sent, err = checkpoint.UnconfirmedIn(ctx, place, record); err != nil {
 			env.WarnStack(place, err.Error())
 		}
@@ -252,10 +256,12 @@ func checkUnlocked(ctx context.Context, env *run.Env, store *state.Store, target
 	return nil
 }
 
-// checkHandover rejects a stack that is being migrated, unless CloudFormation still
-// manages all of it or force is set.
+// checkHandover returns an error if the stack is partway through a migration from or to
+// CloudFormation. Removing its state is still allowed if CloudFormation manages all of its
+// resources, or if force is set.
 func checkHandover(ctx context.Context, env *run.Env, place *state.Stack, force bool) error {
-	if place.Region == "" { // legacy state predates migrations
+	// State under the old key layout, which lacks a region, has no migration record.
+	if place.Region == "" {
 		return nil
 	}
 	h, err := place.ReadHandover(ctx)
@@ -275,12 +281,13 @@ func checkHandover(ctx context.Context, env *run.Env, place *state.Stack, force 
 	return err
 }
 
-// open returns the components for one stack. It sends no request.
+// open returns the objects needed to work on a stack from its state alone. It sends no request.
 func open(env *run.Env, store *state.Store, ref state.Ref) drifts.Recorded {
 	return drifts.OpenRecorded(run.New(env, store, "", run.Options{}), ref)
 }
 
-// inspect returns a hook that settles pending operations without waiting or sending changes.
+// inspect returns a hook that determines the outcome of operations that earlier runs left pending.
+// The hook neither waits for them nor changes any resource.
 func inspect(s drifts.Recorded) func(context.Context, checkpoint.Reading) (checkpoint.Reading, error) {
 	return func(ctx context.Context, r checkpoint.Reading) (checkpoint.Reading, error) {
 		return s.Settler.Settle(ctx, r, settle.Inspect)

@@ -17,13 +17,14 @@ import (
 
 // OrphanPathOptions select the constructs to remove from state.
 type OrphanPathOptions struct {
-	app.Selection          // only the assembly is used
+	app.Selection          // locates the cloud assembly; stack patterns are ignored
 	Paths         []string // construct paths within one stack
 	Region        string   // "" selects the stack's own region
 	DryRun        bool     // write nothing
 
-	// Force uses the stored value of a reference that cannot be read from AWS.
-	// Without a stored value, the reference is kept.
+	// Force continues if the value of a Ref or Fn::GetAtt to an orphaned resource cannot be read
+	// from AWS. The value stored in state is used instead. If there is none, the reference is left
+	// unchanged.
 	Force bool
 	// Consent, if set, must approve the removal. It is called under the lock.
 	Consent func(*OrphanedPaths) bool
@@ -34,7 +35,7 @@ type OrphanedPaths struct {
 	state.Ref
 	Resources []string // logical IDs
 	Rewritten []Rewrite
-	Declined  bool // nothing was changed
+	Declined  bool // the user declined, so nothing was changed
 }
 
 // A Rewrite is a reference to an orphaned resource that was replaced by its value.
@@ -42,7 +43,9 @@ type Rewrite struct {
 	LogicalID string // the referring resource
 	Place     string // path within its state entry
 	Reference string // such as Ref Orders
-	Value     string // "" for a removed dependency or a kept reference
+	// Value is the value that replaced the reference. It is "" if a dependency was removed or the
+	// reference was left unchanged.
+	Value string
 }
 
 // A ReferencesError lists references whose values could not be read.

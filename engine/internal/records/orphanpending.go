@@ -20,7 +20,8 @@ import (
 // nor the state file.
 func orphanPending(ctx context.Context, env *run.Env, store *state.Store, opt OrphanOptions) ([]Orphaned, error) {
 	place, err := locate(ctx, store, opt.Stacks[0], opt.Region)
-	if run.Is[*run.InputError](err) { // pending operations can outlive the state file
+	// The stack has no state file, but it may still have pending operations in the bucket.
+	if run.Is[*run.InputError](err) {
 		if _, regions, unlisted := app.FindRemnants(ctx, store, opt.Stacks[0], ""); unlisted != nil {
 			err = unlisted
 		} else if len(regions) == 1 {
@@ -58,7 +59,9 @@ func orphanPending(ctx context.Context, env *run.Env, store *state.Store, opt Or
 	return []Orphaned{t}, nil
 }
 
-// describePending describes the entries that ids select, and rejects IDs that select none.
+// describePending returns a line for each pending operation, postponed delete and unanswered create
+// of the given logical IDs. It fails if one of the IDs has none. sent holds the creates whose
+// response was never received.
 func describePending(place *state.Stack, p *state.Pending, sent map[string]state.Entry, ids []string) (texts []string, err error) {
 	if p == nil {
 		p = &state.Pending{}

@@ -58,8 +58,9 @@ func requireRows(place *state.Stack, r *state.Record, ids []string) error {
 	return nil
 }
 
-// dropRows edits the state that was read under the lock. It fails if a resource was
-// replaced after the user confirmed.
+// dropRows removes the resources ids from record, the state that was read under the lock. before is
+// the state that the user confirmed. dropRows fails if one of the resources has been replaced
+// since.
 func dropRows(place *state.Stack, etag state.ETag, before, record *state.Record, ids []string) error {
 	if err := requireRows(place, record, ids); err != nil {
 		return err

@@ -52,7 +52,10 @@ func CleanUpAfter(ctx context.Context, env *run.Env, owner string, ended time.Ti
 		wg.Wait()
 	}
 	if ended.IsZero() {
-		together(0, len(stacks)) // in parallel, because each cleanup waits to see that its lock is not renewed
+		// Without the time at which the process ended, each cleanup must watch its lock for a while
+		// to confirm that it is no longer renewed. Run them all in parallel, so that these waits
+		// overlap.
+		together(0, len(stacks))
 		return found, nil
 	}
 	for from := 0; from < len(stacks); {

@@ -28,8 +28,9 @@ type rewriter struct {
 	failed    []string
 }
 
-// dropReferences replaces the references to the resources in gone with their values, in all other
-// resources of the record. A *ReferencesError lists all values that could not be read.
+// dropReferences edits the resources that stay in record, replacing each reference to a resource in
+// gone with its value. If some values cannot be read, it returns a *ReferencesError that lists them
+// all.
 func dropReferences(ctx context.Context, client *cloud.Client, record *state.Record, gone []string, force bool) ([]Rewrite, error) {
 	s := &rewriter{stack: client.Stack(), client: client, ctx: ctx, record: record, gone: gone, force: force, live: map[string]*value.Object{}}
 	for _, id := range record.LogicalIDs() {
@@ -138,8 +139,8 @@ func (s *rewriter) sub(id, place string, arg any, whole *value.Object) any {
 	return whole
 }
 
-// resolve returns the value of a reference to an orphaned resource. If the value is unknown, it
-// returns the argument otherwise.
+// resolve returns the value of a Ref, or of an Fn::GetAtt if attribute is set, that points to an
+// orphaned resource. It returns fallback if the value is unknown.
 func (s *rewriter) resolve(id, place, of, attribute string, otherwise any) any {
 	row := s.record.Row(of)
 	reference := "Ref " + of
@@ -173,7 +174,7 @@ func (s *rewriter) resolve(id, place, of, attribute string, otherwise any) any {
 	return v
 }
 
-// attributes reads each resource from AWS at most once.
+// attributes returns a resource's attributes from AWS, reading each resource at most once.
 func (s *rewriter) attributes(id string, row *state.Resource) *value.Object {
 	found, asked := s.live[id]
 	if !asked {

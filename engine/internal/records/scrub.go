@@ -19,28 +19,34 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// ScrubOptions configure a scrub.
+// ScrubOptions configure [Scrub], which removes plaintext secrets from the state bucket.
 type ScrubOptions struct {
 	app.Selection
 	Parameters map[string]string // Name=value or Stack:Name=value
 	DryRun     bool              // write nothing
-	LockWait   time.Duration     // in addition to the default retries
+	LockWait   time.Duration     // extra time to wait for a stack that is locked
 }
 
-// Scrubbed lists the locations of secrets in a stack's objects, never their values.
+// Scrubbed lists where secrets were found in a stack's files in the state bucket. It never holds
+// their values.
 type Scrubbed struct {
 	state.Ref
-	Found    []string // values that were replaced with a reference or a mask
-	Keys     []string // member names that hold a secret; they are not changed
-	Versions int      // object versions and handler responses that hold a secret
-	Recorded bool     // the stack has state
-	Err      error    // why the scrub is incomplete
+	Found []string // locations where a secret was replaced or masked
+	// Keys lists where a secret is part of a name, such as a JSON key. These are reported but not
+	// changed.
+	Keys []string
+	// Versions counts the old S3 object versions and stored custom resource responses that contain
+	// a secret.
+	Versions int
+	Recorded bool  // the stack has state
+	Err      error // why the scrub is incomplete
 }
 
 // Clean reports whether no secret was found.
 func (s *Scrubbed) Clean() bool { return len(s.Found)+len(s.Keys)+s.Versions == 0 }
 
-// Scrub replaces plaintext secrets in the stacks' objects with references or masks.
+// Scrub finds plaintext secrets in the selected stacks' files in the state bucket, and replaces
+// each with its dynamic reference or masks it.
 func Scrub(ctx context.Context, env *run.Env, opt ScrubOptions) ([]Scrubbed, error) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -66,7 +72,8 @@ func Scrub(ctx context.Context, env *run.Env, opt ScrubOptions) ([]Scrubbed, err
 	return done, nil
 }
 
-// A scrubber cleans one stack, guided by the secrets that its template refers to.
+// A scrubber removes plaintext secrets from one stack's files in the state bucket. It learns which
+// values are secret by resolving the stack's template.
 type scrubber struct {
 	Scrubbed
 	stack   *checkpoint.Stack
@@ -75,12 +82,15 @@ type scrubber struct {
 	scope   *template.Scope              // nil if the stack never had state
 	texts   map[string]template.Resolved // resolved properties, by logical ID
 	written map[string]*value.Object     // unresolved properties, by logical ID
-	outputs map[string]template.Resolved // by output name and export name
-	answers state.Answers                // handler responses with secrets, left by a killed run
-	masked  []string                     // values masked so far
+	outputs map[string]template.Resolved // resolved outputs, by output name and by export name
+	// answers are the custom resource responses that a killed run left in the bucket and that
+	// contain secrets.
+	answers state.Answers
+	masked  []string // values masked so far
 }
 
-// newScrubbers resolves the secrets of a stack and its nested stacks.
+// newScrubbers returns a scrubber for a stack and for each of its nested stacks, after looking up
+// the secrets that they refer to.
 func newScrubbers(ctx context.Context, r *run.Run, t *app.Target) (all []*scrubber) {
 	s := &scrubber{Scrubbed: Scrubbed{Ref: state.Ref{Stack: t.Name, Region: t.Region}}, texts: map[string]template.Resolved{}, written: map[string]*value.Object{}}
 	s.stack, s.secrets = checkpoint.New(r, t, nil), r.Env.Config.Secrets
@@ -100,7 +110,8 @@ func (s *scrubber) resolveSecrets(ctx context.Context) (nested []*app.Target, er
 		return nil, err
 	}
 	if s.Recorded = record != nil; !s.Recorded {
-		// A destroyed stack still has earlier versions.
+		// A destroyed stack has no state file, but old S3 object versions may still contain
+		// secrets.
 		if n, err := s.stack.Objects.EarlierVersions(ctx, func([]byte) bool { return true }); n == 0 {
 			return nil, err
 		}
@@ -116,13 +127,18 @@ func (s *scrubber) resolveSecrets(ctx context.Context) (nested []*app.Target, er
 	}
 	for _, r := range s.scope.Resources() {
 		if s.Recorded && record.Row(r.LogicalID) == nil {
-			if strings.Contains(value.JSON(r.Properties), "{{resolve:") { // A pending create may hold the secret. Ignore errors: a value that cannot be resolved was never sent.
+			// The resource is not in state, but the record of an unfinished create may contain its
+			// secrets. Errors are ignored, because a value that cannot be resolved was never sent
+			// to AWS.
+			if strings.Contains(value.JSON(r.Properties), "{{resolve:") {
 				s.texts[r.LogicalID], _ = s.scope.ResolvedProperties(ctx, r.LogicalID)
 			}
 			continue
 		}
 		resolved, err := s.scope.ResolvedProperties(ctx, r.LogicalID)
-		if err != nil && !s.Recorded { // the resources that it refers to were destroyed, so find secrets by property path
+		// The stack was destroyed, so references to its other resources cannot be resolved. The
+		// unresolved properties still show at which paths the secrets are.
+		if err != nil && !s.Recorded {
 			resolved, err = template.Resolved{Clear: r.Properties, Stored: r.Properties}, nil
 		}
 		if err != nil {
@@ -158,8 +174,9 @@ func (s *scrubber) resolveSecrets(ctx context.Context) (nested []*app.Target, er
 	return nested, nil
 }
 
-// resolveStored resolves the references that are already in state: an attribute or an
-// orphan may hold the same secret in plaintext.
+// resolveStored looks up the secret behind each dynamic reference that is already in state. The
+// same secret may appear elsewhere in state as plaintext, such as in an attribute or an orphaned
+// resource.
 func (s *scrubber) resolveStored(ctx context.Context, evaluator *planner.Evaluator, record *state.Record) error {
 	b, err := record.Marshal()
 	if err != nil {

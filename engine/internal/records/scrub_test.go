@@ -11,7 +11,6 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A record loses the secrets that the run knows, and nothing else.
 func TestScrubRow(t *testing.T) {
 	const one, two = "{{resolve:secretsmanager:one}}", "{{resolve:secretsmanager:two}}"
 	for _, tt := range []struct {
@@ -76,7 +75,8 @@ func TestScrubRow(t *testing.T) {
 			if got := value.JSON(r.Row("R").Observed); got != tt.want {
 				t.Errorf("observed %s, want %s", got, tt.want)
 			}
-			half := func(l []string) []string { return l[:len(l)/2] } // the second half is about the baseline
+			// Each secret is reported twice: first in the properties, then in the drift baseline.
+			half := func(l []string) []string { return l[:len(l)/2] }
 			if d := cmp.Diff(append([]string{}, tt.found...), append([]string{}, half(s.Found)...)); d != "" {
 				t.Errorf("found (-want +got)\n%s", d)
 			}
@@ -87,8 +87,8 @@ func TestScrubRow(t *testing.T) {
 	}
 }
 
-// A version holds a secret if scrubbing would change it. Physical IDs and template literals do not
-// count.
+// An old S3 object version counts as containing a secret only if scrubbing would change it.
+// Physical IDs and literals from the template do not count.
 func TestScrubDetectsVersionsWithSecrets(t *testing.T) {
 	secrets := &secret.Set{}
 	secrets.Add("hunter2-one", "{{resolve:secretsmanager:one}}")
@@ -120,7 +120,7 @@ func TestScrubValuesRead(t *testing.T) {
 	r, from := state.NewRecord("S", "us-east-1"), state.StackAddress{Name: "Data"}
 	r.ValuesRead = []state.ValueRead{{Source: from, Value: "u:hunter2-one@h"}, {Source: from, Value: "public"}}
 	s.record(r)
-	s.record(r) // finds nothing more
+	s.record(r) // a second scrub must not report the value again
 	if d := cmp.Diff([]state.ValueRead{{Source: from, Value: state.Masked}, {Source: from, Value: "public"}}, r.ValuesRead); d != "" {
 		t.Errorf("values (-want +got)\n%s", d)
 	}

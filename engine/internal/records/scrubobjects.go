@@ -20,7 +20,9 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 	if s.scope == nil {
 		return nil // the stack never had state
 	}
-	var others, versions error // these errors do not prevent cleaning the state file
+	// Errors from the stack's other files and from old object versions are returned at the end, so
+	// that they do not prevent cleaning the state file.
+	var others, versions error
 	look := func(record *state.Record) (changed bool, err error) {
 		if record == nil {
 			record = state.NewRecord(s.stack.Target.Name, s.stack.Target.Region)
@@ -37,7 +39,9 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 		return changed, nil
 	}
 	purge := func(ctx context.Context) {
-		versions = nil // drop the read error: the purge deletes unreadable versions too
+		// An earlier failure to read old versions no longer matters, because they are deleted
+		// whether or not they are readable.
+		versions = nil
 		if err := s.stack.PurgeVersions(ctx, s.answers); err != nil {
 			versions = fmt.Errorf("earlier versions that contain a secret remain in the bucket: %w", err)
 		}
@@ -65,8 +69,8 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 	return errors.Join(err, others, versions)
 }
 
-// journalAndPending cleans the rollback journal and the pending operations. Writing
-// requires the lock.
+// journalAndPending finds the secrets in the rollback journal and the pending operations and, if
+// write is set, saves both without them. Writing requires the stack's lock.
 func (s *scrubber) journalAndPending(ctx context.Context, write bool) error {
 	place, before := s.stack.Objects, len(s.Found)
 	journal, err := place.ReadJournal(ctx)
@@ -93,7 +97,7 @@ func (s *scrubber) journalAndPending(ctx context.Context, write bool) error {
 	return s.stack.RewritePending(ctx, open)
 }
 
-// ledger cleans the properties in the create-token ledger.
+// ledger removes secrets from the resource properties saved in the create-token ledger.
 func (s *scrubber) ledger(ctx context.Context, record *state.Record, write bool) error {
 	return s.stack.RewriteLedger(ctx, record, func(entries map[string]state.Entry) map[string]string {
 		cleaned := map[string]string{}
@@ -131,13 +135,16 @@ func (s *scrubber) index(ctx context.Context, clean *state.Record, write bool) e
 	return checkpoint.IndexExports(ctx, s.stack.Run.Store, s.Ref, clean)
 }
 
-// earlierVersions counts the object versions and handler responses that hold a secret.
+// earlierVersions counts the old S3 object versions and stored custom resource responses that
+// contain a secret.
 func (s *scrubber) earlierVersions(ctx context.Context) (int, error) {
 	n, err := s.stack.Objects.EarlierVersions(ctx, s.holds)
 	if err == nil {
 		s.answers, err = s.stack.Objects.LeftAnswers(ctx, s.isSecretResponse)
 		if run.Is[*state.AccessError](err) && !slices.ContainsFunc(s.scope.Resources(), func(r *template.Resource) bool { return restype.IsCustom(r.Type) }) {
-			err = nil // without custom resources, the role needs no access to responses
+			// The stack has no custom resources, so its role is not expected to have access to
+			// their stored responses.
+			err = nil
 		}
 		n += len(s.answers)
 	}
@@ -150,16 +157,16 @@ func (s *scrubber) earlierVersions(ctx context.Context) (int, error) {
 	return n, err
 }
 
-// isSecretResponse reports whether body is a handler's response to this stack that holds a
-// secret.
+// isSecretResponse reports whether body is a response from one of this stack's custom resource
+// handlers and contains a secret.
 func (s *scrubber) isSecretResponse(body []byte) bool {
 	answer, _ := value.ParseObject(body)
 	noEcho, _ := value.Text(answer.Value("NoEcho"))
 	return answer.String("StackId") == s.client.StackID() && (noEcho == "true" || s.secrets.Contains(string(body)))
 }
 
-// holds reports whether scrubbing would change an object. Resource identifiers are never
-// scrubbed.
+// holds reports whether body, an old version of a file in the state bucket, contains a secret that
+// scrubbing would report. Physical IDs do not count, because they are never scrubbed.
 func (s *scrubber) holds(body []byte) bool {
 	version := &scrubber{secrets: s.secrets, texts: s.texts, written: s.written, outputs: s.outputs}
 	if r, err := state.ParseRecord("", body); err == nil {

@@ -56,8 +56,9 @@ func (s *scrubber) pending(p *state.Pending) {
 	}
 }
 
-// operation removes the secrets from a stored operation. It edits before, the resource's previous
-// state, in place, and returns a cleaned copy of sent.
+// operation removes the secrets from an operation in the rollback journal or the pending
+// operations. It returns a cleaned copy of sent, the properties that were sent to AWS. The
+// resource's previous state entry, before, is cleaned in place.
 func (s *scrubber) operation(in, id string, sent *value.Object, before *state.Resource) *value.Object {
 	known := s.texts[id]
 	sent = s.clean(in+id+" properties", sent, storedForm(sent, known.Clear, known.Stored), nil)
@@ -95,7 +96,9 @@ func (s *scrubber) row(where string, row *state.Resource, known template.Resolve
 	}
 }
 
-// clean returns o without secrets. A literal of the template is never a secret.
+// clean returns o with its secrets replaced, and records their locations under the label where.
+// source gives the replacement for each path, if known. A string that appears literally in written,
+// the unresolved template, is not a secret and is kept.
 func (s *scrubber) clean(where string, o *value.Object, source any, written *value.Object) *value.Object {
 	if o == nil {
 		return nil
@@ -111,8 +114,10 @@ func (s *scrubber) clean(where string, o *value.Object, source any, written *val
 	return v.(*value.Object)
 }
 
-// echoes returns a mask for each member of o that repeats a value that was masked elsewhere. The
-// old value of a rotated secret cannot be looked up, so this is the only way to find its copies.
+// echoes returns an object with [secret.Masked] for each member of o that contains a value which
+// was already masked elsewhere, such as an attribute that repeats a password property. This is the
+// only way to find copies of a secret that has since been rotated, because its old value cannot be
+// looked up.
 func (s *scrubber) echoes(o *value.Object) *value.Object {
 	masks := &value.Object{}
 	for name, v := range o.All() {
@@ -152,7 +157,8 @@ func restoreLiterals(before, after, written any) any {
 	return after
 }
 
-// note records where before and after differ, and member names that hold a secret.
+// note adds to s.Found each path at which redaction changed a value, and to s.Keys each JSON key
+// that contains a secret.
 func (s *scrubber) note(where string, before, after, written any) {
 	switch before := before.(type) {
 	case *value.Object:
@@ -183,9 +189,12 @@ func (s *scrubber) note(where string, before, after, written any) {
 	}
 }
 
-// storedForm returns the template's stored value wherever state matches its resolved
-// value. Elsewhere state reflects an earlier template or a rotated secret. A reference
-// there would hide the change from the next deploy, so the value is masked.
+// storedForm returns the replacements for the secrets in recorded, a value from state. clear is the
+// template's value with secrets in plaintext, and stored is the same value with dynamic references.
+//
+// Where recorded equals clear, the replacement comes from stored. A secret that differs comes from
+// an earlier template or has been rotated. It is masked instead, because writing the current
+// reference would hide the change from the next deploy.
 func storedForm(recorded, clear, stored any) any {
 	switch recorded := recorded.(type) {
 	case *value.Object:
@@ -219,8 +228,8 @@ func storedForm(recorded, clear, stored any) any {
 	return nil
 }
 
-// inPlaceOfSecret reports whether text is stored with its secret references filled in by any
-// values. For example, "user:abc" matches "user:{{resolve:secretsmanager:db}}".
+// inPlaceOfSecret reports whether text matches stored, a template string whose dynamic references
+// are treated as wildcards. For example, "user:abc" matches "user:{{resolve:secretsmanager:db}}".
 func inPlaceOfSecret(text string, stored any) bool {
 	written, _ := stored.(string)
 	around := staterow.SecretReference.Split(written, -1)

@@ -24,10 +24,10 @@ type Shown struct {
 	Pending *state.Pending
 	// Handover describes an unfinished migration of the top-level stack, if any.
 	Handover *checkpoint.HandoverError
-	// Deployments is the deployment record. It is empty if it cannot be read.
+	// Deployments lists the stack's recent deploys. It is empty if the list cannot be read.
 	Deployments state.Deployments
 
-	Nested []*Shown // set by StateShowNested
+	Nested []*Shown // set only by ShowNested
 }
 
 // Show reads the state and lock of a stack.
@@ -68,7 +68,8 @@ func show(ctx context.Context, place *state.Stack) (*Shown, error) {
 	return &shown, err
 }
 
-// ShowNested is Show including all nested stacks. A missing one is an error.
+// ShowNested is like [Show], but includes all nested stacks. It fails if a nested stack has no
+// state.
 func ShowNested(ctx context.Context, env *run.Env, stack, region string) (*Shown, error) {
 	shown, err := Show(ctx, env, stack, region)
 	if err != nil {
@@ -126,8 +127,8 @@ func Resources(ctx context.Context, env *run.Env, stack, region string) (*state.
 	return r, err
 }
 
-// locate returns a stack's place in the bucket. region may be "" if it has state in only
-// one.
+// locate returns a handle to a stack's files in the state bucket. region may be "" if the stack has
+// state in only one region.
 func locate(ctx context.Context, store *state.Store, stack, region string) (*state.Stack, error) {
 	if region != "" {
 		return store.Stack(stack, region), nil

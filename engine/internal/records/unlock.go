@@ -38,8 +38,8 @@ func ForceUnlock(ctx context.Context, env *run.Env, stacks []string, region stri
 		}
 		for _, r := range regions {
 			place := store.Stack(stack, r)
-			// Stop only if the check refuses the stack. A lock must be removable even when the
-			// check's requests fail.
+			// Stop only if CheckStack rejects the stack. Other errors are ignored, so that a lock
+			// can be removed even if the S3 reads that CheckStack needs are failing.
 			if err := env.CheckStack(ctx, place); run.Is[*run.InputError](err) {
 				return done, err
 			}
@@ -59,7 +59,8 @@ func ForceUnlock(ctx context.Context, env *run.Env, stacks []string, region stri
 			if err != nil {
 				return done, err
 			}
-			for _, name := range below { // the same run holds the locks of the nested stacks
+			// Also unlock the nested stacks, which the same run has locked.
+			for _, name := range below {
 				done = append(done, unlock(ctx, store.Stack(name, r)))
 			}
 		}

@@ -16,8 +16,11 @@ func (e *Env) forAccount(a Account) *Env {
 	config := e.Config
 	config.AWS, config.RoleARN, config.Bucket, config.Others = a.AWS, a.RoleARN, state.Wanted{Prefix: config.Prefix}, nil
 	o := NewEnv(config, e.catalog)
-	o.account = func(context.Context) (string, error) { return a.ID, nil } // the role determines the account
-	if role, err := arn.Parse(a.RoleARN); err == nil {                     // derive the prefix of its session ARNs
+	// The account ID is configured, so there is no need to ask STS.
+	o.account = func(context.Context) (string, error) { return a.ID, nil }
+	// Derive the caller's identity from the role: arn:aws:sts::ACCOUNT:assumed-role/NAME/, without
+	// a session name.
+	if role, err := arn.Parse(a.RoleARN); err == nil {
 		role.Service, role.Resource = "sts", "assumed-role/"+path.Base(role.Resource)+"/"
 		o.caller.Store(new(role.String()))
 	}
@@ -28,10 +31,11 @@ func (e *Env) forAccount(a Account) *Env {
 // Root returns the Env of the caller's account. Only that Env holds the Envs of the other accounts.
 func (e *Env) Root() *Env { return cmp.Or(e.root, e) }
 
-// AccountID returns the account id of any Env whose state bucket has been opened.
+// AccountID returns the account ID without sending a request. It may be "" until the state bucket
+// has been opened.
 func (e *Env) AccountID() string { return cmp.Or(e.label, e.KnownAccount()) }
 
-// In returns the Env of an account, or e if the account has no credentials of its own.
+// In returns the Env of an account, or e if Config.Others has no credentials for that account.
 func (e *Env) In(account string) *Env {
 	if o := e.others[account]; o != nil {
 		return o

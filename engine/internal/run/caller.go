@@ -10,7 +10,9 @@ import (
 
 // A Caller describes who runs a command.
 type Caller struct {
-	Command string       // such as "drift --revert"; "" keeps no command log
+	// Command is the name under which the command is logged in a stack's history, such as "drift
+	// --revert". If it is empty, the command is not logged.
+	Command string
 	Actor   string       // the GitHub user who started the workflow run
 	Origin  state.Origin // the workflow run's repository and URL; zero outside a workflow
 }

@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// baselinesPerSecond limits baseline reads per account and region. Most use Cloud
-// Control, whose limit was measured in https://github.com/ekristen/aws-nuke/issues/508.
+// baselinesPerSecond limits how fast drift baselines are read in one account and region. Most of
+// these reads use Cloud Control, whose rate limit was measured in
+// https://github.com/ekristen/aws-nuke/issues/508.
 const baselinesPerSecond = 30
 
 type regionClients struct {

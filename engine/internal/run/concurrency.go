@@ -36,8 +36,8 @@ func (r *Run) Pace(stop <-chan struct{}) graph.Options {
 	return graph.Options{Share: s, Stop: stop}
 }
 
-// API names the quota that calls for a type count against. AWS limits each
-// service per account and region.
+// API returns a key for the rate limit that applies to calls for a resource type. AWS limits each
+// service per account and region, so the key combines these three. Global services omit the region.
 func (r *Run) API(region, typ string) string {
 	switch {
 	case typ == restype.NestedStack:
@@ -48,7 +48,8 @@ func (r *Run) API(region, typ string) string {
 	return restype.Service(typ) + " " + r.Env.label + " " + region
 }
 
-// Throttled lowers the concurrency of a type's service, and reports that once per run.
+// Throttled lowers the concurrency limit for a resource type's service after AWS has throttled a
+// call. It tells the user once per run.
 func (r *Reporter) Throttled(typ string) {
 	api := r.run.API(r.stack.Region, typ)
 	r.run.Options.Share.Throttled(api)
@@ -68,11 +69,12 @@ func Cost(c *plan.Change) time.Duration {
 	return time.Second
 }
 
-// PublishSlots returns the limit on concurrent asset publishes across accounts,
-// in the form that package asset takes.
+// PublishSlots returns the semaphore that limits how many assets are published at once, across all
+// accounts.
 func (e *Env) PublishSlots() chan struct{} { return e.publishSlots }
 
-// LookupSlots returns the limit on concurrent name lookups of a type across stacks.
+// LookupSlots returns the semaphore that limits how many resources of a type are looked up by name
+// at once, across all stacks.
 func (e *Env) LookupSlots(typ string) *semaphore.Weighted {
 	return e.lookupSlots.get(typ, func() *semaphore.Weighted {
 		return semaphore.NewWeighted(int64(restype.LookupConcurrency(typ)))

@@ -14,10 +14,10 @@ import (
 
 // Config configures an engine.
 type Config struct {
-	// AWS holds the credentials. Its region is the default for stacks that
-	// specify none, and may be "" if all do.
+	// AWS holds the credentials. Its region is the default for stacks that specify none, and may be
+	// "" if every stack specifies a region.
 	AWS aws.Config
-	// RoleARN is the role of the credentials, recorded in journals; "" for none.
+	// RoleARN is the role of the credentials, recorded in rollback journals; "" for none.
 	RoleARN string
 	// SessionName names the sessions of roles that the engine assumes; "" means cdkd-action.
 	SessionName string
@@ -27,16 +27,18 @@ type Config struct {
 
 	Bucket state.Wanted // state bucket; zero selects the account's default
 	Prefix string       // key prefix in the bucket, usually state.DefaultPrefix
-	// TrimPrefix is [state.Options.TrimPrefix].
+	// TrimPrefix ignores trailing slashes in Prefix, unless state already exists under the
+	// untrimmed prefix.
 	TrimPrefix    bool
 	SchemaVersion int // state schema to write; 0 means state.Version
-	// CDKStorage publishes assets to the app's destinations, even in regions
-	// that have cdkd asset storage.
+	// CDKStorage publishes assets to the buckets and repositories that the CDK app names, even in
+	// regions that have cdkd's own asset storage.
 	CDKStorage bool
 
 	// Owner uniquely identifies this process in locks.
 	Owner string
-	// NoOwnerTag omits the tag that proves which create produced a resource.
+	// NoOwnerTag omits the ownership tag from new resources. That tag lets a later run prove that a
+	// resource came from one of the stack's own create calls.
 	NoOwnerTag bool
 	// RunsURL, if set, is the page of the repository's workflow runs:
 	// https://github.com/OWNER/REPO/actions/runs.
@@ -45,8 +47,9 @@ type Config struct {
 	Version string
 	// Caller describes the command and who runs it, for the history.
 	Caller Caller
-	// CheckStack, if set, decides whether a command may work on a stack. It is called under the
-	// stack's lock, and also without one for plans and reports, concurrently and repeatedly.
+	// CheckStack, if set, can reject a stack before a command works on it, for example because its
+	// state file is missing. It may be called concurrently and several times for one stack. It is
+	// called both under the stack's lock and, as for plans and reports, without it.
 	CheckStack func(StackStatus) (warnings []error, refusal error)
 	// AppFlags are flag and value pairs that are added to the commands suggested in messages, if
 	// those commands read the app.
@@ -60,7 +63,8 @@ type Config struct {
 	// HandlerRetries is the raw value of CDKD_CR_AUTHZ_MAX_RETRIES: how often a
 	// custom resource handler is invoked again after it was denied access.
 	HandlerRetries string
-	// RecycleHandlers forces a cold start of the handler before such a retry.
+	// RecycleHandlers forces a cold start of a custom resource's Lambda function before retrying it
+	// after an access-denied error.
 	RecycleHandlers bool
 
 	AssetPublishes int  // concurrent publishes; 0 means 8
@@ -74,7 +78,8 @@ type Config struct {
 	Window Window
 	// Observe, if set, receives events. It is called concurrently.
 	Observe func(Event)
-	// ContainerLogs enables ResourceLog events. Set it only if the events are private.
+	// ContainerLogs enables ResourceLog events. They can contain unmasked secrets, so set it only
+	// if the log is private.
 	ContainerLogs bool
 	// Secrets collects the plaintext secrets that the run encounters, for masking.
 	Secrets *secret.Set
@@ -87,7 +92,8 @@ type Account struct {
 	RoleARN string // the role of the credentials; "" for none
 }
 
-// A Window signals the phases of cancellation. signals.Window implements it.
+// A Window tells the engine about the phases of a graceful shutdown after a signal. signals.Window
+// implements it.
 type Window interface {
 	// Draining closes when no new work may start and waits should end.
 	Draining() <-chan struct{}
@@ -95,8 +101,9 @@ type Window interface {
 	Interrupted() bool
 	// Seal declares that no call is in progress any more.
 	Seal()
-	// Context is for calls whose response matters, Interruptible for calls that
-	// can be abandoned safely, and Cleanup for saves and lock releases.
+	// Context returns the context for calls whose response must not be lost during a shutdown, such
+	// as a create. Interruptible is for calls that are safe to abandon, such as reads. Cleanup is
+	// for saving state and releasing locks.
 	Context(context.Context) (context.Context, context.CancelFunc)
 	Interruptible(context.Context) (context.Context, context.CancelFunc)
 	Cleanup(time.Duration) (context.Context, context.CancelFunc)
@@ -121,5 +128,6 @@ func (uninterrupted) Cleanup(timeout time.Duration) (context.Context, context.Ca
 	return context.WithTimeout(context.Background(), timeout)
 }
 
-// CleanupTimeout limits each final write of a run. The state record has its own, longer limit.
+// CleanupTimeout limits each write to the state bucket at the end of a run. Saving the state file
+// has its own, longer limit.
 const CleanupTimeout = 15 * time.Second

@@ -49,7 +49,8 @@ func (e *CredentialsError) Remedy() string {
 	if host, ok := errors.AsType[*net.DNSError](e.Err); ok {
 		return fmt.Sprintf("host %s was not found: check the region name and the network connection to AWS", host.Name)
 	}
-	// The credential chain calls other services, which are unreachable when there are no credentials.
+	// Blame the network only if the innermost failed call went to STS. Without credentials, the SDK
+	// tries other sources, such as EC2 instance metadata, which are normally unreachable.
 	last, _ := errors.AsType[*smithy.OperationError](e.Err)
 	for last != nil && Is[*smithy.OperationError](last.Err) {
 		last, _ = errors.AsType[*smithy.OperationError](last.Err)

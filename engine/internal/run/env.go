@@ -30,9 +30,9 @@ type Catalog struct {
 
 // An Env gives access to one AWS account.
 //
-// Each account has its own credentials and state bucket. The accounts of an
-// engine share the cancellation window, observer, secrets, publish slots and
-// list of held locks.
+// Each account has its own credentials and state bucket. The accounts of an engine share signal
+// handling, the event observer, the known secrets, the limit on asset publishes and the list of
+// held locks.
 type Env struct {
 	Config Config
 
@@ -45,9 +45,9 @@ type Env struct {
 
 	account      func(context.Context) (string, error)
 	knownAccount atomic.Pointer[string]
-	caller       atomic.Pointer[string] // identity ARN; set by account
+	caller       atomic.Pointer[string] // the caller's ARN, once the account is known
 	store        func(context.Context) (*state.Store, error)
-	bucket       atomic.Pointer[state.Choice] // set by store
+	bucket       atomic.Pointer[state.Choice] // set when the state bucket is opened
 
 	regions     memo[string, *regionClients]
 	foreign     memo[string, *Foreign]            // by role ARN
@@ -78,7 +78,8 @@ func NewEnv(config Config, catalog Catalog) *Env {
 	return e
 }
 
-// sdkTypes is shared by all environments: providers keep their state in the session.
+// sdkTypes returns the resource types that have an SDK provider. Every Env can share them, because
+// providers keep their mutable data in a [provider.Session].
 var sdkTypes = sync.OnceValue(awssdk.Resources)
 
 // Types returns the resource types that have an SDK provider.
@@ -117,7 +118,8 @@ func (e *Env) openStore(ctx context.Context) (*state.Store, error) {
 		return nil, err
 	}
 	e.bucket.Store(&choice)
-	// Open tolerates an unknown account, but all later work needs it.
+	// state.Open succeeds even if the account ID cannot be determined. All later work needs the ID,
+	// so fail here.
 	if _, err := e.account(ctx); err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 type InputError struct {
 	What string
 	Next string
-	Page guide.Page // "" selects the general page on inputs
+	Page guide.Page // the help page; "" for the general page on inputs
 }
 
 func (e *InputError) Error() string { return e.What }
@@ -72,15 +72,16 @@ type MaskedError struct{ What string }
 
 func (e *MaskedError) Error() string { return e.What }
 
-// ErrKept is the outcome of a delete that was skipped and reported. It is not a
-// failure, but the resource's dependencies, such as its handler, are kept too.
+// ErrKept means that a delete was skipped and the user has been told why. It does not count as a
+// failure. The resources that the kept resource depends on, such as a custom resource's handler,
+// are not deleted either.
 var ErrKept = errors.New("it is kept")
 
 // A SkipError explains why an operation was not rolled back. It is reported and
 // counted, and the rollback continues.
 type SkipError struct {
 	Reason   string
-	Next     string // "" advises deploying the intended version
+	Next     string // advice; the default is to deploy the intended version
 	Restored bool   // the original resource was restored, but its replacement still exists
 }
 
@@ -89,7 +90,8 @@ func (e *SkipError) Error() string { return e.Reason }
 // HistoryName returns the error's name in the stored history.
 func (*SkipError) HistoryName() string { return "*engine.skip" }
 
-// ErrNoEcho skips an operation whose previous properties are masked in state.
+// ErrNoEcho means that an operation cannot be rolled back, because the resource's previous
+// properties included a secret that state does not store.
 var ErrNoEcho = &SkipError{
 	Reason: "it had a NoEcho value or a value derived from a secret, which is not stored and cannot be restored",
 	Next:   "deploy the intended version of the app with the values of its NoEcho parameters",

@@ -18,26 +18,30 @@ type EventKind string
 const (
 	RunStarted     EventKind = "run-started" // Text is the run id
 	StackStarted   EventKind = "stack-started"
-	StackPlanned   EventKind = "stack-planned"  // Plan is set; Text, if set, is the whole message
+	StackPlanned   EventKind = "stack-planned"  // Plan is set; Text, if set, replaces the default message
 	StackFinished  EventKind = "stack-finished" // Result is set
-	LockRequested  EventKind = "lock-requested" // before the request is sent
-	LockWaiting    EventKind = "lock-waiting"   // Text names the holder
+	LockRequested  EventKind = "lock-requested" // the run is about to lock a stack
+	LockWaiting    EventKind = "lock-waiting"   // Text says who holds the lock
 	AssetPublished EventKind = "asset-published"
 
 	ResourceStarted   EventKind = "resource-started"
 	ResourceSucceeded EventKind = "resource-succeeded"
 	ResourceFailed    EventKind = "resource-failed"
-	ResourceLetGo     EventKind = "resource-let-go" // abandoned as the run ends; Text describes the operation
-	ResourceRetained  EventKind = "resource-retained"
-	ResourceSkipped   EventKind = "resource-skipped" // Text is the reason
-	ResourceWaiting   EventKind = "resource-waiting" // heartbeat of a long operation; Text, if set, is the whole message
+	// ResourceLetGo means that the run is ending and has stopped waiting for the operation that
+	// Text describes.
+	ResourceLetGo    EventKind = "resource-let-go"
+	ResourceRetained EventKind = "resource-retained"
+	ResourceSkipped  EventKind = "resource-skipped" // Text is the reason
+	// ResourceWaiting is emitted periodically during a long operation. Text, if set, replaces the
+	// default message.
+	ResourceWaiting EventKind = "resource-waiting"
 	// ResourceLog has lines of a container's or handler's log in Text. They may contain secrets that
 	// the run does not know. It requires Config.ContainerLogs.
 	ResourceLog EventKind = "resource-log"
 
-	// The next two are too frequent for a log. ResourceAwaits gives the awaited
-	// condition in Text, and sets Action if the operation has not started yet.
-	// ResourceOver means that the plan has no further operation for the resource.
+	// ResourceAwaits and ResourceOver track progress and are too frequent to log. ResourceAwaits
+	// says in Text what a resource is waiting for, and sets Action if its operation has not started
+	// yet. ResourceOver means that all planned operations on the resource are finished.
 	ResourceAwaits EventKind = "resource-awaits"
 	ResourceOver   EventKind = "resource-over"
 
@@ -59,7 +63,7 @@ type Event struct {
 	Time          time.Time
 	Kind          EventKind
 	Stack, Region string
-	Account       string // "" for the caller's; see Config.Others
+	Account       string // an account of Config.Others; "" for the caller's account
 
 	LogicalID, Type string
 	Action          plan.Action
@@ -73,7 +77,9 @@ type Event struct {
 	Text   string
 	Plan   *plan.Plan
 	Result *result.Stack
-	Among  []Locked // all stacks of the run; set with the Result of a deploy
+	// Among lists all stacks that the run deploys. It is set only on a deploy's events that have a
+	// Result.
+	Among []Locked
 }
 
 // Observe masks an event's text and passes the event to the observer.
@@ -94,7 +100,8 @@ func (e *Env) WarnStack(stack *state.Stack, text string) {
 	e.Observe(Event{Kind: Warning, Stack: stack.Name, Region: stack.Region, Text: text})
 }
 
-// WarnConfig warns about the inputs once, although a command may read the assembly twice.
+// WarnConfig emits a warning about the user's inputs. Repeats of the same text are dropped, because
+// a command may read the cloud assembly twice.
 func (e *Env) WarnConfig(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if e.reported.Add(text) {

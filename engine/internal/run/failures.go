@@ -11,13 +11,13 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Fail adds a resource's failure to the result and returns err. An operation
-// that stopped only because the run is ending is marked as in [Env.Ending] instead.
+// Fail adds a resource's failure to the result and returns err. If the operation stopped only
+// because the run is ending, Fail records nothing and returns an error that wraps [ErrAbandoned].
 func (r *Reporter) Fail(c *plan.Change, physicalID string, err error) error {
 	return r.fail(c, physicalID, false, err)
 }
 
-// Refuse is Fail for a change that was not attempted.
+// Refuse is like [Reporter.Fail] for a change that was rejected before it was attempted.
 func (r *Reporter) Refuse(c *plan.Change, err error) error { return r.fail(c, c.PhysicalID, true, err) }
 
 func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err error) error {
@@ -29,15 +29,17 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 		Message: r.env.Mask(err.Error()), Remedy: Remedy(err),
 		Page: cmp.Or(r.env.Page(err), guide.ResourceFailed).URL(r.env.Config.Version),
 	}
-	if !refused && !r.logged.Has(c.LogicalID) { // the resource failed before any request, so no event has reported it
+	// No ResourceFailed event has been emitted yet if the resource failed before its first request,
+	// so emit one.
+	if !refused && !r.logged.Has(c.LogicalID) {
 		defer r.Observe(Event{Kind: ResourceFailed, Action: c.Action, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: physicalID, Text: failure.Message})
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.result.Failures = append(r.result.Failures, failure)
 	r.result.Counts.Failed++
-	// An interrupted retry only results from another failure, so prefer that failure. A nested
-	// stack can report it later.
+	// Remember the root cause. A retry is interrupted only because some other resource failed, so
+	// that failure takes precedence even if it is reported later, as it can be by a nested stack.
 	if r.firstFailure == nil || Is[*retry.InterruptedError](r.firstFailure) && !Is[*retry.InterruptedError](err) {
 		r.firstFailure = err
 	}
@@ -47,8 +49,8 @@ func (r *Reporter) fail(c *plan.Change, physicalID string, refused bool, err err
 	return err
 }
 
-// OnFailure sets the function by which Fail stops the current phase; nil removes it.
-// stop must not block or call the Reporter.
+// OnFailure sets a function that [Reporter.Fail] calls to stop the work in progress; nil removes
+// it. stop must not block or call the Reporter.
 func (r *Reporter) OnFailure(stop func()) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -67,14 +69,15 @@ func (r *Reporter) ResourcesError(first error) error {
 	return &ResourcesError{Stack: r.stack.Name, Region: r.stack.Region, Failed: len(r.Snapshot().Failures), First: first}
 }
 
-// Unaddressed reports that a resource was left as it is, like Skipped, and also records that in the
-// stored history.
+// Unaddressed is like [Reporter.Skipped], but also records the skipped resource in the stack's
+// event history.
 func (r *Reporter) Unaddressed(logicalID, typ, physicalID, reason, remedy string) {
 	r.Skipped(logicalID, typ, physicalID, reason, remedy)
 	r.Emit(state.Event{EventType: state.ResourceSkipped, LogicalID: logicalID, ResourceType: typ, PhysicalID: physicalID, Reason: r.env.Mask(reason)})
 }
 
-// Skipped reports that a resource was left as it is.
+// Skipped reports that a needed change to a resource was not made, with the reason and advice for
+// the user.
 func (r *Reporter) Skipped(logicalID, typ, physicalID, reason, remedy string) {
 	entry := result.Unaddressed{Stack: r.stack.Name, LogicalID: logicalID, Type: typ, PhysicalID: physicalID, Reason: r.env.Mask(reason), Remedy: remedy}
 	r.mu.Lock()
@@ -88,7 +91,8 @@ func (r *Reporter) Skipped(logicalID, typ, physicalID, reason, remedy string) {
 	r.Observe(Event{Kind: ResourceSkipped, LogicalID: logicalID, Type: typ, PhysicalID: physicalID, Text: reason})
 }
 
-// CountForeign records that an unaddressed resource was skipped because it may have another owner.
+// CountForeign records that one of the skipped resources may not belong to this stack, so that
+// [Reporter.HasOwnUnaddressed] does not count it.
 func (r *Reporter) CountForeign() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -102,8 +106,9 @@ func (r *Reporter) HasOwnUnaddressed() bool {
 	return len(r.result.Unaddressed) > r.foreign
 }
 
-// Unawaited lists a resource that the wait mode did not wait for, with the
-// command that shows its status. An empty command removes the entry.
+// Unawaited notes in the result that the deploy did not wait for a resource to become ready.
+// command is a shell command with which the user can check its status. An empty command removes the
+// note.
 func (r *Reporter) Unawaited(logicalID, typ, physicalID, command string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -116,7 +121,7 @@ func (r *Reporter) Unawaited(logicalID, typ, physicalID, command string) {
 	})
 }
 
-// AddPending lists an operation whose outcome is unknown.
+// AddPending adds to the result an operation whose outcome is unknown.
 func (r *Reporter) AddPending(p result.Pending) {
 	r.Edit(func(s *result.Stack) { s.Pending = append(s.Pending, p) })
 }

@@ -34,7 +34,8 @@ func (e *Env) Foreign(roleARN string) (*Foreign, error) {
 	return e.foreign.get(roleARN, func() *Foreign { return e.newForeign(role.AccountID, roleARN) }), nil
 }
 
-// OwnAccess returns another account with the run's own credentials for it, or nil if there are none.
+// OwnAccess is like [Env.Foreign], but assumes no role: it uses the credentials that the run
+// already has for the other account. It returns nil if the run has none.
 func (e *Env) OwnAccess(account string) *Foreign {
 	own := e.Root().In(account)
 	if own == e || own.AccountID() != account {
@@ -51,7 +52,8 @@ func (e *Env) newForeign(account, roleARN string) *Foreign {
 
 	f := &Foreign{Account: account, Config: e.Config.AWS.Copy()}
 	f.Config.Credentials = aws.NewCredentialsCache(assume,
-		func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = 5 * time.Minute }) // same as for role-arn
+		// Renew the credentials five minutes early, as the CLI does for its own role.
+		func(o *aws.CredentialsCacheOptions) { o.ExpiryWindow = 5 * time.Minute })
 	f.store = Once(func(ctx context.Context) (*state.Store, error) {
 		return state.Open(ctx, f.Config, state.Options{
 			Bucket: "cdkd-state-" + account, Prefix: e.Config.Prefix, TrimPrefix: e.Config.TrimPrefix,

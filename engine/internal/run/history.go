@@ -41,9 +41,9 @@ func (r *Reporter) HistoryError(err error) *state.EventError {
 	return h
 }
 
-// historyName returns the stored name of an error's type. The names are part of
-// the history format, so errors of the engine's internal packages are stored as
-// members of package engine, which exports them.
+// historyName returns the name under which an error's type is stored in the event history. The
+// names are part of the stored format, so they must not depend on the internal package layout:
+// *run.InputError is stored as *engine.InputError, its public name.
 func historyName(err error) string {
 	if named, ok := err.(interface{ HistoryName() string }); ok {
 		return named.HistoryName()

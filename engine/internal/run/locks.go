@@ -51,7 +51,9 @@ func (e *Env) ReleaseLocks(ctx context.Context) (held []*state.HeldError, done <
 	var wg routine.Group
 	for _, l := range locks {
 		held = append(held, l.Held())
-		wg.Go(func() { _ = l.GiveUp(ctx) }) // the caller always prints the unlock command
+		// A failed release is ignored, because the caller prints the force-unlock command in any
+		// case.
+		wg.Go(func() { _ = l.GiveUp(ctx) })
 	}
 	go func() {
 		defer close(finished)

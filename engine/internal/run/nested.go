@@ -51,9 +51,10 @@ func (r *Reporter) TakeWarnings(other *Reporter) {
 // whose lock is released after its result has been merged.
 func (r *Reporter) Detach() { r.detached.Store(true) }
 
-// Retract removes the resources that a nested stack's own rollback left
-// unaddressed, if destroying that stack has since deleted them or reports them
-// again. gone is whether the destroy completed. Call it before Merge.
+// Retract removes outdated entries from r's list of skipped resources when a rollback destroys a
+// nested stack. The nested stack's own, earlier rollback may have skipped resources that the
+// destroy has now deleted or reported again. child is the destroy's Reporter, and gone is whether
+// the destroy completed. Call Retract before [Reporter.Merge].
 func (r *Reporter) Retract(child *Reporter, gone bool) {
 	ref := func(u result.Unaddressed) staterow.Ref {
 		return staterow.Ref{Stack: u.Stack, LogicalID: u.LogicalID, PhysicalID: u.PhysicalID}

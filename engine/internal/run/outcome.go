@@ -45,7 +45,8 @@ func (e *Env) FailStack(s *result.Stack, err error) {
 	}
 }
 
-// SetOutcomePage links a result to the page for its outcome, unless it has a page for the cause.
+// SetOutcomePage links a result to the help page on incomplete rollbacks or leftover resources, if
+// either applies. An existing link to the page for a specific error is kept.
 func (e *Env) SetOutcomePage(s *result.Stack) {
 	var page guide.Page
 	switch {

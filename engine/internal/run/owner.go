@@ -9,14 +9,17 @@ import (
 // An Owner describes who deploys a stack. It decides whether an error message may suggest deleting
 // that stack or moving resources out of it.
 type Owner struct {
-	// Foreign is set if another repository deploys the stack. Advice must leave it alone.
+	// Foreign is set if another repository deploys the stack. Error messages must then not suggest
+	// changing it.
 	Foreign bool
-	// Caution follows the stack's name in advice. It is empty unless the owner is in doubt.
+	// Caution is a warning to print after the stack's name when suggesting a change to it. It is
+	// empty unless it is unclear whose stack it is.
 	Caution string
 }
 
-// OwnerOf compares the repository that deploys the stack in objects with the caller's repository.
-// Outside a workflow, the repository that deploys the stack in own counts as the caller's.
+// OwnerOf determines whether another stack, given by objects, is deployed from the caller's
+// repository. Outside GitHub Actions the caller has no repository, so OwnerOf uses the repository
+// that last deployed own, the stack that the caller is working on.
 func (e *Env) OwnerOf(ctx context.Context, objects, own *state.Stack) Owner {
 	owner, err := latestOrigin(ctx, objects)
 	if err != nil {
@@ -31,7 +34,8 @@ func (e *Env) OwnerOf(ctx context.Context, objects, own *state.Stack) Owner {
 	return Owner{Foreign: owner.OtherRepository(caller)}
 }
 
-// latestOrigin returns the origin of a stack's latest commit, which is zero if there is none.
+// latestOrigin returns the repository and workflow run of the latest commit that was deployed to a
+// stack, or the zero value if none is recorded.
 func latestOrigin(ctx context.Context, objects *state.Stack) (state.Origin, error) {
 	record, err := objects.ReadDeployments(ctx)
 	if latest := record.LatestCommit(); latest != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// Remedies that several layers give.
+// Advice for the user that several packages attach to their errors.
 const (
 	RetryDeleteRemedy = "the next successful deploy or destroy retries the deletion"
 	RetryLookupRemedy = "fix the lookup failure and rerun the command; `cdkd-action permissions` prints the required permissions"
@@ -74,8 +74,8 @@ func (e *Env) Aim(text string) string {
 	return in.Complete(text)
 }
 
-// RunRemedy returns the advice for a failure of the whole run. With several accounts, the
-// role and bucket that it concerns are unknown.
+// RunRemedy returns the advice for a failure of the whole run. If the run has several accounts,
+// suggested commands get no role or state bucket flags, because it is unknown which account failed.
 func (e *Env) RunRemedy(err error) string {
 	if len(e.Config.Others) > 0 {
 		return advice.Inputs{App: e.Config.AppFlags}.Complete(Remedy(err))

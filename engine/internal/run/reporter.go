@@ -31,7 +31,7 @@ type Reporter struct {
 
 	mu           sync.Mutex
 	result       *result.Stack
-	foreign      int // unaddressed resources that may have another owner
+	foreign      int // how many skipped resources may not belong to this stack
 	firstFailure error
 	onFailure    func()
 }
@@ -60,7 +60,7 @@ func (r *Reporter) Top() *Reporter {
 	return r
 }
 
-// Subject returns the noun for the stack in messages.
+// Subject returns "stack" or "nested stack", for use in messages.
 func (r *Reporter) Subject() string {
 	if r.parent != nil {
 		return "nested stack"
@@ -122,17 +122,19 @@ func (r *Reporter) Edit(edit func(*result.Stack)) {
 	edit(r.result)
 }
 
-// Snapshot returns a copy of the result that is safe to read while steps run.
+// Snapshot returns a copy of the result that is safe to read while resource operations are running.
 func (r *Reporter) Snapshot() result.Stack {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s := *r.result
-	// Entries are removed from these lists in place; the others only grow.
+	// Clone these two lists, because entries are removed from them in place. The other lists are
+	// only appended to, and can be shared.
 	s.Unaddressed, s.Unawaited = slices.Clone(s.Unaddressed), slices.Clone(s.Unawaited)
 	return s
 }
 
-// Result returns the result itself. Use it only while no step is running.
+// Result returns the stack's result without copying it. Use it only while no resource operation is
+// running.
 func (r *Reporter) Result() *result.Stack {
 	r.mu.Lock()
 	defer r.mu.Unlock()

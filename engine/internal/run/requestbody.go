@@ -10,13 +10,13 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-// withPlainBodies hides every method of a request body except Read.
+// withPlainBodies hides every method of a request body except Read, to avoid a race in smithy-go
+// v1.28.
 //
-// The SDK closes the body when the response headers arrive, and net/http checks
-// once more that the body is exhausted. On a busy machine the check can come
-// second. Read on a closed body returns io.EOF, which is harmless. WriteTo also
-// returns io.EOF, which net/http treats as a failure: it closes the connection
-// while the response is being read (smithy-go v1.28).
+// After sending a request, net/http reads its body once more to check that nothing is left. On a
+// busy machine, the SDK may already have received the response headers and closed the body. Read
+// then returns io.EOF, which is harmless. But net/http prefers WriteTo, treats an io.EOF from it as
+// a failure, and closes the connection while the response is still being read.
 func withPlainBodies(config aws.Config) aws.Config {
 	plain := middleware.DeserializeMiddlewareFunc("PlainBody",
 		func(ctx context.Context, in middleware.DeserializeInput, next middleware.DeserializeHandler) (out middleware.DeserializeOutput, metadata middleware.Metadata, err error) {
@@ -30,7 +30,7 @@ func withPlainBodies(config aws.Config) aws.Config {
 			return next.HandleDeserialize(ctx, in)
 		})
 	config.APIOptions = append(slices.Clip(config.APIOptions), func(stack *middleware.Stack) error {
-		stack.Deserialize.Remove(plain.ID()) // the configuration may have been wrapped already
+		stack.Deserialize.Remove(plain.ID()) // the config may already have this middleware
 		return stack.Deserialize.Add(plain, middleware.After)
 	})
 	return config

@@ -28,7 +28,8 @@ type Options struct {
 
 	Wait   provider.WaitMode
 	Router provider.RouterOptions
-	// Described holds the types without a bundled schema, by region and type.
+	// Described holds descriptions of the resource types whose schemas are not embedded in the
+	// binary, by region and then by type.
 	Described map[string]map[string]provider.Description
 
 	LockWait        time.Duration
@@ -62,8 +63,8 @@ func (r *Run) With(edit func(*Options)) *Run {
 	return &view
 }
 
-// NewToken returns the token of one logical create. It must be unguessable:
-// anyone who knows it could forge the create's response.
+// NewToken returns a random, unguessable idempotency token. All retries of one create call use the
+// same token.
 func NewToken() string {
 	b := make([]byte, 16)
 	rand.Read(b) // never fails

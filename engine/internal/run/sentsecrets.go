@@ -7,9 +7,9 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// SentSecrets holds, in memory only, properties that were sent in plaintext and
-// are masked in state. It belongs to the run because a rollback needs them
-// after a nested stack has been released and opened again.
+// SentSecrets remembers, in memory only, the plaintext of properties that were sent to AWS but are
+// masked in state, because a rollback needs them. It belongs to the run and not to a stack, because
+// a nested stack may be unlocked and reloaded from state before it is rolled back.
 type SentSecrets struct {
 	mu   sync.Mutex
 	sent map[regionalRef]template.Resolved

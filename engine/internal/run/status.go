@@ -12,13 +12,15 @@ type StackStatus struct {
 	state.Ref
 	Account     string
 	Deployments state.Deployments // the top-level stack's deployments since it was last destroyed
-	// Owner is the latest deploy by a workflow. It is zero if there is none or the stack is gone.
+	// Owner is the repository and workflow run that last deployed the stack. It is zero if no
+	// workflow has deployed it or it has been destroyed.
 	Owner   state.Origin
 	Missing *state.MissingError
-	Unread  error // why the fields above may be incomplete
+	Unread  error // a read error; if set, the fields above may be incomplete
 }
 
-// ReadStatus reads the status of a stack that has the given objects.
+// ReadStatus reads a stack's status. present says which of the stack's files exist in the state
+// bucket.
 func (e *Env) ReadStatus(ctx context.Context, objects *state.Stack, present state.Presence) StackStatus {
 	s, nested := StackStatus{Ref: state.Ref{Stack: objects.Name, Region: objects.Region}, Account: e.AccountID()}, objects.Top() != objects.Name
 	checked := e.Config.CheckStack != nil
@@ -41,13 +43,15 @@ func (e *Env) ReadStatus(ctx context.Context, objects *state.Stack, present stat
 	return s
 }
 
-// CheckStatus applies Config.CheckStack and returns its refusal. warn may be nil.
+// CheckStatus passes s to Config.CheckStack and returns an error if that rejects the stack.
+// Warnings go to warn, which may be nil.
 func (e *Env) CheckStatus(s StackStatus, warn func(format string, args ...any)) error {
 	if e.Config.CheckStack == nil {
 		return nil
 	}
 	if err := s.Unread; err != nil && !Is[*state.AccessError](err) && !Is[*state.MalformedError](err) && !Is[*state.VersionError](err) {
-		return err // a failed request must not skip the check
+		// Fail, because a transient read error must not let a command bypass Config.CheckStack.
+		return err
 	}
 	warnings, refusal := e.Config.CheckStack(s)
 	if refusal == nil && warn != nil {
@@ -58,7 +62,7 @@ func (e *Env) CheckStatus(s StackStatus, warn func(format string, args ...any)) 
 	return refusal
 }
 
-// LookUpStatus is ReadStatus for a stack whose objects have not been listed.
+// LookUpStatus lists a stack's files in the state bucket and then calls [Env.ReadStatus].
 func (e *Env) LookUpStatus(ctx context.Context, objects *state.Stack) StackStatus {
 	present, err := objects.Presence(ctx)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/retry"
 )
 
-// ErrHalted stops a nested stack in which nothing has failed.
+// ErrHalted reports that work on a nested stack stopped because of a failure outside it, such as in
+// its parent.
 var ErrHalted = errors.New("stopped because a resource outside this nested stack failed")
 
 // ErrInterrupted reports that a signal stopped the remaining work.
@@ -50,7 +51,7 @@ func (e *Env) Ending(err error) error {
 // An InterruptedError reports that a signal stopped work on a stack.
 type InterruptedError struct {
 	Done, Planned int
-	Unrecorded    bool // state may lack the applied changes
+	Unrecorded    bool // the applied changes could not be saved to state
 }
 
 func (e *InterruptedError) Error() string {

@@ -8,9 +8,11 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A tally is shared by a top-level stack and all stacks nested in it.
+// A tally tracks which resources a run has counted as changed and which ones a rollback has
+// deleted, so that the result can be corrected. A top-level stack shares one tally with all its
+// nested stacks.
 type tally struct {
-	counted           Set[logicalRef] // resources included in the counts
+	counted           Set[logicalRef] // resources that Reporter.Done has counted
 	deletedByRollback Set[staterow.Ref]
 }
 
@@ -34,9 +36,9 @@ func (r *Reporter) Counted(logicalID string) bool {
 	return r.tally.counted.Has(logicalRef{r.stack.Name, logicalID})
 }
 
-// Discount unmarks a resource whose operation was undone and, if whole is set,
-// every resource of the nested stack with that logical id. It returns the
-// number for the caller to subtract from the counts.
+// Discount forgets that [Reporter.Done] counted a resource, because its operation was undone. If
+// whole is set and the resource is a nested stack, the resources inside it are forgotten too. It
+// returns how many were forgotten, which the caller must subtract from the result's counts.
 func (r *Reporter) Discount(logicalID string, whole bool) int {
 	own, nested := logicalRef{r.stack.Name, logicalID}, r.stack.Name+"~"+logicalID
 	return r.tally.counted.DeleteFunc(func(ref logicalRef) bool { return ref == own || whole && isWithin(ref.stack, nested) })

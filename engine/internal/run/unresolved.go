@@ -23,11 +23,15 @@ type UnresolvedError struct {
 	Change                 string // create, update or delete
 	At                     time.Time
 	Because                string
-	Void                   bool   // the stack's state has since been removed or exported
-	Found                  string // id of the created resource; "" if unknown
-	Recorded               string // id of the resource being replaced; "" for none
-	Disputed               string // id of the resource being deleted, if it may have another owner now
-	Unseen                 bool   // a lookup failed
+	// Void is set if the stack's state was removed, or the stack exported to CloudFormation, after
+	// the operation was sent.
+	Void     bool
+	Found    string // id of the created resource; "" if unknown
+	Recorded string // id of the resource being replaced; "" for none
+	// Disputed is the physical ID of the resource that was being deleted, if someone else may since
+	// have created a resource with the same ID.
+	Disputed string
+	Unseen   bool // the resource could not be looked up in AWS
 }
 
 func (e *UnresolvedError) Error() string {

@@ -52,7 +52,8 @@ func (i *importer) customAttributes(r *template.Resource, properties *value.Obje
 	return attributes
 }
 
-// missingAttributes returns the attributes that have to be read from CloudFormation.
+// missingAttributes returns the custom resource attributes that the template uses and whose values
+// are not known yet. They must be read from CloudFormation.
 func (i *importer) missingAttributes() (all []customAttribute) {
 	if i.keepsState() {
 		return nil
@@ -68,8 +69,9 @@ func (i *importer) missingAttributes() (all []customAttribute) {
 	return all
 }
 
-// exposeAttributes requests CloudFormation outputs that reveal the missing attributes of custom
-// resources, unless one may be secret.
+// exposeAttributes registers a stack output for each custom resource attribute whose value is
+// unknown, so that it can be read from CloudFormation. Anyone who can describe the stack sees
+// outputs, so it returns an error for attributes that may be secret.
 func (i *importer) exposeAttributes() error {
 	var unconfirmed []string
 	for _, a := range i.missingAttributes() {
@@ -100,7 +102,8 @@ func (i *importer) exposeAttributes() error {
 
 const secretAttributeSteps = "pass the values through Secrets Manager instead and run cdk deploy first"
 
-// maskedAttributes reports attributes that are still missing after their outputs were added.
+// maskedAttributes returns an error for each custom resource attribute that is still unknown after
+// it was added as a stack output, which means that CloudFormation masks it.
 func (i *importer) maskedAttributes() (all []error) {
 	for _, stack := range i.tree() {
 		for _, a := range stack.missingAttributes() {
@@ -110,7 +113,8 @@ func (i *importer) maskedAttributes() (all []error) {
 	return all
 }
 
-// usedAsList reports whether a template value joins an expression or selects from it.
+// usedAsList reports whether expression is the list argument of an Fn::Join or Fn::Select anywhere
+// in v.
 func usedAsList(v any, expression *value.Object) bool {
 	switch v := v.(type) {
 	case []any:

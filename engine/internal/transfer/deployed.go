@@ -18,7 +18,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// planDeployed has i build the state that describes the CloudFormation stack.
+// planDeployed makes the importer i compute the stack's new state from the template, parameters and
+// resources that are deployed in CloudFormation. It does not save the state.
 func (m *migration) planDeployed(ctx context.Context, i *importer) error {
 	i.from(m, m.live)
 	if err := i.useDeployedTemplate(m.live); err != nil {
@@ -27,7 +28,8 @@ func (m *migration) planDeployed(ctx context.Context, i *importer) error {
 	return i.plan(ctx)
 }
 
-// recoverText restores the non-ASCII text of deployed templates from the app's.
+// recoverText calls [cloudformation.Live.RecoverText] on a stack and its nested stacks, to restore
+// the non-ASCII characters that GetTemplate loses.
 func recoverText(live *cloudformation.Live, declared *assembly.Nested) {
 	if live == nil || declared == nil {
 		return
@@ -38,8 +40,9 @@ func recoverText(live *cloudformation.Live, declared *assembly.Nested) {
 	}
 }
 
-// stackTags returns the tags that CloudFormation has added to the resources, if deploys
-// manage them too.
+// stackTags returns the CloudFormation stack's tags, which CloudFormation has copied to its
+// resources. It returns nil if cdkd-action is not configured to apply stack tags in its own
+// deploys.
 func (i *importer) stackTags() map[string]string {
 	if !i.stack.Target.Features.ApplyTags {
 		return nil
@@ -47,7 +50,8 @@ func (i *importer) stackTags() map[string]string {
 	return i.live.Tags
 }
 
-// output evaluates an output. If a dry run cannot do that yet, it uses CloudFormation's value.
+// output evaluates a stack output. In the dry run of a migration, the output may depend on values
+// that are not known yet, and the value that CloudFormation reports is used instead.
 func (i *importer) output(ctx context.Context, name string) (v any, exportName string, exported bool, err error) {
 	v, exportName, exported, err = i.scope.Output(ctx, name)
 	if i.live != nil && i.opt.DryRun && errors.Is(err, template.ErrUnknown) {
@@ -66,8 +70,8 @@ func (i *importer) from(m *migration, live *cloudformation.Live) {
 	}
 }
 
-// useDeployedTemplate replaces the app's template and parameters with CloudFormation's, so
-// that the next diff shows the difference.
+// useDeployedTemplate replaces the app's template and parameters with CloudFormation's, so that
+// state describes what is deployed and the next diff shows the app's undeployed changes.
 func (i *importer) useDeployedTemplate(live *cloudformation.Live) error {
 	n, err := nestedOf(live)
 	if err != nil {
@@ -109,8 +113,9 @@ func (i *importer) useDeployedTemplate(live *cloudformation.Live) error {
 	}
 }
 
-// exactParameter returns the value of a parameter that DescribeStacks shows with question
-// marks. Until an output exposes it, the app's value or the one shown stands in.
+// exactParameter returns the real value of a parameter in which DescribeStacks may have replaced
+// non-ASCII characters with question marks. The value is read through an added stack output. Until
+// that output exists, it returns the app's value if that matches shown, and otherwise shown itself.
 func (i *importer) exactParameter(p *template.Parameter, shown string) (string, error) {
 	reference := value.NewObject("Ref", p.Name)
 	if strings.Contains(p.Type, "List") {
@@ -156,8 +161,9 @@ func (i *importer) keepMigratedNested(r *template.Resource) error {
 	return nil
 }
 
-// checkResumed accepts existing state if an earlier run saved the same resources. Other
-// state needs force.
+// checkResumed checks a migration from CloudFormation for a stack that already has state. That is
+// allowed if the state has the same resources, as after an interrupted migration. Overwriting any
+// other state requires the Force option.
 func (i *importer) checkResumed() error {
 	if i.keepsState() {
 		i.resumed, i.out.Dropped = true, nil
@@ -172,13 +178,15 @@ func (i *importer) checkResumed() error {
 			return i.checkOverwrite()
 		}
 	}
-	// The state of an unfinished import is saved again: it may lack attributes or be outdated.
+	// If an earlier migration is unfinished, save its state again, because it may lack attributes
+	// or be outdated. Keep the existing state if saving would drop resources from it.
 	i.resumed, i.out.Dropped = i.migration.begun == nil || i.out.Dropped != nil, nil
 	return nil
 }
 
-// keepsState reports whether the existing state is more complete than CloudFormation's
-// stack, which is partly deleted or comes from an unfinished export.
+// keepsState reports whether the migration must keep the existing state instead of rebuilding it,
+// because the CloudFormation stack may be incomplete. Either an earlier run has started to delete
+// that stack, or an unfinished export created it.
 func (i *importer) keepsState() bool {
 	begun := i.migration.begun
 	return i.before.Record != nil && (i.migration.deleting() || begun != nil && len(begun.Stacks) > 0 && !i.opt.Force)

@@ -18,14 +18,18 @@ import (
 
 // ExportOptions select the stack to move to CloudFormation.
 type ExportOptions struct {
-	app.Selection // one top-level stack, except for ExportStacks
-	Parameters    map[string]string
-	Router        provider.RouterOptions
-	NoMacros      bool
+	// Selection must match one top-level stack for [Export]. [ExportStacks] accepts several.
+	app.Selection
+	Parameters map[string]string
+	Router     provider.RouterOptions
+	NoMacros   bool
 
-	StackName  string            // in CloudFormation; default: the same name
-	ChildNames map[string]string // names of nested stacks by path (A/B); default Parent-LogicalId
-	// StrictReferences rejects a stack whose exports other stacks in state import.
+	StackName string // name in CloudFormation; default: the stack's own name
+	// ChildNames gives the CloudFormation names of nested stacks, by their path of logical IDs
+	// (A/B). The default name is Parent-LogicalId.
+	ChildNames map[string]string
+	// StrictReferences rejects the stack if a stack that stays with cdkd-action imports one of its
+	// exports.
 	StrictReferences bool
 	// IncludeNonImportable lets CloudFormation recreate resources that it cannot import.
 	IncludeNonImportable bool
@@ -38,16 +42,17 @@ type ExportOptions struct {
 	Consent func(*Exported) bool
 }
 
-// Export imports a stack into CloudFormation and removes its state. State remains until
-// the end, so running the command again resumes it.
+// Export imports a stack into CloudFormation and removes its state. State remains until the end, so
+// an interrupted export resumes when it is run again.
 func Export(ctx context.Context, env *run.Env, opt ExportOptions) (*Exported, error) {
 	opt.One = true
 	all, err := ExportStacks(ctx, env, opt, func(all []*Exported) bool { return opt.Consent == nil || opt.Consent(all[0]) })
 	return cmp.Or(all...), err
 }
 
-// ExportStacks is Export for all selected stacks. None starts unless all can be exported,
-// and none loses its state until CloudFormation has all. consent, if set, replaces opt.Consent.
+// ExportStacks is like [Export] for several stacks. No export starts unless every stack passes its
+// checks, and no state is removed until every stack is in CloudFormation. consent, if set, is
+// called instead of opt.Consent.
 func ExportStacks(ctx context.Context, env *run.Env, opt ExportOptions, consent func([]*Exported) bool) ([]*Exported, error) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -88,7 +93,8 @@ func ExportStacks(ctx context.Context, env *run.Env, opt ExportOptions, consent 
 	return results, exportAll(ctx, all)
 }
 
-// rehearse plans the export of a top-level stack.
+// rehearse plans the export of a top-level stack and its nested stacks, and collects the problems
+// that would prevent it.
 func (x *exporter) rehearse(ctx context.Context) error {
 	t, handover := x.stack.Target, x.stack.Handover
 	if err := handover.Open(ctx); err != nil {
@@ -118,10 +124,12 @@ func (x *exporter) rehearse(ctx context.Context) error {
 	return nil
 }
 
-// exportAll exports stacks that are sorted with producers first. State is removed in the
-// opposite order, so that a resumed export can still resolve its references.
+// exportAll exports the stacks in order; each must follow the stacks whose outputs it uses. State
+// is removed in reverse order, so that after an interruption the remaining stacks can still resolve
+// their cross-stack references.
 func exportAll(ctx context.Context, all []*exporter) error {
-	// Upload first: a failure there leaves no export to finish.
+	// Upload all nested stack templates first, so that a failed upload leaves no stack half
+	// exported.
 	for _, phase := range []func(*exporter, context.Context) error{(*exporter).publishTemplates, (*exporter).apply} {
 		for _, x := range all {
 			if err := phase(x, ctx); err != nil {
@@ -152,12 +160,16 @@ type exporter struct {
 	out      *Exported
 
 	selected  *app.Stacks
-	rehearsal *Rehearsal          // shared with the top-level stack
-	refusals  map[string][]string // by remedy; also shared with the top-level stack
-	tags      map[string]string   // a nested stack's tags, as its parent declares them
+	rehearsal *Rehearsal // check results; shared with the top-level stack
+	// refusals describes the resources that cannot be exported, grouped by the suggested fix. It is
+	// shared with the top-level stack.
+	refusals map[string][]string
+	tags     map[string]string // a nested stack's tags, as its parent declares them
 
-	imported *value.Object // the template of the import
-	linked   []string      // imported resources that refer to omitted ones
+	imported *value.Object // the template for CloudFormation's import change sets
+	// linked lists the imported resources that refer to a resource which CloudFormation must
+	// recreate.
+	linked []string
 
 	before       checkpoint.Reading
 	existing     *cloudformation.Stack // the existing CloudFormation stack, if any
@@ -201,10 +213,12 @@ func (x *exporter) stackNames() (names []string) {
 	return append(names, x.out.StackName)
 }
 
-// begin records that CloudFormation may own resources from now on.
+// begin records in the state bucket that the export has started, so CloudFormation may own
+// resources from now on.
 func (x *exporter) begin(ctx context.Context) error { return x.advance(ctx, state.Importing) }
 
-// advance records an export step before it starts.
+// advance records in the state bucket which step of the export is about to start, so that a later
+// run can resume it.
 func (x *exporter) advance(ctx context.Context, step state.HandoverStep) error {
 	if x.parent != nil {
 		return x.parent.advance(ctx, step)

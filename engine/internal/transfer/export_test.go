@@ -42,7 +42,7 @@ func TestExportIncludesNestedStacks(t *testing.T) {
 	}
 }
 
-// A resumed export keeps the chosen names.
+// A resumed export keeps the nested stack names that the first run was given.
 func TestExportNamesNestedStacks(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
@@ -52,7 +52,7 @@ func TestExportNamesNestedStacks(t *testing.T) {
 	if _, err := f.Export(called("Outer", "x")); err == nil || !strings.Contains(err.Error(), "stack Formed has no nested stack Outer") {
 		t.Errorf("unknown nested stack: %v; want an error that names it", err)
 	}
-	f.FailOnce("ExecuteChangeSet", 5) // the parent's change set
+	f.FailOnce("ExecuteChangeSet", 5) // fail in the parent, after the nested stack is exported
 	if _, err := f.Export(called("Inner", "Network")); err == nil || f.Describe("Network") != "UPDATE_COMPLETE Queue" {
 		t.Fatalf("the first run: %v; CloudFormation has %q; want a failure after exporting Network", err, f.Describe("Network"))
 	}
@@ -89,7 +89,7 @@ func TestExportResumesAfterAnyFailedCall(t *testing.T) {
 	t.Parallel()
 	for _, action := range []string{"CreateChangeSet", "DescribeChangeSet", "ExecuteChangeSet", "ListStackResources"} {
 		for _, after := range []bool{false, true} {
-			for nth := 1; nth <= 4; nth++ { // the import and the update of each stack
+			for nth := 1; nth <= 4; nth++ { // fail each of the first four calls in turn
 				t.Run(fmt.Sprintf("%s %d, after its effect %t", action, nth, after), func(t *testing.T) {
 					f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
 					before := f.Keys()
@@ -113,8 +113,8 @@ func TestExportResumesAfterAnyFailedCall(t *testing.T) {
 	}
 }
 
-// A resource that CloudFormation cannot import blocks the export unless it may be recreated. Its
-// dependents are imported with its value.
+// A resource that CloudFormation cannot import blocks the export unless IncludeNonImportable allows
+// recreating it. Resources that refer to it are still imported.
 func TestExportOfUnimportableResource(t *testing.T) {
 	t.Parallel()
 	const unimportable = `{"Resources": {
@@ -140,7 +140,8 @@ func TestExportOfUnimportableResource(t *testing.T) {
 	}
 }
 
-// A mask must never be written into a template.
+// State stores NoEcho values as ***, which must never reach CloudFormation in place of the real
+// value.
 func TestExportRequiresNoEchoValues(t *testing.T) {
 	t.Parallel()
 	f := &enginetest.Migration{T: t, Dir: t.TempDir()}
@@ -183,7 +184,8 @@ func TestExportRejectsUnrelatedStackOfSameName(t *testing.T) {
 	}
 }
 
-// A nested stack matches the app only if its plan inherits the parent's stack tags.
+// The export compares each stack with the app. Stack tags that a nested stack inherited must not
+// appear as undeployed changes.
 func TestExportNestedWithStackTags(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigration(t, enginetest.MigrationTemplate)

@@ -15,8 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// apply imports the stack into CloudFormation after its nested stacks, skipping the work
-// of an earlier run.
+// apply imports the nested stacks and then the stack itself into CloudFormation. It skips the steps
+// that an earlier run completed.
 func (x *exporter) apply(ctx context.Context) error {
 	if x.stateRemoved {
 		return nil
@@ -59,9 +59,12 @@ func (x *exporter) apply(ctx context.Context) error {
 	return x.verify(ctx)
 }
 
-// complete brings the imported stack to the app's template. A recreated resource shares its
-// effects with the original, so a rollback must not delete it: every update that creates or
-// modifies a resource retains all, and only the last one restores the app's policies.
+// complete updates the imported CloudFormation stack to the app's full template, in up to three
+// updates: it creates the resources that could not be imported, restores the references to them,
+// and finally restores the app's deletion policies.
+//
+// Until the final update, every resource has the policy Retain. If a rollback deleted a recreated
+// resource, such as a custom resource, it would also undo the effects of the original.
 func (x *exporter) complete(ctx context.Context, parameters map[string]string) error {
 	final := x.stack.Target.Template.Body
 	retained, extended := cloudformation.Retained(final), x.imported.Clone()
@@ -77,13 +80,16 @@ func (x *exporter) complete(ctx context.Context, parameters map[string]string) e
 	apply := func(template *value.Object, allowed cloudformation.Allowed) error {
 		return x.cfn.Apply(ctx, x.existing, template, parameters, allowed)
 	}
-	// AWS::CDK::Metadata alone does not need this update: the last one adds it.
+	// Create the resources that could not be imported. Skip this update if only AWS::CDK::Metadata
+	// is missing, because the final update adds it.
 	if slices.ContainsFunc(absent, func(id string) bool { return x.compared.Scope.Resource(id) != nil }) {
 		if err := x.recreate(ctx, extended, parameters, absent); err != nil {
 			return err
 		}
 	}
-	// Only now does CloudFormation know the new values, and whether they cause a replacement.
+	// Restore the references to recreated resources in a separate update. CloudFormation knows the
+	// referenced values only once those resources exist, so only now can a change set show whether
+	// they force a replacement.
 	if x.linked != nil {
 		if err := apply(retained, cloudformation.Allowed{Modify: x.linked}); err != nil {
 			return err
@@ -104,14 +110,15 @@ func (x *exporter) recreate(ctx context.Context, template *value.Object, paramet
 	case run.Is[*cloudformation.Failed](err):
 		err = &run.RemedyError{Err: err, Next: run.Remedy(err) + "; if a resource cannot be created a second time, cancel the export, then " + removalSteps("deploy")}
 		return errors.Join(err, x.executor.Apply(ctx, step.Reinstate(vacate)).Err)
-	case err != nil && len(vacate.Interrupted) > 0: // the update may be in progress
+	// CloudFormation's update may still be running, so do not restore the deleted resources.
+	case err != nil && len(vacate.Interrupted) > 0:
 		return fmt.Errorf("%w; %s may be unavailable until the export is resumed or cancelled", err, strings.Join(run.SortedKeys(vacate.Interrupted), ", "))
 	}
 	return err
 }
 
-// deletePolicyCopies deletes the temporary copies of inline policies, including those that an
-// earlier run left.
+// deletePolicyCopies deletes the temporary copies that kept inline IAM policies in effect while
+// CloudFormation recreated them, including copies that an earlier run left.
 func (x *exporter) deletePolicyCopies(ctx context.Context) error {
 	policies := map[string]*state.Resource{}
 	for id, handover := range x.handovers {

@@ -24,9 +24,9 @@ func (x *exporter) importMissing(ctx context.Context, parameters map[string]stri
 	return nil
 }
 
-// batches divides the missing resources into imports, none of which refers to a later one.
-// Nested stacks wait for the other resources, because the documented procedure nests a
-// stack in one that exists.
+// batches divides the resources that CloudFormation lacks into import operations, ordered so that
+// no resource refers to one in a later batch. Nested stacks and their dependents come last, because
+// AWS documents importing a nested stack only into a parent that already exists.
 func (x *exporter) batches() [][]cloudformation.Import {
 	var early, late []cloudformation.Import
 	scope, needsNested := x.compared.Scope, map[string]bool{}

@@ -29,14 +29,15 @@ func undoCommand(all ...*exporter) string {
 	return advice.Command("import", append(stacks, "--migrate-from-cloudformation")...)
 }
 
-// cancelling reports whether this import undoes an unfinished export that has not removed any state
-// yet. Such an import keeps that state instead of rebuilding it from CloudFormation, so the problem
-// that stopped the export cannot block it.
+// cancelling reports whether this import is cancelling an unfinished export, and the stack's state
+// is still intact. The import then keeps the state instead of rebuilding it from CloudFormation, so
+// that whatever made the export fail cannot also block its cancellation.
 func (m *migration) cancelling() bool {
 	return m.begun != nil && len(m.begun.Stacks) > 0 && (m.begun.Step == state.Importing || m.begun.Step == state.Retiring) && !m.opt.Force
 }
 
-// reinstate restores the resources that an export deleted from a stack and its nested stacks.
+// reinstate restores the resources that an unfinished export deleted so that CloudFormation could
+// recreate them. It includes nested stacks.
 func (m *migration) reinstate(ctx context.Context, stack string) error {
 	record, _, err := m.stack.Run.Store.Stack(stack, m.out.Region).Read(ctx)
 	if err != nil || record == nil {
@@ -54,8 +55,8 @@ func (m *migration) reinstate(ctx context.Context, stack string) error {
 		if handover == catalog.CopyFirst {
 			s.Copied[id] = row
 		}
-		// This includes inline policies, which the export deletes without a temporary copy if IAM
-		// quotas leave no room for one.
+		// Inline policies (CopyFirst) may have been deleted outright too, because the export makes
+		// no temporary copy of a policy if IAM quotas leave no room.
 		if (handover == catalog.CopyFirst || handover == catalog.DeleteFirst) && !staterow.Masked(row.Properties) {
 			s.Interrupted[id] = row
 		}
@@ -66,7 +67,8 @@ func (m *migration) reinstate(ctx context.Context, stack string) error {
 	return m.executor.Apply(ctx, s).Err
 }
 
-// warnOfDuplicates names the resources that CloudFormation has created beside those in state.
+// warnOfDuplicates warns about second copies of resources that CloudFormation may have created
+// during a cancelled export. They remain in AWS.
 func (m *migration) warnOfDuplicates(live *cloudformation.Live) {
 	for _, stack := range live.Tree() {
 		for _, r := range stack.Resources {
@@ -78,8 +80,9 @@ func (m *migration) warnOfDuplicates(live *cloudformation.Live) {
 	}
 }
 
-// cancelExport removes the stacks that an abandoned export left in CloudFormation: empty
-// ones, and those not yet nested. It then restores what the export deleted.
+// cancelExport cleans up after an unfinished export. It deletes the CloudFormation stacks that
+// remain, retaining their resources: these are empty stacks, and nested stacks that were not yet
+// imported into their parent. It then restores the resources that the export deleted.
 func (m *migration) cancelExport(ctx context.Context) error {
 	cfn, declared := m.cfn, nestedFirst(m.declared.InApp())
 	for n, name := range slices.Backward(m.begun.Stacks) {
@@ -108,7 +111,8 @@ func (m *migration) cancelExport(ctx context.Context) error {
 	return m.reinstate(ctx, m.out.Stack)
 }
 
-// nestedFirst returns a stack and its nested stacks in the order of an export.
+// nestedFirst returns a stack's nested stacks followed by the stack itself, which is the order in
+// which they are exported.
 func nestedFirst(n *assembly.Nested) (all []*assembly.Nested) {
 	for _, id := range run.SortedKeys(n.Nested) {
 		all = append(all, nestedFirst(n.Nested[id])...)

@@ -24,7 +24,8 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// These checks anticipate what CloudFormation would reject after the export has started.
+// The checks in this file run before an export. They find problems that would otherwise make
+// CloudFormation fail partway through it.
 
 const maxStackName = 128
 
@@ -53,8 +54,9 @@ func (x *exporter) checkStack() {
 	}
 }
 
-// checkSSMParameters requires the SSM parameters that only CloudFormation reads, such as the
-// version of the CDK's bootstrap stack.
+// checkSSMParameters checks that the SSM parameters named by template parameters exist.
+// CloudFormation reads even those that cdkd-action does not need, such as the version of the CDK's
+// bootstrap stack.
 func (x *exporter) checkSSMParameters(ctx context.Context) {
 	t := x.stack.Target
 	for _, p := range t.Template.Parameters {
@@ -96,7 +98,9 @@ func (x *exporter) checkExportNames(ctx context.Context) {
 	}
 }
 
-// checkResources reads the resources that CloudFormation will import or adopt.
+// checkResources checks in AWS that each resource to import exists and belongs to no other
+// CloudFormation stack. Resources that CloudFormation takes over by creating them again with
+// identical settings must match the template.
 func (x *exporter) checkResources(ctx context.Context) {
 	var tasks []graph.Task
 	for _, r := range x.out.Resources {
@@ -129,8 +133,9 @@ func (x *exporter) checkImportable(ctx context.Context, logicalID string) error 
 	if errors.Is(err, provider.ErrNotFound) {
 		return &run.InputError{What: "it no longer exists", Next: "restore the resource, or remove it from the app and deploy"}
 	}
-	// Ask CloudFormation for an owner only if the Ref value is the whole import identifier. Other
-	// physical IDs, such as an API stage's name, are not unique.
+	// Check whether another CloudFormation stack manages the resource. That lookup is by Ref value,
+	// so do it only if the Ref value alone identifies the resource. An API stage's name, for
+	// example, is unique only within its API.
 	ref := attributesOf(x.request(logicalID)).Ref()
 	if !slices.Equal(slices.Collect(maps.Values(x.identifier[logicalID])), []string{ref}) {
 		return err
@@ -145,7 +150,8 @@ func (x *exporter) checkImportable(ctx context.Context, logicalID string) error 
 	return cmp.Or(err, ownerErr)
 }
 
-// checkExists tries a lookup by name first, which takes fewer calls than a full read.
+// checkExists returns provider.ErrNotFound if a resource does not exist. It tries a lookup by name
+// first, which takes fewer calls than a full read.
 func (x *exporter) checkExists(ctx context.Context, req *provider.Request, driver *provider.Driver) error {
 	if driver != nil {
 		named := *req
@@ -162,7 +168,7 @@ func (x *exporter) checkIdentical(ctx context.Context, logicalID string) error {
 	row := x.before.Record.Row(logicalID)
 	live, err := x.client.ReadStorable(ctx, logicalID, row)
 	if errors.Is(err, provider.ErrNotFound) {
-		return nil // CloudFormation creates it
+		return nil // no conflict: CloudFormation will create the resource
 	}
 	if err != nil || len(drifts.AgainstTemplate(x.before.Record.Resources, row, live).Properties()) == 0 {
 		return err

@@ -29,7 +29,8 @@ const (
 	interruptionText = "it is deleted first, and is unavailable until CloudFormation has recreated it"
 )
 
-// classify determines how each resource gets to CloudFormation.
+// classify decides for each resource whether CloudFormation imports it, recreates it or cannot take
+// it over.
 func (x *exporter) classify(ctx context.Context) error {
 	var typs []string
 	for _, r := range x.compared.Scope.Resources() {
@@ -42,7 +43,9 @@ func (x *exporter) classify(ctx context.Context) error {
 		return err
 	}
 	for _, r := range x.stack.Target.Template.Resources {
-		x.omitted[r.LogicalID] = x.compared.Scope.Resource(r.LogicalID) == nil // the CDK's metadata, or a false condition
+		// Omit the resources that were never deployed: AWS::CDK::Metadata, and those whose
+		// condition is false.
+		x.omitted[r.LogicalID] = x.compared.Scope.Resource(r.LogicalID) == nil
 	}
 	for _, r := range x.compared.Scope.Resources() {
 		row := x.before.Record.Row(r.LogicalID)
@@ -79,14 +82,17 @@ func (x *exporter) identify(ctx context.Context, r *ExportedResource, alternativ
 	row, req := x.before.Record.Row(r.LogicalID), x.request(r.LogicalID)
 	driver := x.driver(row)
 	if r.Identifier = importIdentifier(req, driver, alternatives); r.Identifier == nil && alternatives != nil {
-		read, _ := x.client.Attributes(ctx, r.LogicalID, row) // a failure is logged, and the resource refused
+		// State lacks part of the identifier, so read the resource's attributes from AWS. If that
+		// fails, Attributes logs the error and the missing identifier is handled below.
+		read, _ := x.client.Attributes(ctx, r.LogicalID, row)
 		req.Attributes = staterow.Merge(x.client.Redact(read), req.Attributes)
 		r.Identifier = importIdentifier(req, driver, alternatives)
 	}
 	x.identifier[r.LogicalID] = r.Identifier
 	name := plan.PhysicalName(x.out.Stack, r.LogicalID, r.Type, row.Properties)
 	switch actual := r.Identifier[name.Property]; {
-	case !name.Generated && actual == x.out.Stack+"-"+name.Value: // deployed by an early cdkd
+	// Early versions of cdkd prefixed explicit names with the stack name.
+	case !name.Generated && actual == x.out.Stack+"-"+name.Value:
 		x.refuse(r, fmt.Sprintf("its %s is %s, but the template declares %s", name.Property, actual, name.Value), removalSteps("deploy"))
 	case r.Identifier != nil:
 		x.checkStableIdentifier(r)
@@ -97,7 +103,9 @@ func (x *exporter) identify(ctx context.Context, r *ExportedResource, alternativ
 	}
 }
 
-// checkStableIdentifier refuses a name that would have another value in the new stack.
+// checkStableIdentifier rejects a resource whose name is built from AWS::StackId, or from
+// AWS::StackName if the export renames the stack. In CloudFormation the template would evaluate to
+// a different name.
 func (x *exporter) checkStableIdentifier(r *ExportedResource) {
 	changing := []string{"AWS::StackId"}
 	if x.client.Environment().StackName != x.out.StackName {
@@ -120,7 +128,8 @@ func (x *exporter) driver(row *state.Resource) *provider.Driver {
 	return x.client.Router().Driver(row.ResourceType)
 }
 
-// handoverOf returns how a resource that is not imported gets to CloudFormation.
+// handoverOf returns the method by which CloudFormation takes over a resource that it cannot
+// import, such as creating a duplicate.
 func handoverOf(row *state.Resource) catalog.Handover {
 	entry := catalog.Of(row.ResourceType)
 	if entry.Handover == catalog.DeleteFirst && entry.Name.Property != "" && !row.Properties.Has(entry.Name.Property) {
@@ -129,8 +138,8 @@ func handoverOf(row *state.Resource) catalog.Handover {
 	return cmp.Or(entry.Handover, catalog.Duplicate)
 }
 
-// pending returns the non-importable resources that are handed over by method h and that
-// CloudFormation has not created yet.
+// pending returns the state entries of the resources that CloudFormation still has to recreate with
+// method h.
 func (x *exporter) pending(h catalog.Handover) map[string]*state.Resource {
 	rows := map[string]*state.Resource{}
 	for id, handover := range x.handovers {
@@ -146,14 +155,17 @@ func (x *exporter) exported(logicalID string) bool {
 	return x.existing != nil && x.existing.Resource(logicalID) != nil
 }
 
-// checkPolicyQuotas finds the inline policies that cannot be handed over without an interruption.
+// checkPolicyQuotas finds the inline policies for which IAM quotas leave no room for a temporary
+// copy. They are marked for deletion without a copy, so their permissions lapse until
+// CloudFormation recreates them.
 func (x *exporter) checkPolicyQuotas(ctx context.Context) {
 	var policies awssdk.InlinePolicies
 	for _, id := range run.SortedKeys(x.pending(catalog.CopyFirst)) {
 		policies = append(policies, x.request(id))
 	}
 	ids, err := policies.OverQuota(ctx)
-	if err != nil { // the export would fail in the same way when it copies the policies
+	// Block the export, because copying the policies would later fail with the same error.
+	if err != nil {
 		x.rehearsal.block(&run.RemedyError{Err: err, Next: "grant the permissions printed by `cdkd-action permissions --for export`, and check that the principal exists"})
 	}
 	for _, id := range ids {
@@ -161,7 +173,8 @@ func (x *exporter) checkPolicyQuotas(ctx context.Context) {
 	}
 }
 
-// checkRecreation describes what happens to a resource that is not imported, or refuses it.
+// checkRecreation sets r.Reason to the effect of recreating a resource that CloudFormation cannot
+// import. It rejects the resource if recreating it is unsafe or the options do not allow it.
 func (x *exporter) checkRecreation(r *ExportedResource) {
 	row, handover := x.before.Record.Row(r.LogicalID), x.handovers[r.LogicalID]
 	var obstacle string
@@ -194,7 +207,8 @@ func (x *exporter) checkRecreation(r *ExportedResource) {
 	}
 }
 
-// duplicateObstacle explains why CloudFormation cannot switch to a second resource, or returns "".
+// duplicateObstacle returns the reason why CloudFormation cannot safely create a second copy of a
+// resource and point its dependents at the copy, or "" if it can.
 func (x *exporter) duplicateObstacle(logicalID string, row *state.Resource) string {
 	for _, property := range []string{catalog.Of(row.ResourceType).Name.Property, restype.Identifier(row.ResourceType)} {
 		if row.Properties.Has(property) {

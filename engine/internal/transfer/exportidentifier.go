@@ -16,8 +16,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// importIdentifier returns the first of CloudFormation's alternative identifiers that state
-// can fill, or nil. Each alternative is a comma-separated list of keys. driver may be nil.
+// importIdentifier returns the ResourceIdentifier with which CloudFormation can import a resource.
+// alternatives are the identifiers that the type accepts, each a comma-separated list of property
+// names. It uses the first one whose values are all known from state, and returns nil if there is
+// none. driver may be nil.
 func importIdentifier(req *provider.Request, driver *provider.Driver, alternatives []string) map[string]string {
 	primary := primaryIdentifier(req, driver)
 	for _, alternative := range alternatives {
@@ -27,12 +29,14 @@ func importIdentifier(req *provider.Request, driver *provider.Driver, alternativ
 			v, _ := attributesOf(req).Get(key)
 			assigned, _ := value.Text(v)
 			declared, _ := value.Text(req.Properties.Value(key))
-			// CloudFormation compares the identifier with the template, which may have an ARN for a name.
+			// Prefer the template's spelling of the value, such as an ARN instead of a name,
+			// because CloudFormation compares the identifier with the template.
 			if identifier[key] = cmp.Or(primary[key], assigned, declared); declared != "" && sameName(declared, identifier[key]) {
 				identifier[key] = declared
 			}
-			// When AWS moves a legacy type to the registry, the placeholder key Id is replaced by a
-			// named key that holds the Ref value.
+			// The embedded schema may predate the type's move to the CloudFormation registry. Such
+			// a schema calls the identifier Id, while CloudFormation now expects the same Ref value
+			// under a specific name.
 			if identifier[key] == "" && len(alternatives) == 1 && key == alternative && strings.HasSuffix(strings.ToLower(key), "arn") == strings.HasPrefix(primary["Id"], "arn:") {
 				identifier[key] = primary["Id"]
 			}
@@ -44,7 +48,8 @@ func importIdentifier(req *provider.Request, driver *provider.Driver, alternativ
 	return nil
 }
 
-// primaryIdentifier returns the identifier of the embedded schema, which AWS may have changed since.
+// primaryIdentifier returns a resource's primary identifier, by property name, according to the
+// schema embedded in the binary. AWS may since have changed the type's identifier.
 func primaryIdentifier(req *provider.Request, driver *provider.Driver) map[string]string {
 	typ, ok := schema.Lookup(req.Type)
 	if !ok {
@@ -54,7 +59,9 @@ func primaryIdentifier(req *provider.Request, driver *provider.Driver) map[strin
 	if driver != nil && driver.Resource().Identifier != nil {
 		id = driver.Resource().Identifier(req)
 	}
-	if catalog.Of(req.Type).SharedID { // two stacks cannot import the same identifier
+	// All resources of this type have the same physical ID, but two stacks cannot import the same
+	// identifier. Make up a unique one.
+	if catalog.Of(req.Type).SharedID {
 		id = strings.ReplaceAll(req.Stack.Name, "~", "-") + "-" + req.LogicalID
 	}
 	parts := strings.SplitN(id, "|", len(typ.PrimaryIdentifier))
@@ -83,7 +90,8 @@ func (x *exporter) same(have cloudformation.Resource) bool {
 	}
 	identifier := x.identifier[have.LogicalID]
 	if identifier == nil {
-		return true // created by CloudFormation
+		// CloudFormation recreated this resource, so there is no import identifier to compare.
+		return true
 	}
 	row := attributesOf(x.request(have.LogicalID))
 	parts := slices.Sorted(maps.Values(identifier))

@@ -93,8 +93,8 @@ func (x *exporter) planNested(ctx context.Context, r *template.Resource) error {
 	}
 	child := newExporter(newComponents(x.stack.Run, t, x.components), x.opt, x.childName(r.LogicalID))
 	child.parent, child.selected, child.rehearsal, child.refusals = x, x.selected, x.rehearsal, x.refusals
-	// Use the tags in the raw template. The scope's properties also have the parent's stack tags,
-	// which cdk deploy adds later.
+	// Take the nested stack's tags from the raw template. Its resolved properties also include the
+	// parent's stack tags, which the CloudFormation stack only gets from a later cdk deploy.
 	declared := x.stack.Target.Template.Body.Object("Resources").Object(r.LogicalID).Object("Properties").Value("Tags")
 	tags, err := x.compared.Scope.Resolve(ctx, declared)
 	if err != nil {
@@ -107,8 +107,10 @@ func (x *exporter) planNested(ctx context.Context, r *template.Resource) error {
 	return child.plan(ctx)
 }
 
-// prepareNesting meets the conditions for importing the stack into its parent: it must have
-// the declared tags, which an import cannot set, and its last operation must be an update.
+// prepareNesting updates an exported nested stack so that CloudFormation can import it into its
+// parent. The stack must already have the tags that the parent declares, because an import cannot
+// set them. Its status must also be UPDATE_COMPLETE, which a temporary metadata change brings about
+// if necessary.
 func (x *exporter) prepareNesting(ctx context.Context, parameters map[string]string) error {
 	if x.parent == nil || x.existing.ParentID != "" {
 		return nil
@@ -154,8 +156,8 @@ func (x *exporter) checkTemplateBucket(ctx context.Context, logicalID string) er
 	return nil
 }
 
-// publishTemplates uploads the templates of nested stacks. A deploy skips them, but
-// CloudFormation needs them.
+// publishTemplates uploads the templates of nested stacks. cdkd-action does not upload them when it
+// deploys, but CloudFormation reads them from S3.
 func (x *exporter) publishTemplates(ctx context.Context) error {
 	for _, id := range run.SortedKeys(x.children) {
 		if err := x.publishTemplate(ctx, id); err != nil {

@@ -40,7 +40,9 @@ func (x *exporter) plan(ctx context.Context) (err error) {
 	if err := x.checkNoEcho(); err != nil {
 		return err
 	}
-	parent := cmp.Or(x.parent, &exporter{}).compared // supplies the tags of a nested stack
+	// A nested stack inherits stack tags from its parent's plan. parent is nil for a top-level
+	// stack.
+	parent := cmp.Or(x.parent, &exporter{}).compared
 	p, err := planner.New(x.settler.Repairer(), parent, planner.Options{}).Compare(ctx, x.before.Record)
 	if err != nil {
 		return err
@@ -62,8 +64,8 @@ func (x *exporter) plan(ctx context.Context) (err error) {
 	return nil
 }
 
-// prepareTemplate builds the template of the import, in which current values replace the
-// references to resources that CloudFormation has yet to create.
+// prepareTemplate builds the template for CloudFormation's import. Resources that cannot be
+// imported are left out, and references to them are replaced with their current values.
 func (x *exporter) prepareTemplate(ctx context.Context) error {
 	t := x.stack.Target
 	if x.out.Count(ExportImported)+x.out.Count(ExportRefused) == 0 && x.existing == nil {
@@ -101,14 +103,14 @@ func (x *exporter) prepareTemplate(ctx context.Context) error {
 	return nil
 }
 
-// readsDisabled reports whether a value refers to a resource whose condition is false. In a
-// deployed stack, such a value is in a branch that is not taken.
+// readsDisabled reports whether a value refers to a resource whose condition is false. The stack
+// has deployed successfully, so such a reference can only be in the unused branch of an Fn::If.
 func (x *exporter) readsDisabled(v any) bool {
 	return slices.ContainsFunc(graph.Mentioned(v), func(id string) bool { return x.omitted[id] && x.compared.Scope.Resource(id) == nil })
 }
 
-// checkAlreadyExported distinguishes a stack that an earlier run exported from one that
-// was never deployed.
+// checkAlreadyExported handles a stack that has no state. It returns nil if an earlier run exported
+// the stack, and an error if it was never deployed.
 func (x *exporter) checkAlreadyExported() error {
 	switch {
 	case x.stack.Target.Parent != nil && x.existing != nil:
@@ -200,7 +202,8 @@ func (x *exporter) checkCleanedUp(ctx context.Context) error {
 	}
 }
 
-// checkNoEcho requires values for NoEcho parameters, because state holds only masks.
+// checkNoEcho requires the user to pass the values of NoEcho parameters, because CloudFormation
+// needs them and state does not store them.
 func (x *exporter) checkNoEcho() error {
 	var missing []string
 	for _, p := range x.stack.Target.Template.Parameters {
@@ -218,8 +221,8 @@ func (x *exporter) checkNoEcho() error {
 	}
 }
 
-// checkDeployed rejects a stack that differs from the app: a CloudFormation import trusts
-// the template.
+// checkDeployed rejects a stack for which the app has undeployed changes. A CloudFormation import
+// assumes that the resources match the template, and would not apply those changes.
 func (x *exporter) checkDeployed(p *plan.Plan) error {
 	var changed []string
 	for _, c := range p.Changes {

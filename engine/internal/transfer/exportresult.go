@@ -22,7 +22,7 @@ const (
 // Exported is the result or the plan of an export.
 type Exported struct {
 	state.Ref
-	StackName string             // in CloudFormation
+	StackName string             // the stack's name in CloudFormation
 	Resources []ExportedResource // in template order
 	Nested    []*Exported
 	Declined  bool
@@ -40,7 +40,7 @@ type ExportedResource struct {
 	Reason          string
 }
 
-// Count returns the number of resources with an outcome, including those in nested stacks.
+// Count returns the number of resources with the outcome o, including those in nested stacks.
 func (x *Exported) Count(o ExportOutcome) (n int) {
 	for _, r := range x.Resources {
 		if r.Outcome == o {

@@ -30,7 +30,7 @@ func exportedStack(t *testing.T) *enginetest.Migration {
 	return f
 }
 
-// After the failure, either CloudFormation or state has the whole stack. No resource changes.
+// After the failure, either CloudFormation or state has the whole stack. No resource is modified.
 func TestImportResumesAfterAnyFailedCall(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
@@ -40,7 +40,7 @@ func TestImportResumesAfterAnyFailedCall(t *testing.T) {
 		for nth := 1; nth <= c.calls; nth++ {
 			for _, after := range []bool{false, true} {
 				if after && c.action != "ExecuteChangeSet" && c.action != "DeleteStack" {
-					continue // reading has no effect
+					continue // for a read, failing before or after the call is the same
 				}
 				t.Run(fmt.Sprintf("%s %d, after its effect %t", c.action, nth, after), func(t *testing.T) {
 					f := exportedStack(t)
@@ -181,8 +181,8 @@ func TestConcurrentImportFailsOnLock(t *testing.T) {
 	}
 }
 
-// State gets CloudFormation's parameter values, names and IDs, so that only later edits are
-// changes.
+// The import saves the parameter values, names and physical IDs that are deployed in
+// CloudFormation, so a deploy with the same parameters changes nothing.
 func TestImportRecordsDeployedValues(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
@@ -219,8 +219,8 @@ func TestImportRecordsDeployedValues(t *testing.T) {
 	}
 }
 
-// The update that sets Retain would apply the new value of an SSM parameter, so the import
-// waits until the value is the deployed one.
+// An import updates the CloudFormation stack to set Retain, which would also apply an SSM
+// parameter's new value. The import is therefore rejected until the deployed value is restored.
 func TestImportRejectsChangedSSMParameter(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)

@@ -38,7 +38,8 @@ func fetch[T any](v T, err error) func(*testing.T) T {
 	}
 }
 
-// wantGranted fails unless the role has both statements within its quota. It returns the names of its policies.
+// wantGranted fails unless the role's policies allow both GetObject and PutObject, and its inline
+// policies fit IAM's size limit. It returns the names of the policies.
 func wantGranted(f *enginetest.Migration) []string {
 	t, c, worker := f.T, iam.NewFromConfig(f.AWS.LenientConfig()), new("worker")
 	t.Helper()
@@ -66,7 +67,8 @@ func wantOnlyTheGrant(f *enginetest.Migration) {
 	}
 }
 
-// exportKilledAtEachWrite checks the role after each write, and then cancels or resumes the export.
+// exportKilledAtEachWrite kills an export at each of its writes in turn, and then cancels or
+// resumes it. The role must keep its permissions throughout.
 func exportKilledAtEachWrite(f *enginetest.Migration) {
 	t := f.T
 	f.Deploy()
@@ -111,14 +113,16 @@ func TestInlinePolicyKilledAtAnyWrite(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigrationOn(t, sandbox.Options{Upstream: sandbox.Moto, Strict: true}, grant(10))
 	exportKilledAtEachWrite(f)
-	f.Write("formed.json", grant(4000)) // its copy takes two managed policies
+	// This policy is so large that its temporary copy must be split into two managed policies.
+	f.Write("formed.json", grant(4000))
 	exportKilledAtEachWrite(f)
 	if left := fetch(iam.NewFromConfig(f.AWS.Config()).ListPolicies(t.Context(), &iam.ListPoliciesInput{Scope: "Local"}))(t).Policies; len(left) > 0 {
 		t.Errorf("%s was not removed", *left[0].PolicyName)
 	}
 }
 
-// Released versions left the inline policy in place, so that CloudFormation rolled back.
+// An export by an older release left the inline policy in place, so CloudFormation failed to create
+// it and rolled back. A stack in that condition must still be recoverable.
 func TestExportThatFailedOnAnInlinePolicy(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, grant(10))
@@ -198,7 +202,8 @@ func TestDNSRecordsOfOneName(t *testing.T) {
 	f.WantUnchanged()
 }
 
-// CloudFormation knows a trail by its name, but tagging it takes the ARN.
+// CloudFormation's physical ID for a trail is its name, but state needs the ARN, because the
+// tagging API requires it.
 func TestTrailIsImportedByItsARN(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, resources(`"Logs": {"Type": "AWS::S3::Bucket"}`,

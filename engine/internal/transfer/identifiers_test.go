@@ -21,9 +21,12 @@ import (
 	stacks "github.com/org/cdkd-action/internal/sandbox/cloudformation"
 )
 
-// idForms has a row for each SDK type whose IDs are not all the same. The columns are the type,
-// CloudFormation's physical ID, the ID in state, the import identifier, and properties.
-// "-" is an ID that takes a call to convert, or no identifier. "@" is a region and an account.
+// idForms lists the SDK provider types whose ID differs between CloudFormation and state. Its
+// columns are the type, CloudFormation's physical ID, the ID in state, CloudFormation's import
+// identifier, and properties.
+//
+// "-" marks a physical ID that cannot be converted without an API call, or a type without an import
+// identifier. "@" stands for region:account.
 const idForms = `
 ApiGateway::Account               S-R-1X   ApiGatewayAccount  S-R
 ApiGateway::Authorizer            id       id         api|id     RestApiId=api
@@ -150,7 +153,8 @@ func TestIdentifierOfANewlyImportableType(t *testing.T) {
 }
 
 // Each resource in the AWS recordings can be imported by its CloudFormation physical ID and
-// exported by its import identifier. This also checks the sandbox's forms of ID.
+// exported by its import identifier. The test also checks that the emulator produces the same
+// physical IDs as AWS.
 func TestResourcesRecordedFromAWSCanBeImportedAndExported(t *testing.T) {
 	body, err := os.ReadFile(filepath.Join(outside.Recordings(t), "resources.jsonl"))
 	if err != nil {
@@ -174,7 +178,7 @@ func TestResourcesRecordedFromAWSCanBeImportedAndExported(t *testing.T) {
 		req.Stack.Region = r.Region
 		switch {
 		case r.Type == "AWS::EC2::EIP", r.Type == "AWS::CloudTrail::Trail", r.Type == "AWS::EC2::SecurityGroup" && !r.Declared.Has("VpcId"):
-			continue // the conversion takes a call that was not recorded
+			continue // converting this ID needs an API call that was not recorded
 		case driver == nil:
 			req.PhysicalID = cloudcontrol.Identifier(req)
 		default:
@@ -186,7 +190,8 @@ func TestResourcesRecordedFromAWSCanBeImportedAndExported(t *testing.T) {
 		if slices.Contains(stacks.RandomIDs, r.Type) {
 			continue
 		}
-		if slices.Contains(strings.Split(got, "|"), "") || r.Identifier != "" && !strings.EqualFold(got, r.Identifier) { // the template decides the case
+		// Ignore case, because the import identifier uses the template's spelling.
+		if slices.Contains(strings.Split(got, "|"), "") || r.Identifier != "" && !strings.EqualFold(got, r.Identifier) {
 			t.Errorf("%s is exported as %q, want %q", r.Name, got, r.Identifier)
 		}
 		if got := stacks.PhysicalID(typ, cmp.Or(r.Identifier, req.PhysicalID), staterow.Merge(staterow.Merge(r.Live, r.Declared), req.Attributes)); got != r.PhysicalID {

@@ -26,13 +26,16 @@ import (
 
 // ImportOptions select the existing resources to add to state.
 type ImportOptions struct {
-	app.Selection // one stack, except for ImportStacks; a nested one is Parent~Nested
-	Parameters    map[string]string
-	Router        provider.RouterOptions
-	NoMacros      bool
+	// Selection must match one stack for [Import], where Parent~Nested selects a nested stack.
+	// [ImportStacks] accepts several stacks.
+	app.Selection
+	Parameters map[string]string
+	Router     provider.RouterOptions
+	NoMacros   bool
 
-	// Resources maps logical to physical IDs, and Tagged finds more by tag. With
-	// either, only those resources are imported unless Auto is set.
+	// Resources maps logical IDs to the physical IDs to import, and Tagged selects further
+	// resources by tag. If either is set, the template's other resources are imported only if Auto
+	// is set.
 	Resources map[string]string
 	Tagged    *Tagged
 	Auto      bool // also look for the template's other resources
@@ -41,17 +44,19 @@ type ImportOptions struct {
 	// same name): it is imported as deployed, then deleted with its resources retained.
 	FromCloudFormation bool
 	StackName          string
-	// PublicAttributes are attributes of custom resources that are not secret, as
-	// [Stack:]LogicalId.Attribute, with [] after a list. They are read through stack outputs.
+	// PublicAttributes lists custom resource attributes that are not secret, so that a migration
+	// may read them through stack outputs. Each has the form [Stack:]LogicalId.Attribute, followed
+	// by [] if its value is a list.
 	PublicAttributes []string
-	// RequireCleanPlan refuses to migrate a stack if the next deploy would fail, or would
-	// replace or delete a resource. Otherwise that is a warning, unless several are selected.
+	// RequireCleanPlan refuses to migrate a stack if the next deploy would fail, or would replace
+	// or delete a resource. Without it, these problems are only warnings. It is always on when
+	// several stacks are migrated together.
 	RequireCleanPlan bool
 
 	Force  bool // overwrite existing state
 	DryRun bool // write nothing
 
-	// Found, if set, receives the result before Consent.
+	// Found, if set, receives the planned import before Consent is called.
 	Found func(*Imported) error
 	// Consent, if set, must approve the import. It is called under the lock.
 	Consent func(*Imported) bool
@@ -123,7 +128,8 @@ func Import(ctx context.Context, env *run.Env, opt ImportOptions) (*Imported, er
 	return i.out, nil
 }
 
-// nestedPath reduces the pattern Parent~Nested to Parent and returns the rest.
+// nestedPath changes a selection such as Parent~A~B to Parent, and returns the logical IDs of the
+// nested stacks, A and B.
 func nestedPath(s *app.Selection) []string {
 	if len(s.Patterns) != 1 || !strings.Contains(s.Patterns[0], "~") {
 		return nil
@@ -200,19 +206,21 @@ type importer struct {
 	opt       ImportOptions
 	out       *Imported
 	all       bool              // import every resource of the template
-	requested map[string]string // requested physical IDs
+	requested map[string]string // physical IDs to import, by logical ID
 
-	tagged map[string][]string // ARNs by logical ID
+	tagged map[string][]string // ARNs of the resources found by tag, by logical ID
 
-	before      checkpoint.Reading
-	unsettled   *state.Record // state before pending operations were settled
+	before checkpoint.Reading
+	// unsettled is the state as it was read, before the outcomes of earlier runs' pending
+	// operations were added to it.
+	unsettled   *state.Record
 	next        *state.Record // state to save
 	otherStacks []state.Surveyed
 
-	mu       sync.Mutex           // guards the next three
+	mu       sync.Mutex           // guards children, found and claimed
 	children map[string]*importer // by logical ID
 	found    map[string]ImportedResource
-	claimed  map[string]*state.Resource // by logical ID
+	claimed  map[string]*state.Resource // resources found so far, by logical ID, to detect duplicates
 
 	locked bool
 
@@ -220,7 +228,7 @@ type importer struct {
 	migration  *migration
 	live       *cloudformation.Live
 	attributes map[string][]string // by custom resource, the attributes that the template reads
-	resumed    bool                // the existing state is kept
+	resumed    bool                // keep the existing state instead of saving next
 }
 
 func newImporter(r *run.Run, t *app.Target, parent components, opt ImportOptions) *importer {

@@ -9,8 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An ancestor is a stack above the nested stack of an import. Plans and destroys reach a
-// nested stack's state only through its parent's, so an import adds the missing links.
+// An ancestor is a parent, direct or indirect, of the nested stack that resources are imported
+// into. Plans and destroys find a nested stack only through its entry in the parent's state, so the
+// import adds that entry to each ancestor that lacks it.
 type ancestor struct {
 	*importer
 	nestedID string
@@ -28,8 +29,9 @@ func (a ancestor) lockIfUnlinked(ctx context.Context) error {
 	return a.read(ctx)
 }
 
-// link records the nested stack as existing and empty, as a move into it does. The next
-// deploy then updates it: rolling back a create would delete the imported resources.
+// link adds an entry for the nested stack, without properties, to the ancestor's state. The next
+// deploy then updates the nested stack instead of creating it. That matters because rolling back a
+// create would delete the imported resources.
 func (a ancestor) link() error {
 	if a.linked() {
 		return nil

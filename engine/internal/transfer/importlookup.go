@@ -21,7 +21,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A liveResource was read from AWS.
+// A liveResource describes an existing resource as it was read from AWS.
 type liveResource struct {
 	id         string
 	attributes *value.Object
@@ -31,7 +31,9 @@ type liveResource struct {
 // locate finds a resource by the given ID, its name or a unique key.
 func (i *importer) locate(ctx context.Context, r *template.Resource, req *provider.Request, decision provider.Decision) (liveResource, error) {
 	given, named := i.requested[r.LogicalID]
-	if decision.Direct && i.live != nil { // there is nothing to look up, so trust CloudFormation's ID
+	// A custom resource or similar type cannot be read from AWS, so use the physical ID that
+	// CloudFormation reports.
+	if decision.Direct && i.live != nil {
 		return liveResource{id: given, attributes: i.customAttributes(r, req.Properties)}, nil
 	}
 	if decision.Direct {
@@ -86,7 +88,10 @@ func (i *importer) candidates(r *template.Resource, req *provider.Request) (ids 
 		ids = append(ids, row.PhysicalID)
 	}
 	if name := plan.PhysicalName(i.stack.Target.Name, r.LogicalID, r.Type, req.Properties); name.Value != "" {
-		if n := i.prover.Names.Namer(r.LogicalID, r.Type, req.Properties); naming.Global(r.Type) { // try the suffixed name first: the plain name may belong to another region
+		// For a type whose names are global, such as an IAM role, first try the generated name with
+		// the suffix for this account and region. The name without a suffix may belong to the same
+		// stack in another region.
+		if n := i.prover.Names.Namer(r.LogicalID, r.Type, req.Properties); naming.Global(r.Type) {
 			ids = run.AppendUnique(ids, restype.IDsByName(req, n.Name(n.Next("")).Value)...)
 		}
 		ids = run.AppendUnique(ids, restype.IDsByName(req, name.Value)...)
@@ -107,7 +112,9 @@ func (i *importer) candidates(r *template.Resource, req *provider.Request) (ids 
 
 // readLive reads a resource by ID. It returns provider.ErrNotFound if there is none.
 func (i *importer) readLive(ctx context.Context, req *provider.Request, driver *provider.Driver, id string) (liveResource, error) {
-	if err := i.checkLocation(req.Type, id); err != nil && i.live == nil { // a CloudFormation stack may have such an ID: a subscription to a topic in another region or account
+	// A migration from CloudFormation accepts IDs in another region or account, because a stack can
+	// own such a resource: an SNS subscription's ARN has the region and account of its topic.
+	if err := i.checkLocation(req.Type, id); err != nil && i.live == nil {
 		return liveResource{}, err
 	}
 	return i.readByID(ctx, req, driver, id)
@@ -152,13 +159,16 @@ func (c components) readByID(ctx context.Context, req *provider.Request, driver 
 		return s, c.withID(req, err)
 	}
 	if s.properties == nil {
-		// The resource exists. If it cannot be read, drift uses the declared properties.
+		// The resource is known to exist, so a failed read is ignored. Drift detection then
+		// compares with the template's properties.
 		s.properties, _ = driver.Read(ctx, req)
 	}
 	if name := attribute.RefSource(req.Type, req.Properties); s.properties.Has(name) && !req.Properties.Has(name) {
 		s.attributes = staterow.Merge(value.NewObject(name, s.properties.Value(name)), s.attributes)
 	}
-	if res.Identifier == nil { // otherwise the provider's ID is not the primary identifier
+	// Convert an ARN to the type's primary identifier, unless the provider has its own form of
+	// physical ID.
+	if res.Identifier == nil {
 		s.id = ownID(req.Type, s.id, s.properties)
 	}
 	return s, nil
@@ -189,8 +199,8 @@ func (i *importer) checkLocation(typ, id string) error {
 	return nil
 }
 
-// checkName rejects a resource whose name differs from the template's: the next deploy
-// would replace it.
+// checkName rejects a resource whose name differs from the name in the template, because the next
+// deploy would replace it.
 func (i *importer) checkName(r *template.Resource, req *provider.Request, found liveResource) error {
 	name := plan.PhysicalName(i.stack.Target.Name, r.LogicalID, r.Type, req.Properties)
 	var identifying []string

@@ -23,7 +23,9 @@ func (i *importer) plan(ctx context.Context) error {
 	if err := i.stack.Registry.Look(ctx); err != nil {
 		return err
 	}
-	if i.live == nil { // a migration makes this check after it has found the resources
+	// A migration from CloudFormation checks for existing state later, in checkResumed, once it can
+	// compare the resources.
+	if i.live == nil {
 		if err := i.checkOverwrite(); err != nil {
 			return err
 		}
@@ -139,7 +141,8 @@ func (i *importer) checkOverwrite() error {
 	}
 	var recorded []string
 	for _, id := range run.SortedKeys(i.requested) {
-		// Settling a pending create may have just added the requested resource.
+		// An existing entry is no conflict if it is for the requested resource and this run has
+		// just added it, by finding the result of an earlier run's interrupted create.
 		if row := i.before.Record.Row(id); row != nil && (i.opt.DryRun || row.Is(i.unsettled.Row(id)) || row.PhysicalID != i.requested[id]) {
 			recorded = append(recorded, fmt.Sprintf("%s as %s", id, row.PhysicalID))
 		}
@@ -154,7 +157,8 @@ func (i *importer) checkOverwrite() error {
 	}
 }
 
-// readOutputs saves every output that resolves, so that other stacks can import it.
+// readOutputs adds every output that can be resolved to the new state, so that other stacks can use
+// it.
 func (i *importer) readOutputs(ctx context.Context) error {
 	inv := i.stack.Inventory
 	inv.Apply(inventory.Loaded{Record: i.next})
@@ -166,17 +170,19 @@ func (i *importer) readOutputs(ctx context.Context) error {
 	} else {
 		inv.Apply(inventory.ReferencesAdded{Imports: i.evaluator.Imports(), Reads: i.evaluator.OutputReads()})
 	}
-	inv.Apply(inventory.ValuesReadSet{}) // the values read from other stacks are unknown until the next deploy
+	// Clear the list of values that this stack has read from other stacks. The next deploy records
+	// them again.
+	inv.Apply(inventory.ValuesReadSet{})
 	i.next = inv.Record()
 	return nil
 }
 
-// refused returns the requested resources that cannot be imported. A migration requests
-// all.
+// refused returns the requested resources that cannot be imported. In a migration from
+// CloudFormation, every resource counts as requested.
 func (i *importer) refused() (all []ImportedResource) {
 	for _, r := range i.out.Resources {
 		_, named := i.requested[r.LogicalID]
-		nested := i.children[r.LogicalID] != nil // its resources are reported instead
+		nested := i.children[r.LogicalID] != nil // for a nested stack, list its resources instead
 		if r.Outcome != ImportDone && r.Outcome != SkippedOutOfScope && (named || i.live != nil && !nested) {
 			all = append(all, r)
 		}
@@ -246,10 +252,12 @@ func (i *importer) save() error {
 	return err
 }
 
-// releaseDisplaced reports the resources that leave state because an imported resource takes their
-// logical ID. It lists data stores as retained, so that later creates avoid their names. Types
-// whose create adopts an existing resource are not listed: the entry would let a create take them
-// back from their next owner.
+// releaseDisplaced warns about each resource that leaves state because an imported resource takes
+// its logical ID. If the old resource holds data, it is added to the stack's list of retained
+// resources, so that later creates avoid its name.
+//
+// Types whose create can adopt an existing resource are not added. A later create would treat the
+// entry as proof of ownership, although the resource may have a new owner by then.
 func (i *importer) releaseDisplaced() {
 	for _, id := range i.before.Record.LogicalIDs() {
 		old, next := i.before.Record.Row(id), i.next.Row(id)

@@ -19,8 +19,9 @@ import (
 
 const deployFirst = "run the import from the deployed revision of the app, or review cdk diff and run cdk deploy first"
 
-// rehearseImports computes the state of each stack in memory and plans the app against it.
-// It only reads, and returns the obstacles of all stacks.
+// rehearseImports is the dry run of a migration from CloudFormation. It computes each stack's state
+// in memory and plans the next deploy against that state. It changes nothing, and returns one error
+// that lists the problems of all stacks.
 func rehearseImports(ctx context.Context, all []*migration) error {
 	for _, m := range all {
 		m.out.block(m.open(ctx, len(all) > 1))
@@ -45,7 +46,8 @@ func rehearseImports(ctx context.Context, all []*migration) error {
 	return refusal(obstacles)
 }
 
-// rehearse returns an importer that holds the stack's future state, or nil.
+// rehearse checks one stack in a dry run, and adds the problems that it finds to m.out. It returns
+// an importer that holds the state that would be saved, or nil if no state was computed.
 func (m *migration) rehearse(ctx context.Context, all []*migration) *importer {
 	m.out.block(m.cfn.Obstacles(ctx, m.live, func(stack string) bool { return m.addImporter(all, stack) })...)
 	if m.live.ParentID != "" || m.live.Busy() || len(m.live.Resources) == 0 && m.out.Obstacles != nil {
@@ -99,7 +101,8 @@ func (m *migration) surveyRehearsed(ctx context.Context, i *importer, all []*mig
 	return err
 }
 
-// warnOfRollbackTriggers prints the inputs that replace the stack's rollback configuration.
+// warnOfRollbackTriggers warns that a CloudFormation stack's rollback triggers are not migrated,
+// and shows the action inputs that have the same effect.
 func (m *migration) warnOfRollbackTriggers() {
 	if alarms := m.live.RollbackAlarms; alarms != nil {
 		m.stack.Report.Warn("CloudFormation stack %s has rollback triggers, which are not migrated; to keep them, set these inputs on every deploy: `rollback-trigger-alarm-arns: %s` and `monitoring-time-minutes: %d`",
@@ -111,7 +114,8 @@ func (m *migration) dryRun() *run.Run {
 	return newRun(m.account, run.Options{Router: m.opt.Router, DryRun: true})
 }
 
-// addImporter reports whether a CloudFormation stack that imports from this one migrates too.
+// addImporter is called for a CloudFormation stack that imports an export of m. If that stack is
+// migrated by the same command, addImporter adds it to m.importers and returns true.
 func (m *migration) addImporter(all []*migration, stack string) bool {
 	for _, other := range all {
 		if other != m && other.account == m.account && other.out.Region == m.out.Region &&
@@ -142,7 +146,8 @@ func (i *importer) plannedOutputs() *plan.Plan {
 	return p
 }
 
-// resourceObstacles groups the resources that cannot be imported by their remedy.
+// resourceObstacles returns errors for the resources that cannot be imported: one error for all
+// resources that need the same fix.
 func (i *importer) resourceObstacles() (all []error) {
 	groups := map[string][]ImportedResource{}
 	for _, r := range i.refused() {
@@ -161,8 +166,9 @@ func (i *importer) resourceObstacles() (all []error) {
 	return all
 }
 
-// checkStoredParameters rejects SSM parameters that changed since the last deploy, such as
-// the latest AMI. CloudFormation resolves them again in every update.
+// checkStoredParameters rejects a stack that uses an SSM parameter whose value has changed since
+// the last deploy, such as the latest AMI ID. CloudFormation reads these parameters in every
+// update, so the update that sets Retain would also change resources.
 func (i *importer) checkStoredParameters(ctx context.Context) error {
 	var changed []string
 	for _, name := range run.SortedKeys(i.live.Stored) {
@@ -186,8 +192,8 @@ func (i *importer) checkStoredParameters(ctx context.Context) error {
 	}
 }
 
-// report handles problems that do not affect the migration itself. They block it if
-// RequireCleanPlan is set, and are warnings otherwise.
+// report handles problems that would only surface after the migration, such as a replacement in the
+// next deploy. They block the migration if RequireCleanPlan is set, and are warnings otherwise.
 func (m *migration) report(problems ...error) {
 	if m.opt.RequireCleanPlan {
 		m.out.block(problems...)
@@ -198,8 +204,10 @@ func (m *migration) report(problems ...error) {
 	}
 }
 
-// planApp plans the app against the state that i computed or, once that is saved, against
-// the bucket. A migration that is being cleaned up or reversed is never held back.
+// planApp plans the first deploy after the migration, and returns its plans and problems. It
+// compares the app with the state that i computed or, once that is saved, with the state in the
+// bucket. It does nothing if the migration is already deleting CloudFormation stacks or is
+// cancelling an export, because neither may be blocked.
 func (m *migration) planApp(ctx context.Context, i *importer, upstream []*plan.Plan) ([]*plan.Plan, []error) {
 	if i.keepsState() {
 		return nil, nil

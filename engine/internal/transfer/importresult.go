@@ -29,11 +29,13 @@ type Imported struct {
 	Declined  bool
 	Saved     bool
 
-	CloudFormation string // the stack that was migrated
+	CloudFormation string // name of the migrated CloudFormation stack
 	Retired        bool   // the CloudFormation stack is deleted
 	AlreadyThere   bool   // an earlier run completed the migration
-	Ending         bool   // an earlier run saved state; only cleanup remained
-	CancelsExport  bool   // the import undoes an unfinished export; implies Ending
+	// Ending is set if the state was already saved, so this run only had to clean up after an
+	// unfinished migration.
+	Ending        bool
+	CancelsExport bool // the import undoes an unfinished export; implies Ending
 	Rehearsal
 }
 
@@ -42,9 +44,10 @@ type ImportedResource struct {
 	LogicalID, Type string
 	PhysicalID      string // "" if not found
 	Outcome         ImportOutcome
-	Reason          string // "" for a complete import
+	Reason          string // why it was skipped, failed or only partly resolved
 
-	// Declared properties that differ in AWS, and those that AWS does not return.
+	// Differs lists the template's properties that have another value in AWS. Untold lists those
+	// that could not be compared because AWS does not return them.
 	Differs, Untold []string
 }
 
@@ -59,7 +62,7 @@ func (i *Imported) Mapping() map[string]string {
 	return found
 }
 
-// Count returns the number of resources with an outcome, including those in nested stacks.
+// Count returns the number of resources with the outcome o, including those in nested stacks.
 func (i *Imported) Count(o ImportOutcome) (n int) {
 	for _, r := range i.Resources {
 		if r.Outcome == o {
@@ -72,8 +75,8 @@ func (i *Imported) Count(o ImportOutcome) (n int) {
 	return n
 }
 
-// An ImportRefusedError reports that nothing was imported because some requested resources
-// cannot be.
+// An ImportRefusedError reports that nothing was imported because some of the requested resources
+// cannot be imported.
 type ImportRefusedError struct {
 	Stack, Region string
 	Resources     []ImportedResource

@@ -26,8 +26,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// bind prepares the template for evaluation against a record that grows as resources are
-// found.
+// bind prepares to evaluate the template against the state in record. Resources are added to that
+// state as they are found, so that references to them resolve.
 func (i *importer) bind(ctx context.Context, record *state.Record) (err error) {
 	var options planner.Options
 	var extra []template.Option
@@ -55,7 +55,9 @@ func (i *importer) findAll(ctx context.Context) error {
 	}
 	limit := drifts.ReadConcurrency
 	if len(i.stack.Target.Nested) > 0 {
-		limit = 0 // no limit: a nested stack's task must not use up concurrency that its resources need
+		// Remove the limit, so that tasks which only wait for a nested stack's import do not delay
+		// the lookup of other resources.
+		limit = 0
 	}
 	outcomes := graph.Run(ctx, tasks, i.waits, graph.Options{Limit: limit, KeepGoing: true, Stop: i.stack.Run.Env.Config.Window.Draining()})
 	if i.stack.Run.Env.Config.Window.Interrupted() {
@@ -83,9 +85,10 @@ func (i *importer) findAll(ctx context.Context) error {
 	return run.Join(faults)
 }
 
-// trimBaseline removes properties that differ from the template from an imported resource's drift
-// baseline, so that drift reports them. A plan compares only template and state, and would never
-// show them.
+// trimBaseline makes the differences between an imported resource and the template visible as
+// drift. It removes the differing properties from the drift baseline, so that drift detection
+// compares them with the template. A plan would never show these differences, because it compares
+// the template with state and not with AWS.
 func (i *importer) trimBaseline(row *state.Resource) (differs, untold []string) {
 	if row == nil || row.Observed == nil {
 		return nil, nil
@@ -102,7 +105,8 @@ func (i *importer) trimBaseline(row *state.Resource) (differs, untold []string) 
 	return c.Properties(), untold
 }
 
-// find looks up one resource. It returns only errors that end the whole import.
+// find looks up one resource and records the outcome in i.found. A failed lookup is such an
+// outcome; find returns an error only if the whole import must stop.
 func (i *importer) find(ctx context.Context, r *template.Resource) error {
 	if r.Type == restype.NestedStack {
 		return i.findNested(ctx, r)
@@ -135,7 +139,7 @@ func (i *importer) find(ctx context.Context, r *template.Resource) error {
 }
 
 // rowFor finds a resource in AWS, checks that the stack may manage it, and returns its state entry.
-// note names unresolved properties.
+// note is a remark for the user, such as which properties could not be resolved.
 func (i *importer) rowFor(ctx context.Context, r *template.Resource) (row *state.Resource, note string, err error) {
 	decision, err := i.client.Router().Route(provider.Want{LogicalID: r.LogicalID, Type: r.Type, Properties: r.Properties, Mutating: true})
 	if err != nil {
@@ -208,7 +212,8 @@ func (i *importer) rowFor(ctx context.Context, r *template.Resource) (row *state
 	return row, "referenced resources are not in state, so the current AWS values, if any, are saved for " + strings.Join(unresolved, ", "), nil
 }
 
-// resolveProperties resolves a resource's properties as far as possible and lists the rest.
+// resolveProperties resolves a resource's properties as far as possible and returns the names of
+// those that remain unresolved.
 func resolveProperties(ctx context.Context, scope *template.Scope, logicalID string) (resolved template.Resolved, clear *value.Object, unresolved []string, err error) {
 	resolved, err = scope.ResolvedProperties(ctx, logicalID)
 	if err == nil {
@@ -222,7 +227,8 @@ func resolveProperties(ctx context.Context, scope *template.Scope, logicalID str
 	return template.Resolved{Clear: known, Stored: stored}, known, unresolved, nil
 }
 
-// claim fails if another stack or logical ID already manages the resource.
+// claim reserves a physical resource for logicalID. It fails if another stack or another logical ID
+// already manages the resource.
 func (i *importer) claim(logicalID string, what *state.Resource) error {
 	if restype.IsCustom(what.ResourceType) || catalog.Of(what.ResourceType).SharedID {
 		return nil // the IDs of these types are arbitrary, so equal IDs do not mean the same resource
@@ -290,7 +296,8 @@ func (i *importer) findNested(ctx context.Context, r *template.Resource) error {
 	return nil
 }
 
-// recordNested records a nested stack as imported or, if row is nil, as skipped for the reason.
+// recordNested records a nested stack as imported, with row as its entry in the parent's state. If
+// row is nil, the nested stack is reported as skipped with the given reason.
 func (i *importer) recordNested(r *template.Resource, row *state.Resource, reason string) {
 	found := ImportedResource{LogicalID: r.LogicalID, Type: r.Type, Outcome: SkippedNotFound, Reason: reason}
 	if row != nil {

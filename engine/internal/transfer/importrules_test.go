@@ -46,7 +46,9 @@ func TestExportOf500Resources(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	entries := []string{topic}
-	for n := range 500 { // some refer to a resource beyond the first batch
+	// CloudFormation imports 200 resources at a time. The first ten topics refer to the last ten,
+	// so batches in template order would not work.
+	for n := range 500 {
 		v := `"v"`
 		if n < 10 {
 			v = fmt.Sprintf(`{"Ref": "P%d"}`, 499-n)
@@ -65,7 +67,8 @@ func TestExportOf500Resources(t *testing.T) {
 	f.WantUnchanged()
 }
 
-// The strict sandbox also returns a stale status after each operation.
+// Each template needs special handling to be exported. In strict mode, the emulator also returns a
+// stale stack status after each operation, as AWS can.
 func TestRoundTripsThatNeedSeveralSteps(t *testing.T) {
 	t.Parallel()
 	const retained = `"Kept": {"Type": "AWS::SNS::Topic", "DeletionPolicy": "Retain", "UpdateReplacePolicy": "Retain"}`
@@ -132,8 +135,8 @@ func TestDeeplyNestedStacks(t *testing.T) {
 	}
 }
 
-// One dry run reports all obstacles to the export, and the export succeeds once their remedies are
-// followed.
+// One dry run reports every problem that blocks the export, and the export succeeds once the
+// suggested fixes are applied.
 func TestExportDryRunReportsAllObstacles(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -163,7 +166,7 @@ func TestExportDryRunReportsAllObstacles(t *testing.T) {
 func TestCancelExportOfSeveralStacks(t *testing.T) {
 	t.Parallel()
 	f := deployThree(t)
-	f.FailOnce("ExecuteChangeSet", 5) // a change set of the second stack
+	f.FailOnce("ExecuteChangeSet", 5) // fail while the second stack is being exported
 	_, err := exportStacks(f, "*")
 	wantError(t, err, "cdkd-action import Formed Strong --migrate-from-cloudformation")
 	selection := newProcess(f, "Formed", "Strong")
@@ -206,8 +209,8 @@ func TestNameThatDependsOnTheStackID(t *testing.T) {
 	f.MustExport()
 }
 
-// CloudFormation lets two stacks have one topic, but state does not. Inline policies of one
-// name on different roles are different resources.
+// Two CloudFormation stacks can both manage one SNS topic, but the import must reject that. It must
+// not reject inline policies that have the same name but belong to different roles.
 func TestImportDetectsResourceSharedByTwoStacks(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigration(t, "")

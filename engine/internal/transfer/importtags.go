@@ -26,7 +26,7 @@ import (
 
 // Tagged selects resources by tag and maps them to the template.
 type Tagged struct {
-	With map[string]string // all must match; "" matches any value
+	With map[string]string // required tags; an empty value matches any value
 	// By is the tag whose value is the logical id, or the construct's path.
 	By string // default ByCloudFormation
 }
@@ -150,8 +150,9 @@ func taggedAs(t *app.Target, tags []types.Tag, by string) string {
 	return ""
 }
 
-// readTagged returns the resource of the requested type among ARNs with the same tags. There can be
-// several: instances inherit the tags of their Auto Scaling group.
+// readTagged returns the one resource among arns that has the requested type. Resources of several
+// types can have the same tags: EC2 instances, for example, inherit those of their Auto Scaling
+// group.
 func (i *importer) readTagged(ctx context.Context, req *provider.Request, driver *provider.Driver, arns []string) (liveResource, error) {
 	var is []string
 	var it liveResource
@@ -177,8 +178,8 @@ func (i *importer) readTagged(ctx context.Context, req *provider.Request, driver
 	return liveResource{}, fmt.Errorf("multiple tagged resources match: %s; narrow the tags or specify one with --resource", strings.Join(is, ", "))
 }
 
-// hasARN reports whether the resource may have this ARN. Resources of different types can
-// share a name.
+// hasARN reports whether arn is the resource's ARN, and returns true if its ARN is unknown. A match
+// by name is not enough, because resources of different types can share a name.
 func (s liveResource) hasARN(typ, arn string) bool {
 	arn = strings.TrimSuffix(arn, ":*")
 	for _, o := range []*value.Object{s.attributes, s.properties} {

@@ -82,7 +82,7 @@ func TestImportByTag(t *testing.T) {
 		t.Errorf("a deploy afterwards: %v: %+v", err, run.Stacks[0].Counts)
 	}
 
-	// An ambiguous tag fails unless the resource is given explicitly.
+	// If two resources have the same tags, the import fails unless one of them is given by ID.
 	out, err := sqs.NewFromConfig(aws.Config()).CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: new("other"), Tags: map[string]string{"app": "shop", component: "Queue"}})
 	if err != nil {
 		t.Fatal(err)

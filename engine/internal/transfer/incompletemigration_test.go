@@ -29,7 +29,7 @@ func exportAs(name string) func(*engine.ExportOptions) {
 }
 
 // wantAllCommandsRefused checks that every command that changes the stack or its state fails with
-// the remedy.
+// the given advice.
 func wantAllCommandsRefused(f *enginetest.Migration, remedy string) {
 	f.T.Helper()
 	ctx := f.T.Context()
@@ -102,7 +102,8 @@ func wantAllCommandsRefused(f *enginetest.Migration, remedy string) {
 	}
 }
 
-// Other commands fail until the import is rerun, which remembers the CloudFormation stack's name.
+// Other commands fail until the import is run again. The second run does not need to be told the
+// CloudFormation stack's name.
 func TestIncompleteImportBlocksOtherCommands(t *testing.T) {
 	t.Parallel()
 	const finish = "cdkd-action import Formed --migrate-from-cloudformation --cfn-stack-name Legacy"

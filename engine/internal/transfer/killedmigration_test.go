@@ -28,8 +28,8 @@ func killedAt(f *enginetest.Migration, nth int, after bool, work func()) bool {
 	return reached
 }
 
-// At every point, either CloudFormation or state has the whole stack. No resource changes, and a
-// second run finishes.
+// At every point, either CloudFormation or state has the whole stack. No resource is modified, and
+// a second run finishes the import.
 func TestImportKilledAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
@@ -63,7 +63,8 @@ func TestImportKilledAtAnyRequest(t *testing.T) {
 	t.Logf("killed %d times", kills)
 }
 
-// The stack stays blocked until a second run finishes the export. No resource changes.
+// If CloudFormation has any resource when the export is killed, the unfinished migration is
+// recorded and a second run finishes it. No resource is modified.
 func TestExportKilledAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()

@@ -21,13 +21,14 @@ func templateWithNames(name string) string {
 			"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}}}`, name)
 }
 
-// A killed deploy's resource is deleted when the next app renames it, or reported if its ownership
-// cannot be proven.
+// A deploy is killed while creating resources, and the next deploy gives them new names. It deletes
+// the resources with the old names if they have the ownership tag, and warns about them otherwise.
 func TestDeployKilledBeforeARename(t *testing.T) {
 	t.Parallel()
 	first, step := enginetest.RequestsToKill()
 	if step > 1 {
-		first, step = 12, 2 // sample densely, starting where the creates are sent
+		// Kill at every second request, starting around the first create.
+		first, step = 12, 2
 	}
 	for name, untagged := range map[string]bool{"with the tag": false, "without the tag": true} {
 		t.Run(name, func(t *testing.T) {

@@ -37,21 +37,27 @@ func (e *RetireError) Remedy() string {
 
 // A migration imports one top-level CloudFormation stack as it was deployed.
 type migration struct {
-	*importer // writes the state; the dry run before it uses a separate importer
+	// This importer saves the state. The dry run that precedes it uses a separate importer.
+	*importer
 
-	selected  *app.Stacks
-	account   *app.AccountStacks
-	declared  *app.Target // the app's stack, with assets where the deployed one has them
-	cfn       *cloudformation.Client
-	begun     *state.Handover  // the progress of an earlier run, if any
-	upstream  []*plan.Plan     // during the rehearsal, the outputs of the preceding stacks
-	rehearsed []state.Surveyed // the future state of the stack and its nested stacks
-	importers []*migration     // stacks that import this one's exports, and so must leave CloudFormation first
+	selected *app.Stacks
+	account  *app.AccountStacks
+	// declared is the stack as the app defines it. Its template refers to the same asset storage as
+	// the deployed template, so that asset locations do not appear as changes.
+	declared *app.Target
+	cfn      *cloudformation.Client
+	begun    *state.Handover // the progress of an earlier run, if any
+	// upstream holds the outputs of the stacks that migrate before this one. The dry run needs
+	// them, because those stacks have no saved state yet.
+	upstream []*plan.Plan
+	// rehearsed is the state that the dry run computed for the stack and its nested stacks.
+	rehearsed []state.Surveyed
+	importers []*migration // stacks that import this one's exports, and so must leave CloudFormation first
 }
 
-// ImportStacks migrates the selected stacks from CloudFormation. Each phase finishes for all
-// stacks before the next starts, and CloudFormation keeps every stack until the last phase.
-// consent, if set, replaces opt.Consent.
+// ImportStacks migrates the selected stacks from CloudFormation. It checks them, sets their
+// resources to Retain, saves their state, and finally deletes the CloudFormation stacks. Each phase
+// finishes for all stacks before the next starts. consent, if set, replaces opt.Consent.
 func ImportStacks(ctx context.Context, env *run.Env, opt ImportOptions, consent func([]*Imported) bool) ([]*Imported, error) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -141,7 +147,9 @@ func (m *migration) open(ctx context.Context, several bool) error {
 	return nil
 }
 
-// interrupted reports whether an operation of an earlier run is still in progress.
+// interrupted reports whether CloudFormation is still running an operation that an earlier,
+// interrupted migration started. That is assumed if a migration is recorded or the template already
+// retains every resource.
 func (m *migration) interrupted(live *cloudformation.Live) bool {
 	return slices.ContainsFunc(live.Tree(), (*cloudformation.Live).Busy) && (m.begun != nil || cloudformation.CheckRetained(live.Template) == nil)
 }
@@ -155,8 +163,8 @@ func (m *migration) awaitIdle(ctx context.Context, live *cloudformation.Live) (*
 	return m.cfn.Live(ctx, live.ID)
 }
 
-// migrateAll runs the phases that follow the read-only checks. In all, each stack must follow the
-// stacks that it depends on.
+// migrateAll performs the migration once the dry run has passed. The stacks must be ordered so that
+// each follows those that it depends on.
 func migrateAll(ctx context.Context, all []*migration) error {
 	existing := slices.DeleteFunc(slices.Clone(all), func(m *migration) bool { return m.live == nil || m.cancelling() })
 	for _, m := range existing {
@@ -186,7 +194,8 @@ func migrateAll(ctx context.Context, all []*migration) error {
 	return nil
 }
 
-// record saves the stack's state, now that the attributes of its custom resources are known.
+// record computes the stack's state again and saves it. Unlike in the dry run, the attributes of
+// custom resources can now be read from the added stack outputs.
 func (m *migration) record(ctx context.Context) error {
 	m.upstream, m.out.Resources, m.out.Nested, m.out.Dropped = nil, nil, nil, nil
 	if err := m.planDeployed(ctx, m.importer); err != nil {
@@ -204,8 +213,8 @@ func (m *migration) record(ctx context.Context) error {
 	return m.keepParameters(ctx)
 }
 
-// retire deletes the CloudFormation stack, after those that import from it, and retains its
-// resources.
+// retire deletes the CloudFormation stack while retaining its resources. It first does the same for
+// the stacks that import this stack's exports.
 func (m *migration) retire(ctx context.Context) (err error) {
 	importers := m.importers
 	m.importers = nil
@@ -230,7 +239,8 @@ func (m *migration) retire(ctx context.Context) (err error) {
 	return nil
 }
 
-// advance records a migration step before it starts. The last step is never reverted.
+// advance records in the state bucket which step of the migration is about to start. Once deletion
+// of the CloudFormation stack is recorded, a resumed run does not go back to an earlier step.
 func (i *importer) advance(ctx context.Context, step state.HandoverStep) error {
 	h := state.Handover{Direction: state.FromCloudFormation, Step: step, Stack: i.live.Name, StackID: i.live.ID}
 	if begun := i.stack.Handover.Current(); begun != nil {
@@ -256,8 +266,10 @@ func (m *migration) end(ctx context.Context) error {
 	return nil
 }
 
-// checkWithoutStack distinguishes a finished or nearly finished migration from a stack that never
-// existed. Among several stacks, one that only cdkd-action has ever deployed is no error.
+// checkWithoutStack handles a migration that has no CloudFormation stack to import from. That is
+// fine if an earlier run finished the migration or left only cleanup, and an error if the stack
+// never existed. If several stacks are selected, any stack that already has state counts as
+// migrated.
 func (m *migration) checkWithoutStack(ctx context.Context, several bool) error {
 	record, _, err := m.stack.Objects.Read(ctx)
 	if err != nil {

@@ -14,14 +14,16 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// nextDeploy previews the first deploy after an import.
+// nextDeploy plans the first deploy after an import, to find out whether it would fail, or would
+// replace or delete resources.
 type nextDeploy struct {
 	options  planner.Options
 	plans    []*plan.Plan
 	problems []error
 }
 
-// plan compares the app's stack c, and its nested stacks, with the state that i imports.
+// plan compares a stack of the app, c, with the state that the importer i produced. It does the
+// same for the nested stacks.
 func (d *nextDeploy) plan(ctx context.Context, i *importer, c components, parent *planner.Plan) (err error) {
 	record := i.next
 	if !i.opt.DryRun || i.resumed {
@@ -68,7 +70,8 @@ func (d *nextDeploy) report(i *importer, effects []string, remedy string) {
 	}
 }
 
-// checkChanges reports deletions, and replacements that do not merely follow from others.
+// checkChanges reports the resources that the next deploy would delete or replace. It omits a
+// replacement that is only caused by a change to another resource.
 func (d *nextDeploy) checkChanges(i *importer, p *planner.Plan) {
 	var effects, unsupported []string
 	for _, c := range p.Plan.Changes {
@@ -96,7 +99,8 @@ func (i *importer) sameExpression(p *planner.Plan, logicalID, property string) b
 	return deployed != nil && value.Equal(deployed.Properties.Value(property), p.Scope.Resource(logicalID).Properties.Value(property))
 }
 
-// checkReferences reports references that the imported state cannot answer.
+// checkReferences reports references in the app that the next deploy could not resolve from the
+// imported state, such as a custom resource attribute that was not saved.
 func (d *nextDeploy) checkReferences(i *importer, p *planner.Plan) {
 	var missing, unresolved []string
 	read := referencedAttributes(p.Scope)
@@ -109,7 +113,9 @@ func (d *nextDeploy) checkReferences(i *importer, p *planner.Plan) {
 	}
 	d.report(i, missing, deployFirst)
 	if len(i.missingAttributes())+len(i.stack.Target.Unknown)+len(i.refused()) > 0 {
-		return // missing attributes, unknown parameters or refused resources already explain unresolved properties
+		// Do not report unresolved properties if they have a known cause: attributes or parameters
+		// that have not been read yet, or resources that cannot be imported.
+		return
 	}
 	for _, id := range i.next.LogicalIDs() {
 		if i.next.Row(id).BaselineRefused {

@@ -18,7 +18,8 @@ import (
 
 func (c components) node() refgraph.Stack { return c.stack.Target.Node(c.stack.Run.Env) }
 
-// inCloudFormation reports whether CloudFormation has a stack of any account of the run.
+// inCloudFormation reports whether stack s exists in CloudFormation. s may be in any account that
+// the run has credentials for.
 func (c components) inCloudFormation(ctx context.Context, s refgraph.Stack) (bool, error) {
 	env := c.stack.Run.Env.Root().In(s.Account)
 	if account, err := env.Account(ctx); err != nil || account != s.Account {
@@ -28,8 +29,9 @@ func (c components) inCloudFormation(ctx context.Context, s refgraph.Stack) (boo
 	return status != "", err
 }
 
-// checkReaders rejects an import if a stack that stays in CloudFormation reads its outputs.
-// CloudFormation itself protects only exports.
+// checkReaders blocks the migration if a stack that stays in CloudFormation reads this stack's
+// outputs with Fn::GetStackOutput. CloudFormation refuses to delete a stack whose exports are in
+// use, but has no such protection for outputs.
 func (m *migration) checkReaders(ctx context.Context) {
 	for _, reader := range m.selected.DeclaredReferences().OfKind(assembly.OutputRead).Into(m.node()).Outside(m.selected.Nodes()).Consumers() {
 		name := reader.Describe(m.node().Account)
@@ -51,7 +53,8 @@ func (m *migration) checkReaders(ctx context.Context) {
 	}
 }
 
-// checkProducers rejects an export if the stack reads values that CloudFormation will not have.
+// checkProducers blocks an export if the stack uses exports or outputs of a stack that is neither
+// in CloudFormation nor exported with it.
 func (x *exporter) checkProducers(ctx context.Context) error {
 	exports := sync.OnceValues(func() (map[string]string, error) { return x.cfn.Exports(ctx) })
 	seen := map[refgraph.Stack]bool{}
@@ -80,8 +83,9 @@ func (x *exporter) checkProducers(ctx context.Context) error {
 	return nil
 }
 
-// checkConsumers reports stacks that are not exported but use this stack's outputs, which they will
-// then read from CloudFormation.
+// checkConsumers checks the stacks that use this stack's outputs and stay with cdkd-action. It
+// warns that they will read the values from CloudFormation, and blocks the export if that cannot
+// work.
 func (x *exporter) checkConsumers(ctx context.Context) error {
 	if x.parent != nil || x.before.Record.Outputs.Len() == 0 && len(x.stack.Target.Nested) == 0 {
 		return nil

@@ -9,11 +9,11 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 )
 
-// A Rehearsal is the result of the checks that precede a migration. That of a top-level
-// stack covers its nested stacks.
+// A Rehearsal is the result of the checks that run before a migration from or to CloudFormation. A
+// top-level stack's Rehearsal includes the results for its nested stacks.
 type Rehearsal struct {
 	Obstacles []error  // each one prevents the migration of all selected stacks
-	Unchecked []string // what read access cannot verify
+	Unchecked []string // checks that a dry run could not perform, as text for the user
 }
 
 func (r *Rehearsal) block(errs ...error) { r.Obstacles = append(r.Obstacles, run.NonNil(errs...)...) }
@@ -22,7 +22,8 @@ func (r *Rehearsal) skip(format string, args ...any) {
 	r.Unchecked = append(r.Unchecked, fmt.Sprintf(format, args...))
 }
 
-// refusal combines obstacles into one error that keeps each remedy.
+// refusal combines the problems that block a migration into one error, which lists each with its
+// suggested fix.
 func refusal(obstacles []error) error {
 	if obstacles = run.RootCause(obstacles); len(obstacles) < 2 {
 		return cmp.Or(obstacles...)

@@ -99,7 +99,8 @@ func TestFailedExportSendsNoDelete(t *testing.T) {
 	}
 }
 
-// A handler that rejects every second Create must not leave the stack between the two tools.
+// CloudFormation sends Create again for an existing custom resource. If the handler rejects that,
+// the user must be able to cancel the export, remove the resource and export the rest.
 func TestExportAroundFailingHandler(t *testing.T) {
 	t.Parallel()
 	const without = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`

@@ -23,8 +23,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// selectStacks returns the selected stacks without their dependencies, with macros expanded and types described.
-// If s.One is set, there must be exactly one.
+// selectStacks returns the selected stacks, without adding their dependencies. It expands their
+// macros and fetches the resource schemas that are not embedded. If s.One is set, exactly one stack
+// must match.
 func selectStacks(ctx context.Context, env *run.Env, s app.Selection, parameters map[string]string, noMacros bool) (*app.Stacks, error) {
 	s.Exclusively = true
 	stacks, err := app.Open(ctx, env, s, parameters)
@@ -56,7 +57,7 @@ func producersFirst(stacks *app.Stacks) []*app.Target {
 	return slices.SortedStableFunc(slices.Values(stacks.Targets()), func(a, b *app.Target) int { return count(a) - count(b) })
 }
 
-// components are the engine's parts for one stack.
+// components bundles the objects that read and change one stack's state and resources.
 type components struct {
 	stack    *checkpoint.Stack
 	client   *cloud.Client
@@ -74,8 +75,8 @@ func newComponents(r *run.Run, t *app.Target, parent components) components {
 	return components{stack, client, prover, executor, settle.New(repair.New(executor, nil))}
 }
 
-// childTarget returns a nested stack with the parameters that its resource passes to it.
-// Those that cannot be resolved yet are unknown.
+// childTarget returns a nested stack with the parameters that its resource passes to it. Parameters
+// that cannot be resolved yet are listed in the result's Unknown field.
 func (c components) childTarget(logicalID string, n *assembly.Nested, resolved template.Resolved) (*app.Target, error) {
 	properties := resolved.Clear.(*value.Object)
 	var unknown []string

@@ -16,7 +16,9 @@ func TestImportedStackKeepsItsStackID(t *testing.T) {
 	enginetest.Must(f.Export())
 	stacks := enginetest.Must(cloudformation.NewFromConfig(f.AWS.Config()).DescribeStacks(t.Context(), &cloudformation.DescribeStacksInput{StackName: new("Formed")}))
 	enginetest.Must(f.Import())
-	for _, output := range []string{"First", "Second"} { // the id survives a save
+	// Deploy twice, to check that the stack ID is still in state after the first deploy has saved
+	// it.
+	for _, output := range []string{"First", "Second"} {
 		f.Write("formed.json", strings.Replace(template, "{", `{"Outputs": {"`+output+`": {"Value": {"Ref": "AWS::StackId"}}},`, 1))
 		got := enginetest.Must(f.Engine.Deploy(t.Context(), enginetest.DeployAll(t, f.Dir))).Stacks[0].Outputs.String(output)
 		if want := *stacks.Stacks[0].StackId; got != want {

@@ -15,14 +15,16 @@ import (
 )
 
 const (
-	notifier     = `"Notifier": {"Type": "Custom::Notifier", "Properties": {` + token + `}}` // its physical ID is the same in every stack
+	// notifier is a custom resource that has the same physical ID in every stack, which an import
+	// must not mistake for a shared resource.
+	notifier     = `"Notifier": {"Type": "Custom::Notifier", "Properties": {` + token + `}}`
 	dataTemplate = `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "data"}}, ` + notifier + `},
 		"Outputs": {"Name": {"Value": {"Fn::GetAtt": ["Queue", "QueueName"]}, "Export": {"Name": "queue"}}, "Label": {"Value": "Grüße"}}}`
 )
 
-// deployThree deploys Formed, Strong, which imports from it, and Weak, which reads its
-// output. The manifest lists the consumers first and declares no dependency. Strong also
-// reads an attribute of a custom resource.
+// deployThree deploys three stacks. Formed has outputs, Strong uses one through Fn::ImportValue,
+// and Weak uses another through Fn::GetStackOutput. The manifest lists Formed last and declares no
+// dependencies. Strong also reads an attribute of a custom resource.
 func deployThree(t *testing.T) *enginetest.Migration {
 	f := withHandler(t, dataTemplate, map[string]any{"Text": "Grüße"})
 	var artifacts []string
@@ -37,7 +39,8 @@ func deployThree(t *testing.T) *enginetest.Migration {
 	return f
 }
 
-// newProcess discards the engine's caches and selects stacks.
+// newProcess replaces f's engine with a new one, as if the CLI had restarted, and returns a
+// selection of the matching stacks.
 func newProcess(f *enginetest.Migration, patterns ...string) engine.Selection {
 	f.Engine = engine.New(enginetest.ConfigOn(f.T, f.AWS))
 	return engine.Selection{Assembly: f.Dir, Selection: assembly.Selection{Patterns: patterns}}
@@ -96,7 +99,7 @@ func TestImportPlansTheNextDeploy(t *testing.T) {
 	f.Write("inner.json", strings.ReplaceAll(enginetest.InnerTemplate, `"Queue"`, `"Renamed"`))
 	_, err := f.Import(func(o *engine.ImportOptions) { o.RequireCleanPlan = true })
 	wantError(t, err, "Formed~Inner would delete Queue")
-	must(f.Import())(t) // without RequireCleanPlan the import proceeds, as in earlier releases
+	must(f.Import())(t) // without RequireCleanPlan the import proceeds
 }
 
 func TestMigrateAroundCloudFormationOnlyType(t *testing.T) {
@@ -123,7 +126,7 @@ func TestMigrateAroundCloudFormationOnlyType(t *testing.T) {
 	f.Deploy()
 }
 
-// The process dies at each write in turn, in both directions.
+// The process is killed at each write in turn, during both the export and the import.
 func TestSeveralStacksKilledAtAnyWrite(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
@@ -168,7 +171,8 @@ func TestDeployDoesNotDuplicateSilently(t *testing.T) {
 	wantError(t, err, "stack Formed in", "stack Strong in", "stack Weak in", "--migrate-from-cloudformation")
 	wantOnlyReads(f)
 
-	opt.All, opt.Patterns = false, []string{"Weak"} // stack Weak declares no resource name
+	// Weak has no explicitly named resources, so no name conflict could stop the deploy.
+	opt.All, opt.Patterns = false, []string{"Weak"}
 	if run, _ := f.Engine.Deploy(t.Context(), opt); !strings.Contains(run.Stacks[0].Message, "managed by CloudFormation") {
 		t.Errorf("a single stack: %+v", run.Stacks[0])
 	}

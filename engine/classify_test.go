@@ -48,7 +48,7 @@ func TestErrorsMapToOutcomesAndReasons(t *testing.T) {
 	}
 }
 
-func TestRemedyOfCredentials(t *testing.T) {
+func TestAdviceDistinguishesMissingCredentialsFromNetworkFailures(t *testing.T) {
 	gone := httptest.NewServer(nil)
 	gone.Close()
 	given := credentials.NewStaticCredentialsProvider("AKIAIOSFODNN7EXAMPLE", "secret", "")
@@ -91,7 +91,7 @@ func TestUnreachableSTSAdvisesCheckingTheNetwork(t *testing.T) {
 	}
 }
 
-func TestRemedyOfCredentialsThatS3Refuses(t *testing.T) {
+func TestExpiredTokenFromS3AdvisesRenewingCredentials(t *testing.T) {
 	if got := Remedy(&state.RequestError{Err: &smithy.GenericAPIError{Code: "ExpiredToken"}}); !strings.Contains(got, "renew them") {
 		t.Error(got)
 	}

@@ -11,20 +11,29 @@ import (
 	"testing"
 )
 
-// undecided lists the error types that have no documentation page of their own, with the reason.
-var undecided = map[string]string{
-	"run.ResourcesError": "each resource has its own", "run.NestedError": "what failed in it has",
-	"run.InterruptedError": "it is told before any other, as what stopped the run", "retry.InterruptedError": "so is it",
-	"provider.PreflightError": "what it lists has", "provider.PartialError": "what failed afterwards has", "provider.SettlingError": "it is let go, and no failure",
-	"cloudcontrol.FailedError": "it goes by AWS's code", "cloudcontrol.OpenError": "it is let go, and no failure",
-	"planner.UnreadError": "it goes by AWS's code", "records.IllegibleError": "the record that it wraps has", "cloud.NotReadableError": "drift and refresh have a page of their own for what is not read",
-	"value.SyntaxError": "whatever was read has", "child.ExitError": "whatever ran it has",
-	"lookup.NotFoundError": "synth.LookupError has", "lookup.UnknownError": "synth.LookupError has",
-	"template.ExportError":    "it is a warning",
-	"ownership.UnseenError":   "what it wraps has one",
-	"run.RemedyError":         "the wrapped error has one",
-	"run.SkipError":           "it is reported as an unaddressed resource",
-	"ownership.UnprovenError": "it is reported as an unresolved operation or an unaddressed resource",
+// pageExemptions lists the error types that have no documentation page of their own, with the reason.
+var pageExemptions = map[string]string{
+	"run.ResourcesError":       "the error of each failed resource has its own page",
+	"run.NestedError":          "the failure inside the nested stack selects the page",
+	"run.InterruptedError":     "Page returns guide.Interrupted for an interruption before it consults kinds",
+	"retry.InterruptedError":   "Page returns guide.Interrupted for an interruption before it consults kinds",
+	"provider.PreflightError":  "the errors that it lists have their own pages",
+	"provider.PartialError":    "the error of the step that failed after the create selects the page",
+	"provider.SettlingError":   "the operation is left pending for the next run, which is not a failure",
+	"cloudcontrol.FailedError": "the AWS error code selects the page",
+	"cloudcontrol.OpenError":   "the operation is left pending for the next run, which is not a failure",
+	"planner.UnreadError":      "the AWS error code selects the page",
+	"records.IllegibleError":   "the wrapped error from reading the state file selects the page",
+	"cloud.NotReadableError":   "the drift and refresh commands link their own page for unreadable resources",
+	"value.SyntaxError":        "the caller reports it in an error about the document being parsed, which has a page",
+	"child.ExitError":          "the caller reports it in an error about the program that it ran, which has a page",
+	"lookup.NotFoundError":     "it is reported in a synth.LookupError, which has a page",
+	"lookup.UnknownError":      "it is reported in a synth.LookupError, which has a page",
+	"template.ExportError":     "it is reported only as a warning",
+	"ownership.UnseenError":    "the wrapped error selects the page",
+	"run.RemedyError":          "the wrapped error selects the page",
+	"run.SkipError":            "the skipped resource is reported in result.Stack.Unaddressed",
+	"ownership.UnprovenError":  "it is reported as a run.UnresolvedError or in result.Stack.Unaddressed",
 }
 
 // Every error type must have a documentation page, or a listed reason why it has none.
@@ -58,7 +67,7 @@ func TestEveryErrorTypeHasAPageOrAnExemption(t *testing.T) {
 			name = f.Name.Name + "." + name
 			there[name] = true
 			if decided := strings.Contains(string(table), "run.Is[*"+name+"]") && !strings.Contains(string(table), `{"", result.ReasonTemplate, run.Is[*`+name+`]}`) &&
-				!strings.Contains(string(table), `{"", result.ReasonResource, run.Is[*`+name+`]}`); decided == (undecided[name] != "") {
+				!strings.Contains(string(table), `{"", result.ReasonResource, run.Is[*`+name+`]}`); decided == (pageExemptions[name] != "") {
 				t.Errorf("%s (%s): has a page in docs/errors: %t; want either a page in kinds.go or an exemption here", name, path, decided)
 			}
 		}
@@ -67,7 +76,7 @@ func TestEveryErrorTypeHasAPageOrAnExemption(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name := range undecided {
+	for name := range pageExemptions {
 		if !there[name] {
 			t.Errorf("the exempted type %s does not exist", name)
 		}

@@ -51,7 +51,7 @@ func fromAWS(service, operation string, status int, code, message string) error 
 
 // Each error type maps to a page in docs/errors. The example output in the pages is generated from
 // these errors.
-func TestPages(t *testing.T) {
+func TestPagesShowEachErrorsCurrentMessage(t *testing.T) {
 	noon := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	unreached := &smithy.OperationError{ServiceID: "STS", OperationName: "GetCallerIdentity",
 		Err: &smithyhttp.RequestSendError{Err: errors.New(`Post "https://sts.eu-wst-1.amazonaws.com/": dial tcp: lookup sts.eu-wst-1.amazonaws.com: no such host`)}}
@@ -195,13 +195,13 @@ func TestPages(t *testing.T) {
 				}
 			}
 			if have, err := guidetest.Example(page); err != nil || have != looks {
-				t.Errorf("docs/errors/%s.md shows it otherwise (go test ./engine -run TestPages -update): %v\n%s\nwant\n%s", page, err, have, looks)
+				t.Errorf("docs/errors/%s.md has an outdated example (go test ./engine -run TestPagesShowEachErrorsCurrentMessage -update): %v\n%s\nwant\n%s", page, err, have, looks)
 			}
 		})
 	}
 }
 
-func TestPageOfWrappedErrors(t *testing.T) {
+func TestWrappedErrorsKeepTheirDocumentationPage(t *testing.T) {
 	denied := fromAWS("SQS", "CreateQueue", 403, "AccessDenied", "no")
 	for _, tt := range []struct {
 		name string
@@ -209,15 +209,15 @@ func TestPageOfWrappedErrors(t *testing.T) {
 		want guide.Page
 	}{
 		{"a resource that failed", &ResourcesError{Failed: 1, First: fmt.Errorf("create Q: %w", denied)}, guide.AccessDenied},
-		{"one of a nested stack", &NestedError{Stack: "S~N", Err: &ResourcesError{Failed: 1, First: &GoneError{Err: denied}}}, guide.ResourceGone},
-		{"made, and then failed", &provider.PartialError{Err: denied}, guide.AccessDenied},
+		{"a resource that failed in a nested stack", &NestedError{Stack: "S~N", Err: &ResourcesError{Failed: 1, First: &GoneError{Err: denied}}}, guide.ResourceGone},
+		{"a step that failed after the create", &provider.PartialError{Err: denied}, guide.AccessDenied},
 		{"through Cloud Control", &cloudcontrol.FailedError{Code: types.HandlerErrorCodeAccessDenied}, guide.AccessDenied},
 		{"a quota, through Cloud Control", &cloudcontrol.FailedError{Code: types.HandlerErrorCodeServiceLimitExceeded}, guide.Quota},
 		{"not stable, through Cloud Control", &cloudcontrol.FailedError{Code: types.HandlerErrorCodeNotStabilized}, guide.NotStable},
-		{"a type that Cloud Control does not take", &cloudcontrol.UnsupportedTypeError{Err: denied}, guide.UnsupportedType},
-		{"a macro that may not be expanded", &macro.Error{Err: denied}, guide.Macro},
+		{"a type that Cloud Control does not support", &cloudcontrol.UnsupportedTypeError{Err: denied}, guide.UnsupportedType},
+		{"access denied while expanding a macro", &macro.Error{Err: denied}, guide.Macro},
 		{"a held lock during an export", &ExportError{Err: &state.HeldError{}}, guide.LockHeld},
-		{"credentials that ran out before the record was saved", &RecordError{Err: fromAWS("S3", "PutObject", 400, "ExpiredToken", "")}, guide.RecordNotSaved},
+		{"credentials that expired before the state was saved", &RecordError{Err: fromAWS("S3", "PutObject", 400, "ExpiredToken", "")}, guide.RecordNotSaved},
 		{"a signal", fmt.Errorf("x: %w", context.Canceled), guide.Interrupted},
 		{"an input", fmt.Errorf("x: %w", &InputError{}), guide.Inputs},
 		{"an input with a page of its own", fmt.Errorf("x: %w", &InputError{Page: guide.AppDiffers}), guide.AppDiffers},

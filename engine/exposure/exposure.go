@@ -40,16 +40,16 @@ type Rule struct {
 	// may be nil.
 	Condition *value.Object
 
-	// unshown holds details that are compared but not displayed, such as condition values and the
+	// hiddenDetails holds details that are compared but not displayed, such as condition values and the
 	// resources that a policy is attached to.
-	unshown string
+	hiddenDetails string
 }
 
 // key returns a form of the rule for use as a map key. Rules that list the same principals,
 // actions, resources and conditions in a different order have the same key.
 func (r Rule) key() Rule {
 	r.Condition = nil
-	for _, text := range []*string{&r.Who, &r.What, &r.On, &r.Conditions, &r.unshown} {
+	for _, text := range []*string{&r.Who, &r.What, &r.On, &r.Conditions, &r.hiddenDetails} {
 		*text = strings.Join(slices.Sorted(strings.SplitSeq(*text, ", ")), ", ")
 	}
 	return r
@@ -100,7 +100,7 @@ func Of(p *plan.Plan) []Rule {
 			out = append(out, slices.Concat(difference(c), dependentRules(p, c), roleAndAuthChanges(c))...)
 		}
 	}
-	out = slices.DeleteFunc(out, func(r Rule) bool { return r.Who == endpointOf+p.Account })
+	out = slices.DeleteFunc(out, func(r Rule) bool { return r.Who == accountEndpointPrefix+p.Account })
 	slices.SortStableFunc(out, func(a, b Rule) int { return cmp.Compare(rank(a), rank(b)) })
 	return out
 }
@@ -138,7 +138,7 @@ func removedRules(p *plan.Plan, c *plan.Change) (out []Rule) {
 	stays := func(id string) bool {
 		return id != "" && !slices.ContainsFunc(p.Changes, func(o *plan.Change) bool { return o != c && o.Action == plan.Delete && o.PhysicalID == id })
 	}
-	guards := strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attached(c, c.Recorded)+", "+policyTargets(c.Recorded), ", "), stays) ||
+	guards := strings.HasSuffix(c.Type, "Policy") && slices.ContainsFunc(strings.Split(attachedIdentities(c, c.Recorded)+", "+policyTargets(c.Recorded), ", "), stays) ||
 		stays(cmp.Or(c.Recorded.String("SubnetId"), c.Recorded.String("NetworkAclId")))
 	for _, r := range rules(c, c.Recorded) {
 		if r.Change = c; !r.Deny || guards {
@@ -178,7 +178,7 @@ func dependentRules(p *plan.Plan, c *plan.Change) (out []Rule) {
 		}
 	}
 	for _, r := range rules(c, written) {
-		if slices.ContainsFunc(changing, func(read string) bool { return strings.Contains(r.Who+r.What+r.On+r.unshown, read) }) {
+		if slices.ContainsFunc(changing, func(read string) bool { return strings.Contains(r.Who+r.What+r.On+r.hiddenDetails, read) }) {
 			r.Change, r.Added = c, !r.Deny
 			out = append(out, r)
 		}
@@ -258,14 +258,14 @@ func difference(c *plan.Change) []Rule {
 		same, alike := map[Rule]bool{}, map[Rule]bool{}
 		for _, o := range others {
 			same[o.key()] = true
-			o.unshown = ""
+			o.hiddenDetails = ""
 			alike[o.key()] = true
 		}
 		for _, r := range rules {
 			if same[r.key()] {
 				continue
 			}
-			if r.unshown = ""; added && alike[r.key()] && r.Conditions != "" {
+			if r.hiddenDetails = ""; added && alike[r.key()] && r.Conditions != "" {
 				r.Conditions += " (values changed)"
 			}
 			r.Change, r.Added = c, added
@@ -280,7 +280,7 @@ func difference(c *plan.Change) []Rule {
 // rules lists what the properties of a resource allow and forbid.
 func rules(c *plan.Change, properties *value.Object) []Rule {
 	var out []Rule
-	resourceType, identity := c.Type, attached(c, properties)
+	resourceType, identity := c.Type, attachedIdentities(c, properties)
 	for name, v := range properties.All() {
 		switch {
 		case name == "Users" && resourceType == "AWS::IAM::UserToGroupAddition":
@@ -304,10 +304,10 @@ func rules(c *plan.Change, properties *value.Object) []Rule {
 		}
 	}
 	for i := range out {
-		out[i].unshown += ", " + policyTargets(properties)
+		out[i].hiddenDetails += ", " + policyTargets(properties)
 	}
-	out = append(out, grant(properties)...)
-	out = append(out, granted(resourceType, identity, properties)...)
+	out = append(out, singleStatementRules(properties)...)
+	out = append(out, grantRules(resourceType, identity, properties)...)
 	out = append(out, network(resourceType, properties)...)
 	return out
 }
@@ -339,7 +339,7 @@ func statements(identity string, document any) []Rule {
 	if text, ok := document.(string); ok && policyText.MatchString(text) {
 		var err error
 		if document, err = value.Parse([]byte(text)); err != nil {
-			return []Rule{{Kind: Permission, Who: cmp.Or(identity, "(unknown)"), What: "(known after deploy)", unshown: text}}
+			return []Rule{{Kind: Permission, Who: cmp.Or(identity, "(unknown)"), What: "(known after deploy)", hiddenDetails: text}}
 		}
 	}
 	var out []Rule
@@ -395,9 +395,9 @@ func principals(statement *value.Object, name, prefix string) string {
 	return prefix + texts(v)
 }
 
-// attached returns the identities that a resource's policies apply to, or "" for a resource-based
+// attachedIdentities returns the identities that a resource's policies apply to, or "" for a resource-based
 // policy.
-func attached(c *plan.Change, properties *value.Object) string {
+func attachedIdentities(c *plan.Change, properties *value.Object) string {
 	switch c.Type {
 	case "AWS::IAM::Role", "AWS::IAM::User", "AWS::IAM::Group", "AWS::SSO::PermissionSet":
 		return "${" + c.LogicalID + "}"
@@ -416,9 +416,9 @@ func policyTargets(p *value.Object) string {
 	return texts(slices.Concat(list(p.Value("Queues")), list(p.Value("Topics")), list(p.Value("Bucket")), list(p.Value("SecretId"))))
 }
 
-// grant returns the rule for a resource whose properties form a single policy statement, such as a
+// singleStatementRules returns the rule for a resource whose properties form a single policy statement, such as a
 // permission on a Lambda function, a layer or an event bus.
-func grant(p *value.Object) []Rule {
+func singleStatementRules(p *value.Object) []Rule {
 	if !p.Has("Principal") || !p.Has("Action") {
 		return nil
 	}
@@ -440,7 +440,7 @@ func (r *Rule) require(test string, v any) {
 	r.Condition.Set(test, v)
 	r.Conditions = strings.Join(r.Condition.Keys(), ", ")
 	for _, one := range list(v) {
-		r.unshown += ", " + test + "=" + plan.Readable(one)
+		r.hiddenDetails += ", " + test + "=" + plan.Readable(one)
 	}
 }
 

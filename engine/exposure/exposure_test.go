@@ -93,7 +93,7 @@ func TestPlanListsAddedAndRemovedAccessRules(t *testing.T) {
 			"+ allow * | s3:GetObject | b | StringEquals aws:SourceVpce broadens\n"},
 		{"a policy that is JSON text", "AWS::Logs::ResourcePolicy", "", `{"PolicyDocument":"{\"Statement\":[{\"Effect\":\"Allow\",\"Principal\":{\"Service\":\"es.amazonaws.com\"},\"Action\":\"logs:PutLogEvents\",\"NotResource\":\"x\"}]}"}`,
 			"+ allow es.amazonaws.com | logs:PutLogEvents | all except x |  broadens\n"},
-		{"all except some", "AWS::KMS::Key", "", `{"KeyPolicy":{"Statement":[{"Effect":"Allow","NotPrincipal":{"AWS":["a","b"]},"NotAction":["kms:Delete*"],"Resource":"*"}]}}`,
+		{"NotPrincipal and NotAction", "AWS::KMS::Key", "", `{"KeyPolicy":{"Statement":[{"Effect":"Allow","NotPrincipal":{"AWS":["a","b"]},"NotAction":["kms:Delete*"],"Resource":"*"}]}}`,
 			"+ allow all except a, b | all except kms:Delete* | * |  broadens\n"},
 		{"a function that a service may call", "AWS::Lambda::Permission", "", `{"Principal":"sns.amazonaws.com","Action":"lambda:InvokeFunction","FunctionName":{"Ref":"F"},"SourceArn":"arn:t"}`,
 			"+ allow sns.amazonaws.com | lambda:InvokeFunction | ${F} | SourceArn broadens\n"},
@@ -101,7 +101,7 @@ func TestPlanListsAddedAndRemovedAccessRules(t *testing.T) {
 			`{"SecurityGroupIngress":[{"IpProtocol":"tcp","FromPort":443,"ToPort":443,"CidrIp":"10.0.0.0/8"}]}`,
 			`{"SecurityGroupIngress":[{"IpProtocol":"tcp","FromPort":443,"ToPort":443,"CidrIp":"10.0.0.0/8","Description":"said anew"},{"IpProtocol":"tcp","FromPort":"22","ToPort":"22","CidrIp":"0.0.0.0/0"}],"SecurityGroupEgress":[{"IpProtocol":"-1","CidrIpv6":"::/0"}]}`,
 			"+ allow 0.0.0.0/0 | in tcp 22 |  |  broadens public\n+ allow ::/0 | out everything |  |  broadens\n"},
-		{"a rule by itself", "AWS::EC2::SecurityGroupIngress", "", `{"GroupId":{"Fn::GetAtt":["Sg","GroupId"]},"IpProtocol":"tcp","FromPort":5432,"ToPort":5439,"SourceSecurityGroupId":{"Ref":"Other"}}`,
+		{"a standalone ingress rule", "AWS::EC2::SecurityGroupIngress", "", `{"GroupId":{"Fn::GetAtt":["Sg","GroupId"]},"IpProtocol":"tcp","FromPort":5432,"ToPort":5439,"SourceSecurityGroupId":{"Ref":"Other"}}`,
 			"+ allow ${Other} | in tcp 5432-5439 | ${Sg.GroupId} |  broadens\n"},
 		{"a database on the internet", "AWS::RDS::DBInstance", `{"PubliclyAccessible":false}`, `{"PubliclyAccessible":true}`, "+ allow the internet | connections |  |  broadens\n"},
 		{"a function URL without authentication", "AWS::Lambda::Url", "", `{"AuthType":"NONE","TargetFunctionArn":"f"}`, "+ allow * | calls without authentication | f |  broadens public\n"},
@@ -133,7 +133,7 @@ func TestGrantsBroadenAccessAndRevocationsDoNot(t *testing.T) {
 	}
 }
 
-func TestSecretPropertiesAreLeftOut(t *testing.T) {
+func TestNoEchoPropertiesProduceNoAccessRules(t *testing.T) {
 	c := change("AWS::SQS::QueuePolicy", `{"PolicyDocument":{"Statement":[]}}`, `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"s3cret","Action":"a"}]}}`)
 	c.Properties[0].NoEcho = true
 	if got := Of(&plan.Plan{Changes: []*plan.Change{c}}); len(got) > 0 {
@@ -142,7 +142,7 @@ func TestSecretPropertiesAreLeftOut(t *testing.T) {
 }
 
 // These cases decide which changes need approval when the require-approval input is "broadening".
-func TestChangesThatBroadenAccess(t *testing.T) {
+func TestChangesThatGrantMoreAccessAreDetected(t *testing.T) {
 	trust := func(subjects string) string {
 		return `{"AssumeRolePolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"github","Action":"a","Condition":{"StringLike":{"sub":` + subjects + `}}}]}}`
 	}
@@ -170,17 +170,17 @@ func TestChangesThatBroadenAccess(t *testing.T) {
 		"a queue of another account":            {changes{change("AWS::SNS::Subscription", "", `{"Protocol":"sqs","Endpoint":"arn:aws:sqs:r:2:q"}`)}, true},
 		"a subscriber in a topic's inline list": {changes{change("AWS::SNS::Topic", `{}`, `{"Subscription":[{"Protocol":"sqs","Endpoint":"arn:aws:sqs:r:2:q"}]}`)}, true},
 		"a queue of the same account":           {changes{change("AWS::SNS::Subscription", "", `{"Protocol":"sqs","Endpoint":"arn:aws:sqs:r:1:q"}`)}, false},
-		"a method that is opened":               {changes{change("AWS::ApiGateway::Method", `{"AuthorizationType":"AWS_IAM"}`, `{"AuthorizationType":"NONE"}`)}, true},
-		"a route that is closed":                {changes{change("AWS::ApiGatewayV2::Route", `{"AuthorizationType":"NONE"}`, `{"AuthorizationType":"JWT"}`)}, false},
+		"a method drops its authorization":      {changes{change("AWS::ApiGateway::Method", `{"AuthorizationType":"AWS_IAM"}`, `{"AuthorizationType":"NONE"}`)}, true},
+		"a route gains authorization":           {changes{change("AWS::ApiGatewayV2::Route", `{"AuthorizationType":"NONE"}`, `{"AuthorizationType":"JWT"}`)}, false},
 		"a function with another role":          {changes{change("AWS::Lambda::Function", `{"Role":"a"}`, `{"Role":"admin"}`)}, true},
 		"a profile with another role":           {changes{change("AWS::IAM::InstanceProfile", `{"Roles":["a"]}`, `{"Roles":["admin"]}`)}, true},
 		"another endpoint":                      {changes{change("AWS::SNS::Subscription", `{"Protocol":"https","Endpoint":"a"}`, `{"Protocol":"https","Endpoint":"b"}`)}, true},
 		"another value of a condition":          {changes{change("AWS::IAM::Role", trust(`"main"`), trust(`"*"`))}, true},
-		"its values in another order":           {changes{change("AWS::IAM::Role", trust(`["a","b"]`), trust(`["b","a"]`))}, false},
+		"condition values in another order":     {changes{change("AWS::IAM::Role", trust(`["a","b"]`), trust(`["b","a"]`))}, false},
 		"another source":                        {changes{change("AWS::Lambda::Permission", `{"Principal":"s3","Action":"a","SourceAccount":"1"}`, `{"Principal":"s3","Action":"a","SourceAccount":"2"}`)}, true},
 		"the last outbound rule is removed":     {changes{change("AWS::EC2::SecurityGroup", `{"SecurityGroupEgress":[{"IpProtocol":"tcp"}]}`, `{}`)}, false},
 		"a user joins a group":                  {changes{change("AWS::IAM::User", `{}`, `{"Groups":["admins"]}`)}, true},
-		"a group takes a user":                  {changes{change("AWS::IAM::UserToGroupAddition", "", `{"GroupName":"admins","Users":["u"]}`)}, true},
+		"a user is added to a group":            {changes{change("AWS::IAM::UserToGroupAddition", "", `{"GroupName":"admins","Users":["u"]}`)}, true},
 		"a policy on one more queue":            {changes{change("AWS::SQS::QueuePolicy", `{"Queues":["a"],`+open+`}`, `{"Queues":["a","b"],`+open+`}`)}, true},
 		"a table's policy":                      {changes{change("AWS::DynamoDB::Table", `{}`, `{"ResourcePolicy":{`+open+`}}`)}, true},
 		"a replica's policy":                    {changes{change("AWS::DynamoDB::GlobalTable", `{"Replicas":[{}]}`, `{"Replicas":[{"ResourcePolicy":{`+open+`}}]}`)}, true},
@@ -203,7 +203,7 @@ func TestChangesThatBroadenAccess(t *testing.T) {
 	}
 }
 
-func TestAnotherTypeIsANewResource(t *testing.T) {
+func TestChangingAResourceTypeReportsAllItsPermissionsAsNew(t *testing.T) {
 	c := change("AWS::IAM::Role", "", `{"ManagedPolicyArns": ["arn:aws:iam::aws:policy/AdministratorAccess"]}`)
 	c.Action, c.Properties = plan.Replace, []plan.PropertyChange{{Path: "Type", Old: "AWS::SQS::Queue", New: c.Type, Replaces: true}}
 	if !Broadens(&plan.Plan{Changes: []*plan.Change{c}}) {
@@ -225,7 +225,7 @@ func TestPrincipalFromAChangingNestedOutputIsUnknown(t *testing.T) {
 	}
 }
 
-func TestRemovalThatLeavesProtectionInPlace(t *testing.T) {
+func TestRemovedSettingIsNotReportedIfAWSKeepsTheProtection(t *testing.T) {
 	for _, c := range []*plan.Change{
 		change("AWS::S3::Bucket", `{"PublicAccessBlockConfiguration":{"BlockPublicAcls":true,"BlockPublicPolicy":true,"IgnorePublicAcls":true,"RestrictPublicBuckets":true}}`, `{}`),
 		change("AWS::ApiGatewayV2::Route", `{"AuthorizationType":"JWT"}`, `{}`),

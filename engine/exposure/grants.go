@@ -25,8 +25,8 @@ var grants = map[string]struct {
 	"AWS::SSO::Assignment":                     {"PrincipalId", "use the permission set", []string{"PermissionSetArn", "TargetId"}},
 }
 
-// granted returns the rule for a type in grants, or for a user's console password.
-func granted(resourceType, identity string, properties *value.Object) []Rule {
+// grantRules returns the rule for a type in grants, or for a user's console password.
+func grantRules(resourceType, identity string, properties *value.Object) []Rule {
 	if resourceType == "AWS::IAM::User" && properties.Has("LoginProfile") {
 		return []Rule{{Kind: Permission, Who: identity, What: "sign in to the console"}}
 	}
@@ -42,5 +42,5 @@ func granted(resourceType, identity string, properties *value.Object) []Rule {
 	}
 	terms := properties.Clone()
 	terms.Delete("Tags")
-	return []Rule{{Kind: Permission, Who: texts(properties.Value(g.who)), What: g.what, On: strings.Join(on, ", "), unshown: value.JSON(terms)}}
+	return []Rule{{Kind: Permission, Who: texts(properties.Value(g.who)), What: g.what, On: strings.Join(on, ", "), hiddenDetails: value.JSON(terms)}}
 }

@@ -73,20 +73,20 @@ func network(resourceType string, p *value.Object) []Rule {
 	return out
 }
 
-// endpointOf, followed by an account ID, is the Rule.Who of an SNS subscriber that has an ARN. [Of]
+// accountEndpointPrefix, followed by an account ID, is the Rule.Who of an SNS subscriber that has an ARN. [Of]
 // uses it to omit subscribers in the stack's own account.
-const endpointOf = "an endpoint of account "
+const accountEndpointPrefix = "an endpoint of account "
 
 // subscriber returns the rule for an SNS subscription, which lets its endpoint receive the topic's
 // messages.
 func subscriber(p *value.Object) []Rule {
 	who := "an endpoint outside AWS"
 	if endpoint, err := arn.Parse(p.String("Endpoint")); err == nil {
-		who = endpointOf + endpoint.AccountID
+		who = accountEndpointPrefix + endpoint.AccountID
 	} else if !slices.Contains([]string{"http", "https", "email", "email-json", "sms"}, p.String("Protocol")) {
 		return nil
 	}
-	return []Rule{{Kind: Permission, Who: who, What: "receive messages by " + p.String("Protocol"), On: texts(p.Value("TopicArn")), unshown: plan.Readable(p.Value("Endpoint"))}}
+	return []Rule{{Kind: Permission, Who: who, What: "receive messages by " + p.String("Protocol"), On: texts(p.Value("TopicArn")), hiddenDetails: plan.Readable(p.Value("Endpoint"))}}
 }
 
 // publicAccess is the bucket property for S3 Block Public Access.
@@ -140,7 +140,7 @@ func aclEntry(p *value.Object) Rule {
 		what.Set("ToPort", span.Value("To"))
 	}
 	return Rule{Kind: Network, Deny: strings.EqualFold(p.String("RuleAction"), "deny"), Who: plan.Readable(cmp.Or(p.Value("CidrBlock"), p.Value("Ipv6CidrBlock"))),
-		What: direction + ports(what), On: plan.Readable(p.Value("NetworkAclId")), unshown: plan.Readable(p.Value("RuleNumber"))}
+		What: direction + ports(what), On: plan.Readable(p.Value("NetworkAclId")), hiddenDetails: plan.Readable(p.Value("RuleNumber"))}
 }
 
 func ports(r *value.Object) string {

@@ -63,7 +63,7 @@ func addCompositeAlarms(byType map[string][]string, rows map[string]Row, waits E
 			named := m[1] + m[2] + m[3]
 			for _, a := range alarms {
 				name := rows[a].Properties.String("AlarmName")
-				if a != c && (named == rows[a].PhysicalID || named == name || arnNames(named, rows[a].PhysicalID)) && !waits.Reaches(c, a) {
+				if a != c && (named == rows[a].PhysicalID || named == name || isAlarmARN(named, rows[a].PhysicalID)) && !waits.Reaches(c, a) {
 					waits.Add(a, c)
 				}
 			}
@@ -71,8 +71,8 @@ func addCompositeAlarms(byType map[string][]string, rows map[string]Row, waits E
 	}
 }
 
-// arnNames reports whether arn is the ARN of a CloudWatch alarm with the given name.
-func arnNames(arn, name string) bool {
+// isAlarmARN reports whether arn is the ARN of a CloudWatch alarm with the given name.
+func isAlarmARN(arn, name string) bool {
 	i := len(arn) - len(name)
 	return name != "" && i > 7 && arn[i:] == name && arn[i-7:i] == ":alarm:"
 }

@@ -68,7 +68,7 @@ func TestCircularDependencyErrorNamesItsPath(t *testing.T) {
 	}
 }
 
-func TestDeclaredOrderKeepsDependsOnForRoutes(t *testing.T) {
+func TestDependsOnARouteIsHonoredWhenRequested(t *testing.T) {
 	waits, _, err := Creation([]Resource{{LogicalID: "Route", Type: "AWS::EC2::Route"}, {LogicalID: "Role", Type: "AWS::IAM::Role", DependsOn: []string{"Route"}}}, true)
 	if err != nil {
 		t.Fatal(err)
@@ -78,7 +78,7 @@ func TestDeclaredOrderKeepsDependsOnForRoutes(t *testing.T) {
 	}
 }
 
-func TestResourceCreationOrder(t *testing.T) {
+func TestCreatesWaitOnlyForRequiredDependencies(t *testing.T) {
 	tests := []struct {
 		name            string
 		resources       []Resource
@@ -140,7 +140,7 @@ func TestResourceCreationOrder(t *testing.T) {
 	}
 }
 
-func TestResourceDeletionOrder(t *testing.T) {
+func TestDeletesFollowDependenciesAndAWSOrderingRules(t *testing.T) {
 	tests := []struct {
 		name  string
 		order string
@@ -148,12 +148,12 @@ func TestResourceDeletionOrder(t *testing.T) {
 		want  Edges
 	}{
 		{
-			"what depends on it goes first", "Q P",
+			"dependents are deleted first", "Q P",
 			map[string]Row{"Q": {Type: "AWS::SQS::Queue"}, "P": {Type: "AWS::SQS::QueuePolicy", Dependencies: []string{"Q", "Gone"}}},
 			Edges{"Q": {"P"}},
 		},
 		{
-			"a NAT gateway before its address, its subnet's network after both", "E N G",
+			"a NAT gateway before the Elastic IP and the internet gateway", "E N G",
 			map[string]Row{"E": {Type: "AWS::EC2::EIP"}, "N": {Type: "AWS::EC2::NatGateway"}, "G": {Type: "AWS::EC2::InternetGateway"}},
 			Edges{"E": {"N"}, "G": {"N"}},
 		},
@@ -163,7 +163,7 @@ func TestResourceDeletionOrder(t *testing.T) {
 			Edges{"A": {"D"}},
 		},
 		{
-			"a table edge that would close a cycle is dropped", "G N",
+			"an order between types is ignored if it would form a cycle", "G N",
 			map[string]Row{"G": {Type: "AWS::EC2::InternetGateway", Dependencies: []string{"N"}}, "N": {Type: "AWS::EC2::NatGateway"}},
 			Edges{"N": {"G"}},
 		},
@@ -190,7 +190,7 @@ func TestResourceDeletionOrder(t *testing.T) {
 	}
 }
 
-func TestRunRespectsOrder(t *testing.T) {
+func TestTasksRunAfterTheirDependencies(t *testing.T) {
 	rnd := rand.New(rand.NewPCG(1, 2))
 	for round := range 50 {
 		const n = 40
@@ -333,7 +333,7 @@ func TestStopFinishesRunningTasksAndStartsNoMore(t *testing.T) {
 	}
 }
 
-func TestRunLongestChainFirst(t *testing.T) {
+func TestTaskWithTheLongestChainOfDependentsStartsFirst(t *testing.T) {
 	var got []string
 	task := func(id string, cost time.Duration) Task {
 		return Task{ID: id, Cost: cost, Run: func(context.Context) error { got = append(got, id); return nil }}
@@ -377,7 +377,7 @@ func TestCustomResourceWaitsForItsHandlersRoutes(t *testing.T) {
 	}
 }
 
-func TestLongestChainOfAnyRunGoesFirst(t *testing.T) {
+func TestLongestTaskChainHasPriorityAcrossConcurrentRuns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		opt, start := Options{Share: NewShare(0, 2)}, time.Now()
 		var tasks []Task

@@ -87,7 +87,7 @@ func Run(ctx context.Context, tasks []Task, after Edges, opt Options) map[string
 			// Queue the newly ready tasks before releasing the finished task's capacity. Otherwise
 			// another run could take that capacity for a task of lower priority.
 			opt.Share.queue(s, s.heads())
-			opt.Share.give(s.tasks[e.id])
+			opt.Share.release(s.tasks[e.id])
 			if e.err != nil && !opt.KeepGoing {
 				stopped = true
 			}

@@ -12,11 +12,11 @@ import (
 type Share struct {
 	limit, each int
 
-	mu      sync.Mutex
-	running int
-	calling map[string]int // tasks in progress, by API
-	freed   chan struct{}  // closed and replaced whenever a waiting task may be able to start
-	narrow  map[string]*reducedLimit
+	mu        sync.Mutex
+	running   int
+	calling   map[string]int // tasks in progress, by API
+	freed     chan struct{}  // closed and replaced whenever a waiting task may be able to start
+	throttled map[string]*reducedLimit
 	// queued holds the highest priority among the waiting tasks, by run and API. A task's priority
 	// is the expected time from its start until its last dependent finishes.
 	queued map[*schedule]map[string]time.Duration
@@ -38,15 +38,15 @@ func (s *Share) Throttled(api string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	n := &reducedLimit{max(1, s.calling[api]/2)}
-	if before := s.narrow[api]; before != nil {
+	if before := s.throttled[api]; before != nil {
 		n.limit = min(n.limit, before.limit)
 	}
-	s.narrow[api] = n
+	s.throttled[api] = n
 	time.AfterFunc(throttleCooldown, func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.narrow[api] == n {
-			delete(s.narrow, api)
+		if s.throttled[api] == n {
+			delete(s.throttled, api)
 			s.wake()
 		}
 	})
@@ -55,7 +55,7 @@ func (s *Share) Throttled(api string) {
 // NewShare returns a Share. limit is the maximum number of concurrent tasks in total, and each is
 // the maximum for one API. 0 means no limit.
 func NewShare(limit, each int) *Share {
-	return &Share{limit: limit, each: each, calling: map[string]int{}, narrow: map[string]*reducedLimit{}, queued: map[*schedule]map[string]time.Duration{}, freed: make(chan struct{})}
+	return &Share{limit: limit, each: each, calling: map[string]int{}, throttled: map[string]*reducedLimit{}, queued: map[*schedule]map[string]time.Duration{}, freed: make(chan struct{})}
 }
 
 // queue records the tasks that a run is waiting to start. When several runs wait for the same API,
@@ -90,7 +90,7 @@ func (s *Share) acquire(run *schedule, t Task) bool {
 	if s.limit > 0 && s.running >= s.limit || s.each > 0 && s.calling[t.API] >= s.each {
 		return false
 	}
-	if n := s.narrow[t.API]; n != nil && s.calling[t.API] >= n.limit {
+	if n := s.throttled[t.API]; n != nil && s.calling[t.API] >= n.limit {
 		return false
 	}
 	for other, longest := range s.queued {
@@ -103,8 +103,8 @@ func (s *Share) acquire(run *schedule, t Task) bool {
 	return true
 }
 
-// give stops counting a finished task against the limits, and wakes the waiting runs.
-func (s *Share) give(t Task) {
+// release stops counting a finished task against the limits, and wakes the waiting runs.
+func (s *Share) release(t Task) {
 	if s == nil || t.API == "" {
 		return
 	}

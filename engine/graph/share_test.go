@@ -104,7 +104,7 @@ func TestThrottlingReducesConcurrency(t *testing.T) {
 				n++
 			}
 			for range n {
-				s.give(task)
+				s.release(task)
 			}
 			return n
 		}
@@ -113,7 +113,7 @@ func TestThrottlingReducesConcurrency(t *testing.T) {
 		}
 		s.Throttled("a")
 		for range 8 {
-			s.give(task)
+			s.release(task)
 		}
 		if n := takes(); n != 4 || !s.acquire(nil, Task{API: "b"}) {
 			t.Errorf("%d at once, want 4, and others as before", n)

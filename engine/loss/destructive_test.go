@@ -6,19 +6,19 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-func TestChangesThatCountAsDestructive(t *testing.T) {
+func TestAlertsAndApprovalsCountDifferentChangesAsDestructive(t *testing.T) {
 	const table = "AWS::DynamoDB::Table"
 	for name, tt := range map[string]struct {
 		change          plan.Change
 		alert, approval bool
 	}{
-		"retained":                      {plan.Change{Type: table, Action: plan.Retain}, false, true},
-		"exchanged":                     {plan.Change{Type: table, Action: plan.Retain, Exchange: plan.Exchanged}, true, true},
-		"a guessed exchange":            {plan.Change{Type: table, Action: plan.Retain, Exchange: plan.MayBeExchanged}, false, true},
-		"a renamed parameter":           {plan.Change{Type: "AWS::SSM::Parameter", Action: plan.Replace}, true, true},
-		"the settings of a new version": {plan.Change{Type: "AWS::Lambda::EventInvokeConfig", Action: plan.MayReplace}, false, true},
-		"the last revision":             {plan.Change{Type: "AWS::Lambda::Version", Action: plan.Delete}, true, true},
-		"a lost policy":                 {plan.Change{Type: table, Action: plan.Update, Attributes: []plan.AttributeChange{{Name: "DeletionPolicy", Old: "Retain"}}}, true, false},
+		"retained":                                  {plan.Change{Type: table, Action: plan.Retain}, false, true},
+		"an empty table replaces a retained one":    {plan.Change{Type: table, Action: plan.Retain, Exchange: plan.Exchanged}, true, true},
+		"an empty table may replace a retained one": {plan.Change{Type: table, Action: plan.Retain, Exchange: plan.MayBeExchanged}, false, true},
+		"a renamed parameter":                       {plan.Change{Type: "AWS::SSM::Parameter", Action: plan.Replace}, true, true},
+		"the settings of a new version":             {plan.Change{Type: "AWS::Lambda::EventInvokeConfig", Action: plan.MayReplace}, false, true},
+		"the last revision":                         {plan.Change{Type: "AWS::Lambda::Version", Action: plan.Delete}, true, true},
+		"the Retain policy is removed":              {plan.Change{Type: table, Action: plan.Update, Attributes: []plan.AttributeChange{{Name: "DeletionPolicy", Old: "Retain"}}}, true, false},
 	} {
 		p := &plan.Plan{Changes: []*plan.Change{&tt.change}}
 		if alert, approval := len(Destructive(p, ForAlert)) > 0, len(Destructive(p, ForApproval)) > 0; alert != tt.alert || approval != tt.approval {

@@ -54,17 +54,17 @@ func reasons(c *plan.Change) (why []string) {
 		}
 	}
 	for _, p := range c.Properties {
-		if reason := shorter(c.Type, p); reason != "" && !c.KeepsValue(p) {
+		if reason := propertyLossReason(c.Type, p); reason != "" && !c.KeepsValue(p) {
 			why = append(why, reason)
 		}
 		if p.Path == catalog.Of(c.Type).Replicas {
-			why = append(why, ofReplicas(c, p)...)
+			why = append(why, replicaLossReasons(c, p)...)
 		}
 	}
 	return why
 }
 
-func ofReplicas(c *plan.Change, p plan.PropertyChange) (why []string) {
+func replicaLossReasons(c *plan.Change, p plan.PropertyChange) (why []string) {
 	byRegion := func(v any) *value.Object {
 		all := value.NewObject()
 		replicas, _ := v.([]any)
@@ -82,7 +82,7 @@ func ofReplicas(c *plan.Change, p plan.PropertyChange) (why []string) {
 		}
 		for name, v := range old.Object(region).All() {
 			kept := c.Action == plan.Update && slices.ContainsFunc(c.Removals(p), func(r plan.Removal) bool { return r.Kept && r.Path == p.Path+"."+name })
-			if reason := shorter(c.Type, plan.PropertyChange{Path: name, Old: v, New: new.Object(region).Value(name)}); reason != "" && !kept {
+			if reason := propertyLossReason(c.Type, plan.PropertyChange{Path: name, Old: v, New: new.Object(region).Value(name)}); reason != "" && !kept {
 				why = append(why, "a replica "+reason)
 			}
 		}
@@ -97,10 +97,10 @@ func Holds(typ string) bool { return plan.HoldsData(typ) }
 // guards are properties that protect data while they are true.
 var guards = []string{"DeletionProtection", "DeletionProtectionEnabled", "DisableApiTermination", "TerminationProtectionEnabled"}
 
-func shorter(typ string, p plan.PropertyChange) string {
+func propertyLossReason(typ string, p plan.PropertyChange) string {
 	entry := catalog.Of(typ)
 	if standard := entry.Retention.Default; p.Path == entry.Retention.Property {
-		old, new := length(p.Old, p.HasOld, standard), length(p.New, p.HasNew, standard)
+		old, new := retentionPeriod(p.Old, p.HasOld, standard), retentionPeriod(p.New, p.HasNew, standard)
 		if p.Unresolved || new < old {
 			return fmt.Sprintf("%s may shorten data retention", p.Path)
 		}
@@ -108,11 +108,11 @@ func shorter(typ string, p plan.PropertyChange) string {
 	if p.Path == entry.Expiry && p.HasNew {
 		return fmt.Sprintf("%s may delete data automatically", p.Path)
 	}
-	if on(p.Old) && !on(p.New) && slices.Contains(guards, p.Path) {
+	if enabled(p.Old) && !enabled(p.New) && slices.Contains(guards, p.Path) {
 		return fmt.Sprintf("may hold data, and loses its %s", p.Path)
 	}
-	if p.Path == "PointInTimeRecoverySpecification" && recovery(p.New) < recovery(p.Old) {
-		if recovery(p.New) > 0 {
+	if p.Path == "PointInTimeRecoverySpecification" && recoveryDays(p.New) < recoveryDays(p.Old) {
+		if recoveryDays(p.New) > 0 {
 			return "has a shorter recovery period"
 		}
 		return "loses its point-in-time recovery and continuous backups"
@@ -123,7 +123,7 @@ func shorter(typ string, p plan.PropertyChange) string {
 	return ""
 }
 
-func length(v any, there bool, standard float64) float64 {
+func retentionPeriod(v any, there bool, standard float64) float64 {
 	text, _ := value.Text(v)
 	n, err := strconv.ParseFloat(text, 64)
 	if !there || err != nil || n == 0 && standard == catalog.Forever {
@@ -132,7 +132,7 @@ func length(v any, there bool, standard float64) float64 {
 	return n
 }
 
-func on(v any) bool {
+func enabled(v any) bool {
 	text, _ := value.Text(v)
 	return strings.EqualFold(text, "true") || text == "ACTIVE" // Cognito's DeletionProtection uses ACTIVE for true
 }
@@ -142,11 +142,11 @@ func versioned(v any) bool {
 	return o.String("Status") == "Enabled"
 }
 
-// recovery returns a table's point-in-time recovery period in days.
-func recovery(v any) float64 {
+// recoveryDays returns a table's point-in-time recovery period in days.
+func recoveryDays(v any) float64 {
 	o, _ := v.(*value.Object)
-	if !on(o.Value("PointInTimeRecoveryEnabled")) {
+	if !enabled(o.Value("PointInTimeRecoveryEnabled")) {
 		return 0
 	}
-	return length(o.Value("RecoveryPeriodInDays"), true, 35)
+	return retentionPeriod(o.Value("RecoveryPeriodInDays"), true, 35)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestChangesThatCanLoseData(t *testing.T) {
+func TestChangesThatCanLoseDataAreReportedWithAReason(t *testing.T) {
 	changed := func(path string, old, new any) []plan.PropertyChange {
 		return []plan.PropertyChange{{Path: path, Old: old, HasOld: old != nil, New: new, HasNew: new != nil}}
 	}
@@ -65,7 +65,7 @@ func TestChangesThatCanLoseData(t *testing.T) {
 	}
 }
 
-func TestKeptReplicaProtectionIsNoLoss(t *testing.T) {
+func TestReplicaDeletionProtectionThatAWSKeepsIsNotReportedAsLost(t *testing.T) {
 	for by, want := range map[string]int{state.BySDK: 0, state.ByCloudControl: 1} {
 		c := &plan.Change{Type: "AWS::DynamoDB::GlobalTable", Action: plan.Update, Route: plan.Route{ProvisionedBy: by}, Properties: []plan.PropertyChange{{
 			Path: "Replicas", HasOld: true, HasNew: true,

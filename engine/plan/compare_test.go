@@ -76,8 +76,8 @@ func TestReduceKeepsOnlyDifferingMembers(t *testing.T) {
 		{"function calls stay", `{"A":"x","B":"1","C":1}`, `{"A":{"Ref":"Q"},"B":"2","C":1}`, `{"A":"x","B":"1"}`, `{"A":{"Ref":"Q"},"B":"2"}`},
 		{"one-sided members stay", `{"A":1}`, `{"B":2}`, `{"A":1}`, `{"B":2}`},
 		{"lists are whole", `{"L":[1,2]}`, `{"L":[1,3]}`, `{"L":[1,2]}`, `{"L":[1,3]}`},
-		{"all of it when nothing remains", `{"A":"x"}`, `{"A":{"Ref":"Q"}}`, `{"A":"x"}`, `{"A":{"Ref":"Q"}}`},
-		{"not across kinds", `{"A":1}`, `"x"`, `{"A":1}`, `"x"`},
+		{"a value that becomes a function call is kept", `{"A":"x"}`, `{"A":{"Ref":"Q"}}`, `{"A":"x"}`, `{"A":{"Ref":"Q"}}`},
+		{"values of different kinds are kept whole", `{"A":1}`, `"x"`, `{"A":1}`, `"x"`},
 	} {
 		t.Run(c.rule, func(t *testing.T) {
 			old, new := Reduce(nil, parse(t, c.old), parse(t, c.new))

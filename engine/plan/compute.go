@@ -16,10 +16,10 @@ const metadata = "AWS::CDK::Metadata"
 
 // A computation is one run of Compute.
 type computation struct {
-	in      *Input
-	rows    []*row
-	byID    map[string]*row
-	readers map[string][]*row // the resources that refer to each logical ID
+	in         *Input
+	rows       []*row
+	byID       map[string]*row
+	dependents map[string][]*row // the resources that refer to each logical ID
 }
 
 // A row holds one resource's Change while it is computed, with the resource's declaration (want)
@@ -39,7 +39,7 @@ type row struct {
 // The error joins one error per invalid resource, such as an unsupported type or a duplicate
 // logical ID.
 func Compute(in Input) (*Plan, error) {
-	c := &computation{in: &in, byID: map[string]*row{}, readers: map[string][]*row{}}
+	c := &computation{in: &in, byID: map[string]*row{}, dependents: map[string][]*row{}}
 	var errs []error
 	for i := range in.Desired {
 		want := &in.Desired[i]
@@ -81,7 +81,7 @@ func (c *computation) add(r *row) {
 		for _, ref := range refs {
 			if !producers[ref.LogicalID] {
 				producers[ref.LogicalID] = true
-				c.readers[ref.LogicalID] = append(c.readers[ref.LogicalID], r)
+				c.dependents[ref.LogicalID] = append(c.dependents[ref.LogicalID], r)
 			}
 		}
 	}

@@ -71,7 +71,7 @@ func TestPlanAssignsAnActionToEachResource(t *testing.T) {
 	}
 }
 
-func TestOrderOfProperties(t *testing.T) {
+func TestDiffListsStoredPropertiesBeforeNewOnes(t *testing.T) {
 	p := compute(t, Input{
 		Current: recordOf(t, "Q", "AWS::SQS::Queue", `{"VisibilityTimeout":1,"DelaySeconds":1,"MaximumMessageSize":1024}`),
 		Desired: []Resource{{LogicalID: "Q", Type: "AWS::SQS::Queue", Properties: object(t, `{"KmsMasterKeyId":"k","DelaySeconds":2,"VisibilityTimeout":2,"MaximumMessageSize":1024}`)}},
@@ -85,7 +85,7 @@ func TestOrderOfProperties(t *testing.T) {
 	}
 }
 
-func TestMaskedProperties(t *testing.T) {
+func TestSuppliedNoEchoValuesAndUnfinishedUpdatesCountAsChanges(t *testing.T) {
 	for _, c := range []struct {
 		rule     string
 		resource Resource
@@ -109,7 +109,7 @@ func TestMaskedProperties(t *testing.T) {
 	}
 }
 
-func TestMaskHidesAReplacement(t *testing.T) {
+func TestNoEchoValueInACreateOnlyPropertyMayRequireReplacement(t *testing.T) {
 	for _, c := range []struct {
 		rule, typ, old, new string
 		supplied            string
@@ -263,7 +263,7 @@ func TestChangesPropagateToDependentResources(t *testing.T) {
 	})
 }
 
-func TestAttributesOfInPlaceUpdates(t *testing.T) {
+func TestInPlaceUpdatePropagatesOnlyThroughChangedAttributes(t *testing.T) {
 	for _, c := range []struct {
 		rule, typ, old, new string
 		attribute           string
@@ -326,7 +326,7 @@ func TestComputeJoinsAllErrors(t *testing.T) {
 	}
 }
 
-func TestRouteReceivesOnlyApplicableState(t *testing.T) {
+func TestProviderSelectionSeesStateOnlyIfTheTypeIsUnchanged(t *testing.T) {
 	got := map[string]bool{}
 	compute(t, Input{
 		Current: recordOf(t, "U", "AWS::SNS::Topic", `{}`, "T", "AWS::SNS::Topic", `{}`, "N", "AWS::SNS::Topic", `{}`, "D", "AWS::SNS::Topic", `{}`),

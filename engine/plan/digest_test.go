@@ -8,8 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// everyRow returns an input whose plan has one change of every kind.
-func everyRow(t testing.TB) Input {
+// inputWithEveryChange returns an input whose plan has one change of every kind.
+func inputWithEveryChange(t testing.TB) Input {
 	current := recordOf(t,
 		"Q", "AWS::SQS::Queue", `{"QueueName":"a","Tags":[{"Key":"k","Value":"1"}]}`,
 		"P", "AWS::SQS::QueuePolicy", `{"Queues":["https://q"]}`,
@@ -49,8 +49,8 @@ func everyRow(t testing.TB) Input {
 }
 
 func TestDigestIgnoresOrder(t *testing.T) {
-	a := compute(t, everyRow(t))
-	in := everyRow(t)
+	a := compute(t, inputWithEveryChange(t))
+	in := inputWithEveryChange(t)
 	slices.Reverse(in.Desired)
 	slices.Reverse(in.Outputs)
 	in.Desired = append(in.Desired, Resource{LogicalID: "CDKMetadata", Type: "AWS::CDK::Metadata"})
@@ -62,7 +62,7 @@ func TestDigestIgnoresOrder(t *testing.T) {
 	if b := compute(t, in); a.Digest() != b.Digest() {
 		t.Error("the same deploy in another order has another digest")
 	}
-	b := compute(t, everyRow(t))
+	b := compute(t, inputWithEveryChange(t))
 	b.Changes = append(b.Changes, &Change{LogicalID: "Unchanged", Type: "AWS::SNS::Topic", Action: NoChange, PhysicalID: "x"})
 	b.Children = append(b.Children, &Plan{Stack: "S~Unchanged"})
 	if a.Digest() != b.Digest() {
@@ -73,17 +73,17 @@ func TestDigestIgnoresOrder(t *testing.T) {
 	}
 }
 
-func TestDigestSeesEveryDifference(t *testing.T) {
-	want := compute(t, everyRow(t)).Digest()
+func TestAnyDifferenceInAPlanChangesItsDigest(t *testing.T) {
+	want := compute(t, inputWithEveryChange(t)).Digest()
 	seen := map[string]string{want: "the plan itself"}
 	for name, change := range map[string]func(p *Plan){
 		"stack":              func(p *Plan) { p.Stack = "T" },
 		"region":             func(p *Plan) { p.Region = "us-east-1" },
-		"one row less":       func(p *Plan) { p.Changes = p.Changes[1:] },
+		"one change fewer":   func(p *Plan) { p.Changes = p.Changes[1:] },
 		"action":             func(p *Plan) { p.Change("D").Action = Retain },
 		"type":               func(p *Plan) { p.Change("D").Type = "AWS::SQS::Queue" },
 		"physical id":        func(p *Plan) { p.Change("D").PhysicalID = "other" },
-		"layer":              func(p *Plan) { p.Change("F").Route.ProvisionedBy = "sdk" },
+		"provider":           func(p *Plan) { p.Change("F").Route.ProvisionedBy = "sdk" },
 		"policy of a delete": func(p *Plan) { p.Change("D").DeletionPolicy = "Snapshot" },
 		"new value":          func(p *Plan) { p.Change("Q").Properties[0].New = "c" },
 		"old value":          func(p *Plan) { p.Change("Q").Properties[0].Old = "c" },
@@ -98,7 +98,7 @@ func TestDigestSeesEveryDifference(t *testing.T) {
 			p.AddChild("M", &Plan{Stack: "S~M", Changes: []*Change{{LogicalID: "X", Action: Create}}})
 		},
 	} {
-		p := compute(t, everyRow(t))
+		p := compute(t, inputWithEveryChange(t))
 		change(p)
 		got := p.Digest()
 		if other, ok := seen[got]; ok {

@@ -11,7 +11,7 @@ import (
 // argument if nothing needs to change.
 func normalize(typ string, properties *value.Object) *value.Object {
 	properties = WithoutDefaults(typ, properties)
-	if f := forms[typ]; f != nil {
+	if f := normalizers[typ]; f != nil {
 		return f(properties)
 	}
 	return properties
@@ -29,11 +29,11 @@ func WithoutDefaults(typ string, properties *value.Object) *value.Object {
 	return properties
 }
 
-var forms = map[string]func(*value.Object) *value.Object{"AWS::S3::Bucket": bucketForm}
+var normalizers = map[string]func(*value.Object) *value.Object{"AWS::S3::Bucket": normalizeBucket}
 
-// bucketForm adds a match-all filter to each lifecycle rule that has none. S3 requires a filter, so
+// normalizeBucket adds a match-all filter to each lifecycle rule that has none. S3 requires a filter, so
 // state includes it.
-func bucketForm(properties *value.Object) *value.Object {
+func normalizeBucket(properties *value.Object) *value.Object {
 	rules := properties.Object("LifecycleConfiguration").List("Rules")
 	changed := false
 	out := make([]any, len(rules))

@@ -46,7 +46,7 @@ func (c *computation) outputs() []OutputChange {
 	if c.in.Current == nil {
 		return list
 	}
-	legacy := c.legacyOutputs()
+	legacy := c.hasUnredactedOutputs()
 	noExpression := c.in.SecretBearing && !slices.ContainsFunc(c.in.Current.Outputs.Keys(), func(k string) bool {
 		return hasSecretPlaceholder(c.in.Current.Outputs.Value(k))
 	})
@@ -137,9 +137,9 @@ func (c *computation) moved(refs []Reference) bool {
 	})
 }
 
-// legacyOutputs reports whether the state predates the redaction of outputs: it holds plaintext for
+// hasUnredactedOutputs reports whether the state predates the redaction of outputs: it holds plaintext for
 // an output that is now secret.
-func (c *computation) legacyOutputs() bool {
+func (c *computation) hasUnredactedOutputs() bool {
 	return slices.ContainsFunc(c.in.Outputs, func(o Output) bool {
 		old := c.recordedOutput(o.Name)
 		return o.Secret && old.has && !hasSecretPlaceholder(old.v)

@@ -26,7 +26,7 @@ func TestPlanListsOutputAndExportChanges(t *testing.T) {
 				{Name: "New", Action: Create, New: "n", HasNew: true},
 				{Name: "Gone", Action: Delete, Old: "g", HasOld: true},
 			}},
-		{"exports are rows of their own, after the outputs", `{"Old":"e"}`, []string{"Old"}, false, false,
+		{"exports are listed separately, after the outputs", `{"Old":"e"}`, []string{"Old"}, false, false,
 			[]Output{{Name: "A", Value: "a", Exported: true, ExportName: "E"}, {Name: "B", Value: "b"}},
 			[]OutputChange{
 				{Name: "A", Action: Create, New: "a", HasNew: true},

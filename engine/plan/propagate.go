@@ -25,7 +25,7 @@ func (c *computation) propagate() {
 		if r.Action != Replace && r.Action != MayReplace && r.Action != Update {
 			continue
 		}
-		for _, reader := range c.readers[r.LogicalID] {
+		for _, reader := range c.dependents[r.LogicalID] {
 			if reader != r && reader.propagateFrom(r) {
 				work = append(work, reader)
 			}

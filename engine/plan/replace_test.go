@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestPropertyChangesThatRequireReplacement(t *testing.T) {
+func TestPropertyChangesArePlannedAsUpdatesOrReplacements(t *testing.T) {
 	for _, c := range []struct {
 		rule     string
 		typ      string
@@ -32,7 +32,7 @@ func TestPropertyChangesThatRequireReplacement(t *testing.T) {
 			`{"PolicyDocument":{"Statement":[{"Action":["c"],"Effect":"Deny"},{"Effect":"Allow","Action":["b","a"]}]}}`, NoChange},
 		{"a policy whose actions change places", "AWS::IAM::Policy", `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Action":"a"},{"Effect":"Deny","Action":"c"}]}}`,
 			`{"PolicyDocument":{"Statement":[{"Effect":"Allow","Action":"c"},{"Effect":"Deny","Action":"a"}]}}`, Update},
-		{"a registry rule", "AWS::SQS::Queue", `{"QueueName":"a"}`, `{"QueueName":"b"}`, Replace},
+		{"a renamed queue", "AWS::SQS::Queue", `{"QueueName":"a"}`, `{"QueueName":"b"}`, Replace},
 		{"a name that appears replaces", "AWS::SQS::Queue", `{}`, `{"QueueName":"b"}`, Replace},
 		{"a name that disappears replaces", "AWS::SQS::Queue", `{"QueueName":"a"}`, `{}`, Replace},
 		{"in place", "AWS::SQS::Queue", `{"DelaySeconds":1}`, `{"DelaySeconds":2}`, Update},
@@ -78,7 +78,7 @@ func TestPropertyChangesThatRequireReplacement(t *testing.T) {
 	}
 }
 
-func TestDeletionPolicy(t *testing.T) {
+func TestDeletionPolicyDefaultsToDeleteOrToSnapshotForDatabases(t *testing.T) {
 	for _, c := range []struct{ rule, typ, properties, declared, want string }{
 		{"the declared one", "AWS::RDS::DBCluster", `{}`, "Delete", "Delete"},
 		{"the default is Delete", "AWS::SQS::Queue", `{}`, "", "Delete"},
@@ -102,7 +102,7 @@ func TestDeletionPolicy(t *testing.T) {
 	}
 }
 
-func TestStatefulResourceTypes(t *testing.T) {
+func TestDatabasesBucketsAndLogGroupsAreStateful(t *testing.T) {
 	for typ, want := range map[string]bool{
 		"AWS::DynamoDB::Table": true, "AWS::S3::Bucket": true, "AWS::Logs::LogGroup": true,
 		"AWS::MemoryDB::Cluster": true, "AWS::Timestream::Table": true, "AWS::Redshift::Cluster": true,
@@ -117,7 +117,7 @@ func TestStatefulResourceTypes(t *testing.T) {
 	}
 }
 
-func TestFinalSnapshotName(t *testing.T) {
+func TestFinalSnapshotNamesAreValidAndTimestamped(t *testing.T) {
 	at := time.Date(2026, 8, 1, 13, 5, 9, 0, time.FixedZone("", 3600))
 	for name, test := range map[string]struct{ typ, id, want string }{
 		"the id and the time in UTC":            {"AWS::RDS::DBInstance", "shop-db", "shop-db-final-20260801-120509"},

@@ -11,7 +11,7 @@ import (
 // Some catalog rules replace a resource for a property that its schema marks as updatable. Each
 // such property must either be listed as unchangeable, so that the user has to allow the
 // replacement, or be documented by AWS as requiring replacement.
-func TestRulesReplaceOnlyAsCloudFormationDoes(t *testing.T) {
+func TestReplacementsThatCloudFormationWouldNotMakeAreFlagged(t *testing.T) {
 	documented := []string{
 		"AWS::DynamoDB::Table AttributeDefinitions",
 		"AWS::Budgets::Budget Budget", "AWS::Glue::Connection ConnectionInput", "AWS::SES::ReceiptRule Rule", // these properties contain the resource's name

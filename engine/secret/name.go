@@ -14,7 +14,7 @@ func (s *Set) InName(name string) (masked string, found bool) {
 	masked = name
 	for _, c := range credentials {
 		masked = c.shape.ReplaceAllStringFunc(masked, func(match string) string {
-			if slices.Contains(c.signs, "sk-") && !jumbled(match) { // "sk-" starts API keys, but also ordinary names such as sk-bratislava
+			if slices.Contains(c.signs, "sk-") && !looksRandom(match) { // "sk-" starts API keys, but also ordinary names such as sk-bratislava
 				return match
 			}
 			return Masked
@@ -22,20 +22,20 @@ func (s *Set) InName(name string) (masked string, found bool) {
 	}
 	masked = secretKey.ReplaceAllStringFunc(masked, func(match string) string {
 		m := secretKey.FindStringSubmatch(match)
-		if !random(m[2]) || !jumbled(m[2]) {
+		if !isRandomKey(m[2]) || !looksRandom(m[2]) {
 			return match
 		}
 		return m[1] + Masked + m[3]
 	})
-	for _, text := range s.unmistakable() {
+	for _, text := range s.distinctiveSecrets() {
 		masked = regexp.MustCompile("(?i)"+regexp.QuoteMeta(text)).ReplaceAllLiteralString(masked, Masked)
 	}
 	return masked, masked != name
 }
 
-// unmistakable returns the known plaintexts that are too distinctive to occur in a name by chance,
+// distinctiveSecrets returns the known plaintexts that are too distinctive to occur in a name by chance,
 // with their base64 forms, longest first.
-func (s *Set) unmistakable() (texts []string) {
+func (s *Set) distinctiveSecrets() (texts []string) {
 	if s == nil {
 		return nil
 	}
@@ -50,10 +50,10 @@ func (s *Set) unmistakable() (texts []string) {
 	return texts
 }
 
-// jumbled reports whether text looks like random characters rather than concatenated words. In its
+// looksRandom reports whether text looks like random characters rather than concatenated words. In its
 // longest alphanumeric run, at least half of the adjacent pairs must differ in character class
 // (upper case, lower case or digit).
-func jumbled(text string) bool {
+func looksRandom(text string) bool {
 	longest := ""
 	for _, run := range strings.FieldsFunc(text, func(r rune) bool { return r == '-' || r == '_' }) {
 		if len(run) > len(longest) {

@@ -40,13 +40,13 @@ func known() *secret.Set {
 	return s
 }
 
-func TestRedact(t *testing.T) {
+func TestRedactReplacesSecretsWithReferencesOrMasks(t *testing.T) {
 	for _, c := range []struct{ name, v, source, want, masked string }{
 		{"by position: the secret has been rotated", `{"a":"rotated"}`, `{"a":"` + expression + `"}`, `{"a":"` + expression + `"}`, ""},
 		{"by position: inside a longer text", `{"a":"x-rotated"}`, `{"a":"x-` + expression + `"}`, `{"a":"x-` + expression + `"}`, ""},
 		{"by position: masked", `{"a":["x","new"]}`, `{"a":["x","***"]}`, `{"a":["x","***"]}`, "[[a 1]]"},
 		{"by position: converted to a number", `{"a":1234}`, `{"a":"{{resolve:ssm-secure:/port}}"}`, `{"a":"{{resolve:ssm-secure:/port}}"}`, ""},
-		{"by position: an ssm reference that is a known secret", `{"a":"y"}`, `{"a":"{{resolve:ssm:/plain}}"}`, `{"a":"y"}`, ""},
+		{"by position: a plain ssm reference is not a secret", `{"a":"y"}`, `{"a":"{{resolve:ssm:/plain}}"}`, `{"a":"y"}`, ""},
 		{"by value: whole", `{"a":"s3cr3t"}`, `null`, `{"a":"` + expression + `"}`, ""},
 		{"by value: whole, however short", `["abc","abcd"]`, `null`, `["{{resolve:ssm-secure:/short}}","abcd"]`, ""},
 		{"by value: inside a longer text", `["<s3cr3t>"]`, `null`, `["<` + expression + `>"]`, ""},
@@ -100,7 +100,7 @@ func sprint(paths []secret.Path) string {
 	return "[" + strings.Join(out, " ") + "]"
 }
 
-func TestMask(t *testing.T) {
+func TestSecretsAreMaskedInPlainEscapedAndBase64Text(t *testing.T) {
 	s := known()
 	for text, want := range map[string]string{
 		"user:s3cr3t@host":      "user:***@host",
@@ -133,7 +133,7 @@ func TestMask(t *testing.T) {
 	}
 }
 
-func TestMaskLineByLine(t *testing.T) {
+func TestEachLineOfAMultilineSecretIsMasked(t *testing.T) {
 	s := &secret.Set{}
 	s.Add("-----BEGIN KEY-----\nAAAABBBBCCCC\n}\n", expression)
 	for text, want := range map[string]string{"key: AAAABBBBCCCC.": "key: ***.", "}": "}"} {
@@ -144,7 +144,7 @@ func TestMaskLineByLine(t *testing.T) {
 }
 
 // When a secret is a JSON document, a message from AWS may quote just one of its values.
-func TestMaskValuesOfADocument(t *testing.T) {
+func TestEachValueOfAJSONSecretIsMasked(t *testing.T) {
 	var announced []string
 	s := secret.NewSet(func(plaintext string) { announced = append(announced, plaintext) })
 	const document = `{"password":"correct-horse","port":5432,"user":"me","more":{"list":["battery-staple"]},"inner":"{\"key\":\"inner-secret\"}"}`

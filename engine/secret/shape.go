@@ -83,17 +83,17 @@ func Discreet(text string) string {
 	}
 	return secretKey.ReplaceAllStringFunc(text, func(s string) string {
 		m := secretKey.FindStringSubmatch(s)
-		if !random(m[2]) {
+		if !isRandomKey(m[2]) {
 			return s
 		}
 		return m[1] + Hidden + m[3]
 	})
 }
 
-// random reports whether a 40-character string looks like a random key rather than a path, word,
+// isRandomKey reports whether a 40-character string looks like a random key rather than a path, word,
 // hash or logical ID. In a random key, about two thirds of adjacent characters differ in class
 // (upper case, lower case, digit or other).
-func random(s string) bool {
+func isRandomKey(s string) bool {
 	if logicalID.MatchString(s) || digest.MatchString(s) || isPath(s) {
 		return false
 	}

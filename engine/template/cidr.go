@@ -28,10 +28,10 @@ func (e *evaluation) cidr(arg any, at *place) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return cut(block, count, bits)
+	return splitCIDR(block, count, bits)
 }
 
-func cut(block string, count, bits int) ([]any, error) {
+func splitCIDR(block string, count, bits int) ([]any, error) {
 	prefix, err := netip.ParsePrefix(block)
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a CIDR block such as 10.0.0.0/16", block)

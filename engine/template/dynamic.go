@@ -77,7 +77,7 @@ func (e *evaluation) token(whole, inner string) (any, error) {
 	key := e.region + "/" + inner
 	known, ok := e.s.tokens.Load(key)
 	if !ok {
-		text, isSecret, err := e.ask(service, reference)
+		text, isSecret, err := e.fetchDynamic(service, reference)
 		if err == nil && isSecret && e.preview {
 			return marked{stored: whole, hidden: true}, nil // planning does not fetch the secret's plaintext
 		}
@@ -108,7 +108,7 @@ type resolvedToken struct {
 	secret bool
 }
 
-func (e *evaluation) ask(service, reference string) (text string, isSecret bool, err error) {
+func (e *evaluation) fetchDynamic(service, reference string) (text string, isSecret bool, err error) {
 	if w, ok := e.s.world.(PlainWorld); ok && e.preview {
 		if text, written, err := e.s.foreseen(reference); written && e.region == "" {
 			return text, false, err

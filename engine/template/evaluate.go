@@ -35,7 +35,7 @@ func (e *evaluation) value(v any, at *place) (any, error) {
 		if err != nil {
 			return nil, at.wrap(err)
 		}
-		return glue(pieces), nil
+		return joinPieces(pieces), nil
 	case []any:
 		return e.list(v, at)
 	case *value.Object:
@@ -216,30 +216,30 @@ func args(arg any, least, most int) ([]any, error) {
 	return list, nil
 }
 
-// answer prepares a value that the [World] returned, such as a resource attribute, for use in the
+// externalValue prepares a value that the [World] returned, such as a resource attribute, for use in the
 // template. It marks a [NoEcho] value as secret, and resolves the dynamic references in any other
 // value.
-func (e *evaluation) answer(v any, at string) (any, error) {
+func (e *evaluation) externalValue(v any, at string) (any, error) {
 	if n, ok := v.(NoEcho); ok {
 		return e.s.noEcho(n.Value), nil
 	}
-	return e.expressions(v, at)
+	return e.resolveDynamic(v, at)
 }
 
-// expressions resolves only the dynamic references in an external value. Objects that look like
+// resolveDynamic resolves only the dynamic references in an external value. Objects that look like
 // intrinsics are treated as data.
-func (e *evaluation) expressions(v any, from string) (any, error) {
+func (e *evaluation) resolveDynamic(v any, from string) (any, error) {
 	switch v := v.(type) {
 	case string:
 		pieces, err := e.dynamic(v)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", from, err)
 		}
-		return glue(pieces), nil
+		return joinPieces(pieces), nil
 	case []any:
 		out := make([]any, len(v))
 		for i, member := range v {
-			m, err := e.expressions(member, from)
+			m, err := e.resolveDynamic(member, from)
 			if err != nil {
 				return nil, err
 			}
@@ -249,7 +249,7 @@ func (e *evaluation) expressions(v any, from string) (any, error) {
 	case *value.Object:
 		out := &value.Object{}
 		for name, member := range v.All() {
-			m, err := e.expressions(member, from)
+			m, err := e.resolveDynamic(member, from)
 			if err != nil {
 				return nil, err
 			}

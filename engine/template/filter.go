@@ -8,8 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 )
 
-// keep filters resources and outputs by their conditions.
-func (s *Scope) keep(e *evaluation, faults *Faults) {
+// filterByCondition filters resources and outputs by their conditions.
+func (s *Scope) filterByCondition(e *evaluation, faults *Faults) {
 	s.resources = map[string]*Resource{}
 	for _, r := range s.t.Resources {
 		if r.Type == MetadataType || r.Condition != "" && !s.conditions[r.Condition].value {

@@ -233,7 +233,7 @@ func (e *evaluation) findInMap(arg any, at *place) (any, error) {
 	}
 	v, err := e.s.t.lookUp(key)
 	if err == nil {
-		return e.expressions(v, strings.Join(key[:], "."))
+		return e.resolveDynamic(v, strings.Join(key[:], "."))
 	}
 	if len(list) == 3 {
 		return nil, err
@@ -287,7 +287,7 @@ func (e *evaluation) toJSON(arg any, at *place) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !special(v) {
+	if !needsResolving(v) {
 		return string(clear), nil
 	}
 	stored, err := value.Marshal(r.Stored)

@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// with returns a template that has the expression as property V.
-func with(expression string, extended bool) string {
+// templateWith returns a template that has the expression as property V.
+func templateWith(expression string, extended bool) string {
 	transform := ""
 	if extended {
 		transform = `"Transform": "AWS::LanguageExtensions",`
@@ -35,7 +35,7 @@ func with(expression string, extended bool) string {
 		}}`, transform, expression)
 }
 
-func TestIntrinsicFunctions(t *testing.T) {
+func TestIntrinsicFunctionsEvaluateOrFailWithTheirPath(t *testing.T) {
 	w := &world{
 		dynamic:    map[string]string{"ssm:/a": "plain"},
 		refs:       map[string]any{"DB": "db-1"},
@@ -158,7 +158,7 @@ func TestIntrinsicFunctions(t *testing.T) {
 		{name: "Length without the transform", in: `{"Fn::Length": ["a"]}`, want: `error: needs "Transform": "AWS::LanguageExtensions"`},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			tmpl := parse(t, with(c.in, c.extended))
+			tmpl := parse(t, templateWith(c.in, c.extended))
 			before := value.JSON(tmpl.Body)
 			s, err := tmpl.Bind(t.Context(), env, nil, w)
 			var got *value.Object
@@ -195,9 +195,9 @@ func TestIntrinsicFunctions(t *testing.T) {
 	}
 }
 
-func TestConditions(t *testing.T) {
+func TestInvalidConditionsFailADeployButOnlyWarnInADiff(t *testing.T) {
 	for _, c := range []struct{ name, conditions, want string }{
-		{"circle", `{"A": {"Fn::Not": [{"Condition": "B"}]}, "B": {"Fn::Not": [{"Condition": "A"}]}}`, "circular dependency between conditions: A -> B -> A"},
+		{"circular conditions", `{"A": {"Fn::Not": [{"Condition": "B"}]}, "B": {"Fn::Not": [{"Condition": "A"}]}}`, "circular dependency between conditions: A -> B -> A"},
 		{"And with one entry", `{"A": {"Fn::And": [{"Fn::Equals": [1, 1]}]}}`, "expected a list of 2 to 10, got a list of 1"},
 		{"Ref to an undefined name", `{"A": {"Fn::Equals": [{"Ref": "Nope"}, 1]}}`, `undefined resource, parameter or pseudo parameter "Nope"`},
 		{"Ref to a resource", `{"A": {"Fn::Equals": [{"Ref": "R"}, 1]}}`, "R is a resource, which cannot be referred to here"},
@@ -223,7 +223,7 @@ func TestConditions(t *testing.T) {
 }
 
 func TestErrUnknownPropagates(t *testing.T) {
-	s := bind(t, with(`{"Fn::Sub": "${DB}"}`, false), &world{})
+	s := bind(t, templateWith(`{"Fn::Sub": "${DB}"}`, false), &world{})
 	_, err := s.Properties(t.Context(), "R")
 	if !errors.Is(err, template.ErrUnknown) {
 		t.Errorf("want ErrUnknown, got %v", err)

@@ -57,7 +57,7 @@ func (s *Scope) Check(ctx context.Context, options ...Option) error {
 	if strict.decide(e, faults); len(faults.List) > 0 {
 		return faults
 	}
-	strict.keep(e, faults)
+	strict.filterByCondition(e, faults)
 	strict.offline = slices.ContainsFunc(s.t.Conditions.Keys(), strict.undecided)
 	if faults.List = append(faults.List, strict.checkNames(b.has)...); len(faults.List) > 0 {
 		return faults

@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestParameters(t *testing.T) {
+func TestParameterValuesAreConvertedAndCheckedAgainstConstraints(t *testing.T) {
 	for _, c := range []struct {
 		name, declaration string
 		given             map[string]string
@@ -70,7 +70,7 @@ func TestParameters(t *testing.T) {
 	}
 }
 
-func TestSSMParametersAreReadOnlyWhenUsed(t *testing.T) {
+func TestUnusedSSMParametersAreNotFetched(t *testing.T) {
 	body := `{"Parameters": {
 			"BootstrapVersion": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/cdk-bootstrap/hnb659fds/version"},
 			"Image": {"Type": "AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>", "Default": "/ami"},

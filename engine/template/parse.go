@@ -150,15 +150,15 @@ func (b *builder) mappings() *value.Object {
 				b.add(at, "expected an object, got %s", value.Kind(v))
 			}
 			for member, v := range members.All() {
-				b.mapped(at+"."+member, v)
+				b.checkMappingValue(at+"."+member, v)
 			}
 		}
 	}
 	return all
 }
 
-// mapped validates a mapping value, which cannot contain intrinsics.
-func (b *builder) mapped(at string, v any) {
+// checkMappingValue validates a mapping value, which cannot contain intrinsics.
+func (b *builder) checkMappingValue(at string, v any) {
 	list, ok := v.([]any)
 	if !ok {
 		list = []any{v}

@@ -61,7 +61,7 @@ func TestParseReportsAllFaultsTogether(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejectsMalformedTemplates(t *testing.T) {
 	for _, c := range []struct{ name, body, want string }{
 		{"truncated", `{"Resources": {`, "template t: not JSON: line 1: unexpected end of JSON input"},
 		{"empty", ``, "unexpected end of JSON input"},
@@ -84,7 +84,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-func TestParseAccepts(t *testing.T) {
+func TestParseAcceptsMacrosAndEmptyTemplates(t *testing.T) {
 	tmpl := parse(t, `{"Transform": ["AWS::LanguageExtensions", {"Name": "AWS::Include"}],
 		"Resources": {
 			"M": {"Type": "AWS::CDK::Metadata"},
@@ -118,7 +118,7 @@ func TestFnTransformInMetadataIsNotAMacro(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add([]byte(with(`{"Fn::Sub": ["${DB.A}${!x}", {"V": {"Ref": "L"}}]}`, true)))
+	f.Add([]byte(templateWith(`{"Fn::Sub": ["${DB.A}${!x}", {"V": {"Ref": "L"}}]}`, true)))
 	f.Add([]byte(`{"Resources": {"A": {"Type": "T", "Properties": {"X": {"Fn::Join": [{"Fn::Cidr": [1, 2, 3]}, {"Fn::Select": [0, []]}]}}}}}`))
 	f.Add([]byte(`{"Transform": "AWS::LanguageExtensions", "Resources": {"Fn::ForEach::L": ["I", ["a", "b"], {"R${I}": {"Type": "T", "Properties": {"V": {"Fn::ToJsonString": {"a": {"Ref": "I"}}}}}}]}}`))
 	f.Add([]byte(`{"Parameters": {"P": {"Type": "List<Number>", "Default": "1,2", "MinValue": 0}}, "Conditions": {"C": {"Fn::Or": [{"Condition": "C"}, {}]}}, "Outputs": {"O": {"Value": {"Fn::If": ["C", 1, 2]}, "Export": {"Name": {"Ref": "P"}}}}}`))

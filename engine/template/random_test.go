@@ -156,7 +156,7 @@ func (m *maker) any(depth int) (expression, want any) {
 
 // Each random expression is evaluated by Scope.Properties, twice at once, and by Scope.Preview.
 // Every result must be the expected value, and the template must not be modified.
-func TestGeneratedExpressions(t *testing.T) {
+func TestRandomExpressionsEvaluateToTheirKnownResults(t *testing.T) {
 	const n = 3000
 	for seed := range uint64(n) {
 		m := &maker{Rand: rand.New(rand.NewPCG(seed, 4))}
@@ -210,7 +210,7 @@ func TestGeneratedExpressions(t *testing.T) {
 
 // Scope.Preview may leave a function with unknown inputs unevaluated, but every value that it does
 // produce must equal the value at deploy time.
-func TestPreviewNeverContradictsTheDeploy(t *testing.T) {
+func TestValuesKnownAtPlanTimeEqualThoseAtDeployTime(t *testing.T) {
 	for seed := range uint64(2000) {
 		m := &maker{Rand: rand.New(rand.NewPCG(seed, 9))}
 		expression, _ := m.any(1 + m.IntN(4))

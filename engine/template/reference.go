@@ -23,7 +23,7 @@ func (e *evaluation) ref(id string) (any, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", id, err)
 		}
-		return e.answer(v, id)
+		return e.externalValue(v, id)
 	}
 	p, ok := e.s.parameters[id]
 	if !ok {
@@ -32,7 +32,7 @@ func (e *evaluation) ref(id string) (any, error) {
 	if p.unknown {
 		return nil, fmt.Errorf("parameter %s: %w", id, ErrUnknown)
 	}
-	v, err := e.expressions(p.value, "parameter "+id)
+	v, err := e.resolveDynamic(p.value, "parameter "+id)
 	if err != nil || !p.noEcho {
 		return v, err
 	}
@@ -104,7 +104,7 @@ func (e *evaluation) attribute(id, name string) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s.%s: %w", id, name, err)
 	}
-	return e.answer(v, id+"."+name)
+	return e.externalValue(v, id+"."+name)
 }
 
 func (s *Scope) pseudo(name string) (any, error) {
@@ -147,7 +147,7 @@ func (e *evaluation) importValue(arg any, at *place) (any, error) {
 	if err != nil {
 		return nil, fmt.Errorf("export %s: %w", name, err)
 	}
-	return e.answer(v, "export "+name)
+	return e.externalValue(v, "export "+name)
 }
 
 // name evaluates arg to a non-empty string.
@@ -219,7 +219,7 @@ func (e *evaluation) stackOutput(arg any, at *place) (any, error) {
 			return nil, fmt.Errorf("%s: %w", what, err)
 		}
 	}
-	return e.in(ref.Region).answer(v, what)
+	return e.in(ref.Region).externalValue(v, what)
 }
 
 var region = regexp.MustCompile(`^[a-z0-9][a-z0-9-]{0,30}$`)

@@ -129,7 +129,7 @@ func TestIntrinsicsDocumentedAsInvalidFail(t *testing.T) {
 		{"AWS::NoValue in a text", `{"Fn::Sub": "${AWS::NoValue}"}`, "AWS::NoValue cannot be part of a string"},
 	} {
 		t.Run(c.page, func(t *testing.T) {
-			tmpl, err := template.Parse("t.json", []byte(with(c.expression, true)))
+			tmpl, err := template.Parse("t.json", []byte(templateWith(c.expression, true)))
 			var s *template.Scope
 			if err == nil {
 				s, err = tmpl.Bind(t.Context(), env, nil, &world{})

@@ -12,15 +12,15 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// described is a world that also implements Fn::ValueOf.
-type described struct{ *world }
+// describingWorld is a world that also implements Fn::ValueOf.
+type describingWorld struct{ *world }
 
-func (w described) Describe(_ context.Context, typ, id, attribute string) (string, error) {
+func (w describingWorld) Describe(_ context.Context, typ, id, attribute string) (string, error) {
 	w.note("%s %s %s", typ, id, attribute)
 	return map[string]string{"vpc-1": "IT", "vpc-2": "IT", "subnet-1": "vpc-1", "subnet-2": "vpc-2"}[id], nil
 }
 
-func TestTemplateRulesSection(t *testing.T) {
+func TestRulesSectionAssertionsAreEnforced(t *testing.T) {
 	const parameters = `"Parameters": {
 		"Stage": {"Type": "String", "Default": "prod"},
 		"Sizes": {"Type": "CommaDelimitedList", "Default": "s,m"},
@@ -75,7 +75,7 @@ func TestTemplateRulesSection(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			body := fmt.Sprintf(`{%s, "Rules": %s, "Resources": {"Res": {"Type": "T::T::T"}}}`, parameters, c.rules)
-			err := bind(t, body, described{&world{}}).Admit(t.Context())
+			err := bind(t, body, describingWorld{&world{}}).Admit(t.Context())
 			if c.want == holds && err != nil || c.want != holds && (err == nil || !strings.Contains(err.Error(), c.want)) {
 				t.Errorf("got %v, want %q", err, c.want)
 			}

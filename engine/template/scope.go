@@ -122,7 +122,7 @@ func (t *Template) Bind(ctx context.Context, env Environment, params map[string]
 	if s.decide(e, faults); len(faults.List) > 0 {
 		return nil, faults
 	}
-	s.keep(e, faults)
+	s.filterByCondition(e, faults)
 	if wrong := s.checkNames(b.has); s.warn != nil {
 		for _, fault := range wrong {
 			s.warn(errors.New(fault.String()))
@@ -173,7 +173,7 @@ func (s *Scope) ResolveBoth(ctx context.Context, v any) (Resolved, error) {
 // like intrinsics are treated as data.
 func (s *Scope) ResolveRecorded(ctx context.Context, v any) (Resolved, error) {
 	e := &evaluation{context: ctx, s: s}
-	v, err := e.expressions(v, "recorded value")
+	v, err := e.resolveDynamic(v, "recorded value")
 	if err != nil {
 		return Resolved{}, err
 	}

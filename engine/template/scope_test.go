@@ -35,7 +35,7 @@ func TestResourcesAreFilteredByCondition(t *testing.T) {
 	}
 }
 
-func TestInvalidReferences(t *testing.T) {
+func TestInvalidReferencesFailADeployButOnlyWarnInADiff(t *testing.T) {
 	for _, c := range []struct{ name, resources, want string }{
 		{"Ref to a dropped resource", `"R": {"Type": "T::T::T", "Properties": {"V": [{"Ref": "Dropped"}]}}`, "Resources.R.Properties.V[0]: refers to Dropped, which is excluded by its condition No"},
 		{"Sub of a dropped resource", `"R": {"Type": "T::T::T", "Properties": {"V": {"Fn::Sub": "${Dropped.Arn}"}}}`, "refers to Dropped"},
@@ -88,7 +88,7 @@ func TestUnknownAttributesAreRejected(t *testing.T) {
 	}
 }
 
-func TestReferences(t *testing.T) {
+func TestReferencesAreFoundInPropertiesPoliciesAndDependsOn(t *testing.T) {
 	s := bind(t, `{"Parameters": {"P": {"Type": "String", "Default": ""}}, "Conditions": {"C": {"Fn::Equals": [1, 1]}}, "Resources": {
 		"A": {"Type": "T::T::T"}, "B": {"Type": "T::T::T"}, "C": {"Type": "T::T::T"}, "D": {"Type": "T::T::T"}, "E": {"Type": "T::T::T"},
 		"F": {"Type": "T::T::T"}, "G": {"Type": "T::T::T"}, "H": {"Type": "T::T::T"}, "I": {"Type": "T::T::T"},
@@ -144,7 +144,7 @@ func TestLoopIterationsAreLimited(t *testing.T) {
 	}
 }
 
-func TestForEachLoops(t *testing.T) {
+func TestForEachExpandsResourcesConditionsAndOutputs(t *testing.T) {
 	s := bind(t, `{"Transform": "AWS::LanguageExtensions",
 		"Parameters": {"Names": {"Type": "CommaDelimitedList", "Default": "a.1,b"}},
 		"Conditions": {"Fn::ForEach::Cs": ["N", ["x"], {"Is${N}": {"Fn::Equals": ["x", {"Ref": "N"}]}}]},
@@ -242,7 +242,7 @@ func TestRefAndGetAttTargetsCanBeComputed(t *testing.T) {
 	}
 }
 
-func TestPropertiesThatAreOneFunction(t *testing.T) {
+func TestPropertiesCanBeASingleFnIf(t *testing.T) {
 	s := bind(t, `{"Conditions": {"C": {"Fn::Equals": [1, 1]}}, "Resources": {"A": {"Type": "T::T::T"},
 		"R": {"Type": "T::T::T", "Properties": {"Fn::If": ["C", {"X": {"Ref": "A"}}, {"Ref": "AWS::NoValue"}]}},
 		"None": {"Type": "T::T::T"}}}`, &world{})
@@ -258,7 +258,7 @@ func TestPropertiesThatAreOneFunction(t *testing.T) {
 	}
 }
 
-func TestStackID(t *testing.T) {
+func TestStackIDIsStableAndUnique(t *testing.T) {
 	id := template.StackID("123456789012", "cn-north-1", "cdkd", "S")
 	if !strings.HasPrefix(id, "arn:aws-cn:cloudformation:cn-north-1:123456789012:stack/S/") {
 		t.Errorf("got %s; want a stack ARN in aws-cn", id)
@@ -279,7 +279,7 @@ func TestStackID(t *testing.T) {
 }
 
 func TestExternalLookupErrorsArePreserved(t *testing.T) {
-	s := bind(t, with(`{"Fn::ImportValue": "gone"}`, false), &world{})
+	s := bind(t, templateWith(`{"Fn::ImportValue": "gone"}`, false), &world{})
 	_, _, err := s.Preview(t.Context(), "R")
 	var at *template.Error
 	if !errors.As(err, &at) {
@@ -289,7 +289,7 @@ func TestExternalLookupErrorsArePreserved(t *testing.T) {
 
 func TestScopeIsSafeForConcurrentUse(t *testing.T) {
 	w := &world{refs: map[string]any{"DB": "db"}, dynamic: map[string]string{"secretsmanager:db:SecretString:password::": "s3cr3t!"}}
-	s := bind(t, with(`{"Fn::If": ["Yes", {"Fn::Sub": "${DB} `+token+`"}, {"Fn::GetAtt": "DB.Arn"}]}`, false), w)
+	s := bind(t, templateWith(`{"Fn::If": ["Yes", {"Fn::Sub": "${DB} `+token+`"}, {"Fn::GetAtt": "DB.Arn"}]}`, false), w)
 	var wg sync.WaitGroup
 	for range 8 {
 		wg.Go(func() {

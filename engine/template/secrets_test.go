@@ -34,8 +34,8 @@ func TestSecretsHavePlaintextAndStoredForms(t *testing.T) {
 		{"a public parameter is stored resolved", `"x{{resolve:ssm:/plain}}"`, `"xpublic"`, `"xpublic"`, ""},
 		{"a secure parameter", `"{{resolve:ssm:/secure}}"`, `"hidden-text"`, `"{{resolve:ssm:/secure}}"`, ""},
 		{"ssm-secure is always a secret", `"{{resolve:ssm-secure:/x:1}}"`, `"other-secret"`, `"{{resolve:ssm-secure:/x:1}}"`, ""},
-		{"encoded: no expression names it", `{"Fn::Base64": "` + token + `"}`, `"czNjcjN0IQ=="`, `"***"`, "[]"},
-		{"part of it", `{"Fn::Select": [1, {"Fn::Split": ["3", "` + token + `"]}]}`, `"cr"`, `"***"`, "[]"},
+		{"a base64-encoded secret is masked", `{"Fn::Base64": "` + token + `"}`, `"czNjcjN0IQ=="`, `"***"`, "[]"},
+		{"a part of a secret is masked", `{"Fn::Select": [1, {"Fn::Split": ["3", "` + token + `"]}]}`, `"cr"`, `"***"`, "[]"},
 		{"NoEcho parameter", `{"a": [{"Ref": "Pw"}, "x"]}`, `{"a":["hunter2","x"]}`, `{"a":["***","x"]}`, "[a 0]"},
 		{"leaf that holds a NoEcho parameter", `{"u": {"Fn::Sub": "user:${Pw}@host"}}`, `{"u":"user:hunter2@host"}`, `{"u":"***"}`, "[u]"},
 		{"NoEcho answer of a custom resource", `{"Fn::GetAtt": ["DB", "Answer"]}`, `{"a":["quiet"],"n":"7"}`, `{"a":["***"],"n":"***"}`, "[a 0] [n]"},
@@ -44,7 +44,7 @@ func TestSecretsHavePlaintextAndStoredForms(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			set := &secret.Set{}
-			body := strings.Replace(with(c.in, true), `"Parameters": {`, `"Parameters": {"Pw": {"Type": "String", "NoEcho": true, "Default": "hunter2"},`, 1)
+			body := strings.Replace(templateWith(c.in, true), `"Parameters": {`, `"Parameters": {"Pw": {"Type": "String", "NoEcho": true, "Default": "hunter2"},`, 1)
 			body = strings.Replace(body, `"Resources": {`, `"Resources": {"Child": {"Type": "T::T::T"},`, 1)
 			s := bind(t, body, w, template.Secrets(set))
 			r, err := s.ResolvedProperties(t.Context(), "R")
@@ -86,41 +86,41 @@ func words(path secret.Path) []string {
 	return out
 }
 
-func TestDynamicReferencesRefused(t *testing.T) {
+func TestUnresolvableDynamicReferencesAreRejected(t *testing.T) {
 	for _, c := range []struct{ name, in, want string }{
 		{"another service", `"{{resolve:vault:x}}"`, `unknown dynamic reference service "vault"`},
-		{"nothing named", `"{{resolve:ssm:}}"`, "is missing a name"},
+		{"an empty name", `"{{resolve:ssm:}}"`, "is missing a name"},
 		{"a secret in its name", `{"Fn::Sub": ["{{resolve:ssm:${Pw}}}", {"Pw": "` + token + `"}]}`, "a secret cannot be part of a dynamic reference"},
-		{"not there", `"{{resolve:secretsmanager:gone}}"`, "there is no such secret"},
+		{"a missing secret", `"{{resolve:secretsmanager:gone}}"`, "there is no such secret"},
 		{"of another region", `{"Fn::GetStackOutput": {"StackName": "O", "OutputName": "Out", "Region": "us-east-1"}}`, "cannot be resolved there"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := &world{outputs: map[string]any{"O.Out": token}, dynamic: map[string]string{"secretsmanager:db:SecretString:password::": "s3cr3t"}}
-			_, err := bind(t, with(c.in, false), w).Properties(t.Context(), "R")
+			_, err := bind(t, templateWith(c.in, false), w).Properties(t.Context(), "R")
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("want an error with %q, got %v", c.want, err)
 			}
 		})
 	}
 	w := regional{&world{outputs: map[string]any{"O.Out": token}}}
-	props, err := bind(t, with(`{"Fn::GetStackOutput": {"StackName": "O", "OutputName": "Out", "Region": "us-east-1"}}`, false), w).Properties(t.Context(), "R")
+	props, err := bind(t, templateWith(`{"Fn::GetStackOutput": {"StackName": "O", "OutputName": "Out", "Region": "us-east-1"}}`, false), w).Properties(t.Context(), "R")
 	if err != nil || props.String("V") != "from us-east-1" {
 		t.Errorf("want a RegionalWorld to resolve it in its source region, got %v, %v", value.JSON(props), err)
 	}
 }
 
-// undecrypted is a world that implements PlainWorld.
-type undecrypted struct{ *world }
+// plainWorld is a world that implements PlainWorld.
+type plainWorld struct{ *world }
 
-func (w undecrypted) Plain(_ context.Context, region, name string) (string, bool, error) {
+func (w plainWorld) Plain(_ context.Context, region, name string) (string, bool, error) {
 	w.note("plain %s in %s", name, region)
 	return w.dynamic["ssm:"+name], !w.secret["ssm:"+name], nil
 }
 
 // Scope.Preview leaves a SecureString as its dynamic reference. Scope.Properties, which a deploy
 // uses, still fetches the plaintext afterwards.
-func TestPreviewDecryptsNothing(t *testing.T) {
-	w := undecrypted{&world{dynamic: map[string]string{"ssm:/plain": "public", "ssm:/secure": "hidden-text"}, secret: map[string]bool{"ssm:/secure": true}}}
+func TestPlanningDoesNotDecryptSecureStrings(t *testing.T) {
+	w := plainWorld{&world{dynamic: map[string]string{"ssm:/plain": "public", "ssm:/secure": "hidden-text"}, secret: map[string]bool{"ssm:/secure": true}}}
 	s := bind(t, `{"Resources": {"R": {"Type": "T::T::T", "Properties": {"P": "{{resolve:ssm:/plain}}", "S": "a{{resolve:ssm:/secure}}"}}}}`, w)
 	props, unresolved, err := s.Preview(t.Context(), "R")
 	if got, want := value.JSON(props), `{"P":"public","S":"a{{resolve:ssm:/secure}}"}`; err != nil || len(unresolved) > 0 || got != want {
@@ -135,7 +135,7 @@ func TestPreviewDecryptsNothing(t *testing.T) {
 	}
 }
 
-func TestPreviewReadsNoSecrets(t *testing.T) {
+func TestPlanningDoesNotReadSecretsManager(t *testing.T) {
 	w := &world{dynamic: map[string]string{"ssm:/plain": "public", "ssm:/secure": "hidden-text"}, secret: map[string]bool{"ssm:/secure": true}}
 	s := bind(t, `{"Parameters": {"Pw": {"Type": "String", "NoEcho": true, "Default": "hunter2"}},
 		"Conditions": {"C": {"Fn::Equals": [{"Ref": "Pw"}, "hunter2"]}},
@@ -172,7 +172,7 @@ func TestPreviewReadsNoSecrets(t *testing.T) {
 	}
 }
 
-func TestOutputs(t *testing.T) {
+func TestOutputsAreEvaluatedAndInvalidExportNamesRejected(t *testing.T) {
 	w := &world{
 		refs:    map[string]any{"R": "id"},
 		dynamic: map[string]string{"secretsmanager:db:SecretString:password::": "s3cr3t!"},

@@ -41,7 +41,7 @@ type Resolved struct {
 
 // resolve converts an evaluation result to its plaintext and stored JSON values.
 func resolve(v any) Resolved {
-	if !special(v) {
+	if !needsResolving(v) {
 		return Resolved{Clear: v, Stored: v}
 	}
 	r := Resolved{Clear: finish(v, func(m marked, _ secret.Path) string { return m.clear }, nil)}
@@ -55,19 +55,19 @@ func resolve(v any) Resolved {
 	return r
 }
 
-func special(v any) bool {
+func needsResolving(v any) bool {
 	switch v := v.(type) {
 	case noValue, number, marked:
 		return true
 	case []any:
 		for _, member := range v {
-			if special(member) {
+			if needsResolving(member) {
 				return true
 			}
 		}
 	case *value.Object:
 		for _, member := range v.All() {
-			if special(member) {
+			if needsResolving(member) {
 				return true
 			}
 		}
@@ -193,10 +193,10 @@ func (e *evaluation) concat(parts []any) (any, error) {
 	if err := flush(); err != nil {
 		return nil, err
 	}
-	return glue(pieces), nil
+	return joinPieces(pieces), nil
 }
 
-func glue(pieces []any) any {
+func joinPieces(pieces []any) any {
 	var all marked
 	secretive, masked := false, false
 	for _, piece := range pieces {

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRoundTrip(t *testing.T) {
+func TestJSONRoundTripKeepsMemberOrderAndDigits(t *testing.T) {
 	for _, text := range []string{
 		`null`, `true`, `""`, `[]`, `{}`, `0`, `-1.50`, `12345678901234567890`, `1e400`, `0.1`,
 		`{"b":1,"a":{"z":[1,2,{"y":null}],"c":"<&>"},"":[]}`,
@@ -30,7 +30,7 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-func TestParseRefuses(t *testing.T) {
+func TestParseRejectsInvalidOrTooDeeplyNestedJSON(t *testing.T) {
 	tests := []struct{ name, text, want string }{
 		{"nothing", ``, "line 1: unexpected end of JSON input"},
 		{"a truncated file", "{\n \"a\": [1,\n", "unexpected end of JSON input"},
@@ -50,7 +50,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
-func TestEqual(t *testing.T) {
+func TestEqualIgnoresMemberOrderAndNumberNotation(t *testing.T) {
 	tests := []struct {
 		a, b string
 		want bool
@@ -83,7 +83,7 @@ func TestEqual(t *testing.T) {
 	}
 }
 
-func TestInteger(t *testing.T) {
+func TestIntegerAcceptsWholeNumbersInAnyNotation(t *testing.T) {
 	for text, want := range map[string]int64{
 		`30`: 30, `30.0`: 30, `3e1`: 30, `"3e1"`: 30, `-1.50e1`: -15, `0.0`: 0, `9223372036854775807`: 9223372036854775807,
 		`9007199254740993.0`: 9007199254740993, `"007"`: 7,
@@ -111,7 +111,7 @@ func TestCloneIsIndependent(t *testing.T) {
 	}
 }
 
-func TestObjectOrder(t *testing.T) {
+func TestObjectKeepsInsertionOrder(t *testing.T) {
 	o := NewObject("b", "1", "a", "2")
 	o.Set("b", "3")
 	o.Set("c", "4")

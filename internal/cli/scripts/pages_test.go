@@ -33,7 +33,7 @@ var unexplained = map[string]string{
 const byFail = "what differs is the failure, which is what fail asks for, and it is shown"
 
 // unseen lists the error pages that no script reaches, because they need an unemulated feature, a
-// long wait or a panic. TestPages in package engine and each error's own tests cover them.
+// long wait or a panic. TestPagesShowEachErrorsCurrentMessage in package engine and each error's own tests cover them.
 var unseen = []guide.Page{
 	guide.CloudFormationFailed, guide.CustomResource, guide.CustomResourceTimeout,
 	guide.FailedEarlier, guide.FinalSnapshot, guide.HandoverUnfinished, guide.ImportWithdrawn, guide.Internal, guide.LockLost, guide.Network, guide.NoContainerBuilder,
@@ -41,7 +41,7 @@ var unseen = []guide.Page{
 	guide.ResourceFailed, guide.ResourceGone, guide.UpdateNotSupported, guide.WrongRegion,
 }
 
-// shown lists the error pages whose example must appear in a script's output. TestPages in package
+// shown lists the error pages whose example must appear in a script's output. TestPagesShowEachErrorsCurrentMessage in package
 // engine checks the others.
 var shown = []guide.Page{
 	guide.AppDiffers, guide.Consent, guide.Drifted, guide.GitHub, guide.Inputs, guide.LeftOver, guide.NoApp, guide.NotReadable,

@@ -68,7 +68,7 @@ func (k *Stack) attempt(ctx context.Context, opt LockOptions) (*Lock, *HeldError
 	// the lock without knowing it, and would never release it.
 	writing, cancel := withResponseGrace(ctx)
 	defer cancel()
-	l, met, err := k.claim(writing, opt)
+	l, met, err := k.tryWriteLock(writing, opt)
 	if met == nil {
 		return l, nil, err
 	}
@@ -105,7 +105,7 @@ func (k *Stack) attempt(ctx context.Context, opt LockOptions) (*Lock, *HeldError
 	case err != nil:
 		return nil, nil, err
 	}
-	l, met, err = k.claim(writing, opt)
+	l, met, err = k.tryWriteLock(writing, opt)
 	switch {
 	case met != nil:
 		return nil, k.heldBy(opt, met.record), nil
@@ -135,9 +135,9 @@ type lockConflict struct {
 	etag   ETag
 }
 
-// claim writes the lock file if there is none. If the stack is already locked, claim returns the
+// tryWriteLock writes the lock file if there is none. If the stack is already locked, it returns the
 // existing lock as a lockConflict.
-func (k *Stack) claim(ctx context.Context, opt LockOptions) (*Lock, *lockConflict, error) {
+func (k *Stack) tryWriteLock(ctx context.Context, opt LockOptions) (*Lock, *lockConflict, error) {
 	now := time.Now()
 	r := LockRecord{Owner: opt.Owner, Operation: opt.Operation, Acquired: now, Expires: now.Add(LockTTL)}
 	body := r.marshal()
@@ -168,5 +168,5 @@ func (k *Stack) claim(ctx context.Context, opt LockOptions) (*Lock, *lockConflic
 			return nil, met, nil
 		}
 	}
-	return &Lock{stack: k, opt: opt, record: r, etag: etag, lost: make(chan struct{}), hurry: make(chan struct{}), tell: make(chan chan error)}, nil, nil
+	return &Lock{stack: k, opt: opt, record: r, etag: etag, lost: make(chan struct{}), renewNow: make(chan struct{}), announcements: make(chan chan error)}, nil, nil
 }

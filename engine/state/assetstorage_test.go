@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAssetStorageMarker(t *testing.T) {
+func TestOnlyValidAssetStorageSettingsAreAccepted(t *testing.T) {
 	const region = "eu-west-1"
 	for _, c := range []struct {
 		rule, body string

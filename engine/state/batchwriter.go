@@ -14,11 +14,11 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 )
 
-// gatherWindow is how long a write is delayed, so that changes requested at nearly the same time
+// batchDelay is how long a write is delayed, so that changes requested at nearly the same time
 // share one S3 request.
-const gatherWindow = 5 * time.Millisecond
+const batchDelay = 5 * time.Millisecond
 
-// A document is the parsed body of an S3 object that a [series] writes. It is cloned before each
+// A document is the parsed body of an S3 object that a [batchWriter] writes. It is cloned before each
 // change. If a change leaves the document empty, the object is deleted.
 type document[D any] interface {
 	clone() D
@@ -26,13 +26,13 @@ type document[D any] interface {
 	empty() bool
 }
 
-// A series batches one run's writes to one object. Changes requested within a few milliseconds, or
+// A batchWriter batches one run's writes to one object. Changes requested within a few milliseconds, or
 // during a write, share a write. Each write is conditional on the previous ETag, and after a
 // conflict all later ones fail.
 //
 // If a write fails, its callers get the error and their changes are discarded, so that a later
 // write does not include them.
-type series[D document[D]] struct {
+type batchWriter[D document[D]] struct {
 	store *Store
 	key   string
 	// ctx is never cancelled, so that a write continues when its caller stops waiting.
@@ -40,12 +40,12 @@ type series[D document[D]] struct {
 
 	mu          sync.Mutex
 	doc         D // the document as it was last written or read
-	next        *round[D]
+	next        *writeBatch[D]
 	busy        chan struct{} // closed when the writer becomes idle; nil while idle
 	cancelWrite func()        // cancels the write in progress
-	// refused is set once a write conflicts with another process. All later changes fail with this
+	// conflictErr is set once a write conflicts with another process. All later changes fail with this
 	// error.
-	refused error
+	conflictErr error
 
 	keepVersions atomic.Bool // keep the object's noncurrent S3 versions when it is deleted
 
@@ -59,32 +59,32 @@ type series[D document[D]] struct {
 	mayBeGone bool
 }
 
-// A round holds the changes that share one write.
-type round[D any] struct {
+// A writeBatch holds the changes that share one write.
+type writeBatch[D any] struct {
 	edits []func(D) (changed bool)
 	done  chan struct{}
 	err   error
 }
 
-func newSeries[D document[D]](ctx context.Context, s *Store, key string, doc D, etag ETag) *series[D] {
-	return &series[D]{store: s, key: key, ctx: context.WithoutCancel(ctx), doc: doc, etag: etag}
+func newBatchWriter[D document[D]](ctx context.Context, s *Store, key string, doc D, etag ETag) *batchWriter[D] {
+	return &batchWriter[D]{store: s, key: key, ctx: context.WithoutCancel(ctx), doc: doc, etag: etag}
 }
 
 // current returns the document as last written. The caller must not modify it.
-func (s *series[D]) current() D {
+func (s *batchWriter[D]) current() D {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.doc
 }
 
 // change applies edit and waits for the write.
-func (s *series[D]) change(ctx context.Context, edit func(D) (changed bool)) error {
-	return s.changeAfter(ctx, gatherWindow, edit)
+func (s *batchWriter[D]) change(ctx context.Context, edit func(D) (changed bool)) error {
+	return s.changeAfter(ctx, batchDelay, edit)
 }
 
 // changeAfter is like change, with a custom batching delay.
-func (s *series[D]) changeAfter(ctx context.Context, gather time.Duration, edit func(D) (changed bool)) error {
-	r, err := s.ask(gather, edit)
+func (s *batchWriter[D]) changeAfter(ctx context.Context, gather time.Duration, edit func(D) (changed bool)) error {
+	r, err := s.queueEdit(gather, edit)
 	if err != nil {
 		return err
 	}
@@ -96,15 +96,15 @@ func (s *series[D]) changeAfter(ctx context.Context, gather time.Duration, edit 
 	}
 }
 
-// ask queues edit without waiting for the write.
-func (s *series[D]) ask(gather time.Duration, edit func(D) (changed bool)) (*round[D], error) {
+// queueEdit queues edit without waiting for the write.
+func (s *batchWriter[D]) queueEdit(gather time.Duration, edit func(D) (changed bool)) (*writeBatch[D], error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.refused != nil {
-		return nil, s.refused
+	if s.conflictErr != nil {
+		return nil, s.conflictErr
 	}
 	if s.next == nil {
-		s.next = &round[D]{done: make(chan struct{})}
+		s.next = &writeBatch[D]{done: make(chan struct{})}
 	}
 	s.next.edits = append(s.next.edits, edit)
 	if s.busy == nil {
@@ -115,8 +115,8 @@ func (s *series[D]) ask(gather time.Duration, edit func(D) (changed bool)) (*rou
 	return s.next, nil
 }
 
-// idle waits until no write is in progress.
-func (s *series[D]) idle(ctx context.Context) error {
+// waitIdle waits until no write is in progress.
+func (s *batchWriter[D]) waitIdle(ctx context.Context) error {
 	s.mu.Lock()
 	busy := s.busy
 	s.mu.Unlock()
@@ -132,8 +132,8 @@ func (s *series[D]) idle(ctx context.Context) error {
 }
 
 // end waits for writes in progress, and cancels them if ctx is done first.
-func (s *series[D]) end(ctx context.Context) {
-	if s.idle(ctx) == nil {
+func (s *batchWriter[D]) end(ctx context.Context) {
+	if s.waitIdle(ctx) == nil {
 		return
 	}
 	s.mu.Lock()
@@ -147,13 +147,13 @@ func (s *series[D]) end(ctx context.Context) {
 
 // run is the writing goroutine. It writes the queued changes in batches, and exits when the queue
 // is empty.
-func (s *series[D]) run(gather time.Duration, busy chan struct{}, done func()) {
+func (s *batchWriter[D]) run(gather time.Duration, busy chan struct{}, done func()) {
 	defer close(busy)
 	defer done()
 	time.Sleep(gather)
 	for {
 		s.mu.Lock()
-		r, doc, refused := s.next, s.doc, s.refused
+		r, doc, refused := s.next, s.doc, s.conflictErr
 		s.next = nil
 		if r == nil {
 			s.busy = nil
@@ -177,7 +177,7 @@ func (s *series[D]) run(gather time.Duration, busy chan struct{}, done func()) {
 		s.mu.Lock()
 		s.doc = doc
 		if isConflict(r.err) {
-			s.refused = r.err
+			s.conflictErr = r.err
 		}
 		s.mu.Unlock()
 		close(r.done)
@@ -186,7 +186,7 @@ func (s *series[D]) run(gather time.Duration, busy chan struct{}, done func()) {
 
 // apply applies the edits and writes the result. It returns the new document, or the old one after
 // an error.
-func (s *series[D]) apply(doc D, edits []func(D) bool) (D, error) {
+func (s *batchWriter[D]) apply(doc D, edits []func(D) bool) (D, error) {
 	next, changed := doc.clone(), false
 	for _, edit := range edits {
 		changed = edit(next) || changed
@@ -202,7 +202,7 @@ func (s *series[D]) apply(doc D, edits []func(D) bool) (D, error) {
 
 // write stores the document. An earlier write may have succeeded although its response was lost,
 // which makes this write conflict. In that case write retries with the ETag of the stored version.
-func (s *series[D]) write(next D) error {
+func (s *batchWriter[D]) write(next D) error {
 	body, err := next.marshal()
 	if err != nil {
 		return err
@@ -237,7 +237,7 @@ func (s *series[D]) write(next D) error {
 	return err
 }
 
-func (s *series[D]) send(next D, body []byte, etag ETag) (ETag, error) {
+func (s *batchWriter[D]) send(next D, body []byte, etag ETag) (ETag, error) {
 	if !next.empty() {
 		written, err := s.store.persist(s.writing, s.key, body, etag)
 		if errors.Is(err, errUnsupported) {
@@ -259,7 +259,7 @@ func (s *series[D]) send(next D, body []byte, etag ETag) (ETag, error) {
 	}
 	// Noncurrent versions of the deleted object still hold resource properties, so delete them too.
 	// The create-token ledger is exempt: it keeps its versions, as the state file does.
-	if name := path.Base(s.key); err == nil && !s.keepVersions.Load() && name != ledgerName && slices.Contains(withProperties[:], name) {
+	if name := path.Base(s.key); err == nil && !s.keepVersions.Load() && name != ledgerName && slices.Contains(objectsWithProperties[:], name) {
 		s.store.Purge(s.writing, s.key)
 	}
 	return Absent, err

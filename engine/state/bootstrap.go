@@ -170,14 +170,14 @@ func (b *Bootstrapped) create(ctx context.Context, cfg aws.Config, account strin
 func (b *Bootstrapped) verify(ctx context.Context, client *s3.Client, assets bool) error {
 	check, subject := missingSettings, ""
 	if assets {
-		check, subject = lackingPolicy, "asset bucket "+b.Bucket+": "
+		check, subject = missingPolicy, "asset bucket "+b.Bucket+": "
 	}
 	lacks, err := check(ctx, client, b.Bucket)
 	var texts []string
 	for _, l := range lacks {
 		next := "; this requires " + l.Permission
 		if l.Permission == "" {
-			next = "; run bootstrap --force " + l.forced
+			next = "; run bootstrap --force " + l.forcePurpose
 		}
 		texts = append(texts, subject+l.Text+next)
 	}
@@ -189,8 +189,8 @@ func (b *Bootstrapped) verify(ctx context.Context, client *s3.Client, assets boo
 type Lack struct {
 	Text       string
 	Permission string // the permission that the check needs; "" if the check ran
-	// forced completes the advice "run bootstrap --force", for example with "to enable versioning".
-	forced string
+	// forcePurpose completes the advice "run bootstrap --force", for example with "to enable versioning".
+	forcePurpose string
 }
 
 // Lacks returns the bootstrap settings that the bucket is missing or that could not be checked.
@@ -212,19 +212,19 @@ func missingSettings(ctx context.Context, client *s3.Client, bucket string) (lac
 	case err != nil:
 		return nil, fmt.Errorf("check bucket versioning: %w", err)
 	case out.Status != types.BucketVersioningStatusEnabled:
-		lacks = append(lacks, Lack{Text: "bucket versioning is disabled, so overwritten or deleted state cannot be restored", forced: "to enable versioning"})
+		lacks = append(lacks, Lack{Text: "bucket versioning is disabled, so overwritten or deleted state cannot be restored", forcePurpose: "to enable versioning"})
 	}
-	policy, err := lackingPolicy(ctx, client, bucket)
+	policy, err := missingPolicy(ctx, client, bucket)
 	return append(lacks, policy...), err
 }
 
-func lackingPolicy(ctx context.Context, client *s3.Client, bucket string) (lacks []Lack, err error) {
+func missingPolicy(ctx context.Context, client *s3.Client, bucket string) (lacks []Lack, err error) {
 	_, err = client.GetBucketPolicy(ctx, &s3.GetBucketPolicyInput{Bucket: &bucket})
 	switch api, _ := errors.AsType[smithy.APIError](err); {
 	case status(err) == http.StatusForbidden:
 		lacks = append(lacks, Lack{Text: "could not check the bucket policy", Permission: "s3:GetBucketPolicy"})
 	case api != nil && api.ErrorCode() == "NoSuchBucketPolicy":
-		lacks = append(lacks, Lack{Text: "the bucket has no policy that denies other accounts", forced: "to add it"})
+		lacks = append(lacks, Lack{Text: "the bucket has no policy that denies other accounts", forcePurpose: "to add it"})
 	case err != nil:
 		return nil, fmt.Errorf("check the bucket policy: %w", err)
 	}

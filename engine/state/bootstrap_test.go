@@ -69,7 +69,7 @@ func TestBootstrapRetriesUntilTheBucketIsVisible(t *testing.T) {
 	})
 }
 
-func TestBootstrapExistingBucket(t *testing.T) {
+func TestBootstrapChangesAnExistingBucketOnlyIfOwnedAndForced(t *testing.T) {
 	setup := func(t *testing.T, owner string) (*cloud, func(force bool) (Bootstrapped, error)) {
 		c := &cloud{Server: newEmptyS3(t)}
 		c.AddBucket(bucket, "eu-west-1", owner)
@@ -121,13 +121,13 @@ func TestBootstrapExistingBucket(t *testing.T) {
 	})
 	t.Run("another account's bucket is rejected even if HeadBucket misses it", func(t *testing.T) {
 		c, bootstrap := setup(t, "999999999999")
-		c.on("HeadBucket", "", 0, 0, answer(http.StatusNotFound, ""))
+		c.on("HeadBucket", "", 0, 0, failWith(http.StatusNotFound, ""))
 		_, err := bootstrap(false)
 		as[*ForeignBucketError](t, err)
 	})
 	t.Run("reading versioning is denied", func(t *testing.T) {
 		c, bootstrap := setup(t, "")
-		c.on("GetBucketVersioning", "", 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c.on("GetBucketVersioning", "", 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		if b, err := bootstrap(false); err != nil || !strings.Contains(b.Notice, "s3:GetBucketVersioning") {
 			t.Errorf("got %+v, %v; want a notice that names the permission", b, err)
 		}
@@ -137,7 +137,7 @@ func TestBootstrapExistingBucket(t *testing.T) {
 			"PutBucketVersioning": "versioning", "PutBucketPolicy": "other accounts",
 		} {
 			c, bootstrap := setup(t, "")
-			c.on(op, "", 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+			c.on(op, "", 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 			if b, err := bootstrap(true); err == nil || b.Configured || !strings.Contains(err.Error(), text) || !strings.Contains(err.Error(), bucket) {
 				t.Errorf("%s: %+v, %v; want an error that names the setting and bucket", op, b, err)
 			}
@@ -162,7 +162,7 @@ func TestForceCompletesAPartialBootstrap(t *testing.T) {
 			bootstrap := func(force bool) (Bootstrapped, error) {
 				return Bootstrap(t.Context(), cfg, BootstrapOptions{AccountID: account, Force: force})
 			}
-			c.on(op, "", 0, 1, answer(http.StatusForbidden, "AccessDenied"))
+			c.on(op, "", 0, 1, failWith(http.StatusForbidden, "AccessDenied"))
 			_, err := bootstrap(false)
 			half, ok := errors.AsType[*UnconfiguredError](err)
 			if !ok || !strings.Contains(half.Remedy(), "force") {

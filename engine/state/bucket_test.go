@@ -16,7 +16,7 @@ import (
 func TestOpenLooksUpRegionAndAccountConcurrently(t *testing.T) {
 	c := newCloud(t)
 	asked, known := make(chan struct{}), make(chan struct{})
-	c.on("GetBucketLocation", "", 0, 1, first(func() { close(asked); <-known }))
+	c.on("GetBucketLocation", "", 0, 1, beforeRequest(func() { close(asked); <-known }))
 	s := open(t, c.overHTTP(t), func(o *Options) {
 		o.Region = ""
 		o.Account = func(context.Context) (string, error) {
@@ -34,7 +34,7 @@ func TestOpenLooksUpRegionAndAccountConcurrently(t *testing.T) {
 	}
 }
 
-func TestBucketLocation(t *testing.T) {
+func TestOpenFindsTheBucketRegionOrAssumesTheCallers(t *testing.T) {
 	constraint := func(text string) func(http.ResponseWriter, *http.Request, http.Handler) {
 		return func(w http.ResponseWriter, _ *http.Request, _ http.Handler) {
 			w.Write([]byte(`<LocationConstraint xmlns="http://s3.amazonaws.com/doc/2006-03-01/">` + text + `</LocationConstraint>`))
@@ -48,10 +48,10 @@ func TestBucketLocation(t *testing.T) {
 		{"none is us-east-1", constraint(""), "us-east-1"},
 		{"EU is eu-west-1", constraint("EU"), "eu-west-1"},
 		{"other constraints are region names", constraint("ap-south-1"), "ap-south-1"},
-		{"denied: the caller's region", answer(http.StatusForbidden, "AccessDenied"), "sa-east-1"},
+		{"denied: the caller's region", failWith(http.StatusForbidden, "AccessDenied"), "sa-east-1"},
 		{"redirected: the redirect's region", func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 			w.Header().Set("x-amz-bucket-region", "eu-north-1")
-			answer(http.StatusMovedPermanently, "PermanentRedirect")(w, r, next)
+			failWith(http.StatusMovedPermanently, "PermanentRedirect")(w, r, next)
 		}, "eu-north-1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -73,7 +73,7 @@ func TestOpenSendsNothingWhenTheRegionIsKnown(t *testing.T) {
 	c.wantRequests(t)
 }
 
-func TestExpectedOwnerOnEveryRequest(t *testing.T) {
+func TestEveryRequestSendsTheExpectedBucketOwner(t *testing.T) {
 	c := newCloud(t)
 	cfg := c.overHTTP(t)
 	use := func(s *Store) {
@@ -85,7 +85,7 @@ func TestExpectedOwnerOnEveryRequest(t *testing.T) {
 			t.Fatal(err)
 		}
 		v := NewSaver(t.Context(), k, Absent, SaverOptions{})
-		v.Save(rows(1))
+		v.Save(stateWithResources(1))
 		v.Flush(t.Context())
 		k.Delete(t.Context(), v.ETag())
 		l.Release(t.Context())
@@ -111,7 +111,7 @@ func TestExpectedOwnerOnEveryRequest(t *testing.T) {
 	as[*AccessError](t, err)
 }
 
-func TestErrorsNameBucketAndRemedy(t *testing.T) {
+func TestS3ErrorsNameTheBucketAndSuggestAFix(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		edit    func(*Options)
@@ -133,13 +133,13 @@ func TestErrorsNameBucketAndRemedy(t *testing.T) {
 		},
 		{
 			name:    "denied is not absent",
-			do:      answer(http.StatusForbidden, "AccessDenied"),
+			do:      failWith(http.StatusForbidden, "AccessDenied"),
 			message: []string{bucket, recordKey, "denied"},
 			remedy:  []string{"s3:GetObject", "s3:ListBucket"},
 		},
 		{
 			name:    "anything else",
-			do:      answer(http.StatusTeapot, "Strange"),
+			do:      failWith(http.StatusTeapot, "Strange"),
 			message: []string{bucket, recordKey, "Strange"},
 		},
 	} {
@@ -174,7 +174,7 @@ func TestErrorsNameBucketAndRemedy(t *testing.T) {
 	}
 }
 
-func TestStateBucketSelection(t *testing.T) {
+func TestStateBucketIsChosenFromSettingsThenDefaultNames(t *testing.T) {
 	const current, legacy = "cdkd-state-123456789012", "cdkd-state-123456789012-eu-west-1"
 	for _, tt := range []struct {
 		name   string
@@ -252,7 +252,7 @@ func TestStateBucketSelection(t *testing.T) {
 		{"neither", Wanted{}, nil, Choice{}, "neither " + current + " nor " + legacy + " exists"},
 		{
 			"anything else fails", Wanted{},
-			func(c *cloud) { c.on("HeadBucket", "", 0, 0, answer(http.StatusTeapot, "Strange")) },
+			func(c *cloud) { c.on("HeadBucket", "", 0, 0, failWith(http.StatusTeapot, "Strange")) },
 			Choice{}, "look for",
 		},
 	} {
@@ -290,7 +290,7 @@ func TestStateBucketSelection(t *testing.T) {
 	}
 }
 
-func TestResolveWithoutCredentials(t *testing.T) {
+func TestDefaultBucketLookupReportsMissingCredentials(t *testing.T) {
 	c := newCloud(t)
 	_, err := Resolve(t.Context(), c.overHTTP(t), Wanted{}, func(context.Context) (string, error) {
 		return "", errors.New("no credentials")
@@ -301,7 +301,7 @@ func TestResolveWithoutCredentials(t *testing.T) {
 }
 
 // A deploy without changes sends eight S3 requests, from opening the bucket to releasing the lock.
-func TestRequestsOfANoChangeDeploy(t *testing.T) {
+func TestDeployWithoutChangesSendsEightS3Requests(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCloud(t)
 		c.PutObject(bucket, recordKey, fixtures(t, "state.json"))
@@ -336,7 +336,7 @@ func TestStoreHasItsOwnConnectionPool(t *testing.T) {
 	}
 }
 
-func TestResolveStaysInThePartition(t *testing.T) {
+func TestDefaultBucketLookupStaysInTheCallersAWSPartition(t *testing.T) {
 	c := newCloud(t)
 	signatures := make(chan string, 2)
 	c.on("HeadBucket", "", 0, 2, func(w http.ResponseWriter, r *http.Request, next http.Handler) {

@@ -9,7 +9,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 )
 
-func TestForcedBootstrapOnlyAdds(t *testing.T) {
+func TestForcedBootstrapKeepsExistingPolicyStatementsAndEncryption(t *testing.T) {
 	const own = `{"Sid":"RequireTLS","Effect":"Deny","Principal":"*","Action":"s3:*","Resource":"*"}`
 	for name, tt := range map[string]struct {
 		statements string

@@ -13,7 +13,7 @@ import (
 // rejected because the stack cannot prove that it owns such a resource.
 func deployTwo(t *testing.T, k *Stack, holders map[string]Holder) (refused map[string]*NameHeldError, lock *Lock, end func(Settlement)) {
 	t.Helper()
-	opt := lockOptions(new(notes))
+	opt := lockOptions(new(warningLog))
 	opt.FailFast = true
 	lock, err := k.Lock(t.Context(), opt)
 	if err != nil {
@@ -51,7 +51,7 @@ func deployTwo(t *testing.T, k *Stack, holders map[string]Holder) (refused map[s
 	}
 }
 
-func TestRunAfterACrash(t *testing.T) {
+func TestRunAfterACrashAdoptsOnlyResourcesThatTheCrashedRunCreated(t *testing.T) {
 	queue := func(created time.Time) Holder {
 		return Holder{LogicalID: "Q", Type: typeQueue, Name: "shop-Q", PhysicalID: "https://sqs.eu-west-1.amazonaws.com/1/shop-Q", Created: created}
 	}
@@ -72,7 +72,7 @@ func TestRunAfterACrash(t *testing.T) {
 
 	t.Run("adopts resources proven by tag or creation time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			made, tag := crash(t, c, k)
 			ours := topic
 			ours.OwnerTag = tag
@@ -103,7 +103,7 @@ func TestRunAfterACrash(t *testing.T) {
 	})
 	t.Run("rejects unproven resources, with import advice", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			made, _ := crash(t, c, k)
 			refused, _, end := deployTwo(t, k, map[string]Holder{"Q": queue(made.Add(LockInterval + 2*Skew)), "T": topic})
 			end(Settlement{})
@@ -119,7 +119,7 @@ func TestRunAfterACrash(t *testing.T) {
 	})
 	t.Run("creates again if the names are free", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			crash(t, c, k)
 			refused, _, end := deployTwo(t, k, nil)
 			if len(refused) != 0 {
@@ -133,7 +133,7 @@ func TestRunAfterACrash(t *testing.T) {
 	})
 	t.Run("two runs at once: one writes", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			first, second := k.OpenLedger(t.Context(), false, nil), k.OpenLedger(t.Context(), false, nil)
 			intend(t, first, queueIntent("Q"))
 			_, err := second.Intend(t.Context(), queueIntent("Q"))

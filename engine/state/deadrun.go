@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	// lockSilence is how long a lock must go without renewal before its holder is presumed dead:
+	// maxRenewalGap is how long a lock must go without renewal before its holder is presumed dead:
 	// one renewal interval, plus a margin for a slow request.
-	lockSilence = LockInterval + 30*time.Second
+	maxRenewalGap = LockInterval + 30*time.Second
 
 	silencePoll = 10 * time.Second
 )
@@ -42,10 +42,10 @@ func (k *Stack) ReleaseDead(ctx context.Context, owner string, ended time.Time) 
 			return false, nil
 		case !dead && !r.same(last):
 			last, since = *r, time.Now()
-		case dead || time.Since(since) >= lockSilence:
+		case dead || time.Since(since) >= maxRenewalGap:
 			// Record the dead run's end time before removing its lock, because the lock keeps other
 			// runs from writing to the create-token ledger.
-			if err := k.endDead(ctx, *r, ended); err != nil {
+			if err := k.recordDeadRun(ctx, *r, ended); err != nil {
 				k.store.warn(err.Error())
 			}
 			err := k.store.removeIf(ctx, k.key(lockName), etag)
@@ -62,14 +62,14 @@ func (k *Stack) ReleaseDead(ctx context.Context, owner string, ended time.Time) 
 	}
 }
 
-// endDead records a dead run's end time in the create-token ledger: when its process exited or, if
-// that is unknown, when its next lock renewal was due. If the run was a destroy, endDead also
+// recordDeadRun records a dead run's end time in the create-token ledger: when its process exited or, if
+// that is unknown, when its next lock renewal was due. If the run was a destroy, recordDeadRun also
 // records in pending.json that the stack's resources may have been deleted.
-func (k *Stack) endDead(ctx context.Context, lock LockRecord, ended time.Time) error {
+func (k *Stack) recordDeadRun(ctx context.Context, lock LockRecord, ended time.Time) error {
 	if ended.IsZero() {
-		return errors.Join(k.abandon(ctx, &lock), k.recordInterruptedDestroy(ctx, lock, Absent))
+		return errors.Join(k.recordLockHolderEnd(ctx, &lock), k.recordInterruptedDestroy(ctx, lock, Absent))
 	}
-	return errors.Join(k.abandonAt(ctx, ended), k.recordInterruptedDestroy(ctx, lock, Absent))
+	return errors.Join(k.recordRunEnd(ctx, ended), k.recordInterruptedDestroy(ctx, lock, Absent))
 }
 
 // stillHeld returns an error with the lock's expiry time, or nil if that is unknown.

@@ -29,24 +29,24 @@ func TestLockIsReleasedOnlyIfItsRunIsDead(t *testing.T) {
 		},
 		{
 			name: "another owner's lock is kept",
-			hold: func(_ *testing.T, c *cloud, _ *Stack) { c.holdBy("somebody", at(0)) },
+			hold: func(_ *testing.T, c *cloud, _ *Stack) { c.putLock("somebody", at(0)) },
 			dead: true,
 		},
 		{
 			name: "proof that the process is gone",
-			hold: func(_ *testing.T, c *cloud, _ *Stack) { c.holdBy(owner, at(LockTTL)) },
+			hold: func(_ *testing.T, c *cloud, _ *Stack) { c.putLock(owner, at(LockTTL)) },
 			dead: true, released: true,
 		},
 		{
 			name:     "a missed renewal",
-			hold:     func(_ *testing.T, c *cloud, _ *Stack) { c.holdBy(owner, at(LockTTL)) },
+			hold:     func(_ *testing.T, c *cloud, _ *Stack) { c.putLock(owner, at(LockTTL)) },
 			released: true, after: 150 * time.Second,
 		},
 		{
 			name: "renewed once more: counted from then",
 			hold: func(_ *testing.T, c *cloud, _ *Stack) {
-				c.holdBy(owner, at(LockTTL))
-				time.AfterFunc(45*time.Second, func() { c.holdBy(owner, at(LockTTL)) })
+				c.putLock(owner, at(LockTTL))
+				time.AfterFunc(45*time.Second, func() { c.putLock(owner, at(LockTTL)) })
 			},
 			released: true, after: 200 * time.Second,
 		},
@@ -64,15 +64,15 @@ func TestLockIsReleasedOnlyIfItsRunIsDead(t *testing.T) {
 		{
 			name: "renewed at the last moment",
 			hold: func(_ *testing.T, c *cloud, _ *Stack) {
-				c.holdBy(owner, at(LockTTL))
-				c.on("DeleteObject", lockName, 0, 1, first(func() { c.holdBy(owner, at(LockTTL)) }))
+				c.putLock(owner, at(LockTTL))
+				c.on("DeleteObject", lockName, 0, 1, beforeRequest(func() { c.putLock(owner, at(LockTTL)) }))
 			},
 			after: limit, err: "may still be running",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				tt.hold(t, c, k)
 				before := c.has(lockKey)
 				ctx, cancel := context.WithTimeout(t.Context(), limit)
@@ -112,8 +112,8 @@ func TestReleasingADeadRunsLockRecordsItsEndTime(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
-				c.holdBy(tt.owner, at(-time.Minute))
+				c, k := inProcessShop(t)
+				c.putLock(tt.owner, at(-time.Minute))
 				c.PutObject(bucket, ledgerKey, fmt.Appendf(nil,
 					`{"ledgerVersion":1,"nonce":"n","abandonedAt":1,"sent":{"A":{"base":%q,"token":"t","firstSentAt":5}}}`, adoptBase+typeQueue))
 				want, ended := tt.want(), time.Time{}
@@ -133,7 +133,7 @@ func TestReleasingADeadRunsLockRecordsItsEndTime(t *testing.T) {
 
 // Unsettled lists both the operations in pending.json and the recorded creates whose resource is
 // not in state. The Action's post step reports this list.
-func TestPendingOperationsAndUnconfirmedCreatesAreListed(t *testing.T) {
+func TestOperationsWithUnknownOutcomeAreListed(t *testing.T) {
 	c, k := shop(t)
 	if open, err := k.Unsettled(t.Context()); err != nil || len(open) > 0 {
 		t.Errorf("unknown stack: got %v, %v; want nothing", open, err)

@@ -14,13 +14,13 @@ import (
 // names a different stack than its S3 key does, a *PinError if r has a newer schema version than
 // [Options.Version], and a *MovingError if a move of a resource between stacks is incomplete.
 func (k *Stack) Own(r *Record) error {
-	if err := cmp.Or(k.notAbovePin(r), k.notMoving(r)); err != nil {
+	if err := cmp.Or(k.checkSchemaVersion(r), k.checkNoMoveInProgress(r)); err != nil {
 		return err
 	}
 	if r == nil || r.StackName == "" || r.StackName == k.Name {
 		return k.Deletable(r)
 	}
-	return k.misplaced(k.key(recordName), r)
+	return k.wrongStackError(k.key(recordName), r)
 }
 
 // OwnLegacy checks that r, read from the old-format key PREFIX/STACK/state.json, belongs to this
@@ -32,12 +32,12 @@ func (k *Stack) OwnLegacy(r *Record, err error) error {
 	case r != nil && r.StackName == k.Name, r != nil && r.StackName == "" && err == nil:
 		return nil
 	case r != nil && r.StackName != "":
-		return k.misplaced(k.legacyKey(recordName), r)
+		return k.wrongStackError(k.legacyKey(recordName), r)
 	}
 	return err
 }
 
-func (k *Stack) misplaced(key string, r *Record) error {
+func (k *Stack) wrongStackError(key string, r *Record) error {
 	return &MalformedError{
 		Key:      key,
 		Problems: []string{fmt.Sprintf("it describes stack %s but is stored under %s", printable(r.StackName), printable(k.Name))},
@@ -63,9 +63,9 @@ func (k *Stack) Deletable(r *Record) error {
 type Remains struct {
 	Journal, Ledger, Pending, Deployments, Parameters bool
 
-	// old is the result of reading the state file at the old-format key, which has no region. It is
+	// legacyErr is the result of reading the state file at the old-format key, which has no region. It is
 	// nil if that file exists, and errAbsent if this stack has none.
-	old error
+	legacyErr error
 }
 
 // Remains finds the objects to delete with the state. The caller must hold the lock, so that no
@@ -74,11 +74,11 @@ func (k *Stack) Remains(ctx context.Context) (r Remains, err error) {
 	var wg routine.Group
 	wg.Go(func() {
 		var body []byte
-		if body, r.old = k.legacyBody(ctx); r.old != nil {
+		if body, r.legacyErr = k.legacyBody(ctx); r.legacyErr != nil {
 			return
 		}
 		if o, err := value.ParseObject(body); err == nil && k.OwnLegacy(&Record{StackName: o.String("stackName")}, nil) != nil {
-			r.old = errAbsent // the file belongs to another stack, so do not delete it
+			r.legacyErr = errAbsent // the file belongs to another stack, so do not delete it
 		}
 	})
 	found, err := k.Presence(ctx)
@@ -98,14 +98,14 @@ func (k *Stack) Remains(ctx context.Context) (r Remains, err error) {
 func (k *Stack) Delete(ctx context.Context, read ETag) error {
 	r, err := k.Remains(ctx)
 	if err != nil {
-		return k.deleting(err)
+		return k.wrapDeleteError(err)
 	}
 	return k.DeleteWith(ctx, read, r)
 }
 
 // DeleteWith is like Delete for a caller that has already called Remains.
 func (k *Stack) DeleteWith(ctx context.Context, read ETag, r Remains) error {
-	return k.deleting(k.delete(ctx, read, r, false))
+	return k.wrapDeleteError(k.delete(ctx, read, r, false))
 }
 
 // Forget is like Delete, but also removes a journal that cannot be parsed. It is for orphaning a
@@ -115,10 +115,10 @@ func (k *Stack) Forget(ctx context.Context, read ETag) error {
 	if err == nil {
 		err = k.delete(ctx, read, r, true)
 	}
-	return k.deleting(err)
+	return k.wrapDeleteError(err)
 }
 
-func (k *Stack) deleting(err error) error {
+func (k *Stack) wrapDeleteError(err error) error {
 	if err != nil {
 		return fmt.Errorf("delete the state of stack %s in %s: %w", k.Name, k.Region, err)
 	}
@@ -149,7 +149,7 @@ func (k *Stack) delete(ctx context.Context, read ETag, found Remains, unread boo
 	if err != nil && !errors.Is(err, errAbsent) {
 		return err
 	}
-	old := found.old
+	old := found.legacyErr
 	if old == nil {
 		old = k.store.remove(ctx, k.legacyKey(recordName))
 	}

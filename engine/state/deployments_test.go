@@ -18,9 +18,9 @@ func TestDeploymentsKeepLatestAndLastSuccessfulCommits(t *testing.T) {
 	}
 }
 
-func TestDeploysWithoutChangesDoNotEvictOthers(t *testing.T) {
+func TestNoChangeDeploysDoNotEvictDeploysWithChangesFromHistory(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, k := bubbleShop(t)
+		_, k := inProcessShop(t)
 		var record Deployments
 		var changed string
 		for i := range 2 * runsKept {

@@ -9,7 +9,7 @@ import (
 )
 
 // End cancels unfinished writes: no retry continues after it returns.
-func TestEndCancelsWrites(t *testing.T) {
+func TestEndStopsRetryingUnfinishedS3Writes(t *testing.T) {
 	given := func(t *testing.T) context.Context {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		t.Cleanup(cancel)
@@ -24,7 +24,7 @@ func TestEndCancelsWrites(t *testing.T) {
 		"the record": {recordName, func(t *testing.T, k *Stack) func() error {
 			warned := 0
 			s := NewSaver(t.Context(), k, Absent, SaverOptions{Warn: func(string) { warned++ }})
-			s.Save(rows(1))
+			s.Save(stateWithResources(1))
 			if s.Flush(given(t)) == nil {
 				t.Error("want Flush to fail")
 			}
@@ -33,7 +33,7 @@ func TestEndCancelsWrites(t *testing.T) {
 				t.Error("want no warning for a cancelled write")
 			}
 			return func() error {
-				s.Save(rows(1))
+				s.Save(stateWithResources(1))
 				return s.Flush(t.Context())
 			}
 		}},
@@ -60,9 +60,9 @@ func TestEndCancelsWrites(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
-				c.on("PutObject", tt.key, 0, 12, answer(http.StatusInternalServerError, "InternalError"))
-				c.on("PutObject", tt.key, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+				c, k := inProcessShop(t)
+				c.on("PutObject", tt.key, 0, 12, failWith(http.StatusInternalServerError, "InternalError"))
+				c.on("PutObject", tt.key, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 				again := tt.write(t, k)
 				tried := len(c.requests())
 				time.Sleep(persistTime)
@@ -78,7 +78,7 @@ func TestEndCancelsWrites(t *testing.T) {
 // After Leave, the lock is neither renewed nor removed.
 func TestLeaveStopsLockRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		l, err := k.Lock(t.Context(), LockOptions{Operation: "deploy", Owner: "me"})
 		if err != nil {
 			t.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestRequestErrorRemedy(t *testing.T) {
+func TestFailedRequestPrefersTheAdviceOfItsCause(t *testing.T) {
 	for _, tt := range []struct {
 		name, want string
 		err        error

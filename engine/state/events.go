@@ -203,7 +203,7 @@ func (r *Run) Finish(ctx context.Context, result string, counts *Counts, failure
 	var wg routine.Group
 	var saveErr error
 	wg.Go(func() { saveErr = r.save(ctx) })
-	err := r.stack.enterRun(ctx, r.opt, RunSummary{
+	err := r.stack.addRunToIndex(ctx, r.opt, RunSummary{
 		RunID: r.opt.ID, Command: r.opt.Command, Engine: r.opt.Engine,
 		StartedAt: r.opt.Start.UTC().Format(isoTime), FinishedAt: end.UTC().Format(isoTime),
 		Result: result, Events: r.events,

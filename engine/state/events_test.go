@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRunID(t *testing.T) {
+func TestRunIDIsAUTCTimestampWithARandomSuffix(t *testing.T) {
 	id := NewRunID(time.Date(2026, 1, 2, 4, 4, 5, 67_890_000, time.FixedZone("", 3600)))
 	if !regexp.MustCompile(`^20260102T030405067Z-[0-9a-f]{8}$`).MatchString(id) {
 		t.Errorf("got %s; want a UTC timestamp and eight hexadecimal digits", id)
@@ -26,9 +26,9 @@ func runKey(id string) string { return shopKey + "deployments/" + id + ".jsonl" 
 
 const indexKey = shopKey + "deployments/index.json"
 
-func TestRunHistory(t *testing.T) {
+func TestRunEventsAreStoredAsJSONLinesAndIndexed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		r := k.StartRun(t.Context(), RunOptions{ID: "20000101T000000000Z-00000001", Command: "deploy", Engine: "cdkd-action/1.0.0"})
 		r.Emit(Event{EventType: ResourceStarted, Operation: OpCreate, LogicalID: "Q", ResourceType: "AWS::SQS::Queue", ProvisionedBy: BySDK})
 		time.Sleep(1500 * time.Millisecond)
@@ -74,7 +74,7 @@ func TestRunEventsAreWrittenInBatches(t *testing.T) {
 	} {
 		t.Run(tt.name+"", func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				r := k.StartRun(t.Context(), RunOptions{ID: anID, Command: "deploy"})
 				for range tt.emit {
 					r.Emit(Event{EventType: ResourceStarted})
@@ -93,11 +93,11 @@ func TestRunEventsAreWrittenInBatches(t *testing.T) {
 	}
 }
 
-func TestFinishTakesTwoRoundTrips(t *testing.T) {
+func TestFinishingARunHistoryTakesTwoS3RoundTrips(t *testing.T) {
 	c, k := shop(t)
 	var both sync.WaitGroup
 	both.Add(2) // deadlocks unless the history is written while the index is read
-	meet := first(func() { both.Done(); both.Wait() })
+	meet := beforeRequest(func() { both.Done(); both.Wait() })
 	c.on("PutObject", ".jsonl", 0, 1, meet)
 	c.on("GetObject", "index.json", 0, 1, meet)
 	k.StartRun(t.Context(), RunOptions{ID: anID, Command: "deploy"}).Finish(t.Context(), Succeeded, nil, nil)
@@ -107,7 +107,7 @@ func TestFinishTakesTwoRoundTrips(t *testing.T) {
 	}
 }
 
-func TestFinishUsesThePrefetchedIndex(t *testing.T) {
+func TestFinishingARunDoesNotRereadThePrefetchedRunIndex(t *testing.T) {
 	id := func(i int) string { return fmt.Sprintf("20260101T0000%02d000Z-00000000", i) }
 	c, k := shop(t)
 	for i := range 20 {
@@ -129,7 +129,7 @@ func TestFinishUsesThePrefetchedIndex(t *testing.T) {
 
 	var all sync.WaitGroup
 	all.Add(3) // deadlocks unless all are sent at once
-	meet := first(func() { all.Done(); all.Wait() })
+	meet := beforeRequest(func() { all.Done(); all.Wait() })
 	for _, request := range [][2]string{{"PutObject", ".jsonl"}, {"PutObject", "index.json"}, {"DeleteObjects", ""}} {
 		c.on(request[0], request[1], 0, 1, meet)
 	}
@@ -151,10 +151,10 @@ func TestFinishUsesThePrefetchedIndex(t *testing.T) {
 	}
 }
 
-func TestRunEndDoesNotWaitForAWrite(t *testing.T) {
+func TestFinishingARunCancelsAStalledEventWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCloud(t)
-		n := new(notes)
+		n := new(warningLog)
 		k := open(t, c.inProcess(), func(o *Options) { o.Warn = n.add }).Stack("Shop", "eu-west-1")
 		hang := make(chan struct{})
 		defer close(hang)
@@ -172,11 +172,11 @@ func TestRunEndDoesNotWaitForAWrite(t *testing.T) {
 	})
 }
 
-func TestRunHistoryIsBestEffort(t *testing.T) {
+func TestFailedEventWritesCauseOnlyOneWarning(t *testing.T) {
 	c := newCloud(t)
-	n := new(notes)
+	n := new(warningLog)
 	k := open(t, c.overHTTP(t), func(o *Options) { o.Warn = n.add }).Stack("Shop", "eu-west-1")
-	c.on("PutObject", "", 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+	c.on("PutObject", "", 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 	r := k.StartRun(t.Context(), RunOptions{ID: anID, Command: "deploy"})
 	for range 200 {
 		r.Emit(Event{EventType: ResourceStarted})
@@ -268,7 +268,7 @@ func TestReadsRunsWrittenByCdkd(t *testing.T) {
 	}
 }
 
-func TestRunsWithoutAnIndex(t *testing.T) {
+func TestRunsAreListedFromTheirEventsIfTheIndexIsUnusable(t *testing.T) {
 	for name, index := range map[string]string{"missing": "", "torn": `{"indexVersion":1,"runs":[{`, "of another version": `{"indexVersion":2,"runs":[{"runId":"x"}]}`} {
 		t.Run(name, func(t *testing.T) {
 			c, k := shop(t)
@@ -294,14 +294,14 @@ func TestRunsWithoutAnIndex(t *testing.T) {
 }
 
 // An unreadable index is not overwritten. The run warns once and still stores its events.
-func TestRunLeavesAnIndexThatItCannotRead(t *testing.T) {
+func TestUnreadableRunIndexIsNotOverwritten(t *testing.T) {
 	for body, why := range map[string]string{
 		`{"indexVersion":99,"runs":[],"later":true}`: indexKey + " has version 99, but this release supports 1",
 		`{"indexVersion":1,"runs":[{`:                indexKey + " is malformed",
 		`{"indexVersion":1,"runs":7}`:                indexKey + " is malformed",
 	} {
 		c := newCloud(t)
-		var n *notes
+		var n *warningLog
 		k := open(t, c.overHTTP(t), func(o *Options) { o.Warn = func(text string) { n.add(text) } }).Stack("Shop", "eu-west-1")
 		c.PutObject(bucket, indexKey, []byte(body))
 		index, err := k.RunIndex(t.Context())
@@ -309,7 +309,7 @@ func TestRunLeavesAnIndexThatItCannotRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		for id, read := range map[string]*RunIndex{"20260102T000000000Z-00000000": index, "20260103T000000000Z-00000000": nil} {
-			n = new(notes)
+			n = new(warningLog)
 			k.StartRun(t.Context(), RunOptions{ID: id, Command: "deploy", Index: read}).Finish(t.Context(), Succeeded, nil, nil)
 			if got := n.all(); len(got) != 1 || !strings.Contains(got[0], why) {
 				t.Errorf("warned %q, want %q", got, why)
@@ -322,7 +322,7 @@ func TestRunLeavesAnIndexThatItCannotRead(t *testing.T) {
 }
 
 // A killed run is listed even though it is not in the index.
-func TestRunsIncludesUnindexedRuns(t *testing.T) {
+func TestKilledRunIsListedWithAnUnknownResult(t *testing.T) {
 	c, k := shop(t)
 	k.StartRun(t.Context(), RunOptions{ID: "20260102T000000000Z-00000000", Command: "deploy"}).Finish(t.Context(), Succeeded, nil, nil)
 	c.PutObject(bucket, runKey("20260103T000000000Z-00000000"), []byte(`{"eventType":"RUN_STARTED","timestamp":"t","command":"deploy"}`))
@@ -332,7 +332,7 @@ func TestRunsIncludesUnindexedRuns(t *testing.T) {
 	}
 }
 
-func TestHistories(t *testing.T) {
+func TestRunIDsOfAStackAreListedByRegion(t *testing.T) {
 	c, k := shop(t)
 	for _, key := range []string{
 		"cdkd/Shop/eu-west-1/deployments/a.jsonl", "cdkd/Shop/eu-west-1/deployments/b.jsonl", "cdkd/Shop/eu-west-1/deployments/index.json",

@@ -95,21 +95,21 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 	switch {
 	case e.record.movedAway(h):
 		return v
-	case e.record.names(h.Type, h.PhysicalID), e.isMade(h):
+	case e.record.containsResource(h.Type, h.PhysicalID), e.isMade(h):
 		return Verdict{Proof: ProvedByRecord}
 	case e.record.orphaned(h.Type, h.PhysicalID):
 		return Verdict{Proof: ProvedByOrphan}
-	case e.ledger.tagged(h):
+	case e.ledger.matchesOwnerTag(h):
 		return Verdict{Proof: ProvedByTag}
 	}
 	var licensed bool
-	if licensed, v.Own = e.ledger.licenses(h); licensed {
+	if licensed, v.Own = e.ledger.provesOwnership(h); licensed {
 		return Verdict{Proof: ProvedByIntent}
 	}
 	unread(e.ledger.Err())
 
 	journal, err := e.journal.get(ctx, func() (*Journal, error) { return e.stack.ReadJournal(ctx) })
-	if !unread(err) && journal.names(h.Type, h.PhysicalID) {
+	if !unread(err) && journal.hasResource(h.Type, h.PhysicalID) {
 		return Verdict{Proof: ProvedByJournal}
 	}
 	retained, err := e.retained.get(ctx, func() (*Retained, error) {
@@ -121,14 +121,14 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 	// run events, because they count as evidence only for a stack without that file.
 	case unread(err):
 		return v
-	case retained != nil && retained.licenses(h):
+	case retained != nil && retained.contains(h):
 		return Verdict{Proof: ProvedByRetained}
 	case h.Declared && (retained == nil || !slices.ContainsFunc(retained.Resources, h.hasIDOf)):
 		// Older releases did not list a resource in retained.json if the template set its name, so
 		// search the run events for it. Old state versions are no proof for such a resource,
 		// because they also list resources that the stack adopted and later gave up.
 		kept, err := e.events.get(ctx, func() ([]Kept, error) { return e.stack.keptByEvents(ctx) })
-		if unread(err); (&Retained{Resources: kept}).licenses(h) {
+		if unread(err); (&Retained{Resources: kept}).contains(h) {
 			return Verdict{Proof: ProvedByHistory}
 		}
 		return v
@@ -136,7 +136,7 @@ func (e *Evidence) License(ctx context.Context, h Holder) Verdict {
 		return v
 	}
 	past, _ := e.history.get(ctx, func() (*history, error) { return e.stack.readHistory(ctx), nil })
-	if past.licenses(h) {
+	if past.showsRetained(h) {
 		return Verdict{Proof: ProvedByHistory}
 	}
 	v.Unread = append(v.Unread, past.unread...)
@@ -185,9 +185,9 @@ func (r *Record) orphaned(typ, physicalID string) bool {
 	return false
 }
 
-// names reports whether the rollback journal records a completed create or update of the resource,
+// hasResource reports whether the rollback journal records a completed create or update of the resource,
 // or any failed operation on it.
-func (j *Journal) names(typ, physicalID string) bool {
+func (j *Journal) hasResource(typ, physicalID string) bool {
 	if j == nil {
 		return false
 	}
@@ -209,10 +209,10 @@ func (j *Journal) names(typ, physicalID string) bool {
 	return false
 }
 
-// tagged reports whether the existing resource h carries the ownership tag that an earlier run sent
+// matchesOwnerTag reports whether the existing resource h carries the ownership tag that an earlier run sent
 // with an unfinished create for the same logical ID.
-func (l *Ledger) tagged(h Holder) bool {
-	before := l.before.Load()
+func (l *Ledger) matchesOwnerTag(h Holder) bool {
+	before := l.earlierRuns.Load()
 	for id, e := range before.sent {
 		if Subject(id) == Subject(h.LogicalID) && h.OwnerTag != "" && e.Type() == h.Type && h.OwnerTag == e.OwnerTag(before.nonce, id) {
 			return true
@@ -221,16 +221,16 @@ func (l *Ledger) tagged(h Holder) bool {
 	return false
 }
 
-// licenses looks for creates that earlier runs recorded with the name of the existing resource h.
+// provesOwnership looks for creates that earlier runs recorded with the name of the existing resource h.
 // The first result reports whether such a create proves that the stack owns h, and the second
 // whether there is any such create. A create proves nothing if h has a different ownership tag,
 // regardless of when h was created.
-func (l *Ledger) licenses(h Holder) (licensed, own bool) {
-	before := l.before.Load()
+func (l *Ledger) provesOwnership(h Holder) (licensed, own bool) {
+	before := l.earlierRuns.Load()
 	for id, e := range before.sent {
 		if e.Type() == h.Type && (e.ByName() && e.Token == h.Name || Subject(id) == h.LogicalID && e.Called != "" && e.Called == h.Name) {
 			anothers := h.OwnerTag != "" && h.OwnerTag != e.OwnerTag(before.nonce, id)
-			if !anothers && e.licenses(h.Created, before.abandonedAt) {
+			if !anothers && e.matchesCreationTime(h.Created, before.abandonedAt) {
 				return true, true
 			}
 			own = true

@@ -15,9 +15,9 @@ const (
 	heldName = "shop-Q"
 )
 
-// A licenseCase is the bucket's contents, and the expected decision on whether the stack owns an
+// A ownershipCase is the bucket's contents, and the expected decision on whether the stack owns an
 // existing resource.
-type licenseCase struct {
+type ownershipCase struct {
 	name    string
 	record  *Record
 	objects map[string]string
@@ -79,10 +79,10 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 	tag := Entry{Base: adoptBase + typeQueue, Token: heldName, FirstSentAt: created.UnixMilli()}.OwnerTag("n", "Q")
 	history := []string{"GetObject " + journalKey, "GetObject " + retainedKey, "ListObjectVersions", "ListObjectsV2"}
 
-	for _, tt := range []licenseCase{
-		{name: "state: a row names it", record: recordOf("Other", typeQueue, heldURL), holder: queue, proof: ProvedByRecord, requests: []string{}},
-		{name: "state: a row with the queue's other host", record: recordOf("Q", typeQueue, "https://eu-west-1.queue.amazonaws.com/1/shop-Q"), holder: queue, proof: ProvedByRecord},
-		{name: "state: a row of another type does not", record: recordOf("Q", typeTopic, heldURL), holder: queue, requests: history},
+	for _, tt := range []ownershipCase{
+		{name: "state: an entry names it", record: recordOf("Other", typeQueue, heldURL), holder: queue, proof: ProvedByRecord, requests: []string{}},
+		{name: "state: an entry with the queue's other host", record: recordOf("Q", typeQueue, "https://eu-west-1.queue.amazonaws.com/1/shop-Q"), holder: queue, proof: ProvedByRecord},
+		{name: "state: an entry of another type does not", record: recordOf("Q", typeTopic, heldURL), holder: queue, requests: history},
 		{name: "a rollback orphan", record: orphaned, holder: queue, proof: ProvedByOrphan, requests: []string{}},
 		{name: "the journal made it", objects: map[string]string{journalKey: journal("operations", OpCreate, heldURL)}, holder: queue, proof: ProvedByJournal,
 			requests: []string{"GetObject " + journalKey}},
@@ -90,20 +90,20 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 		{name: "the journal failed to delete it", objects: map[string]string{journalKey: journal("failedOperations", OpDelete, heldURL)}, holder: queue, proof: ProvedByJournal},
 		{name: "the journal deleted it: this is another", objects: map[string]string{journalKey: journal("operations", OpDelete, heldURL)}, holder: queue},
 		{name: "a journal that cannot be understood proves nothing", objects: map[string]string{journalKey: "{"}, holder: queue, unread: journalKey},
-		{name: "ledger: a crashed intent", objects: map[string]string{ledgerKey: entry("")}, holder: queue, proof: ProvedByIntent, requests: []string{}},
-		{name: "ledger: a crashed intent, no creation time", objects: map[string]string{ledgerKey: entry("")}, holder: untimed, proof: ProvedByIntent},
-		{name: "ledger: a failed intent without a creation time: rejected as likely its own", objects: map[string]string{ledgerKey: entry(`,"failedAt":1000000000001`)}, holder: untimed, own: true},
-		{name: "ledger: an intent for another name", objects: map[string]string{ledgerKey: strings.Replace(entry(""), heldName, "other", 1)}, holder: queue},
+		{name: "ledger: a create of a crashed run", objects: map[string]string{ledgerKey: entry("")}, holder: queue, proof: ProvedByIntent, requests: []string{}},
+		{name: "ledger: a create of a crashed run, no creation time", objects: map[string]string{ledgerKey: entry("")}, holder: untimed, proof: ProvedByIntent},
+		{name: "ledger: a failed create without a creation time: rejected as likely its own", objects: map[string]string{ledgerKey: entry(`,"failedAt":1000000000001`)}, holder: untimed, own: true},
+		{name: "ledger: a create for another name", objects: map[string]string{ledgerKey: strings.Replace(entry(""), heldName, "other", 1)}, holder: queue},
 		{name: "ledger: a ledger that cannot be read proves nothing", objects: map[string]string{ledgerKey: "{"}, holder: queue, unread: ledgerKey},
 		{name: "retained list: kept after it was created", objects: map[string]string{retainedKey: retained(created.UnixMilli())}, holder: queue, proof: ProvedByRetained,
 			requests: []string{"GetObject " + journalKey, "GetObject " + retainedKey}},
 		{name: "retained list: created within a minute after it was kept", objects: map[string]string{retainedKey: retained(late + 1)}, holder: queue, proof: ProvedByRetained},
 		{name: "retained list: created after it was kept: another", objects: map[string]string{retainedKey: retained(late)}, holder: queue},
 		{name: "retained list: no creation time: by name", objects: map[string]string{retainedKey: retained(late)}, holder: untimed, proof: ProvedByRetained},
-		{name: "retained list: no time of keeping: by name", objects: map[string]string{retainedKey: strings.Replace(retained(0), `,"keptAt":0`, "", 1)}, holder: queue, proof: ProvedByRetained},
+		{name: "retained list: matched by name without a retention time", objects: map[string]string{retainedKey: strings.Replace(retained(0), `,"keptAt":0`, "", 1)}, holder: queue, proof: ProvedByRetained},
 		{name: "retained list: a list that cannot be understood ends the search", objects: map[string]string{retainedKey: "{"}, setup: past("Retain", 0), holder: queue, unread: retainedKey},
 		{name: "retained list: a denied list is not a missing one", setup: past("Retain", 0), holder: queue, unread: retainedKey,
-			fault: func(c *cloud) { c.on("GetObject", retainedName, 0, 0, answer(http.StatusForbidden, "AccessDenied")) }},
+			fault: func(c *cloud) { c.on("GetObject", retainedName, 0, 0, failWith(http.StatusForbidden, "AccessDenied")) }},
 		{name: "history: an earlier version of the record kept it", setup: past("Retain", 9), holder: untimed, proof: ProvedByHistory},
 		{name: "history: RetainExceptOnCreate keeps too", setup: past("RetainExceptOnCreate", 0), holder: untimed, proof: ProvedByHistory},
 		{name: "history: without the policy", setup: past("Delete", 0), holder: untimed},
@@ -112,7 +112,7 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 			requests: []string{"GetObject " + journalKey, "GetObject " + retainedKey}},
 		{name: "history: created after that version", setup: past("Retain", 0), holder: func() Holder { h := queue; h.Created = time.Now().Add(2 * time.Minute); return h }()},
 		{name: "history: versions may not be listed", setup: past("Retain", 0), holder: untimed, unread: "ListObjectVersions", warned: "s3:ListBucketVersions",
-			fault: func(c *cloud) { c.on("ListObjectVersions", "", 0, 0, answer(http.StatusForbidden, "AccessDenied")) }},
+			fault: func(c *cloud) { c.on("ListObjectVersions", "", 0, 0, failWith(http.StatusForbidden, "AccessDenied")) }},
 		{name: "history: the events say that it was kept", objects: events("a", event(ResourceRetained, OpDelete, "Shop", heldURL, created)), holder: queue, proof: ProvedByHistory},
 		{name: "history: the events say so after they made it", objects: events("a", event(ResourceSucceeded, OpCreate, "Shop", heldURL, created), event(ResourceRetained, OpDelete, "Shop", "", created)), holder: queue, proof: ProvedByHistory},
 		{name: "history: made, and not kept", objects: events("a", event(ResourceSucceeded, OpCreate, "Shop", heldURL, created)), holder: queue},
@@ -127,7 +127,7 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 		{name: "no proof: all evidence is read", holder: queue, requests: history},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			c, warned := newCloud(t), new(notes)
+			c, warned := newCloud(t), new(warningLog)
 			k := open(t, c.overHTTP(t), func(o *Options) { o.Warn = warned.add }).Stack("Shop", "eu-west-1")
 			if tt.setup != nil {
 				tt.setup(t, c, k)
@@ -162,7 +162,7 @@ func TestAdoptingAResourceRequiresProofOfOwnership(t *testing.T) {
 	}
 }
 
-func TestParentHistoryProvesNestedOwnership(t *testing.T) {
+func TestParentsRunEventsProveThatANestedStackRetainedAResource(t *testing.T) {
 	c, k := shop(t)
 	child := k.store.Stack("Shop~Child", "eu-west-1")
 	c.PutObject(bucket, shopKey+eventsFolder+"a.jsonl", []byte(
@@ -193,7 +193,7 @@ func TestResourceCreatedByThisRunIsOwned(t *testing.T) {
 }
 
 // The search for retained resources reads the events of only the 20 newest runs.
-func TestHistoryReadsOnlyTheNewestRuns(t *testing.T) {
+func TestSearchForRetainedResourcesReadsOnlyTheNewestTwentyRuns(t *testing.T) {
 	c, k := shop(t)
 	const kept = `{"timestamp":"2026-01-01T00:00:00.000Z","eventType":"RESOURCE_RETAINED","stackName":"Shop","logicalId":"Q","resourceType":"AWS::SQS::Queue","physicalId":"` + heldURL + `"}`
 	h := Holder{LogicalID: "Q", Type: typeQueue, PhysicalID: heldURL}
@@ -210,7 +210,7 @@ func TestHistoryReadsOnlyTheNewestRuns(t *testing.T) {
 	}
 }
 
-func TestEarlierVersionsArePaged(t *testing.T) {
+func TestNoncurrentVersionsAreListedAcrossPages(t *testing.T) {
 	c, k := shop(t)
 	k.Name = "Shöp +%"
 	versioned(t, k.store)
@@ -226,7 +226,7 @@ func TestEarlierVersionsArePaged(t *testing.T) {
 	c.wantRequests(t, "ListObjectVersions", "ListObjectVersions")
 }
 
-func TestOwnershipRefusalMessages(t *testing.T) {
+func TestAlreadyExistsErrorGivesTheLikelyCauseAndAnImportCommand(t *testing.T) {
 	_, k := shop(t)
 	e := k.Evidence(nil, k.OpenLedger(t.Context(), false, nil))
 	h := Holder{LogicalID: "Q", Type: typeQueue, PhysicalID: heldURL}

@@ -72,7 +72,7 @@ func (x *Exports) lookup(ctx context.Context, importer, name string, mend bool) 
 	defer x.mu.Unlock()
 	if x.loaded == nil {
 		if x.loaded, err = x.load(ctx); err != nil {
-			return e, false, x.doing("look up export "+name, err)
+			return e, false, x.wrapError("look up export "+name, err)
 		}
 	}
 	if e, found = export(x.loaded.entries, name); found && e.ProducerStack != importer && !x.staleStacks[e.ProducerStack] {
@@ -80,7 +80,7 @@ func (x *Exports) lookup(ctx context.Context, importer, name string, mend bool) 
 	}
 	all, err := x.scan(ctx)
 	if err != nil {
-		return e, false, x.doing("look up export "+name, err)
+		return e, false, x.wrapError("look up export "+name, err)
 	}
 	e, found = export(without(all, importer), name)
 	if found && mend && !x.staleStacks[e.ProducerStack] {
@@ -93,7 +93,7 @@ func (x *Exports) lookup(ctx context.Context, importer, name string, mend bool) 
 func (x *Exports) Of(ctx context.Context, stack string) (*value.Object, error) {
 	index, err := x.load(ctx)
 	if err != nil {
-		return nil, x.doing("read the exports of stack "+stack, err)
+		return nil, x.wrapError("read the exports of stack "+stack, err)
 	}
 	all := &value.Object{}
 	for name := range index.entries.All() {
@@ -112,7 +112,7 @@ func (x *Exports) Others(ctx context.Context, stack string, names []string) (map
 	if x.loaded == nil {
 		var err error
 		if x.loaded, err = x.load(ctx); err != nil {
-			return nil, x.doing("check for duplicate export names", err)
+			return nil, x.wrapError("check for duplicate export names", err)
 		}
 	}
 	others := map[string]string{}
@@ -135,7 +135,7 @@ func (x *Exports) Prepare(ctx context.Context) {
 	}
 }
 
-func (x *Exports) doing(what string, err error) error {
+func (x *Exports) wrapError(what string, err error) error {
 	return fmt.Errorf("%s in %s: %w", what, x.region, err)
 }
 
@@ -160,7 +160,7 @@ func (x *Exports) Update(ctx context.Context, stack string, r *Record) error {
 	}
 	err := x.change(ctx, known, nil, want.Len() > 0, func(entries *value.Object) bool { return replace(entries, stack, x.region, want) })
 	if x.staleStacks[stack] = err != nil; err != nil {
-		return fmt.Errorf("%w; other runs may import outdated values until the stack is deployed or destroyed again", x.doing("update the exports of stack "+stack, err))
+		return fmt.Errorf("%w; other runs may import outdated values until the stack is deployed or destroyed again", x.wrapError("update the exports of stack "+stack, err))
 	}
 	return nil
 }
@@ -174,7 +174,7 @@ func (x *Exports) patch(ctx context.Context, scanned *value.Object, name string,
 		return changed
 	})
 	if err != nil {
-		x.store.warn(x.doing("add export "+name+" to the index", err).Error())
+		x.store.warn(x.wrapError("add export "+name+" to the index", err).Error())
 	}
 }
 
@@ -266,7 +266,7 @@ func parseExports(key string, body []byte) (*value.Object, error) {
 }
 
 func (x *Exports) save(ctx context.Context, i *exportIndex) (ETag, error) {
-	w := over(i.read)
+	w := newWriter(i.read)
 	w.o.Set("indexVersion", value.Int(exportsVersion))
 	w.o.Set("region", x.region)
 	w.o.Set("exports", i.entries)

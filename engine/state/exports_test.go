@@ -67,7 +67,7 @@ func TestReadsExportsIndexWrittenByCdkd(t *testing.T) {
 	}
 }
 
-func TestExportsLookup(t *testing.T) {
+func TestExportLookupFallsBackToStateFilesAndRepairsTheIndex(t *testing.T) {
 	const index = `{"indexVersion":1,"region":"eu-west-1","exports":{
 		"own":{"value":1,"producerStack":"Shop","producerRegion":"eu-west-1"},
 		"net":{"value":2,"producerStack":"Net","producerRegion":"eu-west-1"}},"future":1}`
@@ -88,7 +88,7 @@ func TestExportsLookup(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c := newCloud(t)
-			n := new(notes)
+			n := new(warningLog)
 			x := open(t, c.overHTTP(t), func(o *Options) { o.Warn = n.add }).Exports("eu-west-1")
 			if tt.index != "" {
 				c.PutObject(bucket, exportsKey, []byte(tt.index))
@@ -131,7 +131,7 @@ func TestExportsLookup(t *testing.T) {
 	}
 }
 
-func TestExportsVersionRefused(t *testing.T) {
+func TestExportsIndexWithANewerVersionIsRejected(t *testing.T) {
 	c := newCloud(t)
 	x := open(t, c.overHTTP(t)).Exports("eu-west-1")
 	c.PutObject(bucket, exportsKey, []byte(`{"indexVersion":2,"exports":{}}`))
@@ -145,7 +145,7 @@ func TestExportsVersionRefused(t *testing.T) {
 	}
 }
 
-func TestExportsUpdate(t *testing.T) {
+func TestUpdatingTheExportsIndexReplacesOnlyThatStacksExports(t *testing.T) {
 	c := newCloud(t)
 	x := open(t, c.overHTTP(t)).Exports("eu-west-1")
 	do := func(stack string, r *Record) {
@@ -197,7 +197,7 @@ func TestPrefetchedExportsIndexIsReused(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				if name != "when there was none yet" {
 					c.PutObject(bucket, exportsKey, []byte(`{"indexVersion":1,"exports":{"A":{"value":"0","producerStack":"Shop","producerRegion":"eu-west-1"}}}`))
 				}
@@ -222,7 +222,7 @@ func TestPrefetchedExportsIndexIsReused(t *testing.T) {
 	}
 }
 
-func TestExportsContention(t *testing.T) {
+func TestConflictingWriteToTheExportsIndexIsRetried(t *testing.T) {
 	theirs := func(c *cloud) func() {
 		return func() {
 			c.PutObject(bucket, exportsKey, []byte(`{"indexVersion":1,"exports":{"net":{"value":1,"producerStack":"Net","producerRegion":"eu-west-1"}}}`))
@@ -230,8 +230,8 @@ func TestExportsContention(t *testing.T) {
 	}
 	t.Run("another writer's entries survive", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
-			c.on("PutObject", "exports.json", 0, 1, first(theirs(c)))
+			c, k := inProcessShop(t)
+			c.on("PutObject", "exports.json", 0, 1, beforeRequest(theirs(c)))
 			if err := k.store.Exports("eu-west-1").Update(t.Context(), "Shop", outputs("A", "1")); err != nil {
 				t.Fatal(err)
 			}
@@ -242,9 +242,9 @@ func TestExportsContention(t *testing.T) {
 	})
 	t.Run("five attempts, then an error", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			theirs(c)()
-			c.on("PutObject", "exports.json", 0, 0, answer(http.StatusPreconditionFailed, "PreconditionFailed"))
+			c.on("PutObject", "exports.json", 0, 0, failWith(http.StatusPreconditionFailed, "PreconditionFailed"))
 			err := k.store.Exports("eu-west-1").Update(t.Context(), "Shop", outputs("A", "1"))
 			as[*ConflictError](t, err)
 			puts := 0
@@ -260,8 +260,8 @@ func TestExportsContention(t *testing.T) {
 	})
 	t.Run("its own write is recognised", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
-			c.on("PutObject", "exports.json", 0, 1, lose)
+			c, k := inProcessShop(t)
+			c.on("PutObject", "exports.json", 0, 1, loseResponse)
 			if err := k.store.Exports("eu-west-1").Update(t.Context(), "Shop", outputs("A", "1")); err != nil {
 				t.Fatal(err)
 			}

@@ -158,7 +158,7 @@ var fuzzed = []fuzzedObject{
 }
 
 // FuzzObjects covers every kind of bucket object that package stateshape has a schema for.
-func TestEveryObjectIsFuzzed(t *testing.T) {
+func TestEveryKindOfBucketObjectIsFuzzed(t *testing.T) {
 	for _, key := range stateshape.Keys() {
 		if !slices.ContainsFunc(fuzzed, func(o fuzzedObject) bool { return key.MatchString(o.key) }) {
 			t.Errorf("%s is not fuzzed", key)

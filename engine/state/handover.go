@@ -68,7 +68,7 @@ func (h *Handover) Ident() string {
 }
 
 func (h *Handover) marshal(k *Stack) ([]byte, error) {
-	w := over(h.read)
+	w := newWriter(h.read)
 	w.put("handoverVersion", value.Int(handoverVersion), true)
 	w.text("stackName", k.Name)
 	w.text("region", k.Region)

@@ -75,8 +75,8 @@ func (c *cloud) on(op, suffix string, skip, times int, do func(http.ResponseWrit
 	c.faults = append(c.faults, &fault{op, suffix, skip, times, do})
 }
 
-// answer fails a request without an effect.
-func answer(status int, code string) func(http.ResponseWriter, *http.Request, http.Handler) {
+// failWith fails a request without an effect.
+func failWith(status int, code string) func(http.ResponseWriter, *http.Request, http.Handler) {
 	return func(w http.ResponseWriter, r *http.Request, _ http.Handler) {
 		io.Copy(io.Discard, r.Body)
 		w.WriteHeader(status)
@@ -86,26 +86,26 @@ func answer(status int, code string) func(http.ResponseWriter, *http.Request, ht
 	}
 }
 
-// lose applies a request and drops the response.
-func lose(_ http.ResponseWriter, r *http.Request, next http.Handler) {
+// loseResponse applies a request and drops the response.
+func loseResponse(_ http.ResponseWriter, r *http.Request, next http.Handler) {
 	next.ServeHTTP(httptest.NewRecorder(), r)
 	panic(http.ErrAbortHandler)
 }
 
-// drop breaks the connection before a request has an effect.
-func drop(http.ResponseWriter, *http.Request, http.Handler) { panic(http.ErrAbortHandler) }
+// dropConnection breaks the connection before a request has an effect.
+func dropConnection(http.ResponseWriter, *http.Request, http.Handler) { panic(http.ErrAbortHandler) }
 
 // withoutConditions emulates an endpoint without conditional writes.
 func withoutConditions(w http.ResponseWriter, r *http.Request, next http.Handler) {
 	if r.Header.Get("If-Match")+r.Header.Get("If-None-Match") != "" {
-		answer(http.StatusNotImplemented, "NotImplemented")(w, r, next)
+		failWith(http.StatusNotImplemented, "NotImplemented")(w, r, next)
 		return
 	}
 	next.ServeHTTP(w, r)
 }
 
-// first calls f before the request is applied.
-func first(f func()) func(http.ResponseWriter, *http.Request, http.Handler) {
+// beforeRequest calls f before the request is applied.
+func beforeRequest(f func()) func(http.ResponseWriter, *http.Request, http.Handler) {
 	return func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		f()
 		next.ServeHTTP(w, r)
@@ -252,8 +252,8 @@ func shop(t *testing.T) (*cloud, *Stack) {
 	return c, open(t, c.overHTTP(t)).Stack("Shop", "eu-west-1")
 }
 
-// bubbleShop is like shop, for tests in virtual time.
-func bubbleShop(t *testing.T, edit ...func(*Options)) (*cloud, *Stack) {
+// inProcessShop is like shop, for tests in virtual time.
+func inProcessShop(t *testing.T, edit ...func(*Options)) (*cloud, *Stack) {
 	c := newCloud(t)
 	return c, open(t, c.inProcess(), edit...).Stack("Shop", "eu-west-1")
 }
@@ -282,19 +282,19 @@ func (c *cloud) has(key string) bool {
 	return ok
 }
 
-// notes collects warnings.
-type notes struct {
+// warningLog collects warnings.
+type warningLog struct {
 	mu   sync.Mutex
 	text []string
 }
 
-func (n *notes) add(text string) {
+func (n *warningLog) add(text string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.text = append(n.text, text)
 }
 
-func (n *notes) all() []string {
+func (n *warningLog) all() []string {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return append([]string(nil), n.text...)

@@ -25,7 +25,7 @@ type history struct {
 	unread []error
 }
 
-func (p *history) licenses(h Holder) bool { return (&Retained{Resources: p.kept}).licenses(h) }
+func (p *history) showsRetained(h Holder) bool { return (&Retained{Resources: p.kept}).contains(h) }
 
 func (k *Stack) readHistory(ctx context.Context) *history {
 	p := &history{}
@@ -64,7 +64,7 @@ func (k *Stack) keptByVersions(ctx context.Context) ([]Kept, error) {
 			if body, err = readAll(out.Body); err == nil {
 				// Skip a malformed version: it cannot prove that the stack owned a resource.
 				if r, err := ParseRecord(key, body); err == nil {
-					records[i], kept[i] = r, r.keeps(aws.ToTime(v.LastModified))
+					records[i], kept[i] = r, r.resourcesWithRetainPolicy(aws.ToTime(v.LastModified))
 				}
 				return
 			}
@@ -79,8 +79,8 @@ func (k *Stack) keptByVersions(ctx context.Context) ([]Kept, error) {
 	return slices.DeleteFunc(slices.Concat(kept...), moved), errors.Join(errs...)
 }
 
-// keeps returns the resources that have a retain policy.
-func (r *Record) keeps(at time.Time) (kept []Kept) {
+// resourcesWithRetainPolicy returns the resources that have a retain policy.
+func (r *Record) resourcesWithRetainPolicy(at time.Time) (kept []Kept) {
 	for _, id := range r.LogicalIDs() {
 		row := r.Row(id)
 		if row.PhysicalID != "" && (row.DeletionPolicy == "Retain" || row.DeletionPolicy == "RetainExceptOnCreate") {
@@ -162,7 +162,7 @@ func (k *Stack) keptByEvents(ctx context.Context) (kept []Kept, err error) {
 // stack's state file, rollback journal, pending operations and create-token ledger.
 func (k *Stack) EarlierVersions(ctx context.Context, wanted func(body []byte) bool) (n int, err error) {
 	var errs []error
-	for _, name := range withProperties {
+	for _, name := range objectsWithProperties {
 		found, err := k.earlierVersions(ctx, k.key(name), wanted)
 		n += found
 		errs = append(errs, err)

@@ -12,7 +12,7 @@ import (
 // nil.
 func (r *Resource) Is(o *Resource) bool {
 	return r != nil && o != nil && r.ResourceType == o.ResourceType &&
-		SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Sent(), o.Sent()) == "" && !r.otherRule(o)
+		SameResource(r.ResourceType, r.PhysicalID, o.PhysicalID) && Apart(r.ResourceType, r.Sent(), o.Sent()) == "" && !r.isDifferentIngressRule(o)
 }
 
 // Sent returns the resource's properties or, if an unfinished create has stored none yet, the
@@ -24,10 +24,10 @@ func (r *Resource) Sent() *value.Object {
 	return r.Properties
 }
 
-// otherRule reports whether r and o are security group ingress rules with different EC2 rule IDs.
+// isDifferentIngressRule reports whether r and o are security group ingress rules with different EC2 rule IDs.
 // It applies only if r has masked NoEcho values, because two rules that differ only in a masked
 // source look the same in state.
-func (r *Resource) otherRule(o *Resource) bool {
+func (r *Resource) isDifferentIngressRule(o *Resource) bool {
 	a, b := r.Attributes.String("Id"), o.Attributes.String("Id")
 	return r.ResourceType == "AWS::EC2::SecurityGroupIngress" && len(r.NoEchoLeaves) > 0 && a != "" && b != "" && a != b
 }

@@ -56,7 +56,7 @@ func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, still ET
 	for _, id := range record.LogicalIDs() {
 		row := record.Row(id)
 		custom := strings.HasPrefix(row.ResourceType, "Custom::") || row.ResourceType == "AWS::CloudFormation::CustomResource"
-		if row.DeletionPolicy == "Retain" || custom || open.deletes(id) {
+		if row.DeletionPolicy == "Retain" || custom || open.hasDelete(id) {
 			continue
 		}
 		deletes = append(deletes, OpenOperation{
@@ -85,8 +85,8 @@ func (k *Stack) addPendingDeletes(ctx context.Context, lock LockRecord, still ET
 	})
 }
 
-// deletes reports whether the resource has a valid pending delete.
-func (p *Pending) deletes(logicalID string) bool {
+// hasDelete reports whether the resource has a valid pending delete.
+func (p *Pending) hasDelete(logicalID string) bool {
 	return slices.ContainsFunc(p.Operations, func(op OpenOperation) bool {
 		return op.LogicalID == logicalID && op.ChangeType == OpDelete && op.Malformed == "" && !op.Void
 	})

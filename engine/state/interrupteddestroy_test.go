@@ -83,16 +83,16 @@ func TestUnlockRecordsDeletesOfAnInterruptedDestroy(t *testing.T) {
 
 // A run that takes over an interrupted destroy's lock records which resources may have been
 // deleted, even if it then fails to write its own lock.
-func TestFailedTakeoverKeepsPendingDeletes(t *testing.T) {
+func TestInterruptedDestroyIsRecordedEvenIfLockTakeoverFails(t *testing.T) {
 	cloud, k := shop(t)
 	cloud.PutObject(bucket, lockKey, []byte(`{"owner":"dead","operation":"destroy","timestamp":4,"expiresAt":5}`))
 	cloud.PutObject(bucket, recordKey, []byte(`{"version":9,"stackName":"Shop","region":"eu-west-1","resources":{
 		"Topic":{"physicalId":"t","resourceType":"AWS::SNS::Topic","properties":{}}},"outputs":{},"lastModified":7}`))
-	cloud.on("PutObject", lockName, 1, 0, answer(403, "AccessDenied"))
+	cloud.on("PutObject", lockName, 1, 0, failWith(403, "AccessDenied"))
 	if _, err := k.Lock(t.Context(), LockOptions{Owner: "me", FailFast: true}); err == nil {
 		t.Fatal("want Lock to fail")
 	}
-	if found, err := k.ReadPending(t.Context()); err != nil || found == nil || !found.deletes("Topic") {
+	if found, err := k.ReadPending(t.Context()); err != nil || found == nil || !found.hasDelete("Topic") {
 		t.Errorf("got %+v, %v; want a pending delete of Topic", found, err)
 	}
 }

@@ -221,7 +221,7 @@ func (k *Stack) WriteJournal(ctx context.Context, j *Journal) error {
 	j.StackName, j.Region = k.Name, k.Region
 	body, err := j.Marshal()
 	if err != nil {
-		return k.journaling("write", err)
+		return k.wrapJournalError("write", err)
 	}
 	for tries := 0; ; tries++ {
 		_, err := k.store.put(ctx, k.key(journalName), body, typeJSON, always)
@@ -229,7 +229,7 @@ func (k *Stack) WriteJournal(ctx context.Context, j *Journal) error {
 			return nil
 		}
 		if tries == 2 || !isTransient(err) || pause(ctx, 500*time.Millisecond) != nil {
-			return k.journaling("write", err)
+			return k.wrapJournalError("write", err)
 		}
 	}
 }
@@ -241,9 +241,9 @@ const maxLockCheckAge = time.Second
 // appended caches the rollback journal that AppendSegment last wrote, and the time at which that
 // call verified the lock.
 type appended struct {
-	journal *Journal
-	lock    *Lock
-	looked  time.Time
+	journal       *Journal
+	lock          *Lock
+	lockCheckedAt time.Time
 }
 
 // AppendSegment writes a run's changes, g, to the rollback journal, replacing any that the run
@@ -254,23 +254,23 @@ type appended struct {
 // AppendSegment therefore verifies the lock while it reads the journal, and returns ErrLost if this
 // run no longer holds it.
 func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
-	if !g.tells() {
+	if !g.hasChanges() {
 		return nil
 	}
 	// A cancelled run writes the journal twice in quick succession and is short of time, so the
 	// second write reuses the journal and lock check of the first.
-	if a := l.stack.appended.Swap(nil); a != nil && a.lock == l && g.Reason == Interrupted && time.Since(a.looked) <= maxLockCheckAge {
+	if a := l.stack.appended.Swap(nil); a != nil && a.lock == l && g.Reason == Interrupted && time.Since(a.lockCheckedAt) <= maxLockCheckAge {
 		a.journal.Put(g)
 		return l.stack.WriteJournal(ctx, a.journal)
 	}
 	var wg routine.Group
 	var lost error
-	a := &appended{lock: l, looked: time.Now()}
+	a := &appended{lock: l, lockCheckedAt: time.Now()}
 	wg.Go(func() { lost = l.Verify(ctx) })
 	err := l.stack.changeJournal(ctx, func(j *Journal) bool {
 		j.Put(g)
 		a.journal = j
-		if wg.Wait(); lost == nil && time.Since(a.looked) > maxLockCheckAge {
+		if wg.Wait(); lost == nil && time.Since(a.lockCheckedAt) > maxLockCheckAge {
 			lost = l.Verify(ctx)
 		}
 		return lost == nil
@@ -282,7 +282,7 @@ func (l *Lock) AppendSegment(ctx context.Context, g *Segment) error {
 	return err
 }
 
-func (g *Segment) tells() bool {
+func (g *Segment) hasChanges() bool {
 	return len(g.Operations) > 0 || len(g.Failed) > 0 || g.Reason == PendingParent
 }
 
@@ -310,12 +310,12 @@ func (k *Stack) DeleteJournal(ctx context.Context) error {
 	k.appended.Store(nil)
 	key := k.key(journalName)
 	if err := k.store.remove(ctx, key); err != nil {
-		return k.journaling("delete", err)
+		return k.wrapJournalError("delete", err)
 	}
 	k.store.Purge(ctx, key)
 	return nil
 }
 
-func (k *Stack) journaling(what string, err error) error {
+func (k *Stack) wrapJournalError(what string, err error) error {
 	return fmt.Errorf("%s the rollback journal of stack %s in %s: %w", what, k.Name, k.Region, err)
 }

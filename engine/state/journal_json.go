@@ -102,7 +102,7 @@ func parseOperation(in reader, properties string) *Operation {
 
 // Marshal encodes the journal as JSON.
 func (j *Journal) Marshal() ([]byte, error) {
-	w := over(j.read)
+	w := newWriter(j.read)
 	w.o.Set("journalVersion", value.Int(journalVersion))
 	w.o.Set("stackName", j.StackName)
 	w.o.Set("region", j.Region)
@@ -115,7 +115,7 @@ func (j *Journal) Marshal() ([]byte, error) {
 }
 
 func (g *Segment) object() *value.Object {
-	w := over(g.read)
+	w := newWriter(g.read)
 	w.text("runId", g.RunID)
 	w.o.Set("timestamp", value.Int(g.Timestamp))
 	w.o.Set("reason", string(g.Reason))
@@ -140,7 +140,7 @@ func operations(ops []*Operation, properties string) []any {
 }
 
 func (op *Operation) object(properties string) *value.Object {
-	w := over(op.read)
+	w := newWriter(op.read)
 	w.o.Set("logicalId", op.LogicalID)
 	w.o.Set("changeType", op.ChangeType)
 	w.o.Set("resourceType", op.ResourceType)

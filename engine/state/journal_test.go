@@ -107,7 +107,7 @@ func TestMalformedJournalIsRejected(t *testing.T) {
 		{"no kind of change", op(`"logicalId":"A","resourceType":"T"`), "changeType of operations[1] of segments[1] of the rollback journal is null"},
 		{"a physical id not a string", op(`"logicalId":"A","resourceType":"T","changeType":"CREATE","physicalId":7`), "physicalId of operations[1] of segments[1] of the rollback journal is a number"},
 		{"a previous type not a string", op(`"logicalId":"A","resourceType":"T","changeType":"CREATE","previousResourceType":7`), "previousResourceType of"},
-		{"a previous row not an object", op(`"logicalId":"A","resourceType":"T","changeType":"UPDATE","previousState":"secret"`), "previousState of operations[1] of segments[1] of the rollback journal is a string"},
+		{"a previous state not an object", op(`"logicalId":"A","resourceType":"T","changeType":"UPDATE","previousState":"secret"`), "previousState of operations[1] of segments[1] of the rollback journal is a string"},
 		{"properties not an object", op(`"logicalId":"A","resourceType":"T","changeType":"CREATE","properties":[]`), "properties of operations[1] of segments[1] of the rollback journal is a list"},
 		{"a flag not a boolean", op(`"logicalId":"A","resourceType":"T","changeType":"CREATE","oldResourceRetained":"yes"`), "oldResourceRetained of"},
 		{"attempted properties not an object", journal(`{"failedOperations":[{"logicalId":"A","resourceType":"T","changeType":"CREATE","attemptedProperties":1}]}`), "attemptedProperties of failedOperations[0] of segments[0] of the rollback journal is a number"},
@@ -142,7 +142,7 @@ const (
 	run2 = "20260101T000000000Z-00000002"
 )
 
-func TestJournalLifeCycle(t *testing.T) {
+func TestRollbackJournalKeepsOneEntryPerRunAndIsDeletedWhenEmpty(t *testing.T) {
 	c, k := shop(t)
 	versioned(t, k.store)
 	ctx := t.Context()
@@ -209,8 +209,8 @@ func TestJournalWriteIsRetried(t *testing.T) {
 		ok       bool
 	}{{3 * 2, true}, {3 * 3, false}} {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
-			c.on("PutObject", journalName, 0, tt.failures, answer(http.StatusInternalServerError, "InternalError"))
+			c, k := inProcessShop(t)
+			c.on("PutObject", journalName, 0, tt.failures, failWith(http.StatusInternalServerError, "InternalError"))
 			if err := k.appendSegment(t.Context(), segment(run1, "A")); (err == nil) != tt.ok {
 				t.Errorf("wrong result after %d failures: %v", tt.failures, err)
 			}
@@ -220,9 +220,9 @@ func TestJournalWriteIsRetried(t *testing.T) {
 
 func TestDeniedPurgeOfOldVersionsWarnsOnce(t *testing.T) {
 	c := newCloud(t)
-	n := new(notes)
+	n := new(warningLog)
 	k := open(t, c.overHTTP(t), func(o *Options) { o.Warn = n.add }).Stack("Shop", "eu-west-1")
-	c.on("ListObjectVersions", "", 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+	c.on("ListObjectVersions", "", 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 	for range 2 {
 		if err := k.DeleteJournal(t.Context()); err != nil {
 			t.Fatal(err)
@@ -233,7 +233,7 @@ func TestDeniedPurgeOfOldVersionsWarnsOnce(t *testing.T) {
 	}
 }
 
-func TestPurgeKeepsOtherKeysAndTheLatest(t *testing.T) {
+func TestPurgeKeepsTheCurrentVersionAndOtherObjects(t *testing.T) {
 	c, k := shop(t)
 	versioned(t, k.store)
 	for range 3 {
@@ -276,7 +276,7 @@ func FuzzJournal(f *testing.F) {
 	})
 }
 
-func TestOldRetainedIsInferredForOlderJournals(t *testing.T) {
+func TestOlderJournalsInferRetentionFromUpdateReplacePolicy(t *testing.T) {
 	body := []byte(`{"journalVersion":1,"stackName":"S","region":"r","segments":[{"operations":[{"logicalId":"A","changeType":"UPDATE","resourceType":"T","physicalId":"new",
 		"previousState":{"physicalId":"old","resourceType":"T","properties":{},"updateReplacePolicy":"Retain"}}]}]}`)
 	// The first pass infers OldRetained from UpdateReplacePolicy. The second reads the explicit

@@ -18,15 +18,15 @@ import (
 // Only entries that earlier runs wrote count as evidence that the stack owns an existing resource.
 // Entries that the current run adds do not.
 type Ledger struct {
-	stack    *Stack
-	unusable error
-	before   atomic.Pointer[ledgerDoc] // the creates of earlier runs whose resources are not in state
-	series   *series[*ledgerDoc]
-	recorded atomic.Bool // this run has saved state
-	untagged bool        // new creates get no ownership tag; see Untag
-	// ahead is the ledger as it was before SettleAhead removed the finished creates, or nil. Sent
+	stack       *Stack
+	unusable    error
+	earlierRuns atomic.Pointer[ledgerDoc] // the creates of earlier runs whose resources are not in state
+	writer      *batchWriter[*ledgerDoc]
+	recorded    atomic.Bool // this run has saved state
+	untagged    bool        // new creates get no ownership tag; see Untag
+	// beforeSettle is the ledger as it was before SettleAhead removed the finished creates, or nil. Sent
 	// still finds those creates here.
-	ahead atomic.Pointer[ledgerDoc]
+	beforeSettle atomic.Pointer[ledgerDoc]
 }
 
 // OpenLedger reads the create-token ledger. The caller must hold the lock. Pass [Presence.Ledger]
@@ -36,24 +36,24 @@ type Ledger struct {
 //
 // An unreadable ledger is never overwritten. [Ledger.Intend] then returns the read error, so
 // creates that must be recorded fail.
-func (k *Stack) OpenLedger(ctx context.Context, there bool, r *Record) *Ledger {
+func (k *Stack) OpenLedger(ctx context.Context, exists bool, r *Record) *Ledger {
 	l := &Ledger{stack: k}
 	doc, etag := newLedgerDoc(), Absent
-	if there {
+	if exists {
 		found, e, err := k.readLedger(ctx)
 		switch {
 		case err != nil:
 			l.unusable = err
 		case found != nil:
-			if etag, doc.there = e, true; r != nil || !found.recorded {
+			if etag, doc.exists = e, true; r != nil || !found.recorded {
 				doc = found
 			}
 		}
 	}
-	l.series = newSeries(ctx, k.store, k.key(ledgerName), doc, etag)
+	l.writer = newBatchWriter(ctx, k.store, k.key(ledgerName), doc, etag)
 	before := doc.clone()
 	maps.DeleteFunc(before.sent, func(id string, e Entry) bool { return e.done(r.Row(id)) })
-	l.before.Store(before)
+	l.earlierRuns.Store(before)
 	return l
 }
 
@@ -62,7 +62,7 @@ func (k *Stack) OpenLedger(ctx context.Context, there bool, r *Record) *Ledger {
 func (l *Ledger) Untag() { l.untagged = true }
 
 // End waits for writes in progress, and cancels them if ctx is done first.
-func (l *Ledger) End(ctx context.Context) { l.series.end(ctx) }
+func (l *Ledger) End(ctx context.Context) { l.writer.end(ctx) }
 
 // Remove deletes the ledger. It returns a *ConflictError if another run has taken over the stack
 // and changed the ledger. gone is false if this run never saw a ledger or could not read it.
@@ -70,11 +70,11 @@ func (l *Ledger) Remove(ctx context.Context) (gone bool, err error) {
 	if l.unusable != nil {
 		return false, nil
 	}
-	err = l.series.changeAfter(ctx, 0, func(d *ledgerDoc) bool {
-		d.removed = d.there
-		return d.there
+	err = l.writer.changeAfter(ctx, 0, func(d *ledgerDoc) bool {
+		d.removed = d.exists
+		return d.exists
 	})
-	return l.series.current().removed, l.stack.deleting(err)
+	return l.writer.current().removed, l.stack.wrapDeleteError(err)
 }
 
 // readLedger reads create-tokens.json. It returns nil if there is none.
@@ -103,12 +103,12 @@ func (l *Ledger) Nonce() string {
 	if l.unusable != nil {
 		return ""
 	}
-	return l.series.current().nonce
+	return l.writer.current().nonce
 }
 
 // Open returns, by logical ID, the creates that earlier runs recorded and whose resources are not
 // in state.
-func (l *Ledger) Open() map[string]Entry { return maps.Clone(l.before.Load().sent) }
+func (l *Ledger) Open() map[string]Entry { return maps.Clone(l.earlierRuns.Load().sent) }
 
 // Sent returns the recorded create of a logical ID and its ownership tag, even if the resource is
 // already in state. It returns the zero Entry if no create is recorded.
@@ -116,9 +116,9 @@ func (l *Ledger) Sent(logicalID string) (e Entry, ownerTag string) {
 	if l.unusable != nil {
 		return Entry{}, ""
 	}
-	d := l.series.current()
+	d := l.writer.current()
 	e, ok := d.sent[logicalID]
-	if was := l.ahead.Load(); !ok && was != nil {
+	if was := l.beforeSettle.Load(); !ok && was != nil {
 		e, ok = was.sent[logicalID]
 	}
 	if !ok {
@@ -130,7 +130,7 @@ func (l *Ledger) Sent(logicalID string) (e Entry, ownerTag string) {
 // Abandoned returns the latest time at which the earlier run that left unfinished creates can have
 // been running, or the zero time if that is unknown.
 func (l *Ledger) Abandoned() time.Time {
-	if at := l.before.Load().abandonedAt; at != 0 {
+	if at := l.earlierRuns.Load().abandonedAt; at != 0 {
 		return time.UnixMilli(at)
 	}
 	return time.Time{}
@@ -151,9 +151,9 @@ func (l *Ledger) Intend(ctx context.Context, intents ...Intent) ([]Ticket, error
 	if err == nil && len(intents) > 0 {
 		var gather time.Duration
 		if len(intents) == 1 {
-			gather = gatherWindow
+			gather = batchDelay
 		}
-		err = l.series.changeAfter(ctx, gather, func(d *ledgerDoc) (changed bool) {
+		err = l.writer.changeAfter(ctx, gather, func(d *ledgerDoc) (changed bool) {
 			for i, intent := range intents {
 				changed = d.enter(intent, l.untagged) || changed
 				e := d.sent[intent.LogicalID]
@@ -162,7 +162,7 @@ func (l *Ledger) Intend(ctx context.Context, intents ...Intent) ([]Ticket, error
 					tickets[i].OwnerTag = e.OwnerTag(d.nonce, intent.LogicalID)
 				}
 			}
-			d.there = d.there || changed
+			d.exists = d.exists || changed
 			d.recorded = d.recorded || l.recorded.Load()
 			return changed
 		})
@@ -206,7 +206,7 @@ func (d *ledgerDoc) enter(i Intent, bare bool) (changed bool) {
 			e.Token = untagged + e.Token[len(untagged):]
 		}
 	}
-	d.sent[i.LogicalID], d.fresh[i.LogicalID] = e, true
+	d.sent[i.LogicalID], d.addedByThisRun[i.LogicalID] = e, true
 	return true
 }
 
@@ -220,7 +220,7 @@ func (l *Ledger) Sending(logicalID, properties string, vacant bool) {
 		return
 	}
 	at := time.Now().UnixMilli()
-	l.series.ask(0, func(d *ledgerDoc) bool {
+	l.writer.queueEdit(0, func(d *ledgerDoc) bool {
 		e, ok := d.sent[logicalID]
 		if ok {
 			e.Properties, e.planned, e.FirstSentAt, e.FailedAt = properties, "", at, 0
@@ -235,7 +235,7 @@ func (l *Ledger) Sending(logicalID, properties string, vacant bool) {
 
 // Entries returns all entries, including those whose resource is already in state.
 func (l *Ledger) Entries() (map[string]Entry, error) {
-	return maps.Clone(l.series.current().sent), l.unusable
+	return maps.Clone(l.writer.current().sent), l.unusable
 }
 
 // Renote replaces or clears the stored properties of the given entries.
@@ -256,10 +256,10 @@ func (l *Ledger) Renote(ctx context.Context, properties map[string]string) error
 func (l *Ledger) SetAside(ctx context.Context, logicalIDs ...string) error {
 	err := l.amend(ctx, func(d *ledgerDoc) bool { return d.setAside(logicalIDs) })
 	for stored := err != nil; !stored; {
-		was := l.before.Load()
+		was := l.earlierRuns.Load()
 		before := was.clone()
 		before.setAside(logicalIDs)
-		stored = l.before.CompareAndSwap(was, before)
+		stored = l.earlierRuns.CompareAndSwap(was, before)
 	}
 	return err
 }
@@ -274,7 +274,7 @@ func (d *ledgerDoc) setAside(logicalIDs []string) (changed bool) {
 				// different ownership tag.
 				d.sent[id+"@"+shortHash(fmt.Sprint(other.Token, " ", other.FirstSentAt))] = other
 			}
-			d.sent[Aside(id, e)], d.fresh[Aside(id, e)] = e, d.fresh[id]
+			d.sent[Aside(id, e)], d.addedByThisRun[Aside(id, e)] = e, d.addedByThisRun[id]
 			changed = true
 		}
 	}
@@ -288,8 +288,8 @@ func (l *Ledger) Recorded() {
 	if l.recorded.Swap(true) || l.unusable != nil {
 		return
 	}
-	l.series.ask(gatherWindow, func(d *ledgerDoc) bool {
-		changed := d.there && !d.recorded
+	l.writer.queueEdit(batchDelay, func(d *ledgerDoc) bool {
+		changed := d.exists && !d.recorded
 		d.recorded = true
 		return changed
 	})
@@ -298,12 +298,12 @@ func (l *Ledger) Recorded() {
 // Begin writes an empty ledger if there is none. Call it before storing [Ledger.Nonce] in another
 // object, such as pending.json.
 func (l *Ledger) Begin(ctx context.Context) error {
-	if l.unusable == nil && l.series.current().there {
+	if l.unusable == nil && l.writer.current().exists {
 		return nil
 	}
 	return l.amend(ctx, func(d *ledgerDoc) bool {
-		changed := !d.there
-		d.there, d.recorded = true, d.recorded || l.recorded.Load()
+		changed := !d.exists
+		d.exists, d.recorded = true, d.recorded || l.recorded.Load()
 		return changed
 	})
 }
@@ -323,7 +323,7 @@ func (l *Ledger) Renew(ctx context.Context, logicalIDs ...string) error {
 		if !slices.ContainsFunc(slices.Collect(maps.Values(d.sent)), Entry.ByName) {
 			d.nonce = newLedgerDoc().nonce
 		}
-		return d.there
+		return d.exists
 	})
 }
 
@@ -340,7 +340,7 @@ func (d *ledgerDoc) drop(logicalIDs []string) (changed bool) {
 func (l *Ledger) amend(ctx context.Context, edit func(*ledgerDoc) bool) error {
 	err := l.unusable
 	if err == nil {
-		err = l.series.change(ctx, edit)
+		err = l.writer.change(ctx, edit)
 	}
 	if err != nil {
 		return fmt.Errorf("update the create-token ledger of stack %s in %s: %w", l.stack.Name, l.stack.Region, err)

@@ -192,24 +192,24 @@ func (e Entry) done(row *Resource) bool {
 	return true
 }
 
-// licenses reports whether the entry's create can have made an existing resource of the same name.
+// matchesCreationTime reports whether the entry's create can have made an existing resource of the same name.
 // The resource must have been created after the request was recorded, and before the request failed
 // or its run ended (abandonedAt).
 //
 // created is zero if the service does not report it or access is denied. The result is then true
 // only if neither end time is recorded, because they cannot be checked.
-func (e Entry) licenses(created time.Time, abandonedAt int64) bool {
+func (e Entry) matchesCreationTime(created time.Time, abandonedAt int64) bool {
 	bounded := abandonedAt > 0 && e.FirstSentAt <= abandonedAt
 	if created.IsZero() {
 		return e.FailedAt == 0 && !bounded
 	}
 	return !created.Before(time.UnixMilli(e.FirstSentAt).Add(-Skew)) &&
-		(e.FailedAt == 0 || within(created, e.FailedAt)) &&
-		(!bounded || within(created, abandonedAt))
+		(e.FailedAt == 0 || createdNoLaterThan(created, e.FailedAt)) &&
+		(!bounded || createdNoLaterThan(created, abandonedAt))
 }
 
-// within reports whether created is no later than ms, allowing for clock skew.
-func within(created time.Time, ms int64) bool {
+// createdNoLaterThan reports whether created is no later than ms, allowing for clock skew.
+func createdNoLaterThan(created time.Time, ms int64) bool {
 	return !created.After(time.UnixMilli(ms).Add(Skew))
 }
 

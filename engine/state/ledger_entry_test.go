@@ -22,7 +22,7 @@ const (
 	typeTargetGroup  = "AWS::ElasticLoadBalancingV2::TargetGroup"
 )
 
-func TestEntryProvesOwnershipWithinItsTimeBounds(t *testing.T) {
+func TestResourceIsOwnedOnlyIfCreatedWhileItsRequestWasInProgress(t *testing.T) {
 	const sent = 1_000_000_000
 	after := func(d time.Duration) time.Time { return time.UnixMilli(sent).Add(d) }
 	ms := func(d time.Duration) int64 { return after(d).UnixMilli() }
@@ -55,14 +55,14 @@ func TestEntryProvesOwnershipWithinItsTimeBounds(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			e := Entry{Base: adoptBase + typeTopic, Token: "n", FirstSentAt: sent, FailedAt: tt.failed}
-			if got := e.licenses(tt.created, tt.abandoned); got != tt.want {
-				t.Errorf("licenses %v, want %v", got, tt.want)
+			if got := e.matchesCreationTime(tt.created, tt.abandoned); got != tt.want {
+				t.Errorf("matchesCreationTime %v, want %v", got, tt.want)
 			}
 		})
 	}
 }
 
-func TestSameResource(t *testing.T) {
+func TestDifferentFormsOfAPhysicalIDNameTheSameResource(t *testing.T) {
 	const lb = "arn:aws:elasticloadbalancing:eu-west-1:1:loadbalancer/app/shop/50dc6c49"
 	for _, tt := range []struct {
 		typ, a, b string
@@ -101,13 +101,13 @@ func TestCreateIsDoneOnceItsResourceIsInState(t *testing.T) {
 		row         *Resource
 		want        bool
 	}{
-		{"no row", createBase + key, "t", nil, false},
-		{"a row of the type", createBase + key, "t", row(key, "k"), true},
-		{"a row of another type", createBase + key, "t", row(typeQueue, "k"), false},
-		{"the row is still the old copy", replaced, "t", row(key, "old"), false},
-		{"the row is the new copy", replaced, "t", row(key, "new"), true},
-		{"the row has the name", adoptBase + typeQueue, "q", row(typeQueue, "https://sqs.eu-west-1.amazonaws.com/1/q"), true},
-		{"the row has another name", adoptBase + typeQueue, "q.fifo", row(typeQueue, "https://sqs.eu-west-1.amazonaws.com/1/q"), false},
+		{"not in state", createBase + key, "t", nil, false},
+		{"a state entry of the type", createBase + key, "t", row(key, "k"), true},
+		{"a state entry of another type", createBase + key, "t", row(typeQueue, "k"), false},
+		{"state still has the replaced resource", replaced, "t", row(key, "old"), false},
+		{"state has the replacement", replaced, "t", row(key, "new"), true},
+		{"the resource in state has the name", adoptBase + typeQueue, "q", row(typeQueue, "https://sqs.eu-west-1.amazonaws.com/1/q"), true},
+		{"the resource in state has another name", adoptBase + typeQueue, "q.fifo", row(typeQueue, "https://sqs.eu-west-1.amazonaws.com/1/q"), false},
 		{"a rule on a bus", adoptBase + typeRule, "r", row(typeRule, "bus|r"), true},
 		{"a rule's ARN", adoptBase + typeRule, "r", row(typeRule, "arn:aws:events:eu-west-1:1:rule/bus/r"), true},
 		{"a topic", adoptBase + typeTopic, "t", row(typeTopic, "arn:aws:sns:eu-west-1:1:t"), true},
@@ -123,7 +123,7 @@ func TestCreateIsDoneOnceItsResourceIsInState(t *testing.T) {
 	}
 }
 
-func TestOwnerTag(t *testing.T) {
+func TestOwnershipTagIsUniqueToEachCreate(t *testing.T) {
 	e := Entry{Base: adoptBase + typeTopic, Token: "shop-topic", FirstSentAt: 5}
 	const want = "4feca31a65c4b566af6b555b4aa14787" // printf 'Topic\0shop-topic\0005' | openssl dgst -sha256 -hmac nonce
 	if got := e.OwnerTag("nonce", "Topic"); got != want {
@@ -148,7 +148,7 @@ func TestOwnerTag(t *testing.T) {
 
 // The idempotency token shows whether a create was sent with an ownership tag. A later run resends
 // the create the same way, whether or not that run has tagging enabled.
-func TestCreateWithoutOwnershipTagIsMarkedInItsToken(t *testing.T) {
+func TestIdempotencyTokenShowsWhetherACreateHadAnOwnershipTag(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
 	l.Untag()

@@ -71,19 +71,19 @@ type ledgerDoc struct {
 
 	// These fields are not stored in S3. They say whether the object exists, whether to delete it,
 	// and which entries this run added.
-	there, removed bool
-	fresh          map[string]bool
+	exists, removed bool
+	addedByThisRun  map[string]bool
 }
 
 func newLedgerDoc() *ledgerDoc {
-	return &ledgerDoc{nonce: uuid.NewString(), sent: map[string]Entry{}, fresh: map[string]bool{}}
+	return &ledgerDoc{nonce: uuid.NewString(), sent: map[string]Entry{}, addedByThisRun: map[string]bool{}}
 }
 
 func (d *ledgerDoc) empty() bool { return d.removed }
 
 func (d *ledgerDoc) clone() *ledgerDoc {
 	c := *d
-	c.sent, c.fresh = maps.Clone(d.sent), maps.Clone(d.fresh)
+	c.sent, c.addedByThisRun = maps.Clone(d.sent), maps.Clone(d.addedByThisRun)
 	return &c
 }
 
@@ -101,7 +101,7 @@ func parseLedger(key string, b []byte) (*ledgerDoc, error) {
 	var problems []string
 	in := reader{o, "the create-token ledger", &problems}
 	d := newLedgerDoc()
-	d.nonce, d.recorded, d.read, d.there = in.text("nonce"), o.Value("stateRecorded") == true, o, true
+	d.nonce, d.recorded, d.read, d.exists = in.text("nonce"), o.Value("stateRecorded") == true, o, true
 	if d.nonce == "" && len(problems) == 0 {
 		in.bad("nonce", "a non-empty string")
 	}
@@ -164,7 +164,7 @@ func parseEntry(v any) (Entry, bool) {
 const longestEmptyLedger = 200
 
 func (d *ledgerDoc) marshal() ([]byte, error) {
-	w := over(d.read)
+	w := newWriter(d.read)
 	w.o.Set("ledgerVersion", value.Int(ledgerVersion))
 	w.o.Set("nonce", d.nonce)
 	sent := &value.Object{}
@@ -193,7 +193,7 @@ func (d *ledgerDoc) marshal() ([]byte, error) {
 }
 
 func (e Entry) object() *value.Object {
-	w := over(e.read)
+	w := newWriter(e.read)
 	w.o.Set("base", e.Base)
 	w.o.Set("token", e.Token)
 	w.o.Set("firstSentAt", value.Int(e.FirstSentAt))

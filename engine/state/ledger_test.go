@@ -51,7 +51,7 @@ func recordOf(rows ...string) *Record {
 
 func TestCreateTokenFileFormat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		l := k.OpenLedger(t.Context(), false, nil)
 		tickets := intend(t, l, queueIntent("Q"), Intent{LogicalID: "K", Type: "AWS::KMS::Key"},
 			Intent{LogicalID: "R", Type: "AWS::KMS::Key", Replaces: "old"})
@@ -91,7 +91,7 @@ func TestCreateTokenFileFormat(t *testing.T) {
 	})
 }
 
-func TestLedgerPreservesUnknownMembers(t *testing.T) {
+func TestCreateTokenFilePreservesUnknownJSONMembers(t *testing.T) {
 	const body = `{"ledgerVersion":1,"nonce":"n","future":[1],"abandonedAt":7,"stateRecorded":true,
 "sent":{"A":{"base":"efs-token","token":"t","firstSentAt":5,"failedAt":6,"future":{}}}}`
 	d, err := parseLedger("k", []byte(body))
@@ -109,7 +109,7 @@ func TestLedgerPreservesUnknownMembers(t *testing.T) {
 	}
 }
 
-func TestMalformedLedgerIsRejected(t *testing.T) {
+func TestMalformedCreateTokenFileIsRejected(t *testing.T) {
 	for _, tt := range []struct{ name, body, problem string }{
 		{"not JSON", `{`, "not JSON"},
 		{"not an object", `[]`, "must be an object"},
@@ -139,7 +139,7 @@ func TestMalformedLedgerIsRejected(t *testing.T) {
 	}
 	t.Run("denied", func(t *testing.T) {
 		c, k := shop(t)
-		c.on("GetObject", ledgerName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c.on("GetObject", ledgerName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		_, err := k.OpenLedger(t.Context(), true, nil).Intend(t.Context(), queueIntent("Q"))
 		as[*AccessError](t, err)
 	})
@@ -156,7 +156,7 @@ func TestMalformedLedgerIsRejected(t *testing.T) {
 func TestConcurrentCreatesAreRecordedInOneWrite(t *testing.T) {
 	t.Run("intents within 5 ms share a write", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			l := k.OpenLedger(t.Context(), false, nil)
 			var wg sync.WaitGroup
 			for i := range 10 {
@@ -167,8 +167,8 @@ func TestConcurrentCreatesAreRecordedInOneWrite(t *testing.T) {
 			}
 			start := time.Now()
 			wg.Wait()
-			if d := time.Since(start); d != gatherWindow {
-				t.Errorf("took %s; want gatherWindow", d)
+			if d := time.Since(start); d != batchDelay {
+				t.Errorf("took %s; want batchDelay", d)
 			}
 			c.wantRequests(t, "PutObject "+ledgerKey)
 			if n := len(c.ledger(t).sent); n != 10 {
@@ -178,8 +178,8 @@ func TestConcurrentCreatesAreRecordedInOneWrite(t *testing.T) {
 	})
 	t.Run("intents during a write share the next one", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
-			c.on("PutObject", ledgerName, 0, 0, first(func() { time.Sleep(100 * time.Millisecond) }))
+			c, k := inProcessShop(t)
+			c.on("PutObject", ledgerName, 0, 0, beforeRequest(func() { time.Sleep(100 * time.Millisecond) }))
 			l := k.OpenLedger(t.Context(), false, nil)
 			var wg sync.WaitGroup
 			longest := time.Duration(0)
@@ -203,7 +203,7 @@ func TestConcurrentCreatesAreRecordedInOneWrite(t *testing.T) {
 	})
 	t.Run("a failed write fails its intents and discards them", func(t *testing.T) {
 		c, k := shop(t)
-		c.on("PutObject", ledgerName, 0, 1, answer(http.StatusForbidden, finalDenial))
+		c.on("PutObject", ledgerName, 0, 1, failWith(http.StatusForbidden, finalDenial))
 		l := k.OpenLedger(t.Context(), false, nil)
 		_, err := l.Intend(t.Context(), queueIntent("A"))
 		as[*AccessError](t, err)
@@ -214,7 +214,7 @@ func TestConcurrentCreatesAreRecordedInOneWrite(t *testing.T) {
 	})
 	t.Run("a write whose answer was lost is recognised", func(t *testing.T) {
 		c, k := shop(t)
-		c.on("PutObject", ledgerName, 0, 1, lose)
+		c.on("PutObject", ledgerName, 0, 1, loseResponse)
 		l := k.OpenLedger(t.Context(), false, nil)
 		intend(t, l, queueIntent("A"))
 		intend(t, l, queueIntent("B"))
@@ -246,10 +246,10 @@ func TestConcurrentCreatesAreRecordedInOneWrite(t *testing.T) {
 	})
 }
 
-func TestOnlyUnconfirmedCreatesStayRecordedAfterARun(t *testing.T) {
+func TestOnlyCreatesWithUnknownOutcomeStayRecordedAfterARun(t *testing.T) {
 	const url = "https://sqs.eu-west-1.amazonaws.com/1/shop-"
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		l := k.OpenLedger(t.Context(), false, nil)
 		intend(t, l, queueIntent("Recorded"), queueIntent("NotSent"), queueIntent("RolledBack"), queueIntent("Failed"), queueIntent("Unnamed"))
 		l.Recorded()
@@ -337,7 +337,7 @@ func TestOnlyUnconfirmedCreatesStayRecordedAfterARun(t *testing.T) {
 		}
 		c.wantRequests(t)
 	})
-	t.Run("sealing keeps open entries and bounds them", func(t *testing.T) {
+	t.Run("a run that stops waiting keeps its unanswered creates and records its end time", func(t *testing.T) {
 		c, k := shop(t)
 		l := k.OpenLedger(t.Context(), false, nil)
 		intend(t, l, queueIntent("A"))
@@ -375,11 +375,11 @@ func TestOnlyUnconfirmedCreatesStayRecordedAfterARun(t *testing.T) {
 			t.Errorf("B is %+v; want a new, failed entry", e)
 		}
 	})
-	t.Run("a settle that fails is repeated once", func(t *testing.T) {
+	t.Run("a failed final write is retried once", func(t *testing.T) {
 		c, k := shop(t)
 		l := k.OpenLedger(t.Context(), false, nil)
 		intend(t, l, queueIntent("A"))
-		c.on("PutObject", ledgerName, 0, 1, answer(http.StatusForbidden, finalDenial))
+		c.on("PutObject", ledgerName, 0, 1, failWith(http.StatusForbidden, finalDenial))
 		if err := l.Settle(t.Context(), Settlement{Fates: map[string]Fate{"A": FateOver}}); err != nil {
 			t.Fatal(err)
 		}
@@ -391,7 +391,7 @@ func TestOnlyUnconfirmedCreatesStayRecordedAfterARun(t *testing.T) {
 		c, k := shop(t)
 		l := k.OpenLedger(t.Context(), false, nil)
 		intend(t, l, queueIntent("A"))
-		c.on("PutObject", ledgerName, 0, 2, answer(http.StatusForbidden, finalDenial))
+		c.on("PutObject", ledgerName, 0, 2, failWith(http.StatusForbidden, finalDenial))
 		err := l.Settle(t.Context(), Settlement{Fates: map[string]Fate{"A": FateOver}})
 		as[*AccessError](t, err)
 		if d := c.ledger(t); len(d.sent) != 1 || d.abandonedAt == 0 || d.sent["A"].FailedAt != 0 {
@@ -403,20 +403,20 @@ func TestOnlyUnconfirmedCreatesStayRecordedAfterARun(t *testing.T) {
 		l := k.OpenLedger(t.Context(), false, nil)
 		intend(t, l, queueIntent("A"))
 		c.requests()
-		c.on("PutObject", ledgerName, 0, 0, answer(http.StatusForbidden, finalDenial))
+		c.on("PutObject", ledgerName, 0, 0, failWith(http.StatusForbidden, finalDenial))
 		err := l.Settle(t.Context(), Settlement{Fates: map[string]Fate{"A": FateOver}})
 		as[*AccessError](t, err)
 		c.wantRequests(t, "PutObject "+ledgerKey, "PutObject "+ledgerKey, "PutObject "+ledgerKey)
 	})
 }
 
-func TestLedgerIsResetWhenStateWasRemoved(t *testing.T) {
+func TestRecordedCreatesAreDiscardedIfStateWasDeleted(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
 	intend(t, l, queueIntent("A"))
 	nonce := l.Nonce()
 	l.Recorded()
-	if err := l.series.idle(t.Context()); err != nil {
+	if err := l.writer.waitIdle(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if !c.ledger(t).recorded {
@@ -436,7 +436,7 @@ func TestLedgerIsResetWhenStateWasRemoved(t *testing.T) {
 	}
 }
 
-func TestLedgerCreatedAfterASaveRecordsIt(t *testing.T) {
+func TestNewCreateTokenFileNotesThatStateWasAlreadySaved(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
 	l.Recorded() // no ledger exists yet
@@ -446,7 +446,7 @@ func TestLedgerCreatedAfterASaveRecordsIt(t *testing.T) {
 	}
 }
 
-func TestLedgerDropAndRenew(t *testing.T) {
+func TestNonceIsRenewedOnlyWhenNoOwnershipTagDependsOnIt(t *testing.T) {
 	c, k := shop(t)
 	l := k.OpenLedger(t.Context(), false, nil)
 	intend(t, l, queueIntent("A"), queueIntent("B"), queueIntent("C"))
@@ -473,7 +473,7 @@ func TestLedgerDropAndRenew(t *testing.T) {
 
 // When a new create needs the logical ID of an unfinished one, SetAside moves the old ledger entry
 // to another key. That entry must still prove that the stack owns the old resource.
-func TestSetAsideEntryStillProvesOwnership(t *testing.T) {
+func TestUnfinishedCreateProvesOwnershipAfterItsLogicalIDIsReused(t *testing.T) {
 	c, k := shop(t)
 	first := k.OpenLedger(t.Context(), false, nil)
 	tag := intend(t, first, queueIntent("A"))[0].OwnerTag
@@ -512,7 +512,7 @@ func TestRemovingAnotherRunsLockRecordsItsEndTime(t *testing.T) {
 	lockTwoWays := func(t *testing.T, k *Stack) []func() {
 		return []func(){
 			func() {
-				l, err := k.Lock(t.Context(), lockOptions(new(notes)))
+				l, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -532,17 +532,17 @@ func TestRemovingAnotherRunsLockRecordsItsEndTime(t *testing.T) {
 		base   string
 		moved  bool
 	}{
-		{"the last renewal and an interval", -time.Hour, adopt, true},
-		{"never earlier than the existing bound", time.Second, adopt, false},
-		{"only for intents by name", -time.Hour, createBase + typeQueue, false},
+		{"the run ended when its next renewal was due", -time.Hour, adopt, true},
+		{"a later recorded end time is kept", time.Second, adopt, false},
+		{"no ledger-wide end time for creates with idempotency tokens", -time.Hour, createBase + typeQueue, false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				for _, unlock := range lockTwoWays(t, k) {
 					expired := at(-time.Minute)
 					end := expired.Add(-renewed)
-					c.holdBy("dead", expired)
+					c.putLock("dead", expired)
 					c.PutObject(bucket, ledgerKey, ledger(end.Add(tt.before).UnixMilli(), tt.base))
 					unlock()
 					want := end.Add(tt.before)
@@ -558,19 +558,19 @@ func TestRemovingAnotherRunsLockRecordsItsEndTime(t *testing.T) {
 	}
 	t.Run("a ledger failure is a warning and does not block the lock", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			warned := new(notes)
-			c, k := bubbleShop(t, func(o *Options) { o.Warn = warned.add })
-			c.on("PutObject", ledgerName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+			warned := new(warningLog)
+			c, k := inProcessShop(t, func(o *Options) { o.Warn = warned.add })
+			c.on("PutObject", ledgerName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 			c.PutObject(bucket, ledgerKey, ledger(1, adopt))
-			c.holdBy("dead", at(-time.Minute))
+			c.putLock("dead", at(-time.Minute))
 			if _, _, err := k.ForceUnlock(t.Context()); err != nil || c.has(lockKey) {
 				t.Errorf("got %v; want the lock removed", err)
 			}
 			if n := warned.all(); len(n) != 1 || !strings.Contains(n[0], ledgerKey) {
 				t.Errorf("warned %q; want one warning that names the ledger", n)
 			}
-			c.holdBy("dead", at(-time.Minute))
-			warned = new(notes)
+			c.putLock("dead", at(-time.Minute))
+			warned = new(warningLog)
 			l, err := k.Lock(t.Context(), lockOptions(warned))
 			if err != nil {
 				t.Fatal(err)
@@ -581,13 +581,13 @@ func TestRemovingAnotherRunsLockRecordsItsEndTime(t *testing.T) {
 			}
 		})
 	})
-	t.Run("a lock that cannot be read ends now", func(t *testing.T) {
+	t.Run("an unreadable lock records the current time", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			c.PutObject(bucket, ledgerKey, ledger(1, adopt))
 			c.PutObject(bucket, lockKey, []byte("?"))
 			k.ForceUnlock(t.Context())
-			if got := c.ledger(t).abandonedAt; got != time.Now().Add(-gatherWindow).UnixMilli() {
+			if got := c.ledger(t).abandonedAt; got != time.Now().Add(-batchDelay).UnixMilli() {
 				t.Errorf("abandoned at %d; want the time of the unlock", got)
 			}
 		})

@@ -101,14 +101,14 @@ type Lock struct {
 
 	contended bool // the first attempt found an existing lock
 
-	lost  chan struct{}
-	hurry chan struct{} // requests an immediate renewal
-	// Announce sends on tell to have the lock rewritten with a new Operation, and receives the
+	lost     chan struct{}
+	renewNow chan struct{} // requests an immediate renewal
+	// Announce sends here to have the lock rewritten with a new Operation, and receives the
 	// result on the channel that it sent.
-	tell    chan chan error
-	stop    context.CancelFunc // prevents further renewals
-	abort   context.CancelFunc // cancels the renewal in progress
-	stopped chan struct{}      // closed when the renewal goroutine exits
+	announcements chan chan error
+	stop          context.CancelFunc // prevents further renewals
+	abort         context.CancelFunc // cancels the renewal in progress
+	stopped       chan struct{}      // closed when the renewal goroutine exits
 
 	once       sync.Once
 	releaseErr error
@@ -146,7 +146,7 @@ func (k *Stack) Lock(ctx context.Context, opt LockOptions) (*Lock, error) {
 	ctx = context.WithoutCancel(ctx)
 	l.renew(ctx)
 	if l.TookOver != nil {
-		if err := k.abandon(ctx, l.TookOver); err != nil {
+		if err := k.recordLockHolderEnd(ctx, l.TookOver); err != nil {
 			opt.Warn(err.Error())
 		}
 	}
@@ -224,7 +224,7 @@ func (k *Stack) ForceUnlock(ctx context.Context) (holder *LockRecord, there bool
 	r, etag, readErr := k.peek(ctx)
 	there = r != nil || etag != Absent || readErr != nil
 	if r != nil || etag != Absent {
-		err := k.abandon(ctx, r)
+		err := k.recordLockHolderEnd(ctx, r)
 		if r != nil {
 			err = errors.Join(err, k.recordInterruptedDestroy(ctx, *r, Absent))
 		}

@@ -113,18 +113,18 @@ func (e *HeldError) Record() string {
 // ActionCommand returns the cdkd-action command that removes the lock, or "" if an argument is
 // unsafe to paste into a shell.
 func (e *HeldError) ActionCommand() string {
-	return cli("cdkd-action", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.prefix)
+	return commandLine("cdkd-action", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.prefix)
 }
 
 // Command returns the cdkd CLI command that removes the lock, or "" if an argument is unsafe to
 // paste into a shell.
 func (e *HeldError) Command() string {
-	return cli("cdkd", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.prefix)
+	return commandLine("cdkd", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.prefix)
 }
 
-// cli builds a command line for a stack. It returns "" if an argument is unsafe to paste into a
+// commandLine builds a command line for a stack. It returns "" if an argument is unsafe to paste into a
 // shell.
-func cli(program, command, stack, region, profile, bucket, prefix string) string {
+func commandLine(program, command, stack, region, profile, bucket, prefix string) string {
 	words := []string{stack, "--stack-region", region}
 	if profile != "" {
 		words = append(words, "--profile", profile)

@@ -8,7 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestHeldLockErrorMessage(t *testing.T) {
+func TestLockErrorNamesTheOwnerExpiryAndUnlockCommand(t *testing.T) {
 	now := time.Now()
 	base := HeldError{
 		Subject: "stack", Stack: "Shop", Region: "eu-west-1", Readable: true, Owner: "bob@host:1", Operation: "deploy",

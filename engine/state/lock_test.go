@@ -19,12 +19,12 @@ import (
 
 const lockKey = shopKey + lockName
 
-func lockOptions(n *notes) LockOptions {
+func lockOptions(n *warningLog) LockOptions {
 	return LockOptions{Owner: "me@here:1", Operation: "deploy", Warn: n.add}
 }
 
-// holdBy puts another process's lock into the bucket.
-func (c *cloud) holdBy(owner string, expires time.Time) {
+// putLock puts another process's lock into the bucket.
+func (c *cloud) putLock(owner string, expires time.Time) {
 	r := LockRecord{Owner: owner, Operation: "destroy", Acquired: expires.Add(-LockTTL), Expires: expires}
 	c.PutObject(bucket, lockKey, r.marshal())
 }
@@ -35,10 +35,10 @@ func (c *cloud) removeLock(t *testing.T, k *Stack) {
 	}
 }
 
-func TestLockWrittenAndReleased(t *testing.T) {
+func TestLockFileIsWrittenAndThenDeletedOnRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		l, err := k.Lock(t.Context(), lockOptions(new(notes)))
+		c, k := inProcessShop(t)
+		l, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,8 +63,8 @@ func TestLockWrittenAndReleased(t *testing.T) {
 
 func TestLockShowsThatADeployIsChangingExports(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		n := new(notes)
+		c, k := inProcessShop(t)
+		n := new(warningLog)
 		l, err := k.Lock(t.Context(), lockOptions(n))
 		if err != nil {
 			t.Fatal(err)
@@ -87,7 +87,7 @@ func TestLockShowsThatADeployIsChangingExports(t *testing.T) {
 		if r := says(); !r.Withdraws() || r.Expires.Before(time.Now().Add(LockTTL-2*time.Second)) {
 			t.Errorf("a renewal says %+v; want Withdrawing and a later expiry", r)
 		}
-		c.holdBy("other", at(time.Hour))
+		c.putLock("other", at(time.Hour))
 		if err := l.Announce(t.Context(), "deploy"); !errors.Is(err, ErrLost) {
 			t.Errorf("announced in another's lock: %v; want ErrLost", err)
 		}
@@ -100,7 +100,7 @@ func TestLockShowsThatADeployIsChangingExports(t *testing.T) {
 	})
 }
 
-func TestLockContention(t *testing.T) {
+func TestLockHeldByAnotherRunIsRetriedALimitedNumberOfTimes(t *testing.T) {
 	for _, tt := range []struct {
 		name     string
 		opt      func(*LockOptions)
@@ -111,19 +111,19 @@ func TestLockContention(t *testing.T) {
 	}{
 		{
 			name:     "a retrying command makes 4 attempts 2 s apart",
-			hold:     func(_ *testing.T, c *cloud, _ *Stack) { c.holdBy("other", at(time.Hour)) },
+			hold:     func(_ *testing.T, c *cloud, _ *Stack) { c.putLock("other", at(time.Hour)) },
 			attempts: 4, after: 6 * time.Second, readable: true,
 		},
 		{
 			name:     "a fail-fast command makes one attempt",
 			opt:      func(o *LockOptions) { o.FailFast = true },
-			hold:     func(_ *testing.T, c *cloud, _ *Stack) { c.holdBy("other", at(time.Hour)) },
+			hold:     func(_ *testing.T, c *cloud, _ *Stack) { c.putLock("other", at(time.Hour)) },
 			attempts: 1, readable: true,
 		},
 		{
 			name: "vanishing locks get 3 immediate extra attempts",
 			hold: func(t *testing.T, c *cloud, k *Stack) {
-				c.on("PutObject", lockName, 0, 0, answer(http.StatusPreconditionFailed, "PreconditionFailed"))
+				c.on("PutObject", lockName, 0, 0, failWith(http.StatusPreconditionFailed, "PreconditionFailed"))
 			},
 			attempts: 7, after: 6 * time.Second,
 		},
@@ -137,15 +137,15 @@ func TestLockContention(t *testing.T) {
 		{
 			name:     "waiting goes on for as long as asked",
 			opt:      func(o *LockOptions) { o.Wait = time.Minute },
-			hold:     func(_ *testing.T, c *cloud, _ *Stack) { c.holdBy("other", at(time.Hour)) },
+			hold:     func(_ *testing.T, c *cloud, _ *Stack) { c.putLock("other", at(time.Hour)) },
 			attempts: 16, after: 66 * time.Second, readable: true,
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				tt.hold(t, c, k)
-				opt := lockOptions(new(notes))
+				opt := lockOptions(new(warningLog))
 				if tt.opt != nil {
 					tt.opt(&opt)
 				}
@@ -177,13 +177,13 @@ func TestLockContention(t *testing.T) {
 	}
 }
 
-func TestLockFreedWhileWaiting(t *testing.T) {
+func TestWaitingRunAcquiresTheLockOnceItIsReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		c.holdBy("other", at(time.Hour))
+		c, k := inProcessShop(t)
+		c.putLock("other", at(time.Hour))
 		time.AfterFunc(5*time.Second, func() { c.removeLock(t, k) })
 		start := time.Now()
-		l, err := k.Lock(t.Context(), lockOptions(new(notes)))
+		l, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -196,9 +196,9 @@ func TestLockFreedWhileWaiting(t *testing.T) {
 
 func TestLockWaitNamesTheHolder(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		c.holdBy("other", at(time.Hour))
-		opt := lockOptions(new(notes))
+		c, k := inProcessShop(t)
+		c.putLock("other", at(time.Hour))
+		opt := lockOptions(new(warningLog))
 		opt.Wait = 70 * time.Second
 		var told []time.Duration
 		start := time.Now()
@@ -218,24 +218,24 @@ func TestLockWaitNamesTheHolder(t *testing.T) {
 
 func TestLockWaitEndsWithTheContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		c.holdBy("other", at(time.Hour))
+		c, k := inProcessShop(t)
+		c.putLock("other", at(time.Hour))
 		ctx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(time.Second, cancel)
 		start := time.Now()
-		_, err := k.Lock(ctx, lockOptions(new(notes)))
+		_, err := k.Lock(ctx, lockOptions(new(warningLog)))
 		if !errors.Is(err, context.Canceled) || time.Since(start) != time.Second {
 			t.Errorf("ended after %s with %v; want context.Canceled after 1s", time.Since(start), err)
 		}
 	})
 }
 
-func TestLockFailsAtOnceOnOtherErrors(t *testing.T) {
+func TestLockingIsNotRetriedIfAccessIsDenied(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		c.on("PutObject", lockName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c, k := inProcessShop(t)
+		c.on("PutObject", lockName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		start := time.Now()
-		_, err := k.Lock(t.Context(), lockOptions(new(notes)))
+		_, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 		denied := as[*AccessError](t, err)
 		if denied.Permission != "s3:PutObject" || time.Since(start) != 0 {
 			t.Errorf("permission %s after %s; want s3:PutObject immediately", denied.Permission, time.Since(start))
@@ -243,8 +243,8 @@ func TestLockFailsAtOnceOnOtherErrors(t *testing.T) {
 	})
 }
 
-func TestLockTakeover(t *testing.T) {
-	expired := func(c *cloud) { c.holdBy("dead", at(0)) }
+func TestLockIsTakenOverOnlyIfExpiredAndSafelyDeletable(t *testing.T) {
+	expired := func(c *cloud) { c.putLock("dead", at(0)) }
 	for _, tt := range []struct {
 		name  string
 		hold  func(*testing.T, *cloud, *Stack)
@@ -276,7 +276,7 @@ func TestLockTakeover(t *testing.T) {
 			name: "the lock is renewed during the takeover",
 			hold: func(_ *testing.T, c *cloud, _ *Stack) {
 				expired(c)
-				c.on("DeleteObject", lockName, 0, 1, first(func() { c.holdBy("dead", at(time.Hour)) }))
+				c.on("DeleteObject", lockName, 0, 1, beforeRequest(func() { c.putLock("dead", at(time.Hour)) }))
 			},
 			owner: "dead",
 		},
@@ -284,14 +284,14 @@ func TestLockTakeover(t *testing.T) {
 			name: "the lock is released during the takeover",
 			hold: func(t *testing.T, c *cloud, k *Stack) {
 				expired(c)
-				c.on("DeleteObject", lockName, 0, 1, first(func() { c.removeLock(t, k) }))
+				c.on("DeleteObject", lockName, 0, 1, beforeRequest(func() { c.removeLock(t, k) }))
 			},
 		},
 		{
 			name: "somebody else took it over first: contended",
 			hold: func(_ *testing.T, c *cloud, _ *Stack) {
 				expired(c)
-				c.on("PutObject", lockName, 1, 1, first(func() { c.holdBy("faster", at(time.Hour)) }))
+				c.on("PutObject", lockName, 1, 1, beforeRequest(func() { c.putLock("faster", at(time.Hour)) }))
 			},
 			owner: "faster",
 		},
@@ -299,7 +299,7 @@ func TestLockTakeover(t *testing.T) {
 			name: "no takeover without conditional deletes",
 			hold: func(_ *testing.T, c *cloud, _ *Stack) {
 				expired(c)
-				c.on("DeleteObject", lockName, 0, 0, answer(http.StatusNotImplemented, "NotImplemented"))
+				c.on("DeleteObject", lockName, 0, 0, failWith(http.StatusNotImplemented, "NotImplemented"))
 			},
 			owner: "dead", says: "it has expired, but it cannot be taken over safely",
 		},
@@ -307,16 +307,16 @@ func TestLockTakeover(t *testing.T) {
 			name: "no takeover if deleting is denied",
 			hold: func(_ *testing.T, c *cloud, _ *Stack) {
 				expired(c)
-				c.on("DeleteObject", lockName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+				c.on("DeleteObject", lockName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 			},
 			owner: "dead", says: "it has expired, but it cannot be taken over safely",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				tt.hold(t, c, k)
-				n := new(notes)
+				n := new(warningLog)
 				opt := lockOptions(n)
 				opt.FailFast = true
 				l, err := k.Lock(t.Context(), opt)
@@ -352,11 +352,11 @@ func TestLockTakeover(t *testing.T) {
 // A takeover does not purge the lock's earlier versions.
 func TestLockTakeoverKeepsOldObjectVersions(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		versioned(t, k.store)
-		c.holdBy("dead", at(0))
+		c.putLock("dead", at(0))
 		c.requests()
-		l, err := k.Lock(t.Context(), lockOptions(new(notes)))
+		l, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -377,9 +377,9 @@ func TestLockIsAcquiredDespiteALostResponse(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
-				c.on("PutObject", lockName, 0, tt.losses, lose)
-				l, err := k.Lock(t.Context(), lockOptions(new(notes)))
+				c, k := inProcessShop(t)
+				c.on("PutObject", lockName, 0, tt.losses, loseResponse)
+				l, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -393,9 +393,9 @@ func TestLockIsAcquiredDespiteALostResponse(t *testing.T) {
 
 // On an endpoint without ETags, a lock is not renewed, and is deleted only after checking its
 // owner.
-func TestLockWithoutETags(t *testing.T) {
+func TestLockIsNotRenewedOrTakenOverIfS3ReturnsNoETags(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		nameless := func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 			rec := httptest.NewRecorder()
 			next.ServeHTTP(rec, r)
@@ -406,8 +406,8 @@ func TestLockWithoutETags(t *testing.T) {
 		}
 		c.on("PutObject", lockName, 0, 0, nameless)
 		c.on("GetObject", lockName, 0, 0, nameless)
-		c.holdBy("dead", at(0))
-		opt := lockOptions(new(notes))
+		c.putLock("dead", at(0))
+		opt := lockOptions(new(warningLog))
 		opt.FailFast = true
 		_, err := k.Lock(t.Context(), opt)
 		if held := as[*HeldError](t, err); held.Refused == "" || !c.has(lockKey) {
@@ -429,7 +429,7 @@ func TestLockWithoutETags(t *testing.T) {
 
 func TestLockHolderIsDescribedWithoutLocking(t *testing.T) {
 	c, k := shop(t)
-	c.holdBy("other", at(time.Hour))
+	c.putLock("other", at(time.Hour))
 	r, err := k.Peek(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -442,9 +442,9 @@ func TestLockHolderIsDescribedWithoutLocking(t *testing.T) {
 
 func TestLockRetriesConditionalRequestConflicts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		c.on("PutObject", lockName, 0, 2, answer(http.StatusConflict, "ConditionalRequestConflict"))
-		l, err := k.Lock(t.Context(), lockOptions(new(notes)))
+		c, k := inProcessShop(t)
+		c.on("PutObject", lockName, 0, 2, failWith(http.StatusConflict, "ConditionalRequestConflict"))
+		l, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -453,10 +453,10 @@ func TestLockRetriesConditionalRequestConflicts(t *testing.T) {
 	})
 }
 
-func TestLockRenewal(t *testing.T) {
+func TestLockIsRenewedEveryTwoMinutesUntilReleased(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		n := new(notes)
+		c, k := inProcessShop(t)
+		n := new(warningLog)
 		l, err := k.Lock(t.Context(), lockOptions(n))
 		if err != nil {
 			t.Fatal(err)
@@ -481,7 +481,7 @@ func TestLockRenewal(t *testing.T) {
 	})
 }
 
-func TestRenewalInterval(t *testing.T) {
+func TestRenewalIntervalIsAQuarterOfTheTTLWithinLimits(t *testing.T) {
 	for ttl, want := range map[time.Duration]time.Duration{
 		LockTTL: 2 * time.Minute, 4 * time.Minute: time.Minute, time.Second: time.Second,
 	} {
@@ -491,7 +491,7 @@ func TestRenewalInterval(t *testing.T) {
 	}
 }
 
-func TestLockLoss(t *testing.T) {
+func TestLockIsLostByTakeoverOrRemovalButNotByFailedRenewals(t *testing.T) {
 	for _, tt := range []struct {
 		name  string
 		act   func(*testing.T, *cloud, *Stack)
@@ -501,7 +501,7 @@ func TestLockLoss(t *testing.T) {
 	}{
 		{
 			name:  "another holder: lost, named, and not deleted",
-			act:   func(_ *testing.T, c *cloud, _ *Stack) { c.holdBy("thief", at(time.Hour)) },
+			act:   func(_ *testing.T, c *cloud, _ *Stack) { c.putLock("thief", at(time.Hour)) },
 			lost:  true,
 			warns: "lost to thief (destroy)",
 			left:  true,
@@ -515,33 +515,33 @@ func TestLockLoss(t *testing.T) {
 		{
 			name: "a renewal's answer lost: adopted",
 			act: func(_ *testing.T, c *cloud, _ *Stack) {
-				c.on("PutObject", lockName, 0, 3, lose)
+				c.on("PutObject", lockName, 0, 3, loseResponse)
 			},
 		},
 		{
 			name: "14 renewals missed: still held",
 			act: func(_ *testing.T, c *cloud, _ *Stack) {
-				c.on("PutObject", lockName, 0, 14*3, drop)
+				c.on("PutObject", lockName, 0, 14*3, dropConnection)
 			},
 		},
 		{
 			name: "expired without renewal: warns once and continues",
 			act: func(_ *testing.T, c *cloud, _ *Stack) {
-				c.on("PutObject", lockName, 0, 18*3, drop)
+				c.on("PutObject", lockName, 0, 18*3, dropConnection)
 			},
 			warns: "could not be renewed and has expired",
 		},
 		{
 			name: "access temporarily denied: continues",
 			act: func(_ *testing.T, c *cloud, _ *Stack) {
-				c.on("PutObject", lockName, 0, 3, answer(http.StatusForbidden, "ExpiredToken"))
+				c.on("PutObject", lockName, 0, 3, failWith(http.StatusForbidden, "ExpiredToken"))
 			},
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
-				n := new(notes)
+				c, k := inProcessShop(t)
+				n := new(warningLog)
 				l, err := k.Lock(t.Context(), lockOptions(n))
 				if err != nil {
 					t.Fatal(err)
@@ -591,19 +591,19 @@ func TestExpiredLockIsVerifiedBeforeAChange(t *testing.T) {
 		{name: "expired, and nobody took it: renewed", away: 33 * time.Minute, warns: "has expired", requests: true},
 		{
 			name: "taken over: lost", away: 33 * time.Minute, lost: true, requests: true,
-			then:  func(t *testing.T, c *cloud, _ *Stack) { c.holdBy("heir", at(time.Hour)) },
+			then:  func(t *testing.T, c *cloud, _ *Stack) { c.putLock("heir", at(time.Hour)) },
 			warns: "lost to heir",
 		},
 		{
 			name: "cannot be renewed: given up", away: 33 * time.Minute, lost: true, requests: true,
-			then:  func(_ *testing.T, c *cloud, _ *Stack) { c.on("PutObject", lockName, 0, 0, drop) },
+			then:  func(_ *testing.T, c *cloud, _ *Stack) { c.on("PutObject", lockName, 0, 0, dropConnection) },
 			warns: "no new operations will start",
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
-				n := new(notes)
+				c, k := inProcessShop(t)
+				n := new(warningLog)
 				l, err := k.Lock(t.Context(), lockOptions(n))
 				if err != nil {
 					t.Fatal(err)
@@ -611,7 +611,7 @@ func TestExpiredLockIsVerifiedBeforeAChange(t *testing.T) {
 				gone := true
 				c.on("PutObject", lockName, 0, 0, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 					if gone {
-						drop(w, r, next)
+						dropConnection(w, r, next)
 					}
 					next.ServeHTTP(w, r)
 				})
@@ -647,7 +647,7 @@ func TestExpiredLockIsVerifiedBeforeAChange(t *testing.T) {
 	}
 }
 
-func TestLockRelease(t *testing.T) {
+func TestReleaseDeletesTheLockOnlyIfThisRunStillHoldsIt(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		act  func(*testing.T, *cloud, *Stack)
@@ -656,7 +656,7 @@ func TestLockRelease(t *testing.T) {
 	}{
 		{
 			name: "taken over: kept, with an error",
-			act:  func(_ *testing.T, c *cloud, _ *Stack) { c.holdBy("thief", at(time.Hour)) },
+			act:  func(_ *testing.T, c *cloud, _ *Stack) { c.putLock("thief", at(time.Hour)) },
 			err:  "modified by another process", left: true,
 		},
 		{
@@ -665,35 +665,35 @@ func TestLockRelease(t *testing.T) {
 		},
 		{
 			name: "a lost response and a conflicting retry succeed",
-			act:  func(_ *testing.T, c *cloud, _ *Stack) { c.on("DeleteObject", lockName, 0, 1, lose) },
+			act:  func(_ *testing.T, c *cloud, _ *Stack) { c.on("DeleteObject", lockName, 0, 1, loseResponse) },
 		},
 		{
 			name: "no conditional delete: deleted when it says that it is ours",
 			act: func(_ *testing.T, c *cloud, _ *Stack) {
-				c.on("DeleteObject", lockName, 0, 1, answer(http.StatusNotImplemented, "NotImplemented"))
+				c.on("DeleteObject", lockName, 0, 1, failWith(http.StatusNotImplemented, "NotImplemented"))
 			},
 		},
 		{
 			name: "no conditional delete, and somebody else's: left",
 			act: func(_ *testing.T, c *cloud, _ *Stack) {
-				c.on("DeleteObject", lockName, 0, 1, answer(http.StatusNotImplemented, "NotImplemented"))
-				c.holdBy("thief", at(time.Hour))
+				c.on("DeleteObject", lockName, 0, 1, failWith(http.StatusNotImplemented, "NotImplemented"))
+				c.putLock("thief", at(time.Hour))
 			},
 			err: "this run no longer holds it", left: true,
 		},
 		{
 			name: "no conditional delete, and unreadable: left, naming the permission",
 			act: func(_ *testing.T, c *cloud, _ *Stack) {
-				c.on("DeleteObject", lockName, 0, 1, answer(http.StatusForbidden, "AccessDenied"))
-				c.on("GetObject", lockName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+				c.on("DeleteObject", lockName, 0, 1, failWith(http.StatusForbidden, "AccessDenied"))
+				c.on("GetObject", lockName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 			},
 			err: "could not read its owner", left: true,
 		},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
-				l, err := k.Lock(t.Context(), lockOptions(new(notes)))
+				c, k := inProcessShop(t)
+				l, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -717,7 +717,7 @@ func TestLockReleaseDoesNotWaitForARenewal(t *testing.T) {
 	}{{"that hangs", false}, {"whose answer hangs", true}} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				hang := make(chan struct{})
 				defer close(hang)
 				c.on("PutObject", lockName, 1, 1, func(_ http.ResponseWriter, r *http.Request, next http.Handler) {
@@ -726,7 +726,7 @@ func TestLockReleaseDoesNotWaitForARenewal(t *testing.T) {
 					}
 					<-hang
 				})
-				l, err := k.Lock(t.Context(), lockOptions(new(notes)))
+				l, err := k.Lock(t.Context(), lockOptions(new(warningLog)))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -743,12 +743,12 @@ func TestLockReleaseDoesNotWaitForARenewal(t *testing.T) {
 	}
 }
 
-func TestPeekAndForceUnlock(t *testing.T) {
+func TestForceUnlockRemovesAnyLockAndReportsItsOwner(t *testing.T) {
 	c, k := shop(t)
 	if r, err := k.Peek(t.Context()); r != nil || err != nil {
 		t.Fatalf("no lock: got %v, %v; want nil", r, err)
 	}
-	c.holdBy("other", at(time.Hour))
+	c.putLock("other", at(time.Hour))
 	r, err := k.Peek(t.Context())
 	if err != nil || r.Owner != "other" || r.Operation != "destroy" || r.Expired(time.Now()) {
 		t.Fatalf("got %+v, %v; want the other run's unexpired destroy lock", r, err)
@@ -802,7 +802,7 @@ func TestOnlyOneConcurrentRunAcquiresTheLock(t *testing.T) {
 	}
 }
 
-func TestLockOwnerName(t *testing.T) {
+func TestLockOwnerIsUniqueAndNamesTheWorkflowRun(t *testing.T) {
 	workflow := func(name string) string {
 		return map[string]string{
 			"USER": "runner", "GITHUB_ACTIONS": "true", "GITHUB_RUN_ID": "77", "GITHUB_RUN_ATTEMPT": "2",
@@ -835,7 +835,7 @@ func FuzzLock(f *testing.F) {
 
 // An interrupted run must find out whether it wrote the lock, because no other run would release
 // it.
-func TestLockOfAnInterruptedRun(t *testing.T) {
+func TestRunCancelledWhileLockingLearnsWhetherItHoldsTheLock(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		prepare func(c *cloud, interrupt func(), end <-chan struct{})
@@ -853,7 +853,7 @@ func TestLockOfAnInterruptedRun(t *testing.T) {
 		{
 			name: "a signal while the lock is written: its answer is waited for",
 			prepare: func(c *cloud, interrupt func(), _ <-chan struct{}) {
-				c.on("PutObject", lockName, 0, 1, first(interrupt))
+				c.on("PutObject", lockName, 0, 1, beforeRequest(interrupt))
 			},
 			held: true, owner: "me@here:1",
 		},
@@ -862,7 +862,7 @@ func TestLockOfAnInterruptedRun(t *testing.T) {
 			prepare: func(c *cloud, interrupt func(), _ <-chan struct{}) {
 				c.on("PutObject", lockName, 0, 3, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 					interrupt()
-					lose(w, r, next)
+					loseResponse(w, r, next)
 				})
 			},
 			held: true, owner: "me@here:1", after: responseGrace,
@@ -870,16 +870,16 @@ func TestLockOfAnInterruptedRun(t *testing.T) {
 		{
 			name: "a signal when an expired lock is met: it is left",
 			prepare: func(c *cloud, interrupt func(), _ <-chan struct{}) {
-				c.holdBy("dead", at(0))
-				c.on("GetObject", lockName, 0, 1, first(interrupt))
+				c.putLock("dead", at(0))
+				c.on("GetObject", lockName, 0, 1, beforeRequest(interrupt))
 			},
 			owner: "dead",
 		},
 		{
 			name: "a signal while an expired lock is removed: it is taken over whole",
 			prepare: func(c *cloud, interrupt func(), _ <-chan struct{}) {
-				c.holdBy("dead", at(0))
-				c.on("DeleteObject", lockName, 0, 1, first(interrupt))
+				c.putLock("dead", at(0))
+				c.on("DeleteObject", lockName, 0, 1, beforeRequest(interrupt))
 			},
 			held: true, owner: "me@here:1", warns: "took over the expired lock",
 		},
@@ -896,13 +896,13 @@ func TestLockOfAnInterruptedRun(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				stopped := errors.New("interrupted")
 				ctx, cancel := context.WithCancelCause(t.Context())
 				end := make(chan struct{})
 				defer close(end)
 				tt.prepare(c, func() { cancel(stopped) }, end)
-				n := new(notes)
+				n := new(warningLog)
 				start := time.Now()
 				l, err := k.Lock(ctx, lockOptions(n))
 				if d := time.Since(start); d > tt.after {

@@ -133,7 +133,7 @@ func version(key string, o *value.Object, name string, missing, newest int64) (i
 // A writer sets members on top of the object that was read, preserving order and unknown members.
 type writer struct{ o *value.Object }
 
-func over(read *value.Object) writer {
+func newWriter(read *value.Object) writer {
 	o := &value.Object{}
 	for name, v := range read.All() {
 		o.Set(name, v)

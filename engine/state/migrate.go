@@ -50,7 +50,7 @@ type BucketLockedError struct {
 }
 
 func (e *BucketLockedError) Error() string {
-	return fmt.Sprintf("state bucket %s has locks: %s", e.Bucket, strings.Join(firstOf(e.Keys), ", "))
+	return fmt.Sprintf("state bucket %s has locks: %s", e.Bucket, strings.Join(abbreviateKeys(e.Keys), ", "))
 }
 
 // Remedy returns advice for the user.
@@ -67,7 +67,7 @@ type DifferingError struct {
 }
 
 func (e *DifferingError) Error() string {
-	return fmt.Sprintf("%s %s between %s and %s: %s", amount.Of(len(e.Keys), "object"), amount.Form(len(e.Keys), "differs", "differ"), e.From, e.To, strings.Join(firstOf(e.Keys), ", "))
+	return fmt.Sprintf("%s %s between %s and %s: %s", amount.Of(len(e.Keys), "object"), amount.Form(len(e.Keys), "differs", "differ"), e.From, e.To, strings.Join(abbreviateKeys(e.Keys), ", "))
 }
 
 // Remedy returns advice for the user.
@@ -93,7 +93,7 @@ func (e *MigratingError) Remedy() string {
 // migration is incomplete.
 func migrationKey(from string) string { return "_cdkd-migrating/" + from }
 
-func firstOf(keys []string) []string {
+func abbreviateKeys(keys []string) []string {
 	const most = 5
 	if len(keys) <= most {
 		return keys
@@ -138,7 +138,7 @@ func (m *migration) run(ctx context.Context, cfg aws.Config) (err error) {
 		return err
 	}
 	m.Objects = len(before)
-	if err := before.unlocked(m.opt.From); err != nil {
+	if err := before.checkUnlocked(m.opt.From); err != nil {
 		return err
 	}
 	if m.to, err = Open(ctx, cfg, Options{Bucket: m.opt.To, Account: account}); err != nil {
@@ -210,8 +210,8 @@ func (s *Store) content(ctx context.Context) (content, error) {
 	return found, nil
 }
 
-// unlocked returns an error if any stack has a lock, even an expired one.
-func (c content) unlocked(bucket string) error {
+// checkUnlocked returns an error if any stack has a lock, even an expired one.
+func (c content) checkUnlocked(bucket string) error {
 	var locks []string
 	for key := range c {
 		if strings.HasSuffix(key, "/"+lockName) {
@@ -322,7 +322,7 @@ func (m *migration) verify(ctx context.Context, copied content) error {
 	if err != nil {
 		return err
 	}
-	if err := now.unlocked(m.opt.From); err != nil {
+	if err := now.checkUnlocked(m.opt.From); err != nil {
 		return err
 	}
 	if !maps.Equal(now, copied) {

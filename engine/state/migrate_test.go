@@ -11,8 +11,8 @@ import (
 
 const oldBucket = bucket + "-eu-west-1"
 
-// moving returns a fake S3 with a legacy state bucket, and a function that migrates that bucket.
-func moving(t *testing.T) (*cloud, func(edit ...func(*MigrateOptions)) (Migrated, error)) {
+// setUpMigration returns a fake S3 with a legacy state bucket, and a function that migrates that bucket.
+func setUpMigration(t *testing.T) (*cloud, func(edit ...func(*MigrateOptions)) (Migrated, error)) {
 	c := &cloud{Server: newEmptyS3(t)}
 	c.AddBucket(oldBucket, "eu-west-1", "")
 	cfg := c.overHTTP(t)
@@ -42,7 +42,7 @@ func keysOf(c *cloud, bucket string) (keys []string) {
 }
 
 func TestMigrateCopiesEverything(t *testing.T) {
-	c, migrate := moving(t)
+	c, migrate := setUpMigration(t)
 	got, err := migrate()
 	if err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func TestMigrateCopiesEverything(t *testing.T) {
 }
 
 func TestMigrateDryRunWritesNothing(t *testing.T) {
-	c, migrate := moving(t)
+	c, migrate := setUpMigration(t)
 	got, err := migrate(func(o *MigrateOptions) { o.DryRun, o.Remove = true, true })
 	if err != nil || got.Copied != 6 || !got.Created || got.Removed {
 		t.Errorf("got %+v, %v; want 6 to copy to a new bucket, and nothing removed", got, err)
@@ -74,9 +74,9 @@ func TestMigrateDryRunWritesNothing(t *testing.T) {
 	}
 }
 
-func TestMigrateRefuses(t *testing.T) {
+func TestMigrateFailsOnLocksConflictsOrAnotherAccountsBucket(t *testing.T) {
 	t.Run("while there is a lock, expired or not", func(t *testing.T) {
-		c, migrate := moving(t)
+		c, migrate := setUpMigration(t)
 		c.PutObject(oldBucket, "other/Shop/eu-west-1/lock.json", []byte(`{"expiresAt": 0}`))
 		_, err := migrate()
 		if e := as[*BucketLockedError](t, err); !slices.Equal(e.Keys, []string{"other/Shop/eu-west-1/lock.json"}) {
@@ -87,7 +87,7 @@ func TestMigrateRefuses(t *testing.T) {
 		}
 	})
 	t.Run("a differing object, before copying anything", func(t *testing.T) {
-		c, migrate := moving(t)
+		c, migrate := setUpMigration(t)
 		c.AddBucket(bucket, "eu-west-1", "")
 		c.PutObject(bucket, oldKeys[3], []byte("newer"))
 		c.PutObject(bucket, oldKeys[4], []byte("body of "+oldKeys[4]))
@@ -100,8 +100,8 @@ func TestMigrateRefuses(t *testing.T) {
 		}
 	})
 	t.Run("an object created during the copy", func(t *testing.T) {
-		c, migrate := moving(t)
-		c.on("CopyObject", "Shop/eu-west-1/state.json", 0, 1, first(func() { c.PutObject(bucket, oldKeys[3], []byte("newer")) }))
+		c, migrate := setUpMigration(t)
+		c.on("CopyObject", "Shop/eu-west-1/state.json", 0, 1, beforeRequest(func() { c.PutObject(bucket, oldKeys[3], []byte("newer")) }))
 		_, err := migrate(func(o *MigrateOptions) { o.Remove = true })
 		if err == nil {
 			t.Fatal("want an error for the concurrently created object")
@@ -111,8 +111,8 @@ func TestMigrateRefuses(t *testing.T) {
 		}
 	})
 	t.Run("to remove a bucket that was changed while it was copied", func(t *testing.T) {
-		c, migrate := moving(t)
-		c.on("CopyObject", "", 0, 1, first(func() { c.PutObject(oldBucket, "cdkd/New/eu-west-1/state.json", []byte("{}")) }))
+		c, migrate := setUpMigration(t)
+		c.on("CopyObject", "", 0, 1, beforeRequest(func() { c.PutObject(oldBucket, "cdkd/New/eu-west-1/state.json", []byte("{}")) }))
 		_, err := migrate(func(o *MigrateOptions) { o.Remove = true })
 		if err == nil || !strings.Contains(err.Error(), "changed during the copy; stop all runs that use it") {
 			t.Errorf("ended with %v; want a changed-during-copy error", err)
@@ -122,7 +122,7 @@ func TestMigrateRefuses(t *testing.T) {
 		}
 	})
 	t.Run("another account's bucket", func(t *testing.T) {
-		c, migrate := moving(t)
+		c, migrate := setUpMigration(t)
 		c.AddBucket(bucket, "eu-west-1", "999999999999")
 		_, err := migrate()
 		as[*AccessError](t, err)
@@ -131,7 +131,7 @@ func TestMigrateRefuses(t *testing.T) {
 
 // A deploy or destroy in the new bucket after the copy does not block finishing the migration, and
 // is not undone by it. Newer data in the old bucket is never discarded.
-func TestMigrateAfterChanges(t *testing.T) {
+func TestRepeatedMigrationNeverDiscardsNewerStateInEitherBucket(t *testing.T) {
 	const shop, journal = "cdkd/Shop/eu-west-1/", "cdkd/Shop/eu-west-1/rollback-journal.json"
 	for name, tt := range map[string]struct {
 		change     func(c *cloud, s *Store)
@@ -168,7 +168,7 @@ func TestMigrateAfterChanges(t *testing.T) {
 		}, disputed: []string{shop + "state.json"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, migrate := moving(t)
+			c, migrate := setUpMigration(t)
 			c.PutObject(oldBucket, journal, []byte("body"))
 			c.PutObject(oldBucket, shop+"deployments/index.json", []byte("body"))
 			if _, err := migrate(); err != nil {
@@ -199,13 +199,13 @@ func TestMigrateAfterChanges(t *testing.T) {
 	}
 }
 
-func TestMigrateResumes(t *testing.T) {
+func TestMigrateResumesAfterAFailedCopy(t *testing.T) {
 	for name, do := range map[string]func(http.ResponseWriter, *http.Request, http.Handler){
-		"after a failure":                    answer(http.StatusForbidden, "AccessDenied"),
-		"after a copy whose answer was lost": lose,
+		"after a failure":                    failWith(http.StatusForbidden, "AccessDenied"),
+		"after a copy whose answer was lost": loseResponse,
 	} {
 		t.Run(name, func(t *testing.T) {
-			c, migrate := moving(t)
+			c, migrate := setUpMigration(t)
 			c.on("CopyObject", "", 2, 1, do)
 			if _, err := migrate(); err != nil {
 				if _, err = migrate(); err != nil {
@@ -220,8 +220,8 @@ func TestMigrateResumes(t *testing.T) {
 	}
 }
 
-func TestMigrateRemovesEveryVersion(t *testing.T) {
-	c, migrate := moving(t)
+func TestMigrateDeletesTheOldBucketWithAllObjectVersions(t *testing.T) {
+	c, migrate := setUpMigration(t)
 	cfg := c.overHTTP(t)
 	s, err := Open(t.Context(), cfg, Options{Bucket: oldBucket, Prefix: DefaultPrefix, Region: "eu-west-1", Account: fixedAccount})
 	if err != nil {

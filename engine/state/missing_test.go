@@ -26,7 +26,7 @@ func TestLostStateFileIsDetected(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				versioned(t, k.store)
 				for step := range strings.FieldsSeq(tt.steps) {
 					time.Sleep(time.Minute)
@@ -54,7 +54,7 @@ func playStep(t *testing.T, c *cloud, k *Stack, step string) error {
 		_, etag, _ := k.Read(ctx)
 		return k.Forget(ctx, etag)
 	case "tombstone":
-		return k.tombstone(ctx)
+		return k.writeEmptyRetained(ctx)
 	case "purge":
 		return k.PurgeEvents(ctx)
 	}

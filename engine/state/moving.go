@@ -36,7 +36,7 @@ func (r *Record) moving(typ, physicalID string) bool {
 	})
 }
 
-func (k *Stack) notMoving(r *Record) error {
+func (k *Stack) checkNoMoveInProgress(r *Record) error {
 	for _, id := range r.LogicalIDs() {
 		if row := r.Row(id); row != nil && row.MovingTo != "" {
 			return &MovingError{k.Name, k.Region, id}

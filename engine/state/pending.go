@@ -254,18 +254,18 @@ func (k *Stack) RemovePending(ctx context.Context) error {
 
 // A PendingFile lets a run update pending.json.
 type PendingFile struct {
-	stack  *Stack
-	series *series[*Pending]
-	found  *Pending
+	stack       *Stack
+	batchWriter *batchWriter[*Pending]
+	found       *Pending
 }
 
 // OpenPending reads the pending operations. The caller must hold the lock. Pass [Presence.Pending]
 // as exists; if it is false, no request is sent. A malformed object is an error and is never
 // overwritten, because treating it as empty could create a resource twice.
-func (k *Stack) OpenPending(ctx context.Context, there bool) (*PendingFile, error) {
+func (k *Stack) OpenPending(ctx context.Context, exists bool) (*PendingFile, error) {
 	f := &PendingFile{stack: k}
 	etag := Absent
-	if there {
+	if exists {
 		var err error
 		if f.found, etag, err = k.readPending(ctx); err != nil {
 			return nil, err
@@ -276,18 +276,18 @@ func (k *Stack) OpenPending(ctx context.Context, there bool) (*PendingFile, erro
 		doc = &Pending{}
 	}
 	doc.stackName, doc.region = k.Name, k.Region
-	f.series = newSeries(ctx, k.store, k.key(pendingName), doc, etag)
+	f.batchWriter = newBatchWriter(ctx, k.store, k.key(pendingName), doc, etag)
 	return f, nil
 }
 
 // End waits for writes in progress, and cancels them if ctx is done first.
-func (f *PendingFile) End(ctx context.Context) { f.series.end(ctx) }
+func (f *PendingFile) End(ctx context.Context) { f.batchWriter.end(ctx) }
 
 // KeepVersions sets whether the object's earlier versions stay in the bucket when it is removed.
-func (f *PendingFile) KeepVersions(keep bool) { f.series.keepVersions.Store(keep) }
+func (f *PendingFile) KeepVersions(keep bool) { f.batchWriter.keepVersions.Store(keep) }
 
 // Current returns a copy of the last saved contents.
-func (f *PendingFile) Current() *Pending { return f.series.current().clone() }
+func (f *PendingFile) Current() *Pending { return f.batchWriter.current().clone() }
 
 // Found returns a copy of the contents that earlier runs left, or nil.
 func (f *PendingFile) Found() *Pending {
@@ -300,7 +300,7 @@ func (f *PendingFile) Found() *Pending {
 // Change applies edit and waits for the write. Changes within a few milliseconds share a write, and
 // the object is deleted once it is empty. Calls to edit may be delayed, but never overlap.
 func (f *PendingFile) Change(ctx context.Context, edit func(*Pending)) error {
-	err := f.series.change(ctx, func(p *Pending) bool { edit(p); return true })
+	err := f.batchWriter.change(ctx, func(p *Pending) bool { edit(p); return true })
 	if err != nil {
 		return fmt.Errorf("save the pending operations of stack %s in %s: %w", f.stack.Name, f.stack.Region, err)
 	}

@@ -190,7 +190,7 @@ func (r *Resource) withoutProperties() *Resource {
 }
 
 func (p *Pending) write() ([]byte, error) {
-	w := over(p.read)
+	w := newWriter(p.read)
 	w.o.Set("pendingVersion", value.Int(pendingVersion))
 	w.o.Set("stackName", p.stackName)
 	w.o.Set("region", p.region)
@@ -221,7 +221,7 @@ func (op *OpenOperation) value() any {
 		return op.read
 	}
 	read, _ := op.read.(*value.Object)
-	w := over(read)
+	w := newWriter(read)
 	w.o.Set("logicalId", op.LogicalID)
 	w.o.Set("resourceType", op.ResourceType)
 	w.o.Set("changeType", op.ChangeType)
@@ -256,7 +256,7 @@ func (l *Leftover) value() any {
 		return l.read
 	}
 	read, _ := l.read.(*value.Object)
-	w := over(read)
+	w := newWriter(read)
 	w.o.Set("logicalId", l.LogicalID)
 	w.o.Set("resourceType", l.ResourceType)
 	w.o.Set("physicalId", l.PhysicalID)

@@ -124,10 +124,10 @@ func TestPendingOperationsFileFormat(t *testing.T) {
 	}
 }
 
-func TestPendingWrites(t *testing.T) {
+func TestPendingOperationsAreSavedInConditionalBatchedWrites(t *testing.T) {
 	t.Run("concurrent changes share a write", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			f := openPending(t, k, false)
 			var wg sync.WaitGroup
 			for i := range 5 {
@@ -177,7 +177,7 @@ func TestPendingWrites(t *testing.T) {
 		}
 	})
 	for _, there := range []bool{false, true} {
-		t.Run(fmt.Sprintf("not over another process's, known before %v", there), func(t *testing.T) {
+		t.Run(fmt.Sprintf("another process's file is not overwritten, existed at open: %v", there), func(t *testing.T) {
 			c, k := shop(t)
 			if there {
 				c.PutObject(bucket, pendingKey, []byte(fullPending))
@@ -193,8 +193,8 @@ func TestPendingWrites(t *testing.T) {
 	}
 	t.Run("lost answers are recognised", func(t *testing.T) {
 		c, k := shop(t)
-		c.on("PutObject", pendingName, 0, 1, lose)
-		c.on("DeleteObject", pendingName, 0, 1, lose)
+		c.on("PutObject", pendingName, 0, 1, loseResponse)
+		c.on("DeleteObject", pendingName, 0, 1, loseResponse)
 		f := openPending(t, k, false)
 		change(t, f, func(p *Pending) { p.Enter(openCreate("A")) })
 		change(t, f, func(p *Pending) { p.Operations = nil })
@@ -206,11 +206,11 @@ func TestPendingWrites(t *testing.T) {
 	})
 	t.Run("a write after a delete that never got a response", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			f := openPending(t, k, false)
 			change(t, f, func(p *Pending) { p.Enter(openCreate("A")) })
-			c.on("DeleteObject", pendingName, 0, 1, lose)
-			c.on("DeleteObject", pendingName, 0, 0, drop)
+			c.on("DeleteObject", pendingName, 0, 1, loseResponse)
+			c.on("DeleteObject", pendingName, 0, 0, dropConnection)
 			if err := f.Change(t.Context(), func(p *Pending) { p.Operations = nil }); err == nil {
 				t.Fatal("want the delete to fail")
 			}
@@ -222,7 +222,7 @@ func TestPendingWrites(t *testing.T) {
 	})
 }
 
-func TestMalformedPendingIsRejected(t *testing.T) {
+func TestMalformedPendingOperationsFileIsRejected(t *testing.T) {
 	for name, body := range map[string]string{
 		"not JSON": "{", "not an object": "[]", "another version": `{"pendingVersion":2}`, "no version": `{}`,
 		"operations of another kind": `{"pendingVersion":1,"operations":{}}`, "leftovers of another kind": `{"pendingVersion":1,"leftovers":1}`,
@@ -266,7 +266,7 @@ func TestMalformedPendingIsRejected(t *testing.T) {
 	})
 	t.Run("a denied read is an error", func(t *testing.T) {
 		c, k := shop(t)
-		c.on("GetObject", pendingName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c.on("GetObject", pendingName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		_, err := k.OpenPending(t.Context(), true)
 		as[*AccessError](t, err)
 	})
@@ -338,7 +338,7 @@ func TestOversizedPendingOperationsOmitProperties(t *testing.T) {
 	}
 }
 
-func TestPendingOperationsDoNotOutliveTheirState(t *testing.T) {
+func TestPendingOperationsProveNoOwnershipAfterStateIsDeleted(t *testing.T) {
 	record := func(modified int64) *Record { r := recordOf(); r.LastModified = modified; return r }
 	for _, tt := range []struct {
 		name   string

@@ -20,9 +20,9 @@ type Retention struct {
 	OlderThan time.Duration // keep runs newer than this; 0 disables this rule
 }
 
-// drops returns the IDs whose histories should be deleted. ids may be in any order. An invalid run
+// runsToDelete returns the IDs whose histories should be deleted. ids may be in any order. An invalid run
 // ID is deleted only with Nothing.
-func (r Retention) drops(ids []string, now time.Time) []string {
+func (r Retention) runsToDelete(ids []string, now time.Time) []string {
 	if r.Nothing {
 		return ids
 	}
@@ -50,7 +50,9 @@ func RunBegan(id string) time.Time {
 }
 
 // Prunable returns the run IDs in ids that keep does not retain.
-func (k *Stack) Prunable(ids []string, keep Retention) []string { return keep.drops(ids, time.Now()) }
+func (k *Stack) Prunable(ids []string, keep Retention) []string {
+	return keep.runsToDelete(ids, time.Now())
+}
 
 // PruneRuns removes runs from the index, then deletes their histories.
 func (k *Stack) PruneRuns(ctx context.Context, ids []string) error {

@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestRunHistoryRetention(t *testing.T) {
+func TestRunHistoriesAreKeptByCountAndAge(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	id := func(age time.Duration) string { return NewRunID(now.Add(-age)) }
 	hour, day, week := id(time.Hour), id(24*time.Hour), id(7*24*time.Hour)
@@ -35,7 +35,7 @@ func TestRunHistoryRetention(t *testing.T) {
 		"a run ID in the cdkd CLI's format":     {ids: []string{"20250101T000000000Z-aa"}, keep: Retention{OlderThan: time.Hour}, want: []string{"20250101T000000000Z-aa"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := tt.keep.drops(tt.ids, now)
+			got := tt.keep.runsToDelete(tt.ids, now)
 			if len(got) == 0 {
 				got = nil
 			}
@@ -46,7 +46,7 @@ func TestRunHistoryRetention(t *testing.T) {
 	}
 }
 
-func TestPruneRuns(t *testing.T) {
+func TestPruningUpdatesTheRunIndexBeforeDeletingEvents(t *testing.T) {
 	id := func(n int) string { return fmt.Sprintf("2026010%dT000000000Z-00000000", n) }
 	fill := func(t *testing.T) (*cloud, *Stack) {
 		c, k := shop(t)
@@ -94,7 +94,7 @@ func TestPruneRuns(t *testing.T) {
 
 	t.Run("an index that cannot be written keeps the histories", func(t *testing.T) {
 		c, k := fill(t)
-		c.on("PutObject", indexKey, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c.on("PutObject", indexKey, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		err := k.PruneRuns(t.Context(), []string{id(1)})
 		as[*AccessError](t, err)
 		if !c.has(runKey(id(1))) {

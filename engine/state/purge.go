@@ -11,7 +11,7 @@ import (
 	"github.com/aws/smithy-go"
 )
 
-const batch = 1000 // the maximum number of keys per DeleteObjects request
+const maxKeysPerDelete = 1000 // the maximum number of keys per DeleteObjects request
 
 // removeAll deletes keys unconditionally and joins the errors.
 func (s *Store) removeAll(ctx context.Context, keys []string) error {
@@ -25,7 +25,7 @@ func (s *Store) removeAll(ctx context.Context, keys []string) error {
 func (s *Store) removeVersions(ctx context.Context, ids []types.ObjectIdentifier) error {
 	var errs []error
 	for len(ids) > 0 {
-		n := min(batch, len(ids))
+		n := min(maxKeysPerDelete, len(ids))
 		out, err := s.client.DeleteObjects(ctx, &s3.DeleteObjectsInput{
 			Bucket: &s.bucket,
 			Delete: &types.Delete{Objects: ids[:n], Quiet: aws.Bool(true)},
@@ -93,15 +93,15 @@ func (s *Store) purgeAll(ctx context.Context, prefix string, wanted func(key str
 
 // Purge deletes an object's noncurrent versions. If it cannot, it warns once per run.
 func (s *Store) Purge(ctx context.Context, key string) {
-	s.unpurged(key, s.purge(ctx, key))
+	s.warnIfNotPurged(key, s.purge(ctx, key))
 }
 
 // purgeFolder is Purge for objects in a folder.
 func (s *Store) purgeFolder(ctx context.Context, folder string, wanted func(key string) bool) {
-	s.unpurged(folder, s.purgeAll(ctx, folder, wanted))
+	s.warnIfNotPurged(folder, s.purgeAll(ctx, folder, wanted))
 }
 
-func (s *Store) unpurged(key string, err error) {
+func (s *Store) warnIfNotPurged(key string, err error) {
 	if err != nil {
 		s.warnOnce("purge", fmt.Sprintf("earlier versions of %s remain in the bucket; removing them requires s3:ListBucketVersions and s3:DeleteObjectVersion: "+
 			"%v", key, err))
@@ -112,15 +112,15 @@ func (s *Store) unpurged(key string, err error) {
 // harmless.
 func (k *Stack) PurgeLock(ctx context.Context) error { return k.store.purge(ctx, k.key(lockName)) }
 
-// withProperties are the objects that hold the properties of resources.
-var withProperties = [...]string{recordName, journalName, pendingName, ledgerName}
+// objectsWithProperties are the objects that hold the properties of resources.
+var objectsWithProperties = [...]string{recordName, journalName, pendingName, ledgerName}
 
 // PurgeVersions deletes the noncurrent versions of the state file, rollback journal, create-token
 // ledger and pending operations, and of the exports index, which repeats outputs. These versions
 // are the backups, so purge them only to remove sensitive data.
 func (k *Stack) PurgeVersions(ctx context.Context) error {
 	var errs []error
-	for _, name := range withProperties {
+	for _, name := range objectsWithProperties {
 		err := k.store.purge(ctx, k.key(name))
 		errs = append(errs, err)
 		if is[*AccessError](err) {

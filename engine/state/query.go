@@ -76,7 +76,7 @@ func (s *Store) readListed(ctx context.Context, ref Ref, listed ETag, q Query) (
 			r, err = ParseRecord(k.RecordKey(), body)
 		}
 		if err != nil {
-			return r, k.reading(err)
+			return r, k.wrapReadError(err)
 		}
 		d.etag, d.body, d.producers, d.shared = etag, bytes.Clone(snappy.Encode(nil, body)), r.producers(), nil
 	}

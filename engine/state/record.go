@@ -283,7 +283,7 @@ func (r *Record) cloneWith(rows map[string]*Resource) *Record {
 // Drop removes a top-level JSON member that this package does not model. For example, commands that
 // rebuild state outside a deploy drop skippedOutputs.
 func (r *Record) Drop(member string) {
-	w := over(r.read)
+	w := newWriter(r.read)
 	w.o.Delete(member)
 	r.read = w.o
 }
@@ -307,7 +307,7 @@ func (r *Resource) Next() *Resource {
 	c := r.Clone()
 	c.Observed, c.NoEchoLeaves, c.NoEchoAttributes, c.Sources, c.Off, c.Begun = nil, nil, nil, nil, nil, nil
 	c.Unready, c.BaselineFailed, c.Overwritten = false, 0, nil
-	w := over(c.read)
+	w := newWriter(c.read)
 	for _, name := range []string{
 		"noEchoLeaves", "noEchoAttributeNames", "noEchoExactEchoLeaves",
 		"maskedPropertyFingerprints", "maskedPropertyInputFingerprints", "acceptedCreateOnlyDrops",

@@ -166,7 +166,7 @@ func parseOrphans(in reader) (l []Orphan) {
 func (r *Record) Marshal() ([]byte, error) { return r.marshal(Version, &rowCache{}) }
 
 func (r *Record) marshal(version int, cache *rowCache) ([]byte, error) {
-	w := over(r.read)
+	w := newWriter(r.read)
 	w.o.Set("version", value.Int(version))
 	w.o.Set("stackName", r.StackName)
 	w.o.Set("region", r.Region)
@@ -252,7 +252,7 @@ func (w writer) outputReads(reads []OutputRead) {
 func (r *Record) orphans(w writer) {
 	var l []any
 	for _, o := range r.Orphans {
-		e := over(o.read)
+		e := newWriter(o.read)
 		e.o.Set("logicalId", o.LogicalID)
 		e.o.Set("orphanedAt", value.Int(o.OrphanedAt))
 		e.o.Set("state", o.State.object())
@@ -264,7 +264,7 @@ func (r *Record) orphans(w writer) {
 // object returns the resource's JSON form. A new resource uses the same member order as other
 // tools. For a resource that was read, absent members stay absent.
 func (r *Resource) object() *value.Object {
-	w := over(r.read)
+	w := newWriter(r.read)
 	w.put("physicalId", r.PhysicalID, r.PhysicalID != "" || r.read == nil || w.o.Has("physicalId"))
 	w.put("resourceType", r.ResourceType, r.ResourceType != "" || r.read == nil)
 	switch {
@@ -284,7 +284,7 @@ func (r *Resource) object() *value.Object {
 	w.list("noEchoLeaves", r.NoEchoLeaves)
 	w.texts("noEchoAttributeNames", r.NoEchoAttributes)
 	had := w.o.Object("metadata")
-	metadata := over(had)
+	metadata := newWriter(had)
 	metadata.object(sourcesKey, r.Sources)
 	metadata.object(updatePolicyKey, r.UpdatePolicy)
 	metadata.object(overwrittenKey, r.Overwritten)

@@ -86,16 +86,16 @@ func TestCdkdStateFileRoundTrips(t *testing.T) {
 	}
 }
 
-func TestMalformedRecordIsRejected(t *testing.T) {
+func TestMalformedStateFileIsRejected(t *testing.T) {
 	const row = `{"physicalId":"p","resourceType":"T","properties":{}}`
 	for _, tt := range []struct{ name, body, problem string }{
 		{"not JSON", `{"version": 8,`, "not JSON"},
 		{"not an object", `[]`, "must be an object"},
 		{"no resources", `{}`, "resources of the state file is null"},
 		{"resources not an object", `{"resources":[]}`, "resources of the state file is a list"},
-		{"a row not an object", `{"resources":{"A":1}}`, "resource A is a number"},
-		{"a row without a type", `{"resources":{"A":{"properties":{}}}}`, "resourceType of resource A is null"},
-		{"a row without properties", `{"resources":{"A":{"resourceType":"T"}}}`, "properties of resource A is null"},
+		{"a resource not an object", `{"resources":{"A":1}}`, "resource A is a number"},
+		{"a resource without a type", `{"resources":{"A":{"properties":{}}}}`, "resourceType of resource A is null"},
+		{"a resource without properties", `{"resources":{"A":{"resourceType":"T"}}}`, "properties of resource A is null"},
 		{"properties not an object", `{"resources":{"A":{"resourceType":"T","properties":"secret"}}}`, "properties of resource A is a string"},
 		{"a policy not a string", `{"resources":{"A":{"resourceType":"T","properties":{},"deletionPolicy":1}}}`, "deletionPolicy of resource A is a number"},
 		{"outputs not an object", `{"resources":{},"outputs":[]}`, "outputs of the state file is a list"},
@@ -117,7 +117,7 @@ func TestMalformedRecordIsRejected(t *testing.T) {
 	}
 }
 
-func TestMalformedRecordIsPartlyReadable(t *testing.T) {
+func TestMalformedStateFileIsPartlyReadable(t *testing.T) {
 	r, err := ParseRecord("k", []byte(`{"resources":{"Bad":1,"Good":{"physicalId":"p","resourceType":"T","properties":{}}}}`))
 	as[*MalformedError](t, err)
 	if diff := cmp.Diff([]string{"Good"}, r.LogicalIDs()); diff != "" {
@@ -125,7 +125,7 @@ func TestMalformedRecordIsPartlyReadable(t *testing.T) {
 	}
 }
 
-func TestRecordVersionRefused(t *testing.T) {
+func TestUnsupportedStateSchemaVersionIsRejected(t *testing.T) {
 	for _, found := range []string{"12", "0", "-1", "8.5", `"8"`, "null", "1e99"} {
 		_, err := ParseRecord("the-key", []byte(`{"version":`+found+`,"resources":{}}`))
 		e := as[*VersionError](t, err)
@@ -157,7 +157,7 @@ func TestExportNamesSelectTheExportedOutputs(t *testing.T) {
 	}
 }
 
-func TestUpdateDropsStateThatDescribesOldValues(t *testing.T) {
+func TestUpdateDropsTheOldDriftBaselineAndNoEchoMetadata(t *testing.T) {
 	r, err := ParseRecord("k", testdata(t, "records/v11.json"))
 	if err != nil {
 		t.Fatal(err)
@@ -183,7 +183,7 @@ func TestUpdateDropsStateThatDescribesOldValues(t *testing.T) {
 	}
 }
 
-func TestCloneIsIndependent(t *testing.T) {
+func TestChangingClonedStateLeavesTheOriginalUnchanged(t *testing.T) {
 	r, err := ParseRecord("k", testdata(t, "records/v11.json"))
 	if err != nil {
 		t.Fatal(err)

@@ -82,21 +82,21 @@ func (g *Registry) read(ctx context.Context) (prefix string, etag ETag, err erro
 // takes one request if the stack name is free, and returns a *RegisteredError if another prefix has
 // the name.
 func (g *Registry) Claim(ctx context.Context) error {
-	return g.decided(g.decide(ctx, true, true))
+	return g.wrapCheckError(g.decide(ctx, true, true))
 }
 
 // Check verifies that an existing stack belongs to this prefix, so that its resources may be
 // deleted. It registers the stack if no prefix has its name.
 func (g *Registry) Check(ctx context.Context) error {
-	return g.decided(g.decide(ctx, false, true))
+	return g.wrapCheckError(g.decide(ctx, false, true))
 }
 
 // Look is like Check, but writes nothing. It is for dry runs.
 func (g *Registry) Look(ctx context.Context) error {
-	return g.decided(g.decide(ctx, false, false))
+	return g.wrapCheckError(g.decide(ctx, false, false))
 }
 
-func (g *Registry) decided(err error) error {
+func (g *Registry) wrapCheckError(err error) error {
 	if err == nil || is[*RegisteredError](err) {
 		return err
 	}
@@ -113,7 +113,7 @@ func (g *Registry) decide(ctx context.Context, isNew, write bool) error {
 	if isNew && write {
 		err := g.claim(ctx, Absent)
 		if !contended(err) {
-			return g.orScan(ctx, err, "s3:PutObject")
+			return g.scanIfUnavailable(ctx, err, "s3:PutObject")
 		}
 	}
 	for try := 1; ; try++ {
@@ -122,7 +122,7 @@ func (g *Registry) decide(ctx context.Context, isNew, write bool) error {
 		case errors.Is(err, errAbsent):
 			etag = Absent
 		case err != nil:
-			return g.orScan(ctx, err, "s3:GetObject")
+			return g.scanIfUnavailable(ctx, err, "s3:GetObject")
 		case prefix == g.stack.prefix:
 			g.etag = etag
 			if g.claimed && !isNew && !g.scanned {
@@ -141,7 +141,7 @@ func (g *Registry) decide(ctx context.Context, isNew, write bool) error {
 		}
 		err = g.claim(ctx, etag)
 		if !contended(err) {
-			return g.degraded(err, "s3:PutObject")
+			return g.warnIfUnavailable(err, "s3:PutObject")
 		}
 		if try == 2 {
 			return fmt.Errorf("claimed by several processes at once: %w", err)
@@ -168,9 +168,9 @@ func (g *Registry) claim(ctx context.Context, read ETag) error {
 	return err
 }
 
-// degraded warns and returns nil if err means that a registry request was denied or is not
+// warnIfUnavailable warns and returns nil if err means that a registry request was denied or is not
 // supported by the endpoint. It returns any other error unchanged.
-func (g *Registry) degraded(err error, permission string) error {
+func (g *Registry) warnIfUnavailable(err error, permission string) error {
 	denied := is[*AccessError](err)
 	if !denied && !errors.Is(err, errUnsupported) {
 		return err
@@ -184,13 +184,13 @@ func (g *Registry) degraded(err error, permission string) error {
 	return nil
 }
 
-// orScan handles the result, err, of a registry request. If the request was denied or unsupported,
+// scanIfUnavailable handles the result, err, of a registry request. If the request was denied or unsupported,
 // it searches the other state prefixes for the stack instead.
-func (g *Registry) orScan(ctx context.Context, err error, permission string) error {
+func (g *Registry) scanIfUnavailable(ctx context.Context, err error, permission string) error {
 	if err == nil {
 		return nil
 	}
-	if err := g.degraded(err, permission); err != nil {
+	if err := g.warnIfUnavailable(err, permission); err != nil {
 		return err
 	}
 	return g.scan(ctx)

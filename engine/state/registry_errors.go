@@ -29,10 +29,10 @@ func (e *RegisteredError) Error() string {
 // into a shell.
 func (e *RegisteredError) Remedy() string {
 	advice := "set state-prefix to that prefix; or, if that state is no longer needed, remove it to release the stack name"
-	command := cli("cdkd-action", "state orphan", e.Stack, e.Region, e.profile, e.bucket, e.Prefix)
+	command := commandLine("cdkd-action", "state orphan", e.Stack, e.Region, e.profile, e.bucket, e.Prefix)
 	if e.Working {
 		advice = "wait for that deploy to finish; only if you are sure that it has stopped, run force-unlock"
-		command = cli("cdkd-action", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.Prefix)
+		command = commandLine("cdkd-action", "force-unlock", e.Stack, e.Region, e.profile, e.bucket, e.Prefix)
 	}
 	if command != "" && e.Prefix == DefaultPrefix {
 		// Name even the default prefix, because the user's configuration may select a different

@@ -41,7 +41,7 @@ func TestOnlyOneStatePrefixMayOwnAStack(t *testing.T) {
 		xRecord        = "x/Shop/eu-west-1/state.json"
 	)
 	denyMarker := func(op string) func(*cloud) {
-		return func(c *cloud) { c.on(op, markerKey, 0, 0, answer(http.StatusForbidden, "AccessDenied")) }
+		return func(c *cloud) { c.on(op, markerKey, 0, 0, failWith(http.StatusForbidden, "AccessDenied")) }
 	}
 	mine := map[string]string{recordKey: ownRecord}
 	with := func(objects ...string) map[string]string {
@@ -53,11 +53,11 @@ func TestOnlyOneStatePrefixMayOwnAStack(t *testing.T) {
 	}
 	for _, tt := range []registryCase{
 		{name: "a first deploy claims with one request", isNew: true, requests: []string{put}, after: "cdkd"},
-		{name: "somebody under our prefix was there before", isNew: true, objects: map[string]string{markerKey: `{"prefix":"cdkd"}`},
+		{name: "a new stack is already registered to this prefix", isNew: true, objects: map[string]string{markerKey: `{"prefix":"cdkd"}`},
 			requests: []string{put, get}, after: "cdkd"},
 		{name: "another prefix has it", isNew: true, objects: map[string]string{markerKey: `{"prefix":"x"}`, xRecord: ownRecord},
 			found: "x", after: "x"},
-		{name: "the marker names us", objects: with(markerKey, `{"prefix":"cdkd","future":1}`), requests: []string{get}, after: "cdkd"},
+		{name: "an existing stack is registered to this prefix", objects: with(markerKey, `{"prefix":"cdkd","future":1}`), requests: []string{get}, after: "cdkd"},
 		{name: "no marker: no other prefix has state: claimed", objects: mine, requests: []string{get, list, list, put}, after: "cdkd"},
 		{name: "no marker: another prefix has state", objects: with(xRecord, ownRecord), found: "x"},
 		{name: "no marker: the registry folder is not a prefix", objects: with("_cdkd-registry/Shop/eu-west-1/state.json", ownRecord), after: "cdkd"},
@@ -87,33 +87,33 @@ func TestOnlyOneStatePrefixMayOwnAStack(t *testing.T) {
 		{name: "stale marker: it has nothing, but a third has", objects: with(markerKey, `{"prefix":"x"}`, "y/Shop/eu-west-1/state.json", ownRecord), found: "y", after: "x"},
 		{name: "stale marker: a dry run does not take over", objects: with(markerKey, `{"prefix":"x"}`), look: true, after: "x"},
 		{name: "race: lost once: read again", objects: mine, after: "cdkd", fault: func(c *cloud) {
-			c.on("PutObject", markerKey, 0, 1, first(func() { c.PutObject(bucket, markerKey, marker("cdkd")) }))
+			c.on("PutObject", markerKey, 0, 1, beforeRequest(func() { c.PutObject(bucket, markerKey, marker("cdkd")) }))
 		}},
 		{name: "race: lost to another prefix", objects: with("x/Shop/eu-west-1/lock.json", "{}"), found: "x", working: true, after: "x", fault: func(c *cloud) {
-			c.on("PutObject", markerKey, 0, 1, first(func() { c.PutObject(bucket, markerKey, marker("x")) }))
+			c.on("PutObject", markerKey, 0, 1, beforeRequest(func() { c.PutObject(bucket, markerKey, marker("x")) }))
 		}},
 		{name: "race: lost twice", objects: mine, failed: "claimed by several processes at once", fault: func(c *cloud) {
-			c.on("PutObject", markerKey, 0, 0, answer(http.StatusPreconditionFailed, "PreconditionFailed"))
+			c.on("PutObject", markerKey, 0, 0, failWith(http.StatusPreconditionFailed, "PreconditionFailed"))
 		}},
 		{name: "the claim is denied, nobody else has it", isNew: true, fault: denyMarker("PutObject"), warned: "s3:PutObject on _cdkd-registry/*"},
 		{name: "the claim is denied, another has it", isNew: true, fault: denyMarker("PutObject"), objects: map[string]string{xRecord: ownRecord},
 			found: "x", warned: "s3:PutObject"},
 		{name: "conditional writes are unsupported", isNew: true, warned: "does not support conditional writes", fault: func(c *cloud) {
-			c.on("PutObject", markerKey, 0, 0, answer(http.StatusNotImplemented, "NotImplemented"))
+			c.on("PutObject", markerKey, 0, 0, failWith(http.StatusNotImplemented, "NotImplemented"))
 		}},
 		{name: "the read is denied, nobody else has it", objects: mine, fault: denyMarker("GetObject"), warned: "s3:GetObject on _cdkd-registry/*"},
 		{name: "the read is denied, another has it", objects: with(xRecord, ownRecord), fault: denyMarker("GetObject"), found: "x", warned: "s3:GetObject"},
 		{name: "everything is denied", objects: mine, warned: "s3:ListBucket", after: "cdkd", fault: func(c *cloud) {
-			c.on("ListObjectsV2", "", 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+			c.on("ListObjectsV2", "", 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		}},
 		{name: "the read fails", objects: mine, failed: markerKey, fault: func(c *cloud) {
-			c.on("GetObject", markerKey, 0, 0, answer(http.StatusBadRequest, "Weird"))
+			c.on("GetObject", markerKey, 0, 0, failWith(http.StatusBadRequest, "Weird"))
 		}},
 		{name: "the claim fails", isNew: true, failed: markerKey, fault: func(c *cloud) {
-			c.on("PutObject", markerKey, 0, 0, answer(http.StatusBadRequest, "Weird"))
+			c.on("PutObject", markerKey, 0, 0, failWith(http.StatusBadRequest, "Weird"))
 		}},
 		{name: "the scan fails", objects: mine, failed: "Weird", fault: func(c *cloud) {
-			c.on("ListObjectsV2", "", 1, 0, answer(http.StatusBadRequest, "Weird"))
+			c.on("ListObjectsV2", "", 1, 0, failWith(http.StatusBadRequest, "Weird"))
 		}},
 		{name: "the marker is not JSON", objects: with(markerKey, `{`), failed: "not JSON", after: "?"},
 		{name: "the marker names no prefix", objects: with(markerKey, `{}`), failed: "prefix is not a valid state prefix", after: "?"},
@@ -123,7 +123,7 @@ func TestOnlyOneStatePrefixMayOwnAStack(t *testing.T) {
 		{name: "prefixes are compared as they are", objects: with(markerKey, `{"prefix":"cdkd/"}`, "cdkd//Shop/eu-west-1/state.json", ownRecord), found: "cdkd/", after: "cdkd/"},
 	} {
 		t.Run(tt.name+"", func(t *testing.T) {
-			c, warned := newCloud(t), new(notes)
+			c, warned := newCloud(t), new(warningLog)
 			k := open(t, c.overHTTP(t), func(o *Options) { o.Warn = warned.add }).Stack("Shop", "eu-west-1")
 			for key, body := range tt.objects {
 				c.PutObject(bucket, key, []byte(body))
@@ -176,7 +176,7 @@ func TestOnlyOneStatePrefixMayOwnAStack(t *testing.T) {
 	}
 }
 
-func TestCheckAfterClaimScansOtherPrefixes(t *testing.T) {
+func TestNewlyRegisteredStackIsStillCheckedAgainstOtherPrefixes(t *testing.T) {
 	c, k := shop(t)
 	c.PutObject(bucket, "x/Shop/eu-west-1/state.json", []byte(ownRecord))
 	g := k.Registry()
@@ -198,7 +198,7 @@ func TestCheckAfterClaimScansOtherPrefixes(t *testing.T) {
 	c.wantRequests(t, "GetObject "+markerKey)
 }
 
-func TestRegistryRemedies(t *testing.T) {
+func TestPrefixConflictErrorSuggestsAShellSafeCommand(t *testing.T) {
 	e := &RegisteredError{Stack: "Shop", Region: "eu-west-1", Prefix: "x", Ours: "cdkd", Key: "x/Shop/eu-west-1/state.json", bucket: "b"}
 	const text = `stack Shop in eu-west-1 already exists under the prefix "x" of state bucket b (x/Shop/eu-west-1/state.json); this run uses the prefix "cdkd"`
 	if e.Error() != text {
@@ -269,7 +269,7 @@ func TestStacksShareTheLimitOnConcurrentPrefixScans(t *testing.T) {
 	}
 }
 
-func TestRegistryRelease(t *testing.T) {
+func TestStackNameIsReleasedOnlyByThePrefixThatOwnsIt(t *testing.T) {
 	const get, put, del = "GetObject " + markerKey, "PutObject " + markerKey, "DeleteObject " + markerKey
 	setup := func(t *testing.T, m string) (*cloud, *Registry) {
 		c, k := shop(t)
@@ -327,7 +327,7 @@ func TestRegistryRelease(t *testing.T) {
 		if err := g.Check(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		c.on("DeleteObject", markerKey, 0, 1, answer(http.StatusNotImplemented, "NotImplemented"))
+		c.on("DeleteObject", markerKey, 0, 1, failWith(http.StatusNotImplemented, "NotImplemented"))
 		check(t, c, g, false, get, del, get, del)
 	})
 	t.Run("without conditional deletes another's stays", func(t *testing.T) {
@@ -337,7 +337,7 @@ func TestRegistryRelease(t *testing.T) {
 		}
 		c.on("DeleteObject", markerKey, 0, 1, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 			c.PutObject(bucket, markerKey, marker("x"))
-			answer(http.StatusNotImplemented, "NotImplemented")(w, r, next)
+			failWith(http.StatusNotImplemented, "NotImplemented")(w, r, next)
 		})
 		check(t, c, g, true, get, del, get)
 	})
@@ -359,7 +359,7 @@ func TestRegistryRelease(t *testing.T) {
 			}
 		}
 		c, g := setup(t, "cdkd")
-		c.on("GetObject", journalName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c.on("GetObject", journalName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		if err := g.ReleaseUnused(t.Context()); err == nil || !c.has(markerKey) {
 			t.Errorf("a failing read: %v, marker there: %v; want an error and the marker kept", err, c.has(markerKey))
 		}
@@ -381,7 +381,7 @@ func TestDestroySavesRetainedListAndReleasesStackName(t *testing.T) {
 	c.wantRequests(t, "PutObject "+retainedKey, "DeleteObject "+markerKey)
 
 	c.PutObject(bucket, markerKey, marker("cdkd"))
-	c.on("PutObject", retainedName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+	c.on("PutObject", retainedName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 	as[*AccessError](t, k.Vacate(t.Context(), nil, k.Registry()))
 	if c.has(markerKey) {
 		t.Error("the registry marker was not removed")

@@ -41,7 +41,7 @@ func (l *Lock) Assure(ctx context.Context) error {
 			return nil
 		}
 		select {
-		case l.hurry <- struct{}{}: // ask for an immediate renewal, then check the expiry again
+		case l.renewNow <- struct{}{}: // ask for an immediate renewal, then check the expiry again
 		case <-l.stopped: // the lock was lost, or the endpoint returns no ETag to renew with
 			renewing = false
 		case <-ctx.Done():
@@ -58,9 +58,9 @@ func (l *Lock) Announce(ctx context.Context, operation string) error {
 	l.mu.Unlock()
 	answer := make(chan error, 1)
 	select {
-	case l.tell <- answer:
+	case l.announcements <- answer:
 	case <-l.stopped:
-		return l.announced(errStopRenewing)
+		return l.announceResult(errStopRenewing)
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
@@ -94,15 +94,15 @@ func (l *Lock) renew(ctx context.Context) {
 			case <-stopping.Done():
 				return
 			case <-tick.C:
-			case answer = <-l.tell:
-			case <-l.hurry:
+			case answer = <-l.announcements:
+			case <-l.renewNow:
 				if hurried = true; !l.Record().Expired(time.Now()) {
 					continue // another call to Assure has just had the lock renewed
 				}
 			}
 			err := routine.Try(func() error { return l.renewOnce(ctx) })
 			if answer != nil {
-				answer <- l.announced(err)
+				answer <- l.announceResult(err)
 			}
 			switch {
 			case errors.Is(err, errStopRenewing):
@@ -121,8 +121,8 @@ func (l *Lock) renew(ctx context.Context) {
 	}()
 }
 
-// announced converts the result of a renewal to the result of Announce.
-func (l *Lock) announced(err error) error {
+// announceResult converts the result of a renewal to the result of Announce.
+func (l *Lock) announceResult(err error) error {
 	if !errors.Is(err, errStopRenewing) {
 		return err
 	}

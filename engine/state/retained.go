@@ -45,12 +45,12 @@ func (h Holder) hasIDOf(k Kept) bool {
 	return k.ResourceType == h.Type && SameResource(h.Type, k.PhysicalID, h.PhysicalID)
 }
 
-// licenses reports whether the existing resource h is one that the stack retained, and not a later
+// contains reports whether the existing resource h is one that the stack retained, and not a later
 // one with the same ID. If h's creation time is unknown, h is assumed to have existed when the
 // stack retained the resource.
-func (r *Retained) licenses(h Holder) bool {
+func (r *Retained) contains(h Holder) bool {
 	return slices.ContainsFunc(r.Resources, func(k Kept) bool {
-		recreated := k.KeptAt != 0 && !within(h.Created, k.KeptAt) || h.CompareTag && k.OwnerTag != "" && k.OwnerTag != h.OwnerTag
+		recreated := k.KeptAt != 0 && !createdNoLaterThan(h.Created, k.KeptAt) || h.CompareTag && k.OwnerTag != "" && k.OwnerTag != h.OwnerTag
 		return h.hasIDOf(k) && !recreated
 	})
 }
@@ -89,11 +89,11 @@ func parseRetained(key string, b []byte) (*Retained, error) {
 }
 
 func (r *Retained) marshal() ([]byte, error) {
-	w := over(r.read)
+	w := newWriter(r.read)
 	w.o.Set("retainedVersion", value.Int(retainedVersion))
 	l := make([]any, len(r.Resources))
 	for i, k := range r.Resources {
-		e := over(k.read)
+		e := newWriter(k.read)
 		e.o.Set("logicalId", k.LogicalID)
 		e.o.Set("resourceType", k.ResourceType)
 		e.o.Set("physicalId", k.PhysicalID)
@@ -135,8 +135,8 @@ func (k *Stack) RetainedResources(ctx context.Context) ([]Kept, error) {
 // Retain updates the list of retained resources at the end of a deploy: it adds kept, and removes
 // resources that are back in the state r. Pass [Presence.Retained] as exists. An unchanged list is
 // not written.
-func (k *Stack) Retain(ctx context.Context, there bool, kept []Kept, r *Record) error {
-	if !there && len(kept) == 0 {
+func (k *Stack) Retain(ctx context.Context, exists bool, kept []Kept, r *Record) error {
+	if !exists && len(kept) == 0 {
 		return nil
 	}
 	list, etag, err := k.readRetained(ctx)
@@ -147,7 +147,7 @@ func (k *Stack) Retain(ctx context.Context, there bool, kept []Kept, r *Record) 
 		list = &Retained{}
 	}
 	before := len(list.Resources)
-	list.Resources = slices.DeleteFunc(list.Resources, func(o Kept) bool { return r.names(o.ResourceType, o.PhysicalID) })
+	list.Resources = slices.DeleteFunc(list.Resources, func(o Kept) bool { return r.containsResource(o.ResourceType, o.PhysicalID) })
 	if len(list.Resources) == before && len(kept) == 0 {
 		return nil
 	}
@@ -158,7 +158,7 @@ func (k *Stack) Retain(ctx context.Context, there bool, kept []Kept, r *Record) 
 // even if it is empty, to record that nothing was retained.
 func (k *Stack) RetainLast(ctx context.Context, kept []Kept) error {
 	if len(kept) == 0 {
-		return k.tombstone(ctx)
+		return k.writeEmptyRetained(ctx)
 	}
 	// Usually no list exists yet, so try to create it without reading first.
 	err := k.keep(ctx, &Retained{}, unseen, kept)
@@ -180,13 +180,13 @@ func (k *Stack) RetainNothing(ctx context.Context) error {
 	body, _, err := k.store.get(ctx, k.key(retainedName))
 	switch {
 	case errors.Is(err, errAbsent):
-		return k.tombstone(ctx)
+		return k.writeEmptyRetained(ctx)
 	case err != nil:
-		return k.retaining(err)
+		return k.wrapRetainError(err)
 	}
 	list, err := parseRetained(k.key(retainedName), body)
 	if err != nil {
-		return k.retaining(err)
+		return k.wrapRetainError(err)
 	}
 	if len(list.Resources) == 0 {
 		return nil
@@ -195,19 +195,19 @@ func (k *Stack) RetainNothing(ctx context.Context) error {
 	if err == nil {
 		_, err = k.store.put(ctx, k.key(retainedName), body, typeJSON, always)
 	}
-	return k.retaining(err)
+	return k.wrapRetainError(err)
 }
 
-func (k *Stack) retaining(err error) error {
+func (k *Stack) wrapRetainError(err error) error {
 	if err == nil {
 		return nil
 	}
 	return fmt.Errorf("save the retained resources of stack %s in %s: %w", k.Name, k.Region, err)
 }
 
-// tombstone writes an empty retained.json if there is none, to record that the stack retained
+// writeEmptyRetained writes an empty retained.json if there is none, to record that the stack retained
 // nothing.
-func (k *Stack) tombstone(ctx context.Context) error {
+func (k *Stack) writeEmptyRetained(ctx context.Context) error {
 	body, err := (&Retained{}).marshal()
 	if err == nil {
 		_, err = k.store.put(ctx, k.key(retainedName), body, typeJSON, when(Absent))
@@ -215,7 +215,7 @@ func (k *Stack) tombstone(ctx context.Context) error {
 	if isConflict(err) {
 		return nil
 	}
-	return k.retaining(err)
+	return k.wrapRetainError(err)
 }
 
 // keep adds kept to the list and saves it. It timestamps them by S3's clock, because they are
@@ -245,7 +245,7 @@ func (k *Stack) keep(ctx context.Context, list *Retained, etag ETag, kept []Kept
 	}
 	now := time.Now()
 	if err := write(now); err != nil || len(kept) == 0 {
-		return k.retaining(err)
+		return k.wrapRetainError(err)
 	}
 	out, err := k.store.client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &k.store.bucket, Key: &key})
 	if err != nil {
@@ -257,11 +257,11 @@ func (k *Stack) keep(ctx context.Context, list *Retained, etag ETag, kept []Kept
 	if off := now.Sub(at); at.IsZero() || off < time.Second && off > -time.Second {
 		return nil
 	}
-	return k.retaining(write(at))
+	return k.wrapRetainError(write(at))
 }
 
-// names reports whether the state has a resource with the given type and ID.
-func (r *Record) names(typ, physicalID string) bool {
+// containsResource reports whether the state has a resource with the given type and ID.
+func (r *Record) containsResource(typ, physicalID string) bool {
 	if r == nil {
 		return false
 	}

@@ -35,7 +35,7 @@ func (c *cloud) kept(t *testing.T) (ids []string) {
 
 func TestRetainedResourcesFileFormat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		if err := k.RetainLast(t.Context(), []Kept{keptQueue("Q")}); err != nil {
 			t.Fatal(err)
 		}
@@ -78,14 +78,14 @@ func TestEmptyRetainedListIsWrittenOnlyIfNoneExists(t *testing.T) {
 	})
 	t.Run("a request conflict is retried", func(t *testing.T) {
 		c, k := shop(t)
-		c.on("PutObject", retainedName, 0, 1, answer(http.StatusConflict, "ConditionalRequestConflict"))
+		c.on("PutObject", retainedName, 0, 1, failWith(http.StatusConflict, "ConditionalRequestConflict"))
 		if err := k.RetainLast(t.Context(), nil); err != nil || !c.has(retainedKey) {
 			t.Errorf("got %v; want the list written", err)
 		}
 	})
 	t.Run("a denied write is an error", func(t *testing.T) {
 		c, k := shop(t)
-		c.on("PutObject", retainedName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c.on("PutObject", retainedName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		as[*AccessError](t, k.RetainLast(t.Context(), nil))
 	})
 }
@@ -178,9 +178,9 @@ func TestRetainedResourcesAreTimestampedByS3Clock(t *testing.T) {
 		}
 	})
 	t.Run("falls back to the local clock with a warning", func(t *testing.T) {
-		n := new(notes)
+		n := new(warningLog)
 		k.store.warn = n.add
-		c.on("HeadObject", retainedName, 0, 0, answer(http.StatusForbidden, ""))
+		c.on("HeadObject", retainedName, 0, 0, failWith(http.StatusForbidden, ""))
 		before := time.Now().UnixMilli()
 		if err := k.RetainLast(t.Context(), []Kept{keptQueue("Q")}); err != nil {
 			t.Fatal(err)
@@ -233,7 +233,7 @@ func FuzzRetained(f *testing.F) {
 			return
 		}
 		for _, k := range r.Resources {
-			r.licenses(Holder{Type: k.ResourceType, PhysicalID: k.PhysicalID, Created: time.UnixMilli(k.KeptAt)})
+			r.contains(Holder{Type: k.ResourceType, PhysicalID: k.PhysicalID, Created: time.UnixMilli(k.KeptAt)})
 		}
 		out, err := r.marshal()
 		if err != nil {

@@ -14,7 +14,7 @@ import (
 const roundTrip = 100 * time.Millisecond
 
 func slowShop(t *testing.T) (*cloud, *Stack) {
-	c, k := bubbleShop(t)
+	c, k := inProcessShop(t)
 	for _, op := range []string{"GetObject", "PutObject", "DeleteObject", "ListObjectsV2"} {
 		c.on(op, "", 0, 0, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 			time.Sleep(roundTrip)
@@ -29,7 +29,7 @@ func begin(t *testing.T, k *Stack) (l *Lock, r *Record, etag ETag, p Presence) {
 	t.Helper()
 	var wg sync.WaitGroup
 	var errs [3]error
-	wg.Go(func() { l, errs[0] = k.Lock(t.Context(), lockOptions(new(notes))) })
+	wg.Go(func() { l, errs[0] = k.Lock(t.Context(), lockOptions(new(warningLog))) })
 	wg.Go(func() { r, etag, errs[1] = k.ReadProvisional(t.Context()) })
 	wg.Go(func() { p, errs[2] = k.Presence(t.Context()) })
 	wg.Wait()
@@ -41,7 +41,7 @@ func begin(t *testing.T, k *Stack) (l *Lock, r *Record, etag ETag, p Presence) {
 	return l, r, etag, p
 }
 
-func TestFirstDeployCreatesAfterThreeRoundTrips(t *testing.T) {
+func TestFirstDeployStartsCreatingAfterThreeS3RoundTrips(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, k := slowShop(t)
 		start := time.Now()
@@ -66,7 +66,7 @@ func TestFirstDeployCreatesAfterThreeRoundTrips(t *testing.T) {
 		for _, i := range []Intent{queueIntent("Q"), topicIntent("T"), {LogicalID: "K", Type: "AWS::KMS::Key"}} {
 			creates.Go(func() {
 				intend(t, ledger, i)
-				if d := time.Since(start); d > 3*roundTrip+gatherWindow {
+				if d := time.Since(start); d > 3*roundTrip+batchDelay {
 					t.Errorf("%s is created after %s, longer than three round trips", i.LogicalID, d)
 				}
 			})
@@ -125,7 +125,7 @@ func TestDestroySendsNoExtraS3Requests(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				c.PutObject(bucket, recordKey, []byte(ownRecord))
 				c.PutObject(bucket, markerKey, marker("cdkd"))
 				name := k.Registry()

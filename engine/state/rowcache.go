@@ -16,7 +16,7 @@ func (c *rowCache) encode(r *Record) (*value.Object, error) {
 		// LastModified, which changes with every save.
 		if row.PasswordHashed {
 			o := row.object()
-			metadata := over(o.Object("metadata")).o
+			metadata := newWriter(o.Object("metadata")).o
 			metadata.Set(passwordKey, value.Int(r.LastModified))
 			o.Set("metadata", metadata)
 			rows.Set(id, o)

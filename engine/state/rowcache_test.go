@@ -10,7 +10,7 @@ import (
 )
 
 func TestEncodingCacheDoesNotChangeTheStateFile(t *testing.T) {
-	cache, first := &rowCache{}, rows(3)
+	cache, first := &rowCache{}, stateWithResources(3)
 	ids := first.LogicalIDs()
 	first.Row(ids[2]).PasswordHashed = true
 	second := first.cloneWith(maps.Clone(first.Resources))

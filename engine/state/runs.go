@@ -81,9 +81,9 @@ func parseRunIndex(key string, body []byte) (*runIndex, error) {
 	return index, nil
 }
 
-// enterRun adds a run to the index of runs, and deletes the events of the runs that no longer fit.
+// addRunToIndex adds a run to the index of runs, and deletes the events of the runs that no longer fit.
 // It starts from opt.Index, and reads the index again after a conflict.
-func (k *Stack) enterRun(ctx context.Context, opt RunOptions, run RunSummary) error {
+func (k *Stack) addRunToIndex(ctx context.Context, opt RunOptions, run RunSummary) error {
 	read, histories, err := opt.Index, opt.Histories, error(nil)
 	if read != nil && read.unread == nil {
 		if err = k.writeRunIndex(ctx, read.index, when(read.etag), run, histories); !isConflict(err) && !errors.Is(err, errUnsupported) {
@@ -115,7 +115,7 @@ func (k *Stack) writeRunIndex(ctx context.Context, read *runIndex, cond conditio
 	}
 	var evicted []string
 	for len(index.Runs) > runsKept {
-		i := expendable(index.Runs)
+		i := runToEvict(index.Runs)
 		evicted = append(evicted, index.Runs[i].RunID)
 		index.Runs = slices.Delete(index.Runs, i, i+1)
 	}
@@ -144,10 +144,10 @@ func (k *Stack) writeRunIndex(ctx context.Context, read *runIndex, cond conditio
 	return errors.Join(err, purgeErr)
 }
 
-// expendable returns the position of the run to evict from a full index. It prefers the oldest
+// runToEvict returns the position of the run to evict from a full index. It prefers the oldest
 // deploy without changes, unless that is the latest successful deploy, which DeployedSince needs.
 // Otherwise it picks the oldest run.
-func expendable(runs []RunSummary) int {
+func runToEvict(runs []RunSummary) int {
 	const startAndFinish = 2
 	latest := slices.IndexFunc(runs, RunSummary.deployed)
 	for i, r := range slices.Backward(runs) {

@@ -36,20 +36,20 @@ type Saver struct {
 	upgraded   int  // the newest schema version that an upgrade warning has named
 	warned     bool // a failure has been reported since the last successful write
 
-	mu          sync.Mutex
-	etag        ETag
-	written     *Record       // the state as it was last written or read
-	next        *Record       // waiting to be written
-	sent        *Record       // the state in the latest write, which may be in progress
-	busy        chan struct{} // closed when the writer becomes idle; nil while idle
-	awaited     int           // callers waiting in Flush
-	due         int           // outstanding Expect calls
-	expecting   bool          // the next write is waiting for a save that Expect announced
-	hurry       func()        // ends the batching delay; nil if there is none
-	cancelWrite func()        // cancels the write in progress
-	err         error         // the latest write's error; a conflict is permanent
-	turn        chan struct{} // closed after the next write; nil without waiters
-	stopped     bool
+	mu            sync.Mutex
+	etag          ETag
+	written       *Record       // the state as it was last written or read
+	next          *Record       // waiting to be written
+	sent          *Record       // the state in the latest write, which may be in progress
+	busy          chan struct{} // closed when the writer becomes idle; nil while idle
+	awaited       int           // callers waiting in Flush
+	expectedSaves int           // outstanding Expect calls
+	expecting     bool          // the next write is waiting for a save that Expect announced
+	hurry         func()        // ends the batching delay; nil if there is none
+	cancelWrite   func()        // cancels the write in progress
+	err           error         // the latest write's error; a conflict is permanent
+	writeDone     chan struct{} // closed after the next write; nil without waiters
+	stopped       bool
 }
 
 // SaverOptions configures a Saver. The zero value is valid.
@@ -103,11 +103,11 @@ func (s *Saver) enqueue(next *Record) error {
 func (s *Saver) Expect() (came func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.due++
+	s.expectedSaves++
 	return sync.OnceFunc(func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if s.due--; s.due == 0 && s.expecting {
+		if s.expectedSaves--; s.expectedSaves == 0 && s.expecting {
 			s.endDelay()
 		}
 	})
@@ -151,7 +151,7 @@ func (s *Saver) Flush(ctx context.Context) error {
 		select {
 		case <-busy:
 		case <-ctx.Done():
-			return s.saving(context.Cause(ctx))
+			return s.wrapSaveError(context.Cause(ctx))
 		}
 	}
 }
@@ -166,10 +166,10 @@ func (s *Saver) Wrote(ctx context.Context, ok func(*Record) bool) error {
 			return nil
 		}
 		s.endDelay()
-		if s.turn == nil {
-			s.turn = make(chan struct{})
+		if s.writeDone == nil {
+			s.writeDone = make(chan struct{})
 		}
-		turn := s.turn
+		turn := s.writeDone
 		s.mu.Unlock()
 		select {
 		case <-turn:
@@ -194,7 +194,7 @@ func (s *Saver) gather(follows bool) {
 		return
 	}
 	limit := s.opt.Gather
-	if s.expecting = follows && s.due > 0; s.expecting {
+	if s.expecting = follows && s.expectedSaves > 0; s.expecting {
 		limit = max(limit, s.opt.Patience)
 	}
 	wait, hurry := context.WithTimeout(s.writing, limit)
@@ -270,7 +270,7 @@ func (s *Saver) run(busy chan struct{}, done func()) {
 			return err
 		})
 		if err != nil {
-			err = s.saving(err)
+			err = s.wrapSaveError(err)
 		}
 		s.mu.Lock()
 		s.err = err
@@ -278,9 +278,9 @@ func (s *Saver) run(busy chan struct{}, done func()) {
 			s.etag, s.written = written, next
 		}
 		s.stopped = isConflict(err)
-		if s.turn != nil {
-			close(s.turn)
-			s.turn = nil
+		if s.writeDone != nil {
+			close(s.writeDone)
+			s.writeDone = nil
 		}
 		s.mu.Unlock()
 
@@ -341,7 +341,7 @@ func (s *Saver) warn(text string) {
 	}
 }
 
-func (s *Saver) saving(err error) error {
+func (s *Saver) wrapSaveError(err error) error {
 	return fmt.Errorf("save the state of stack %s in %s: %w", s.stack.Name, s.stack.Region, err)
 }
 

@@ -16,8 +16,8 @@ import (
 
 const recordKey = shopKey + recordName
 
-// rows returns a state with n resources.
-func rows(n int) *Record {
+// stateWithResources returns a state with n resources.
+func stateWithResources(n int) *Record {
 	r := NewRecord("Shop", "eu-west-1")
 	for i := range n {
 		r.Set(fmt.Sprint("R", i), &Resource{PhysicalID: fmt.Sprint("p", i), ResourceType: "T"})
@@ -37,10 +37,10 @@ func (c *cloud) savedRows(t *testing.T) int {
 func TestSavesAreSerializedAndBatched(t *testing.T) {
 	c, k := shop(t)
 	under, release := make(chan struct{}), make(chan struct{})
-	c.on("PutObject", recordName, 0, 1, first(func() { close(under); <-release }))
+	c.on("PutObject", recordName, 0, 1, beforeRequest(func() { close(under); <-release }))
 	s := NewSaver(t.Context(), k, Absent, SaverOptions{})
 	for i := range 6 {
-		if err := s.Save(rows(i + 1)); err != nil {
+		if err := s.Save(stateWithResources(i + 1)); err != nil {
 			t.Fatal(err)
 		}
 		if i == 0 {
@@ -62,32 +62,32 @@ func TestSavesAreSerializedAndBatched(t *testing.T) {
 
 // State need not be saved again if it has been written or is being written. It must be saved again
 // if the write failed or a different state is queued.
-func TestSentStateNeedsNoFurtherSave(t *testing.T) {
+func TestStateThatWasAlreadySentToS3NeedsNoFurtherSave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		release := make(chan struct{})
-		c.on("PutObject", recordName, 0, 1, first(func() { <-release }))
+		c.on("PutObject", recordName, 0, 1, beforeRequest(func() { <-release }))
 		s := NewSaver(t.Context(), k, Absent, SaverOptions{})
 		says := func(when string, n int, want bool) {
 			t.Helper()
-			if got := s.Says(rows(n)); got != want {
+			if got := s.Says(stateWithResources(n)); got != want {
 				t.Errorf("%s: Says with %d rows is %t; want the opposite", when, n, got)
 			}
 		}
 		says("at first", 1, false)
-		s.Save(rows(1))
+		s.Save(stateWithResources(1))
 		synctest.Wait()
 		says("on its way", 1, true)
 		says("on its way", 2, false)
-		s.Save(rows(2))
+		s.Save(stateWithResources(2))
 		says("with another behind it", 1, false)
 		close(release)
 		if err := s.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		says("written", 2, true)
-		c.on("PutObject", recordName, 0, 1, answer(http.StatusForbidden, finalDenial))
-		s.Save(rows(3))
+		c.on("PutObject", recordName, 0, 1, failWith(http.StatusForbidden, finalDenial))
+		s.Save(stateWithResources(3))
 		if s.Flush(t.Context()) == nil {
 			t.Fatal("want Flush to fail")
 		}
@@ -97,13 +97,13 @@ func TestSentStateNeedsNoFurtherSave(t *testing.T) {
 
 func TestDiscardWaitsOnlyForTheWriteInProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		release := make(chan struct{})
-		c.on("PutObject", recordName, 0, 1, first(func() { <-release }))
+		c.on("PutObject", recordName, 0, 1, beforeRequest(func() { <-release }))
 		s := NewSaver(t.Context(), k, Absent, SaverOptions{})
-		s.Save(rows(1))
+		s.Save(stateWithResources(1))
 		synctest.Wait() // the write is in flight
-		s.Save(rows(2))
+		s.Save(stateWithResources(2))
 		discarded := make(chan error)
 		go func() { discarded <- s.Discard(t.Context()) }()
 		synctest.Wait()
@@ -120,7 +120,7 @@ func TestDiscardWaitsOnlyForTheWriteInProgress(t *testing.T) {
 
 func TestSaveSetsStackRegionAndTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		r := &Record{Version: 8, StackName: "Other", Region: "us-east-1", Resources: map[string]*Resource{}}
 		s := NewSaver(t.Context(), k, Absent, SaverOptions{})
 		s.Save(r)
@@ -137,7 +137,7 @@ func TestSaveSetsStackRegionAndTime(t *testing.T) {
 	})
 }
 
-func TestSaveConflict(t *testing.T) {
+func TestSavesFailAfterAnotherProcessChangesTheState(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		read ETag
@@ -160,14 +160,14 @@ func TestSaveConflict(t *testing.T) {
 			c, k := shop(t)
 			tt.act(t, c, k)
 			s := NewSaver(t.Context(), k, tt.read, SaverOptions{})
-			s.Save(rows(1))
+			s.Save(stateWithResources(1))
 			err := s.Flush(t.Context())
 			if e := as[*ConflictError](t, err); e.Key != recordKey || e.ETag != tt.read {
 				t.Errorf("got %+v; want the state's key and the ETag that was read", e)
 			}
 			<-s.Conflict()
 			c.requests()
-			as[*ConflictError](t, s.Save(rows(2))) // the conflict is permanent
+			as[*ConflictError](t, s.Save(stateWithResources(2))) // the conflict is permanent
 			as[*ConflictError](t, s.Flush(t.Context()))
 			c.wantRequests(t)
 			if c.has(recordKey) && c.body(t, recordKey) != "theirs" {
@@ -177,7 +177,7 @@ func TestSaveConflict(t *testing.T) {
 	}
 }
 
-func TestSaveRecognisesItsOwnWrite(t *testing.T) {
+func TestSaveSucceedsDespiteALostResponse(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		losses int
@@ -187,14 +187,14 @@ func TestSaveRecognisesItsOwnWrite(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
-				c.on("PutObject", recordName, 0, tt.losses, lose)
+				c, k := inProcessShop(t)
+				c.on("PutObject", recordName, 0, tt.losses, loseResponse)
 				s := NewSaver(t.Context(), k, Absent, SaverOptions{})
-				s.Save(rows(1))
+				s.Save(stateWithResources(1))
 				if err := s.Flush(t.Context()); err != nil {
 					t.Fatal(err)
 				}
-				s.Save(rows(2)) // this save needs the ETag of the write whose response was lost
+				s.Save(stateWithResources(2)) // this save needs the ETag of the write whose response was lost
 				if err := s.Flush(t.Context()); err != nil {
 					t.Fatal(err)
 				}
@@ -211,16 +211,16 @@ func TestSaveRetriesTransientErrors(t *testing.T) {
 		name string
 		do   func(http.ResponseWriter, *http.Request, http.Handler)
 	}{
-		{"a dropped connection", drop},
-		{"a server's error", answer(http.StatusInternalServerError, "InternalError")},
-		{"throttling", answer(http.StatusServiceUnavailable, "SlowDown")},
+		{"a dropped connection", dropConnection},
+		{"a server's error", failWith(http.StatusInternalServerError, "InternalError")},
+		{"throttling", failWith(http.StatusServiceUnavailable, "SlowDown")},
 	} {
 		t.Run(tt.name+"", func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				c.on("PutObject", recordName, 0, 7, tt.do)
 				s := NewSaver(t.Context(), k, Absent, SaverOptions{})
-				s.Save(rows(1))
+				s.Save(stateWithResources(1))
 				if err := s.Flush(t.Context()); err != nil {
 					t.Fatal(err)
 				}
@@ -234,10 +234,10 @@ func TestSaveRetriesTransientErrors(t *testing.T) {
 
 func TestFailedSaveWarnsAndLaterSavesContinue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		n := new(notes)
+		c, k := inProcessShop(t)
+		n := new(warningLog)
 		s := NewSaver(t.Context(), k, Absent, SaverOptions{Warn: n.add})
-		s.Save(rows(1))
+		s.Save(stateWithResources(1))
 		if err := s.Flush(t.Context()); err != nil {
 			t.Fatal(err)
 		}
@@ -250,7 +250,7 @@ func TestFailedSaveWarnsAndLaterSavesContinue(t *testing.T) {
 			next.ServeHTTP(w, r)
 		})
 		start := time.Now()
-		s.Save(rows(2))
+		s.Save(stateWithResources(2))
 		err := s.Flush(t.Context())
 		if err == nil || isConflict(err) || len(n.all()) != 1 {
 			t.Fatalf("got %v, warnings %q; want a non-conflict error and one warning", err, n.all())
@@ -261,66 +261,66 @@ func TestFailedSaveWarnsAndLaterSavesContinue(t *testing.T) {
 		if s.ETag() != etag {
 			t.Error("the version changed without a write")
 		}
-		s.Save(rows(2))
+		s.Save(stateWithResources(2))
 		if err := s.Flush(t.Context()); err == nil || len(n.all()) != 1 {
 			t.Errorf("the same again: %v, warnings %q; want an error and no new warning", err, n.all())
 		}
 		down = false
-		s.Save(rows(3))
+		s.Save(stateWithResources(3))
 		if err := s.Flush(t.Context()); err != nil || c.savedRows(t) != 3 {
 			t.Errorf("the next save: %v, %d rows; want 3 rows saved", err, c.savedRows(t))
 		}
 		down = true
-		s.Save(rows(4))
+		s.Save(stateWithResources(4))
 		if err := s.Flush(t.Context()); err == nil || len(n.all()) != 2 {
 			t.Errorf("after one that succeeded: %v, warnings %q; want an error and a second warning", err, n.all())
 		}
 	})
 }
 
-func TestFailedReadBackIsNotAConflict(t *testing.T) {
+func TestFailedReadAfterALostSaveResponseIsNotAConflict(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
-		c.on("PutObject", recordName, 0, 1, lose)
-		c.on("GetObject", recordName, 0, 4, drop) // reading the state back fails temporarily
+		c, k := inProcessShop(t)
+		c.on("PutObject", recordName, 0, 1, loseResponse)
+		c.on("GetObject", recordName, 0, 4, dropConnection) // reading the state back fails temporarily
 		s := NewSaver(t.Context(), k, Absent, SaverOptions{})
-		s.Save(rows(1))
+		s.Save(stateWithResources(1))
 		if err := s.Flush(t.Context()); err != nil || c.savedRows(t) != 1 {
 			t.Errorf("got %v; want one row saved", err)
 		}
 	})
 }
 
-func TestSaveContinuesFromItsOwnUnconfirmedWrite(t *testing.T) {
+func TestSaveSucceedsAfterAnEarlierSaveGotNoResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		s := NewSaver(t.Context(), k, Absent, SaverOptions{})
 		down := true
-		c.on("PutObject", recordName, 0, 1, lose) // the write succeeds, then responses stop for a while
+		c.on("PutObject", recordName, 0, 1, loseResponse) // the write succeeds, then responses stop for a while
 		c.on("PutObject", recordName, 0, 0, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 			if down {
 				panic(http.ErrAbortHandler)
 			}
 			next.ServeHTTP(w, r)
 		})
-		s.Save(rows(1))
+		s.Save(stateWithResources(1))
 		if err := s.Flush(t.Context()); err == nil {
 			t.Fatal("want Flush to fail without a response")
 		}
 		down = false
-		s.Save(rows(2))
+		s.Save(stateWithResources(2))
 		if err := s.Flush(t.Context()); err != nil || c.savedRows(t) != 2 {
 			t.Errorf("the next save: %v; want two rows saved", err)
 		}
 	})
 }
 
-func TestSaveDenied(t *testing.T) {
+func TestDeniedSaveNamesThePermissionAndIsNotRetried(t *testing.T) {
 	c, k := shop(t)
-	c.on("PutObject", recordName, 0, 0, answer(http.StatusForbidden, finalDenial))
-	n := new(notes)
+	c.on("PutObject", recordName, 0, 0, failWith(http.StatusForbidden, finalDenial))
+	n := new(warningLog)
 	s := NewSaver(t.Context(), k, Absent, SaverOptions{Warn: n.add})
-	s.Save(rows(1))
+	s.Save(stateWithResources(1))
 	e := as[*AccessError](t, s.Flush(t.Context()))
 	if e.Permission != "s3:PutObject" || e.Bucket != bucket || len(n.all()) != 1 {
 		t.Errorf("got %+v, warnings %q; want s3:PutObject on the bucket and one warning", e, n.all())
@@ -328,23 +328,23 @@ func TestSaveDenied(t *testing.T) {
 	c.wantRequests(t, "PutObject "+recordKey) // a denied write is not retried
 }
 
-func TestFirstSaveWithoutConditions(t *testing.T) {
+func TestFirstSaveSucceedsIfS3LacksConditionalWrites(t *testing.T) {
 	c, k := shop(t)
 	c.on("PutObject", recordName, 0, 0, func(w http.ResponseWriter, r *http.Request, next http.Handler) {
 		if r.Header.Get("If-None-Match") != "" {
-			answer(http.StatusNotImplemented, "NotImplemented")(w, r, next)
+			failWith(http.StatusNotImplemented, "NotImplemented")(w, r, next)
 			return
 		}
 		next.ServeHTTP(w, r)
 	})
 	s := NewSaver(t.Context(), k, Absent, SaverOptions{})
-	s.Save(rows(1))
+	s.Save(stateWithResources(1))
 	if err := s.Flush(t.Context()); err != nil || c.savedRows(t) != 1 {
 		t.Errorf("got %v; want one row saved", err)
 	}
 }
 
-func TestSaveMovesALegacyRecord(t *testing.T) {
+func TestSaveMovesOldFormatStateToTheKeyWithARegion(t *testing.T) {
 	c, k := shop(t)
 	const legacy = "cdkd/Shop/state.json"
 	c.PutObject(bucket, legacy, testdata(t, "records/v1.json"))
@@ -363,12 +363,12 @@ func TestSaveMovesALegacyRecord(t *testing.T) {
 	c.wantRequests(t, "PutObject "+recordKey, "DeleteObject "+legacy, "PutObject "+recordKey)
 }
 
-func TestSaveOutlivesTheRun(t *testing.T) {
+func TestStateIsSavedAfterTheRunIsCancelled(t *testing.T) {
 	c, k := shop(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	s := NewSaver(ctx, k, Absent, SaverOptions{})
 	cancel()
-	s.Save(rows(1))
+	s.Save(stateWithResources(1))
 	if err := s.Flush(t.Context()); err != nil || c.savedRows(t) != 1 {
 		t.Errorf("got %v; want one row saved", err)
 	}
@@ -377,9 +377,9 @@ func TestSaveOutlivesTheRun(t *testing.T) {
 func TestFlushEndsWithItsContext(t *testing.T) {
 	c, k := shop(t)
 	release := make(chan struct{})
-	c.on("PutObject", recordName, 0, 1, first(func() { <-release }))
+	c.on("PutObject", recordName, 0, 1, beforeRequest(func() { <-release }))
 	s := NewSaver(t.Context(), k, Absent, SaverOptions{})
-	s.Save(rows(1))
+	s.Save(stateWithResources(1))
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := s.Flush(ctx); !errors.Is(err, context.Canceled) || !strings.Contains(err.Error(), "Shop") {
@@ -425,11 +425,11 @@ func TestConcurrentSavesStoreTheLastState(t *testing.T) {
 // Nearly simultaneous saves share a write, and Flush skips the batching delay.
 func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		s := NewSaver(t.Context(), k, Absent, SaverOptions{Gather: 10 * time.Millisecond})
-		s.Save(rows(1))
+		s.Save(stateWithResources(1))
 		time.Sleep(9 * time.Millisecond)
-		s.Save(rows(2))
+		s.Save(stateWithResources(2))
 		time.Sleep(time.Second)
 		c.wantRequests(t, "PutObject "+recordKey)
 		if n := c.savedRows(t); n != 2 {
@@ -437,7 +437,7 @@ func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
 		}
 
 		start := time.Now()
-		s.Save(rows(3))
+		s.Save(stateWithResources(3))
 		synctest.Wait()
 		if err := s.Flush(t.Context()); err != nil || time.Since(start) >= 10*time.Millisecond {
 			t.Errorf("waited for %s: %v; want no batching delay", time.Since(start), err)
@@ -446,12 +446,12 @@ func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
 			t.Errorf("%d rows saved when they were waited for, want 3", n)
 		}
 
-		s.Save(rows(4))
+		s.Save(stateWithResources(4))
 		synctest.Wait()
 		if err := s.Discard(t.Context()); err != nil {
 			t.Error(err)
 		}
-		s.Save(rows(5))
+		s.Save(stateWithResources(5))
 		synctest.Wait()
 		s.End()
 		if n := c.savedRows(t); n != 3 {
@@ -462,24 +462,24 @@ func TestNearlySimultaneousSavesShareAWrite(t *testing.T) {
 
 // A write that directly follows another waits for a save that Expect announced, for at most
 // SaverOptions.Patience.
-func TestWriteWaitsForAnExpectedSave(t *testing.T) {
+func TestWriteIsDelayedBrieflyToIncludeAnAnnouncedSave(t *testing.T) {
 	for name, tt := range map[string]struct {
 		comes time.Duration // when the expected save arrives, after the first write
 		rows  int           // the number of resources in the second write
 	}{"in time": {30 * time.Millisecond, 3}, "too late": {60 * time.Millisecond, 2}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				c, k := bubbleShop(t)
+				c, k := inProcessShop(t)
 				release := make(chan struct{})
-				c.on("PutObject", recordName, 0, 1, first(func() { <-release }))
+				c.on("PutObject", recordName, 0, 1, beforeRequest(func() { <-release }))
 				s := NewSaver(t.Context(), k, Absent, SaverOptions{Gather: 10 * time.Millisecond, Patience: 50 * time.Millisecond})
 				came := s.Expect()
-				s.Save(rows(1))
+				s.Save(stateWithResources(1))
 				time.Sleep(11 * time.Millisecond) // the first write does not wait for the expected save
-				s.Save(rows(2))
+				s.Save(stateWithResources(2))
 				close(release)
 				time.Sleep(tt.comes)
-				s.Save(rows(3))
+				s.Save(stateWithResources(3))
 				came()
 				synctest.Wait()
 				if n := c.savedRows(t); n != tt.rows {

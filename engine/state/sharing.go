@@ -42,7 +42,7 @@ func (e *UnseenError) Error() string {
 	if len(e.Buckets) == 0 {
 		return fmt.Sprintf("the account's buckets could not be listed: %v", e.Err)
 	}
-	return fmt.Sprintf("%s in the account could not be read (%s): %v", amount.Of(len(e.Buckets), "bucket"), strings.Join(firstOf(e.Buckets), ", "), e.Err)
+	return fmt.Sprintf("%s in the account could not be read (%s): %v", amount.Of(len(e.Buckets), "bucket"), strings.Join(abbreviateKeys(e.Buckets), ", "), e.Err)
 }
 
 func (e *UnseenError) Unwrap() error { return e.Err }

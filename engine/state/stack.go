@@ -143,16 +143,16 @@ func (k *Stack) ReadProvisional(ctx context.Context) (*Record, ETag, error) {
 		err = fmt.Errorf("the response for %s has no ETag", key)
 	}
 	if err != nil {
-		return nil, Absent, k.reading(err)
+		return nil, Absent, k.wrapReadError(err)
 	}
 	r, err := ParseRecord(key, body)
 	if err != nil {
-		err = k.reading(err)
+		err = k.wrapReadError(err)
 	}
 	return r, etag, err
 }
 
-func (k *Stack) reading(err error) error {
+func (k *Stack) wrapReadError(err error) error {
 	return fmt.Errorf("read the state of stack %s in %s: %w", k.Name, k.Region, err)
 }
 
@@ -163,11 +163,11 @@ func (k *Stack) readLegacy(ctx context.Context) (*Record, ETag, error) {
 		return nil, Absent, nil
 	}
 	if err != nil {
-		return nil, Absent, k.reading(err)
+		return nil, Absent, k.wrapReadError(err)
 	}
 	r, err := ParseRecord(k.legacyKey(recordName), body)
 	if err != nil {
-		err = k.reading(err)
+		err = k.wrapReadError(err)
 	}
 	return r, Legacy, err
 }

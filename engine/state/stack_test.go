@@ -53,7 +53,7 @@ func TestOneListingFindsAStacksObjects(t *testing.T) {
 		})
 	}
 	t.Run("without s3:ListBucket everything may be there", func(t *testing.T) {
-		c.on("ListObjectsV2", "", 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c.on("ListObjectsV2", "", 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		got, err := k.Presence(t.Context())
 		if err != nil || got.Listed || !got.Record || !got.Retained {
 			t.Errorf("got %+v, %v; want Listed false and all objects assumed present", got, err)
@@ -61,7 +61,7 @@ func TestOneListingFindsAStacksObjects(t *testing.T) {
 	})
 }
 
-func TestReadStateFile(t *testing.T) {
+func TestReadFallsBackToOldFormatStateOfTheSameRegion(t *testing.T) {
 	c, k := shop(t)
 	r, etag, err := k.Read(t.Context())
 	if r != nil || etag != Absent || err != nil {
@@ -86,7 +86,7 @@ func TestReadStateFile(t *testing.T) {
 	if e := as[*VersionError](t, err); e.Found != "99" || !strings.Contains(err.Error(), recordKey) {
 		t.Errorf("got %v; want version 99 and the key", err)
 	}
-	c.on("GetObject", "", 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+	c.on("GetObject", "", 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 	_, _, err = k.Read(t.Context())
 	as[*AccessError](t, err)
 }
@@ -125,22 +125,22 @@ func TestStateChangedSinceItWasReadIsAConflict(t *testing.T) {
 
 func TestStateFromAnotherRegionBlocksDeletes(t *testing.T) {
 	_, k := shop(t)
-	elsewhere := rows(1)
+	elsewhere := stateWithResources(1)
 	elsewhere.Region = "us-east-1"
 	e := as[*MalformedError](t, k.Deletable(elsewhere))
 	if !strings.Contains(e.Error(), "us-east-1") || !strings.Contains(e.Error(), recordKey) {
 		t.Errorf("got %v; want the other region and the key", e)
 	}
-	empty := rows(0)
+	empty := stateWithResources(0)
 	empty.Region = "us-east-1"
-	for _, r := range []*Record{nil, rows(1), empty} {
+	for _, r := range []*Record{nil, stateWithResources(1), empty} {
 		if err := k.Deletable(r); err != nil {
 			t.Errorf("got %v; want no error", err)
 		}
 	}
 }
 
-func TestDeleteStateAndRelatedObjects(t *testing.T) {
+func TestDeleteRemovesStateAndRelatedObjectsInASafeOrder(t *testing.T) {
 	all := []string{ledgerName, recordName, journalName, pendingName, retainedName}
 	fill := func(c *cloud) ETag {
 		for _, name := range all {
@@ -201,7 +201,7 @@ func TestDeleteStateAndRelatedObjects(t *testing.T) {
 	t.Run("a ledger that cannot be deleted leaves the record", func(t *testing.T) {
 		c, k := shop(t)
 		etag := fill(c)
-		c.on("DeleteObject", ledgerName, 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c.on("DeleteObject", ledgerName, 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		as[*AccessError](t, k.Delete(t.Context(), etag))
 		if !c.has(recordKey) || !c.has(shopKey+journalName) {
 			t.Error("something was deleted")
@@ -242,7 +242,7 @@ func TestDeleteStateAndRelatedObjects(t *testing.T) {
 	t.Run("a store without conditional deletes", func(t *testing.T) {
 		c, k := shop(t)
 		etag := fill(c)
-		c.on("DeleteObject", recordName, 0, 1, answer(http.StatusNotImplemented, "NotImplemented"))
+		c.on("DeleteObject", recordName, 0, 1, failWith(http.StatusNotImplemented, "NotImplemented"))
 		if err := k.Delete(t.Context(), etag); err != nil || c.has(recordKey) {
 			t.Errorf("got %v, record there: %v; want the state deleted", err, c.has(recordKey))
 		}
@@ -260,7 +260,7 @@ func TestDeleteStateAndRelatedObjects(t *testing.T) {
 	})
 }
 
-func TestListStacksInTheBucket(t *testing.T) {
+func TestListReturnsEachStackUnderThePrefixOnce(t *testing.T) {
 	c, k := shop(t)
 	for key, body := range map[string]string{
 		"cdkd/A/eu-west-1/state.json":             "",
@@ -288,7 +288,7 @@ func TestListStacksInTheBucket(t *testing.T) {
 	}
 }
 
-func TestListPages(t *testing.T) {
+func TestListReturnsStacksFromAllS3Pages(t *testing.T) {
 	c, k := shop(t)
 	const n = 1205
 	for i := range n {
@@ -315,7 +315,7 @@ func TestMissingBucketAndWrongRegionAreReported(t *testing.T) {
 	if e := as[*RegionError](t, err); e.Region != "eu-west-1" {
 		t.Errorf("got %+v; want region eu-west-1", e)
 	}
-	c.on("HeadBucket", "", 0, 0, answer(http.StatusForbidden, ""))
+	c.on("HeadBucket", "", 0, 0, failWith(http.StatusForbidden, ""))
 	as[*AccessError](t, open(t, cfg).Check(t.Context()))
 }
 
@@ -338,7 +338,7 @@ func TestAccessDeniedErrorsNameThePermission(t *testing.T) {
 		{"DeleteObject", "s3:DeleteObject", func(k *Stack) error { return k.DeleteJournal(t.Context()) }},
 	} {
 		c, k := shop(t)
-		c.on(tt.op, "", 0, 0, answer(http.StatusForbidden, "AccessDenied"))
+		c.on(tt.op, "", 0, 0, failWith(http.StatusForbidden, "AccessDenied"))
 		err := tt.do(k)
 		if e := as[*AccessError](t, err); e.Permission != tt.permission || e.Bucket != bucket {
 			t.Errorf("%s denied: %+v; want the case's permission and the bucket", tt.op, e)

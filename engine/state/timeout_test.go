@@ -21,7 +21,7 @@ func hangs(end <-chan struct{}, taken bool) func(http.ResponseWriter, *http.Requ
 }
 
 // A stalled connection delays a save by a few seconds, and by less once the run is cancelled.
-func TestSaveOverAConnectionThatHangs(t *testing.T) {
+func TestSaveIsRetriedIfTheConnectionHangs(t *testing.T) {
 	const backOff = time.Second // the SDK's maximum delay before its first retry
 	for _, tt := range []struct {
 		name  string
@@ -39,7 +39,7 @@ func TestSaveOverAConnectionThatHangs(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				draining := make(chan struct{})
-				c, k := bubbleShop(t, func(o *Options) { o.Draining = draining })
+				c, k := inProcessShop(t, func(o *Options) { o.Draining = draining })
 				end := make(chan struct{})
 				defer close(end)
 				c.on("PutObject", recordName, 0, 1, hangs(end, tt.taken))
@@ -70,7 +70,7 @@ func TestSaveOverAConnectionThatHangs(t *testing.T) {
 // A timeout is reported as a missing response, not as a cancellation.
 func TestTimeoutIsNotACancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, k := bubbleShop(t)
+		c, k := inProcessShop(t)
 		end := make(chan struct{})
 		defer close(end)
 		c.on("GetObject", recordName, 0, 0, hangs(end, false))
@@ -98,7 +98,7 @@ func TestDeleteWithALostResponseSucceeds(t *testing.T) {
 		return ETag(o.ETag)
 	}
 	etag := record()
-	c.on("DeleteObject", recordName, 0, 1, lose)
+	c.on("DeleteObject", recordName, 0, 1, loseResponse)
 	if err := k.Delete(t.Context(), etag); err != nil {
 		t.Error(err)
 	}
@@ -114,19 +114,19 @@ func TestDeleteWithALostResponseSucceeds(t *testing.T) {
 
 // TimedOut tells a save that got no response from one that was denied. A timed-out save may still
 // reach S3, so the run must keep its lock.
-func TestSaveThatTimedOut(t *testing.T) {
+func TestTimedOutSaveIsDistinguishedFromADeniedSave(t *testing.T) {
 	for _, hung := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {
-			c, k := bubbleShop(t)
+			c, k := inProcessShop(t)
 			end := make(chan struct{})
 			defer close(end)
-			do := answer(http.StatusForbidden, "AccessDenied")
+			do := failWith(http.StatusForbidden, "AccessDenied")
 			if hung {
 				do = hangs(end, false)
 			}
 			c.on("PutObject", recordName, 0, 0, do)
 			s := NewSaver(t.Context(), k, Absent, SaverOptions{})
-			s.Save(rows(1))
+			s.Save(stateWithResources(1))
 			if err := s.Flush(t.Context()); err == nil || TimedOut(err) != hung {
 				t.Errorf("hung %t: %v; want an error that is TimedOut only if hung", hung, err)
 			}
@@ -138,7 +138,7 @@ func TestSaveThatTimedOut(t *testing.T) {
 func TestCancelledRunSavesAndUnlocksDespiteSlowS3(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		draining := make(chan struct{})
-		c, k := bubbleShop(t, func(o *Options) { o.Draining = draining })
+		c, k := inProcessShop(t, func(o *Options) { o.Draining = draining })
 		lock, err := k.Lock(t.Context(), LockOptions{Owner: "me", Operation: "deploy"})
 		if err != nil {
 			t.Fatal(err)
@@ -147,10 +147,10 @@ func TestCancelledRunSavesAndUnlocksDespiteSlowS3(t *testing.T) {
 			time.Sleep(2 * time.Second)
 			next.ServeHTTP(w, r)
 		})
-		c.on("DeleteObject", lockName, 0, 3, answer(http.StatusInternalServerError, "InternalError"))
+		c.on("DeleteObject", lockName, 0, 3, failWith(http.StatusInternalServerError, "InternalError"))
 		close(draining)
 		start, s := time.Now(), NewSaver(t.Context(), k, Absent, SaverOptions{})
-		if err := errors.Join(s.Save(rows(1)), s.Flush(t.Context())); err != nil || time.Since(start) > 6*time.Second {
+		if err := errors.Join(s.Save(stateWithResources(1)), s.Flush(t.Context())); err != nil || time.Since(start) > 6*time.Second {
 			t.Errorf("after %s: %v; want a save within 6s", time.Since(start), err)
 		}
 		if err := lock.Release(t.Context()); err != nil || c.has(shopKey+lockName) {

@@ -32,16 +32,16 @@ func FateOf(err error) Fate {
 	switch {
 	case err == nil:
 		return FateOver
-	case refusedOutright(err):
+	case definitelyRejected(err):
 		return FateNothing
 	}
 	return FateUnknown
 }
 
-// refusedOutright reports whether err proves that the service did nothing: a 4xx response other
+// definitelyRejected reports whether err proves that the service did nothing: a 4xx response other
 // than throttling or a timeout, with no ambiguous error in the chain, such as an earlier attempt
 // without a response.
-func refusedOutright(err error) bool {
+func definitelyRejected(err error) bool {
 	answered, open := false, false
 	var walk func(error)
 	walk = func(err error) {
@@ -104,7 +104,7 @@ func (l *Ledger) Settle(ctx context.Context, s Settlement) error {
 	now := time.Now()
 	var err error
 	for range 2 {
-		err = l.series.changeAfter(ctx, 0, func(d *ledgerDoc) bool { return d.settle(s, l.wasInState, now) })
+		err = l.writer.changeAfter(ctx, 0, func(d *ledgerDoc) bool { return d.settle(s, l.wasInState, now) })
 		if err == nil || isConflict(err) || ctx.Err() != nil {
 			break
 		}
@@ -113,7 +113,7 @@ func (l *Ledger) Settle(ctx context.Context, s Settlement) error {
 		return nil
 	}
 	if !isConflict(err) && ctx.Err() == nil {
-		endErr := l.series.change(ctx, func(d *ledgerDoc) bool { return d.end(now) })
+		endErr := l.writer.change(ctx, func(d *ledgerDoc) bool { return d.end(now) })
 		if endErr == nil {
 			return fmt.Errorf("only this run's end time was saved to the create-token ledger of stack %s in %s: %w", l.stack.Name, l.stack.Region, err)
 		}
@@ -129,7 +129,7 @@ func (l *Ledger) Settles(s Settlement) bool {
 	if l.unusable != nil {
 		return false
 	}
-	d := l.series.current().clone()
+	d := l.writer.current().clone()
 	d.settle(s, l.wasInState, time.Now())
 	return len(d.sent) == 0
 }
@@ -138,7 +138,7 @@ func (l *Ledger) Settles(s Settlement) bool {
 // continues to return the removed entries, because a rollback needs them.
 func (l *Ledger) SettleAhead(ctx context.Context, s Settlement) error {
 	if l.unusable == nil {
-		l.ahead.Store(l.series.current())
+		l.beforeSettle.Store(l.writer.current())
 	}
 	return l.Settle(ctx, s)
 }
@@ -150,9 +150,9 @@ func (l *Ledger) Unanswered(s Settlement) (logicalIDs []string, err error) {
 	if l.unusable != nil {
 		return nil, l.unusable
 	}
-	d := l.series.current().clone()
+	d := l.writer.current().clone()
 	d.settle(s, l.wasInState, time.Now())
-	for id, e := range l.before.Load().sent {
+	for id, e := range l.earlierRuns.Load().sent {
 		if left, ok := d.sent[id]; ok && left.Token == e.Token {
 			logicalIDs = append(logicalIDs, id)
 		}
@@ -164,7 +164,7 @@ func (l *Ledger) Unanswered(s Settlement) (logicalIDs []string, err error) {
 // wasInState reports whether the resource of a recorded create was already in state when the ledger
 // was opened.
 func (l *Ledger) wasInState(logicalID string, e Entry) bool {
-	open, ok := l.before.Load().sent[logicalID]
+	open, ok := l.earlierRuns.Load().sent[logicalID]
 	return !ok || open.Token != e.Token
 }
 
@@ -179,16 +179,16 @@ func (d *ledgerDoc) settle(s Settlement, answered func(string, Entry) bool, now 
 		if e.done(row) && s.Keep != nil && s.Keep(id, row) {
 			return false
 		}
-		letGo := !d.fresh[id] && row == nil && answered(id, e)
-		return e.done(row) || letGo || named && fate == FateOver || d.fresh[id] && fate == FateNothing
+		letGo := !d.addedByThisRun[id] && row == nil && answered(id, e)
+		return e.done(row) || letGo || named && fate == FateOver || d.addedByThisRun[id] && fate == FateNothing
 	})
 	for id, e := range d.sent {
-		if d.fresh[id] && s.Fates[id] == FateUnknown && e.FailedAt == 0 && !e.done(s.Record.Row(id)) {
+		if d.addedByThisRun[id] && s.Fates[id] == FateUnknown && e.FailedAt == 0 && !e.done(s.Record.Row(id)) {
 			e.FailedAt = now.UnixMilli()
 			d.sent[id] = e
 		}
 	}
-	d.recorded = d.recorded || d.there && s.Record != nil
+	d.recorded = d.recorded || d.exists && s.Record != nil
 	if !s.Sealed.IsZero() && len(d.sent) > 0 {
 		d.end(s.Sealed)
 	}
@@ -208,27 +208,27 @@ func (d *ledgerDoc) end(at time.Time) (changed bool) {
 	return false
 }
 
-// abandon records in the create-token ledger the latest time at which the holder of lock can have
+// recordLockHolderEnd records in the create-token ledger the latest time at which the holder of lock can have
 // been running. That is when its next lock renewal was due or, if the lock has no expiry time, now.
-func (k *Stack) abandon(ctx context.Context, lock *LockRecord) error {
+func (k *Stack) recordLockHolderEnd(ctx context.Context, lock *LockRecord) error {
 	at := time.Now()
 	if lock != nil && !lock.Expires.IsZero() {
 		at = lock.Expires.Add(-LockTTL + LockInterval)
 	}
-	return k.abandonAt(ctx, at)
+	return k.recordRunEnd(ctx, at)
 }
 
-// abandonAt records in the create-token ledger that the previous run created nothing after at, so
+// recordRunEnd records in the create-token ledger that the previous run created nothing after at, so
 // that a newer resource is not mistaken for one of that run's.
 //
 // If the Token of any entry is a physical name, the time is stored once for the whole ledger.
 // Otherwise it is stored in each entry's FailedAt.
-func (k *Stack) abandonAt(ctx context.Context, at time.Time) error {
+func (k *Stack) recordRunEnd(ctx context.Context, at time.Time) error {
 	d, etag, err := k.readLedger(ctx)
 	if err != nil || d == nil {
 		return err
 	}
-	ledger := newSeries(ctx, k.store, k.key(ledgerName), d, etag)
+	ledger := newBatchWriter(ctx, k.store, k.key(ledgerName), d, etag)
 	defer ledger.end(ctx)
 	err = ledger.change(ctx, func(d *ledgerDoc) (changed bool) {
 		adopts := d.hasByNameEntry()

@@ -53,7 +53,7 @@ func (g *Registry) scan(ctx context.Context) error {
 	k := g.stack
 	all, err := k.store.prefixes(ctx)
 	if is[*AccessError](err) {
-		g.unscanned(err)
+		g.warnScanDenied(err)
 		return nil
 	}
 	if err != nil {
@@ -75,16 +75,16 @@ func (g *Registry) scan(ctx context.Context) error {
 			return g.refusal(all[i], key, false)
 		}
 	}
-	err = worst(errs)
+	err = mostSevereError(errs)
 	if is[*AccessError](err) {
-		g.unscanned(err)
+		g.warnScanDenied(err)
 		return nil
 	}
 	g.scanned = err == nil
 	return err
 }
 
-func (g *Registry) unscanned(err error) {
+func (g *Registry) warnScanDenied(err error) {
 	g.stack.store.warnOnce("registry scan", fmt.Sprintf("could not check other state prefixes for stack %s in %s (requires s3:ListBucket): %v", g.stack.Name, g.stack.Region, err))
 }
 
@@ -135,11 +135,11 @@ func (k *Stack) owns(ctx context.Context) (key string, err error) {
 		k.store.warnOnce("empty record "+keys[0], fmt.Sprintf("prefix %q has an empty state file for stack %s in %s; remove it with: cdkd-action state orphan %[2]s "+
 			"--stack-region %[3]s --state-prefix %[1]s\nor, with the cdkd CLI: cdkd state orphan %[2]s --stack-region %[3]s --state-prefix %[1]s", k.prefix, k.Name, k.Region))
 	}
-	return "", worst(errs[:])
+	return "", mostSevereError(errs[:])
 }
 
-// worst returns the first error that is not an *AccessError, otherwise any *AccessError.
-func worst(errs []error) (denied error) {
+// mostSevereError returns the first error that is not an *AccessError, otherwise any *AccessError.
+func mostSevereError(errs []error) (denied error) {
 	for _, err := range errs {
 		switch {
 		case err == nil:

@@ -70,8 +70,8 @@ func (k *Stack) MayMask(logicalID string) error {
 	return &PinError{k.Name, logicalID + " contains a masked secret, and older releases would send the mask to AWS", k.store.version, versionOfMasks}
 }
 
-// notAbovePin returns a *PinError if r was read in a schema version newer than [Options.Version].
-func (k *Stack) notAbovePin(r *Record) error {
+// checkSchemaVersion returns a *PinError if r was read in a schema version newer than [Options.Version].
+func (k *Stack) checkSchemaVersion(r *Record) error {
 	if r == nil || r.read == nil || r.Version <= k.store.version {
 		return nil
 	}
@@ -91,7 +91,7 @@ func (k *Stack) Fits(r *Record) error {
 			return &PinError{k.Name, "some properties of " + id + " are unknown, which older releases cannot detect", k.store.version, versionOfRefusals}
 		}
 	}
-	return k.notAbovePin(r)
+	return k.checkSchemaVersion(r)
 }
 
 // body encodes r as a state file. If the configured schema version cannot record masked values,

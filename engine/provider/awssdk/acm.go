@@ -149,7 +149,7 @@ func putValidationRecords(ctx context.Context, r *provider.Request) error {
 	zones := map[string]string{}
 	for _, v := range r.Properties.List("DomainValidationOptions") {
 		if o, ok := v.(*value.Object); ok && text(o, "HostedZoneId") != "" {
-			zones[plainName(text(o, "DomainName"))] = text(o, "HostedZoneId")
+			zones[normalizeDomain(text(o, "DomainName"))] = text(o, "HostedZoneId")
 		}
 	}
 	if len(zones) == 0 {
@@ -158,7 +158,7 @@ func putValidationRecords(ctx context.Context, r *provider.Request) error {
 	// The changes are keyed by zone ID and record name. That removes duplicates, because a domain
 	// and its wildcard share one validation record.
 	records := map[string]map[string]dns.Change{}
-	told := provider.Waiter{
+	recordsReady := provider.Waiter{
 		What: "the certificate's DNS validation records", OK: []string{"told"}, Failed: []string{"FAILED"}, First: time.Second, Cap: 5 * time.Second,
 		Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
 			c, err := describeCertificate(ctx, r)
@@ -171,7 +171,7 @@ func putValidationRecords(ctx context.Context, r *provider.Request) error {
 			clear(records)
 			covered := 0
 			for _, v := range c.DomainValidationOptions {
-				zone := zones[plainName(aws.ToString(v.DomainName))]
+				zone := zones[normalizeDomain(aws.ToString(v.DomainName))]
 				if zone == "" || v.ResourceRecord == nil {
 					continue
 				}
@@ -192,7 +192,7 @@ func putValidationRecords(ctx context.Context, r *provider.Request) error {
 			return "told", "", nil
 		},
 	}
-	if err := told.Wait(ctx, r); err != nil {
+	if err := recordsReady.Wait(ctx, r); err != nil {
 		return err
 	}
 	for zone, changes := range records {

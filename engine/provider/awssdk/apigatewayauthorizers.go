@@ -35,12 +35,12 @@ func restAuthorizer() provider.Resource {
 			p.values("/providerARNs", nil, difference(newPools, oldPools))
 			p.values("/providerARNs", difference(oldPools, newPools), nil)
 			_, err := restClient(r.Session).UpdateAuthorizer(ctx, &apigateway.UpdateAuthorizerInput{
-				RestApiId: restAPIOf(r), AuthorizerId: ownID(r), PatchOperations: p,
+				RestApiId: restAPIOf(r), AuthorizerId: childID(r), PatchOperations: p,
 			})
 			return provider.Updated{}, err
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			_, err := restClient(r.Session).DeleteAuthorizer(ctx, &apigateway.DeleteAuthorizerInput{RestApiId: restAPIOf(r), AuthorizerId: ownID(r)})
+			_, err := restClient(r.Session).DeleteAuthorizer(ctx, &apigateway.DeleteAuthorizerInput{RestApiId: restAPIOf(r), AuthorizerId: childID(r)})
 			return err
 		},
 		Gone:       restGone,

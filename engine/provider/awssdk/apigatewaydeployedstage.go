@@ -37,7 +37,7 @@ const (
 // release. In that case, the stack owns the stage if it owns the REST API.
 func ownsStage(r *provider.Request) bool {
 	var named, foreign bool
-	for _, other := range slices.Concat([]*provider.Request{r}, tracked(r, r.Type), tracked(r, "AWS::ApiGateway::Stage")) {
+	for _, other := range slices.Concat([]*provider.Request{r}, resourcesInState(r, r.Type), resourcesInState(r, "AWS::ApiGateway::Stage")) {
 		if other.PhysicalID == "" || *restAPIOf(other) != *restAPIOf(r) || text(other.Properties, "StageName") != text(r.Properties, "StageName") {
 			continue
 		}
@@ -46,18 +46,18 @@ func ownsStage(r *provider.Request) bool {
 		}
 		named, foreign = true, foreign || other.Attributes.Has(stageCreated)
 	}
-	return named && !foreign && tracks(r, "AWS::ApiGateway::RestApi", *restAPIOf(r))
+	return named && !foreign && isInState(r, "AWS::ApiGateway::RestApi", *restAPIOf(r))
 }
 
-func tracked(r *provider.Request, typ string) []*provider.Request {
+func resourcesInState(r *provider.Request, typ string) []*provider.Request {
 	if r.Tracked == nil {
 		return nil
 	}
 	return r.Tracked(typ)
 }
 
-func tracks(r *provider.Request, typ, physicalID string) bool {
-	return slices.ContainsFunc(tracked(r, typ), func(other *provider.Request) bool { return other.PhysicalID == physicalID })
+func isInState(r *provider.Request, typ, physicalID string) bool {
+	return slices.ContainsFunc(resourcesInState(r, typ), func(other *provider.Request) bool { return other.PhysicalID == physicalID })
 }
 
 func createRestDeployment(ctx context.Context, r *provider.Request) (provider.Created, error) {
@@ -95,7 +95,7 @@ func inspectStage(ctx context.Context, r *provider.Request) (*value.Object, erro
 	attributes := value.NewObject(stageCreated, false)
 	// Do not save the stage's settings if it serves an earlier deployment of this stack. They may
 	// contain secrets, and a rollback can restore them from that deployment's properties.
-	if !tracks(r, r.Type, aws.ToString(live.DeploymentId)) {
+	if !isInState(r, r.Type, aws.ToString(live.DeploymentId)) {
 		attributes.Set(stageBefore, overwrittenSettings(r.Properties, live))
 		reportStage(r.Notice, r, "already exists and will serve this deployment; only a rollback points it back")
 	}
@@ -191,7 +191,7 @@ func detachStage(ctx context.Context, r *provider.Request) (inUse bool, _ error)
 	case !serves:
 		return isCanary && !ownsStage(r), nil
 	case r.Heir != nil:
-		return false, patchStage(ctx, r, name, heirPatch(r))
+		return false, patchStage(ctx, r, name, repointStagePatch(r))
 	case !ownsStage(r):
 		return true, nil
 	}
@@ -224,10 +224,10 @@ func restoreStage(ctx context.Context, r *provider.Request, before *value.Object
 	return false, patchStage(ctx, r, text(r.Properties, "StageName"), p)
 }
 
-// heirPatch returns the patch that moves a stage off the deployment being deleted. The new
+// repointStagePatch returns the patch that moves a stage off the deployment being deleted. The new
 // deployment ID and settings come from r.Heir, another Deployment or Stage resource of the stack
 // that uses the same stage.
-func heirPatch(r *provider.Request) patch {
+func repointStagePatch(r *provider.Request) patch {
 	old, wanted := stageFromDescription(r.Properties), r.Heir.Properties
 	if r.Heir.Type == r.Type {
 		wanted = cmp.Or(stageFromDescription(wanted), value.NewObject())

@@ -33,7 +33,7 @@ func restResource() provider.Resource {
 			return provider.Created{}, err
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			_, err := restClient(r.Session).DeleteResource(ctx, &apigateway.DeleteResourceInput{RestApiId: restAPIOf(r), ResourceId: ownID(r)})
+			_, err := restClient(r.Session).DeleteResource(ctx, &apigateway.DeleteResourceInput{RestApiId: restAPIOf(r), ResourceId: childID(r)})
 			return err
 		},
 		Gone: restGone,
@@ -62,8 +62,8 @@ func restResource() provider.Resource {
 
 func restAPIOf(r *provider.Request) *string { return aws.String(text(r.Properties, "RestApiId")) }
 
-// ownID returns the resource's ID without the API ID that Cloud Control prefixes to it.
-func ownID(r *provider.Request) *string { return aws.String(lastSegment(r.PhysicalID, "|")) }
+// childID returns the resource's ID without the API ID that Cloud Control prefixes to it.
+func childID(r *provider.Request) *string { return aws.String(lastSegment(r.PhysicalID, "|")) }
 
 // restChildIdentifier returns the Cloud Control identifier of a REST API's child resource.
 func restChildIdentifier(r *provider.Request) string {
@@ -80,7 +80,7 @@ func knownID(attribute string) func(r *provider.Request) *value.Object {
 		if r.PhysicalID == "" {
 			return nil
 		}
-		return value.NewObject(attribute, *ownID(r))
+		return value.NewObject(attribute, *childID(r))
 	}
 }
 

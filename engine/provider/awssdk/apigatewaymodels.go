@@ -93,7 +93,7 @@ func requestValidator() provider.Resource {
 				patchField{"ValidateRequestBody", "/validateRequestBody", "false"},
 				patchField{"ValidateRequestParameters", "/validateRequestParameters", "false"})
 			_, err := restClient(r.Session).UpdateRequestValidator(ctx, &apigateway.UpdateRequestValidatorInput{
-				RestApiId: restAPIOf(r), RequestValidatorId: ownID(r), PatchOperations: p,
+				RestApiId: restAPIOf(r), RequestValidatorId: childID(r), PatchOperations: p,
 			})
 			return provider.Updated{}, err
 		},
@@ -103,7 +103,7 @@ func requestValidator() provider.Resource {
 		Gone:    restGone,
 		Known:   knownID("RequestValidatorId"),
 		Read: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
-			out, err := restClient(r.Session).GetRequestValidator(ctx, &apigateway.GetRequestValidatorInput{RestApiId: restAPIOf(r), RequestValidatorId: ownID(r)})
+			out, err := restClient(r.Session).GetRequestValidator(ctx, &apigateway.GetRequestValidatorInput{RestApiId: restAPIOf(r), RequestValidatorId: childID(r)})
 			if err != nil {
 				return nil, err
 			}

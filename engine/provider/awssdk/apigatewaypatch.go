@@ -72,10 +72,10 @@ func (p *patch) values(path string, old, new []string) {
 // /binaryMediaTypes/image~1png.
 func (p *patch) keys(path string, old, new []string) {
 	for _, v := range difference(old, new) {
-		p.op(types.OpRemove, path+"/"+pointer(v), "")
+		p.op(types.OpRemove, path+"/"+escapePointer(v), "")
 	}
 	for _, v := range difference(new, old) {
-		p.op(types.OpAdd, path+"/"+pointer(v), "")
+		p.op(types.OpAdd, path+"/"+escapePointer(v), "")
 	}
 }
 
@@ -84,7 +84,7 @@ func (p *patch) keys(path string, old, new []string) {
 func (p *patch) entries(path string, old, new *value.Object, put types.Op) {
 	for k := range old.All() {
 		if !new.Has(k) {
-			p.op(types.OpRemove, path+"/"+pointer(k), "")
+			p.op(types.OpRemove, path+"/"+escapePointer(k), "")
 		}
 	}
 	for k, v := range new.All() {
@@ -97,13 +97,13 @@ func (p *patch) entries(path string, old, new *value.Object, put types.Op) {
 			op = types.OpReplace
 		}
 		s, _ := value.Text(v)
-		p.op(op, path+"/"+pointer(k), s)
+		p.op(op, path+"/"+escapePointer(k), s)
 	}
 }
 
 var pointerEscapes = strings.NewReplacer("~", "~0", "/", "~1")
 
-func pointer(name string) string { return pointerEscapes.Replace(name) }
+func escapePointer(name string) string { return pointerEscapes.Replace(name) }
 
 // pickKeys returns a copy of o with only the named keys.
 func pickKeys(o *value.Object, names ...string) *value.Object {

@@ -121,7 +121,7 @@ var createRestStageInput = provider.Bind[apigateway.CreateStageInput](provider.R
 // after its logical ID, cut to the last 128 characters.
 func restStageName(r *provider.Request) *string {
 	const maxLength = 128
-	return new(cmp.Or(text(r.Properties, "StageName"), *ownID(r), r.LogicalID[max(0, len(r.LogicalID)-maxLength):]))
+	return new(cmp.Or(text(r.Properties, "StageName"), *childID(r), r.LogicalID[max(0, len(r.LogicalID)-maxLength):]))
 }
 
 // stagePostCreateProperties lists the properties that can be set only after the stage exists.
@@ -141,16 +141,16 @@ func restStage() provider.Resource {
 		Satellites: []provider.Satellite{{
 			Properties: stagePostCreateProperties,
 			Put: func(ctx context.Context, r *provider.Request) error {
-				return patchStage(ctx, r, *ownID(r), stagePatch(pickKeys(r.Previous, stagePostCreateProperties...), pickKeys(r.Properties, stagePostCreateProperties...)))
+				return patchStage(ctx, r, *childID(r), stagePatch(pickKeys(r.Previous, stagePostCreateProperties...), pickKeys(r.Properties, stagePostCreateProperties...)))
 			},
 		}},
-		Tags:   restTags(func(r *provider.Request) string { return "/restapis/" + *restAPIOf(r) + "/stages/" + *ownID(r) }),
+		Tags:   restTags(func(r *provider.Request) string { return "/restapis/" + *restAPIOf(r) + "/stages/" + *childID(r) }),
 		Create: createBy(restOnce, (*apigateway.Client).CreateStage, createRestStageInput, func(o *apigateway.CreateStageOutput) *string { return o.StageName }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			return provider.Updated{}, patchStage(ctx, r, *ownID(r), stagePatch(pickKeys(d.Old, stageCreateProperties...), pickKeys(d.New, stageCreateProperties...)))
+			return provider.Updated{}, patchStage(ctx, r, *childID(r), stagePatch(pickKeys(d.Old, stageCreateProperties...), pickKeys(d.New, stageCreateProperties...)))
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			_, err := restClient(r.Session).DeleteStage(ctx, &apigateway.DeleteStageInput{RestApiId: restAPIOf(r), StageName: ownID(r)})
+			_, err := restClient(r.Session).DeleteStage(ctx, &apigateway.DeleteStageInput{RestApiId: restAPIOf(r), StageName: childID(r)})
 			return err
 		},
 		Gone:       restGone,
@@ -267,7 +267,7 @@ func byMethod(settings []any) *value.Object {
 			// Escape the path, unless the template already did. CloudFormation and the CDK write
 			// /pets as /~1pets.
 			if !strings.HasPrefix(path, "/~1") {
-				path = "/" + pointer(path)
+				path = "/" + escapePointer(path)
 			}
 			keyed.Set(path+"/"+method, s)
 		}

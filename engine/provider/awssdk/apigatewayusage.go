@@ -14,9 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// generatedName sets a default name if the API requires one and the template has none. These names
+// setDefaultName sets a default name if the API requires one and the template has none. These names
 // need not be unique.
-func generatedName(r *provider.Request, name **string) {
+func setDefaultName(r *provider.Request, name **string) {
 	if *name == nil {
 		*name = aws.String(r.Stack.Name + "-" + r.LogicalID)
 	}
@@ -25,7 +25,7 @@ func generatedName(r *provider.Request, name **string) {
 var createUsagePlanInput = provider.Bind[apigateway.CreateUsagePlanInput](
 	provider.Rename{"UsagePlanName": "Name"},
 	provider.Finish(func(r *provider.Request, in *apigateway.CreateUsagePlanInput) error {
-		generatedName(r, &in.Name)
+		setDefaultName(r, &in.Name)
 		return nil
 	}))
 
@@ -113,7 +113,7 @@ func patchUsagePlan(ctx context.Context, r *provider.Request, p patch) error {
 func usagePlanPatch(r *provider.Request, d provider.Diff) patch {
 	var p patch
 	var name *string
-	generatedName(r, &name)
+	setDefaultName(r, &name)
 	p.scalars(d.Old, d.New, patchField{"UsagePlanName", "/name", *name}, patchField{"Description", "/description", ""})
 	p.whole("/quota", d.Old.Object("Quota"), d.New.Object("Quota"),
 		patchField{"Limit", "/quota/limit", ""}, patchField{"Offset", "/quota/offset", ""}, patchField{"Period", "/quota/period", ""})
@@ -152,7 +152,7 @@ func planThrottles(props *value.Object) *value.Object {
 		s, _ := v.(*value.Object)
 		for method, limit := range s.Object("Throttle").All() {
 			i := max(strings.LastIndexByte(method, '/'), 0)
-			limits.Set("/apiStages/"+text(s, "ApiId")+":"+text(s, "Stage")+"/throttle/"+pointer(method[:i])+method[i:], limit)
+			limits.Set("/apiStages/"+text(s, "ApiId")+":"+text(s, "Stage")+"/throttle/"+escapePointer(method[:i])+method[i:], limit)
 		}
 	}
 	return limits
@@ -209,7 +209,7 @@ var (
 
 	createAPIKeyInput = provider.Bind[apigateway.CreateApiKeyInput](
 		provider.Finish(func(r *provider.Request, in *apigateway.CreateApiKeyInput) error {
-			generatedName(r, &in.Name)
+			setDefaultName(r, &in.Name)
 			return nil
 		}))
 )

@@ -175,7 +175,7 @@ var (
 		provider.Together("AutoDeploy", "DeploymentId"),
 		defaults("AWS::ApiGatewayV2::Stage"),
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.UpdateStageInput) error {
-			in.StageName = ownID(r)
+			in.StageName = childID(r)
 			for name := range r.Previous.Object("StageVariables").All() {
 				if !r.Properties.Object("StageVariables").Has(name) {
 					in.StageVariables[name] = "" // an empty value removes the variable
@@ -195,11 +195,11 @@ func httpStage() provider.Resource {
 		Type:    "AWS::ApiGatewayV2::Stage",
 		Inputs:  []provider.Input{createHTTPStageInput},
 		Updates: []provider.Input{updateHTTPStageInput},
-		Tags:    httpTags(func(r *provider.Request) string { return "/apis/" + *httpAPIOf(r) + "/stages/" + *ownID(r) }),
+		Tags:    httpTags(func(r *provider.Request) string { return "/apis/" + *httpAPIOf(r) + "/stages/" + *childID(r) }),
 		Create:  createBy(httpOnce, (*apigatewayv2.Client).CreateStage, createHTTPStageInput, func(o *apigatewayv2.CreateStageOutput) *string { return o.StageName }),
 		Update:  updateHTTPStage,
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			_, err := httpClient(r.Session).DeleteStage(ctx, &apigatewayv2.DeleteStageInput{ApiId: httpAPIOf(r), StageName: ownID(r)})
+			_, err := httpClient(r.Session).DeleteStage(ctx, &apigatewayv2.DeleteStageInput{ApiId: httpAPIOf(r), StageName: childID(r)})
 			return err
 		},
 		Gone:  httpGone,
@@ -220,7 +220,7 @@ func httpStage() provider.Resource {
 func updateHTTPStage(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 	c := httpClient(r.Session)
 	if d.Removed("AccessLogSettings") {
-		_, err := c.DeleteAccessLogSettings(ctx, &apigatewayv2.DeleteAccessLogSettingsInput{ApiId: httpAPIOf(r), StageName: ownID(r)})
+		_, err := c.DeleteAccessLogSettings(ctx, &apigatewayv2.DeleteAccessLogSettingsInput{ApiId: httpAPIOf(r), StageName: childID(r)})
 		if ignoreNotFound(err, httpGone) != nil {
 			return provider.Updated{}, err
 		}
@@ -229,7 +229,7 @@ func updateHTTPStage(ctx context.Context, r *provider.Request, d provider.Diff) 
 		if d.New.Object("RouteSettings").Has(route) {
 			continue
 		}
-		_, err := c.DeleteRouteSettings(ctx, &apigatewayv2.DeleteRouteSettingsInput{ApiId: httpAPIOf(r), StageName: ownID(r), RouteKey: &route})
+		_, err := c.DeleteRouteSettings(ctx, &apigatewayv2.DeleteRouteSettingsInput{ApiId: httpAPIOf(r), StageName: childID(r), RouteKey: &route})
 		if ignoreNotFound(err, httpGone) != nil {
 			return provider.Updated{}, err
 		}

@@ -14,7 +14,7 @@ import (
 
 // readHTTPStage reads the stage through the SDK, because Cloud Control cannot read it.
 func readHTTPStage(ctx context.Context, r *provider.Request) (*value.Object, error) {
-	out, err := httpClient(r.Session).GetStage(ctx, &apigatewayv2.GetStageInput{ApiId: httpAPIOf(r), StageName: ownID(r)})
+	out, err := httpClient(r.Session).GetStage(ctx, &apigatewayv2.GetStageInput{ApiId: httpAPIOf(r), StageName: childID(r)})
 	if provider.HasCode(err, httpGone...) {
 		return nil, provider.ErrNotFound
 	} else if err != nil {
@@ -39,7 +39,7 @@ var (
 		provider.Custom("ResponseParameters", responseParameters),
 		defaults("AWS::ApiGatewayV2::Integration"),
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.UpdateIntegrationInput) error {
-			in.IntegrationId = ownID(r)
+			in.IntegrationId = childID(r)
 			if in.TimeoutInMillis != nil && !r.Properties.Has("TimeoutInMillis") && !r.Properties.Has("PayloadFormatVersion") {
 				// The template no longer sets the timeout, so restore the default for WebSocket
 				// APIs. An integration without PayloadFormatVersion belongs to a WebSocket API.
@@ -109,7 +109,7 @@ func httpIntegration() provider.Resource {
 		Create:  createBy(httpOnce, (*apigatewayv2.Client).CreateIntegration, createHTTPIntegrationInput, func(o *apigatewayv2.CreateIntegrationOutput) *string { return o.IntegrationId }),
 		Update:  updateBy(httpClient, (*apigatewayv2.Client).UpdateIntegration, updateHTTPIntegrationInput),
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			_, err := httpClient(r.Session).DeleteIntegration(ctx, &apigatewayv2.DeleteIntegrationInput{ApiId: httpAPIOf(r), IntegrationId: ownID(r)})
+			_, err := httpClient(r.Session).DeleteIntegration(ctx, &apigatewayv2.DeleteIntegrationInput{ApiId: httpAPIOf(r), IntegrationId: childID(r)})
 			return err
 		},
 		Candidates: httpIntegrations, Parent: "ApiId",
@@ -122,7 +122,7 @@ func httpIntegration() provider.Resource {
 
 // httpChildIdentifier returns the Cloud Control identifier of an API's child resource.
 func httpChildIdentifier(r *provider.Request) string {
-	return *httpAPIOf(r) + "|" + *ownID(r)
+	return *httpAPIOf(r) + "|" + *childID(r)
 }
 
 var (
@@ -132,7 +132,7 @@ var (
 		provider.Together("AuthorizationType", "AuthorizerId", "AuthorizationScopes"),
 		defaults("AWS::ApiGatewayV2::Route"),
 		provider.Finish(func(r *provider.Request, in *apigatewayv2.UpdateRouteInput) error {
-			in.RouteId = ownID(r)
+			in.RouteId = childID(r)
 			for k := range r.Previous.Object("RequestModels").All() {
 				if !r.Properties.Object("RequestModels").Has(k) {
 					in.RequestModels[k] = ""
@@ -155,7 +155,7 @@ func httpRoute() provider.Resource {
 					continue
 				}
 				_, err := httpClient(r.Session).DeleteRouteRequestParameter(ctx, &apigatewayv2.DeleteRouteRequestParameterInput{
-					ApiId: httpAPIOf(r), RouteId: ownID(r), RequestParameterKey: &k,
+					ApiId: httpAPIOf(r), RouteId: childID(r), RequestParameterKey: &k,
 				})
 				if ignoreNotFound(err, httpGone) != nil {
 					return provider.Updated{}, err
@@ -165,7 +165,7 @@ func httpRoute() provider.Resource {
 			return provider.Updated{}, err
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			_, err := httpClient(r.Session).DeleteRoute(ctx, &apigatewayv2.DeleteRouteInput{ApiId: httpAPIOf(r), RouteId: ownID(r)})
+			_, err := httpClient(r.Session).DeleteRoute(ctx, &apigatewayv2.DeleteRouteInput{ApiId: httpAPIOf(r), RouteId: childID(r)})
 			return err
 		},
 		Gone:       httpGone,

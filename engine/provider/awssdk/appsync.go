@@ -134,8 +134,8 @@ func graphAPI() provider.Resource {
 	}
 }
 
-// fromBucket reads the object at an s3://bucket/key URL.
-func fromBucket(ctx context.Context, r *provider.Request, location string) (string, error) {
+// readS3URL reads the object at an s3://bucket/key URL.
+func readS3URL(ctx context.Context, r *provider.Request, location string) (string, error) {
 	bucket, key, _ := strings.Cut(strings.TrimPrefix(location, "s3://"), "/")
 	out, err := S3Client(r.Session).GetObject(ctx, &s3.GetObjectInput{Bucket: &bucket, Key: &key})
 	if err != nil {
@@ -146,16 +146,16 @@ func fromBucket(ctx context.Context, r *provider.Request, location string) (stri
 	return string(body), err
 }
 
-// inlined returns a copy of the request in which each given property, such as Code, holds the
+// withS3Contents returns a copy of the request in which each given property, such as Code, holds the
 // contents of its S3 location, such as CodeS3Location. The AppSync API accepts only inline text.
-func inlined(ctx context.Context, r *provider.Request, properties ...string) (*provider.Request, error) {
+func withS3Contents(ctx context.Context, r *provider.Request, properties ...string) (*provider.Request, error) {
 	c := *r
 	for _, property := range properties {
 		location := text(r.Properties, property+"S3Location")
 		if location == "" {
 			continue
 		}
-		body, err := fromBucket(ctx, r, location)
+		body, err := readS3URL(ctx, r, location)
 		if err != nil {
 			return nil, err
 		}
@@ -187,7 +187,7 @@ func graphSchema() provider.Resource {
 		Satellites: []provider.Satellite{{
 			Properties: []string{"Definition", "DefinitionS3Location"},
 			Put: func(ctx context.Context, r *provider.Request) error {
-				r, err := inlined(ctx, r, "Definition")
+				r, err := withS3Contents(ctx, r, "Definition")
 				if err != nil {
 					return err
 				}
@@ -259,7 +259,7 @@ func graphKey() provider.Resource {
 			id := *keyOf(r)
 			return value.NewObject("ApiKey", id, "ApiKeyId", id, "Arn", arn(r, "appsync", "apis/"+*graphAPIOf(r)+"/apikeys/"+id))
 		},
-		Read: readPart(func(ctx context.Context, r *provider.Request) (*types.ApiKey, error) {
+		Read: readGraphChild(func(ctx context.Context, r *provider.Request) (*types.ApiKey, error) {
 			keys, err := everyPage(ctx, appsync.NewListApiKeysPaginator(appSyncClient(r.Session), &appsync.ListApiKeysInput{ApiId: graphAPIOf(r)}),
 				func(o *appsync.ListApiKeysOutput) []types.ApiKey { return o.ApiKeys })
 			for _, key := range keys {

@@ -17,8 +17,8 @@ import (
 // graphAPIOf returns the ID of the parent API.
 func graphAPIOf(r *provider.Request) *string { return aws.String(text(r.Properties, "ApiId")) }
 
-// readPart returns the Read function for a child resource of an API.
-func readPart[T any](get func(context.Context, *provider.Request) (*T, error)) func(context.Context, *provider.Request) (*value.Object, error) {
+// readGraphChild returns the Read function for a child resource of an API.
+func readGraphChild[T any](get func(context.Context, *provider.Request) (*T, error)) func(context.Context, *provider.Request) (*value.Object, error) {
 	return func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 		part, err := get(ctx, r)
 		if err != nil {
@@ -31,11 +31,11 @@ func readPart[T any](get func(context.Context, *provider.Request) (*T, error)) f
 	}
 }
 
-// graphPart completes the definition of an AppSync data source or resolver. State identifies the
+// graphChild completes the definition of an AppSync data source or resolver. State identifies the
 // resource by the properties in k, such as api|name, while CloudFormation and Cloud Control use its
 // ARN. path lists the ARN's fixed segments, such as "apis" and "datasources" in
 // apis/ID/datasources/NAME.
-func graphPart(k composite, path []string, arnAttribute string, res provider.Resource) provider.Resource {
+func graphChild(k composite, path []string, arnAttribute string, res provider.Resource) provider.Resource {
 	res = childResource(k, res)
 	res.Adopt = adoptedBy(graphID)
 	res.Identifier = func(r *provider.Request) string {
@@ -87,7 +87,7 @@ func graphSource() provider.Resource {
 		return out.DataSource, nil
 	}
 	key := composite{"ApiId", "Name"}
-	return graphPart(key, []string{"apis", "datasources"}, "DataSourceArn", provider.Resource{
+	return graphChild(key, []string{"apis", "datasources"}, "DataSourceArn", provider.Resource{
 		Type:    "AWS::AppSync::DataSource",
 		Inputs:  []provider.Input{createSourceInput},
 		Updates: []provider.Input{updateSourceInput},
@@ -95,7 +95,7 @@ func graphSource() provider.Resource {
 		Update:  updateBy(appSyncClient, (*appsync.Client).UpdateDataSource, updateSourceInput),
 		Delete:  provider.Call(appSyncClient, (*appsync.Client).DeleteDataSource, deleteSourceInput),
 		Gone:    appSyncGone,
-		Read:    readPart(get),
+		Read:    readGraphChild(get),
 	})
 }
 
@@ -113,7 +113,7 @@ func s3LocationProperties() (names []string) {
 
 // invokeInlined downloads the properties stored in S3, then invokes the operation.
 func invokeInlined[In, Out, O any](ctx context.Context, r *provider.Request, client func(*provider.Session) *appsync.Client, op provider.Operation[appsync.Client, In, Out, O], in *provider.Binding[In]) (*Out, error) {
-	r, err := inlined(ctx, r, s3BackedProperties...)
+	r, err := withS3Contents(ctx, r, s3BackedProperties...)
 	if err != nil {
 		return nil, err
 	}
@@ -142,7 +142,7 @@ func graphFunction() provider.Resource {
 			return provider.Created{PhysicalID: aws.ToString(out.FunctionConfiguration.FunctionArn)}, nil
 		},
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			r, err := inlined(ctx, r, s3BackedProperties...)
+			r, err := withS3Contents(ctx, r, s3BackedProperties...)
 			if err != nil {
 				return provider.Updated{}, err
 			}
@@ -168,7 +168,7 @@ func graphFunction() provider.Resource {
 			return value.NewObject("FunctionArn", r.PhysicalID, "FunctionId", *own(r),
 				"DataSourceName", text(r.Properties, "DataSourceName"), "Name", text(r.Properties, "Name"))
 		},
-		Read: readPart(func(ctx context.Context, r *provider.Request) (*types.FunctionConfiguration, error) {
+		Read: readGraphChild(func(ctx context.Context, r *provider.Request) (*types.FunctionConfiguration, error) {
 			out, err := appSyncClient(r.Session).GetFunction(ctx, &appsync.GetFunctionInput{ApiId: graphAPIOf(r), FunctionId: own(r)})
 			if err != nil {
 				return nil, err
@@ -196,7 +196,7 @@ func graphResolver() provider.Resource {
 		return out.Resolver, nil
 	}
 	key := composite{"ApiId", "TypeName", "FieldName"}
-	return graphPart(key, []string{"apis", "types", "resolvers"}, "ResolverArn", provider.Resource{
+	return graphChild(key, []string{"apis", "types", "resolvers"}, "ResolverArn", provider.Resource{
 		Type:    "AWS::AppSync::Resolver",
 		Inputs:  []provider.Input{createResolverInput},
 		Updates: []provider.Input{updateResolverInput},
@@ -211,6 +211,6 @@ func graphResolver() provider.Resource {
 		},
 		Delete: provider.Call(appSyncClient, (*appsync.Client).DeleteResolver, deleteResolverInput),
 		Gone:   appSyncGone,
-		Read:   readPart(get),
+		Read:   readGraphChild(get),
 	})
 }

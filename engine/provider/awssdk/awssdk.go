@@ -254,10 +254,10 @@ func difference(a, b []string) []string {
 	return out
 }
 
-// nameWithin generates a name of at most limit letters, digits and hyphens from the stack name and
+// generateName generates a name of at most limit letters, digits and hyphens from the stack name and
 // logical ID. It is for types whose request does not already contain a generated name, such as a
 // CloudTrail trail.
-func nameWithin(r *provider.Request, limit int) string {
+func generateName(r *provider.Request, limit int) string {
 	return plan.NameRule{Max: limit}.Generate(r.Stack.Name, r.LogicalID)
 }
 
@@ -312,13 +312,13 @@ func mayReconfigure(ctx context.Context, r *provider.Request, h *provider.Holder
 
 // mayReuse reports whether a create may reuse h, the existing resource with the requested name.
 func mayReuse(ctx context.Context, r *provider.Request, h *provider.Holder) bool {
-	return adoptsAny(r) || owns(ctx, r, h)
+	return mayReuseUnchecked(r) || owns(ctx, r, h)
 }
 
-// adoptsAny reports whether a create may reuse an existing resource with the requested name without
+// mayReuseUnchecked reports whether a create may reuse an existing resource with the requested name without
 // checking who owns it. That is allowed if an earlier lookup showed that the stack owns the
 // resource, or if the template declares the name and RejectAdoption is not set.
-func adoptsAny(r *provider.Request) bool { return r.Held || r.Declared && !r.RejectAdoption }
+func mayReuseUnchecked(r *provider.Request) bool { return r.Held || r.Declared && !r.RejectAdoption }
 
 // owns reports whether h, the existing resource with the requested name, belongs to the stack. That
 // includes a resource from an earlier attempt of this create, which has the request's ownership
@@ -351,8 +351,8 @@ func tagsForReuse(r *provider.Request) map[string]string {
 	return tags
 }
 
-// asExisting converts a create request to an update of the existing resource with the given ID.
-func asExisting(r *provider.Request, id string) *provider.Request {
+// asUpdateOf converts a create request to an update of the existing resource with the given ID.
+func asUpdateOf(r *provider.Request, id string) *provider.Request {
 	c := *r
 	c.PhysicalID, c.Name = id, lastSegment(lastSegment(id, "/"), ":")
 	c.Previous = &value.Object{}

@@ -216,7 +216,7 @@ func launchTemplates(ctx context.Context, r *provider.Request, _ time.Time) (all
 }
 
 func schedules(ctx context.Context, r *provider.Request, _ time.Time) (candidates, error) {
-	name := cmp.Or(text(r.Properties, "Name"), nameWithin(r, 64))
+	name := cmp.Or(text(r.Properties, "Name"), generateName(r, 64))
 	out, err := schedulerClient(r.Session).GetSchedule(ctx, &scheduler.GetScheduleInput{Name: &name, GroupName: optional(text(r.Properties, "GroupName"))})
 	if err != nil {
 		return nil, err
@@ -233,10 +233,10 @@ func scheduleGroups(ctx context.Context, r *provider.Request, _ time.Time) (cand
 	return candidates{{PhysicalID: name, Created: aws.ToTime(out.CreationDate)}}, nil
 }
 
-// withToken appends a resource to the candidates, with the idempotency token that it was created
+// appendWithToken appends a resource to the candidates, with the idempotency token that it was created
 // with. List calls do not return that token, so the token function reads it. A resource that has no
 // token or no longer exists is skipped.
-func withToken(all candidates, id *string, gone string, token func() (*string, error)) (candidates, error) {
+func appendWithToken(all candidates, id *string, gone string, token func() (*string, error)) (candidates, error) {
 	said, err := token()
 	if err != nil || aws.ToString(said) == "" {
 		return all, ignoreNotFound(err, []string{gone})
@@ -258,7 +258,7 @@ func namespaces(ctx context.Context, r *provider.Request, since time.Time) (all 
 			if before(n.CreateDate, since) {
 				continue
 			}
-			if all, err = withToken(all, n.Id, "NamespaceNotFound", func() (*string, error) {
+			if all, err = appendWithToken(all, n.Id, "NamespaceNotFound", func() (*string, error) {
 				out, err := c.GetNamespace(ctx, &cloudmap.GetNamespaceInput{Id: n.Id})
 				if err != nil {
 					return nil, err
@@ -283,7 +283,7 @@ func discoveryServices(ctx context.Context, r *provider.Request, since time.Time
 			if before(s.CreateDate, since) {
 				continue
 			}
-			if all, err = withToken(all, s.Id, "ServiceNotFound", func() (*string, error) {
+			if all, err = appendWithToken(all, s.Id, "ServiceNotFound", func() (*string, error) {
 				out, err := c.GetService(ctx, &cloudmap.GetServiceInput{Id: s.Id})
 				if err != nil {
 					return nil, err
@@ -308,7 +308,7 @@ func distributions(ctx context.Context, r *provider.Request, since time.Time) (a
 			if before(d.LastModifiedTime, since) {
 				continue
 			}
-			if all, err = withToken(all, d.Id, distributionGone, func() (*string, error) {
+			if all, err = appendWithToken(all, d.Id, distributionGone, func() (*string, error) {
 				out, err := c.GetDistributionConfig(ctx, &cloudfront.GetDistributionConfigInput{Id: d.Id})
 				if err != nil {
 					return nil, err
@@ -330,7 +330,7 @@ func originAccessIdentities(ctx context.Context, r *provider.Request, _ time.Tim
 			return all, err
 		}
 		for _, i := range page.CloudFrontOriginAccessIdentityList.Items {
-			if all, err = withToken(all, i.Id, "NoSuchCloudFrontOriginAccessIdentity", func() (*string, error) {
+			if all, err = appendWithToken(all, i.Id, "NoSuchCloudFrontOriginAccessIdentity", func() (*string, error) {
 				out, err := c.GetCloudFrontOriginAccessIdentityConfig(ctx, &cloudfront.GetCloudFrontOriginAccessIdentityConfigInput{Id: i.Id})
 				if err != nil {
 					return nil, err

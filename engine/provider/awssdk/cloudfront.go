@@ -34,8 +34,8 @@ func cloudFrontResources() []provider.Resource {
 
 const distributionGone = "NoSuchDistribution"
 
-// staleVersion lists the error codes for an outdated ETag, which indicates a concurrent change.
-var staleVersion = []string{"PreconditionFailed", "InvalidIfMatchVersion"}
+// staleETagCodes lists the error codes for an outdated ETag, which indicates a concurrent change.
+var staleETagCodes = []string{"PreconditionFailed", "InvalidIfMatchVersion"}
 
 var (
 	createDistributionInput = provider.Bind[cloudfront.CreateDistributionWithTagsInput](
@@ -114,7 +114,7 @@ func distribution() provider.Resource {
 				return provider.Updated{}, err
 			}
 			return provider.Updated{}, putDistribution(ctx, r, func(now *types.DistributionConfig) *types.DistributionConfig {
-				carryOver(in.DistributionConfig, now)
+				copyLiveSettings(in.DistributionConfig, now)
 				return in.DistributionConfig
 			})
 		},
@@ -138,7 +138,7 @@ func distribution() provider.Resource {
 			}
 			return createdDistribution(out.Distribution).Attributes, nil
 		},
-		Wait: deployed(provider.WaitFull, true),
+		Wait: distributionDeployed(provider.WaitFull, true),
 	}
 }
 
@@ -150,8 +150,8 @@ func createdDistribution(d *types.Distribution) provider.Created {
 	return provider.Created{PhysicalID: *d.Id, Attributes: value.NewObject("DomainName", aws.ToString(d.DomainName))}
 }
 
-// deployed returns a waiter for a distribution to propagate to all edge locations.
-func deployed(from provider.WaitMode, warns bool) *provider.Waiter {
+// distributionDeployed returns a waiter for a distribution to propagate to all edge locations.
+func distributionDeployed(from provider.WaitMode, warns bool) *provider.Waiter {
 	return &provider.Waiter{
 		From: from, What: "the distribution to be deployed", OK: []string{"Deployed"},
 		First: 5 * time.Second, Cap: 20 * time.Second, Timeout: 20 * time.Minute, TimeoutWarns: warns,
@@ -206,7 +206,7 @@ func putDistribution(ctx context.Context, r *provider.Request, change func(now *
 			return nil
 		}
 		_, err = c.UpdateDistribution(ctx, &cloudfront.UpdateDistributionInput{Id: &r.PhysicalID, IfMatch: now.ETag, DistributionConfig: config})
-		if !provider.HasCode(err, staleVersion...) || attempt == attempts {
+		if !provider.HasCode(err, staleETagCodes...) || attempt == attempts {
 			return err
 		}
 	}
@@ -225,13 +225,13 @@ func deleteDistribution(ctx context.Context, r *provider.Request) error {
 	if err != nil {
 		return err
 	}
-	disabled := deployed(provider.WaitNone, false)
+	disabled := distributionDeployed(provider.WaitNone, false)
 	disabled.Timeout = timeLeft(ctx)
 	if err := disabled.Wait(ctx, r); err != nil {
 		return err
 	}
 	c := cdnClient(r.Session)
-	stale := func(err error) bool { return provider.HasCode(err, staleVersion...) }
+	stale := func(err error) bool { return provider.HasCode(err, staleETagCodes...) }
 	// Retry on a stale ETag, because a read can still return the ETag from before the last update.
 	return retry.UntilVisible(ctx, stale, func(ctx context.Context) error {
 		now, err := c.GetDistributionConfig(ctx, &cloudfront.GetDistributionConfigInput{Id: &r.PhysicalID})

@@ -187,7 +187,7 @@ func TestOriginAccessControl(t *testing.T) {
 
 func TestAddedOriginGetsTLSProtocols(t *testing.T) {
 	origin := &types.CustomOriginConfig{}
-	carryOver(&types.DistributionConfig{Origins: &types.Origins{Items: []types.Origin{{CustomOriginConfig: origin}}}}, &types.DistributionConfig{Origins: &types.Origins{}})
+	copyLiveSettings(&types.DistributionConfig{Origins: &types.Origins{Items: []types.Origin{{CustomOriginConfig: origin}}}}, &types.DistributionConfig{Origins: &types.Origins{}})
 	if p := origin.OriginSslProtocols; p == nil || !slices.Contains(p.Items, types.SslProtocolTLSv12) {
 		t.Errorf("got %+v, want TLS 1.2 among the protocols", p)
 	}

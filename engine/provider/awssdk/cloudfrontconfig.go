@@ -164,9 +164,9 @@ func completeOrigin(o *types.Origin) {
 	}
 }
 
-// carryOver copies two values that an update requires from the live configuration to c: the caller
+// copyLiveSettings copies two values that an update requires from the live configuration to c: the caller
 // reference, and each origin's SSL protocols if the template omits them.
-func carryOver(c, now *types.DistributionConfig) {
+func copyLiveSettings(c, now *types.DistributionConfig) {
 	c.CallerReference = now.CallerReference
 	if c.Origins == nil || now.Origins == nil {
 		return

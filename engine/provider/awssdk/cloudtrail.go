@@ -30,7 +30,7 @@ var trailShape = provider.Options(provider.Rename{"TrailName": "Name"}, provider
 var (
 	createTrailInput = provider.Bind[cloudtrail.CreateTrailInput](trailShape, provider.Rename{"Tags": "TagsList"}, provider.Finish(func(r *provider.Request, in *cloudtrail.CreateTrailInput) error {
 		if in.Name == nil {
-			in.Name = aws.String(nameWithin(r, 128))
+			in.Name = aws.String(generateName(r, 128))
 		}
 		return nil
 	}))

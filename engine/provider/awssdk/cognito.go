@@ -34,8 +34,8 @@ var cognitoGone = []string{"ResourceNotFoundException"}
 
 var (
 	poolName           = provider.Rename{"UserPoolName": "PoolName"}
-	createPoolInput    = provider.Bind[cognito.CreateUserPoolInput](poolName, provider.Finish(withoutFactors[cognito.CreateUserPoolInput](func(in *cognito.CreateUserPoolInput) { in.MfaConfiguration = "" })))
-	updatePoolInput    = provider.Bind[cognito.UpdateUserPoolInput](poolName, defaults("AWS::Cognito::UserPool"), provider.ID("UserPoolId"), provider.Finish(withoutFactors[cognito.UpdateUserPoolInput](func(in *cognito.UpdateUserPoolInput) { in.MfaConfiguration = "" })))
+	createPoolInput    = provider.Bind[cognito.CreateUserPoolInput](poolName, provider.Finish(deferMFA[cognito.CreateUserPoolInput](func(in *cognito.CreateUserPoolInput) { in.MfaConfiguration = "" })))
+	updatePoolInput    = provider.Bind[cognito.UpdateUserPoolInput](poolName, defaults("AWS::Cognito::UserPool"), provider.ID("UserPoolId"), provider.Finish(deferMFA[cognito.UpdateUserPoolInput](func(in *cognito.UpdateUserPoolInput) { in.MfaConfiguration = "" })))
 	addAttributesInput = provider.Bind[cognito.AddCustomAttributesInput](provider.ID("UserPoolId"), provider.Only("Schema"), provider.Rename{"Schema": "CustomAttributes"})
 	poolFactorsInput   = provider.Bind[cognito.SetUserPoolMfaConfigInput](provider.ID("UserPoolId"), provider.Only("MfaConfiguration"))
 )
@@ -46,10 +46,10 @@ var poolFactors = []string{
 	"WebAuthnFactorConfiguration", "WebAuthnRelyingPartyID", "WebAuthnUserVerification",
 }
 
-// withoutFactors returns a function that removes MfaConfiguration from a create or update input if
+// deferMFA returns a function that removes MfaConfiguration from a create or update input if
 // the pool has no active MFA factor yet. Cognito cannot enable MFA without a factor, so
 // putPoolFactors sets both in a later call.
-func withoutFactors[In any](clear func(*In)) func(*provider.Request, *In) error {
+func deferMFA[In any](clear func(*In)) func(*provider.Request, *In) error {
 	return func(r *provider.Request, in *In) error {
 		if r.Properties.Has("EnabledMfas") && (len(r.Previous.List("EnabledMfas")) == 0 || cmp.Or(text(r.Previous, "MfaConfiguration"), "OFF") == "OFF") {
 			clear(in)
@@ -346,7 +346,7 @@ func userPoolClient() provider.Resource {
 			if r.PhysicalID == "" {
 				return nil
 			}
-			return value.NewObject("ClientId", *ownID(r), "Name", clientName(r))
+			return value.NewObject("ClientId", *childID(r), "Name", clientName(r))
 		},
 		Candidates: userPoolClients, Parent: "UserPoolId",
 		KnownBy: []string{"UserPoolId", "ClientName"},

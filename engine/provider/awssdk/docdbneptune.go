@@ -12,16 +12,16 @@ import (
 // DocumentDB and Neptune use the RDS API and endpoint, where each is a database engine. See
 // https://docs.aws.amazon.com/general/latest/gr/docdb.html
 
-// relatedClusterInputs holds the bindings of a DocumentDB or Neptune cluster.
-type relatedClusterInputs struct {
+// engineClusterInputs holds the bindings of a DocumentDB or Neptune cluster.
+type engineClusterInputs struct {
 	clusterInputs
 	modify *provider.Binding[rds.ModifyDBClusterInput]
 	named  provider.Option // maps property names to RDS API names
 }
 
-func clusterOfEngine(typ, engine string, named provider.Option) relatedClusterInputs {
+func clusterOfEngine(typ, engine string, named provider.Option) engineClusterInputs {
 	named = provider.Options(named, provider.Skip("AssociatedRoles"))
-	return relatedClusterInputs{
+	return engineClusterInputs{
 		clusterInputs: clusterInputs{
 			create: provider.Bind[rds.CreateDBClusterInput](named, provider.Finish(func(r *provider.Request, in *rds.CreateDBClusterInput) error {
 				in.Engine = &engine
@@ -31,7 +31,7 @@ func clusterOfEngine(typ, engine string, named provider.Option) relatedClusterIn
 				in.Engine = &engine
 				return nil
 			})),
-			rewind: provider.Bind[rds.RestoreDBClusterToPointInTimeInput](named),
+			pointInTime: provider.Bind[rds.RestoreDBClusterToPointInTimeInput](named),
 		},
 		modify: provider.Bind[rds.ModifyDBClusterInput](named, provider.ID("DBClusterIdentifier"),
 			defaults(typ), changedSettings, clusterChange),
@@ -40,13 +40,13 @@ func clusterOfEngine(typ, engine string, named provider.Option) relatedClusterIn
 }
 
 var (
-	documentCluster = clusterOfEngine("AWS::DocDB::DBCluster", "docdb", provider.Options())
-	graphCluster    = clusterOfEngine("AWS::Neptune::DBCluster", "neptune", provider.Rename{
+	docDBCluster   = clusterOfEngine("AWS::DocDB::DBCluster", "docdb", provider.Options())
+	neptuneCluster = clusterOfEngine("AWS::Neptune::DBCluster", "neptune", provider.Rename{
 		"DBPort": "Port", "IamAuthEnabled": "EnableIAMDatabaseAuthentication", "ServerlessScalingConfiguration": "ServerlessV2ScalingConfiguration",
 	})
 )
 
-func relatedCluster(typ string, in relatedClusterInputs) provider.Resource {
+func docDBOrNeptuneCluster(typ string, in engineClusterInputs) provider.Resource {
 	return provider.Resource{
 		Type:       typ,
 		Name:       "DBClusterIdentifier",
@@ -85,14 +85,14 @@ func relatedCluster(typ string, in relatedClusterInputs) provider.Resource {
 	}
 }
 
-// relatedInstanceInputs holds the bindings of a DocumentDB or Neptune instance.
-type relatedInstanceInputs struct {
+// engineInstanceInputs holds the bindings of a DocumentDB or Neptune instance.
+type engineInstanceInputs struct {
 	create *provider.Binding[rds.CreateDBInstanceInput]
 	modify *provider.Binding[rds.ModifyDBInstanceInput]
 }
 
-func instanceOfEngine(typ, engine string) relatedInstanceInputs {
-	return relatedInstanceInputs{
+func instanceOfEngine(typ, engine string) engineInstanceInputs {
+	return engineInstanceInputs{
 		create: provider.Bind[rds.CreateDBInstanceInput](provider.Finish(func(r *provider.Request, in *rds.CreateDBInstanceInput) error {
 			in.Engine = &engine
 			return nil
@@ -102,10 +102,10 @@ func instanceOfEngine(typ, engine string) relatedInstanceInputs {
 	}
 }
 
-var documentInstance, graphInstance = instanceOfEngine("AWS::DocDB::DBInstance", "docdb"), instanceOfEngine("AWS::Neptune::DBInstance", "neptune")
+var docDBInstance, neptuneInstance = instanceOfEngine("AWS::DocDB::DBInstance", "docdb"), instanceOfEngine("AWS::Neptune::DBInstance", "neptune")
 
 // A DocumentDB or Neptune instance has no data or snapshots; those belong to its cluster.
-func relatedInstance(typ string, in relatedInstanceInputs) provider.Resource {
+func docDBOrNeptuneInstance(typ string, in engineInstanceInputs) provider.Resource {
 	return provider.Resource{
 		Type:       typ,
 		Name:       "DBInstanceIdentifier",

@@ -49,12 +49,12 @@ var (
 			return nil
 		}))...)
 
-	// updateTableInput and tableRest together cover the properties that updateTable can change.
+	// updateTableInput and indexesAndPolicyInput together cover the properties that updateTable can change.
 	updateTableInput = provider.Bind[dynamodb.UpdateTableInput](
 		provider.ID("TableName"),
 		provider.Rename{"SSESpecification.SSEEnabled": "Enabled"},
 		defaults("AWS::DynamoDB::Table"))
-	tableRest = provider.Bind[dynamodb.CreateTableInput](append(tableShape[:len(tableShape):len(tableShape)],
+	indexesAndPolicyInput = provider.Bind[dynamodb.CreateTableInput](append(tableShape[:len(tableShape):len(tableShape)],
 		provider.Only("GlobalSecondaryIndexes", "ResourcePolicy"))...)
 
 	timeToLiveInput  = provider.Bind[dynamodb.UpdateTimeToLiveInput](provider.ID("TableName"), provider.Only("TimeToLiveSpecification"))
@@ -106,7 +106,7 @@ func table(typ string) provider.Resource {
 		Type:    typ,
 		Name:    "TableName",
 		Inputs:  []provider.Input{createTableInput},
-		Updates: []provider.Input{updateTableInput, tableRest},
+		Updates: []provider.Input{updateTableInput, indexesAndPolicyInput},
 		Satellites: []provider.Satellite{
 			{Properties: []string{"TimeToLiveSpecification"}, Input: timeToLiveInput, Settled: true, Put: putTimeToLive, Reset: resetTimeToLive},
 			{

@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// replicaRegion is the property that holds the replica's region after soleReplica has converted a
+// replicaRegion is the property that holds the replica's region after asOrdinaryTable has converted a
 // global table to an ordinary one.
 const replicaRegion = "ReplicaRegion"
 
@@ -19,7 +19,7 @@ const replicaRegion = "ReplicaRegion"
 func globalTable() provider.Resource {
 	res := table("AWS::DynamoDB::GlobalTable")
 	res.Recast = &provider.Recast{
-		To: soleReplica,
+		To: asOrdinaryTable,
 		Lost: []string{
 			"GlobalTableSourceArn", "GlobalTableWitnesses", "MultiRegionConsistency",
 			"ReadProvisionedThroughputSettings", "WriteProvisionedThroughputSettings",
@@ -44,8 +44,8 @@ func globalTable() provider.Resource {
 	return res
 }
 
-// soleReplica converts a single-replica global table's properties to those of an ordinary table.
-func soleReplica(props *value.Object) *value.Object {
+// asOrdinaryTable converts a single-replica global table's properties to those of an ordinary table.
+func asOrdinaryTable(props *value.Object) *value.Object {
 	if props == nil {
 		return nil
 	}
@@ -69,13 +69,13 @@ func soleReplica(props *value.Object) *value.Object {
 		}
 		out.Set("SSESpecification", sse)
 	}
-	limitUnits(out, props, replica)
+	setOnDemandLimits(out, props, replica)
 	ofReplica := indexes(replica)
 	var all []any
 	for name, v := range indexes(props).All() {
 		index, _ := v.(*value.Object)
 		i := pickKeys(index, "IndexName", "KeySchema", "Projection", "WarmThroughput")
-		limitUnits(i, index, ofReplica.Object(name))
+		setOnDemandLimits(i, index, ofReplica.Object(name))
 		all = append(all, i)
 	}
 	if len(all) > 0 {
@@ -84,9 +84,9 @@ func soleReplica(props *value.Object) *value.Object {
 	return out
 }
 
-// limitUnits sets the on-demand throughput limits of a table or index. The replica's read limit
+// setOnDemandLimits sets the on-demand throughput limits of a table or index. The replica's read limit
 // overrides the global one.
-func limitUnits(out, global, replica *value.Object) {
+func setOnDemandLimits(out, global, replica *value.Object) {
 	limits := value.NewObject()
 	for _, s := range []*value.Object{
 		global.Object("ReadOnDemandThroughputSettings"), replica.Object("ReadOnDemandThroughputSettings"), global.Object("WriteOnDemandThroughputSettings"),

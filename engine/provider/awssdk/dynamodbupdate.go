@@ -83,11 +83,11 @@ func streamSteps(r *provider.Request, t *types.TableDescription, steps []*dynamo
 	if s := t.StreamSpecification; s != nil && aws.ToBool(s.StreamEnabled) {
 		has = s.StreamViewType
 	}
-	so := string(has) == text(r.Properties.Object("StreamSpecification"), "StreamViewType")
+	upToDate := string(has) == text(r.Properties.Object("StreamSpecification"), "StreamViewType")
 	steps = slices.DeleteFunc(steps, func(in *dynamodb.UpdateTableInput) bool {
-		return in.StreamSpecification != nil && (so || !aws.ToBool(in.StreamSpecification.StreamEnabled))
+		return in.StreamSpecification != nil && (upToDate || !aws.ToBool(in.StreamSpecification.StreamEnabled))
 	})
-	if so || has == "" {
+	if upToDate || has == "" {
 		return steps
 	}
 	return slices.Insert(steps, 0, &dynamodb.UpdateTableInput{TableName: &r.PhysicalID, StreamSpecification: &types.StreamSpecification{StreamEnabled: aws.Bool(false)}})
@@ -104,7 +104,7 @@ func keepsWarmThroughput(r *provider.Request, what string, old, new any) bool {
 	lowered := func(member string) bool { return units(new, member) < units(old, member) }
 	keeps := r.Rollback && (lowered("ReadUnitsPerSecond") || lowered("WriteUnitsPerSecond"))
 	if keeps {
-		irreversible(r, "%s keeps its new WarmThroughput, which cannot be reduced", what)
+		reportIrreversible(r, "%s keeps its new WarmThroughput, which cannot be reduced", what)
 	}
 	return keeps
 }
@@ -157,12 +157,12 @@ func tableSteps(r *provider.Request, d provider.Diff) ([]*dynamodb.UpdateTableIn
 		if err != nil {
 			return nil, err
 		}
-		if !sameIn(old, next, "WarmThroughput") && !keepsWarmThroughput(r, "index "+name, old, next) && u.WarmThroughput != nil {
+		if !equalFields(old, next, "WarmThroughput") && !keepsWarmThroughput(r, "index "+name, old, next) && u.WarmThroughput != nil {
 			warm = append(warm, dynamodb.UpdateTableInput{GlobalSecondaryIndexUpdates: []types.GlobalSecondaryIndexUpdate{
 				{Update: &types.UpdateGlobalSecondaryIndexAction{IndexName: u.IndexName, WarmThroughput: u.WarmThroughput}},
 			}})
 		}
-		if u.WarmThroughput = nil; !rebilled && sameIn(old, next, "ProvisionedThroughput", "OnDemandThroughput") {
+		if u.WarmThroughput = nil; !rebilled && equalFields(old, next, "ProvisionedThroughput", "OnDemandThroughput") {
 			continue
 		}
 		if had, _ := indexCapacity(old); had.OnDemandThroughput != nil && u.ProvisionedThroughput == nil {
@@ -254,11 +254,11 @@ func needsRebuild(old, new any) bool {
 		projection := index.Object("Projection")
 		return fmt.Sprint(text(projection, "ProjectionType"), slices.Sorted(slices.Values(texts(projection, "NonKeyAttributes"))))
 	}
-	return holds(old) != holds(new) || !sameIn(old, new, "KeySchema")
+	return holds(old) != holds(new) || !equalFields(old, new, "KeySchema")
 }
 
-// sameIn reports whether two indexes have equal values for the given keys.
-func sameIn(old, new any, members ...string) bool {
+// equalFields reports whether two indexes have equal values for the given keys.
+func equalFields(old, new any, members ...string) bool {
 	a, _ := old.(*value.Object)
 	b, _ := new.(*value.Object)
 	return value.Equal(pickKeys(a, members...), pickKeys(b, members...))

@@ -56,8 +56,8 @@ func ec2Tags(tags map[string]string) []types.Tag {
 	return out
 }
 
-// taggable returns the tag operations for any EC2 resource. They need only its ID.
-func taggable(id func(r *provider.Request) string) provider.Tags {
+// ec2TagOperations returns the tag operations for any EC2 resource. They need only its ID.
+func ec2TagOperations(id func(r *provider.Request) string) provider.Tags {
 	return provider.Tags{
 		Property: "Tags", AtCreate: true,
 		Add: func(ctx context.Context, r *provider.Request, tags map[string]string) error {
@@ -120,8 +120,8 @@ func singleResult[T any](list []T, err error, gone []string) (*T, error) {
 	return &list[0], nil
 }
 
-// unsuccessful returns the per-item error of a batch call that was sent with one ID.
-func unsuccessful(items []types.UnsuccessfulItem) error {
+// batchItemError returns the per-item error of a batch call that was sent with one ID.
+func batchItemError(items []types.UnsuccessfulItem) error {
 	for _, i := range items {
 		if i.Error != nil {
 			return &smithy.GenericAPIError{Code: aws.ToString(i.Error.Code), Message: aws.ToString(i.Error.Message)}

@@ -67,7 +67,7 @@ func vpcEndpoint() provider.Resource {
 		ReadFirst: []string{"RouteTableIds", "SecurityGroupIds", "SubnetIds"},
 		Inputs:    []provider.Input{createEndpointInput},
 		Updates:   []provider.Input{modifyEndpointInput, endpointLists},
-		Tags:      taggable(physicalID),
+		Tags:      ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateVpcEndpoint, createEndpointInput)
 			if err != nil {
@@ -81,7 +81,7 @@ func vpcEndpoint() provider.Resource {
 			if err != nil {
 				return err
 			}
-			return unsuccessful(out.Unsuccessful)
+			return batchItemError(out.Unsuccessful)
 		},
 		Gone: endpointGone,
 		Find: byTag(findTagged),

@@ -27,14 +27,14 @@ func flowLog() provider.Resource {
 	return provider.Resource{
 		Type:   "AWS::EC2::FlowLog",
 		Inputs: []provider.Input{createFlowLogInput},
-		Tags:   taggable(physicalID),
+		Tags:   ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateFlowLogs, createFlowLogInput)
 			if err != nil {
 				return provider.Created{}, err
 			}
 			if len(out.FlowLogIds) == 0 {
-				return provider.Created{}, unsuccessful(out.Unsuccessful)
+				return provider.Created{}, batchItemError(out.Unsuccessful)
 			}
 			return provider.Created{PhysicalID: out.FlowLogIds[0]}, nil
 		},
@@ -43,7 +43,7 @@ func flowLog() provider.Resource {
 			if err != nil {
 				return err
 			}
-			return unsuccessful(out.Unsuccessful)
+			return batchItemError(out.Unsuccessful)
 		},
 		Gone:  flowLogGone,
 		Find:  byTag(findTagged),

@@ -22,7 +22,7 @@ func internetGateway() provider.Resource {
 	return provider.Resource{
 		Type:   "AWS::EC2::InternetGateway",
 		Inputs: []provider.Input{createInternetGatewayInput},
-		Tags:   taggable(physicalID),
+		Tags:   ec2TagOperations(physicalID),
 		Create: createBy(ec2Once, (*ec2.Client).CreateInternetGateway, createInternetGatewayInput, func(o *ec2.CreateInternetGatewayOutput) *string { return o.InternetGateway.InternetGatewayId }),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ec2Client(r.Session).DeleteInternetGateway(ctx, &ec2.DeleteInternetGatewayInput{InternetGatewayId: &r.PhysicalID})
@@ -235,7 +235,7 @@ func natGateway() provider.Resource {
 		Updates:   []provider.Input{natAddresses},
 		// updateNAT sends this property when it removes addresses.
 		Handled: []string{"MaxDrainDurationSeconds"},
-		Tags:    taggable(physicalID),
+		Tags:    ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).CreateNatGateway, createNATInput)
 			if err != nil {

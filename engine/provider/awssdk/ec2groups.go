@@ -50,7 +50,7 @@ func securityGroup() provider.Resource {
 			}},
 			{Properties: []string{egress.property}, Put: putEgress},
 		},
-		Tags: taggable(physicalID),
+		Tags: ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).CreateSecurityGroup, createSecurityGroupInput)
 			if err != nil {
@@ -121,7 +121,7 @@ func putEgress(ctx context.Context, r *provider.Request) error {
 // The defaults are revoked first: if this run is killed and the next run finds the new rule, it
 // considers the create complete. If the group existed before this run, the revoked rules are
 // returned too, so that a rollback can restore them.
-func createEgress(ctx context.Context, r *provider.Request) (_ []types.SecurityGroupRule, displaced []any, _ error) {
+func createEgress(ctx context.Context, r *provider.Request) (_ []types.SecurityGroupRule, revoked []any, _ error) {
 	group := ruleGroup(r)
 	live, err := readEgressRules(ctx, r, group)
 	if errors.Is(err, provider.ErrNotFound) {
@@ -137,24 +137,24 @@ func createEgress(ctx context.Context, r *provider.Request) (_ []types.SecurityG
 		return nil, nil, err
 	}
 	if open != nil && r.Fresh != nil && !r.Fresh(group) {
-		displaced = open
+		revoked = open
 		r.Notice("it replaces the default allow-all egress rule of " + group)
 	}
 	out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).AuthorizeSecurityGroupEgress, createEgressInput)
 	if err == nil {
-		return out.SecurityGroupRules, displaced, nil
+		return out.SecurityGroupRules, revoked, nil
 	}
 	if !provider.Ambiguous(err) {
-		if closed := egress.change(ctx, r, group, nil, displaced); closed != nil {
+		if closed := egress.change(ctx, r, group, nil, revoked); closed != nil {
 			err = fmt.Errorf("%w; the default allow-all egress rule of %s was revoked and not restored: %v", err, group, closed)
 		}
 	}
 	return nil, nil, err
 }
 
-// displacedRules is the attribute in which a standalone egress rule stores the default allow-all
+// revokedDefaultRules is the attribute in which a standalone egress rule stores the default allow-all
 // rules that its create revoked. A rollback restores them.
-const displacedRules = "cdkd-action:displaced"
+const revokedDefaultRules = "cdkd-action:displaced"
 
 // readEgressRules reads a group's egress rules, indexed by key.
 func readEgressRules(ctx context.Context, r *provider.Request, group string) (*value.Object, error) {
@@ -192,7 +192,7 @@ func readGroup(ctx context.Context, r *provider.Request) (*value.Object, error) 
 	props := ec2Properties(r.Type, g, g.Tags, provider.Rename{"GroupDescription": "Description"},
 		provider.Skip(ingress.property, egress.property))
 	for _, d := range []direction{ingress, egress} {
-		added, err := d.unclaimed(r, g)
+		added, err := d.undeclaredRules(r, g)
 		if err != nil {
 			return nil, err
 		}

@@ -44,16 +44,16 @@ var (
 			return nil
 		}, "PropagateTagsToVolumeOnCreation"))
 
-	// changedRunning lists the properties that updateInstance can change on a running instance.
-	// changedStopped lists the properties that require stopping the instance.
-	changedRunning = []string{
+	// updatableWhileRunning lists the properties that updateInstance can change on a running instance.
+	// updatableWhileStopped lists the properties that require stopping the instance.
+	updatableWhileRunning = []string{
 		"CreditSpecification", "DisableApiTermination", "IamInstanceProfile", "InstanceInitiatedShutdownBehavior",
 		"MetadataOptions", "Monitoring", "SecurityGroupIds",
 	}
-	changedStopped = []string{
+	updatableWhileStopped = []string{
 		"Affinity", "EbsOptimized", "HostId", "InstanceType", "KernelId", "PrivateDnsNameOptions", "RamdiskId", "Tenancy", "UserData",
 	}
-	updateInstanceInput = provider.Bind[ec2.RunInstancesInput](provider.Only(slices.Concat(changedRunning, changedStopped)...), instanceStructFields, placementFields)
+	updateInstanceInput = provider.Bind[ec2.RunInstancesInput](provider.Only(slices.Concat(updatableWhileRunning, updatableWhileStopped)...), instanceStructFields, placementFields)
 )
 
 // An EC2 instance is ready once it is running and has its instance profile. Elastic IPs and target
@@ -78,7 +78,7 @@ func instance() provider.Resource {
 				return modifyInstance(ctx, r, &ec2.ModifyInstanceAttributeInput{SourceDestCheck: boxedBool(on)})
 			},
 		}},
-		Tags: taggable(physicalID),
+		Tags: ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Client, (*ec2.Client).RunInstances, runInstanceInput)
 			if err != nil || len(out.Instances) == 0 {
@@ -265,21 +265,21 @@ func readInstance(ctx context.Context, r *provider.Request) (*value.Object, erro
 	asked := []types.InstanceAttributeName{
 		types.InstanceAttributeNameDisableApiTermination, types.InstanceAttributeNameInstanceInitiatedShutdownBehavior, types.InstanceAttributeNameUserData,
 	}
-	told := make([]*ec2.DescribeInstanceAttributeOutput, len(asked))
+	responses := make([]*ec2.DescribeInstanceAttributeOutput, len(asked))
 	err = forEach(ctx, []int{0, 1, 2}, func(ctx context.Context, n int) (err error) {
-		told[n], err = ec2Client(r.Session).DescribeInstanceAttribute(ctx, &ec2.DescribeInstanceAttributeInput{InstanceId: &r.PhysicalID, Attribute: asked[n]})
+		responses[n], err = ec2Client(r.Session).DescribeInstanceAttribute(ctx, &ec2.DescribeInstanceAttributeInput{InstanceId: &r.PhysicalID, Attribute: asked[n]})
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	if b := told[0].DisableApiTermination; b != nil {
+	if b := responses[0].DisableApiTermination; b != nil {
 		props.Set("DisableApiTermination", aws.ToBool(b.Value))
 	}
-	if b := told[1].InstanceInitiatedShutdownBehavior; b != nil {
+	if b := responses[1].InstanceInitiatedShutdownBehavior; b != nil {
 		set(props, "InstanceInitiatedShutdownBehavior", b.Value)
 	}
-	if b := told[2].UserData; b != nil {
+	if b := responses[2].UserData; b != nil {
 		set(props, "UserData", b.Value)
 	}
 	return props, nil

@@ -44,7 +44,7 @@ func updateInstance(ctx context.Context, r *provider.Request, d provider.Diff) (
 	if _, err := userData(r); err != nil && d.Changed("UserData") { // reject invalid UserData before stopping the instance
 		return provider.Updated{}, err
 	}
-	for _, property := range changedRunning {
+	for _, property := range updatableWhileRunning {
 		if property == "CreditSpecification" && d.Changed("InstanceType") {
 			// Credit settings are valid only for burstable instance types, and the old type may not
 			// be one. changeStopped applies them after it changes the type.
@@ -56,7 +56,7 @@ func updateInstance(ctx context.Context, r *provider.Request, d provider.Diff) (
 			}
 		}
 	}
-	if !d.Changed(changedStopped...) {
+	if !d.Changed(updatableWhileStopped...) {
 		return provider.Updated{}, nil
 	}
 	i, err := describeInstance(ctx, r)

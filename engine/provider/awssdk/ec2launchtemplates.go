@@ -107,7 +107,7 @@ func retagLaunchTemplate(ctx context.Context, r *provider.Request) error {
 			gone = append(gone, k)
 		}
 	}
-	t := taggable(physicalID)
+	t := ec2TagOperations(physicalID)
 	if len(gone) > 0 {
 		if err := t.Remove(ctx, r, gone); err != nil {
 			return err

@@ -33,7 +33,7 @@ func networkACL() provider.Resource {
 	return provider.Resource{
 		Type:   "AWS::EC2::NetworkAcl",
 		Inputs: []provider.Input{createACLInput},
-		Tags:   taggable(physicalID),
+		Tags:   ec2TagOperations(physicalID),
 		Create: createBy(ec2Client, (*ec2.Client).CreateNetworkAcl, createACLInput, func(o *ec2.CreateNetworkAclOutput) *string { return o.NetworkAcl.NetworkAclId }),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ec2Client(r.Session).DeleteNetworkAcl(ctx, &ec2.DeleteNetworkAclInput{NetworkAclId: &r.PhysicalID})

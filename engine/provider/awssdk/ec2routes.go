@@ -21,7 +21,7 @@ func routeTable() provider.Resource {
 	return provider.Resource{
 		Type:   "AWS::EC2::RouteTable",
 		Inputs: []provider.Input{createRouteTableInput},
-		Tags:   taggable(physicalID),
+		Tags:   ec2TagOperations(physicalID),
 		Create: createBy(ec2Once, (*ec2.Client).CreateRouteTable, createRouteTableInput, func(o *ec2.CreateRouteTableOutput) *string { return o.RouteTable.RouteTableId }),
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			_, err := ec2Client(r.Session).DeleteRouteTable(ctx, &ec2.DeleteRouteTableInput{RouteTableId: &r.PhysicalID})

@@ -52,7 +52,7 @@ func groupRule(d direction) provider.Resource {
 		Inputs:  []provider.Input{input},
 		Updates: []provider.Input{describeRuleInput},
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
-			rules, displaced, err := d.create(ctx, r)
+			rules, revoked, err := d.create(ctx, r)
 			if err != nil {
 				return provider.Created{}, err
 			}
@@ -60,8 +60,8 @@ func groupRule(d direction) provider.Resource {
 			for _, rule := range rules {
 				made.PhysicalID = aws.ToString(rule.SecurityGroupRuleId)
 				made.Attributes = value.NewObject("Id", made.PhysicalID)
-				if displaced != nil {
-					made.Attributes.Set(displacedRules, displaced)
+				if revoked != nil {
+					made.Attributes.Set(revokedDefaultRules, revoked)
 				}
 			}
 			if !d.outbound {
@@ -73,9 +73,9 @@ func groupRule(d direction) provider.Resource {
 			return provider.Updated{}, d.updateDescriptions(ctx, r, ruleGroup(r), []types.IpPermission{d.permission(r.Properties)})
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			if displaced := r.Attributes.List(displacedRules); r.Rollback && displaced != nil {
+			if revoked := r.Attributes.List(revokedDefaultRules); r.Rollback && revoked != nil {
 				r.Notice(ruleGroup(r) + " allows all outbound traffic again, as before the deploy")
-				return d.change(ctx, r, ruleGroup(r), []any{r.Properties}, displaced)
+				return d.change(ctx, r, ruleGroup(r), []any{r.Properties}, revoked)
 			}
 			if id := ruleID(r); id != "" {
 				return d.revokeByID(ctx, r, id)
@@ -142,7 +142,7 @@ func ingressID(r *provider.Request) string {
 	return strings.Join([]string{group, text(r.Properties, "IpProtocol"), port("FromPort"), port("ToPort")}, "|")
 }
 
-func (d direction) create(ctx context.Context, r *provider.Request) (_ []types.SecurityGroupRule, displaced []any, _ error) {
+func (d direction) create(ctx context.Context, r *provider.Request) (_ []types.SecurityGroupRule, revoked []any, _ error) {
 	if d.outbound {
 		return createEgress(ctx, r)
 	}

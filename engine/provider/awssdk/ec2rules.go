@@ -60,12 +60,12 @@ func (d direction) key(rule *value.Object) string {
 	if group == "" {
 		group = text(rule, "SourceSecurityGroupName")
 	}
-	return strings.Join([]string{protocol(rule), from, to, canonical(text(rule, "CidrIp")), canonical(text(rule, "CidrIpv6")),
+	return strings.Join([]string{protocol(rule), from, to, canonicalCIDR(text(rule, "CidrIp")), canonicalCIDR(text(rule, "CidrIpv6")),
 		text(rule, d.peer+"PrefixListId"), group}, "|")
 }
 
-// canonical normalizes a CIDR block as AWS does.
-func canonical(block string) string {
+// canonicalCIDR normalizes a CIDR block as AWS does.
+func canonicalCIDR(block string) string {
 	p, err := netip.ParsePrefix(block)
 	if err != nil {
 		return block
@@ -176,10 +176,10 @@ func (d direction) inlineRules(props *value.Object, live []any) []any {
 	return out
 }
 
-// unclaimed returns the rules that were added to a security group by hand: neither the group nor a
+// undeclaredRules returns the rules that were added to a security group by hand: neither the group nor a
 // standalone rule in any stack declares them. It returns no egress rules for a group that declares
 // none, because such a group may have the default allow-all rule.
-func (d direction) unclaimed(r *provider.Request, g *types.SecurityGroup) ([]any, error) {
+func (d direction) undeclaredRules(r *provider.Request, g *types.SecurityGroup) ([]any, error) {
 	if r.Recorded == nil || r.Properties.Len() == 0 || d.outbound && len(r.Properties.List(d.property)) == 0 {
 		return nil, nil
 	}
@@ -227,13 +227,13 @@ func (d direction) byKey(rules []any) *value.Object {
 // interrupting traffic.
 func (d direction) change(ctx context.Context, r *provider.Request, group string, old, wanted []any) error {
 	was, is := d.byKey(old), d.byKey(wanted)
-	var added, removed, retold []*value.Object
+	var added, removed, newDescriptions []*value.Object
 	for key := range is.All() {
 		switch rule := is.Object(key); {
 		case !was.Has(key):
 			added = append(added, rule)
 		case text(rule, "Description") != text(was.Object(key), "Description"):
-			retold = append(retold, rule)
+			newDescriptions = append(newDescriptions, rule)
 		}
 	}
 	for key := range was.All() {
@@ -242,14 +242,16 @@ func (d direction) change(ctx context.Context, r *provider.Request, group string
 		}
 	}
 	if r.Unsure {
-		added = append(added, retold...)
+		added = append(added, newDescriptions...)
 	}
 	if err := d.allow(ctx, r, group, added); err != nil {
 		return err
 	}
 	calls := []func(context.Context) error{func(ctx context.Context) error { return d.forbid(ctx, r, group, removed) }}
-	if len(retold) > 0 {
-		calls = append(calls, func(ctx context.Context) error { return d.updateDescriptions(ctx, r, group, d.permissionsOf(retold)) })
+	if len(newDescriptions) > 0 {
+		calls = append(calls, func(ctx context.Context) error {
+			return d.updateDescriptions(ctx, r, group, d.permissionsOf(newDescriptions))
+		})
 	}
 	return forEach(ctx, calls, func(ctx context.Context, call func(context.Context) error) error { return call(ctx) })
 }

@@ -19,8 +19,8 @@ var (
 	createSubnetInput = bindTagged[ec2.CreateSubnetInput](types.ResourceTypeSubnet)
 	subnetBlock       = provider.Bind[ec2.AssociateSubnetCidrBlockInput](provider.ID("SubnetId"), provider.Only("Ipv6CidrBlock"))
 
-	assignIPv6 = subnetSwitch("AssignIpv6AddressOnCreation", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.AssignIpv6AddressOnCreation = boxedBool(on) })
-	dns64      = subnetSwitch("EnableDns64", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.EnableDns64 = boxedBool(on) })
+	assignIPv6 = subnetFlag("AssignIpv6AddressOnCreation", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.AssignIpv6AddressOnCreation = boxedBool(on) })
+	dns64      = subnetFlag("EnableDns64", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.EnableDns64 = boxedBool(on) })
 )
 
 // Subnet attributes are modified sequentially, one per call.
@@ -30,12 +30,12 @@ func subnet() provider.Resource {
 		Inputs:  []provider.Input{createSubnetInput},
 		Updates: []provider.Input{subnetBlock},
 		Satellites: []provider.Satellite{
-			subnetSwitch("MapPublicIpOnLaunch", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.MapPublicIpOnLaunch = boxedBool(on) }),
+			subnetFlag("MapPublicIpOnLaunch", func(in *ec2.ModifySubnetAttributeInput, on bool) { in.MapPublicIpOnLaunch = boxedBool(on) }),
 			assignIPv6, dns64,
 			{Properties: []string{"EnableLniAtDeviceIndex"}, Serial: true, Put: putLocalInterfaces},
 			{Properties: []string{"PrivateDnsNameOptionsOnLaunch"}, Serial: true, Put: putSubnetNames},
 		},
-		Tags: taggable(physicalID),
+		Tags: ec2TagOperations(physicalID),
 		Create: func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, ec2Once, (*ec2.Client).CreateSubnet, createSubnetInput)
 			if err != nil {
@@ -93,9 +93,9 @@ func modifySubnet(ctx context.Context, r *provider.Request, in *ec2.ModifySubnet
 	return err
 }
 
-// subnetSwitch defines the separate API call that sets a boolean subnet attribute whose default is
+// subnetFlag defines the separate API call that sets a boolean subnet attribute whose default is
 // false.
-func subnetSwitch(property string, put func(in *ec2.ModifySubnetAttributeInput, on bool)) provider.Satellite {
+func subnetFlag(property string, put func(in *ec2.ModifySubnetAttributeInput, on bool)) provider.Satellite {
 	return provider.Satellite{
 		Properties: []string{property}, Serial: true,
 		Put: func(ctx context.Context, r *provider.Request) error {
@@ -180,13 +180,13 @@ func updateSubnet(ctx context.Context, r *provider.Request, _ provider.Diff) (pr
 	if err := addSubnetBlock(ctx, r, block); err != nil {
 		return provider.Updated{}, err
 	}
-	return provider.Updated{Attributes: value.NewObject("Ipv6CidrBlocks", []any{block})}, putIPv6Switches(ctx, r)
+	return provider.Updated{Attributes: value.NewObject("Ipv6CidrBlocks", []any{block})}, putIPv6Flags(ctx, r)
 }
 
-// putIPv6Switches sets AssignIpv6AddressOnCreation and EnableDns64 to their values in r.Properties,
+// putIPv6Flags sets AssignIpv6AddressOnCreation and EnableDns64 to their values in r.Properties,
 // if they were enabled before the update. Both need an IPv6 block, so they are turned off while the
 // block is replaced and restored afterwards.
-func putIPv6Switches(ctx context.Context, r *provider.Request) error {
+func putIPv6Flags(ctx context.Context, r *provider.Request) error {
 	for _, s := range []provider.Satellite{assignIPv6, dns64} {
 		if isTrue(r.Previous, s.Properties[0]) {
 			if err := s.Put(ctx, r); err != nil {
@@ -214,7 +214,7 @@ func removeSubnetBlock(ctx context.Context, r *provider.Request) error {
 	off.Properties = nil
 	// Turn off the subnet's IPv6 settings first. While they are on, EC2 reports the block as in
 	// use.
-	if err := putIPv6Switches(ctx, &off); err != nil {
+	if err := putIPv6Flags(ctx, &off); err != nil {
 		return err
 	}
 	out, err := ec2Client(r.Session).DisassociateSubnetCidrBlock(ctx, &ec2.DisassociateSubnetCidrBlockInput{AssociationId: association.AssociationId})

@@ -28,7 +28,7 @@ func vpc() provider.Resource {
 		Inputs:     []provider.Input{createVPCInput},
 		Updates:    []provider.Input{vpcTenancy},
 		Satellites: []provider.Satellite{{Properties: []string{"EnableDnsSupport", "EnableDnsHostnames"}, Put: putVPCDNS}},
-		Tags:       taggable(physicalID),
+		Tags:       ec2TagOperations(physicalID),
 		Create:     createBy(ec2Once, (*ec2.Client).CreateVpc, createVPCInput, func(o *ec2.CreateVpcOutput) *string { return o.Vpc.VpcId }),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
 			if t := text(r.Properties, "InstanceTenancy"); t != "" && t != "default" {
@@ -85,7 +85,7 @@ func vpcAttributes(ctx context.Context, r *provider.Request) (*value.Object, err
 	var v *types.Vpc
 	var group, acl string
 	reads := []func(context.Context) error{func(ctx context.Context) (err error) {
-		v, err = settledVPC(ctx, r)
+		v, err = describeStableVPC(ctx, r)
 		return err
 	}}
 	if !r.Attributes.Has("DefaultSecurityGroup") || !r.Attributes.Has("DefaultNetworkAcl") {
@@ -131,8 +131,8 @@ func vpcAttributes(ctx context.Context, r *provider.Request) (*value.Object, err
 	return known, nil
 }
 
-// settledVPC describes the VPC, after waiting up to 30 seconds for pending IPv6 block associations.
-func settledVPC(ctx context.Context, r *provider.Request) (v *types.Vpc, err error) {
+// describeStableVPC describes the VPC, after waiting up to 30 seconds for pending IPv6 block associations.
+func describeStableVPC(ctx context.Context, r *provider.Request) (v *types.Vpc, err error) {
 	w := provider.Waiter{
 		What: "IPv6 blocks of the VPC to be associated", OK: []string{"settled"},
 		First: 2 * time.Second, Growth: 1, Timeout: 30 * time.Second, TimeoutWarns: true,

@@ -22,7 +22,7 @@ func egressOnlyGateway() provider.Resource {
 	return provider.Resource{
 		Type:   "AWS::EC2::EgressOnlyInternetGateway",
 		Inputs: []provider.Input{createEgressGatewayInput},
-		Tags:   taggable(physicalID),
+		Tags:   ec2TagOperations(physicalID),
 		Create: createBy(ec2Client, (*ec2.Client).CreateEgressOnlyInternetGateway, createEgressGatewayInput, func(o *ec2.CreateEgressOnlyInternetGatewayOutput) *string {
 			return o.EgressOnlyInternetGateway.EgressOnlyInternetGatewayId
 		}),
@@ -62,7 +62,7 @@ var associateBlockInput = provider.Bind[ec2.AssociateVpcCidrBlockInput]()
 // A vpcBlock is an IPv4 or IPv6 CIDR block of a VPC.
 type vpcBlock struct {
 	association, block, state, why string
-	six                            *types.VpcIpv6CidrBlockAssociation // nil for IPv4
+	ipv6                           *types.VpcIpv6CidrBlockAssociation // nil for IPv4
 }
 
 // blockOfVPC finds a CIDR block in the request's VPC. It skips disassociated blocks, which stay
@@ -83,7 +83,7 @@ func blockOfVPC(ctx context.Context, r *provider.Request, is func(vpcBlock) bool
 		blocks = append(blocks, b)
 	}
 	for _, a := range v.Ipv6CidrBlockAssociationSet {
-		b := vpcBlock{association: aws.ToString(a.AssociationId), block: aws.ToString(a.Ipv6CidrBlock), six: &a}
+		b := vpcBlock{association: aws.ToString(a.AssociationId), block: aws.ToString(a.Ipv6CidrBlock), ipv6: &a}
 		if s := a.Ipv6CidrBlockState; s != nil {
 			b.state, b.why = string(s.State), aws.ToString(s.StatusMessage)
 		}
@@ -141,11 +141,11 @@ func vpcCIDRBlock() provider.Resource {
 			r = k.withKeyProperties(r)
 			known := value.NewObject("Id", text(r.Properties, "Id"))
 			b, err := own(ctx, r)
-			if err != nil || b.six == nil {
+			if err != nil || b.ipv6 == nil {
 				return known, err
 			}
-			set(known, "IpSource", (*string)(&b.six.IpSource))
-			set(known, "Ipv6AddressAttribute", (*string)(&b.six.Ipv6AddressAttribute))
+			set(known, "IpSource", (*string)(&b.ipv6.IpSource))
+			set(known, "Ipv6AddressAttribute", (*string)(&b.ipv6.Ipv6AddressAttribute))
 			return known, nil
 		},
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
@@ -167,16 +167,16 @@ func vpcCIDRBlock() provider.Resource {
 				return nil, err
 			}
 			props := value.NewObject("VpcId", text(r.Properties, "VpcId"))
-			if b.six == nil {
+			if b.ipv6 == nil {
 				props.Set("CidrBlock", b.block)
 				return props, nil
 			}
-			for name, v := range ec2Properties(r.Type, b.six, nil, provider.Rename{"Ipv6CidrBlockNetworkBorderGroup": "NetworkBorderGroup"}).All() {
+			for name, v := range ec2Properties(r.Type, b.ipv6, nil, provider.Rename{"Ipv6CidrBlockNetworkBorderGroup": "NetworkBorderGroup"}).All() {
 				props.Set(name, v)
 			}
 			if r.Properties.Has("AmazonProvidedIpv6CidrBlock") {
 				props.Delete("Ipv6CidrBlock")
-				props.Set("AmazonProvidedIpv6CidrBlock", b.six.IpSource == types.IpSourceAmazon || aws.ToString(b.six.Ipv6Pool) == "Amazon")
+				props.Set("AmazonProvidedIpv6CidrBlock", b.ipv6.IpSource == types.IpSourceAmazon || aws.ToString(b.ipv6.Ipv6Pool) == "Amazon")
 				props.Delete("Ipv6Pool")
 			}
 			return props, nil

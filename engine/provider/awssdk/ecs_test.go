@@ -198,7 +198,7 @@ func TestServiceSteadyState(t *testing.T) {
 		"task sets come later":      {types.Service{Status: aws.String("ACTIVE"), DesiredCount: 1, DeploymentController: &types.DeploymentController{Type: "EXTERNAL"}}, "steady"},
 		"deleted externally":        {types.Service{Status: aws.String("INACTIVE")}, "INACTIVE"},
 	} {
-		if got, _ := steadiness(&test.service); got != test.want {
+		if got, _ := serviceState(&test.service); got != test.want {
 			t.Errorf("%s: %q, want %q", name, got, test.want)
 		}
 	}

@@ -34,7 +34,7 @@ func serviceRollout(started *types.Deployment) *provider.Waiter {
 			}
 			d := followedDeployment(s, started)
 			found := diagnoseRollout(ctx, r, s, d)
-			if (state == "IN_PROGRESS" || state == "starting tasks") && !found.failing && advancing(s, d) {
+			if (state == "IN_PROGRESS" || state == "starting tasks") && !found.failing && isProgressing(s, d) {
 				state = progressing
 			}
 			return state, strings.TrimSpace(detail + " " + strings.Join(found.sentences, " ")), nil
@@ -62,7 +62,7 @@ func primaryDeployment(s *types.Service) *types.Deployment {
 func rolloutState(s *types.Service, started *types.Deployment) (state, detail string) {
 	primary := primaryDeployment(s)
 	if started == nil || primary == nil || aws.ToString(primary.Id) == aws.ToString(started.Id) {
-		return steadiness(s)
+		return serviceState(s)
 	}
 	for _, d := range s.Deployments {
 		if aws.ToString(d.Id) == aws.ToString(started.Id) && d.RolloutState == types.DeploymentRolloutStateFailed {
@@ -75,9 +75,9 @@ func rolloutState(s *types.Service, started *types.Deployment) (state, detail st
 	return "on the previous deployment", "" // the read is stale and does not show the update yet
 }
 
-// steadiness returns a service's state for a waiter. The state is "steady" when all desired tasks
+// serviceState returns a service's state for a waiter. The state is "steady" when all desired tasks
 // are running and no earlier deployment is left.
-func steadiness(s *types.Service) (state, detail string) {
+func serviceState(s *types.Service) (state, detail string) {
 	switch d := primaryDeployment(s); {
 	case aws.ToString(s.Status) != "ACTIVE":
 		return aws.ToString(s.Status), ""
@@ -112,11 +112,11 @@ func followedDeployment(s *types.Service, started *types.Deployment) *types.Depl
 	return cmp.Or(started, primaryDeployment(s), &types.Deployment{})
 }
 
-// advancing reports whether a deployment without failures is making progress, so that the stall
+// isProgressing reports whether a deployment without failures is making progress, so that the stall
 // timeout does not apply. A deployment with a running task may be scaling, in its bake time or
 // draining. A deployment without tasks counts only if it may be waiting for a lifecycle hook, or
 // for old tasks to drain.
-func advancing(s *types.Service, d *types.Deployment) bool {
+func isProgressing(s *types.Service, d *types.Deployment) bool {
 	hooks := s.DeploymentConfiguration != nil && len(s.DeploymentConfiguration.LifecycleHooks) > 0
 	draining := len(s.Events) > 0 && strings.Contains(aws.ToString(s.Events[0].Message), "draining connections")
 	return d.RunningCount > 0 || d.PendingCount == 0 && (hooks || draining)

@@ -41,9 +41,9 @@ func efsTagList(tags []types.Tag) []any {
 	return tagList(tagMap(tags, func(t types.Tag) (k, v *string) { return t.Key, t.Value }))
 }
 
-// efsSettled returns a waiter for an EFS resource to become available. No wait mode skips it,
+// efsAvailable returns a waiter for an EFS resource to become available. No wait mode skips it,
 // because the resource cannot be mounted or changed until then.
-func efsSettled(what string, state func(ctx context.Context, r *provider.Request) (types.LifeCycleState, error)) *provider.Waiter {
+func efsAvailable(what string, state func(ctx context.Context, r *provider.Request) (types.LifeCycleState, error)) *provider.Waiter {
 	return &provider.Waiter{
 		From: provider.WaitNone, What: what + " to be available", OK: []string{"available"}, Failed: []string{"error", "deleting", "deleted"},
 		First: time.Second, Cap: 5 * time.Second, Timeout: 15 * time.Minute,
@@ -54,8 +54,8 @@ func efsSettled(what string, state func(ctx context.Context, r *provider.Request
 	}
 }
 
-// untilGone derives a delete waiter from an availability waiter.
-func untilGone(w *provider.Waiter, what string) *provider.Waiter {
+// asDeleteWaiter derives a delete waiter from an availability waiter.
+func asDeleteWaiter(w *provider.Waiter, what string) *provider.Waiter {
 	gone := *w
 	gone.From, gone.What, gone.OK, gone.Failed = provider.WaitNone, what+" to be deleted", []string{"deleted"}, nil
 	return &gone
@@ -79,7 +79,7 @@ func describeFileSystem(ctx context.Context, r *provider.Request) (*types.FileSy
 	return singleResult(out.FileSystems, nil, nil)
 }
 
-var fileSystemAvailable = efsSettled("the file system", func(ctx context.Context, r *provider.Request) (types.LifeCycleState, error) {
+var fileSystemAvailable = efsAvailable("the file system", func(ctx context.Context, r *provider.Request) (types.LifeCycleState, error) {
 	f, err := describeFileSystem(ctx, r)
 	if err != nil {
 		return "", err
@@ -167,7 +167,7 @@ func fileSystem() provider.Resource {
 		},
 		Gone:       []string{"FileSystemNotFound"},
 		Wait:       fileSystemAvailable,
-		DeleteWait: untilGone(fileSystemAvailable, "the file system"),
+		DeleteWait: asDeleteWaiter(fileSystemAvailable, "the file system"),
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			if r.Token == "" {
 				return "", nil
@@ -263,7 +263,7 @@ func describeMountTarget(ctx context.Context, r *provider.Request) (*types.Mount
 	return singleResult(out.MountTargets, nil, nil)
 }
 
-var mountAvailable = efsSettled("the mount target", func(ctx context.Context, r *provider.Request) (types.LifeCycleState, error) {
+var mountAvailable = efsAvailable("the mount target", func(ctx context.Context, r *provider.Request) (types.LifeCycleState, error) {
 	m, err := describeMountTarget(ctx, r)
 	if err != nil {
 		return "", err
@@ -291,7 +291,7 @@ func mountTarget() provider.Resource {
 		Delete:     provider.Call(efsClient, (*efs.Client).DeleteMountTarget, byID[efs.DeleteMountTargetInput]("MountTargetId")),
 		Gone:       []string{"MountTargetNotFound"},
 		Wait:       mountAvailable,
-		DeleteWait: untilGone(mountAvailable, "the mount target"),
+		DeleteWait: asDeleteWaiter(mountAvailable, "the mount target"),
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			pages := efs.NewDescribeMountTargetsPaginator(efsClient(r.Session), &efs.DescribeMountTargetsInput{FileSystemId: optional(text(r.Properties, "FileSystemId"))})
 			for pages.HasMorePages() {
@@ -340,7 +340,7 @@ func describeAccessPoint(ctx context.Context, r *provider.Request) (*types.Acces
 	return singleResult(out.AccessPoints, nil, nil)
 }
 
-var accessPointAvailable = efsSettled("the access point", func(ctx context.Context, r *provider.Request) (types.LifeCycleState, error) {
+var accessPointAvailable = efsAvailable("the access point", func(ctx context.Context, r *provider.Request) (types.LifeCycleState, error) {
 	a, err := describeAccessPoint(ctx, r)
 	if err != nil {
 		return "", err
@@ -358,7 +358,7 @@ func accessPoint() provider.Resource {
 		Delete:     provider.Call(efsClient, (*efs.Client).DeleteAccessPoint, byID[efs.DeleteAccessPointInput]("AccessPointId")),
 		Gone:       []string{"AccessPointNotFound"},
 		Wait:       accessPointAvailable,
-		DeleteWait: untilGone(accessPointAvailable, "the access point"),
+		DeleteWait: asDeleteWaiter(accessPointAvailable, "the access point"),
 		Find: func(ctx context.Context, r *provider.Request) (string, error) {
 			pages := efs.NewDescribeAccessPointsPaginator(efsClient(r.Session), &efs.DescribeAccessPointsInput{FileSystemId: optional(text(r.Properties, "FileSystemId"))})
 			for r.Token != "" && pages.HasMorePages() {

@@ -258,7 +258,7 @@ func cacheCluster() provider.Resource {
 		},
 		Gone:       cacheGone,
 		Wait:       cacheAvailable,
-		DeleteWait: untilGone(cacheAvailable, "the cache cluster"),
+		DeleteWait: asDeleteWaiter(cacheAvailable, "the cache cluster"),
 		Holder:     cacheHolder("ClusterName", "cluster"),
 		Attributes: func(ctx context.Context, r *provider.Request) (*value.Object, error) {
 			c, err := describeCache(ctx, r)

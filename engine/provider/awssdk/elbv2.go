@@ -83,7 +83,7 @@ func loadBalancer() provider.Resource {
 			if r.Attributes.Has("DNSName") {
 				return nil, nil // the attributes are already known
 			}
-			lb, err := balancerAt(ctx, r)
+			lb, err := describeBalancer(ctx, r)
 			if err != nil {
 				return nil, err
 			}
@@ -93,7 +93,7 @@ func loadBalancer() provider.Resource {
 			What: "the load balancer to be active", OK: []string{"active", "active_impaired"}, Failed: []string{"failed"},
 			First: 5 * time.Second, Growth: 1, Beside: true,
 			Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
-				lb, err := balancerAt(ctx, r)
+				lb, err := describeBalancer(ctx, r)
 				if err != nil || lb.State == nil {
 					return "", "", err
 				}
@@ -127,7 +127,7 @@ func balancerAttributes(lb types.LoadBalancer) *value.Object {
 		"SecurityGroups", list(lb.SecurityGroups))
 }
 
-func balancerAt(ctx context.Context, r *provider.Request) (*types.LoadBalancer, error) {
+func describeBalancer(ctx context.Context, r *provider.Request) (*types.LoadBalancer, error) {
 	out, err := elbClient(r.Session).DescribeLoadBalancers(ctx, &elbv2.DescribeLoadBalancersInput{LoadBalancerArns: []string{r.PhysicalID}})
 	if err != nil {
 		return nil, err
@@ -266,9 +266,9 @@ func elbTagsOf(ctx context.Context, r *provider.Request, id string) (map[string]
 
 type createFunc = func(context.Context, *provider.Request) (provider.Created, error)
 
-// orTaggedLater adds the tags in a second call if the create rejects them, as it can
+// withTagFallback adds the tags in a second call if the create rejects them, as it can
 // for the listeners and target groups of a Gateway Load Balancer.
-func orTaggedLater(create createFunc) createFunc {
+func withTagFallback(create createFunc) createFunc {
 	return func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 		created, err := create(ctx, r)
 		if !provider.HasCode(err, "ValidationError") || !strings.Contains(err.Error(), "cannot specify tags on creation") {

@@ -24,7 +24,7 @@ func listenerCertificate() provider.Resource {
 		Handled:    []string{"ListenerArn"},
 		Satellites: []provider.Satellite{{Properties: []string{"Certificates"}, Put: putListenerCertificates}},
 		Create: func(_ context.Context, r *provider.Request) (provider.Created, error) {
-			return provider.Created{PhysicalID: nameWithin(r, 128) + "-" + lastSegment(*listenerARN(r), "/")}, nil
+			return provider.Created{PhysicalID: generateName(r, 128) + "-" + lastSegment(*listenerARN(r), "/")}, nil
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
 			return removeListenerCertificates(ctx, r, certificateARNs(r.Properties))

@@ -40,7 +40,7 @@ func listener() provider.Resource {
 			}, func(k, v string) types.ListenerAttribute { return types.ListenerAttribute{Key: &k, Value: &v} }),
 		},
 		Tags: elbTags(),
-		Create: orTaggedLater(func(ctx context.Context, r *provider.Request) (provider.Created, error) {
+		Create: withTagFallback(func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, elbOnce, (*elbv2.Client).CreateListener, createListenerInput)
 			if err != nil {
 				return provider.Created{}, err

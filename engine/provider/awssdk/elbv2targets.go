@@ -48,7 +48,7 @@ func targetGroup() provider.Resource {
 			{Properties: []string{"Targets"}, Put: registerTargets},
 		},
 		Tags: elbTags(),
-		Create: orTaggedLater(func(ctx context.Context, r *provider.Request) (provider.Created, error) {
+		Create: withTagFallback(func(ctx context.Context, r *provider.Request) (provider.Created, error) {
 			out, err := provider.Invoke(ctx, r, elbOnce, (*elbv2.Client).CreateTargetGroup, createTargetGroupInput)
 			if err != nil {
 				return provider.Created{}, err
@@ -57,7 +57,7 @@ func targetGroup() provider.Resource {
 			return provider.Created{PhysicalID: *g.TargetGroupArn, Attributes: value.NewObject("LoadBalancerArns", list(g.LoadBalancerArns))}, nil
 		}),
 		Update: func(ctx context.Context, r *provider.Request, d provider.Diff) (provider.Updated, error) {
-			_, err := provider.Invoke(ctx, modified(r), elbClient, (*elbv2.Client).ModifyTargetGroup, modifyTargetGroupInput)
+			_, err := provider.Invoke(ctx, withHealthCheckDefaults(r), elbClient, (*elbv2.Client).ModifyTargetGroup, modifyTargetGroupInput)
 			return provider.Updated{}, err
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
@@ -85,11 +85,11 @@ func targetGroup() provider.Resource {
 	}
 }
 
-// modified returns a copy of the request with default values for the health check settings that
+// withHealthCheckDefaults returns a copy of the request with default values for the health check settings that
 // were removed. In a deploy, that affects only HealthCheckPort, because the driver keeps the other
 // settings, as CloudFormation does. A rollback resets every setting that the failed deploy added,
 // since any of them may have made the targets unhealthy.
-func modified(r *provider.Request) *provider.Request {
+func withHealthCheckDefaults(r *provider.Request) *provider.Request {
 	props, resets := r.Properties.Clone(), healthCheckDefaults(r.Properties)
 	for name, v := range resets {
 		if v != "" && r.Previous.Has(name) && !props.Has(name) {
@@ -114,7 +114,7 @@ func modified(r *provider.Request) *provider.Request {
 // registerTargets registers added targets, then deregisters removed ones.
 func registerTargets(ctx context.Context, r *provider.Request) error {
 	before, after := r.Previous.List("Targets"), r.Properties.List("Targets")
-	added, err := notIn(after, before)
+	added, err := targetsNotIn(after, before)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func registerTargets(ctx context.Context, r *provider.Request) error {
 			return err
 		}
 	}
-	taken, err := notIn(before, after)
+	taken, err := targetsNotIn(before, after)
 	if err != nil || len(taken) == 0 {
 		return err
 	}
@@ -131,7 +131,7 @@ func registerTargets(ctx context.Context, r *provider.Request) error {
 	return err
 }
 
-func notIn(list, other []any) ([]types.TargetDescription, error) {
+func targetsNotIn(list, other []any) ([]types.TargetDescription, error) {
 	there := map[string]bool{}
 	for _, v := range other {
 		there[provider.Itself(v)] = true

@@ -17,8 +17,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// snapshotOf is the tag that links a final snapshot to its volume. The cdkd CLI uses the same tag.
-const snapshotOf = "cdkd:final-snapshot-of"
+// finalSnapshotTag is the tag that links a final snapshot to its volume. The cdkd CLI uses the same tag.
+const finalSnapshotTag = "cdkd:final-snapshot-of"
 
 // A finalSnapshot defines how to snapshot a resource before it is deleted, for a type whose delete
 // does not take the snapshot itself.
@@ -40,11 +40,11 @@ type snapshot struct {
 // finalSnapshots lists the types that are snapshotted before the delete, whichever provider deletes
 // them. Neptune and DocumentDB use the RDS API.
 var finalSnapshots = map[string]finalSnapshot{
-	"AWS::EC2::Volume":                   {volumeSnapshots, snapVolume, "completed", "InvalidVolume.NotFound", []string{"ec2:CreateSnapshot", "ec2:CreateTags", "ec2:DescribeSnapshots"}},
-	"AWS::ElastiCache::ReplicationGroup": {groupSnapshots, snapGroup, "available", "ReplicationGroupNotFoundFault", []string{"elasticache:CreateSnapshot", "elasticache:DescribeSnapshots"}},
-	"AWS::Redshift::Cluster":             {warehouseSnapshots, snapWarehouse, "available", "ClusterNotFound", []string{"redshift:CreateClusterSnapshot", "redshift:DescribeClusterSnapshots"}},
-	"AWS::Neptune::DBCluster":            {clusterSnapshots, snapCluster, "available", "DBClusterNotFoundFault", []string{"rds:CreateDBClusterSnapshot", "rds:DescribeDBClusterSnapshots"}},
-	"AWS::DocDB::DBCluster":              {clusterSnapshots, snapCluster, "available", "DBClusterNotFoundFault", []string{"rds:CreateDBClusterSnapshot", "rds:DescribeDBClusterSnapshots"}},
+	"AWS::EC2::Volume":                   {volumeSnapshots, takeVolumeSnapshot, "completed", "InvalidVolume.NotFound", []string{"ec2:CreateSnapshot", "ec2:CreateTags", "ec2:DescribeSnapshots"}},
+	"AWS::ElastiCache::ReplicationGroup": {cacheSnapshots, takeCacheSnapshot, "available", "ReplicationGroupNotFoundFault", []string{"elasticache:CreateSnapshot", "elasticache:DescribeSnapshots"}},
+	"AWS::Redshift::Cluster":             {redshiftSnapshots, takeRedshiftSnapshot, "available", "ClusterNotFound", []string{"redshift:CreateClusterSnapshot", "redshift:DescribeClusterSnapshots"}},
+	"AWS::Neptune::DBCluster":            {clusterSnapshots, takeClusterSnapshot, "available", "DBClusterNotFoundFault", []string{"rds:CreateDBClusterSnapshot", "rds:DescribeDBClusterSnapshots"}},
+	"AWS::DocDB::DBCluster":              {clusterSnapshots, takeClusterSnapshot, "available", "DBClusterNotFoundFault", []string{"rds:CreateDBClusterSnapshot", "rds:DescribeDBClusterSnapshots"}},
 }
 
 // TakesSnapshotFirst reports whether a final snapshot of a type is taken by TakeSnapshot, before
@@ -136,7 +136,7 @@ func volumeSnapshots(ctx context.Context, r *provider.Request) (found []snapshot
 		OwnerIds: []string{"self"},
 		Filters: []ec2types.Filter{
 			{Name: aws.String("volume-id"), Values: []string{r.PhysicalID}},
-			{Name: aws.String("tag:" + snapshotOf), Values: []string{r.PhysicalID}},
+			{Name: aws.String("tag:" + finalSnapshotTag), Values: []string{r.PhysicalID}},
 		},
 	})
 	for pages.HasMorePages() {
@@ -151,12 +151,12 @@ func volumeSnapshots(ctx context.Context, r *provider.Request) (found []snapshot
 	return found, nil
 }
 
-func snapVolume(ctx context.Context, r *provider.Request) (string, error) {
+func takeVolumeSnapshot(ctx context.Context, r *provider.Request) (string, error) {
 	out, err := ec2Once(r.Session).CreateSnapshot(ctx, &ec2.CreateSnapshotInput{
 		VolumeId: &r.PhysicalID, Description: aws.String("final snapshot of " + r.PhysicalID),
 		TagSpecifications: []ec2types.TagSpecification{{ResourceType: ec2types.ResourceTypeSnapshot, Tags: []ec2types.Tag{
 			{Key: aws.String("Name"), Value: &r.FinalSnapshot},
-			{Key: aws.String(snapshotOf), Value: &r.PhysicalID},
+			{Key: aws.String(finalSnapshotTag), Value: &r.PhysicalID},
 		}}},
 	})
 	if err != nil {
@@ -165,7 +165,7 @@ func snapVolume(ctx context.Context, r *provider.Request) (string, error) {
 	return aws.ToString(out.SnapshotId), nil
 }
 
-func groupSnapshots(ctx context.Context, r *provider.Request) (found []snapshot, err error) {
+func cacheSnapshots(ctx context.Context, r *provider.Request) (found []snapshot, err error) {
 	pages := elasticache.NewDescribeSnapshotsPaginator(cacheClient(r.Session), &elasticache.DescribeSnapshotsInput{ReplicationGroupId: &r.PhysicalID})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
@@ -181,7 +181,7 @@ func groupSnapshots(ctx context.Context, r *provider.Request) (found []snapshot,
 	return found, nil
 }
 
-func snapGroup(ctx context.Context, r *provider.Request) (string, error) {
+func takeCacheSnapshot(ctx context.Context, r *provider.Request) (string, error) {
 	_, err := cacheClient(r.Session).CreateSnapshot(ctx, &elasticache.CreateSnapshotInput{ReplicationGroupId: &r.PhysicalID, SnapshotName: &r.FinalSnapshot})
 	return namedSnapshotResult(r, err, "SnapshotAlreadyExistsFault")
 }
@@ -196,12 +196,12 @@ func namedSnapshotResult(r *provider.Request, err error, exists string) (string,
 	return r.FinalSnapshot, nil
 }
 
-func warehouseClient(s *provider.Session) *redshift.Client {
+func redshiftClient(s *provider.Session) *redshift.Client {
 	return provider.Client(s, redshift.NewFromConfig)
 }
 
-func warehouseSnapshots(ctx context.Context, r *provider.Request) (found []snapshot, err error) {
-	pages := redshift.NewDescribeClusterSnapshotsPaginator(warehouseClient(r.Session), &redshift.DescribeClusterSnapshotsInput{ClusterIdentifier: &r.PhysicalID})
+func redshiftSnapshots(ctx context.Context, r *provider.Request) (found []snapshot, err error) {
+	pages := redshift.NewDescribeClusterSnapshotsPaginator(redshiftClient(r.Session), &redshift.DescribeClusterSnapshotsInput{ClusterIdentifier: &r.PhysicalID})
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
@@ -216,8 +216,8 @@ func warehouseSnapshots(ctx context.Context, r *provider.Request) (found []snaps
 	return found, nil
 }
 
-func snapWarehouse(ctx context.Context, r *provider.Request) (string, error) {
-	_, err := warehouseClient(r.Session).CreateClusterSnapshot(ctx, &redshift.CreateClusterSnapshotInput{ClusterIdentifier: &r.PhysicalID, SnapshotIdentifier: &r.FinalSnapshot})
+func takeRedshiftSnapshot(ctx context.Context, r *provider.Request) (string, error) {
+	_, err := redshiftClient(r.Session).CreateClusterSnapshot(ctx, &redshift.CreateClusterSnapshotInput{ClusterIdentifier: &r.PhysicalID, SnapshotIdentifier: &r.FinalSnapshot})
 	return namedSnapshotResult(r, err, "ClusterSnapshotAlreadyExists")
 }
 
@@ -237,7 +237,7 @@ func clusterSnapshots(ctx context.Context, r *provider.Request) (found []snapsho
 	return found, nil
 }
 
-func snapCluster(ctx context.Context, r *provider.Request) (string, error) {
+func takeClusterSnapshot(ctx context.Context, r *provider.Request) (string, error) {
 	_, err := rdsClient(r.Session).CreateDBClusterSnapshot(ctx, &rds.CreateDBClusterSnapshotInput{DBClusterIdentifier: &r.PhysicalID, DBClusterSnapshotIdentifier: &r.FinalSnapshot})
 	return namedSnapshotResult(r, err, "DBClusterSnapshotAlreadyExistsFault")
 }

@@ -116,7 +116,7 @@ func mergeGlueParameters(there, wanted map[string]string, before *value.Object) 
 // generatedGlueName generates a name of lowercase letters, digits and underscores, as Glue
 // requires.
 func generatedGlueName(r *provider.Request) string {
-	return strings.ToLower(strings.ReplaceAll(nameWithin(r, 255), "-", "_"))
+	return strings.ToLower(strings.ReplaceAll(generateName(r, 255), "-", "_"))
 }
 
 // icebergTable holds the binding options for Iceberg tables. The API represents a column type as a
@@ -137,7 +137,7 @@ var (
 	}))
 	updateGlueTableInput = provider.Bind[glue.UpdateTableInput](provider.Finish(func(r *provider.Request, in *glue.UpdateTableInput) error {
 		if in.TableInput != nil {
-			in.TableInput.Name = ownID(r)
+			in.TableInput.Name = childID(r)
 			// Glue requires ViewUpdateAction for a multi-dialect view, and rejects it for other
 			// tables.
 			if in.TableInput.ViewDefinition != nil {
@@ -151,7 +151,7 @@ var (
 // A table is identified by its database and its name.
 func glueTable() provider.Resource {
 	get := func(ctx context.Context, r *provider.Request) (*glue.GetTableOutput, error) {
-		return glueClient(r.Session).GetTable(ctx, &glue.GetTableInput{Name: ownID(r), CatalogId: glueCatalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
+		return glueClient(r.Session).GetTable(ctx, &glue.GetTableInput{Name: childID(r), CatalogId: glueCatalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
 	}
 	return provider.Resource{
 		Type:    "AWS::Glue::Table",
@@ -193,7 +193,7 @@ func glueTable() provider.Resource {
 			return provider.Updated{}, err
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			_, err := glueClient(r.Session).DeleteTable(ctx, &glue.DeleteTableInput{Name: ownID(r), CatalogId: glueCatalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
+			_, err := glueClient(r.Session).DeleteTable(ctx, &glue.DeleteTableInput{Name: childID(r), CatalogId: glueCatalog(r), DatabaseName: aws.String(text(r.Properties, "DatabaseName"))})
 			return err
 		},
 		Candidates: glueTables,

@@ -174,7 +174,7 @@ func inlinePolicy() provider.Resource {
 						return nil, err
 					}
 					on = append(on, name)
-					props.Set("PolicyDocument", documentOf(d))
+					props.Set("PolicyDocument", decodePolicyDocument(d))
 				}
 				if len(on) > 0 {
 					props.Set(kind.property, list(on))

@@ -79,7 +79,7 @@ func (p policyUse) inline(ctx context.Context, name string) (*value.Object, erro
 }
 
 func policyObject(encoded string) (*value.Object, error) {
-	return value.ParseObject([]byte(value.JSON(documentOf(encoded))))
+	return value.ParseObject([]byte(value.JSON(decodePolicyDocument(encoded))))
 }
 
 // A policyUsage holds a principal's inline and attached policies, which count against its IAM

@@ -8,8 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// inlineOf returns the Policies property by policy name.
-func inlineOf(props *value.Object) map[string]any {
+// policiesByName returns the Policies property by policy name.
+func policiesByName(props *value.Object) map[string]any {
 	out := map[string]any{}
 	for _, v := range props.List("Policies") {
 		if o, ok := v.(*value.Object); ok {
@@ -38,8 +38,8 @@ func (p principal) inlinePolicies() provider.Satellite {
 	return provider.Satellite{
 		Properties: []string{"Policies"},
 		Put: func(ctx context.Context, r *provider.Request) error {
-			c, had := iamClient(r.Session), inlineOf(r.Previous)
-			want := inlineOf(r.Properties)
+			c, had := iamClient(r.Session), policiesByName(r.Previous)
+			want := policiesByName(r.Properties)
 			var names []string
 			for name, d := range want {
 				if old, ok := had[name]; !ok || !value.Equal(old, d) {
@@ -83,9 +83,9 @@ func (p principal) boundary(ctx context.Context, r *provider.Request, d provider
 	case !d.Changed("PermissionsBoundary"):
 		return nil
 	case d.Removed("PermissionsBoundary"):
-		return p.unbounded(ctx, iamClient(r.Session), r.PhysicalID)
+		return p.deleteBoundary(ctx, iamClient(r.Session), r.PhysicalID)
 	}
-	return p.bounded(ctx, iamClient(r.Session), r.PhysicalID, text(r.Properties, "PermissionsBoundary"))
+	return p.putBoundary(ctx, iamClient(r.Session), r.PhysicalID, text(r.Properties, "PermissionsBoundary"))
 }
 
 // removeAllPolicies removes all policies from a principal, including unmanaged ones, because IAM
@@ -134,7 +134,7 @@ func (p principal) readPolicies(ctx context.Context, r *provider.Request, props 
 		} else if err != nil {
 			return err
 		}
-		policies = append(policies, value.NewObject("PolicyName", name, "PolicyDocument", documentOf(d)))
+		policies = append(policies, value.NewObject("PolicyName", name, "PolicyDocument", decodePolicyDocument(d)))
 	}
 	if len(policies) > 0 {
 		props.Set("Policies", policies)

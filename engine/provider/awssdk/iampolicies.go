@@ -207,7 +207,7 @@ func readManagedPolicy(ctx context.Context, r *provider.Request) (*value.Object,
 	props := value.NewObject(
 		"ManagedPolicyName", aws.ToString(out.Policy.PolicyName),
 		"Path", aws.ToString(out.Policy.Path),
-		"PolicyDocument", documentOf(aws.ToString(version.PolicyVersion.Document)))
+		"PolicyDocument", decodePolicyDocument(aws.ToString(version.PolicyVersion.Document)))
 	if d := aws.ToString(out.Policy.Description); d != "" {
 		props.Set("Description", d)
 	}

@@ -12,16 +12,16 @@ import (
 // A principal abstracts the policy operations of roles, users and groups, which differ only in
 // name.
 type principal struct {
-	property  string // Roles, Users or Groups, as in AWS::IAM::Policy
-	put       func(ctx context.Context, c *iam.Client, name, policy, document string) error
-	remove    func(ctx context.Context, c *iam.Client, name, policy string) error
-	read      func(ctx context.Context, c *iam.Client, name, policy string) (document string, err error)
-	attach    func(ctx context.Context, c *iam.Client, name, arn string) error
-	detach    func(ctx context.Context, c *iam.Client, name, arn string) error
-	inline    func(ctx context.Context, c *iam.Client, name string) ([]string, error)
-	attached  func(ctx context.Context, c *iam.Client, name string) ([]string, error)
-	unbounded func(ctx context.Context, c *iam.Client, name string) error
-	bounded   func(ctx context.Context, c *iam.Client, name, arn string) error
+	property       string // Roles, Users or Groups, as in AWS::IAM::Policy
+	put            func(ctx context.Context, c *iam.Client, name, policy, document string) error
+	remove         func(ctx context.Context, c *iam.Client, name, policy string) error
+	read           func(ctx context.Context, c *iam.Client, name, policy string) (document string, err error)
+	attach         func(ctx context.Context, c *iam.Client, name, arn string) error
+	detach         func(ctx context.Context, c *iam.Client, name, arn string) error
+	inline         func(ctx context.Context, c *iam.Client, name string) ([]string, error)
+	attached       func(ctx context.Context, c *iam.Client, name string) ([]string, error)
+	deleteBoundary func(ctx context.Context, c *iam.Client, name string) error
+	putBoundary    func(ctx context.Context, c *iam.Client, name, arn string) error
 }
 
 var roles = principal{
@@ -55,11 +55,11 @@ var roles = principal{
 	attached: func(ctx context.Context, c *iam.Client, name string) ([]string, error) {
 		return everyPage(ctx, iam.NewListAttachedRolePoliciesPaginator(c, &iam.ListAttachedRolePoliciesInput{RoleName: &name}), func(page *iam.ListAttachedRolePoliciesOutput) []string { return policyARNs(page.AttachedPolicies) })
 	},
-	bounded: func(ctx context.Context, c *iam.Client, name, arn string) error {
+	putBoundary: func(ctx context.Context, c *iam.Client, name, arn string) error {
 		_, err := c.PutRolePermissionsBoundary(ctx, &iam.PutRolePermissionsBoundaryInput{RoleName: &name, PermissionsBoundary: &arn})
 		return err
 	},
-	unbounded: func(ctx context.Context, c *iam.Client, name string) error {
+	deleteBoundary: func(ctx context.Context, c *iam.Client, name string) error {
 		_, err := c.DeleteRolePermissionsBoundary(ctx, &iam.DeleteRolePermissionsBoundaryInput{RoleName: &name})
 		return ignoreIAMNotFound(err)
 	},
@@ -96,11 +96,11 @@ var users = principal{
 	attached: func(ctx context.Context, c *iam.Client, name string) ([]string, error) {
 		return everyPage(ctx, iam.NewListAttachedUserPoliciesPaginator(c, &iam.ListAttachedUserPoliciesInput{UserName: &name}), func(page *iam.ListAttachedUserPoliciesOutput) []string { return policyARNs(page.AttachedPolicies) })
 	},
-	bounded: func(ctx context.Context, c *iam.Client, name, arn string) error {
+	putBoundary: func(ctx context.Context, c *iam.Client, name, arn string) error {
 		_, err := c.PutUserPermissionsBoundary(ctx, &iam.PutUserPermissionsBoundaryInput{UserName: &name, PermissionsBoundary: &arn})
 		return err
 	},
-	unbounded: func(ctx context.Context, c *iam.Client, name string) error {
+	deleteBoundary: func(ctx context.Context, c *iam.Client, name string) error {
 		_, err := c.DeleteUserPermissionsBoundary(ctx, &iam.DeleteUserPermissionsBoundaryInput{UserName: &name})
 		return ignoreIAMNotFound(err)
 	},
@@ -148,8 +148,8 @@ func policyARNs(attached []types.AttachedPolicy) []string {
 	return out
 }
 
-// documentOf decodes a policy document as IAM returns it, URL-encoded.
-func documentOf(encoded string) any {
+// decodePolicyDocument decodes a policy document as IAM returns it, URL-encoded.
+func decodePolicyDocument(encoded string) any {
 	if plain, err := url.PathUnescape(encoded); err == nil {
 		encoded = plain
 	}

@@ -118,7 +118,7 @@ func readRole(ctx context.Context, r *provider.Request) (*value.Object, error) {
 	props := value.NewObject(
 		"RoleName", *ro.RoleName,
 		"Path", aws.ToString(ro.Path),
-		"AssumeRolePolicyDocument", documentOf(aws.ToString(ro.AssumeRolePolicyDocument)))
+		"AssumeRolePolicyDocument", decodePolicyDocument(aws.ToString(ro.AssumeRolePolicyDocument)))
 	if d := aws.ToString(ro.Description); d != "" {
 		props.Set("Description", d)
 	}

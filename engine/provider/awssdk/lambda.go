@@ -126,7 +126,7 @@ func function() provider.Resource {
 					return err
 				},
 			},
-			scalingOf(func(r *provider.Request) (*string, *string) { return &r.PhysicalID, aws.String("$LATEST.PUBLISHED") }),
+			functionScaling(func(r *provider.Request) (*string, *string) { return &r.PhysicalID, aws.String("$LATEST.PUBLISHED") }),
 			{
 				Properties: []string{"RecursiveLoop"}, Input: putRecursionInput,
 				Put: provider.Call(lambdaClient, (*lambda.Client).PutFunctionRecursionConfig, putRecursionInput),

@@ -23,7 +23,7 @@ func provisionedConcurrency() provider.Satellite {
 			if !ok || n != int64(int32(n)) {
 				return errors.New("ProvisionedConcurrentExecutions is not an integer")
 			}
-			name, qualifier := qualified(r)
+			name, qualifier := splitQualifier(r)
 			_, err := lambdaClient(r.Session).PutProvisionedConcurrencyConfig(ctx, &lambda.PutProvisionedConcurrencyConfigInput{
 				FunctionName: name, Qualifier: qualifier, ProvisionedConcurrentExecutions: aws.Int32(int32(n)),
 			})
@@ -33,7 +33,7 @@ func provisionedConcurrency() provider.Satellite {
 			return concurrencyReady.Wait(ctx, r)
 		},
 		Reset: func(ctx context.Context, r *provider.Request) error {
-			name, qualifier := qualified(r)
+			name, qualifier := splitQualifier(r)
 			_, err := lambdaClient(r.Session).DeleteProvisionedConcurrencyConfig(ctx, &lambda.DeleteProvisionedConcurrencyConfigInput{
 				FunctionName: name, Qualifier: qualifier,
 			})
@@ -47,7 +47,7 @@ var concurrencyReady = &provider.Waiter{
 	From: provider.WaitDefault, What: "provisioned concurrency to be READY", Timeout: 25 * time.Minute,
 	OK: []string{"READY"}, Failed: []string{"FAILED"},
 	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
-		name, qualifier := qualified(r)
+		name, qualifier := splitQualifier(r)
 		out, err := lambdaClient(r.Session).GetProvisionedConcurrencyConfig(ctx, &lambda.GetProvisionedConcurrencyConfigInput{FunctionName: name, Qualifier: qualifier})
 		if err != nil {
 			return "", "", err
@@ -66,7 +66,7 @@ var aliasMoved = &provider.Waiter{
 		if !r.Previous.Has("ProvisionedConcurrencyConfig") || len(r.Properties.Object("RoutingConfig").List("AdditionalVersionWeights")) > 0 {
 			return "moved", "", nil
 		}
-		function, alias := qualified(r)
+		function, alias := splitQualifier(r)
 		out, err := lambdaClient(r.Session).GetAlias(ctx, &lambda.GetAliasInput{FunctionName: function, Name: alias})
 		if err != nil || out.RoutingConfig == nil || len(out.RoutingConfig.AdditionalVersionWeights) == 0 {
 			return "moved", "", err

@@ -17,10 +17,10 @@ import (
 
 var scalingInput = provider.Bind[lambda.PutFunctionScalingConfigInput](provider.Only("FunctionScalingConfig"))
 
-// scalingOf defines the API call that applies FunctionScalingConfig, which limits a published
+// functionScaling defines the API call that applies FunctionScalingConfig, which limits a published
 // version's execution environments. If the property is removed, the same call without limits clears
 // them.
-func scalingOf(version func(*provider.Request) (name, qualifier *string)) provider.Satellite {
+func functionScaling(version func(*provider.Request) (name, qualifier *string)) provider.Satellite {
 	return provider.Satellite{
 		Properties: []string{"FunctionScalingConfig"}, Input: scalingInput,
 		Put: func(ctx context.Context, r *provider.Request) error {
@@ -35,8 +35,8 @@ func scalingOf(version func(*provider.Request) (name, qualifier *string)) provid
 	}
 }
 
-// qualified splits the ARN of a version or an alias into the function's ARN and the qualifier.
-func qualified(r *provider.Request) (name, qualifier *string) {
+// splitQualifier splits the ARN of a version or an alias into the function's ARN and the qualifier.
+func splitQualifier(r *provider.Request) (name, qualifier *string) {
 	q := lastSegment(r.PhysicalID, ":")
 	n := strings.TrimSuffix(r.PhysicalID, ":"+q)
 	return &n, &q
@@ -74,7 +74,7 @@ var versionActive = &provider.Waiter{
 	From: provider.WaitNone, What: "the version to be active", Timeout: 20 * time.Minute,
 	OK: functionActive.OK, Failed: functionActive.Failed,
 	Read: func(ctx context.Context, r *provider.Request) (state, detail string, err error) {
-		name, qualifier := qualified(r)
+		name, qualifier := splitQualifier(r)
 		return functionState(ctx, r, name, qualifier)
 	},
 }
@@ -91,10 +91,10 @@ func lambdaVersion() provider.Resource {
 		Inputs:   []provider.Input{publishVersionInput},
 		Satellites: []provider.Satellite{
 			provisionedConcurrency(),
-			scalingOf(qualified),
+			functionScaling(splitQualifier),
 			{Properties: []string{"RuntimePolicy"}, Put: func(ctx context.Context, r *provider.Request) error {
 				policy := r.Properties.Object("RuntimePolicy")
-				name, qualifier := qualified(r)
+				name, qualifier := splitQualifier(r)
 				in := &lambda.PutRuntimeManagementConfigInput{
 					FunctionName: name, Qualifier: qualifier, UpdateRuntimeOn: types.UpdateRuntimeOn(text(policy, "UpdateRuntimeOn")),
 				}
@@ -116,7 +116,7 @@ func lambdaVersion() provider.Resource {
 			return provider.Created{PhysicalID: *out.FunctionArn}, nil
 		},
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			name, qualifier := qualified(r)
+			name, qualifier := splitQualifier(r)
 			_, err := lambdaClient(r.Session).DeleteFunction(ctx, &lambda.DeleteFunctionInput{FunctionName: name, Qualifier: qualifier})
 			return err
 		},
@@ -180,7 +180,7 @@ func lambdaAlias() provider.Resource {
 		Update:     updateAlias,
 		Wait:       aliasMoved,
 		Delete: func(ctx context.Context, r *provider.Request) error {
-			function, alias := qualified(r)
+			function, alias := splitQualifier(r)
 			_, err := lambdaClient(r.Session).DeleteAlias(ctx, &lambda.DeleteAliasInput{FunctionName: function, Name: alias})
 			return err
 		},

@@ -137,7 +137,7 @@ func createLogGroup(ctx context.Context, r *provider.Request) (provider.Created,
 		return made, nil
 	case !provider.HasCode(err, "ResourceAlreadyExistsException"):
 		return provider.Created{}, err
-	case !adoptsAny(r):
+	case !mayReuseUnchecked(r):
 		named := *r
 		named.Name = made.PhysicalID
 		h, lookErr := lookupLogGroup(ctx, &named)

@@ -31,7 +31,7 @@ func searchDomainUpdates() provider.Resource {
 				// UpdateDomainConfig keeps any setting that the request omits, so it cannot apply a
 				// removal. Within ClusterConfig and EBSOptions, keeping a removed setting is
 				// harmless.
-				if d.Removed(name) || lostSetting(d.Old.Object(name), d.New.Object(name)) && name != "ClusterConfig" && name != "EBSOptions" {
+				if d.Removed(name) || hasRemovedSetting(d.Old.Object(name), d.New.Object(name)) && name != "ClusterConfig" && name != "EBSOptions" {
 					return provider.Updated{}, errors.ErrUnsupported
 				}
 			}
@@ -64,11 +64,11 @@ func searchDomainUpdates() provider.Resource {
 	}
 }
 
-// lostSetting reports whether new lacks a key that old has, at any depth. It ignores the keys of an
+// hasRemovedSetting reports whether new lacks a key that old has, at any depth. It ignores the keys of an
 // object that now has Enabled: false.
-func lostSetting(old, new *value.Object) bool {
+func hasRemovedSetting(old, new *value.Object) bool {
 	return new.Value("Enabled") != false && slices.ContainsFunc(old.Keys(), func(name string) bool {
-		return !new.Has(name) || lostSetting(old.Object(name), new.Object(name))
+		return !new.Has(name) || hasRemovedSetting(old.Object(name), new.Object(name))
 	})
 }
 

@@ -23,8 +23,8 @@ func rdsResources() []provider.Resource {
 	return []provider.Resource{
 		dbSubnetGroup("AWS::RDS::DBSubnetGroup"), dbSubnetGroup("AWS::DocDB::DBSubnetGroup"), dbSubnetGroup("AWS::Neptune::DBSubnetGroup"),
 		dbCluster(), dbInstance(),
-		relatedCluster("AWS::DocDB::DBCluster", documentCluster), relatedInstance("AWS::DocDB::DBInstance", documentInstance),
-		relatedCluster("AWS::Neptune::DBCluster", graphCluster), relatedInstance("AWS::Neptune::DBInstance", graphInstance),
+		docDBOrNeptuneCluster("AWS::DocDB::DBCluster", docDBCluster), docDBOrNeptuneInstance("AWS::DocDB::DBInstance", docDBInstance),
+		docDBOrNeptuneCluster("AWS::Neptune::DBCluster", neptuneCluster), docDBOrNeptuneInstance("AWS::Neptune::DBInstance", neptuneInstance),
 	}
 }
 
@@ -152,13 +152,13 @@ var (
 	}
 )
 
-// available returns a waiter for a DB instance or cluster to become available. command is the
+// rdsAvailable returns a waiter for a DB instance or cluster to become available. command is the
 // equivalent AWS CLI command, without the identifier. After an update, the status can remain
 // "available" for a few seconds before RDS starts the change.
 //
 // The wait also ends if the database is stopped, because it will not progress, or is optimizing
 // storage, which takes hours but leaves it usable.
-func available(what, command string, status func(ctx context.Context, r *provider.Request) (string, error)) *provider.Waiter {
+func rdsAvailable(what, command string, status func(ctx context.Context, r *provider.Request) (string, error)) *provider.Waiter {
 	return &provider.Waiter{
 		From: provider.WaitDefault, What: what + " to be available", OK: databaseReady, Failed: databaseFailed,
 		First: 5 * time.Second, Cap: 15 * time.Second, Timeout: 30 * time.Minute,

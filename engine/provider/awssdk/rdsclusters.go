@@ -65,7 +65,7 @@ func clusterCreated(ctx context.Context, r *provider.Request) (*time.Time, error
 	return c.ClusterCreateTime, nil
 }
 
-var clusterAvailable = available("the cluster", "aws rds wait db-cluster-available --db-cluster-identifier ", func(ctx context.Context, r *provider.Request) (string, error) {
+var clusterAvailable = rdsAvailable("the cluster", "aws rds wait db-cluster-available --db-cluster-identifier ", func(ctx context.Context, r *provider.Request) (string, error) {
 	c, err := describeCluster(ctx, r)
 	if err != nil {
 		return "", err
@@ -99,13 +99,13 @@ func clusterRoles() provider.Satellite {
 // clusterInputs holds the bindings for the three ways to create a cluster: empty, from a snapshot,
 // and by point-in-time restore.
 type clusterInputs struct {
-	create  *provider.Binding[rds.CreateDBClusterInput]
-	restore *provider.Binding[rds.RestoreDBClusterFromSnapshotInput]
-	rewind  *provider.Binding[rds.RestoreDBClusterToPointInTimeInput]
+	create      *provider.Binding[rds.CreateDBClusterInput]
+	restore     *provider.Binding[rds.RestoreDBClusterFromSnapshotInput]
+	pointInTime *provider.Binding[rds.RestoreDBClusterToPointInTimeInput]
 }
 
 func (in clusterInputs) all() []provider.Input {
-	return []provider.Input{in.create, in.restore, in.rewind}
+	return []provider.Input{in.create, in.restore, in.pointInTime}
 }
 
 // source selects the binding that creates the cluster.
@@ -114,7 +114,7 @@ func (in clusterInputs) source(r *provider.Request) propertyBinding {
 	case anyGiven(r, "SnapshotIdentifier"):
 		return in.restore
 	case anyGiven(r, "SourceDBClusterIdentifier", "SourceDbClusterResourceId"):
-		return in.rewind
+		return in.pointInTime
 	}
 	return in.create
 }
@@ -142,8 +142,8 @@ func createCluster(in clusterInputs) func(context.Context, *provider.Request) (p
 				return provider.Created{}, err
 			}
 			cluster = out.DBCluster
-		case in.rewind:
-			out, err := provider.Invoke(ctx, r, rdsOnce, (*rds.Client).RestoreDBClusterToPointInTime, in.rewind)
+		case in.pointInTime:
+			out, err := provider.Invoke(ctx, r, rdsOnce, (*rds.Client).RestoreDBClusterToPointInTime, in.pointInTime)
 			if err != nil {
 				return provider.Created{}, err
 			}

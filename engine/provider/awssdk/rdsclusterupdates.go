@@ -52,7 +52,7 @@ func modifyDBCluster(ctx context.Context, r *provider.Request, d provider.Diff, 
 			in.DBClusterParameterGroupName = nil
 		}
 		if size := aws.ToInt32(live.AllocatedStorage); in.AllocatedStorage != nil && size > *in.AllocatedStorage {
-			irreversible(r, "AllocatedStorage stays %d GiB: storage cannot be reduced", size)
+			reportIrreversible(r, "AllocatedStorage stays %d GiB: storage cannot be reduced", size)
 			in.AllocatedStorage, in.Iops = nil, nil
 		}
 	}
@@ -91,7 +91,7 @@ func changeGlobalCluster(ctx context.Context, r *provider.Request) error {
 	}
 	member, err := inGlobalCluster(ctx, r, global)
 	if err == nil && !member {
-		irreversible(r, "the cluster stays detached: it cannot rejoin global cluster %s", global)
+		reportIrreversible(r, "the cluster stays detached: it cannot rejoin global cluster %s", global)
 	}
 	return err
 }

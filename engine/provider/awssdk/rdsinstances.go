@@ -69,7 +69,7 @@ func databaseCreated(ctx context.Context, r *provider.Request) (*time.Time, erro
 	return d.InstanceCreateTime, nil
 }
 
-var databaseAvailable = available("the database", "aws rds wait db-instance-available --db-instance-identifier ", func(ctx context.Context, r *provider.Request) (string, error) {
+var databaseAvailable = rdsAvailable("the database", "aws rds wait db-instance-available --db-instance-identifier ", func(ctx context.Context, r *provider.Request) (string, error) {
 	d, err := describeDatabase(ctx, r)
 	if err != nil {
 		return "", err

@@ -119,7 +119,7 @@ func fitStorage(r *provider.Request, d provider.Diff, in *rds.ModifyDBInstanceIn
 	}
 	switch {
 	case shrinks && r.Rollback && size > declared:
-		irreversible(r, "AllocatedStorage stays %d GiB, with its storage type and IOPS: storage cannot be reduced", size)
+		reportIrreversible(r, "AllocatedStorage stays %d GiB, with its storage type and IOPS: storage cannot be reduced", size)
 		if aws.ToInt32(in.MaxAllocatedStorage) < size {
 			in.MaxAllocatedStorage = nil
 		}
@@ -139,7 +139,7 @@ func isReplica(db *types.DBInstance) bool {
 // its source.
 func promoteReplica(ctx context.Context, r *provider.Request, live *types.DBInstance) error {
 	if r.Rollback && !isReplica(live) && databaseSource(r) == replicaInput {
-		irreversible(r, "the database stays standalone: the promotion of a read replica cannot be undone")
+		reportIrreversible(r, "the database stays standalone: the promotion of a read replica cannot be undone")
 	}
 	if r.Rollback || !isReplica(live) {
 		return nil

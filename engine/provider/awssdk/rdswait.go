@@ -52,7 +52,7 @@ func awaitModified(ctx context.Context, r *provider.Request, d provider.Diff, re
 				idle = 0
 				return "pending", p, nil
 			}
-			if live := text(s.properties, p); live != "" && d.New.Has(p) && isVersion(live, text(d.Old, p)) && !isVersion(live, text(d.New, p)) {
+			if live := text(s.properties, p); live != "" && d.New.Has(p) && matchesVersion(live, text(d.Old, p)) && !matchesVersion(live, text(d.New, p)) {
 				stale = append(stale, p)
 			}
 		}

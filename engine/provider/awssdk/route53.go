@@ -214,11 +214,11 @@ func zonesNamed(ctx context.Context, r *provider.Request, name string) ([]types.
 
 // sameName compares domain names, which Route 53 gives in lower case, with a
 // trailing dot and special characters as octal escapes.
-func sameName(a, b string) bool { return plainName(a) == plainName(b) }
+func sameName(a, b string) bool { return normalizeDomain(a) == normalizeDomain(b) }
 
 var octalEscape = regexp.MustCompile(`\\[0-3][0-7]{2}`)
 
-func plainName(name string) string {
+func normalizeDomain(name string) string {
 	return strings.ToLower(octalEscape.ReplaceAllStringFunc(strings.TrimSuffix(name, "."), func(escape string) string {
 		code, _ := strconv.ParseUint(escape[1:], 8, 8)
 		// Keep an escaped dot as it is, because it is part of a label and does not separate two

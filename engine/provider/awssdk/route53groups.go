@@ -88,7 +88,7 @@ func recordGroupID(ctx context.Context, r *provider.Request) (string, error) {
 	if len(slices.Compact(zones)) != 1 {
 		return "", errors.New("a record set group needs exactly one hosted zone; set HostedZoneId or HostedZoneName on the group only")
 	}
-	return zones[0] + "|" + nameWithin(r, 128), nil
+	return zones[0] + "|" + generateName(r, 128), nil
 }
 
 // sameRecordKey matches the records with r's name, type and set identifier.

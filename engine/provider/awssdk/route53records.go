@@ -197,10 +197,10 @@ func liveRecord(ctx context.Context, r *provider.Request, zone string, props *va
 // sameRecord reports whether two record sets are equivalent.
 func sameRecord(a, b *types.ResourceRecordSet) bool {
 	normal := func(rs types.ResourceRecordSet) types.ResourceRecordSet {
-		rs.Name = aws.String(plainName(aws.ToString(rs.Name)))
+		rs.Name = aws.String(normalizeDomain(aws.ToString(rs.Name)))
 		if rs.AliasTarget != nil {
 			alias := *rs.AliasTarget
-			alias.DNSName = aws.String(plainName(aws.ToString(alias.DNSName)))
+			alias.DNSName = aws.String(normalizeDomain(aws.ToString(alias.DNSName)))
 			rs.AliasTarget = &alias
 		}
 		rs.ResourceRecords = slices.SortedFunc(slices.Values(rs.ResourceRecords), func(a, b types.ResourceRecord) int {

@@ -19,7 +19,7 @@ import (
 // deletableRecord warns and returns ErrNotFound, so that the record is left in place.
 func deletableRecord(ctx context.Context, r *provider.Request, zone string) (*types.ResourceRecordSet, error) {
 	live, err := liveRecord(ctx, r, zone, r.Properties)
-	if err != nil || r.Unsure || !repointed(r, live) {
+	if err != nil || r.Unsure || !targetChanged(r, live) {
 		return live, err
 	}
 	report := r.Stays
@@ -33,9 +33,9 @@ func deletableRecord(ctx context.Context, r *provider.Request, zone string) (*ty
 	return nil, provider.ErrNotFound
 }
 
-// repointed reports whether a live DNS record has a value or alias target that is not in state. It
+// targetChanged reports whether a live DNS record has a value or alias target that is not in state. It
 // returns false if it cannot tell, for example because state masks a secret value.
-func repointed(r *provider.Request, live *types.ResourceRecordSet) bool {
+func targetChanged(r *provider.Request, live *types.ResourceRecordSet) bool {
 	stored, err := record.Input(r)
 	if err != nil {
 		return false
@@ -51,10 +51,10 @@ func repointed(r *provider.Request, live *types.ResourceRecordSet) bool {
 // spellings compare equal.
 func recordTargets(rs *types.ResourceRecordSet) (targets []string) {
 	if rs.AliasTarget != nil {
-		targets = append(targets, strings.TrimPrefix(plainName(aws.ToString(rs.AliasTarget.DNSName)), "dualstack."))
+		targets = append(targets, strings.TrimPrefix(normalizeDomain(aws.ToString(rs.AliasTarget.DNSName)), "dualstack."))
 	}
 	for _, r := range rs.ResourceRecords {
-		target := plainName(strings.Join(strings.Fields(aws.ToString(r.Value)), " "))
+		target := normalizeDomain(strings.Join(strings.Fields(aws.ToString(r.Value)), " "))
 		if address, err := netip.ParseAddr(target); err == nil {
 			target = address.String()
 		}

@@ -46,7 +46,7 @@ func schedule() provider.Resource {
 				return provider.Created{}, err
 			}
 			if in.Name == nil { // generate a name specific to this stack
-				in.Name = aws.String(nameWithin(r, 64))
+				in.Name = aws.String(generateName(r, 64))
 			}
 			out, err := schedulerClient(r.Session).CreateSchedule(ctx, in)
 			if err != nil {

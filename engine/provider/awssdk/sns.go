@@ -163,7 +163,7 @@ func reuseTopic(ctx context.Context, r *provider.Request, refusal error) (provid
 	if !mayReconfigure(ctx, r, h) {
 		return provider.Created{}, refusal
 	}
-	kept := asExisting(r, h.PhysicalID)
+	kept := asUpdateOf(r, h.PhysicalID)
 	if _, err := updateTopic(ctx, kept, provider.Compare(kept.Previous, kept.Properties)); err != nil {
 		return provider.Created{}, err
 	}

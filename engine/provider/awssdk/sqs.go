@@ -125,7 +125,7 @@ func reuseQueue(ctx context.Context, r *provider.Request, refusal error) (provid
 	if err != nil || !mayReconfigure(ctx, r, h) {
 		return provider.Created{}, refusal
 	}
-	kept := asExisting(r, h.PhysicalID)
+	kept := asUpdateOf(r, h.PhysicalID)
 	in, err := setQueueInput.Input(kept)
 	if err != nil {
 		return provider.Created{}, err

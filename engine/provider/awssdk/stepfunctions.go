@@ -130,7 +130,7 @@ func reuseStateMachine(ctx context.Context, r *provider.Request, refusal error) 
 	if err != nil || !mayReconfigure(ctx, r, h) {
 		return provider.Created{}, refusal
 	}
-	kept := asExisting(r, h.PhysicalID)
+	kept := asUpdateOf(r, h.PhysicalID)
 	out, err := updateMachine(ctx, kept, provider.Compare(kept.Previous, kept.Properties))
 	if err != nil {
 		return provider.Created{}, err

@@ -28,9 +28,9 @@ func noticeKeptValues(r *provider.Request, names []string) {
 	}
 }
 
-// irreversible tells the user about a change that a rollback cannot undo, such as a database engine
+// reportIrreversible tells the user about a change that a rollback cannot undo, such as a database engine
 // upgrade.
-func irreversible(r *provider.Request, format string, args ...any) {
+func reportIrreversible(r *provider.Request, format string, args ...any) {
 	if r.Stays != nil {
 		r.Stays(fmt.Sprintf(format, args...))
 	}
@@ -40,15 +40,15 @@ func irreversible(r *provider.Request, format string, args ...any) {
 // must keep the new version. Neither RDS nor ElastiCache can downgrade.
 func keepsUpgrade(r *provider.Request, live *string) bool {
 	version, wanted := aws.ToString(live), text(r.Properties, "EngineVersion")
-	upgraded := isVersion(version, text(r.Previous, "EngineVersion")) && !isVersion(version, wanted)
+	upgraded := matchesVersion(version, text(r.Previous, "EngineVersion")) && !matchesVersion(version, wanted)
 	if upgraded {
-		irreversible(r, "EngineVersion stays %s: the engine cannot be downgraded", version)
+		reportIrreversible(r, "EngineVersion stays %s: the engine cannot be downgraded", version)
 	}
 	return upgraded
 }
 
-// isVersion reports whether a live version, such as 8.0.45, satisfies a declared
+// matchesVersion reports whether a live version, such as 8.0.45, satisfies a declared
 // one, such as 8.0.
-func isVersion(live, declared string) bool {
+func matchesVersion(live, declared string) bool {
 	return live == declared || strings.HasPrefix(live, declared+".")
 }

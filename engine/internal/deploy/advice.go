@@ -13,19 +13,21 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// An adviser finds resources that may have moved between stacks. It compares the plans of one
-// account and region with each other, and with the stacks outside the assembly that they refer to.
+// An adviser finds resources that may have moved between stacks, so that the run can suggest
+// entries for the mapping file. It compares the plans of one account and region with each other,
+// and with the state of related stacks that are not in the cloud assembly.
 type adviser struct {
 	account   *app.AccountStacks
 	region    string
 	proposals []*proposal
 	read      move.Reader
-	records   move.Records         // read so far
-	inRun     map[string]*proposal // of all accounts and regions
+	records   move.Records         // the state of the stacks read so far
+	inRun     map[string]*proposal // the run's plans in all accounts and regions
 	outside   map[string]*outsideStack
 }
 
-// advisers groups proposals by account and region. pending is set if the run's moves are not written yet.
+// advisers returns one adviser for each account and region that has a plan. pending means that the
+// moves in the mapping file have not been saved to state yet.
 func advisers(stacks *app.Stacks, proposals map[string]*proposal, pending bool) (all []*adviser) {
 	for _, a := range stacks.Accounts() {
 		byRegion := map[string][]*proposal{}
@@ -41,8 +43,9 @@ func advisers(stacks *app.Stacks, proposals map[string]*proposal, pending bool) 
 	return all
 }
 
-// possibleMoves returns the mapping entries that would keep the resources that the plans
-// remove or that outside stacks have.
+// possibleMoves suggests entries for the mapping file. Each suggestion pairs a resource that a plan
+// creates with a resource that a plan removes, or that belongs to a stack outside the assembly.
+// include selects the plans to consider.
 func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) bool) []plan.PossibleMove {
 	ctx, cancel := a.account.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -68,8 +71,9 @@ func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) boo
 	return move.Detect(ctx, a.proposals[0].plan.Account, a.region, stacks, known)
 }
 
-// warnOfUnselected warns if p's stack used a stack that the run leaves out and that has data
-// stores which the app no longer declares. Only that stack's own plan would show the move.
+// warnOfUnselected warns if p's stack is related to an unselected stack whose state has data stores
+// that the app no longer declares. The data stores may have moved, but move detection cannot see
+// them, because unselected stacks are not planned.
 func (a *adviser) warnOfUnselected(ctx context.Context, p *proposal) {
 	ctx, cancel := a.account.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -86,9 +90,9 @@ func (a *adviser) warnOfUnselected(ctx context.Context, p *proposal) {
 	}
 }
 
-// related names the stacks from which resources are moved to p's stack. If p has changes and the
-// run deploys a new stack, it adds the stacks that p's stack refers to in state. They may belong to
-// other apps.
+// related returns the names of the stacks that p's stack may have taken resources from. They
+// include the source stacks of its moves. If p has changes and the run deploys a new stack, they
+// also include every stack that p's stack refers to in state, even a stack of another app.
 func (a *adviser) related(p *proposal) (names []string) {
 	for _, m := range a.account.Moves(p.stack.target) {
 		names = append(names, m.From.TopStack())
@@ -102,21 +106,23 @@ func (a *adviser) related(p *proposal) (names []string) {
 	return names
 }
 
-// storesIn returns the sorted logical IDs of the resources whose removal needs consent.
+// storesIn returns the sorted logical IDs of a stack's data stores, the resources whose removal the
+// user must confirm.
 func storesIn(record *state.Record) []string {
 	return slices.DeleteFunc(slices.Sorted(slices.Values(record.LogicalIDs())), func(id string) bool { return !plan.RemovalNeedsConsent(record.Row(id).ResourceType) })
 }
 
-// ownerOf returns the owner of another stack in the account of s.
+// ownerOf looks up who deployed the named stack, which is in the same account as s.
 func (s *stack) ownerOf(ctx context.Context, name, region string) run.Owner {
 	store := s.session.run.Store
 	return s.env.OwnerOf(ctx, store.Stack(name, region), store.Stack(s.target.Name, s.target.Region))
 }
 
-// foreign reports whether another repository deployed the resources that the plan removes.
+// foreign reports whether the stack was last deployed from another repository. If so, the resources
+// that the plan removes belong to that repository's app.
 func (p *proposal) foreign() (foreign bool) {
-	// Use Edit to read: Snapshot would also read the outcome, which that stack may be setting
-	// concurrently.
+	// Edit is used here only to read. Snapshot would also copy the stack's outcome, which the
+	// stack's own goroutine may be setting.
 	p.stack.report.Edit(func(res *result.Stack) {
 		owner := res.Deployments.LatestCommit()
 		foreign = owner != nil && owner.RepositoryID != "" && owner.OtherRepository(p.stack.env.Config.Caller.Origin)
@@ -126,8 +132,8 @@ func (p *proposal) foreign() (foreign bool) {
 
 func (p *proposal) initial() bool { return p.planned.Compared() == nil }
 
-// advise warns of resources left in stacks that are unselected or outside the assembly, and adds
-// the possible moves to res.
+// advise adds suggested mapping file entries to res. It also warns of resources that may have been
+// left behind in stacks that are not selected or not in the assembly.
 func advise(ctx context.Context, stacks *app.Stacks, proposals map[string]*proposal, pending bool, res *result.Run) {
 	for _, a := range advisers(stacks, proposals, pending) {
 		for _, p := range a.proposals {

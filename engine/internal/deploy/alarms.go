@@ -21,14 +21,15 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// hasTriggers reports whether this deployer monitors alarms. A top-level stack does so for
-// its nested stacks.
+// hasTriggers reports whether this deployer monitors CloudWatch alarms as rollback triggers. A
+// nested stack never does, because the monitoring of its top-level stack covers it.
 func (d *deployer) hasTriggers() bool {
 	return len(d.job.triggers.AlarmARNs) > 0 && d.parent == nil && !d.job.cleanupOnly()
 }
 
-// findUnmonitored returns the latest unfinished run whose changes are still in effect, or
-// nil. This deploy monitors them, even if it changes nothing itself.
+// findUnmonitored returns the rollback journal's record of the latest run that stopped with its
+// changes still in effect, or nil. Those changes have not passed alarm monitoring, so this deploy
+// monitors them even if it changes nothing itself.
 func (d *deployer) findUnmonitored(ctx context.Context) (*state.Segment, error) {
 	if !d.hasTriggers() {
 		return nil, nil
@@ -39,7 +40,8 @@ func (d *deployer) findUnmonitored(ctx context.Context) (*state.Segment, error) 
 	}
 	for _, segment := range slices.Backward(journal.Segments) {
 		if slices.ContainsFunc(segment.Operations, func(op *state.Operation) bool { return op.ChangeType == state.OpDelete }) {
-			break // that run had begun its cleanup
+			// A run that deleted a resource had reached its cleanup, which comes after monitoring.
+			break
 		}
 		if len(segment.Operations) > 0 && (segment.Reason == state.Interrupted || segment.Reason == state.NoRollback) {
 			return segment, nil
@@ -48,8 +50,9 @@ func (d *deployer) findUnmonitored(ctx context.Context) (*state.Segment, error) 
 	return nil, nil
 }
 
-// checkAlarms keeps a stack from starting its changes once an alarm has gone off in the run. A
-// release that is already live proceeds to its monitoring, which rolls it back.
+// checkAlarms fails a stack before its first change if an alarm has already gone off during the
+// run. The exception is a deploy that only resumes an earlier run: those changes are already live,
+// so the deploy continues to the monitoring phase, which rolls them back.
 func (d *deployer) checkAlarms(ctx context.Context, changesResources bool) error {
 	if !d.hasTriggers() || !changesResources && !d.plan.Plan.Changed() {
 		return nil
@@ -62,7 +65,8 @@ func (d *deployer) checkAlarms(ctx context.Context, changesResources bool) error
 	return nil
 }
 
-// monitored adds the rollback triggers, if any, to a goal.
+// monitored wraps goal so that the rollback trigger alarms, if there are any, are watched while it
+// is applied.
 func (d *deployer) monitored(goal converge.Goal) converge.Goal {
 	if !d.hasTriggers() {
 		return goal
@@ -70,7 +74,8 @@ func (d *deployer) monitored(goal converge.Goal) converge.Goal {
 	return monitoredGoal{goal, d}
 }
 
-// A monitoredGoal watches alarms from the first change until the cleanup.
+// A monitoredGoal applies a deploy's changes while it watches the rollback trigger alarms. It
+// watches from the first change until the cleanup phase, in which old resources are deleted.
 type monitoredGoal struct {
 	converge.Goal
 	deployer *deployer
@@ -92,10 +97,11 @@ func (g monitoredGoal) Apply(ctx context.Context) error {
 	return err
 }
 
-// liveSince returns when an earlier run began the release that this one only resumes, or zero.
+// liveSince returns the start time of the unfinished run whose changes this deploy resumes. It
+// returns zero if there is no such run, or if this deploy makes new changes.
 func (d *deployer) liveSince() time.Time {
-	// A resumed release still has its deletes to do, also in nested stacks, so only creates and
-	// updates count as a new release.
+	// Deletes do not count as new changes, because the unfinished run left its own deletes undone,
+	// including those in nested stacks.
 	if d.unmonitored == nil || createsOrUpdates(d.plan.Plan) {
 		return time.Time{}
 	}
@@ -108,7 +114,7 @@ func createsOrUpdates(p *plan.Plan) bool {
 	}) || slices.ContainsFunc(p.Children, createsOrUpdates)
 }
 
-// applyWatched runs the creates and updates until an alarm goes off.
+// applyWatched runs the creates and updates, and aborts them if an alarm goes off.
 func (g monitoredGoal) applyWatched(ctx context.Context, watch *alarm.Watch) error {
 	s := g.deployer.stack
 	watching, stop := context.WithCancel(ctx)
@@ -117,7 +123,9 @@ func (g monitoredGoal) applyWatched(ctx context.Context, watch *alarm.Watch) err
 	var fired error
 	wg.Go(func() {
 		if fired = watch.During(watching); fired != nil {
-			s.checkpoint.Journal.SetLive() // first: a halted nested stack rolls back at once
+			// SetLive must come before Abort, because an aborted nested stack starts its rollback
+			// at once.
+			s.checkpoint.Journal.SetLive()
 			s.checkpoint.Abort()
 		}
 	})
@@ -129,7 +137,8 @@ func (g monitoredGoal) applyWatched(ctx context.Context, watch *alarm.Watch) err
 	return errors.Join(fired, s.checkpoint.StopCause(), g.deployer.recordLive())
 }
 
-// recordLive stores all that a rollback needs if the run is killed from here on.
+// recordLive saves the state and the rollback journal, so that the changes can still be rolled back
+// if the run is killed after this point.
 func (d *deployer) recordLive() error {
 	cp := d.stack.checkpoint
 	cp.Journal.SetLive()
@@ -140,7 +149,8 @@ func (d *deployer) recordLive() error {
 	return cp.Journal.RecordLive()
 }
 
-// monitor waits out the monitoring period.
+// monitor watches the alarms for the configured monitoring time after the changes are live. It
+// fails if an alarm goes off.
 func (d *deployer) monitor(ctx context.Context, watch *alarm.Watch) error {
 	s, period := d.stack, d.job.triggers.MonitoringTime
 	if err := d.recordLive(); err != nil {
@@ -156,22 +166,25 @@ func (d *deployer) monitor(ctx context.Context, watch *alarm.Watch) error {
 	if err = cmp.Or(s.checkpoint.StopCause(), err); err != nil {
 		return err
 	}
-	// Remove this run from the rollback journal. If it were killed during the cleanup, its entry
-	// would not list the deletes.
+	// Monitoring has passed, so remove this run from the rollback journal. If the entry stayed and
+	// the run were killed during the cleanup, a rollback would not know which resources had been
+	// deleted.
 	if err := s.checkpoint.Journal.Withdraw(); err != nil {
 		s.report.Warn("%v", err)
 	}
 	return nil
 }
 
-// rollBackEarlierRuns completes the rollback after an alarm, as the rollback command would:
-// the release includes the changes of the runs that this deploy resumed.
+// rollBackEarlierRuns completes the rollback after an alarm. The automatic rollback reverts only
+// this run, but the monitored changes include those of the unfinished runs that it resumed. They
+// are reverted here, in the same way as by the rollback command.
 func (d *deployer) rollBackEarlierRuns(ctx context.Context) {
 	s := d.stack
 	if !s.rollback.EarlierRunsFollow || s.env.Config.Window.Interrupted() || s.checkpoint.TakenOver() {
 		return
 	}
-	r := run.New(s.env, s.session.run.Store, state.NewRunID(time.Now()), s.session.run.Options) // a new run ID, because the deploy's event history is closed
+	// The rollback needs its own run ID, because the deploy's event history is already closed.
+	r := run.New(s.env, s.session.run.Store, state.NewRunID(time.Now()), s.session.run.Options)
 	again := newStack(newSession(r), &app.Target{Name: s.target.Name, Region: s.target.Region, DisplayName: s.target.DisplayName}, nil)
 	if err := again.rollback.Command(ctx, rollback.Options{LockWait: r.Options.LockWait}); err != nil {
 		again.report.Skipped("", "", "", "the changes of earlier runs were not rolled back: "+err.Error(), cmp.Or(run.Remedy(err), "run `"+s.report.RollbackCommand()+"`"))

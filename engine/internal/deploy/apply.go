@@ -27,7 +27,9 @@ func (d *deployer) apply(ctx context.Context) error {
 	s.setPlan(d.plan.Plan, d.plan.Plan.Changed())
 	cp.Inventory.Apply(addedReferences(d.plan.Evaluator()))
 	if changing && d.recordValuesRead(false) && !d.initial() {
-		cp.Commit() // a nested stack may use the new values long before this state is next saved
+		// Save the values read from other stacks now. A nested stack may start using them long
+		// before this stack's state is next saved.
+		cp.Commit()
 	}
 	imports := watchImports(ctx, cp, d.plan.Evaluator(), d.before.Record)
 	defer imports.stop()
@@ -38,7 +40,9 @@ func (d *deployer) apply(ctx context.Context) error {
 		}
 	} else {
 		s.report.Count(func(n *result.Counts) { n.Unchanged = len(d.plan.Plan.Changes) })
-		if err := d.withAssets(ctx, d.HoldExports); err != nil { // an output may refer to an asset
+		// Assets are published even though no resource changes, because an output may refer to an
+		// asset.
+		if err := d.withAssets(ctx, d.HoldExports); err != nil {
 			return d.abandon(err)
 		}
 	}
@@ -48,7 +52,8 @@ func (d *deployer) apply(ctx context.Context) error {
 	return d.commit(ctx, changing)
 }
 
-// hasUnplannedWork reports whether earlier runs left work that is in no plan.
+// hasUnplannedWork reports whether earlier runs left work that the plan does not list, such as a
+// create whose response was never received, or changes that still need alarm monitoring.
 func (d *deployer) hasUnplannedWork() bool {
 	return len(d.stack.settler.Unconfirmed.Keys()) > 0 || d.stack.loop.HasUnfinishedWork() || d.unmonitored != nil
 }
@@ -66,12 +71,13 @@ func (d *deployer) changeResources(ctx context.Context) error {
 	return err
 }
 
-// withAssets runs work while a top-level stack's assets are published.
+// withAssets calls work and, for a top-level stack, publishes the assets concurrently.
 func (d *deployer) withAssets(ctx context.Context, work func(context.Context) error) error {
 	if d.parent != nil || d.assets == nil {
 		return work(ctx)
 	}
-	// The next run repeats a partial upload, so a signal stops publishing at once.
+	// A cancellation signal stops publishing at once. That is safe, because the next run repeats a
+	// partial upload.
 	publishing, cancel := d.stack.env.Config.Window.Interruptible(ctx)
 	defer cancel()
 	published := func(a asset.Asset) {
@@ -94,12 +100,14 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 	cp.Inventory.Apply(FinalReferences(d.plan.Evaluator()), inventory.CleanupHeld{For: d.hold.stored()})
 	reread := d.recordValuesRead(!d.keepsOldInstances())
 	dirty := reread || reordered || changed || d.initial() || d.plan.Readopted() || outputsDiffer(old, cp.Inventory.Header()) ||
-		!slices.Equal(d.before.Record.OutputReads, cp.Inventory.Header().OutputReads) || // not compared with old, which already has this run's reads
+		!slices.Equal(d.before.Record.OutputReads, cp.Inventory.Header().OutputReads) || // old already has this run's OutputReads, so use d.before
 		d.before.Record.TerminationProtection != s.target.Protected
 
 	var err error
 	if dirty {
-		if d.parent == nil && !s.session.selected.HasDependents(s.target) { // the wait delays no other stack
+		// Wait for the drift baselines that are being read, but only if no other stack is waiting
+		// for this one.
+		if d.parent == nil && !s.session.selected.HasDependents(s.target) {
 			d.baselines.Drain()
 		}
 		d.baselines.Record()
@@ -109,7 +117,8 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 	case err == nil:
 		d.cleanUp(dirty)
 		return nil
-	case run.Is[*state.ConflictError](err): // another run owns the state, so nothing is rolled back
+	// Another run has written the state and now owns it, so this run must not roll back.
+	case run.Is[*state.ConflictError](err):
 		cp.Journal.Wait()
 		cp.State.ReportUnsaved()
 		cp.FinishHistory(err)
@@ -127,9 +136,9 @@ func (d *deployer) commit(ctx context.Context, changed bool) error {
 	return d.fail(ctx, err)
 }
 
-// updateDependencies refreshes the stored dependencies, which order later deletes, and
-// reports whether it changed any. Unless the state is saved anyway, only a new
-// dependency justifies a save.
+// updateDependencies copies each resource's dependencies from the template to state, where they
+// determine the order of later deletes. It reports whether it changed any. saving means that the
+// state will be saved anyway. If it is false, state is changed only if a dependency was added.
 func (d *deployer) updateDependencies(saving bool) bool {
 	inv := d.stack.checkpoint.Inventory
 	lacks := func(list, other []string) bool {
@@ -143,7 +152,8 @@ func (d *deployer) updateDependencies(saving bool) bool {
 		}
 		saving = saving || lacks(row.Dependencies, current)
 		updates = append(updates, inventory.Amended{LogicalID: c.LogicalID, Edit: func(r *state.Resource) { r.Dependencies = current }})
-		if d.parent != nil && row.ResourceType != restype.NestedStack && !staterow.HasMasks(row) { // the parent may still roll back
+		// Record the edit as an update, so that it is reverted if the parent stack rolls back.
+		if d.parent != nil && row.ResourceType != restype.NestedStack && !staterow.HasMasks(row) {
 			updates = append(updates, inventory.Completed{Op: &state.Operation{
 				LogicalID: c.LogicalID, ResourceType: row.ResourceType, ChangeType: state.OpUpdate,
 				PhysicalID: row.PhysicalID, Previous: row, Properties: row.Properties, ProvisionedBy: row.ProvisionedBy,
@@ -157,8 +167,8 @@ func (d *deployer) updateDependencies(saving bool) bool {
 	return true
 }
 
-// cleanUp brings the stack's other bucket objects in line with its final state. saved
-// reports whether this deploy wrote that state.
+// cleanUp updates the stack's other objects in the state bucket, such as the rollback journal and
+// the exports index, after a successful deploy. saved means that this deploy wrote the state file.
 func (d *deployer) cleanUp(saved bool) {
 	s, cp := d.stack, d.stack.checkpoint
 	cp.Journal.Wait()
@@ -184,12 +194,16 @@ func (d *deployer) cleanUp(saved bool) {
 	if saved {
 		wg.Go(func() { cp.Retained.Save(ctx) })
 	}
-	if saved || len(record.Exports()) > 0 || cp.Lock.TookOver() { // the previous run may not have updated the exports index
+	// The exports index may need an update even if the state is unchanged, because the previous run
+	// may have stopped before updating it.
+	if saved || len(record.Exports()) > 0 || cp.Lock.TookOver() {
 		wg.Go(func() { cp.UpdateExports(ctx, record) })
 	}
 	cp.FinishHistory(nil)
 	wg.Wait()
-	if !d.job.cleanupOnly() { // a cleanup-only job follows a deploy that has added the baselines
+	// A cleanup-only job follows a deploy of the same stack, which has already queued the drift
+	// baseline reads.
+	if !d.job.cleanupOnly() {
 		d.job.backlog.Add(d.baselines)
 	}
 }

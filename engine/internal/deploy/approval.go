@@ -34,22 +34,24 @@ func (e *ApprovalError) Remedy() string { return e.Next }
 type proposal struct {
 	plan     *plan.Plan
 	etag     state.ETag
-	external map[string]any // SSM parameters and exports from outside the run
+	external map[string]any // SSM parameters and exports that the plan read and the run does not write
 
 	planned *planner.Plan
 	stack   *stack
-	err     error // the error of the checks after planning
-	checked bool  // the plan passed those checks under the stack's lock
-	started bool  // the deploy went on to apply it
+	err     error // the error from checking the plan, if any
+	checked bool  // the plan passed its checks while the stack was locked
+	started bool  // the deploy has begun to apply the plan
 }
 
 // approvals holds the approved plan of every selected stack. It is nil if no approval
 // is required.
 type approvals map[*app.Target]*proposal
 
-// approve plans all stacks and asks for approval before anything is locked. If that
-// fails, res receives the plans. A deploy with moves is planned even without approval,
-// so that nothing is moved unless all stacks can be planned and the gate refuses none.
+// approve plans all stacks and asks for approval before anything is locked. If planning fails or
+// approval is denied, it adds the plans to res.
+//
+// A deploy that moves resources is planned here even if it needs no approval, so that nothing is
+// moved unless every stack can be planned and no plan is refused.
 func approve(ctx context.Context, stacks *app.Stacks, opt DeployOptions, g *gate, res *result.Run) (approvals, error) {
 	hasMoves := slices.ContainsFunc(stacks.Accounts(), func(a *app.AccountStacks) bool { return a.MoveSnapshots() != nil })
 	if opt.Approve == nil && !hasMoves {
@@ -62,7 +64,9 @@ func approve(ctx context.Context, stacks *app.Stacks, opt DeployOptions, g *gate
 		for _, s := range res.Stacks {
 			s.Changed = false
 			if s.Plan != nil {
-				s.Plan.Moves = nil // a deploy would report them as applied
+				// Drop the moves, because none was applied and a deploy's report would show them as
+				// done.
+				s.Plan.Moves = nil
 			}
 		}
 		return nil, run.ErrNotPlanned
@@ -85,14 +89,19 @@ func approve(ctx context.Context, stacks *app.Stacks, opt DeployOptions, g *gate
 	}
 	approved := approvals{}
 	for _, t := range stacks.Targets() {
-		approved[t] = cmp.Or(proposals[t.Key()], &proposal{}) // an empty proposal matches no plan
+		// A stack that was not planned gets an empty proposal, so that [proposal.check] rejects any
+		// plan for it.
+		approved[t] = cmp.Or(proposals[t.Key()], &proposal{})
 	}
 	return approved, nil
 }
 
-// check compares a plan computed under the lock with the approved one, if p is not nil.
-// With the same state, they differ only through other stacks of the run. Those changes
-// were approved too, but not any deletion or broader access that they cause here.
+// check fails if the plan computed under the stack's lock goes beyond p, the approved plan. p is
+// nil if no approval is required.
+//
+// The state must be unchanged since the approval. The plans may still differ, because other stacks
+// of the run have been deployed in between. Such a difference is accepted unless it deletes or
+// replaces a resource, loses data or broadens access.
 func (p *proposal) check(locked *planner.Plan, etag state.ETag) error {
 	t := locked.Stack().Target
 	switch {
@@ -129,8 +138,8 @@ func (p *proposal) checkExternal(locked *planner.Plan) error {
 	return nil
 }
 
-// unapprovedActions lists the resources that now deletes, replaces or recreates and
-// approved keeps. approved may be nil.
+// unapprovedActions describes each resource that the current plan (now) deletes, replaces or
+// recreates although the approved plan kept it. approved may be nil.
 func unapprovedActions(now, approved *plan.Plan) (all []string) {
 	for _, c := range now.Changes {
 		var before *plan.Change
@@ -154,8 +163,9 @@ func unapprovedActions(now, approved *plan.Plan) (all []string) {
 	return all
 }
 
-// unapprovedRisks lists broader access and data loss that approved did not show. Access
-// counts only for resources whose values were all known at approval.
+// unapprovedRisks describes the broadened access and the data loss that the current plan (now) has
+// and the approved plan did not show. Access is compared only for resources whose values were all
+// known at the time of approval.
 func unapprovedRisks(now, approved *plan.Plan) (all []string) {
 	for _, r := range exposure.Beyond(now, approved) {
 		c := r.Change

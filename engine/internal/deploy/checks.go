@@ -10,18 +10,21 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 )
 
-// planChecks are the checks that can refuse a computed plan. A diff, the gate and the deploy
-// of the stack all use this list, so that they refuse the same plans.
+// planChecks are the checks that can refuse a computed plan. Plan-only runs and deploys share them,
+// so that both refuse the same plans.
 type planChecks struct {
 	precheck.Options
-	// mayDefer allows the stack to wait for the importers of an export that it removes.
+	// mayDefer allows postponing a stack that removes an export until the stacks that import it
+	// have been deployed.
 	mayDefer bool
-	// skipResources is set if a parent's checks covered the stack, or if CloudFormation has
-	// the stack and therefore all of its names.
+	// skipResources omits the checks of individual resources. It is set for a nested stack, which
+	// was checked with its parent, and for a stack that CloudFormation still manages, where every
+	// resource name would be reported as taken.
 	skipResources bool
 }
 
-// run marks the refused changes of p, and returns an error that concerns the whole stack.
+// run checks p. It marks individual changes as refused in the plan, and returns an error only for a
+// problem of the whole stack, such as an export in use.
 func (c planChecks) run(ctx context.Context, s *stack, p *planner.Plan) error {
 	err := exportGuard{p, s.session.selected}.checkPlanned(ctx, c.mayDefer)
 	if errors.Is(err, run.ErrDeferred) {

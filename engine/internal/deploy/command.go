@@ -24,20 +24,24 @@ func execute(ctx context.Context, env *run.Env, command string, dryRun bool, do 
 	return res, err
 }
 
-// A session is what the stacks of one account share during a command.
+// A session holds the data that the stacks of one account share during a command.
 type session struct {
 	run          *run.Run
 	peers        *ownership.Peers
-	selected     *app.AccountStacks // nil unless templates are planned
-	inRun        []refgraph.Stack   // the top-level stacks of all accounts
-	purgeHistory bool               // of destroyed stacks
+	selected     *app.AccountStacks // the account's selected stacks; nil if the command plans no templates
+	inRun        []refgraph.Stack   // the run's top-level stacks in all accounts
+	purgeHistory bool               // delete the event history of destroyed stacks
 
-	// Of all accounts; nil unless templates are planned.
+	// stacks and earlier cover all accounts of the run. They are nil if the command plans no
+	// templates.
 	stacks  *app.Stacks
 	earlier *earlierStates
 
-	cleanupOf state.ETag       // if set, the session only runs the postponed cleanup of this version of the state
-	released  []refgraph.Stack // the consumer stacks that this cleanup no longer waits for
+	// cleanupOf is set if the session only performs the deletes that a deploy postponed because
+	// other stacks used the resources. It is the ETag of the state that the deploy saved.
+	cleanupOf state.ETag
+	// released lists the consumer stacks that the postponed deletes no longer wait for.
+	released []refgraph.Stack
 }
 
 // newSession returns a session for a command that works from state alone.

@@ -10,9 +10,12 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// askToDelete asks for consent to delete the data stores that left the app, unless a plan is
-// refused for another reason too. It comes before any lock, because an answer can take long.
-// A yes covers only the stores that were named; after a no, the plans are refused as usual.
+// askToDelete asks the user whether to delete the data stores that were removed from the app. It
+// does not ask if a plan is also refused for another reason. It runs before any stack is locked,
+// because the user may take long to answer.
+//
+// A yes applies only to the data stores that were listed. After a no, the plans are refused as
+// usual.
 func askToDelete(ctx context.Context, stacks *app.Stacks, opt DeployOptions) {
 	if opt.ConfirmDeletion == nil || !opt.ProtectData {
 		return

@@ -22,20 +22,23 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A consumer is a top-level stack whose state may refer to a producer's resources. Its fields
-// include its nested stacks.
+// A consumer is a top-level stack that may use resources of the stack being deployed (the
+// producer). Its fields also cover the consumer's nested stacks.
 type consumer struct {
 	refgraph.Stack
-	references   refgraph.Graph
-	rows         []*state.Resource
-	values       []string        // strings that its resources and outputs have, may have, or return to in a rollback
-	sent         []string        // the values in its pending operations
-	states       []*state.Record // of the top-level stack: now, and as the run found it
-	hasInstances bool            // in state, or in unfinished deploys
+	references refgraph.Graph
+	rows       []*state.Resource
+	// values holds the strings in the consumer's resource properties and outputs, including those
+	// that a pending operation may have set or that a rollback would restore.
+	values       []string
+	sent         []string        // the strings that its pending operations sent to AWS
+	states       []*state.Record // the top-level stack's state, both now and before this run
+	hasInstances bool            // it has a resource, in state or from an unfinished deploy
 	unreadable   bool
 }
 
-// valuesRead returns what the consumer took from other stacks, if its state records that.
+// valuesRead returns the values that the consumer has read from other stacks. known is false if its
+// state does not record them or cannot be read.
 func (c *consumer) valuesRead() (all []state.ValueRead, known bool) {
 	for _, record := range c.states {
 		if record.ValuesRead == nil {
@@ -54,7 +57,8 @@ func (c *consumer) addValues(properties *value.Object, row *state.Resource) {
 	}
 	c.values = append(c.values, texts...)
 	for _, text := range texts {
-		if plain, err := base64.StdEncoding.DecodeString(text); err == nil && utf8.Valid(plain) { // user data
+		// A value may be hidden in Base64 text, such as EC2 user data.
+		if plain, err := base64.StdEncoding.DecodeString(text); err == nil && utf8.Valid(plain) {
 			c.values = append(c.values, string(plain))
 		}
 	}
@@ -67,7 +71,9 @@ func (c *consumer) addRecord(record *state.Record) {
 	if record.ParentStack == "" {
 		c.states = append(c.states, record)
 	}
-	if len(c.references) > 0 { // its outputs may pass on a value it read; without references they are merely outdated
+	// Outputs count because they may pass a producer's value on to further stacks. If the consumer
+	// refers to no other stack, such a value in its outputs is merely outdated.
+	if len(c.references) > 0 {
 		c.addValues(record.Outputs, nil)
 	}
 	for _, row := range record.Resources {
@@ -76,7 +82,8 @@ func (c *consumer) addRecord(record *state.Record) {
 	}
 }
 
-// addUnfinished adds the values that only a stack's unfinished deploys have stored.
+// addUnfinished adds the values from a stack's pending operations and rollback journal. Unfinished
+// deploys leave values there that the state file does not have.
 func (c *consumer) addUnfinished(ctx context.Context, objects *state.Stack) error {
 	pending, err := objects.ReadPending(ctx)
 	if err != nil {
@@ -96,8 +103,8 @@ func (c *consumer) addUnfinished(ctx context.Context, objects *state.Stack) erro
 	return err
 }
 
-// read loads the values in the consumer's state. For the stacks listed in direct, it also loads
-// those of unfinished deploys.
+// read collects the values in the consumer's state. direct lists the stacks that use the producer
+// directly. For those stacks, read also collects the values of unfinished deploys.
 func (c *consumer) read(ctx context.Context, env *run.Env, direct []refgraph.Stack, earlier *earlierStates) error {
 	seen := map[*state.Record]bool{}
 	for _, r := range c.references {
@@ -132,8 +139,9 @@ func (c *consumer) read(ctx context.Context, env *run.Env, direct []refgraph.Sta
 	return nil
 }
 
-// earlierStates has the state of each stack as the run found it. A consumer that deploys
-// beside its producer may drop a reference and then roll back.
+// earlierStates holds each stack's state from before this run changed it. The current state is not
+// enough to find a stack's consumers: a consumer that is being deployed concurrently may drop a
+// reference, and then restore it in a rollback.
 type earlierStates struct {
 	mu      sync.Mutex
 	records map[refgraph.Stack]*state.Record
@@ -153,7 +161,8 @@ func (e *earlierStates) all() map[refgraph.Stack]*state.Record {
 	return maps.Clone(e.records)
 }
 
-// findConsumers reads the stacks that refer to this one, directly or through other stacks.
+// findConsumers finds the stacks that refer to this stack, directly or through other stacks, and
+// reads their state. leaving lists the resources that the deploy is about to remove.
 func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leaving) (all []*consumer, err error) {
 	shared, self := d.job.session, d.stack.target.Node(d.stack.env)
 	direct := d.formerOwners(leaving)
@@ -196,8 +205,9 @@ func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leavin
 	return all, cmp.Or(errs...)
 }
 
-// routineRelease reports whether the deploy deletes only superseded revisions that no output
-// exposes, such as task definitions. Its cost must not depend on the size of the state bucket.
+// routineRelease reports whether the deploy deletes only superseded revisions, such as old ECS task
+// definitions, that no output exposes. Such a deploy does not scan the state bucket for consumers,
+// so that its duration does not grow with the number of stacks.
 func (d *deployer) routineRelease(leaving []*converge.Leaving) bool {
 	outputs := staterow.Strings(d.before.Record.Outputs)
 	return len(d.plan.Plan.Outputs)+len(d.before.Record.CleanupAwaits) == 0 && !slices.ContainsFunc(leaving, func(in *converge.Leaving) bool {
@@ -207,7 +217,8 @@ func (d *deployer) routineRelease(leaving []*converge.Leaving) bool {
 	})
 }
 
-// storedReferences returns the references of all other stacks in the accounts of the run.
+// storedReferences returns the cross-stack references in the state of every other stack in the
+// run's accounts.
 func (d *deployer) storedReferences(ctx context.Context) (all refgraph.Graph, _ error) {
 	s, self := d.stack, d.stack.target.Node(d.stack.env)
 	for _, env := range s.env.Root().All() {
@@ -225,8 +236,9 @@ func (d *deployer) storedReferences(ctx context.Context) (all refgraph.Graph, _ 
 	return all, nil
 }
 
-// formerOwners returns the stacks from which instances were moved here. Until they are
-// deployed, they use those instances without a reference.
+// formerOwners returns the stacks from which the resources in leaving were moved to this stack.
+// Until such a stack is deployed again, it may use a moved resource although its state records no
+// cross-stack reference.
 func (d *deployer) formerOwners(leaving []*converge.Leaving) (owners []refgraph.Stack) {
 	owner := d.stack.target.Node(d.stack.env)
 	for _, in := range leaving {

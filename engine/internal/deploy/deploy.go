@@ -35,18 +35,18 @@ type DeployOptions struct {
 	// UniqueNames adds a hash of the account and region to the generated names of new
 	// resources whose names are global, such as buckets and roles.
 	UniqueNames bool
-	// SkipFinalSnapshot deletes without the snapshot that a policy asks for.
+	// SkipFinalSnapshot deletes without the final snapshot that a Snapshot policy asks for.
 	SkipFinalSnapshot bool
-	// DeclaredOrder waits for every DependsOn, even one that only orders a network
-	// route that the resource does not need.
+	// DeclaredOrder honors every DependsOn. By default, a resource does not wait for a network
+	// route that it does not need.
 	DeclaredOrder bool
 	// NoCloudFormationExports disables imports from CloudFormation stacks.
 	NoCloudFormationExports bool
 	// GiveUpExports warns instead of failing when an export in use is removed or changed.
 	GiveUpExports bool
 	StrictGetAtt  bool // fail if an output cannot be resolved
-	// Baselines starts reading drift baselines during the deploy. The caller must then
-	// call CaptureBaselines, which waits for those reads.
+	// Baselines makes the deploy start reading the deployed resources from AWS, as the baseline for
+	// drift detection. The caller must then call CaptureBaselines, which waits for those reads.
 	Baselines bool
 	// StopAllOnRefusal deploys no stack if the plan of any stack is refused. Without it,
 	// a refusal stops only that stack, its dependents, and the stacks that moves involve.
@@ -66,11 +66,11 @@ type DeployOptions struct {
 	// Approve, if set, receives the plans of all stacks before any is locked or changed.
 	// Its error, an *ApprovalError or a *PlanChangedError, ends the run.
 	Approve func(preview *result.Run) error
-	// ConfirmDeletion, if set, is asked whether to delete the data stores that left the app
-	// and lack consent under ProtectData.
+	// ConfirmDeletion, if set, is asked whether to delete the data stores that were removed from
+	// the app and that ProtectData would otherwise refuse to delete.
 	ConfirmDeletion func(preview *result.Run, stores []plan.Location) bool
 
-	LockWait         time.Duration // in addition to the default retries
+	LockWait         time.Duration // how long to wait for a lock, beyond the default retries
 	ResourceTimeout  time.Duration
 	TypeTimeouts     map[string]time.Duration // overrides ResourceTimeout, by exact resource type
 	Concurrency      int                      // resources at a time; 0 applies only per-service limits
@@ -94,7 +94,8 @@ func (o DeployOptions) runOptions() run.Options {
 func Deploy(ctx context.Context, env *run.Env, opt DeployOptions, backlog *drifts.Backlog) (*result.Run, error) {
 	return execute(ctx, env, "deploy", opt.DryRun, func(ctx context.Context, res *result.Run) error {
 		stacks, err := preflight(ctx, env, opt)
-		if run.Is[*move.Error](err) { // suggest the right entries
+		// The mapping file was rejected. Plan the stacks anyway, to suggest the correct entries.
+		if run.Is[*move.Error](err) {
 			planned := &result.Run{}
 			previewAll(ctx, stacks, opt, forRefusals, planned)
 			res.PossibleMoves = planned.PossibleMoves
@@ -111,7 +112,9 @@ func Deploy(ctx context.Context, env *run.Env, opt DeployOptions, backlog *drift
 			env.Config.Window.Seal()
 			return nil
 		}
-		opt.StopAllOnRefusal = opt.StopAllOnRefusal || opt.RefuseExchanges // an old data store and its empty successor may be in different stacks
+		// RefuseExchanges refuses to swap a data store for a new, empty one. The two may be in
+		// different stacks, so a refusal has to stop all stacks.
+		opt.StopAllOnRefusal = opt.StopAllOnRefusal || opt.RefuseExchanges
 		askToDelete(ctx, stacks, opt)
 		gate := newGate(stacks, opt)
 		approved, err := approve(ctx, stacks, opt, gate, res)
@@ -180,7 +183,8 @@ func preflight(ctx context.Context, env *run.Env, opt DeployOptions) (*app.Stack
 	return stacks, opt.Moves.load(ctx, stacks)
 }
 
-// prepareTemplates gives the templates the form in which they are deployed.
+// prepareTemplates expands macros, applies the replacement options, and points asset references at
+// the storage that the deploy uses.
 func prepareTemplates(ctx context.Context, stacks *app.Stacks, opt DeployOptions) error {
 	if err := stacks.ExpandMacros(ctx, opt.NoMacros); err != nil {
 		return err
@@ -196,13 +200,17 @@ type job struct {
 	session    *session
 	gate       *gate
 	approved   *proposal // nil if no approval is required
-	planDigest string    // of the approved plans
+	planDigest string    // the digest of the approved plans
 	revision   Revision
 	triggers   *alarm.Monitor
 	publisher  *asset.Publisher
 	backlog    *drifts.Backlog
-	deferred   bool      // the stack has already waited once for its importers
-	held       *deployer // the finished deploy, if its cleanup waits for consumers
+	// deferred is set once the stack has been postponed so that the stacks which import its exports
+	// are deployed first. A stack is postponed only once.
+	deferred bool
+	// held is the finished deploy, if it postponed deletes because other stacks still use the
+	// resources.
+	held *deployer
 }
 
 func deployAll(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*job, limit int, res *result.Run) {
@@ -216,8 +224,8 @@ func deployAll(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*jo
 			}
 			defer d.rollBackEarlierRuns(ctx)
 			return d.deploy(ctx, func() {
-				// Let the next stack start now: an unchanged stack spends half of its time
-				// unlocking.
+				// Let the next stack start before this one is unlocked, because unlocking takes
+				// half of the time of a deploy without changes.
 				if !d.plan.Plan.Changed() && limit > 1 && !j.session.selected.HasDependents(t) {
 					yield()
 				}

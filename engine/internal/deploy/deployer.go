@@ -22,8 +22,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A deployer takes one stack through the phases of a deploy: lock, settle, plan,
-// check, apply, and then commit or roll back.
+// A deployer takes one stack through the phases of a deploy: lock, determine the outcome of earlier
+// runs' pending operations, plan, check, apply, and then commit or roll back.
 type deployer struct {
 	job       *job
 	stack     *stack
@@ -37,12 +37,12 @@ type deployer struct {
 	// Results of the phases before apply.
 	before      checkpoint.Reading
 	deployment  *deployment
-	unmonitored *state.Segment // see findUnmonitored
+	unmonitored *state.Segment // an earlier run whose changes still need alarm monitoring, or nil
 	plan        *planner.Plan
 	goal        *converge.Template
-	assets      *app.Publication // of the top-level stack; nil if nothing is published
+	assets      *app.Publication // the top-level stack's assets; nil if nothing is published
 
-	hold hold // zero unless the cleanup waits for consumers
+	hold hold // set if deletes are postponed because other stacks use the resources
 }
 
 func newDeployer(j *job, t *app.Target, parent *deployer) *deployer {
@@ -103,17 +103,20 @@ func (d *deployer) prefetchZones(ctx context.Context) (wait func()) {
 	var wg routine.Group
 	wg.Go(func() {
 		if strings.Contains(value.JSON(t.Template.Body), `"Fn::GetAZs":""`) {
-			// After an error, the planner retries and reports it.
+			// The error is ignored, because the planner repeats a failed read and reports it.
 			_, _ = d.stack.env.Resolver(t.Region).AvailabilityZones(ctx, t.Region)
 		}
 	})
 	return wg.Wait
 }
 
-// prepare runs the phases between settling and the first change of a resource.
+// prepare plans the locked stack, checks the plan, and stores the deployment record and the
+// parameters. It changes no resource.
 func (d *deployer) prepare(ctx context.Context) (_ *stagedParameters, err error) {
 	s := d.stack
-	s.env.Resolver(s.target.Region).ForgetParameters() // stacks deployed earlier may have written them
+	// Drop the cached SSM parameters, because stacks deployed earlier in the run may have changed
+	// them.
+	s.env.Resolver(s.target.Region).ForgetParameters()
 	d.storedParameters = sync.OnceValues(func() (state.Parameters, error) { return s.checkpoint.Objects.ReadParameters(ctx) })
 	if d.unmonitored, err = d.findUnmonitored(ctx); err != nil {
 		return nil, err
@@ -152,7 +155,8 @@ func (d *deployer) publishes() bool {
 	return (d.plan.Plan.Changed() || d.initial()) && !d.stack.session.run.Options.SkipAssets
 }
 
-// prefetch starts the reads that prepare needs after the checks. prepare reports their errors.
+// prefetch starts reading the stored parameters and checking the asset storage, which prepare needs
+// later. Errors are left for prepare to report.
 func (d *deployer) prefetch(ctx context.Context, wg *routine.Group) {
 	if d.parent != nil || d.job.cleanupOnly() {
 		return
@@ -160,7 +164,9 @@ func (d *deployer) prefetch(ctx context.Context, wg *routine.Group) {
 	if d.before.Presence.Parameters {
 		wg.Go(func() { _, _ = d.storedParameters() })
 	}
-	if d.publishes() { // a successful check of the asset storage is cached
+	// NewPublication checks the asset storage and caches a success, so the later call in prepare
+	// does not wait.
+	if d.publishes() {
 		wg.Go(func() { _, _ = app.NewPublication(ctx, d.job.publisher, d.stack.target, d.plan.Plan) })
 	}
 }
@@ -168,9 +174,10 @@ func (d *deployer) prefetch(ctx context.Context, wg *routine.Group) {
 // initial reports whether the stack had no state before this deploy.
 func (d *deployer) initial() bool { return d.before.Record == nil }
 
-// planUnderLock plans from the state that was read while the lock was being taken.
-// That read is provisional. If there is work to do, or another run held the lock in
-// the meantime, it is confirmed, and an outdated plan is computed again.
+// planUnderLock plans the stack. The state was read while the lock was still being acquired, so it
+// may be outdated. If there is work to do, or another run held the lock in the meantime,
+// planUnderLock verifies that the state is current. If it is not, the stack is read and planned
+// again.
 func (d *deployer) planUnderLock(ctx context.Context) (err error) {
 	s, above := d.stack, cmp.Or(d.parent, &deployer{})
 	for provisional := true; ; provisional = false {
@@ -195,14 +202,16 @@ func (d *deployer) planUnderLock(ctx context.Context) (err error) {
 	}
 }
 
-// resumes reports whether earlier runs may have left work that is in no plan.
+// resumes reports whether earlier runs may have left work that the plan does not list, such as a
+// create whose response was never received.
 func (d *deployer) resumes() bool {
 	return d.stack.settler.Unconfirmed.Possible(d.before) || d.stack.loop.HasUnfinishedWork() || d.unmonitored != nil
 }
 
-// confirm concurrently checks the plan's premises: the state is current, the stack's
-// name is registered to it, and new export names are free. It looks up declared names, and
-// starts the checks of generated ones without waiting for them.
+// confirm concurrently checks the plan's assumptions: the state is current, the stack registry
+// assigns the stack to this state prefix, and new export names are free. It also looks up whether
+// explicit resource names are taken, and starts the same check for generated names in the
+// background.
 func (d *deployer) confirm(ctx context.Context, provisional bool) error {
 	cp, prover := d.stack.checkpoint, d.stack.prover
 	cp.Registry.Reset()
@@ -228,7 +237,8 @@ func (d *deployer) confirm(ctx context.Context, provisional bool) error {
 	}
 	wg.Go(func() { exportErr = checkNewExports(ctx, d.plan) })
 	wg.Wait()
-	if stateErr != nil { // the other results belong to an outdated plan
+	// The plan may be based on outdated state, so the results of the other checks do not count.
+	if stateErr != nil {
 		prover.Intents.Wait()
 		return stateErr
 	}
@@ -240,8 +250,8 @@ func (d *deployer) confirm(ctx context.Context, provisional bool) error {
 func (d *deployer) checkPlan(ctx context.Context) error {
 	s, p := d.stack, d.plan.Plan
 	s.report.Edit(func(res *result.Stack) { res.Plan = p })
-	// Compare the ETag from before this run resolved pending operations, so that its own save does
-	// not look like another run's change.
+	// Resolving pending operations may have saved the state. Use the ETag from before that save, so
+	// that it is not mistaken for a change by another run since the approval.
 	etag := cmp.Or(s.settler.ETagBefore(), &d.before.ETag)
 	if err := d.job.approved.check(d.plan, *etag); err != nil {
 		return err

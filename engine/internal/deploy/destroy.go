@@ -24,10 +24,12 @@ type DestroyOptions struct {
 	// Consent, if set, is asked for each stack with the resources to delete.
 	Consent func(stack string, p *plan.Plan) bool
 
-	DryRun           bool // only plan
-	RemoveProtection bool // of stacks and of resources
+	DryRun bool // only plan
+	// RemoveProtection overrides the termination protection of stacks and the deletion protection
+	// of resources.
+	RemoveProtection bool
 	PurgeEvents      bool // delete the event history of destroyed stacks
-	// SkipFinalSnapshot deletes without the snapshot that a policy asks for.
+	// SkipFinalSnapshot deletes without the final snapshot that a Snapshot policy asks for.
 	SkipFinalSnapshot bool
 
 	ResourceTimeout  time.Duration
@@ -148,8 +150,8 @@ func destroyAll(ctx context.Context, stacks *app.Stacks, opt DestroyOptions, res
 		sessions[a] = newSession(run.New(a.Env, a.Store, res.RunID, options))
 		sessions[a].purgeHistory, sessions[a].inRun = opt.PurgeEvents, stacks.Nodes()
 	}
-	// Waiting stacks start as soon as a stack's state is deleted. The writes after
-	// that point happen one stack at a time.
+	// The next stacks may start as soon as a stack's state file is deleted. finalWrites lets only
+	// one stack at a time make the writes that remain after that, such as releasing its lock.
 	var finalWrites iosync.Mutex
 	stacks.Run(app.DestroyOrder, opt.StackConcurrency, res, func(t *app.Target, yield func()) *result.Stack {
 		unlock := func() {}
@@ -157,7 +159,8 @@ func destroyAll(ctx context.Context, stacks *app.Stacks, opt DestroyOptions, res
 		account := stacks.AccountOf(t)
 		s := newStack(sessions[account], t, nil)
 		s.checkpoint.SetCause(checkpoint.Destroy)
-		// The template helps to find the resources of unconfirmed creates.
+		// A destroy needs a planner only to evaluate the template, which helps to find the resource
+		// of a create whose response was never received.
 		s.prover.SetPlanner(planner.New(s.repairer, nil, planner.Options{}))
 		d := &destroyer{stack: s, stateDeleted: func() {
 			yield()

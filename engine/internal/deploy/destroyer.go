@@ -25,11 +25,11 @@ import (
 // A destroyer takes one top-level or nested stack through a destroy.
 type destroyer struct {
 	stack        *stack
-	stateDeleted func()        // may be nil
-	consented    *state.Record // the state that the user saw; nil if nobody was asked
+	stateDeleted func()        // called once the state file is deleted; may be nil
+	consented    *state.Record // the state shown at the confirmation prompt; nil without a prompt
 }
 
-// destroy deletes the stack's resources and state, from lock to release.
+// destroy locks the stack, deletes its resources and state, and releases the lock.
 func (d *destroyer) destroy(ctx context.Context) error {
 	s, cp := d.stack, d.stack.checkpoint
 	reads, cancel := s.env.Config.Window.Interruptible(ctx)
@@ -65,8 +65,9 @@ func (d *destroyer) destroy(ctx context.Context) error {
 	return d.apply(ctx, r, p)
 }
 
-// confirm returns the state as of the lock and checks that it may be destroyed. The
-// checks' requests run concurrently with the confirmation of the provisional read.
+// confirm returns the stack's current state and checks that the stack may be destroyed. r was read
+// while the lock was still being acquired, so confirm verifies it, concurrently with the other
+// checks, and reads the state again if it has changed.
 func (d *destroyer) confirm(ctx context.Context, r checkpoint.Reading) (checkpoint.Reading, error) {
 	s, cp := d.stack, d.stack.checkpoint
 	cp.Registry.Reset()
@@ -91,10 +92,12 @@ func (d *destroyer) confirm(ctx context.Context, r checkpoint.Reading) (checkpoi
 		return r, err
 	}
 	s.settler.ReportUnresolved()
-	s.report.Edit(func(res *result.Stack) { res.Unawaited = nil }) // resources that are still starting are about to be deleted
+	// Do not report resources that are still starting, because they are about to be deleted.
+	s.report.Edit(func(res *result.Stack) { res.Unawaited = nil })
 
-	// A first deploy killed before its first save leaves pending operations or similar objects
-	// without a state file, and so does a destroy killed before its last removal.
+	// A stack without a state file may still have other objects to clean up, such as pending
+	// operations. They are left by a first deploy that was killed before it saved state, or by a
+	// destroy that was killed near its end.
 	if r.Record == nil && !app.HasRemnants(r.Presence) {
 		return r, nil
 	}
@@ -112,7 +115,9 @@ func (d *destroyer) apply(ctx context.Context, r checkpoint.Reading, p *plan.Pla
 	s, cp := d.stack, d.stack.checkpoint
 	s.checkpoint.StartHistory(ctx, "destroy", time.Now(), r)
 	cp.State.Open(ctx, r.ETag, r.Record)
-	if r.Presence.Journal { // the journal may be the only trace of a failed create
+	// Process the rollback journal first. It may be the only record of a resource that a failed
+	// create left behind.
+	if r.Presence.Journal {
 		s.loop.SettleJournal(ctx)
 	}
 	cp.PurgeLockVersions(ctx)
@@ -129,12 +134,12 @@ func (d *destroyer) apply(ctx context.Context, r checkpoint.Reading, p *plan.Pla
 	return err
 }
 
-// cleanUpAbsent handles a stack without state. An earlier destroy may have left its
-// entries in the exports index, and its history.
+// cleanUpAbsent handles the destroy of a stack that has no state. It removes what an earlier
+// destroy may have left: entries in the exports index and, if requested, the event history.
 func (d *destroyer) cleanUpAbsent(ctx context.Context, present state.Presence) error {
 	cp := d.stack.checkpoint
 	if err := cp.Registry.Look(ctx); run.Is[*state.RegisteredError](err) {
-		return err // its state is under another prefix
+		return err // the stack does have state, under another state prefix
 	}
 	cp.Report.Notice("no state found for the stack")
 	cp.UpdateExports(ctx, nil)
@@ -146,7 +151,8 @@ func (d *destroyer) cleanUpAbsent(ctx context.Context, present state.Presence) e
 
 func (d *destroyer) mayHaveImporters(record *state.Record) bool {
 	nested := d.stack.parent != nil
-	if record == nil || nested && d.stack.session.selected == nil { // the top-level check covers it
+	// In a destroy, the check of the top-level stack's importers also covers its nested stacks.
+	if record == nil || nested && d.stack.session.selected == nil {
 		return false
 	}
 	return staterow.HasNested(record) || record.Outputs.Len() > 0 && (!nested || len(record.Exports()) > 0)
@@ -165,7 +171,8 @@ func (d *destroyer) checkImporters(ctx context.Context, ignored []refgraph.Stack
 		return &InUseError{self.Name, importers}
 	}
 	for _, text := range destroyWarnings(self, references, s.session.inRun) {
-		if !slices.Contains(s.report.Snapshot().Warnings, text) { // it may have been shown before the confirmation prompt
+		// The same warning may have been shown already, before the confirmation prompt.
+		if !slices.Contains(s.report.Snapshot().Warnings, text) {
 			s.report.Warn("%s", text)
 		}
 	}
@@ -186,7 +193,7 @@ func (d *destroyer) checkProtection(record *state.Record) error {
 	return nil
 }
 
-// checkConsent fails if the state has a resource that the user did not see.
+// checkConsent fails if the state has a resource that the confirmation prompt did not show.
 func (d *destroyer) checkConsent(record *state.Record) error {
 	if d.consented == nil {
 		return nil
@@ -203,8 +210,9 @@ func (d *destroyer) checkConsent(record *state.Record) error {
 	return nil
 }
 
-// reportRefusal turns a refusal into a partial outcome: nothing failed, but the user
-// has to act first. It returns other errors unchanged.
+// reportRefusal turns an error that blocks the destroy, such as termination protection, into the
+// outcome Partial: nothing failed, but the user has to act first. It returns other errors
+// unchanged.
 func (d *destroyer) reportRefusal(err error) error {
 	s := d.stack
 	switch {

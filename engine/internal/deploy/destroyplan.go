@@ -41,8 +41,8 @@ func (d *destroyer) preview(ctx context.Context) error {
 	return nil
 }
 
-// obtainConsent reports whether to proceed. It runs before the lock is taken, and
-// refuses a protected stack without asking. consent may be nil.
+// obtainConsent asks the user to confirm the destroy, unless consent is nil, and reports whether to
+// proceed. It runs before the lock is taken, and refuses a protected stack without asking.
 func (d *destroyer) obtainConsent(ctx context.Context, consent func(string, *plan.Plan) bool) (bool, error) {
 	s := d.stack
 	if consent == nil && d.checkProtection(nil) == nil {
@@ -57,7 +57,8 @@ func (d *destroyer) obtainConsent(ctx context.Context, consent func(string, *pla
 	}
 	record = s.orEmpty(record) // a killed first deploy may still have created resources
 
-	// Other errors can wait: the check is repeated under the lock.
+	// Fail before prompting if an export is in use. Other errors are ignored here, because
+	// checkImporters runs again under the lock.
 	if err := d.checkImporters(ctx, nil); run.Is[*InUseError](err) && record.Outputs.Len() > 0 {
 		return false, err
 	}

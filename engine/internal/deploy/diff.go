@@ -45,7 +45,9 @@ func diff(ctx context.Context, env *run.Env, res *result.Run, opt DeployOptions)
 	if err != nil {
 		return err
 	}
-	if err := stacks.CheckAssets(); err != nil { // the deploy may skip assets
+	// A problem with assets is only a warning in a diff, because the deploy may be run with
+	// SkipAssets.
+	if err := stacks.CheckAssets(); err != nil {
 		env.Observe(run.Event{Kind: run.Warning, Text: err.Error()})
 	}
 	if err := prepareTemplates(ctx, stacks, opt); err != nil {
@@ -54,7 +56,8 @@ func diff(ctx context.Context, env *run.Env, res *result.Run, opt DeployOptions)
 	if err := stacks.CheckTypes(ctx, opt.Router); err != nil {
 		return err
 	}
-	// The plans of a rejected mapping show which entries are needed.
+	// Plan the stacks even if the mapping file is rejected, because the plans show which entries it
+	// needs.
 	if err = opt.Moves.load(ctx, stacks); err == nil || run.Is[*move.Error](err) {
 		previewAll(ctx, stacks, opt, forDiff, res)
 	}

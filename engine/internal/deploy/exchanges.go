@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// checkData runs the data checks that need the plans of other stacks on the selected proposals, and
-// returns those that it refuses. pending is set if the run's moves are not written yet.
+// checkData runs the data-loss checks that span stacks, such as for a table that one stack removes
+// and another creates empty. It checks the proposals for which selected is true, and returns the
+// refused ones. pending means that the moves in the mapping file have not been saved to state yet.
 func checkData(ctx context.Context, stacks *app.Stacks, proposals map[string]*proposal, pending bool, selected func(*proposal) bool) (refused []*proposal) {
 	for _, a := range advisers(stacks, proposals, pending) {
 		var pairing *planner.Pairing
@@ -55,8 +56,9 @@ func (p *proposal) creates(match func(typ string) bool) bool {
 	})
 }
 
-// guardsCreates reports whether the plan may be refused for creating an empty data store in place
-// of one in a stack outside the assembly. Otherwise, the warning about that stack covers this case.
+// guardsCreates reports whether the plan creates a data store and RefuseExchanges is set. Such a
+// plan is refused if the new, empty store takes the place of a store in a stack outside the
+// assembly. Without RefuseExchanges, [advise] only warns about that stack.
 func (p *proposal) guardsCreates() bool {
 	return p.stack.target.Replacements.RefuseExchanges && p.createsStore()
 }
@@ -78,7 +80,8 @@ func (a *adviser) pair(ctx context.Context) *planner.Pairing {
 	return pairing
 }
 
-// warnOfSharedConsent warns if a logical ID in force-stateful-recreation gives up data in several stacks.
+// warnOfSharedConsent warns if a logical ID in force-stateful-recreation matches data stores in
+// several stacks, because the user may have meant to allow data loss in only one of them.
 func (p *proposal) warnOfSharedConsent(proposals map[string]*proposal) {
 	for _, id := range p.stack.target.Replacements.LoseData {
 		var names []string
@@ -94,7 +97,8 @@ func (p *proposal) warnOfSharedConsent(proposals map[string]*proposal) {
 	}
 }
 
-// awaitsOthers reports whether the plans of other stacks can still fail a stack's preview.
+// awaitsOthers reports whether a stack's result must wait until all stacks are planned, because the
+// data-loss checks that span stacks could still fail it.
 func (v *preview) awaitsOthers(t *app.Target) bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -102,8 +106,9 @@ func (v *preview) awaitsOthers(t *app.Target) bool {
 	return v.failOnRefusal && t.Replacements.RefuseExchanges && p != nil && (p.removesStore() || p.createsStore())
 }
 
-// checkData runs the data-loss checks that span stacks once all previews are done. If refusals fail
-// a preview, it updates the outcomes in res.
+// checkData runs the data-loss checks that span stacks, after all stacks are planned. With
+// failOnRefusal, a refusal changes the outcome in res. It then reports the results of the stacks
+// that waited for these checks.
 func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run.Locked, res *result.Run) {
 	for _, p := range checkData(ctx, stacks, v.proposals, true, everyProposal) {
 		if v.failOnRefusal {
@@ -121,7 +126,8 @@ func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run
 	}
 }
 
-// checkData checks a plan under its lock against the latest plans of the other stacks.
+// checkData runs the data-loss checks that span stacks on the plan of a locked stack, using the
+// latest plans of the other stacks.
 func (g *gate) checkData(ctx context.Context, p *proposal) error {
 	g.turn <- struct{}{}
 	defer func() { <-g.turn }()
@@ -129,7 +135,8 @@ func (g *gate) checkData(ctx context.Context, p *proposal) error {
 	proposals := maps.Clone(g.proposals)
 	g.mu.Unlock()
 	if checkData(ctx, g.stacks, proposals, false, func(other *proposal) bool { return other == p }) == nil {
-		return ctx.Err() // a cancelled detection finds nothing
+		// checkData also returns nil if it was cancelled, which must not count as a pass.
+		return ctx.Err()
 	}
 	return p.planned.FailIfRefused()
 }

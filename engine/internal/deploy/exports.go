@@ -23,10 +23,10 @@ import (
 type ExportInUseError struct {
 	Stack, Region string
 	Gone, Changed []string
-	Consumers     []state.Consumer // each with the affected exports that it imports
+	Consumers     []state.Consumer // the importing stacks, each with the affected exports it imports
 	Late          bool             // detected after resources were changed, but before any was deleted
 
-	renamed []string // importing stacks that a rename left empty
+	renamed []string // importing stacks whose resources have all moved to other stacks
 }
 
 func (e *ExportInUseError) Error() string {
@@ -170,7 +170,9 @@ func (g exportGuard) atRisk() (gone, changed []string) {
 		case !o.HasOld || !slices.Contains(exports, o.Name):
 		case o.Action == plan.Delete:
 			gone = append(gone, o.Name)
-		case o.OldRedacted: // only the stored form changes
+		// Older state may hold a secret in plaintext. Storing it in another form does not count as
+		// a change of the export.
+		case o.OldRedacted:
 		case !o.Unresolved, slices.ContainsFunc(g.plan.ExportSources(o.Name), func(id string) bool {
 			c := g.plan.Plan.Change(id)
 			return c != nil && c.Action == plan.Replace
@@ -181,8 +183,9 @@ func (g exportGuard) atRisk() (gone, changed []string) {
 	return gone, changed
 }
 
-// checkResolved checks the values that the plan could not know. It runs after all
-// creates and updates and before any delete, so a rollback loses nothing.
+// checkResolved repeats the check for exports in use with the values that were unknown during
+// planning. It runs after all creates and updates and before any delete, so a rollback loses
+// nothing.
 func (g exportGuard) checkResolved(ctx context.Context) error {
 	old := g.plan.Stack().Inventory.Header()
 	exports := old.Exports()
@@ -190,7 +193,9 @@ func (g exportGuard) checkResolved(ctx context.Context) error {
 		return nil
 	}
 	var gone, changed []string
-	if old.ExportNames != nil { // legacy state does not distinguish outputs from exports
+	// Older state has no list of export names, so every output counts as an export and removed
+	// exports cannot be identified.
+	if old.ExportNames != nil {
 		gone = slices.Clone(exports)
 	}
 	for _, o := range g.plan.Scope.Outputs() {
@@ -217,8 +222,9 @@ func (g exportGuard) checkResolved(ctx context.Context) error {
 	return g.refuse(inUse)
 }
 
-// findImporters returns nil if no stack imports the given exports. It first marks the
-// lock, so that a stack that starts importing later notices: see importWatch.
+// findImporters returns an ExportInUseError that lists the stacks which import the given exports,
+// or nil if there are none. It first notes in the stack's lock that exports are changing, so that a
+// stack which starts to import them concurrently can detect the conflict. See [importWatch].
 func (g exportGuard) findImporters(ctx context.Context, gone, changed []string) (*ExportInUseError, error) {
 	if len(gone)+len(changed) == 0 {
 		return nil, nil
@@ -245,8 +251,9 @@ func (g exportGuard) findImporters(ctx context.Context, gone, changed []string) 
 	return e, nil
 }
 
-// fromRenamedStack reports whether the consumer is an empty top-level stack of this region
-// that left the app, and whose resources moved to a stack of the app.
+// fromRenamedStack reports whether the consumer in r was left over when a stack was renamed: it is
+// an empty top-level stack in this region, the app no longer has it, and its resources were moved
+// to a stack of the app.
 func (g exportGuard) fromRenamedStack(r refgraph.Reference) bool {
 	s := r.State
 	return r.Consumer.Region == g.plan.Stack().Target.Region && len(s.Resources) == 0 && s.ParentStack == "" && !g.selected.InApp(r.Consumer.Name) &&
@@ -276,8 +283,8 @@ func (g exportGuard) refuse(inUse *ExportInUseError) error {
 	return nil
 }
 
-// importer returns the other selected stack that is or contains c, or nil, and whether
-// it depends on this stack.
+// importer returns the selected top-level stack that is or contains c, and whether it depends on
+// this stack. It returns nil if c is not selected or belongs to this stack.
 func (g exportGuard) importer(c state.Consumer) (_ *app.Target, dependent bool) {
 	own := g.plan.Stack().Top().Target
 	if t := enclosing(g.selected.Targets, c); t != nil && t.Key() != own.Key() {
@@ -302,8 +309,9 @@ func (g exportGuard) deployedLater(c state.Consumer) bool {
 	return dependent
 }
 
-// dropsImportFirst reports whether this run can deploy c first, and c may then no
-// longer import the exports.
+// dropsImportFirst reports whether deploying the importing stack c first may free the exports. That
+// requires that c is selected, does not depend on this stack, and has no unconditional import of
+// the exports in its new template.
 func (g exportGuard) dropsImportFirst(c state.Consumer) bool {
 	t, dependent := g.importer(c)
 	if t == nil || dependent {

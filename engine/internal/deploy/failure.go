@@ -10,7 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// abandon ends a deploy that changed no resource. A first deploy leaves no state.
+// abandon ends a failed deploy that changed no resource. If it was the stack's first deploy, no
+// state is left behind.
 func (d *deployer) abandon(cause error) error {
 	if d.initial() {
 		d.stack.checkpoint.AbandonFirstDeploy()
@@ -61,8 +62,9 @@ func (d *deployer) fail(ctx context.Context, cause error) error {
 	return cause
 }
 
-// suspend ends a deploy that was interrupted or lost its lock. Little time is left, so
-// the other objects are written concurrently with flushState.
+// suspend ends a deploy that was interrupted or lost its lock, without a rollback. The process may
+// be killed soon, so the rollback journal, create-token ledger and pending operations are written
+// while flushState saves the state.
 func (d *deployer) suspend(cause error, flushState func()) error {
 	cp := d.stack.checkpoint
 	d.goal.RecordDeferred()

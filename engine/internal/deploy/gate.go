@@ -15,19 +15,20 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A gate extends the refusal of one stack's plan to the run, before the first change: to
-// all moves and their stacks, and with StopAllOnRefusal to every stack.
+// A gate stops other stacks, before the run's first change, when the plan of one stack is refused.
+// It stops all moves and the stacks that they involve or, with StopAllOnRefusal, every stack.
 //
-// A run with moves or approval plans all stacks in advance. In any other, the first stack
-// that has work previews the rest, so a run without changes sends no extra request.
+// That requires the plans of all stacks. A run with moves or approval computes them in advance. In
+// any other run, the first stack that has work to do plans the others, so a run without changes
+// sends no extra request.
 type gate struct {
 	stacks *app.Stacks
 	opt    DeployOptions
-	turn   chan struct{} // held during the preview
+	turn   chan struct{} // a mutex, held while the plans of all stacks are computed or compared
 
 	mu        sync.Mutex
-	proposals map[string]*proposal          // the latest of each stack, by target key
-	stopped   map[*app.Target]*result.Stack // nil until all stacks are planned
+	proposals map[string]*proposal          // each stack's latest plan, by target key
+	stopped   map[*app.Target]*result.Stack // results of the stacks not to deploy; nil until all are planned
 }
 
 var errStopped = errors.New("the plan of another stack was refused")
@@ -36,22 +37,25 @@ func newGate(stacks *app.Stacks, opt DeployOptions) *gate {
 	return &gate{stacks: stacks, opt: opt, turn: make(chan struct{}, 1), proposals: map[string]*proposal{}}
 }
 
-// refused reports whether the plan is known to fail. Other errors of a preview may go
-// away once the stack's prerequisites are deployed.
+// refused reports whether a deploy of the plan is known to fail. Other errors in p.err do not
+// count, because they may go away once the stacks that this stack depends on are deployed.
 func (p *proposal) refused() bool {
 	return run.Is[*ExportInUseError](p.err) || slices.ContainsFunc(p.planned.Tree(), func(p *planner.Plan) bool {
 		return slices.ContainsFunc(p.Plan.AllChanges(), func(c *plan.Change) bool { return c.Refused != "" })
 	})
 }
 
-// failure turns a refused preview into the result of a deploy.
+// failure returns the result of a failed deploy for a stack whose plan was refused in advance.
 func (p *proposal) failure() *result.Stack {
 	res := p.stack.outcome(cmp.Or(p.planned.FailIfRefused(), p.err))
-	res.Plan.Moves, res.Changed, res.Warnings = nil, false, nil // the warnings predict this failure
+	// Nothing was moved or changed. The warnings are dropped because they predict the failure that
+	// is now reported.
+	res.Plan.Moves, res.Changed, res.Warnings = nil, false, nil
 	return res
 }
 
-// decide determines from the previews which stacks stop.
+// decide determines from the plans of all stacks which stacks must not be deployed, and stores
+// their results in g.stopped.
 func (g *gate) decide(previews map[string]*proposal) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -77,15 +81,17 @@ func (g *gate) decide(previews map[string]*proposal) {
 	}
 }
 
-// result returns the result of a stack that must not be deployed, or nil.
+// result returns the result to report for t if the gate has stopped it, or nil if t may be
+// deployed.
 func (g *gate) result(t *app.Target) *result.Stack {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.stopped[t]
 }
 
-// admit receives a top-level stack's plan under its lock, and the error of its checks.
-// It returns that error, or errStopped.
+// admit decides whether a locked top-level stack may apply its plan. err is the result of the
+// stack's own checks, and is returned if it is not nil. admit returns errStopped if another stack's
+// refused plan stops this stack.
 func (g *gate) admit(ctx context.Context, d *deployer, err error) error {
 	t := d.stack.target
 	p := &proposal{plan: d.plan.Plan, planned: d.plan, stack: d.stack, err: err, checked: err == nil}
@@ -122,14 +128,17 @@ func (g *gate) previewOnce(ctx context.Context) {
 	g.decide(v.proposals)
 }
 
-// complete adds the refusals of stacks whose turn never came, and the advice on moves.
+// complete finishes res after all deploys have ended. It fills in the results of the stopped stacks
+// that never started, and adds the suggested moves.
 func (g *gate) complete(ctx context.Context, movesPending bool, res *result.Run) {
 	for i, t := range g.stacks.Targets() {
 		if s := g.stopped[t]; s != nil && res.Stacks[i].NotStarted {
 			res.Stacks[i] = s
 		}
 	}
-	if !g.opt.StopAllOnRefusal { // a stack may have started before the others were planned
+	// Repeat the data-loss checks that span stacks, because a stack may have started before the
+	// other stacks were planned.
+	if !g.opt.StopAllOnRefusal {
 		checkData(ctx, g.stacks, g.proposals, movesPending, func(p *proposal) bool { return p.started })
 	}
 	advise(ctx, g.stacks, g.proposals, movesPending, res)

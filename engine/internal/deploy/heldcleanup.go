@@ -20,9 +20,9 @@ import (
 
 var errDeployedAgain = errors.New("another run has changed the stack")
 
-// finishHolds runs the cleanups that were postponed because other stacks (consumers) used the old
-// resources. It runs after all stacks are deployed, and cleans up consumers first. A stack that
-// still awaits a consumer ends as partial.
+// finishHolds performs the deletes that were postponed because other stacks (consumers) used the
+// old resources. It runs after all stacks are deployed, and handles consumers before the stacks
+// that they use. A stack that must still wait for a consumer gets the outcome Partial.
 func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*job, res *result.Run) {
 	targets, nodes, results := stacks.Targets(), stacks.Nodes(), res.Stacks
 	released := slices.Clone(nodes)
@@ -34,28 +34,34 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 		}
 		if j := jobs[targets[i]]; j.held != nil {
 			d := j.held
-			j.held = nil // ends the recursion if stacks wait for each other
+			// Clearing held ends the recursion if two stacks wait for each other.
+			j.held = nil
 			awaited := slices.DeleteFunc(slices.Clone(d.hold.awaited), func(c refgraph.Stack) bool {
 				return complete(c) && !d.readTooEarly(ctx, targets[slices.Index(nodes, c)], c)
 			})
 			if d.hold.awaited != nil {
 				results[i] = d.stack.finish(d.finishHold(ctx, awaited, released), stackRefs(stacks))
 			}
-			if d.hold.consumers != nil { // its old resources may use those of its producers
+			// This stack still has old resources, which may use the old resources of other stacks.
+			// It must therefore still count as a consumer.
+			if d.hold.consumers != nil {
 				released = where(released, func(other refgraph.Stack) bool { return other != node })
 			}
 		}
 		return results[i].Outcome == result.Success || results[i].Outcome == result.NoChange
 	}
-	res.Stacks = nil // added again below, which is safe because an outcome can only become worse
+	// The loop adds every result again. The run's overall outcome stays correct, because a stack's
+	// outcome can only have become worse.
+	res.Stacks = nil
 	for i, node := range nodes {
 		complete(node)
 		res.Add(results[i])
 	}
 }
 
-// readTooEarly reports whether a consumer may have read the old outputs in this run: it
-// still refers to the stack, but the assembly does not order the two.
+// readTooEarly reports whether a consumer stack may have read this stack's outputs before this run
+// changed them. That can happen if the consumer refers to this stack, but the assembly declares no
+// dependency that deploys the consumer later.
 func (d *deployer) readTooEarly(ctx context.Context, t *app.Target, consumer refgraph.Stack) bool {
 	s, account := d.stack, d.job.session.stacks.AccountOf(t)
 	if len(d.plan.Plan.Outputs) == 0 || slices.Contains(account.Prerequisites(t), s.target.Key()) {
@@ -65,8 +71,8 @@ func (d *deployer) readTooEarly(ctx context.Context, t *app.Target, consumer ref
 	return err != nil || len(references.Into(s.target.Node(s.env))) > 0
 }
 
-// finishHold runs a stack's postponed cleanup, or reports why it did not. It returns only a
-// cancellation, because the stack is deployed either way.
+// finishHold performs a stack's postponed deletes, or reports why they were skipped. It returns an
+// error only if the run was cancelled, because a failed cleanup does not fail the stack's deploy.
 func (d *deployer) finishHold(ctx context.Context, awaited, released []refgraph.Stack) (cancelled error) {
 	s := d.stack
 	var reason, remedy string
@@ -87,7 +93,8 @@ func (d *deployer) finishHold(ctx context.Context, awaited, released []refgraph.
 	return cancelled
 }
 
-// runHeldCleanup deploys the stack again, as the next run would, but only to delete.
+// runHeldCleanup performs the postponed deletes by deploying the stack a second time, with a plan
+// that is limited to deletes.
 func (d *deployer) runHeldCleanup(ctx context.Context, released []refgraph.Stack) error {
 	s := d.stack
 	if s.env.Config.Window.Interrupted() {
@@ -99,7 +106,8 @@ func (d *deployer) runHeldCleanup(ctx context.Context, released []refgraph.Stack
 	j, shared, t := *d.job, *s.session, *s.target
 	t.Replacements.Recreate, t.Replacements.ViaCloudControl, t.Replacements.ViaSDK = nil, nil, nil
 	shared.run = shared.run.With(func(o *run.Options) { o.Baselines = false })
-	shared.run.ID = state.NewRunID(time.Now()) // a new run ID, because the deploy's event history is closed
+	// The cleanup needs its own run ID, because the deploy's event history is already closed.
+	shared.run.ID = state.NewRunID(time.Now())
 	j.session, shared.cleanupOf, shared.released = &shared, s.checkpoint.State.ETag(), released
 	again := newDeployer(&j, &t, nil)
 	err := again.stack.timed(func() error { return again.deploy(ctx, func() {}) })
@@ -107,7 +115,8 @@ func (d *deployer) runHeldCleanup(ctx context.Context, released []refgraph.Stack
 	done := again.stack.report.Result()
 	for _, in := range d.hold.deletes {
 		stays := slices.ContainsFunc(again.hold.deletes, func(other *converge.Leaving) bool { return other.Key == in.Key })
-		if in.Role == inventory.Deposed && !in.Inherited && !stays { // counted as a replacement
+		// The deploy already counted this resource as replaced, so do not also count it as deleted.
+		if in.Role == inventory.Deposed && !in.Inherited && !stays {
 			done.Counts.Deleted--
 		}
 	}
@@ -119,7 +128,8 @@ func (d *deployer) runHeldCleanup(ctx context.Context, released []refgraph.Stack
 		res.Warnings = run.AppendUnique(res.Warnings, done.Warnings...)
 		res.Unaddressed = run.AppendUnique(res.Unaddressed, done.Unaddressed...)
 		if err == nil {
-			res.Pending = nil // the nested stacks have been resumed
+			// The cleanup has resumed the operations that the deploy left pending in nested stacks.
+			res.Pending = nil
 		}
 		res.Pending = append(res.Pending, done.Pending...)
 	})
@@ -131,7 +141,9 @@ func (d *deployer) runHeldCleanup(ctx context.Context, released []refgraph.Stack
 
 func (j *job) cleanupOnly() bool { return j.session.cleanupOf != "" }
 
-// keepOnlyDeletes removes the updates that every plan has, such as those of NoEcho values.
+// keepOnlyDeletes drops all changes except removals and those of nested stacks. Even a plan right
+// after a deploy can have updates, because values such as NoEcho parameters cannot be compared with
+// state.
 func keepOnlyDeletes(p *plan.Plan) {
 	for _, c := range p.Changes {
 		if !c.Gone() && c.Type != restype.NestedStack {
@@ -140,9 +152,10 @@ func keepOnlyDeletes(p *plan.Plan) {
 	}
 }
 
-// prepareCleanup replaces the plan checks for a postponed cleanup, because the preceding deploy has
-// passed them. It fails if the state has changed since: the cleanup would delete a newer commit's
-// resources, which this template lacks.
+// prepareCleanup takes the place of checkPlan in a job that only performs postponed deletes,
+// because the preceding deploy has passed the plan checks. It fails if another run has changed the
+// state since that deploy. The cleanup would otherwise delete any resource that a newer commit
+// added.
 func (d *deployer) prepareCleanup(ctx context.Context) error {
 	s := d.stack
 	if d.parent == nil && *cmp.Or(s.settler.ETagBefore(), &d.before.ETag) != d.job.session.cleanupOf {

@@ -19,21 +19,24 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A hold postpones a stack's cleanup while other stacks use values that identify what it would
-// delete. For a consumer that the run must wait for, the whole cleanup is postponed. A hold for
-// other consumers may last, so it covers only the instances in use and those connected to
-// them: an old resource works only with its policies and keys, and with its content.
+// A hold postpones the deletion of a stack's replaced and removed resources while other stacks
+// (consumers) still use their IDs, names or ARNs.
 //
-// The instances stay where an interrupted cleanup leaves them. State names the consumers,
-// in the same write that replaces the outputs.
+// If the run must wait for a consumer to be deployed, all of the stack's deletes are postponed. Any
+// other consumer may not be deployed for a long time. For such a consumer, only the resources that
+// it uses are kept, along with those connected to them, such as a bucket's policy, key and content.
+//
+// The kept resources stay recorded just as after an interrupted cleanup. The list of consumers is
+// saved to state in the same write as the new outputs.
 type hold struct {
-	consumers []refgraph.Stack // top-level stacks
-	awaited   []refgraph.Stack // the consumers that must be deployed, or the stack ends as partial
+	consumers []refgraph.Stack // the top-level stacks for which resources are kept
+	awaited   []refgraph.Stack // consumers that this run must deploy, or the outcome is Partial
 	deletes   []*converge.Leaving
-	whole     bool // nothing is cleaned up
+	whole     bool // all of the stack's deletes are postponed
 }
 
-// heldGoal is the goal of a deploy, without the part of its cleanup that has to wait.
+// heldGoal applies a template like [converge.Template], but postpones deleting the resources that
+// other stacks still use. See [hold].
 type heldGoal struct {
 	*converge.Template
 	deployer *deployer
@@ -54,8 +57,9 @@ func (g heldGoal) Unwanted(ctx context.Context) iter.Seq2[converge.Batch, error]
 	return func(func(converge.Batch, error) bool) { g.RecordDeferred() }
 }
 
-// mayHaveConsumers reports whether other stacks may use this stack's resources. It saves the search
-// for an app's only stack if that stack shares nothing.
+// mayHaveConsumers reports whether other stacks may use this stack's resources. Finding consumers
+// means reading other stacks' state. That is skipped for a new stack, and for an app's only stack
+// if it has no outputs, nested stacks, moved resources or postponed deletes.
 func (d *deployer) mayHaveConsumers() bool {
 	before, shared := d.before.Record, d.job.session
 	return before != nil && (len(shared.inRun)+len(shared.selected.Unselected) > 1 ||
@@ -93,7 +97,9 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 		case len(deletesAmong(needs)) == 0:
 			continue
 		case !lasting:
-			if !d.readsOldOutput(ctx, c) || len(d.plan.Plan.Outputs) == 0 { // otherwise the plan has warned
+			// If the consumer reads an output that the plan changes, the plan checks have already
+			// warned of it.
+			if !d.readsOldOutput(ctx, c) || len(d.plan.Plan.Outputs) == 0 {
 				s.report.Warn("stack %s is not in this run and still uses %s, which this deploy removes; deploy that stack next. Behavior version 3 keeps such resources",
 					c.Describe(self.Account), describeInstances(uses))
 			}
@@ -117,9 +123,10 @@ func (d *deployer) holdForConsumers(ctx context.Context) error {
 	return nil
 }
 
-// distinctIdentifiers returns, for each instance to remove, the identifiers that no remaining
-// resource has. Values that an output still has after the deploy are omitted too, unless data is at
-// stake.
+// distinctIdentifiers returns, for each resource in leaving, the identifiers (such as its ARN) that
+// become invalid when it is deleted. It omits an identifier that a remaining resource shares.
+// Unless the resource holds data, it also omits an identifier that is still an output after the
+// deploy.
 func (d *deployer) distinctIdentifiers(ctx context.Context, leaving []*converge.Leaving, staying []*state.Resource) map[*converge.Leaving][]string {
 	current, all := map[string]bool{}, map[*converge.Leaving][]string{}
 	for _, row := range staying {
@@ -141,8 +148,9 @@ func (d *deployer) distinctIdentifiers(ctx context.Context, leaving []*converge.
 	return all
 }
 
-// readsOldOutput reports whether a consumer has read an output that no longer exists or that
-// differs from the stored one. It may have transformed the value beyond recognition.
+// readsOldOutput reports whether a consumer has read an output that this deploy removes or changes.
+// Searching the consumer's properties for the old value is not enough, because the consumer may
+// have transformed the value, for example with Fn::Split.
 func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 	self := d.stack.target.Node(d.stack.env)
 	reads := c.references.Where(func(r refgraph.Reference) bool { return r.Producer == self })
@@ -150,7 +158,8 @@ func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 		if len(reads) == 0 {
 			break
 		}
-		v, export, _, _ := d.plan.Output(ctx, o.Name) // an unresolved output counts as changed
+		// The error is ignored, so an output that cannot be resolved counts as changed.
+		v, export, _, _ := d.plan.Output(ctx, o.Name)
 		reads = reads.Where(func(r refgraph.Reference) bool {
 			return r.Name != o.Name && r.Name != export || !value.Equal(v, d.before.Record.Outputs.Value(r.Name))
 		})
@@ -158,8 +167,9 @@ func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 	return len(reads) > 0
 }
 
-// withoutConflicts releases the kept instances whose names another stack needs, and those that
-// must be deleted before them, unless they are in use or attached to an instance in use.
+// withoutConflicts removes from kept each old resource whose name another stack needs for a new
+// resource, so that it is deleted now. Its dependents are removed too, because they must be deleted
+// first. A dependent stays if a consumer uses it or the resource that it is attached to.
 func (d *deployer) withoutConflicts(kept, used []*converge.Leaving, consumers []refgraph.Stack) []*converge.Leaving {
 	s := d.stack
 	for _, in := range deletesAmong(kept) {
@@ -179,12 +189,15 @@ func (d *deployer) withoutConflicts(kept, used []*converge.Leaving, consumers []
 	return kept
 }
 
-// claimantOfName describes a resource that a consumer or another stack of the run cannot create
-// while the instance exists, or returns "".
+// claimantOfName looks for a resource, in a consumer or another stack of the run, that cannot be
+// created while the old resource exists because both have the same name. It returns a description
+// of that resource, or "".
 func (d *deployer) claimantOfName(in *converge.Leaving, consumers []refgraph.Stack) string {
 	s, typ := d.stack, in.Row.ResourceType
 	name := plan.PhysicalName(s.target.Name, in.LogicalID, typ, in.Row.Properties)
-	if name.Generated || name.Value == "" || staterow.IsUpsert(s.cloud.Router(), in.Row) { // the other stack's create would take the resource over instead of failing
+	// Only an explicit name can conflict. If the type's create is an upsert, the other stack takes
+	// over the existing resource instead of failing.
+	if name.Generated || name.Value == "" || staterow.IsUpsert(s.cloud.Router(), in.Row) {
 		return ""
 	}
 	unselected := where(s.session.selected.Unselected, func(t *app.Target) bool { return t.Template != nil && slices.Contains(consumers, t.Node(s.env)) })
@@ -212,7 +225,9 @@ func (d *deployer) releaseRemedy(ctx context.Context, consumers []refgraph.Stack
 		switch {
 		case slices.Contains(s.session.inRun, c) || slices.ContainsFunc(s.session.selected.Unselected, declares):
 			inApp = append(inApp, c)
-		case c.Account != self.Account: // a command would act on this account
+		// Do not look up the consumer's owner or suggest a command, because both would use this
+		// account instead of the consumer's.
+		case c.Account != self.Account:
 			steps = append(steps, fmt.Sprintf("stack %s is not in this app: deploy or destroy it there", c.Describe(self.Account)))
 		default:
 			steps = append(steps, outsideConsumerStep(c, s.ownerOf(ctx, c.Name, c.Region)))
@@ -259,7 +274,7 @@ func describeInstances(all []*converge.Leaving) string {
 	return strings.Join(names, ", ")
 }
 
-// stored returns the consumers as state lists them.
+// stored returns the consumers in the form that the state file stores.
 func (h hold) stored() (all []state.StackAddress) {
 	for _, c := range h.consumers {
 		all = append(all, state.StackAddress(c))

@@ -18,7 +18,8 @@ func (d *deployer) HoldExports(ctx context.Context) error {
 	return d.exports().checkResolved(ctx)
 }
 
-// CheckOutputs applies strict-getatt before anything is deleted.
+// CheckOutputs fails if strict-getatt is set and an output cannot be resolved. It runs before
+// anything is deleted.
 func (d *deployer) CheckOutputs(ctx context.Context) error {
 	if !d.job.session.run.Options.StrictGetAtt {
 		return nil
@@ -38,8 +39,9 @@ func (d *deployer) CheckOutputs(ctx context.Context) error {
 // NeedsApproval reports whether the deploy is bound to an approved plan.
 func (d *deployer) NeedsApproval() bool { return d.job.approved != nil }
 
-// ReadBack reads drift baselines as tasks finish, unless a later delete could still
-// change what is read.
+// ReadBack arranges for resources to be read from AWS as their tasks finish, as the baseline for
+// drift detection. It does nothing if the deploy may delete resources afterwards, because a delete
+// could change the values that were read.
 func (d *deployer) ReadBack(ctx context.Context, tasks []graph.Task, after graph.Edges) {
 	if d.job.session.run.Options.Baselines && !d.plan.Plan.Destructive() && !d.hasUnplannedWork() {
 		d.baselines.ReadAfter(ctx, tasks, after)
@@ -54,5 +56,6 @@ func (d *deployer) AwaitAssets(ctx context.Context, properties any) error {
 	return d.assets.Wait(ctx, properties)
 }
 
-// MergeIntoParent moves what a nested stack has reported so far to its parent.
+// MergeIntoParent moves the results that a nested stack has reported so far, such as warnings, to
+// its parent's report.
 func (d *deployer) MergeIntoParent() { d.stack.MergeIntoParent() }

@@ -18,11 +18,12 @@ import (
 // A WithdrawnError reports that an export was removed or changed while another stack
 // started to import it.
 type WithdrawnError struct {
-	Stack, Region string // of the importer
+	Stack, Region string // the importing stack
 	Producer      string
 	Export        string
 	Changed       bool
-	// Crossing means that the producer is still deploying and may be waiting for this stack.
+	// Crossing means that both stacks are changing their exports at the same time. The importing
+	// stack fails instead of waiting for the producer, which may be waiting for it in turn.
 	Crossing bool
 }
 
@@ -48,11 +49,12 @@ func (e *WithdrawnError) Remedy() string {
 	return "deploy the exporting stack first, or remove the import"
 }
 
-// An importWatch verifies that a deploy's new imports stay exported.
+// An importWatch verifies that the exports which a deploy starts to import are not removed or
+// changed by a concurrent deploy of the exporting stack.
 //
-// The importer saves its imports and then reads the producer's lock and state. The
-// producer marks its lock and then reads the importers' state. Whichever comes second
-// sees the other.
+// The importing stack saves its imports, and then reads the exporting stack's lock and state. The
+// exporting stack notes the change in its lock, and then reads the state of importing stacks. Both
+// write before they read, so at least one of them detects the conflict.
 type importWatch struct {
 	checkpoint *checkpoint.Stack
 	evaluator  *planner.Evaluator
@@ -87,7 +89,8 @@ func (w *importWatch) stop() {
 // confirm returns nil once the new imports are saved and still exported.
 func (w *importWatch) confirm() error {
 	if cp := w.checkpoint; len(w.imports) > 0 && !w.savedIn(cp.State.Written()) {
-		cp.Commit() // a failed save is not retried automatically
+		// The save that watchImports started may have failed, and is not retried automatically.
+		cp.Commit()
 		if err := cp.State.FlushOrFail(); err != nil {
 			return err
 		}
@@ -108,7 +111,8 @@ func (w *importWatch) verify(ctx context.Context) error {
 	for _, i := range w.imports {
 		producer := cp.Run.Store.Stack(i.SourceStack, i.SourceRegion)
 		if producer.Top() == cp.Objects.Top() && i.SourceRegion == cp.Target.Region {
-			continue // both are under this run's lock
+			// Both stacks belong to the same top-level stack, which this run has locked.
+			continue
 		}
 		withdrawn := &WithdrawnError{Stack: cp.Target.Name, Region: cp.Target.Region, Producer: i.SourceStack, Export: i.ExportName}
 		if err := w.awaitProducer(ctx, producer); errors.Is(err, errCrossing) {
@@ -125,7 +129,8 @@ func (w *importWatch) verify(ctx context.Context) error {
 			return withdrawn
 		}
 		if !value.Equal(record.Outputs.Value(i.ExportName), w.evaluator.ImportedValue(i)) {
-			// The index may be stale. Refresh it for the next run.
+			// The outdated value may have come from a stale exports index. Refresh the index for
+			// the next run.
 			if err := checkpoint.IndexExports(ctx, cp.Run.Store, state.Ref{Stack: i.SourceStack, Region: i.SourceRegion}, record); err != nil {
 				cp.Report.Warn("%v", err)
 			}

@@ -20,14 +20,18 @@ import (
 // nestedProvider manages the stacks nested in parent. Each has its own state, lock and
 // rollback journal.
 type nestedProvider struct {
-	parent   *stack
-	deployer *deployer // of parent; nil for commands without a template, which only delete
+	parent *stack
+	// deployer is the parent's deployer. It is nil in commands without a template, such as destroy,
+	// which use this provider only to delete.
+	deployer *deployer
 }
 
 // Create implements provider.Provider.
 func (n *nestedProvider) Create(ctx context.Context, r *provider.Request) (provider.Created, error) {
 	id := restype.NestedID(r.Stack.Region, r.Stack.AccountID, r.Stack.Name, r.LogicalID)
-	if r.Made != nil { // the parent's state must lead to the child before it creates anything
+	// Record the nested stack in its parent's state before it creates any resource, so that a later
+	// run can find those resources.
+	if r.Made != nil {
 		r.Made(provider.Created{PhysicalID: id})
 	}
 	attributes, err := n.deploy(ctx, r)
@@ -92,7 +96,8 @@ func (n *nestedProvider) Delete(ctx context.Context, r *provider.Request) (provi
 		return provider.Deleted{}, &run.NestedError{Stack: child.target.Name, Err: err}
 	case remains:
 		return provider.Deleted{Skipped: fmt.Sprintf("nested stack %s still has resources", child.target.Name)}, nil
-	case deleted: // its pending operations went with it
+	// The nested stack is gone, so the parent no longer has pending operations in it.
+	case deleted:
 		parent.Pending.SetNested(r.LogicalID, false)
 		parent.Inventory.Apply(inventory.Finished{LogicalID: r.LogicalID, ChangeType: state.OpCreate})
 	}
@@ -105,22 +110,25 @@ func (n *nestedProvider) attachPlan(child *stack) {
 	if inner == nil || inner.Plan == nil {
 		return
 	}
-	n.parent.report.Edit(func(*result.Stack) { // the plan is part of the result
+	// The plan is part of the parent's result, so it may only be changed inside Edit.
+	n.parent.report.Edit(func(*result.Stack) {
 		if outer.Plan.Change(id) != nil {
 			outer.Plan.AddChild(id, inner.Plan)
 		}
 	})
 }
 
-// closeNestedJournals closes the journals that nested stacks keep until their top-level
-// stack has succeeded. logicalIDs are its current and previous nested stacks.
+// closeNestedJournals clears the rollback journals of nested stacks, which are kept until the
+// top-level stack has succeeded. logicalIDs lists the nested stacks that s has now or had before
+// the deploy.
 func (s *stack) closeNestedJournals(ctx context.Context, logicalIDs []string) {
 	if len(logicalIDs) == 0 {
 		return
 	}
 	prefix := s.target.Name + "~"
 	names, err := s.checkpoint.Objects.NestedJournals(ctx)
-	if run.Is[*state.AccessError](err) { // listing is denied
+	// Without permission to list the journals, try each known nested stack.
+	if run.Is[*state.AccessError](err) {
 		for _, id := range logicalIDs {
 			names = run.AppendUnique(names, prefix+id)
 		}
@@ -156,7 +164,9 @@ func (s *stack) closeJournal(ctx context.Context) error {
 	}
 	cp.State.Open(ctx, r.ETag, record)
 	var wg routine.Group
-	if r.Presence.OpenCreates { // the entries were kept for a rollback
+	// Clear the create-token ledger too. Its entries were kept in case the parent stack rolled
+	// back.
+	if r.Presence.OpenCreates {
 		wg.Go(func() { cp.Ledger.SettleAgainst(ctx, record) })
 	}
 	s.loop.SettleJournal(ctx)

@@ -99,7 +99,8 @@ func (d *deployer) passSecretOutputs(ctx context.Context) {
 		if stored, _, _, err := d.plan.Output(ctx, o.Name); err != nil || !staterow.Masked(stored) {
 			continue
 		}
-		// This fails for a secret of a resource that the run did not create or update.
+		// ResolveBoth fails if the secret belongs to a resource that this run did not create or
+		// update, because the plaintext is then unknown.
 		if r, err := d.plan.Scope.ResolveBoth(ctx, o.Value); err == nil {
 			values.Set("Outputs."+o.Name, r.Clear)
 		}
@@ -109,7 +110,8 @@ func (d *deployer) passSecretOutputs(ctx context.Context) {
 	}
 }
 
-// warnOfWithheldOutputs names the newly secret outputs that the plan could not foresee, such as a handler's.
+// warnOfWithheldOutputs warns of each output that is withheld because it now contains a secret. It
+// covers the cases that the plan could not foresee, such as a secret returned by a custom resource.
 func (d *deployer) warnOfWithheldOutputs() {
 	if d.parent != nil {
 		return
@@ -144,7 +146,8 @@ func FinalReferences(ev *planner.Evaluator) inventory.Transition {
 	}
 }
 
-// outputsDiffer compares outputs, exports, imports and awaited consumers.
+// outputsDiffer reports whether two versions of a stack's state differ in outputs, exports,
+// imports, or the consumer stacks that postponed deletes wait for.
 func outputsDiffer(before, after *state.Record) bool {
 	return !value.Equal(staterow.OrEmpty(before.Outputs), staterow.OrEmpty(after.Outputs)) ||
 		before.ListsExports() && !slices.Equal(before.ExportNames, after.ExportNames) ||

@@ -17,18 +17,22 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// An outsideStack has resources but is not in the assembly. A renamed stack, another
-// environment and another app look alike, so only the mapping file or a stored reference
-// brings one into a run's advice.
+// An outsideStack is a stack that has resources in state but is not in the cloud assembly. It may
+// have been renamed, or may belong to another environment or app, and a run cannot tell which. The
+// run therefore considers it only if the mapping file or the state of one of the app's stacks
+// refers to it.
 type outsideStack struct {
-	records   move.Records // with its nested stacks
-	owner     run.Owner
-	successor *proposal                              // takes its resources, or creates others in their place
-	stores    map[plan.Location]planner.OutsideStore // those that a stack of the app stops using
+	records move.Records // the state of the stack and its nested stacks
+	owner   run.Owner
+	// successor is the plan of the app's stack that receives this stack's resources, or creates new
+	// ones in their place.
+	successor *proposal
+	stores    map[plan.Location]planner.OutsideStore // its data stores that the app stops using
 }
 
-// findOutside returns, by name, the outside stacks from which the run moves resources, and
-// those whose data stores a stack of the app gives up while it gets new ones of that type.
+// findOutside returns, by name, the stacks outside the assembly that this run affects. A stack is
+// affected if the run moves resources out of it, or if the app stops using one of its data stores
+// and creates a new store of the same type. Stacks of other repositories are omitted.
 func (a *adviser) findOutside(ctx context.Context) map[string]*outsideStack {
 	ctx, cancel := a.account.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -69,7 +73,8 @@ func (a *adviser) findOutside(ctx context.Context) map[string]*outsideStack {
 	return found
 }
 
-// stateOf returns the readable state of a top-level stack and its nested stacks.
+// stateOf returns the state of a top-level stack and its nested stacks, omitting any that cannot be
+// read.
 func (a *adviser) stateOf(ctx context.Context, name string) move.Records {
 	a.records.Gather(ctx, a.read, []string{name})
 	records := maps.Clone(a.records)
@@ -79,7 +84,8 @@ func (a *adviser) stateOf(ctx context.Context, name string) move.Records {
 	return records
 }
 
-// A usage is a stack's references to other stacks, in state and after its next deploy.
+// A usage lists a stack's references to other stacks: those in its state (stored), and those that
+// it will have after its next deploy (kept).
 type usage struct{ stored, kept refgraph.Graph }
 
 func (u usage) dropped() refgraph.Graph {
@@ -100,8 +106,8 @@ func (p *proposal) usage() (u usage) {
 	return u
 }
 
-// usersOf returns the usage of each stack that can use what p creates: its own stack and
-// those that depend on it.
+// usersOf returns the cross-stack references of each stack that could use the resources which p
+// creates: p's own stack, and the stacks that depend on it.
 func (a *adviser) usersOf(ctx context.Context, p *proposal) (all []usage) {
 	for _, key := range run.SortedKeys(a.inRun) {
 		if other := a.inRun[key]; other == p || slices.Contains(other.stack.session.selected.Prerequisites(other.stack.target), p.stack.target.Key()) {
@@ -118,8 +124,9 @@ func (a *adviser) usersOf(ctx context.Context, p *proposal) (all []usage) {
 	return all
 }
 
-// resourcesBehind returns the resources that the referenced outputs identify, and those that
-// they depend on, such as the table behind an API.
+// resourcesBehind returns the resources that a stack uses through the given references. These are
+// the resources whose identifiers appear in the referenced outputs, and their dependencies, such as
+// the table behind an API.
 func resourcesBehind(records move.Records, references refgraph.Graph) map[plan.Location]*state.Resource {
 	var values []string
 	for _, r := range references {
@@ -148,8 +155,8 @@ func resourcesBehind(records move.Records, references refgraph.Graph) map[plan.L
 	return found
 }
 
-// removals returns plans that remove all of the stack's resources, so that move detection considers
-// them as sources.
+// removals returns hypothetical plans that remove all of the stack's resources. Move detection
+// needs them, because it considers only removed resources as the source of a move.
 func (s *outsideStack) removals(region string) (all []move.Planned) {
 	for _, name := range run.SortedKeys(s.records) {
 		all = append(all, move.Planned{Plan: app.Removal(&app.Target{Name: name, Region: region}, s.records[name]).Plan, Record: s.records[name], Outside: true})

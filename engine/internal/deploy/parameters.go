@@ -11,15 +11,16 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// stagedParameters are the stored parameter values of a deploy in progress. Changed
-// values are marked unfinished until commit, so a killed deploy cannot make the next
-// one silently return to older values.
+// stagedParameters tracks the stack's stored parameter values during a deploy. A parameter whose
+// value changes is marked as unfinished until the deploy ends. Without that mark, the deploy after
+// a killed run could silently reuse the old value, although resources already have the new one.
 type stagedParameters struct {
 	checkpoint              *checkpoint.Stack
 	previous, staged, final state.Parameters
 }
 
-// stageParameters stores the deploy's parameters before any resource can have them.
+// stageParameters stores the deploy's parameters and marks the changed ones as unfinished. It must
+// run before any resource receives a new value.
 func stageParameters(ctx context.Context, cp *checkpoint.Stack, before checkpoint.Reading, read func() (state.Parameters, error)) (_ *stagedParameters, err error) {
 	var stored, previous state.Parameters
 	if before.Presence.Parameters {

@@ -23,7 +23,7 @@ import (
 type purpose int
 
 const (
-	forDryRun   purpose = iota // fails where the deploy would
+	forDryRun   purpose = iota // stops at the same errors as a real deploy
 	forApproval                // plans every stack, without start and finish events
 	forDiff                    // plans every stack, even from partly unreadable state
 	forRefusals                // plans every stack, without any event
@@ -34,7 +34,7 @@ const (
 type preview struct {
 	purpose       purpose
 	failOnRefusal bool
-	awaitNames    bool // see precheck.Options.Await
+	awaitNames    bool // wait for a taken name to become free; see precheck.Options.Await
 
 	mu        sync.Mutex
 	proposals map[string]*proposal // by target key
@@ -48,7 +48,7 @@ func previewAll(ctx context.Context, stacks *app.Stacks, opt DeployOptions, why 
 	return v.proposals
 }
 
-// planAll plans the stacks that have no proposal yet.
+// planAll plans each selected stack that is not in v.proposals yet.
 func (v *preview) planAll(ctx context.Context, stacks *app.Stacks, opt DeployOptions, res *result.Run) {
 	why, given, options := v.purpose, maps.Clone(v.proposals), opt.runOptions()
 	options.DryRun, options.Quiet = true, why == forRefusals
@@ -138,7 +138,8 @@ func (v *preview) planStack(ctx context.Context, s *stack) (err error) {
 		planned.Text = "no changes in the app; a deploy resumes pending operations"
 	}
 	s.report.Observe(planned)
-	// An error that was tolerated to show the rest of the plan may still fail every deploy.
+	// The planner may have turned an error into a warning in order to show the rest of the plan.
+	// Fail now if that error would fail every deploy.
 	if len(s.report.Snapshot().Warnings) > 0 {
 		if err := cmp.Or(run.Join(s.target.TemplateErrors(ctx)), p.CheckBound(ctx)); err != nil {
 			return err
@@ -184,19 +185,20 @@ func (v *preview) upstream(s *stack) (plans []*plan.Plan) {
 	return plans
 }
 
-// activity is the evidence of other runs, in progress or unfinished, on a stack.
+// activity describes the objects that running or unfinished runs have left in a stack's part of the
+// state bucket.
 type activity struct {
 	lock        *state.LockRecord
 	pending     *state.Pending
 	pendingErr  error
-	unconfirmed bool // the ledger has creates of a killed run
+	unconfirmed bool // the create-token ledger has creates whose outcome is unknown
 	retained    bool // the stack has a list of retained resources
 	handover    error
 	status      run.StackStatus
 }
 
-// readActivity reads what other runs have left on a stack, such as a lock or pending operations. It
-// is best effort, because its findings only qualify a plan.
+// readActivity reads the objects that other runs have left for a stack, such as a lock or pending
+// operations. It never fails, because a plan can be computed without them.
 func readActivity(ctx context.Context, cp *checkpoint.Stack) (a activity) {
 	present, err := cp.Target.UnlockedPresence(ctx, cp.Objects)
 	if err != nil {

@@ -15,9 +15,12 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// warnOfReaders names the stacks outside the run that read an output that the plan removes,
-// or changes while it deletes resources. As in CloudFormation, they do not block the deploy.
-// It also names all consumers of a resource that is deleted before its replacement exists.
+// warnOfReaders warns of stacks outside the run that read an affected output. An output is affected
+// if the plan removes it, or if the plan changes it and also deletes resources. As in
+// CloudFormation, such stacks do not block the deploy.
+//
+// It also warns of every stack that uses a resource which is deleted before its replacement is
+// created.
 func (s *stack) warnOfReaders(ctx context.Context, p *planner.Plan) {
 	var affected []string
 	for _, o := range p.Plan.Outputs {
@@ -55,7 +58,8 @@ func (s *stack) warnOfReaders(ctx context.Context, p *planner.Plan) {
 // moved to other stacks.
 func hasResources(r refgraph.Reference) bool { return r.State == nil || len(r.State.Resources) > 0 }
 
-// outputsDeletedFirst returns the outputs and exports that refer to each delete-first replacement.
+// outputsDeletedFirst maps each resource that is deleted before its replacement is created to the
+// names of the outputs and exports that refer to it.
 func outputsDeletedFirst(p *planner.Plan) map[string][]string {
 	names := map[string][]string{}
 	add := func(name string, sources []string) {
@@ -74,7 +78,8 @@ func outputsDeletedFirst(p *planner.Plan) map[string][]string {
 	return names
 }
 
-// destroyWarnings names the stacks that stay and read outputs of a stack that is destroyed.
+// destroyWarnings returns a warning for each stack that reads outputs of producer and is not
+// destroyed along with it.
 func destroyWarnings(producer refgraph.Stack, references refgraph.Graph, destroyed []refgraph.Stack) (warnings []string) {
 	for _, c := range references.Into(producer).OfKind(assembly.OutputRead).Where(hasResources).Outside(destroyed).Consumers() {
 		warnings = append(warnings, fmt.Sprintf("stack %s is not being destroyed and reads outputs of stack %s: %s; it cannot be deployed without them. Destroy it too, or remove the references first",
@@ -83,9 +88,10 @@ func destroyWarnings(producer refgraph.Stack, references refgraph.Graph, destroy
 	return warnings
 }
 
-// warnBeforeAgreement gives the destroyWarnings of all stacks ahead of a single confirmation.
+// warnBeforeAgreement warns of remaining stacks that read outputs of the stacks to be destroyed. It
+// runs before the single prompt that confirms all of those stacks.
 func warnBeforeAgreement(ctx context.Context, env *run.Env, destroyed []refgraph.Stack) {
-	// An error can wait: each stack repeats the check under its lock.
+	// The error is ignored, because each stack looks up its consumers again once it is locked.
 	references, _ := app.ReferencesOfConsumers(ctx, env, func(s refgraph.Stack) bool { return !slices.Contains(destroyed, s) }, destroyed...)
 	for _, s := range destroyed {
 		for _, text := range destroyWarnings(s, references, destroyed) {

@@ -29,7 +29,7 @@ func (m Moves) load(ctx context.Context, stacks *app.Stacks) error {
 // RefactorOptions configure Refactor.
 type RefactorOptions struct {
 	app.Selection
-	Parameters map[string]string // for macros
+	Parameters map[string]string // stack parameters, needed only to expand macros
 	Moves      Moves
 	DryRun     bool
 	NoMacros   bool
@@ -95,8 +95,9 @@ func applyMoves(ctx context.Context, stacks *app.Stacks, opt DeployOptions, appr
 	})
 }
 
-// applySnapshot locks the stacks, checks that the planned moves still hold, and writes.
-// Approvals carry over to the records that it writes, or that another run wrote for the same moves.
+// applySnapshot locks the stacks, checks that the planned moves are still valid, and writes them to
+// state. It then gives the approved plans the new ETags, so that the moves do not invalidate the
+// approval, even if another run wrote the same moves first.
 func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snapshot, opt DeployOptions, approved approvals) (err error) {
 	shared := newSession(run.New(a.Env, a.Store, "", run.Options{}))
 	ctx, cancel := a.Env.Config.Window.Interruptible(ctx)
@@ -122,7 +123,8 @@ func applySnapshot(ctx context.Context, a *app.AccountStacks, planned *move.Snap
 	if !current.Completes(planned) || approved != nil && slices.ContainsFunc(names, unapproved) {
 		return &run.PlanChangedError{What: "another run changed the state after the moves were planned", Next: "review the new plan and run the command again"}
 	}
-	// A signal does not stop the writes: a partial move blocks both stacks.
+	// A signal does not stop the writes, because a half-written move blocks all changes to both
+	// stacks.
 	writing, cancel := a.Env.Config.Window.Cleanup(time.Duration(len(current.Writes)+1) * run.CleanupTimeout)
 	defer cancel()
 	for _, w := range current.Writes {
@@ -159,8 +161,9 @@ func moveTarget(a *app.AccountStacks, name, region string) *app.Target {
 	return &app.Target{Name: name, Region: region}
 }
 
-// lockForMove takes the lock and checks the commit. For a new stack it runs the checks
-// of a first deploy, which that deploy will skip because it finds state.
+// lockForMove locks the stack and checks that no newer commit has been deployed to it. For a new
+// stack it also runs the checks of a first deploy. The deploy itself will skip them, because the
+// move gives the stack a state file.
 func (s *stack) lockForMove(ctx context.Context, opt DeployOptions) error {
 	r, err := s.checkpoint.Acquire(ctx, state.LockOptions{Operation: "refactor", Wait: opt.LockWait, Waiting: s.reportLockWait})
 	if err == nil && r.Record == nil && s.target.Template != nil {
@@ -178,7 +181,9 @@ func (s *stack) lockForMove(ctx context.Context, opt DeployOptions) error {
 // checkRevision refuses to deploy a commit if a newer one was deployed while this run waited for
 // the lock.
 func (s *stack) checkRevision(ctx context.Context, revision Revision, status run.StackStatus) error {
-	if err := status.Unread; err != nil && !run.Is[*state.AccessError](err) { // the deploy warns of missing access
+	// Denied access to the deployment record is not an error here. openDeployment warns of it
+	// later.
+	if err := status.Unread; err != nil && !run.Is[*state.AccessError](err) {
 		return err
 	}
 	return revision.check(ctx, s.target.Name, status.Deployments)

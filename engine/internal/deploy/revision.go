@@ -29,7 +29,8 @@ func (r Revision) check(ctx context.Context, stack string, record state.Deployme
 	return nil
 }
 
-// CheckStacks applies Config.CheckStack to the selected stacks. It plans and changes nothing.
+// CheckStacks applies Config.CheckStack to the selected stacks, without planning or changing
+// anything.
 func CheckStacks(ctx context.Context, env *run.Env, selection app.Selection) error {
 	stacks, err := app.Open(ctx, env, selection, nil)
 	if err != nil {
@@ -38,9 +39,9 @@ func CheckStacks(ctx context.Context, env *run.Env, selection app.Selection) err
 	return Revision{}.checkAll(ctx, stacks)
 }
 
-// checkEarly applies the commit-order check and Config.CheckStack before any macro, build or move.
-// Outside a workflow the check under each lock suffices, unless one refusal has to stop other
-// stacks.
+// checkEarly runs Revision.MayFollow and Config.CheckStack on all stacks, before any macro, asset
+// build or move. Both run again under each stack's lock. If MayFollow is unset, as it is outside a
+// workflow, that later check is enough, unless one stack's refusal has to stop the others.
 func checkEarly(ctx context.Context, env *run.Env, stacks *app.Stacks, opt DeployOptions) error {
 	stopsOthers := env.Config.CheckStack != nil && opt.StopAllOnRefusal && len(stacks.Targets()) > 1
 	if opt.DryRun || opt.Revision.MayFollow == nil && !stopsOthers {
@@ -71,15 +72,16 @@ func (r Revision) checkAll(ctx context.Context, stacks *app.Stacks) error {
 	return cmp.Or(errs...)
 }
 
-// A deployment is the entry of a deploy in its stack's deployment record. It is nil if
-// the deploy is not recorded.
+// A deployment is this deploy's entry in the stack's deployment record (deployed.json). A nil
+// *deployment means that the deploy is not recorded.
 type deployment struct {
 	stack   *stack
 	earlier state.Deployments
 	entry   state.Deployment
 }
 
-// openDeployment checks the commit against the deployment record, under the lock.
+// openDeployment checks that this commit may follow the one in the stack's deployment record, and
+// prepares this deploy's entry. The stack must be locked.
 func (d *deployer) openDeployment(ctx context.Context) (*deployment, error) {
 	if d.parent != nil || d.job.cleanupOnly() {
 		return nil, nil
@@ -105,19 +107,23 @@ func (d *deployer) openDeployment(ctx context.Context) (*deployment, error) {
 // start records the deploy before its first change.
 func (d *deployment) start(ctx context.Context, changes bool) error {
 	if d == nil || !changes && d.entry.Commit == "" {
-		return nil // the stack still matches the recorded commit
+		// A deploy with no commit and no changes needs no entry, because the stack still matches
+		// the recorded commit.
+		return nil
 	}
 	d.entry.Outcome, d.entry.Unchanged = state.DeploymentStarted, !changes
 	if !changes {
 		return nil
 	}
-	if err := d.write(ctx); !run.Is[*state.AccessError](err) { // finish warns of missing access
+	// Denied access does not stop the deploy. [deployment.finish] writes again and warns of it.
+	if err := d.write(ctx); !run.Is[*state.AccessError](err) {
 		return err
 	}
 	return nil
 }
 
-// finish records the outcome. A cancelled deploy has no time to spare for it.
+// finish writes the deploy's outcome to the deployment record. A cancelled deploy skips the write,
+// because it has little time left before it is killed.
 func (d *deployment) finish(err error) {
 	if d == nil || d.entry.Outcome == "" || d.stack.checkpoint.TakenOver() {
 		return

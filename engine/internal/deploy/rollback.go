@@ -27,10 +27,10 @@ type RollbackOptions struct {
 	// Orphan lists resources to leave in AWS as they are. A resource of a nested stack
 	// is named by its path, Nested/Resource.
 	Orphan []string
-	// DropFailed lists failed operations, also by path, to remove from the newest
-	// journal segment. If it is set, nothing is rolled back.
+	// DropFailed lists failed operations, named as in Orphan, to remove from the latest run's part
+	// of the rollback journal. If it is set, nothing is rolled back.
 	DropFailed []string
-	// SkipFinalSnapshot deletes without the snapshot that a policy asks for.
+	// SkipFinalSnapshot deletes without the final snapshot that a Snapshot policy asks for.
 	SkipFinalSnapshot bool
 
 	// Consent, if set, is asked with the plan of the rollback.

@@ -58,7 +58,8 @@ func newStack(shared *session, t *app.Target, parent *stack) *stack {
 	return s
 }
 
-// child returns a nested stack without a template.
+// child returns the components of a nested stack, for work that needs no template, such as a delete
+// or rollback.
 func (s *stack) child(logicalID string) *stack {
 	return newStack(s.session, s.target.Child(logicalID, nil, nil, nil), s)
 }
@@ -73,7 +74,8 @@ func (s *stack) Nested(logicalID string) rollback.Host {
 	return child
 }
 
-// MergeIntoParent moves what a nested stack has reported so far to its parent.
+// MergeIntoParent moves the results that a nested stack has reported so far, such as warnings, to
+// its parent's report.
 func (s *stack) MergeIntoParent() {
 	if s.checkpoint.Pending.Any() {
 		s.parent.checkpoint.Pending.SetNested(s.target.ParentLogicalID, true)
@@ -81,8 +83,8 @@ func (s *stack) MergeIntoParent() {
 	s.parent.report.Merge(s.report)
 }
 
-// planRemoval loads a record for work without a template and returns the plan that
-// removes all its resources.
+// planRemoval prepares the stack to work from its state alone, without a template, and returns a
+// plan that removes all of its resources.
 func (s *stack) planRemoval(ctx context.Context, record *state.Record) (*plan.Plan, error) {
 	if err := s.cloud.UseRecord(ctx, record); err != nil {
 		return nil, err
@@ -112,7 +114,8 @@ func (s *stack) setPlan(p *plan.Plan, changed bool) {
 	s.report.Edit(func(res *result.Stack) { res.Plan, res.Changed = p, changed })
 }
 
-// estimate puts the order of the goal's tasks and their critical path into the result.
+// estimate adds the dependencies between the planned changes, and their expected critical path, to
+// the stack's result.
 func (s *stack) estimate(goal *converge.Template, p *plan.Plan) {
 	tasks, after := goal.Tasks()
 	ids, _ := graph.Longest(tasks, after)
@@ -141,7 +144,9 @@ func (s *stack) outcome(err error) *result.Stack {
 		err = s.checkpoint.Interrupted(res.Plan)
 	}
 	if c := res.Counts; err == nil && c.Created+c.Updated+c.Deleted > 0 {
-		res.Changed = true // the unfinished work of earlier runs is in no plan
+		// Resources can change although the plan is empty, if the deploy finishes the work of an
+		// earlier run.
+		res.Changed = true
 	}
 	switch {
 	case err != nil:

@@ -14,9 +14,12 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// recordValuesRead updates the values that a top-level stack has read, and reports whether they
-// changed. Earlier values stay until the deploy is complete: a rollback or an old instance may need
-// them. If state does not record the earlier values, an incomplete deploy records none either.
+// recordValuesRead updates the state's list of values that a top-level stack has read from other
+// stacks, and reports whether the list changed.
+//
+// Until the deploy is complete, the earlier values stay listed, because a rollback or a replaced
+// resource may still use them. If a deployed stack has no list yet, the earlier values are unknown,
+// so only a complete deploy starts one.
 func (d *deployer) recordValuesRead(complete bool) (changed bool) {
 	inv := d.stack.checkpoint.Inventory
 	earlier := inv.Header().ValuesRead
@@ -46,7 +49,8 @@ func (d *deployer) isConsumer(values []state.ValueRead) bool {
 		slices.ContainsFunc(d.job.session.stacks.DeclaredReferences(), func(r refgraph.Reference) bool { return r.Consumer == self })
 }
 
-// keepsOldInstances reports whether the stack or a nested stack has cleanup left.
+// keepsOldInstances reports whether the stack or a nested stack may still have replaced or removed
+// resources that were not deleted.
 func (d *deployer) keepsOldInstances() bool {
 	return d.hold.consumers != nil || len(d.stack.report.Snapshot().Unaddressed) > 0
 }
@@ -60,12 +64,14 @@ type tracer struct {
 	outputs   map[refgraph.Stack][]string // cached outputs of the stacks between the producer and a consumer
 }
 
-// uses reports whether a consumer refers to an instance that it does not manage itself.
+// uses reports whether consumer c refers to a resource that the producer is about to remove. A
+// resource that is also in the consumer's own state does not count.
 func (t *tracer) uses(ctx context.Context, c *consumer, in *converge.Leaving, identifiers []string) bool {
 	if !restype.IsCustom(in.Row.ResourceType) && slices.ContainsFunc(c.rows, in.Row.Is) {
 		return false
 	}
-	// A run may be killed before it saves what it read.
+	// Any match in a pending operation counts, because the consumer's run may have been killed
+	// before it saved where the value came from.
 	return refersToAny(c.sent, identifiers) || c.hasInstances && t.received(ctx, c, t.producer.formerOwners([]*converge.Leaving{in}), identifiers, nil)
 }
 
@@ -73,9 +79,9 @@ func refersToAny(texts, identifiers []string) bool {
 	return slices.ContainsFunc(identifiers, func(id string) bool { return staterow.RefersTo(texts, id) })
 }
 
-// received reports whether c read one of the identifiers from the producer or a former owner. Where
-// that is not recorded, any equal value counts. downstream lists the consumers already on the path,
-// to end cycles.
+// received reports whether c obtained one of the identifiers from the producer or from owners, the
+// stacks that the resource was moved from. If c's state does not record where its values came from,
+// any equal value counts. downstream lists the consumers already visited, to stop at cycles.
 func (t *tracer) received(ctx context.Context, c *consumer, owners []refgraph.Stack, identifiers []string, downstream []*consumer) bool {
 	hasEqual := refersToAny(c.values, identifiers)
 	values, known := c.valuesRead()
@@ -96,17 +102,23 @@ func (t *tracer) received(ctx context.Context, c *consumer, owners []refgraph.St
 		case i >= 0 && !slices.Contains(downstream, t.consumers[i]) && t.received(ctx, t.consumers[i], owners, identifiers, downstream):
 			return true
 		}
-		// A stack that has replaced the value no longer records where it came from.
+		// If the source stack no longer outputs the value, it also no longer records where the
+		// value came from. Assume that it came from the producer.
 		return !slices.Contains(t.outputsOf(ctx, source), v.Value)
 	})
 }
 
-// mayProvide reports whether a value that is not stored may be from the producer.
+// mayProvide reports whether a value that state stores only as a mask may have come from the
+// producer, judging by where it was read.
 func (t *tracer) mayProvide(v state.ValueRead) bool {
 	switch {
-	case v.Source.Name != "", strings.HasPrefix(v.Parameter, "/cdk/exports/"): // the CDK's references across regions
+	// The value came from another stack, directly or through an SSM parameter that the CDK uses for
+	// cross-region references.
+	case v.Source.Name != "", strings.HasPrefix(v.Parameter, "/cdk/exports/"):
 		return true
-	case v.Parameter == "": // read from CloudFormation, from which the producer may have been migrated since
+	// The value came from a CloudFormation stack. That may have been the producer, if the producer
+	// was migrated from CloudFormation.
+	case v.Parameter == "":
 		return t.producer.before.Record.StackID != ""
 	}
 	return slices.ContainsFunc(t.rows, func(row *state.Resource) bool {

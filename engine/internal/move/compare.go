@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// match returns the removed resources that have the properties of a created one.
+// match returns the removed resources whose properties match those of to, a created resource.
 func (d *detector) match(to *resource) map[*resource]bool {
 	if to.partner != nil {
 		return map[*resource]bool{to.partner: true}
@@ -21,10 +21,13 @@ func (d *detector) match(to *resource) map[*resource]bool {
 	if done || len(d.removedOfType[to.typ]) == 0 || d.cancelled() {
 		return found
 	}
-	d.matches[to] = nil // ends a cycle of references
+	// Mark the resource as visited, so that a cycle of references ends here.
+	d.matches[to] = nil
 	within := d.matcher(to, to.properties)
 	between := within
-	if to.properties.Has("ServiceToken") { // each stack has its own copy of the CDK's handlers
+	// Ignore ServiceToken when comparing across stacks, because each stack has its own copy of the
+	// CDK's custom resource handlers.
+	if to.properties.Has("ServiceToken") {
 		desired := to.properties.Clone()
 		desired.Set("ServiceToken", value.NewObject("Fn::ImportValue", "unknown"))
 		between = d.matcher(to, desired)
@@ -45,9 +48,9 @@ func (d *detector) match(to *resource) map[*resource]bool {
 
 var notAlphanumeric = regexp.MustCompile(`[^A-Za-z0-9]`)
 
-// derivedText matches what the CDK derives from a resource's place in the app: its logical
-// ID (a policy's name), construct paths (a security group's description) and unique IDs
-// (an origin's ID).
+// derivedText returns a pattern for the text that the CDK derives from a resource's construct path,
+// and that a move therefore changes. Such text is the logical ID (as in a policy's name), the path
+// itself (a security group's description) or a unique ID (a CloudFront origin's ID).
 func (r *resource) derivedText() *regexp.Regexp {
 	if r.derived == nil {
 		pattern := "^" + regexp.QuoteMeta(r.LogicalID) + "$"
@@ -60,8 +63,8 @@ func (r *resource) derivedText() *regexp.Regexp {
 	return r.derived
 }
 
-// withoutPathTags drops the tags that follow the construct path: the Name of EC2 resources,
-// and the one by which a BucketDeployment marks its bucket.
+// withoutPathTags drops the tags that change with the construct path: the Name tag of EC2
+// resources, and the tag with which a BucketDeployment marks its bucket.
 func withoutPathTags(properties *value.Object) *value.Object {
 	tags := properties.List("Tags")
 	if tags == nil {
@@ -75,11 +78,12 @@ func withoutPathTags(properties *value.Object) *value.Object {
 	return properties
 }
 
-// A matcher tests a recorded value.
+// A matcher reports whether a value in state matches a particular template value.
 type matcher func(recorded any) bool
 
-// matcher returns a test of whether a desired value can evaluate to a recorded one once
-// the resources that it refers to have moved too.
+// matcher returns a function that reports whether desired, a template value of the created
+// resource, could evaluate to a given value in state. It assumes that the new resources which
+// desired refers to were also moved.
 func (d *detector) matcher(to *resource, desired any) matcher {
 	if text, _ := desired.(string); plan.Intrinsic(desired) || to.derivedText().MatchString(text) {
 		return d.textMatcher(to, desired)
@@ -128,7 +132,9 @@ func (d *detector) textMatcher(to *resource, expression any) matcher {
 			return p.matches(text)
 		}
 		decoded, err := base64.StdEncoding.DecodeString(text)
-		return err != nil || text == "" || p.matches(string(decoded)) // state hides a value with a secret
+		// A value that cannot be decoded counts as a match, because state masks values that contain
+		// a secret.
+		return err != nil || text == "" || p.matches(string(decoded))
 	}
 }
 
@@ -156,8 +162,9 @@ func (d *detector) pattern(to *resource, expression any) (p pattern) {
 	return pattern{d.referenced(to, call)}
 }
 
-// referenced returns the values that a Ref or Fn::GetAtt of a new resource would have if that
-// resource were one of the removed resources that match it.
+// referenced returns the possible values of a Ref or Fn::GetAtt that points to a created resource:
+// one value for each removed resource that it may have been moved from. It returns nil, which
+// matches any string, if a value is unknown.
 func (d *detector) referenced(to *resource, call *value.Object) *choice {
 	id, name := call.String("Ref"), ""
 	if getAtt := call.List("Fn::GetAtt"); len(getAtt) == 2 {
@@ -179,7 +186,8 @@ func (d *detector) referenced(to *resource, call *value.Object) *choice {
 	return oneOf(texts...)
 }
 
-// attribute returns an attribute of a removed resource, its Ref for "", or nil if it is unknown.
+// attribute returns the named attribute of a removed resource, or nil if it is unknown. An empty
+// name selects the value of Ref.
 func (d *detector) attribute(r *resource, name string) any {
 	if _, cached := r.attributes[name]; !cached {
 		row := attribute.Row{Type: r.typ, PhysicalID: r.physicalID, Properties: r.properties, Region: d.region, AccountID: d.account}

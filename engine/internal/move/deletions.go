@@ -44,10 +44,11 @@ func (f File) Deletions(account, region string) (all Deletions) {
 
 // Contains reports whether an entry matches the location.
 func (d Deletions) Contains(l plan.Location) bool {
-	// Turn ~ into a path separator, so that a wildcard does not match nested stacks.
+	// A nested stack is named Parent~Child. Turn ~ into a path separator, so that a wildcard does
+	// not match nested stacks.
 	asPath := func(l plan.Location) string { return strings.ReplaceAll(l.String(), "~", "/") }
 	return slices.ContainsFunc(d, func(entry plan.Location) bool {
-		matched, _ := path.Match(asPath(entry), asPath(l)) // the syntax was checked
+		matched, _ := path.Match(asPath(entry), asPath(l)) // parse has validated the pattern
 		return matched
 	})
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// keepDependencies records the delete order of moved resources in their new stacks.
-// A destroy may run before a deploy has recorded it from the template.
+// keepDependencies carries the dependencies of moved resources over to the state of their new
+// stacks. The next deploy would take them from the template, but a destroy may come first and needs
+// them to order its deletes.
 func (e *Edit) keepDependencies(moves []plan.Move) {
 	if len(moves) == 0 {
 		return
@@ -40,15 +41,17 @@ func (e *Edit) keepDependencies(moves []plan.Move) {
 	}
 }
 
-// uses returns a test for whether one resource depends on another. Between stacks, state
-// has only the dependencies of whole stacks, so the resource's properties decide.
+// uses returns a function that reports whether one resource depends on another. State lists such
+// dependencies only within a stack. Across stacks, a resource depends on another if its properties
+// mention that resource.
 func (r Records) uses() func(user, used plan.Location) bool {
 	properties := map[plan.Location]string{}
 	return func(user, used plan.Location) bool {
 		from, to := r.row(user), r.row(used)
 		switch {
 		case from == nil || to == nil || from.MovingTo == user.String() || to.MovingTo == used.String():
-			return false // a moving resource counts at its source only
+			// During a move, both stacks list the resource. Ignore the copy at the destination.
+			return false
 		case user.Stack == used.Stack:
 			return slices.Contains(from.Dependencies, used.LogicalID)
 		case properties[user] == "":
@@ -58,8 +61,9 @@ func (r Records) uses() func(user, used plan.Location) bool {
 	}
 }
 
-// inOneStack finds the innermost stack that contains both a and b. For each of them, it returns the
-// resource of that stack that is the location itself or the nested stack around it.
+// inOneStack finds the innermost stack that contains both a and b, and returns the two resources of
+// that stack that are or contain them. For example, for App.Queue and App~Data.Table it returns
+// App.Queue and App.Data.
 func inOneStack(a, b plan.Location) (_, _ plan.Location, found bool) {
 	for nested := true; a.Stack != b.Stack; {
 		if len(a.Stack) > len(b.Stack) {

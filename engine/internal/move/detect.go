@@ -21,18 +21,18 @@ type Planned struct {
 	Outside  bool               // the stack is not in the assembly; the plan removes all its resources
 }
 
-// A resource is one that a plan removes or creates.
+// A resource is a candidate for a move: a resource that a plan removes or creates.
 type resource struct {
 	plan.Location
 	typ, physicalID string
 	properties      *value.Object
 	outside         bool
-	data            bool           // it is a data store
-	opaque          bool           // its properties do not describe its content
-	base, hash      string         // the logical ID, split before its content hash
-	stem, lastWord  string         // of the logical ID without its hashes
+	data            bool           // the resource is a data store
+	opaque          bool           // its properties do not show its content, as with a Lambda version
+	base, hash      string         // the logical ID without its content hash, and that hash
+	stem, lastWord  string         // the logical ID without any hash, and its last word
 	attributes      map[string]any // caches detector.attribute
-	path            string         // of a created resource's construct
+	path            string         // the construct path; set only for a created resource
 	derived         *regexp.Regexp // caches derivedText
 	partner         *resource
 }
@@ -51,10 +51,13 @@ type detector struct {
 	removedOfType    map[string][]*resource
 	cancelled        func() bool
 	creates          map[plan.Location]*resource
-	matches          map[*resource]map[*resource]bool // the removed resources that a created one may be
-	renamings        map[renaming]bool                // the renamings of the resources paired so far
-	guessing         bool                             // later pairs may follow from a guess
-	found            []plan.PossibleMove
+	// matches caches, for each created resource, the removed resources with matching properties.
+	matches   map[*resource]map[*resource]bool
+	renamings map[renaming]bool // how the locations changed in the pairs found so far
+	// guessing is set once the reliable rules find no more pairs. Every later pair is marked as a
+	// guess, because it may build on one.
+	guessing bool
+	found    []plan.PossibleMove
 }
 
 // A test compares a removed and a created resource of the same type.
@@ -83,7 +86,8 @@ func Detect(ctx context.Context, account, region string, stacks []Planned, known
 		{holdsData, d.sameConstruct}, {d.sameProperties, sameLastWord},
 		{holdsData, sameID}, {holdsData, sameStack, sameLastWord}, {holdsData, sameStack}, {holdsData, sameLastWord}, {holdsData},
 	}
-	// Each pair is evidence for others, so the strongest rule is tried again after it.
+	// Each new pair is evidence for further pairs, so start again from the most reliable rule
+	// whenever a rule finds one.
 	for more := true; more; {
 		if more = slices.ContainsFunc(evident, d.pairUnique); !more {
 			d.guessing = true
@@ -116,8 +120,8 @@ func (d *detector) collect(s Planned) {
 	}
 }
 
-// find returns the resource at l, the source or destination of m. If its stack was not planned, it
-// builds one from m.
+// find returns the resource at l, which is the source or destination of m. If the resource is not
+// in all, because its stack was not planned, find builds it from m.
 func find(all []*resource, l plan.Location, m plan.Move) *resource {
 	if i := slices.IndexFunc(all, func(r *resource) bool { return r.Location == l }); i >= 0 {
 		return all[i]
@@ -134,7 +138,8 @@ func (d *detector) pair(from, to *resource) {
 	})
 }
 
-// candidates links, in both directions, the unpaired resources that pass all tests.
+// candidates maps each unpaired resource, removed or created, to the resources on the other side
+// with which it passes all tests.
 func (d *detector) candidates(tests ...test) map[*resource][]*resource {
 	links := map[*resource][]*resource{}
 	for _, to := range d.created {
@@ -162,7 +167,8 @@ func (d *detector) pairUnique(tests []test) (paired bool) {
 	return paired
 }
 
-// ambiguous groups the remaining resources that share candidates, if their removal needs consent.
+// ambiguous returns the data stores that could not be paired uniquely. Each result groups removed
+// and created stores that are candidates for each other, so that the user can choose.
 func (d *detector) ambiguous() (groups []plan.PossibleMove) {
 	links := d.candidates(func(from, _ *resource) bool { return plan.RemovalNeedsConsent(from.typ) })
 	for _, first := range d.created {
@@ -208,10 +214,12 @@ func (d *detector) sameRevision(from, to *resource) bool {
 	})
 }
 
-// sameConstruct reports whether the location changed in the same way as that of a paired resource.
+// sameConstruct reports whether from and to differ by the same [renaming] as an earlier pair. That
+// suggests that both pairs belong to one renamed construct.
 func (d *detector) sameConstruct(from, to *resource) bool { return d.renamings[renamingOf(from, to)] }
 
-// auxiliary reports whether a resource is no data store and refers to no new one.
+// auxiliary reports whether a pair involves no data: the resource is not a data store, and it
+// refers to no created data store that is still unpaired.
 func (d *detector) auxiliary(from, to *resource) bool {
 	return !holdsData(from, to) && !slices.ContainsFunc(graph.Mentioned(to.properties), func(id string) bool {
 		r := d.beside(to, id)
@@ -219,7 +227,7 @@ func (d *detector) auxiliary(from, to *resource) bool {
 	})
 }
 
-// beside returns a created resource in the same stack as r, or nil.
+// beside returns the created resource that has the given logical ID in r's stack, or nil.
 func (d *detector) beside(r *resource, logicalID string) *resource {
 	return d.creates[plan.Location{Stack: r.Stack, LogicalID: logicalID}]
 }
@@ -230,8 +238,9 @@ var (
 	lastWord = regexp.MustCompile(`[A-Z]+[a-z0-9]*$`)
 )
 
-// A renaming is the part of two locations that differs. All resources of a renamed or
-// moved construct have the same one.
+// A renaming is the difference between an old and a new location: the two stacks, and the two
+// logical IDs without hashes and common suffix. For example, OldRole to NewRole gives the prefixes
+// Old and New. All resources of a renamed or moved construct have the same renaming.
 type renaming struct{ fromStack, fromPrefix, toStack, toPrefix string }
 
 func renamingOf(from, to *resource) renaming {

@@ -67,7 +67,7 @@ func TestMatchingRemovedAndCreatedResourcesAreSuggestedAsMoves(t *testing.T) {
 	}
 }
 
-// functions returns the plans that put n functions under a new parent. Their roles are
+// functions returns the plans for moving n functions under a new parent construct. Their roles are
 // identical, so each role matches all others.
 func functions(t testing.TB, n int) []Planned {
 	const trust = `{"Statement": [{"Action": "sts:AssumeRole", "Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}}]}`

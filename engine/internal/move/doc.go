@@ -1,20 +1,20 @@
 // Package move renames resources in state and moves them between stacks.
 //
-// A move is a state edit made before planning, so the planner and the executor see
-// an ordinary resource. [Parse] reads the mapping file, [Resolve] turns it into
-// ordered writes, and [Detect] suggests entries for it. Only entries are applied,
-// never suggestions. A new revision, such as a Lambda version, is never a move.
+// A move is a state edit made before planning, so the planner and the executor see an ordinary
+// resource. [Parse] reads the mapping file, [Resolve] turns it into ordered writes, and [Detect]
+// suggests entries for it. A suggestion takes effect only if the user adds it to the file. A new
+// revision, such as a Lambda version, is never a move.
 //
-// A rename within a stack is one write. S3 has no transactions, so a move between
-// stacks is four, made under the locks of both:
+// A rename within a stack takes one write. S3 has no transactions, so a move between stacks takes
+// four, made while both stacks are locked:
 //
-//  1. Mark the source row.
-//  2. Copy the marked row to the destination. This commits the move.
-//  3. Remove the source row.
-//  4. Unmark the destination row.
+//  1. Mark the resource's entry in the source stack's state as moving.
+//  2. Copy the marked entry to the destination stack. This commits the move.
+//  3. Remove the source entry.
+//  4. Unmark the destination entry.
 //
-// After any write, at least one stack lists the resource, and if two do, both rows
-// are marked. A stack with a marked row rejects every other change. A marked row also
-// has the policy Retain, for programs that do not know the mark. Recovery needs only
-// the marks: it completes a committed move and cancels any other.
+// After any write, at least one stack lists the resource, and if two do, both entries are marked. A
+// stack with a marked entry rejects every other change. A marked entry also has the deletion policy
+// Retain, so that tools which do not know the mark cannot delete the resource. Recovery from an
+// interruption needs only the marks: it completes a committed move and cancels any other.
 package move

@@ -18,12 +18,12 @@ type Edit struct {
 	Warnings []string
 
 	region  string
-	started []plan.Move // those of Moves that no earlier run committed
-	absent  []Entry     // entries of data stores with neither location in state
+	started []plan.Move // the moves that this edit begins rather than resumes
+	absent  []Entry     // mapping entries for data stores with neither location in state
 	dirty   map[string]bool
 }
 
-// A Write saves one stack's record.
+// A Write saves one stack's state.
 type Write struct {
 	Stack  string
 	Record *state.Record
@@ -49,8 +49,8 @@ func (e *Edit) Locks() (names []string) {
 	return slices.Compact(names)
 }
 
-// start applies the renames within a stack. For moves between stacks, it marks the source and
-// copies it to the destination, which commits the move.
+// start applies the renames within a stack. For a move between stacks, it marks the source's state
+// entry as moving and copies it to the destination stack, which commits the move.
 func (e *Edit) start() {
 	var between []plan.Move
 	for _, m := range e.started {
@@ -76,13 +76,16 @@ func (e *Edit) start() {
 		}
 		e.arrive(m, row)
 		if top := m.To.TopStack(); top != m.From.TopStack() && e.After[top] != nil && e.After[top].ValuesRead != nil {
-			e.After[top].ValuesRead, e.dirty[top] = nil, true // now incomplete: the moved resource has values that its old stack read
+			// Drop the destination's list of values read from other stacks. It is now incomplete,
+			// because the moved resource may hold values that its old stack read.
+			e.After[top].ValuesRead, e.dirty[top] = nil, true
 		}
 	}
 	e.flush()
 }
 
-// finish completes the committed moves and cancels the others.
+// finish completes each move whose state entry has been copied to the destination, and cancels the
+// other marked moves.
 func (e *Edit) finish() (committed []plan.Move) {
 	for _, l := range e.After.locations() {
 		if row := e.After.row(l); row.MovingTo == l.String() {
@@ -120,7 +123,8 @@ func (e *Edit) set(l plan.Location, row *state.Resource) {
 	e.dirty[l.Stack] = true
 }
 
-// arrive adds the destination row and records where it has been.
+// arrive adds the resource's state entry to the destination stack, along with the list of its
+// earlier locations.
 func (e *Edit) arrive(m plan.Move, row *state.Resource) {
 	history := []any{m.From.String()}
 	for _, l := range e.After.earlier(m.From) {
@@ -146,8 +150,9 @@ func with(o *value.Object, key string, v any) *value.Object {
 	return o
 }
 
-// remove drops the source row and records where it went. Its dependents depend on the
-// successor instead, if there is one.
+// remove deletes the resource's state entry from the source stack and records where it moved to.
+// For a rename within a stack, successor is the new logical ID, which replaces the old ID in other
+// resources' dependencies.
 func (e *Edit) remove(m plan.Move, successor ...string) {
 	l, r := m.From, e.After[m.From.Stack]
 	r.MovedFrom, r.MovedTo = with(r.MovedFrom, l.LogicalID, nil), with(r.MovedTo, l.LogicalID, m.To.String())

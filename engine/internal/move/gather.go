@@ -11,8 +11,9 @@ import (
 // A Reader returns the state of a stack in one account and region, or nil.
 type Reader func(ctx context.Context, stack string) (*state.Record, error)
 
-// Gather adds the named stacks to r, with their nested stacks and the stacks that their
-// resources moved to. It returns the errors by stack: a run may lack access to some.
+// Gather adds the named stacks to r, with their nested stacks and the stacks that their resources
+// moved to. It returns the errors by stack name instead of failing, because a run may lack access
+// to some stacks.
 func (r Records) Gather(ctx context.Context, read Reader, names []string) map[string]error {
 	failed := map[string]error{}
 	for {

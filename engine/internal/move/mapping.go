@@ -18,7 +18,7 @@ type File struct {
 }
 
 type environment struct {
-	Account, Region string // "" matches all
+	Account, Region string // empty matches every account or region
 	Resources       Mapping
 	Delete          Deletions
 }
@@ -39,7 +39,8 @@ var (
 	regionSyntax   = regexp.MustCompile(`^([a-z]+(-[a-z]+)+-\d+)?$`)
 )
 
-// Parse reads a mapping file. It is strict, because an ignored entry means a deleted resource.
+// Parse reads a mapping file. It is strict, because silently ignoring an entry could get a resource
+// deleted instead of moved.
 func Parse(body []byte) (File, error) {
 	body = bytes.TrimPrefix(body, []byte("\ufeff"))
 	var f File
@@ -154,7 +155,8 @@ func (m Mapping) next(from plan.Location) (plan.Location, bool) {
 	return plan.Location{}, false
 }
 
-// chain returns the successive locations after from. It ends with from if they lead back to it.
+// chain follows the mapping from a location: for the entries A to B and B to C, the chain of A is
+// B, C. If the entries lead back to from, the chain ends with from.
 func (m Mapping) chain(from plan.Location) (chain []plan.Location) {
 	for to, ok := m.next(from); ok && !slices.Contains(chain, to); to, ok = m.next(to) {
 		chain = append(chain, to)

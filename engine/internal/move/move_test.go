@@ -46,7 +46,9 @@ func TestMappingFileIsValidatedAndFilteredByEnvironment(t *testing.T) {
 	}
 }
 
-// fixture takes lists of locations, and of entries as From>To. A resource's physical ID is its first location.
+// fixture builds an app and its state from space-separated lists: the locations in state, the
+// locations that the app declares, and mapping entries written as From>To. A resource's physical ID
+// is its original location.
 func fixture(recorded, declared, entries string) (App, Records) {
 	typeOf := func(l plan.Location) string {
 		if strings.HasPrefix(l.LogicalID, "N") {
@@ -169,7 +171,8 @@ func TestResumeKeepsPoliciesAndDependencies(t *testing.T) {
 	}
 }
 
-// Older releases stored only the last move of a resource, and the destinations of data stores.
+// Older releases did not store a resource's full history. They stored its last move and, for a data
+// store, the destination of each move in the source stack's state.
 func TestRevertedMoveIsDetectedInStateFromOlderReleases(t *testing.T) {
 	app, records := fixture("A.Role B.Table2", "A.Role A.Table", "")
 	records["B"].Row("Table2").MovedFrom = "B.Table"

@@ -25,7 +25,7 @@ func (e *Error) Error() string {
 	return fmt.Sprintf("cannot move %s to %s: %s", e.From, e.To, e.Reason)
 }
 
-// Remedy says what to do about it.
+// Remedy suggests how to resolve the error.
 func (e *Error) Remedy() string { return e.Next }
 
 // An App describes the app in one account and region.
@@ -33,9 +33,9 @@ type App struct {
 	Region    string
 	Mapping   Mapping
 	Deletions Deletions
-	Types     map[plan.Location]string             // of every declared resource, selected or not
-	Declared  map[plan.Location]*template.Resource // the same resources
-	Selected  []string                             // top-level stacks
+	Types     map[plan.Location]string             // the type of every declared resource, even in unselected stacks
+	Declared  map[plan.Location]*template.Resource // the template entry of each resource in Types
+	Selected  []string                             // the selected top-level stacks
 	Elsewhere []string                             // top-level stacks that the app has only in other accounts or regions
 
 	NestedID func(plan.Location) string // returns the physical ID of a nested stack
@@ -104,14 +104,16 @@ func Resolve(app App, records Records) (*Edit, error) {
 			}
 			continue
 		case entry.From == entry.To:
-			continue // moved back earlier
+			continue // the mapping entries lead back to where the resource already is
 		case app.Types[entry.To] == "" && slices.ContainsFunc([]plan.Location{entry.From, entry.To}, app.Deletions.Contains):
-			continue // the resource left the app before this environment moved it
+			// The resource was removed from the app, and put on the delete list, before this
+			// environment applied the move.
+			continue
 		case app.Types[entry.From] == "":
 		case app.Types[entry.To] == "":
-			continue // the app has returned to the old location
+			continue // the app declares the resource at its old location again
 		case occupied && !slices.Contains(app.Mapping.chain(entry.From), entry.From):
-			continue // applied earlier, and a new resource has the old logical ID
+			continue // already moved, and a new resource reuses the old logical ID
 		}
 		if app.supersedes(entry, row, entries) {
 			e.Warnings = append(e.Warnings, fmt.Sprintf("the mapping entry for %s is ignored: %s is a new revision of this %s, not a rename. Remove the entry", entry.From, entry.To, row.ResourceType))
@@ -151,8 +153,9 @@ func (e *Edit) check(app App, entry Entry, row *state.Resource) error {
 	return nil
 }
 
-// addNestedStacks records a new nested stack, and its new ancestors, as existing and empty.
-// The deploy then updates it: rolling back a create would delete everything in it.
+// addNestedStacks handles a move into a nested stack that does not exist yet. It adds that stack,
+// and any new ancestors, to state as existing and empty. The deploy then updates the stack instead
+// of creating it, which matters because the rollback of a create would delete the moved resources.
 func (e *Edit) addNestedStacks(app App, entry Entry, stack string) error {
 	l, nested := parent(stack)
 	if !nested {
@@ -164,18 +167,21 @@ func (e *Edit) addNestedStacks(app App, entry Entry, stack string) error {
 	switch row := e.After.row(l); {
 	case row == nil && e.After[stack] == nil:
 		e.set(l, &state.Resource{ResourceType: nestedStackType, PhysicalID: app.NestedID(l), Properties: &value.Object{}, ProvisionedBy: state.BySDK})
-	case row == nil, row.ResourceType != nestedStackType: // it was retained, or replaces another resource
+	// Either the nested stack was retained and has state that its parent does not list, or its
+	// logical ID still belongs to a resource of another type.
+	case row == nil, row.ResourceType != nestedStackType:
 		return &Error{entry, "the nested stack is not deployed yet", "deploy the nested stack first, and move the resource in a later deploy"}
 	}
 	return nil
 }
 
-// checkAbsent handles entries with neither location in state. That is normal in a new
-// environment, but suggests a typo if the stack is about to lose a resource of that type.
+// checkAbsent handles mapping entries whose source and destination are both missing from state.
+// That is normal in a new environment, so it only warns. It fails if the source stack is about to
+// lose another resource of the same type, which suggests a typo in the entry.
 func (e *Edit) checkAbsent(app App, absent []Entry) error {
 	for _, entry := range absent {
 		if e.After.row(entry.To) != nil {
-			continue // an earlier link of the chain was applied
+			continue // another entry of the same chain has moved the resource here
 		}
 		for _, l := range e.After.locations() {
 			if l.Stack == entry.From.Stack && app.Types[l] == "" && !app.Deletions.Contains(l) && e.After.row(l).ResourceType == app.Types[entry.To] {

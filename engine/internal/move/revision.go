@@ -15,9 +15,9 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// The CDK requests a new Lambda version, API deployment, instance or database secret by
-// appending a hash of its content to the logical ID. Moving the old resource to the new
-// ID would cancel that release.
+// contentHash matches the hash that the CDK appends to a logical ID to force a new Lambda version,
+// API deployment, EC2 instance or database secret when its content changes. If the old resource
+// were moved to the new ID, the new content would never be deployed.
 var contentHash = regexp.MustCompile(`(?:[0-9a-f]{16}){1,2}$`)
 
 func splitHash(logicalID string) (base, hash string) {
@@ -25,7 +25,8 @@ func splitHash(logicalID string) (base, hash string) {
 	return strings.TrimSuffix(logicalID, hash), hash
 }
 
-// WithoutHash returns the part of a logical ID that all revisions of a resource share.
+// WithoutHash returns a logical ID without the content hash that the CDK appends, for example to a
+// Lambda version. All revisions of a resource share the result.
 func WithoutHash(logicalID string) string {
 	base, _ := splitHash(logicalID)
 	return base
@@ -41,14 +42,16 @@ func doNotRefactor(r *template.Resource) bool {
 	return r != nil && r.Metadata.Value("aws:cdk:do-not-refactor") == true
 }
 
-// supersedes reports whether to is a new revision instead of from at a new location.
-// origins are the renamings of the resources that to refers to.
+// supersedes reports whether the created resource is a new revision of the removed one, such as the
+// next Lambda version, rather than the same resource at a new location. origins returns the
+// renamings of the moved resources that an expression refers to.
 func (d *detector) supersedes(from, to *resource, origins func(expression any) []renaming) bool {
 	switch {
 	case from.LogicalID == to.LogicalID, to.hash != "" && from.hash == to.hash:
 		return false
 	case to.opaque:
-		// Its properties do not show its content, so a renamed parent must explain the new ID.
+		// The properties do not show whether the content changed. Accept a move only if a resource
+		// that this one refers to, such as a version's function, was renamed in the same way.
 		return from.hash != to.hash || !slices.Contains(origins(to.properties), renamingOf(from, to))
 	case to.hash == "":
 		return false
@@ -57,14 +60,15 @@ func (d *detector) supersedes(from, to *resource, origins func(expression any) [
 	if name == "" {
 		return onlyHashDiffers(from, to) && !to.data
 	}
-	// The hash also covers the logical IDs that the property refers to.
+	// Compare the hashed property itself. A different hash does not prove new content, because the
+	// hash also changes when a resource that the property refers to is renamed.
 	desired := to.properties.Value(name)
 	return !d.matcher(to, desired)(from.properties.Value(name)) || onlyHashDiffers(from, to) && sameStack(from, to) && origins(desired) == nil
 }
 
 // supersedes reports whether a mapping entry points from the resource in row to a new revision of
-// it, such as the next Lambda version. The destination may itself be outdated. entries are the
-// other moves.
+// it, such as the next Lambda version. That revision may already have been superseded in turn, so
+// the app need not declare it. entries are the other entries of the mapping.
 func (a App) supersedes(e Entry, row *state.Resource, entries []Entry) bool {
 	from, to := newResource(e.From, row.ResourceType, ""), newResource(e.To, row.ResourceType, "")
 	declared := a.Declared[e.To]
@@ -84,16 +88,18 @@ func (a App) supersedes(e Entry, row *state.Resource, entries []Entry) bool {
 	})
 }
 
-// betweenRevisions reports whether both ends have content hashes that differ. Such an
-// entry is outdated by the next release, and is no sign of a typo.
+// betweenRevisions reports whether the entry's two logical IDs end in different content hashes. The
+// hash changes again with the app's next release, so it is not a sign of a typo if such an entry
+// matches no resource.
 func (e Entry) betweenRevisions() bool {
 	_, from := splitHash(e.From.LogicalID)
 	_, to := splitHash(e.To.LogicalID)
 	return from != "" && to != "" && from != to
 }
 
-// warnIfStale reports a revision that an earlier release of this program moved to the
-// logical ID of its successor.
+// warnIfStale warns if an old revision, such as a Lambda version, is in state under its successor's
+// logical ID, so that the successor was never published. Older releases of this program applied
+// such mapping entries.
 func (e *Edit) warnIfStale(app App, entry Entry) {
 	row := e.After.row(entry.To)
 	if row != nil && app.Types[entry.To] != "" && row.MovedFrom == entry.From.String() && entry.betweenRevisions() && restype.CapturesContent(row.ResourceType) {
@@ -102,8 +108,9 @@ func (e *Edit) warnIfStale(app App, entry Entry) {
 	}
 }
 
-// followSources moves outdated revisions to the new stack of their function or API, under
-// their own logical IDs. Only that stack can delete one after it has switched to the successor.
+// followSources adds a move for each outdated Lambda version or API deployment whose function or
+// API moves to another stack. The revision keeps its logical ID. It has to move because it can be
+// deleted only after the switch to its successor, which the new stack makes.
 func (e *Edit) followSources(app App) {
 	for _, source := range e.started {
 		if source.From.Stack == source.To.Stack {

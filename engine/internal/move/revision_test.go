@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// hashed expands #a to a path hash and a content hash of 32 digits, and %a to one of 16.
+// hashed expands placeholders to the hashes that end a CDK logical ID. #a, #b and #c become a path
+// hash plus a 32-digit content hash. %a and %b do the same with 16 digits.
 var hashed = strings.NewReplacer(
 	"#a", "0123ABCD"+strings.Repeat("a1", 16), "#b", "0123ABCD"+strings.Repeat("b2", 16), "#c", "0123ABCD"+strings.Repeat("c3", 16),
 	"%a", "0123ABCD"+strings.Repeat("a1", 8), "%b", "0123ABCD"+strings.Repeat("b2", 8),

@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// A Snapshot is an Edit with the versions of the records that it was computed from.
+// A Snapshot is an Edit together with the ETags of the state files that it was computed from.
 type Snapshot struct {
 	*Edit
 	App   App
@@ -24,8 +24,8 @@ type Snapshot struct {
 	store *state.Store
 }
 
-// Load reads the state and resolves the app's mapping against it. It also recovers the
-// interrupted moves of the extra stacks. It writes nothing.
+// Load reads the state and computes the edit that applies the app's mapping. The edit also
+// completes or cancels the interrupted moves of the stacks named in extra. Load writes nothing.
 func Load(ctx context.Context, store *state.Store, app App, extra []string) (*Snapshot, error) {
 	s := &Snapshot{App: app, ETags: map[string]state.ETag{}, store: store}
 	records := Records{}
@@ -86,7 +86,8 @@ func (s *Snapshot) SameResult(other *Snapshot, stack string) bool {
 		maps.EqualFunc(a.Resources, b.Resources, func(a, b *state.Resource) bool { return a.PhysicalID == b.PhysicalID && staterow.SameDeclaration(a, b) })
 }
 
-// Interrupted returns the locations of the moves that are marked in a stack's record.
+// Interrupted returns the moves that a stack's state marks as in progress. Only From and To are
+// set.
 func Interrupted(stack string, r *state.Record) (moves []plan.Move) {
 	for _, id := range r.LogicalIDs() {
 		switch here, row := (plan.Location{Stack: stack, LogicalID: id}), r.Row(id); row.MovingTo {
@@ -102,8 +103,9 @@ func Interrupted(stack string, r *state.Record) (moves []plan.Move) {
 
 func (s *Snapshot) stack(name string) *state.Stack { return s.store.Stack(name, s.App.Region) }
 
-// checkIdle rejects a move that unfinished work refers to. That work is stored by
-// logical ID, so resuming or rolling it back could delete the moved resource.
+// checkIdle rejects the move of a resource on which an earlier run left unfinished work, such as a
+// pending operation. That work is stored by logical ID, so resuming it or rolling it back could
+// delete the moved resource.
 func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Record) error {
 	busy, err := unfinished(ctx, s.stack(stack), s.After[stack])
 	if err != nil {
@@ -116,7 +118,9 @@ func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Re
 					next := "roll back stack " + l.TopStack() + " or deploy the app as it was before the move, then try again"
 					if held := s.holdRemedy(l.TopStack()); held != "" {
 						next = held
-					} else if stack == l.TopStack() && len(before.LogicalIDs()) == 0 { // the earlier app may lack the stack
+						// The stack's first deploy never finished. Deploying the app as it was before
+						// the move may not help, because that version may not have this stack.
+					} else if stack == l.TopStack() && len(before.LogicalIDs()) == 0 {
 						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: " + advice.Command("state destroy", stack, "--stack-region", s.App.Region)
 					}
 					return &Error{Entry{m.From, m.To}, "an earlier run left unfinished work on " + l.String(), next}
@@ -127,7 +131,8 @@ func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Re
 	return nil
 }
 
-// holdRemedy says how to finish a cleanup that waits for a stack's consumers, or returns "".
+// holdRemedy tells the user how to finish the deletes that a stack has postponed because other
+// stacks use the resources. It returns "" if there are none.
 func (s *Snapshot) holdRemedy(stack string) string {
 	var consumers []string
 	for _, c := range cmp.Or(s.After[stack], &state.Record{}).CleanupAwaits {
@@ -139,8 +144,9 @@ func (s *Snapshot) holdRemedy(stack string) string {
 	return fmt.Sprintf("stack %s keeps old resources for %s: deploy the app as it was before the move, together with %[2]s or afterwards, then try again", stack, strings.Join(consumers, ", "))
 }
 
-// checkUnconfirmed rejects an entry whose source an interrupted run may have created. The
-// deploy would delete that data store instead of moving it.
+// checkUnconfirmed rejects a mapping entry whose source is not in state but may have been created
+// by an interrupted run. If the deploy continued and found that data store, it would delete the
+// store instead of moving it.
 func (s *Snapshot) checkUnconfirmed(ctx context.Context) error {
 	for _, entry := range s.absent {
 		from := entry.From
@@ -171,9 +177,12 @@ func unfinished(ctx context.Context, stack *state.Stack, record *state.Record) (
 	}
 	for _, segment := range cmp.Or(journal, &state.Journal{}).Segments {
 		for _, op := range slices.Concat(segment.Operations, segment.Failed) {
-			// A complete rollback keeps only the updates that were rejected, or that are also pending.
+			// An update that is still in the journal after a complete rollback was either rejected
+			// by AWS, and changed nothing, or is also among the pending operations, which are added
+			// below.
 			rejected := segment.Reason == state.RollbackClean && op.ChangeType == state.OpUpdate
-			if op.PhysicalID != "" && !rejected { // a rejected create left nothing
+			// A create without a physical ID was rejected and left no resource.
+			if op.PhysicalID != "" && !rejected {
 				ids = append(ids, op.LogicalID)
 			}
 		}

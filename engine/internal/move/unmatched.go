@@ -10,12 +10,13 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// CheckUnmatched rejects an entry that matches no resource if it looks like a failed
-// attempt to keep a stateful one: state has a resource that the app no longer declares,
-// and the app declares a new one of that type. Otherwise such an entry is only obsolete.
+// CheckUnmatched rejects a mapping entry that matches no resource, if the entry looks like a
+// mistyped attempt to move a data store. That is the case if state has a data store that the app no
+// longer declares, and the app declares a new one of the same type. Any other unmatched entry is
+// taken to be obsolete.
 //
-// It must run before any stack is deployed, because a created destination hides the
-// evidence. It reads more state only if the snapshot does not explain every entry.
+// It must run before any stack is deployed, because the mistake cannot be detected once the new
+// store exists. It reads further stacks only if an entry is unmatched in the snapshot's state.
 func (s *Snapshot) CheckUnmatched(ctx context.Context, read Reader) error {
 	if _, found := s.App.unmatched(s.After); !found {
 		return nil
@@ -24,14 +25,16 @@ func (s *Snapshot) CheckUnmatched(ctx context.Context, read Reader) error {
 	failed := records.Gather(ctx, read, s.App.DeclaredStacks())
 	for _, name := range slices.Sorted(maps.Keys(failed)) {
 		if slices.Contains(s.App.Selected, plan.Location{Stack: name}.TopStack()) {
-			return failed[name] // the run needs no access to other stacks
+			// Only a selected stack has to be readable. The run may lack access to the others.
+			return failed[name]
 		}
 	}
 	return s.App.checkUnmatched(records)
 }
 
-// unmatched returns the last entry whose chain does not lead from a resource in state to
-// its declaration. Applied entries and those for other accounts and regions do not count.
+// unmatched returns the last mapping entry that does not lead, directly or through further entries,
+// from a resource in state to a location that the app declares. It ignores entries that were
+// already applied or that concern other accounts and regions.
 func (a App) unmatched(records Records) (_ Entry, found bool) {
 	for _, e := range slices.Backward(a.Mapping) {
 		chain := append([]plan.Location{e.From}, a.Mapping.chain(e.From)...)
@@ -50,7 +53,8 @@ func (a App) checkUnmatched(records Records) error {
 	if !found {
 		return nil
 	}
-	// Other stacks may be declared by another environment of the app.
+	// Consider only the app's stacks and those that the entry names. Any other stack in state may
+	// belong to another environment of the app.
 	stacks := append(a.DeclaredStacks(), entry.From.TopStack(), entry.To.TopStack())
 	for _, from := range records.locations() {
 		typ := records.row(from).ResourceType

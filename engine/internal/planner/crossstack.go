@@ -73,7 +73,9 @@ func (ev *Evaluator) importInto(ctx context.Context, importer, name string) (any
 
 // importUnindexed resolves a name that no stack in state exports.
 func (ev *Evaluator) importUnindexed(ctx context.Context, importer, name string) (any, error) {
-	for _, p := range ev.upstream { // a moved resource exists already, so its new export is known
+	// A stack planned earlier may add this export for a resource that is moved into it. The
+	// resource already exists, so that stack's plan has the value.
+	for _, p := range ev.upstream {
 		if o := ev.UpstreamChange(p.Stack, ev.target.Region, name); o != nil && o.Export && len(p.Moves) > 0 {
 			return plannedValue(o)
 		}
@@ -96,8 +98,8 @@ func (ev *Evaluator) importUnindexed(ctx context.Context, importer, name string)
 	return nil, missing
 }
 
-// unusable reports whether v, an output of another stack, is a masked secret although the deploy
-// needs its plaintext.
+// unusable reports whether the deploy needs the real value of v, an output of another stack, but v
+// is a secret that state stores only as a mask.
 func (ev *Evaluator) unusable(ctx context.Context, v any) bool {
 	return ev.applying && masksOf(ctx) != masksAllowed && staterow.Masked(v)
 }
@@ -162,7 +164,9 @@ func (ev *Evaluator) cloudFormationOutput(ctx context.Context, ref template.Stac
 		return nil, fmt.Errorf("the stack has no state in %s", ref.Region)
 	}
 	text, err := ev.Resolver.StackOutput(ctx, ref.StackName, ref.OutputName, ref.Region)
-	if err != nil && options.DryRun && provider.AccessDenied(err) { // a read-only role may lack the permission
+	// A dry run may use a read-only role that cannot read CloudFormation stacks, so treat the value
+	// as unknown.
+	if err != nil && options.DryRun && provider.AccessDenied(err) {
 		err = errors.Join(template.ErrUnknown, err)
 	}
 	ev.recordValue(state.StackAddress{}, text)

@@ -13,11 +13,12 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// A DeletionError reports that a data store left the app without consent to delete it.
+// A DeletionError reports that a data store was removed from the app, but the user has not
+// confirmed its deletion.
 type DeletionError struct {
-	Location         plan.Location // the entry that the mapping file's delete list lacks
+	Location         plan.Location // the entry to add to the mapping file's delete list
 	Type, PhysicalID string
-	Orphan           string // the command that leaves it in AWS
+	Orphan           string // the command that removes it from state and keeps it in AWS
 }
 
 // RefusedDeletion returns the error for a data store that the user has not consented to delete.
@@ -48,8 +49,9 @@ func (e *DeletionError) Remedy() string {
 		"to leave it in AWS, run: %s", e.Location, e.Orphan)
 }
 
-// planDeletions decides whether to delete, retain or refuse to delete each resource that left the
-// app, and each instance that earlier runs left outside state.
+// planDeletions decides whether to delete, retain or refuse to delete each resource that was
+// removed from the app. It does the same for the resources that earlier runs left awaiting
+// deletion, such as replaced ones.
 func (p *Plan) planDeletions() {
 	inv := p.stack.Inventory
 	for _, c := range p.Plan.Changes {
@@ -76,7 +78,8 @@ func (p *Plan) decideDeposed(in inventory.Instance) inventory.Verdict {
 	return step.DecideDeposed(p.stack, p.Plan, in)
 }
 
-// addUnrestored lists the possible deletion of an instance that is expected to be restored.
+// addUnrestored adds a conditional delete to the plan, for a replaced resource that the deploy
+// expects to put back into use. The resource is deleted only if that proves impossible.
 func (p *Plan) addUnrestored(in inventory.Instance) {
 	p.addCleanup(in, step.DecideDeposed(p.stack, p.Plan, in), in.PhysicalID+", only if it cannot be restored")
 }
@@ -93,7 +96,8 @@ func (p *Plan) addCleanup(in inventory.Instance, v inventory.Verdict, origin str
 	return c
 }
 
-// checkConsent refuses a delete that lacks consent, or warns if consent is not required.
+// checkConsent handles a delete that loses data without the user's confirmation. It refuses the
+// delete, or only warns if the behavior version requires no confirmation.
 func (p *Plan) checkConsent(c *plan.Change, in inventory.Instance, v inventory.Verdict) {
 	switch {
 	case v.Lacks == "":
@@ -105,7 +109,8 @@ func (p *Plan) checkConsent(c *plan.Change, in inventory.Instance, v inventory.V
 	}
 }
 
-// warnUnprotected warns of a change that would be refused if data were protected.
+// warnUnprotected warns of a destructive change that a newer behavior version would refuse without
+// the user's confirmation.
 func (p *Plan) warnUnprotected(c *plan.Change, what string) {
 	version := 2
 	if names, _ := c.Unchangeable(); names != nil && !plan.HoldsData(c.Type) {

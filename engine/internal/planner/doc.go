@@ -1,14 +1,14 @@
-// Package planner compares a stack's template with its state and decides what a
-// deploy changes.
+// Package planner compares a stack's template with its state and decides what a deploy changes.
 //
-// An [Evaluator] answers the template's references from the stack's inventory and
-// from other stacks. A [Planner] uses it to compute a [Plan], which includes the plans
-// of nested stacks. While the plan is applied, [Plan.Resolve] and [Plan.Replan] decide
-// each change again with the values that are known by then.
+// An [Evaluator] answers the template's references from the stack's inventory and from other
+// stacks. A [Planner] uses it to compute a [Plan], which includes the plans of nested stacks. While
+// the plan is applied, [Plan.Resolve] and [Plan.Replan] decide each change again with the values
+// that are known by then.
 //
-// Planning writes nothing to the stack's state or resources. A change that is known
-// to fail is marked as refused, so that the deploy stops before its first step.
+// Planning writes nothing to the stack's state or resources. A change that is known to fail is
+// marked as refused, so that the deploy stops before its first step.
 //
-// State holds a mask in place of a secret. Two masks are never assumed to be equal:
-// they are compared by what they were derived from, or the change is refused.
+// State stores a fixed placeholder, the mask, in place of a secret. Two masks may hide different
+// values, so the planner compares the inputs that the secrets were derived from, or refuses the
+// change.
 package planner

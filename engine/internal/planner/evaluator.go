@@ -25,12 +25,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An Evaluator is the template.World of a stack. It answers references from the
-// current inventory and records which external values were read.
+// An Evaluator is the template.World of a stack. It resolves references such as Ref and Fn::GetAtt
+// from the stack's current resources, and records the values that it reads from outside the stack.
 //
-// Until BeginApply, a value that is not available yet is template.ErrUnknown.
+// Before BeginApply is called, it returns template.ErrUnknown for a value that is not available
+// yet.
 type Evaluator struct {
-	*reference.Resolver // dynamic references and availability zones
+	*reference.Resolver // resolves dynamic references and Availability Zones
 
 	target   *app.Target
 	stack    *checkpoint.Stack
@@ -39,13 +40,13 @@ type Evaluator struct {
 	stacks   *app.AccountStacks
 	upstream upstream
 	applying bool
-	parent   *Evaluator // of the enclosing stack's plan, or nil
+	parent   *Evaluator // the parent stack's evaluator; nil for a top-level stack
 
 	mu          sync.Mutex
 	imports     []state.Import
 	imported    map[state.Import]any
 	outputReads []state.OutputRead
-	values      []state.ValueRead // only in a top-level stack
+	values      []state.ValueRead // values read from other stacks; kept by the top-level evaluator
 	parameters  map[string]string // SSM parameters by name
 }
 
@@ -83,14 +84,18 @@ func (ev *Evaluator) bind(ctx context.Context, options ...template.Option) (*tem
 // or masked is an error. No evaluation may be in progress.
 func (ev *Evaluator) BeginApply() { ev.applying = true }
 
-// A maskPolicy says how one evaluation treats values that state holds as masks. It is
-// passed in the context because template.Scope forwards nothing else to its World.
+// A maskPolicy says how one evaluation treats secrets that state stores only as masks. It is passed
+// in the context because template.Scope forwards nothing else to its World.
 type maskPolicy int
 
 const (
-	masksRejected maskPolicy = iota // the result is sent to AWS
-	masksAllowed                    // the result is only stored
-	masksOnly                       // the result is compared with state; a secret from this run is unknown
+	// masksRejected makes a mask an error, because the result is sent to AWS.
+	masksRejected maskPolicy = iota
+	// masksAllowed accepts a mask, because the result is only stored in state.
+	masksAllowed
+	// masksOnly is for comparing with state. It accepts a mask, and treats a secret that this run
+	// produced as unknown.
+	masksOnly
 )
 
 type maskPolicyKey struct{}
@@ -104,7 +109,8 @@ func masksOf(ctx context.Context) maskPolicy {
 	return policy
 }
 
-// AttributeRow returns row in the form that resolves Ref and Fn::GetAtt.
+// AttributeRow converts a state entry to the form that package attribute needs to resolve Ref and
+// Fn::GetAtt.
 func AttributeRow(environment template.Environment, row *state.Resource) attribute.Row {
 	return attribute.Row{
 		Type: row.ResourceType, PhysicalID: row.PhysicalID, Properties: row.Properties, Attributes: row.Attributes,
@@ -130,8 +136,9 @@ func (ev *Evaluator) row(logicalID string) *state.Resource {
 	return row
 }
 
-// Ref implements template.World. If Ref is an attribute that state lacks, as after a
-// recovered create, it reads the attribute from AWS.
+// Ref implements template.World. For some types, Ref returns an attribute instead of the physical
+// ID. If state lacks that attribute, for example because the create's response was never received,
+// Ref reads it from AWS.
 func (ev *Evaluator) Ref(ctx context.Context, logicalID string) (any, error) {
 	row := ev.row(logicalID)
 	if row == nil {
@@ -145,8 +152,9 @@ func (ev *Evaluator) Ref(ctx context.Context, logicalID string) (any, error) {
 	return ev.storedValue(ctx, logicalID, row, "the Ref", func(r attribute.Row) (any, bool) { return r.Ref(), true })
 }
 
-// UnreadRef names the attribute that Ref must read from AWS, or returns "". That concerns
-// only Cloud Control: an SDK provider records the attribute or uses it as the physical ID.
+// UnreadRef returns the name of the attribute that Ref needs and state lacks, or "". Only Cloud
+// Control resources can lack it, because an SDK provider stores the attribute or uses it as the
+// physical ID.
 func (ev *Evaluator) UnreadRef(row *state.Resource) string {
 	if row.ProvisionedBy != state.ByCloudControl {
 		return ""
@@ -202,8 +210,9 @@ func (ev *Evaluator) liveAttribute(ctx context.Context, logicalID string, row *s
 	return v, true, nil
 }
 
-// storedValue returns what get finds in row, or nil. It returns the plaintext of a
-// masked value if this run created or updated the resource.
+// storedValue returns the value that get extracts from a state entry, or nil. If the value is a
+// masked secret, storedValue returns the plaintext only if this run created or updated the
+// resource.
 func (ev *Evaluator) storedValue(ctx context.Context, logicalID string, row *state.Resource, what string, get func(attribute.Row) (any, bool)) (any, error) {
 	hasSecrets := len(row.NoEchoLeaves)+len(row.NoEchoAttributes) > 0
 	masked := func(v any) bool {
@@ -231,8 +240,9 @@ func (ev *Evaluator) storedValue(ctx context.Context, logicalID string, row *sta
 	return template.NoEcho{Value: secret.Masked}, nil
 }
 
-// readAttributes reads a resource's attributes from AWS. For a resource that
-// CloudFormation provisions this updates its stack, which a plan must not do.
+// readAttributes reads a resource's attributes from AWS. For a resource that is provisioned through
+// CloudFormation, exposing its attributes takes an update of its CloudFormation stack. That update
+// is skipped during planning.
 func (ev *Evaluator) readAttributes(ctx context.Context, logicalID string, row *state.Resource) (*value.Object, error) {
 	if row.ProvisionedBy != state.ByCloudFormation || !ev.applying {
 		return ev.cloud.Attributes(ctx, logicalID, row)

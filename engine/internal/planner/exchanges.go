@@ -15,9 +15,9 @@ import (
 )
 
 // In this file, an exchange is a change that gives the app a new, empty data store while the old
-// one is retained or snapshotted. A stack's plan detects the exchanges caused by replacements. An
-// exchange can also be a removal and a create, possibly in different stacks, so the run pairs those
-// and calls CheckSuccessors.
+// store is retained or snapshotted. A stack's own plan detects an exchange that a replacement
+// causes. An exchange can also consist of a removal and a create, possibly in different stacks.
+// Package deploy pairs such changes and passes them to [Plan.CheckSuccessors].
 
 const exchangeReason = "the app would switch to an empty data store"
 
@@ -44,8 +44,8 @@ func exchangeWarning(at plan.Location, typ, successor string, v inventory.Verdic
 	return text
 }
 
-// markReplaced warns of a planned replacement that starts without the current data, and marks it as
-// an exchange if it starts empty.
+// markReplaced warns if a data store's replacement will lack the current data, because it starts
+// empty or is restored from an old backup. If it starts empty, markReplaced also sets c.Exchange.
 func (p *Plan) markReplaced(c *plan.Change, old *state.Resource) {
 	if text := p.replacedWarning(c, old); text != "" {
 		c.Exchange, p.unprotected = plan.Exchanged, append(p.unprotected, text)
@@ -55,8 +55,9 @@ func (p *Plan) markReplaced(c *plan.Change, old *state.Resource) {
 	}
 }
 
-// reusedBackup returns the property by which a replacement is restored from the same backup as
-// the old store, or "". Properties named Source refer to a live store.
+// reusedBackup checks whether a replacement is restored from the same backup as the old data store
+// was. It returns the property that names the backup, or "". Properties that begin with Source are
+// skipped, because they name a live store and not a backup.
 func reusedBackup(c *plan.Change, old *state.Resource) string {
 	for _, name := range catalog.Of(c.Type).RestoredFrom {
 		if v := c.Desired.Value(name); !strings.HasPrefix(name, "Source") && !plan.Unset(v) && value.Equal(v, old.Properties.Value(name)) {
@@ -84,7 +85,8 @@ func (p *Plan) replacedWarning(c *plan.Change, old *state.Resource) string {
 	return exchangeWarning(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, old.ResourceType, " by its replacement", v)
 }
 
-// An ExchangeError reports that a data store would get an empty successor without consent.
+// An ExchangeError reports that the app would switch from an existing data store to a new, empty
+// one, which the user has not confirmed.
 type ExchangeError struct {
 	from    plan.Location
 	to      []plan.Location
@@ -120,7 +122,9 @@ func (e *ExchangeError) mapping() string {
 
 // Remedy returns the action that resolves the error.
 func (e *ExchangeError) Remedy() string {
-	if e.user != "" { // a delete entry would fail the deploys of an app that still has the stack
+	// Do not suggest the mapping file's delete list here. Another app may still deploy the stack,
+	// and an entry in that list would fail its deploys.
+	if e.user != "" {
 		return fmt.Sprintf("to switch and leave stack %s unchanged, set force-stateful-recreation: %s:%s; only if that stack was renamed or removed and no app deploys it any more, %s, with the other detected entries",
 			e.from.TopStack(), e.to[0].Stack, e.to[0].LogicalID, e.mapping())
 	}
@@ -156,8 +160,9 @@ type OutsideStore struct {
 	User string // the stack that stops using the store
 }
 
-// emptySuccessors returns the destinations of a possible move that would start without a
-// row's data. It returns nil if one of them takes over that very resource by its name.
+// emptySuccessors returns the destinations of a possible move that would be created empty, without
+// the data of the removed store in row. It returns nil if a destination has the store's name and
+// its create takes over the existing store.
 func (r Pairing) emptySuccessors(m plan.PossibleMove, row *state.Resource) (empty []plan.Location) {
 	for _, l := range m.To {
 		p := r.Plans[l.Stack]
@@ -179,9 +184,10 @@ func (r Pairing) emptySuccessors(m plan.PossibleMove, row *state.Resource) (empt
 	return empty
 }
 
-// CheckSuccessors finds the data stores, in a top-level plan and its nested plans, that an empty
-// store at another location would supersede. It refuses or warns of each one once, changes no other
-// plan, and reports whether it refused any.
+// CheckSuccessors finds the data stores that the app gives up while it creates an empty store at
+// another location, as after a rename without a mapping entry. It refuses or warns of each such
+// change once, and reports whether it refused any. p must be a top-level plan. Only p and its
+// nested plans are modified.
 func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 	for _, owner := range p.Tree() {
 		for _, m := range r.Moves {
@@ -214,9 +220,9 @@ func (p *Plan) CheckSuccessors(r Pairing) (refused bool) {
 	return refused
 }
 
-// decideSource decides whether the app may give up the data store at from for an empty one. It also
-// returns the change in p on which to report that verdict. The verdict is zero if p has no such
-// change.
+// decideSource decides whether the app may switch from the data store at from to an empty one. It
+// also returns the store's state entry, and the change in p that a refusal or warning belongs to. v
+// is zero if p has no such change.
 func (p *Plan) decideSource(r Pairing, m plan.PossibleMove, from plan.Location) (c *plan.Change, row *state.Resource, v inventory.Verdict) {
 	if from.Stack == p.target.Name {
 		if c, row = p.Plan.Change(from.LogicalID), p.compared.Row(from.LogicalID); c != nil && c.Gone() {
@@ -224,7 +230,8 @@ func (p *Plan) decideSource(r Pairing, m plan.PossibleMove, from plan.Location) 
 		}
 		return c, row, v
 	}
-	// A stack outside the assembly retains everything, and has no plan that could be refused.
+	// The store may be in a stack outside the assembly. That stack keeps the store and has no plan,
+	// so the decision applies to the create of the new store instead.
 	if row = r.Outside[from].Row; row == nil {
 		return nil, nil, v
 	}

@@ -6,7 +6,8 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// AddExpressions sets the Expressions of the plan and of its nested stacks' plans.
+// AddExpressions records, in the plan and its nested plans, the template expressions that the
+// properties of changed resources and the outputs come from.
 func (p *Plan) AddExpressions(ctx context.Context) {
 	if p.Scope == nil {
 		return

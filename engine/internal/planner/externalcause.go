@@ -14,9 +14,10 @@ import (
 
 var ssmReference = regexp.MustCompile(`\{\{resolve:ssm:([\w./-]+)\}\}`)
 
-// externalCause explains a replacement that needs no change in the app, because a property
-// follows an SSM parameter, such as that of the latest machine image. It returns a clause
-// for the reason and one for the remedy, or empty strings.
+// externalCause explains a replacement that can happen without any change to the app, because a
+// property takes its value from an SSM parameter, such as the latest AMI ID. For the error message,
+// source names the parameter and pin suggests pinning the value. Both are empty if there is no such
+// property.
 func (p *Plan) externalCause(c *plan.Change) (source, pin string) {
 	for _, property := range c.Properties {
 		name := p.ssmParameterIn(p.Scope.Resource(c.LogicalID).Properties.Value(property.Path))

@@ -17,8 +17,8 @@ import (
 // initMetadata is the metadata key that cfn-init reads.
 const initMetadata = "AWS::CloudFormation::Init"
 
-// checkHelperScripts fails a plan that launches instances which rely on cfn-init or
-// cfn-signal. Both scripts call CloudFormation with the name of a stack.
+// checkHelperScripts fails a plan that launches EC2 instances which rely on cfn-init or cfn-signal.
+// Both scripts need the stack to exist in CloudFormation, and it does not.
 func checkHelperScripts(ctx context.Context, d *app.Desired) error {
 	var users []string
 	for _, c := range d.Plan.Changes {

@@ -9,13 +9,14 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// An IncomparableError reports that a NoEcho value hides whether a resource requires
-// replacement. The resource was not changed: sending the value could modify another
-// resource that already has the new name.
+// An IncomparableError reports that a property which cannot be updated in place contains a NoEcho
+// value. The previous value is not stored, so it is unknown whether the resource requires
+// replacement. The resource was not changed, because if the value is a new name, an update could
+// modify another resource that has that name.
 type IncomparableError struct {
 	LogicalID, Type, Property string
-	Parameters                []string // the sources of the value, if known
-	nested                    bool     // a nested stack's parameters cannot be omitted
+	Parameters                []string // the NoEcho parameters in the property, if known
+	nested                    bool     // in a nested stack, where the user cannot omit a parameter
 }
 
 func (e *IncomparableError) Error() string {
@@ -42,7 +43,8 @@ func (e *IncomparableError) Remedy() string {
 	return "omit " + strings.Join(e.Parameters, " and ") + " to keep the stored value (this requires a Default, and no other change that uses the parameter), or " + set
 }
 
-// incomparable returns an error if only a masked value decides whether c is a replacement.
+// incomparable returns an error if it cannot be determined whether c is a replacement, because the
+// property that decides it is a secret that state does not store.
 func incomparable(t *app.Target, c *plan.Change, r *template.Resource) *IncomparableError {
 	if c.Action != plan.MayReplace {
 		return nil

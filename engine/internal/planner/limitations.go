@@ -26,7 +26,8 @@ func (p *Plan) Limitations(all bool) (warnings []string) {
 			warnings = append(warnings, fmt.Sprintf("%s (%s) needs a CloudFormation stack: %s", r.LogicalID, r.Type, text))
 		}
 	}
-	if p.target.Parent != nil { // the parent does receive secret outputs
+	// A nested stack's secret outputs need no warning, because they are still passed to its parent.
+	if p.target.Parent != nil {
 		return warnings
 	}
 	for _, o := range p.input.Outputs {

@@ -16,13 +16,14 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A value derived from a secret is stored as one mask, even if the secret is a small part of it, as
-// in a start-up script. State therefore also stores the property's sources, which describe what it
-// was derived from. They show a plan that the script changed, and gc which assets it uses.
+// State replaces a whole value with a mask even if a secret is only a small part of it, such as a
+// password in a start-up script. State therefore also stores the property's "sources", which
+// describe the inputs that the value was built from. They let a plan see that the script changed,
+// and let the gc command see which assets it uses.
 
-// compareSources returns the masked properties of row whose sources are the same, and
-// those whose sources changed. If the row has no sources for a property that is derived
-// from a dynamic reference, it counts as changed unless that would replace the resource.
+// compareSources splits the masked properties of a state entry by whether the inputs that they are
+// built from (their sources) have changed. If state has no sources for a property that contains a
+// dynamic reference, the property counts as changed, unless a change would replace the resource.
 func compareSources(ctx context.Context, scope *template.Scope, logicalID string, row *state.Resource) (same, changed []string) {
 	if row == nil || len(row.NoEchoLeaves) == 0 {
 		return nil, nil
@@ -31,7 +32,9 @@ func compareSources(ctx context.Context, scope *template.Scope, logicalID string
 	for name, source := range scope.Sources(ctx, logicalID, row.Properties).All() {
 		written := scope.Resource(logicalID).Properties.Value(name)
 		fromReference := strings.Contains(value.JSON(written), "{{resolve:") && scope.Parameters(written) == nil
-		withoutOrigin, _, _ := strings.Cut(source.(string), " ") // older rows store no origin
+		// The part after the space identifies the versions of secret attributes (see
+		// [Evaluator.Origin]). Older state does not have it.
+		withoutOrigin, _, _ := strings.Cut(source.(string), " ")
 		switch previous, stored := row.Sources.Get(name); {
 		case stored && (previous == source || previous == withoutOrigin):
 			same = append(same, name)
@@ -42,9 +45,10 @@ func compareSources(ctx context.Context, scope *template.Scope, logicalID string
 	return same, changed
 }
 
-// keepMasks treats a property as unchanged if it is unresolved only because it contains a secret,
-// and it is derived from the same sources as at the last deploy. A plain dynamic reference is
-// treated the same way.
+// keepMasks copies a property's masked value from state into r, so that the property counts as
+// unchanged. It does this if the property is unresolved only because it contains a secret, and is
+// built from the same inputs as at the last deploy. This matches a plain dynamic reference, which
+// is also compared by its expression.
 func keepMasks(ctx context.Context, scope *template.Scope, r *plan.Resource, row *state.Resource) {
 	same, _ := compareSources(ctx, scope, r.LogicalID, row)
 	for _, name := range same {
@@ -55,9 +59,9 @@ func keepMasks(ctx context.Context, scope *template.Scope, r *plan.Resource, row
 	}
 }
 
-// newSecrets returns the masked properties that count as changed: those with other
-// sources, and those with a NoEcho value passed to this run. The previous value is not
-// stored, so it can be compared only if it is the physical ID.
+// newSecrets returns the properties with secrets that count as changed: their inputs have changed,
+// or they use a NoEcho parameter that was passed to this run. State does not have the previous
+// value to compare with, except if that value is the resource's physical ID.
 func (p *Plan) newSecrets(ctx context.Context, r *template.Resource) (properties []string) {
 	row := p.stack.Inventory.Row(r.LogicalID)
 	_, changed := compareSources(ctx, p.Scope, r.LogicalID, row)
@@ -69,8 +73,8 @@ func (p *Plan) newSecrets(ctx context.Context, r *template.Resource) (properties
 	return properties
 }
 
-// isPhysicalID reports whether a property is the type's sole identifier and equals the
-// physical ID of row.
+// isPhysicalID reports whether a property is the name that serves as the type's physical ID, and
+// its value equals the physical ID in state.
 func isPhysicalID(ctx context.Context, scope *template.Scope, r *template.Resource, property string, row *state.Resource) bool {
 	if row == nil || row.ResourceType != r.Type || !restype.IDIsName(r.Type, property) {
 		return false
@@ -79,7 +83,8 @@ func isPhysicalID(ctx context.Context, scope *template.Scope, r *template.Resour
 	return ok && v == row.PhysicalID
 }
 
-// suppliedSecrets returns the NoEcho parameters in v that were passed to this run.
+// suppliedSecrets returns the NoEcho parameters that the template value v refers to and that were
+// given a value in this run.
 func suppliedSecrets(t *app.Target, v any) (parameters []string) {
 	mentioned := graph.Mentioned(v)
 	for _, p := range t.Template.Parameters {
@@ -94,8 +99,9 @@ func suppliedSecrets(t *app.Target, v any) (parameters []string) {
 	return parameters
 }
 
-// propagatedSecrets returns the masked properties that read a resource which this run
-// changed. They cannot be compared, because both sides are masks.
+// propagatedSecrets returns the properties that contain a secret and refer to a resource which this
+// run changed. They must count as changed, because their old and new values are both masks and
+// cannot be compared.
 func propagatedSecrets(c *plan.Change, resolved template.Resolved) (properties []string) {
 	for _, p := range c.Properties {
 		if propagated(p) && slices.ContainsFunc(resolved.Masked, func(path secret.Path) bool { return path[0] == p.Path }) {

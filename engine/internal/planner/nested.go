@@ -24,27 +24,29 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A plan includes a preview of each nested stack against that stack's own state. Its
-// changes are therefore reviewed, approved and refused with the rest, and a nested stack
-// with changes or pending operations is visited even if its row is unchanged. A deploy
-// plans it again under its lock, with all values known.
+// A plan includes a preliminary plan (a [preview]) of each nested stack, computed against that
+// stack's own state. Nested changes are therefore reviewed, approved and refused along with the
+// parent's. A nested stack with changes or pending operations is deployed even if its resource in
+// the parent is unchanged. The deploy plans it again under its own lock, when all values are known.
 
 // A preview is the plan of a nested stack that is computed with its parent's plan, before anything
 // is deployed.
 type preview struct {
 	plan     *Plan    // nil if deferred, or if there is nothing to plan
-	deferred bool     // it cannot be planned until other resources are deployed
+	deferred bool     // the stack cannot be planned until other resources are deployed
 	unknown  []string // the parameters that were treated as unknown
 }
 
-// unfinishedStacks names the nested stacks, at any depth, in which earlier runs left work.
+// unfinishedStacks names the nested stacks, at any depth, in which earlier runs left operations
+// unfinished.
 type unfinishedStacks struct {
-	unsettled   []string // with pending operations or a lock
-	unconfirmed []string // with open entries in the create-token ledger
+	unsettled   []string // stacks with pending operations or a lock
+	unconfirmed []string // stacks with a create whose response was never received
 }
 
-// listUnfinished returns a function that lists, once, the nested stacks in which earlier runs left
-// work. A previewed nested stack reuses its parent's function.
+// listUnfinished returns a function that lists the nested stacks with unfinished operations and
+// caches the result. The list covers all depths, so a nested stack that is planned along with its
+// parent reuses the parent's function.
 func (pl *Planner) listUnfinished(ctx context.Context, p *Plan, record *state.Record) func() (unfinishedStacks, error) {
 	if pl.executor == nil && p.parent != nil {
 		return p.parent.unfinished
@@ -58,7 +60,8 @@ func (pl *Planner) listUnfinished(ctx context.Context, p *Plan, record *state.Re
 	})
 }
 
-// withUnfinished computes the preview of a nested stack, including what earlier runs left in it.
+// withUnfinished calls compute to plan a nested stack, and makes the plan include the resources
+// that earlier runs left in that stack, such as replaced resources that await deletion.
 func (pl *Planner) withUnfinished(ctx context.Context, compute func() (*Plan, error)) (*Plan, error) {
 	name := pl.stack.Target.Name
 	var pending *state.Pending
@@ -77,13 +80,16 @@ func (pl *Planner) withUnfinished(ctx context.Context, compute func() (*Plan, er
 	return p, err
 }
 
-// planNested previews the nested stacks concurrently and adds them to p. If one changes
-// an output that another receives, the latter is previewed again with that value unknown.
+// planNested plans the nested stacks concurrently and adds their plans to p. If a nested stack
+// changes an output that a second one receives as a parameter, the second is planned again with
+// that parameter unknown.
 func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record) error {
 	var listing routine.Group
 	defer listing.Wait()
 	p.unfinished = pl.listUnfinished(ctx, p, record)
-	listing.Go(func() { _, _ = p.unfinished() }) // while the previews read their state
+	// Start listing the stacks with unfinished operations now, while the nested stacks read their
+	// state.
+	listing.Go(func() { _, _ = p.unfinished() })
 	deployed := func(c *plan.Change) bool { return c.Type == restype.NestedStack && record.Row(c.LogicalID) != nil }
 	previews := map[string]*preview{}
 	for {
@@ -101,9 +107,9 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 	}
 	unfinished, _ := p.unfinished()
 	for _, c := range p.Plan.Changes {
-		// An unchanged nested stack with unconfirmed creates is deployed again to look for them.
-		// Masked parameters cannot be passed again, so a stack that has any waits for its next
-		// change.
+		// If a nested stack has creates whose response was never received, deploy it even though it
+		// is unchanged, to look for those resources. A stack with secret parameters waits for its
+		// next change instead, because state has only their masks and they cannot be passed again.
 		inside := func(stack string) bool { return isWithin(stack, p.target.Name+"~"+c.LogicalID) }
 		if c.Action == plan.NoChange && deployed(c) && slices.ContainsFunc(unfinished.unconfirmed, inside) && !staterow.HasMasks(record.Row(c.LogicalID)) {
 			p.Revisit = append(p.Revisit, c.LogicalID)
@@ -117,7 +123,9 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 		case v.plan != nil:
 			p.Plan.AddChild(c.LogicalID, v.plan.Plan)
 			p.nested = append(p.nested, v.plan)
-			if v.plan.Scope == nil { // a stack that is deleted reports no plan of its own
+			// A nested stack that is being deleted does not report its own plan, so the parent
+			// reports its data-loss warnings.
+			if v.plan.Scope == nil {
 				p.unprotected = append(p.unprotected, v.plan.unprotected...)
 			}
 		}
@@ -125,7 +133,8 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 	return nil
 }
 
-// updatePreviews computes the previews that are missing or whose unknown parameters changed.
+// updatePreviews plans each nested stack that has no entry in previews yet, or whose set of unknown
+// parameters has changed.
 func (pl *Planner) updatePreviews(ctx context.Context, p *Plan, record *state.Record, previews map[string]*preview) []error {
 	var outdated []*plan.Change
 	for _, c := range p.Plan.Changes {
@@ -162,7 +171,8 @@ func replacesNested(c *plan.Change) bool {
 // isWithin reports whether stack is ancestor or is nested in it.
 func isWithin(stack, ancestor string) bool { return strings.HasPrefix(stack+"~", ancestor+"~") }
 
-// applyPreviews updates the plan's input and reports whether it changed. unsettled
+// applyPreviews copies two facts from the nested stacks' plans into p.input: which stacks have work
+// to do, and which of their outputs stay the same. It reports whether p.input changed. unsettled
 // names the nested stacks, at any depth, that have pending operations.
 func (p *Plan) applyPreviews(previews map[string]*preview, unsettled []string) (changed bool) {
 	for i := range p.input.Desired {
@@ -231,7 +241,9 @@ func (pl *Planner) previewRemoval(ctx context.Context, p *Plan, logicalID string
 	if err != nil || record == nil && row == nil {
 		return nil, err
 	}
-	if record == nil { // its first deploy may have been killed
+	// The parent lists the nested stack, but it has no state. Its first deploy may have been
+	// killed, and may still have created resources.
+	if record == nil {
 		record = state.NewRecord(p.target.Name+"~"+logicalID, p.target.Region)
 	}
 	child := pl.child(p, pl.stack.Run, p.target.Child(logicalID, nil, nil, nil))
@@ -245,7 +257,8 @@ func (pl *Planner) planRemoval(ctx context.Context, record *state.Record) (*Plan
 	return p, pl.planNested(ctx, p, record)
 }
 
-// Destroy returns what a destroy deletes and retains in an unlocked stack and its nested stacks.
+// Destroy plans a destroy of a stack and its nested stacks, without locking them. The plan lists
+// the resources to delete and to retain.
 func Destroy(ctx context.Context, r *run.Run, t *app.Target, record *state.Record) (*plan.Plan, error) {
 	stack := checkpoint.New(r.With(func(o *run.Options) { o.DryRun = true }), t, nil)
 	stack.SetCause(checkpoint.Destroy)
@@ -265,7 +278,8 @@ func Destroy(ctx context.Context, r *run.Run, t *app.Target, record *state.Recor
 
 func (pl *Planner) previewDeploy(ctx context.Context, p *Plan, c *plan.Change, row *state.Resource, unknown []string) (_ *Plan, deferred bool, _ error) {
 	record, err := pl.readNested(ctx, p, c.LogicalID, row)
-	if err != nil || p.target.Nested[c.LogicalID] == nil { // the deploy reports a missing template
+	// A missing template is not an error here. It is reported when the nested stack is deployed.
+	if err != nil || p.target.Nested[c.LogicalID] == nil {
 		return nil, false, err
 	}
 	t, err := p.previewTarget(c, row, unknown)
@@ -288,13 +302,14 @@ func (pl *Planner) previewDeploy(ctx context.Context, p *Plan, c *plan.Change, r
 	return nested, err != nil, nil
 }
 
-// checkNestedImports rejects literal, unconditional imports of nested stacks that no
-// stack exports. The top-level stack checks all levels.
+// checkNestedImports fails if a nested stack unconditionally imports a literal name that no stack
+// exports. It runs only for the top-level stack, and covers all levels of nesting.
 func (pl *Planner) checkNestedImports(ctx context.Context, p *Plan) error {
 	if p.target.Parent != nil {
 		return nil
 	}
-	ev := newEvaluator(pl.cloud, nil, pl.options) // these imports must not be recorded as the parent's
+	// Use a separate evaluator, so that these imports are not recorded as the parent's.
+	ev := newEvaluator(pl.cloud, nil, pl.options)
 	var errs []error
 	for _, c := range p.Plan.Changes {
 		if c.Type != restype.NestedStack || c.Action == plan.NoChange || c.Gone() {

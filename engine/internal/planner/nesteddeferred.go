@@ -11,9 +11,10 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// describeDeferred describes a nested stack whose conditions depend on unknown values.
-// A reviewer still sees which resources its template dropped and which data is at risk,
-// and approves that exact template. row is nil for a new stack.
+// describeDeferred adds a partial plan for a nested stack that cannot be planned yet, because its
+// conditions depend on unknown values. It shows the resources that the template no longer declares
+// and the data stores at risk. The template is added to the plan's digest, so that an approval
+// covers exactly this version. row is nil for a new stack.
 func (pl *Planner) describeDeferred(ctx context.Context, p *Plan, c *plan.Change, row *state.Resource) error {
 	c.Untold = true
 	source := p.target.Nested[c.LogicalID]
@@ -33,7 +34,9 @@ func (pl *Planner) describeDeferred(ctx context.Context, p *Plan, c *plan.Change
 		return declared(strings.TrimPrefix(child.Stack, dropped.Stack+"~"))
 	})
 	for _, cleanup := range dropped.Cleanup {
-		if declared(cleanup.LogicalID) { // the template still declares the resource, so it may stay
+		// The template still declares the resource, so the delete may not happen and is not refused
+		// yet.
+		if declared(cleanup.LogicalID) {
 			cleanup.Refused, cleanup.Needs = "", ""
 		}
 	}

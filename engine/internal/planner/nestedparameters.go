@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// NestedTarget returns the target of a nested stack whose resource has the given
-// properties. masked locates their secrets, and previous is nil for a new stack.
+// NestedTarget returns the deploy target for a nested stack, given the properties of its
+// AWS::CloudFormation::Stack resource. masked has the paths of the secrets in properties. previous
+// has the deployed properties, and is nil for a new stack.
 func (p *Plan) NestedTarget(logicalID string, properties *value.Object, masked []secret.Path, previous *value.Object) (*app.Target, error) {
 	parameters, hidden, err := ChildParameters(p.stack.Run.Env.Config.Secrets, logicalID, properties, masked)
 	if err != nil {
@@ -31,7 +32,8 @@ func (p *Plan) NestedTarget(logicalID string, properties *value.Object, masked [
 			child.Withheld[name] = sources
 			continue
 		}
-		// An unchanged secret attribute is a mask on both sides.
+		// If the old and new values are both masks and use no NoEcho parameter passed to this run,
+		// the value is a secret attribute that has not changed.
 		same := parameters[name] == secret.Masked && before[name] == secret.Masked && len(suppliedSecrets(p.target, v)) == 0
 		if !same && (slices.Contains(hidden, name) || before[name] != parameters[name]) {
 			child.Renewed = append(child.Renewed, name)
@@ -79,9 +81,10 @@ func (p *Plan) unknownParameters(c *plan.Change) (parameters []string) {
 	return parameters
 }
 
-// ChildParameters is NestedParameters with secrets protected. A dynamic reference is
-// passed as its expression, which the nested stack stores. A NoEcho value has none: it
-// is passed in plaintext and listed in hidden, so that the nested stack masks it.
+// ChildParameters is like [NestedParameters], but keeps secrets out of the nested stack's state. A
+// secret from a dynamic reference is passed as its {{resolve:...}} expression. A NoEcho value has
+// no such expression, so it is passed in plaintext and listed in hidden, which makes the nested
+// stack mask it.
 func ChildParameters(secrets *secret.Set, logicalID string, properties *value.Object, masked []secret.Path) (parameters map[string]string, hidden []string, err error) {
 	if parameters, err = NestedParameters(logicalID, properties); err != nil {
 		return nil, nil, err

@@ -37,9 +37,10 @@ func (p *Plan) checkOmittedParameters(record *state.Record) error {
 	return nil
 }
 
-// checkUnstoredParameters covers stacks that were deployed without storing their
-// parameters. A change that depends on an omitted one suggests that its default is not
-// the deployed value.
+// checkUnstoredParameters checks the omitted parameters of a stack whose previous parameter values
+// were not stored. If a planned change depends on an omitted parameter, the deployed value probably
+// differs from the default. That is a warning, or an error if previous values were requested and
+// the default removes a resource.
 func (p *Plan) checkUnstoredParameters(record *state.Record) error {
 	for _, name := range p.target.Omitted.Names {
 		text := fmt.Sprintf("parameter %s was omitted and its previous value is not stored", name)

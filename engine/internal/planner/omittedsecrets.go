@@ -25,7 +25,7 @@ import (
 type NotGivenError struct {
 	LogicalID, Type string
 	Action          plan.Action
-	Parameters      []string // of the top-level stack
+	Parameters      []string // the omitted parameters, as the top-level stack names them
 }
 
 func (e *NotGivenError) Error() string {
@@ -94,7 +94,9 @@ func (o omissions) deployed(d *app.Desired, record *state.Record) omissions {
 			continue
 		}
 		r := d.Scope.Template().Resource(id)
-		if r == nil { // a removed resource's masked values may come from any parameter
+		// The resource is no longer in the template, so its secrets may have come from any
+		// parameter.
+		if r == nil {
 			return o
 		}
 		used = append(used, resourceParameters(d.Scope, r)...)
@@ -104,7 +106,7 @@ func (o omissions) deployed(d *app.Desired, record *state.Record) omissions {
 	return deployed
 }
 
-// check returns an error if c depends on one of the omissions.
+// check returns an error if c depends on an omitted NoEcho parameter.
 func (o omissions) check(scope *template.Scope, c *plan.Change) *NotGivenError {
 	if len(o) == 0 {
 		return nil
@@ -117,7 +119,8 @@ func (o omissions) check(scope *template.Scope, c *plan.Change) *NotGivenError {
 
 // changedConditionParameters returns the parameters of conditions that may have had another result
 // when record was written. A NoEcho parameter that only a condition uses leaves no masked value in
-// state. Its only trace is a resource or value that the template would not produce now.
+// state. The only sign that it had another value is a resource or value that the template would not
+// produce now.
 func changedConditionParameters(d *app.Desired, record *state.Record) (parameters []string) {
 	var inConditions []string
 	for name := range d.Scope.Template().Conditions.All() {
@@ -148,7 +151,7 @@ func changeParameters(scope *template.Scope, c *plan.Change) (parameters []strin
 	typ, known := schema.Lookup(c.Type)
 	for name, v := range r.Properties.All() {
 		if c.Action == plan.Update && known && typ.Replaces(name) == schema.Replaces {
-			continue // an update cannot change it
+			continue // an update does not change a create-only property
 		}
 		parameters = append(parameters, scope.Parameters(v)...)
 	}

@@ -7,7 +7,9 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// addPartialValues lets reports compare a string that has one unknown reference among many known ones.
+// addPartialValues fills in the known references of each changed property that is still unresolved.
+// A report can then show what differs in a string that has one unknown reference among many known
+// ones.
 func (p *Plan) addPartialValues(ctx context.Context) {
 	pending := func(call any) bool {
 		return slices.ContainsFunc(p.References(call), func(ref plan.Reference) bool {

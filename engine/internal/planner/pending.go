@@ -15,9 +15,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// uncertainProperties returns, by logical ID, the properties whose values in AWS are
-// unknown after an unanswered update or an unfinished create. They are sent again even
-// if the template agrees with state, because the commit may have been reverted.
+// uncertainProperties returns, by logical ID, the properties whose values in AWS are unknown,
+// because an update got no response or a create did not finish. They are sent again even if the
+// template matches state: the commit may have been reverted after AWS applied its values.
 func (pl *Planner) uncertainProperties(record *state.Record) map[string][]string {
 	all := map[string][]string{}
 	for id, op := range pl.stack.Inventory.AllInDoubt() {
@@ -39,7 +39,8 @@ func (pl *Planner) uncertainProperties(record *state.Record) map[string][]string
 	return all
 }
 
-// visitInterruptedNested plans an update of each nested stack that has a pending operation.
+// visitInterruptedNested plans an update of each unchanged nested stack that has a pending
+// operation, so that the deploy resumes the work in it.
 func (pl *Planner) visitInterruptedNested(p *plan.Plan) {
 	for id := range pl.stack.Inventory.AllInDoubt() {
 		if c := p.Change(id); c != nil && c.Type == restype.NestedStack && c.Action == plan.NoChange {
@@ -48,9 +49,9 @@ func (pl *Planner) visitInterruptedNested(p *plan.Plan) {
 	}
 }
 
-// AssumePending lets a dry run, which does not resolve pending operations, show the pending updates
-// that a deploy would send again and the instances that it would restore. Call it before Plan.
-// pending may be nil.
+// AssumePending makes a dry run's plan account for pending operations, which only a real deploy
+// resolves. The plan then shows the updates that a deploy would send again, and the replaced
+// resources that it would put back into use. Call it before Plan. pending may be nil.
 func (pl *Planner) AssumePending(pending *state.Pending) {
 	if pending == nil {
 		return
@@ -68,8 +69,8 @@ func (pl *Planner) assumeDeposed(pending *state.Pending) {
 	pl.stack.Inventory.Apply(inventory.Inherited{Instances: deposed})
 }
 
-// MarkPending shows the pending operations and deposed instances of earlier runs in a
-// dry run's plan. It sends no request. pending may be nil.
+// MarkPending annotates a dry run's plan with the pending operations of earlier runs, and warns of
+// the resources that those runs left awaiting deletion. It sends no request. pending may be nil.
 func (p *Plan) MarkPending(pending *state.Pending) {
 	for _, c := range p.Plan.Changes {
 		if row := p.compared.Row(c.LogicalID); row != nil && row.Unready {
@@ -82,7 +83,9 @@ func (p *Plan) MarkPending(pending *state.Pending) {
 	report := p.stack.Report
 	deposed := inventory.DeposedIn(pending)
 	for _, op := range pending.Operations {
-		if row := p.compared.Row(op.LogicalID); op.Replacing && !op.Void && op.Previous != nil && row.Is(op.Previous) { // resolving the pending replacement may depose the current instance
+		// If the pending replacement turns out to have succeeded, the resource now in state will
+		// await deletion too.
+		if row := p.compared.Row(op.LogicalID); op.Replacing && !op.Void && op.Previous != nil && row.Is(op.Previous) {
 			if in := inventory.CurrentOf(op.LogicalID, row); !slices.ContainsFunc(deposed, in.Same) {
 				deposed = append(deposed, in)
 			}
@@ -105,7 +108,8 @@ func (p *Plan) MarkPending(pending *state.Pending) {
 	}
 }
 
-// notePending replaces a change's note, but keeps its mention of a possible delete.
+// notePending sets c.Pending to text. If the old text ended with the resultMayBeDeleted warning,
+// that ending is kept.
 func notePending(c *plan.Change, text string) {
 	if strings.HasSuffix(c.Pending, resultMayBeDeleted) {
 		text += resultMayBeDeleted
@@ -113,7 +117,8 @@ func notePending(c *plan.Change, text string) {
 	c.Pending = text
 }
 
-// describeDeposed says what a deploy of the plan does with a deposed instance.
+// describeDeposed tells the user what a deploy of the plan will do with a resource that an earlier
+// run replaced or left awaiting deletion.
 func (p *Plan) describeDeposed(in inventory.Instance) string {
 	current, c := p.compared.Row(in.LogicalID), p.Plan.Change(in.LogicalID)
 	switch action := p.decideDeposed(in).Action(); {

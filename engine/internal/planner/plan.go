@@ -37,10 +37,10 @@ type Plan struct {
 	input         plan.Input
 	compared      *state.Record // nil for a new stack
 	readopted     bool
-	reclaimed     map[string]bool     // the logical IDs whose create takes back a retained resource
-	originals     map[string]string   // by logical ID, the physical ID of the store last retained there
+	reclaimed     map[string]bool     // logical IDs whose create reuses a retained resource
+	originals     map[string]string   // the physical ID of the data store last retained under each logical ID
 	refusals      map[string]error    // by logical ID
-	exportSources map[string][]string // by export name
+	exportSources map[string][]string // the logical IDs that each export refers to
 	outputs       map[string]output   // the results of Output
 
 	notices, warnings []string
@@ -53,8 +53,8 @@ func (p *Plan) Stack() *checkpoint.Stack { return p.stack }
 // Evaluator returns the evaluator that the plan's scope is bound to.
 func (p *Plan) Evaluator() *Evaluator { return p.evaluator }
 
-// Nested returns the previews of nested stacks. That of a deleted stack has no Scope.
-// It omits the partial previews of stacks that cannot be planned yet.
+// Nested returns the plans of the nested stacks, except for stacks that cannot be fully planned
+// yet. The plan of a nested stack that is being deleted has a nil Scope.
 func (p *Plan) Nested() []*Plan {
 	return slices.DeleteFunc(slices.Clone(p.nested), func(nested *Plan) bool { return p.Plan.Change(nested.target.ParentLogicalID).Untold })
 }
@@ -66,8 +66,8 @@ func (p *Plan) Compared() *state.Record { return p.compared }
 // retained. State must then be saved even if the plan has no changes.
 func (p *Plan) Readopted() bool { return p.readopted }
 
-// MayDelete reports whether the plan deletes a resource or visits a nested stack,
-// which may delete one.
+// MayDelete reports whether the plan deletes a resource or deploys a nested stack, which may delete
+// one.
 func (p *Plan) MayDelete() bool {
 	return p.Plan.Destructive() || slices.ContainsFunc(p.Plan.Changes, func(c *plan.Change) bool {
 		return c.Type == restype.NestedStack && c.Action != plan.NoChange
@@ -82,8 +82,9 @@ func (p *Plan) References(v any) (all []plan.Reference) {
 	return all
 }
 
-// Replan decides a change again with its resolved properties. The values that it
-// refers to may have changed or stayed the same. On error it returns c.
+// Replan plans a change again just before it is applied, when all of its properties are resolved.
+// The action can differ from the planned one, for example if a value that was unknown turns out to
+// be unchanged. On error it returns c.
 func (p *Plan) Replan(ctx context.Context, c *plan.Change, row *state.Resource, resolved template.Resolved) (*plan.Change, error) {
 	r := p.Scope.Resource(c.LogicalID)
 	decided, err := p.compareRow(row, plan.Resource{
@@ -134,7 +135,8 @@ func (p *Plan) CheckBound(ctx context.Context) error {
 	return err
 }
 
-// digestUnresolved adds the inputs of unresolved functions to the plan's digest.
+// digestUnresolved adds the inputs of unresolved intrinsic functions to the plan's digest, so that
+// the digest changes when they do.
 func digestUnresolved(ctx context.Context, d *app.Desired) {
 	for _, c := range d.Plan.Changes {
 		if c.Action != plan.NoChange && c.Desired != nil {

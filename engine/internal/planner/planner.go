@@ -33,11 +33,11 @@ type Planner struct {
 	stack    *checkpoint.Stack
 	cloud    *cloud.Client
 	prover   *ownership.Prover
-	executor *step.Executor // nil for a nested stack that is only previewed
+	executor *step.Executor // nil for a nested stack that is planned along with its parent
 	parent   *Plan          // nil for a top-level stack
 	options  Options
 
-	evaluator   *Evaluator // of the latest plan
+	evaluator   *Evaluator // the evaluator of the latest plan
 	hasRetained bool       // the stack has a list of retained resources
 }
 
@@ -82,7 +82,8 @@ func (pl *Planner) readState(ctx context.Context, objects *state.Stack) (*state.
 // dryRun reports whether the command applies nothing.
 func (pl *Planner) dryRun() bool { return pl.stack.Top().Run.Options.DryRun }
 
-// plannedAgainLater reports whether this is a deploy's preview of a nested stack.
+// plannedAgainLater reports whether this is the preliminary plan of a nested stack in a real
+// deploy. The deploy plans that stack again when it reaches it.
 func (pl *Planner) plannedAgainLater() bool { return pl.stack.Run.Options.DryRun && !pl.dryRun() }
 
 // Plan loads record, which is nil for a new stack, into the inventory. It plans the
@@ -137,7 +138,8 @@ func (pl *Planner) report(p *Plan) {
 	}
 }
 
-// describeStack sets the parts of the working state that describe the stack itself.
+// describeStack records the stack's own settings, such as its termination protection and its
+// parent, in the in-memory state.
 func (pl *Planner) describeStack(isNew bool) {
 	t := pl.stack.Target
 	described := inventory.Described{Protected: t.Protected}
@@ -149,7 +151,8 @@ func (pl *Planner) describeStack(isNew bool) {
 		top = top.parent
 	}
 	if isNew && top != nil && top.compared != nil {
-		// A tool that can read a stack must be able to read its nested stacks.
+		// A new nested stack gets the state schema version of its top-level stack, so that any tool
+		// that can read one can read the other.
 		described.Version = top.compared.Version
 	}
 	pl.stack.Inventory.Apply(described)

@@ -12,14 +12,15 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Prover returns the Prover of the planned stack.
+// Prover returns the component that checks whether a resource in AWS belongs to the planned stack.
 func (p *Plan) Prover() *ownership.Prover { return p.prover }
 
 // Refuse marks a change that is certain to fail with err.
 func (p *Plan) Refuse(c *plan.Change, reason string, err error) { p.refuse(c, rejection{err, reason}) }
 
-// MayHaveLeft reports whether an unfinished run may have left a resource outside state, which a
-// deploy resumes or cleans up: a matching instance, or the result of any create of the type.
+// MayHaveLeft reports whether an unfinished run of this stack may have left a resource that is not
+// in state, and that a deploy will resume or clean up. That is the case if matches accepts a
+// resource that awaits deletion, or if any create of type typ is unfinished.
 func (p *Plan) MayHaveLeft(ctx context.Context, typ string, matches func(*state.Resource) bool) (bool, error) {
 	if slices.ContainsFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool { return matches(in.Row) }) {
 		return true, nil

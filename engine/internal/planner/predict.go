@@ -7,8 +7,9 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 )
 
-// PredictRefusal returns an error with the remedy of each refused change, or nil if a deploy
-// of the plan can start. An omitted NoEcho parameter does not count: the deploy may receive it.
+// PredictRefusal returns an error that lists the refused changes and how to resolve each, or nil if
+// a deploy of the plan can start. It ignores refusals for an omitted NoEcho parameter, because the
+// real deploy may be given that parameter.
 func (p *Plan) PredictRefusal() error {
 	var first error
 	var names, remedies []string

@@ -25,7 +25,8 @@ func (pl *Planner) readopt(ctx context.Context, p *Plan) (err error) {
 	record := p.compared.Clone()
 	var others []state.Surveyed
 	var retained []state.Orphan
-	for _, o := range slices.Clone(record.Orphans) { // Set removes the orphan from the list
+	// Iterate over a copy, because record.Set removes entries from record.Orphans.
+	for _, o := range slices.Clone(record.Orphans) {
 		if record.Row(o.LogicalID) != nil || !canReadopt(p.target.Name, p.Scope.Resources(), o) {
 			retained = append(retained, o)
 			continue
@@ -66,8 +67,8 @@ func (pl *Planner) readopt(ctx context.Context, p *Plan) (err error) {
 	return nil
 }
 
-// canReadopt reports whether the template declares the orphan's logical ID and type
-// without an explicit name.
+// canReadopt reports whether a resource that a rollback retained can be re-imported. The template
+// must still declare its logical ID and type, and must not give it an explicit name.
 func canReadopt(stack string, declared []*template.Resource, o state.Orphan) bool {
 	i := slices.IndexFunc(declared, func(r *template.Resource) bool { return r.LogicalID == o.LogicalID && r.Type == o.State.ResourceType })
 	if i < 0 || restype.IsCustom(declared[i].Type) || declared[i].Type == restype.NestedStack {
@@ -79,9 +80,9 @@ func canReadopt(stack string, declared []*template.Resource, o state.Orphan) boo
 
 var principalARN = regexp.MustCompile(`"Principal".*:(role|user)/`)
 
-// principalPolicies returns the policies of row that name a role or user. They must be
-// sent again: AWS binds them to the principal itself, which the rollback may have deleted,
-// and not to a new one with the same ARN.
+// principalPolicies returns a resource's policy properties that name an IAM role or user as
+// principal. They must be sent again, because the rollback may have deleted the principal, and AWS
+// does not apply a policy to a new principal with the same ARN.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_policies_elements_principal.html
 func principalPolicies(row *state.Resource) (properties []string) {
 	for name, v := range row.Properties.All() {

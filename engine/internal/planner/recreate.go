@@ -18,8 +18,8 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// recreations returns the requested recreations by logical ID. Its error lists all that
-// are not possible.
+// recreations returns, by logical ID, the resources that the user asked to recreate. Its error
+// lists every resource that cannot be recreated.
 func (pl *Planner) recreations(ctx context.Context, scope *template.Scope, record *state.Record) (map[string]plan.Recreation, error) {
 	t := pl.stack.Target
 	all := map[string]plan.Recreation{}
@@ -29,10 +29,12 @@ func (pl *Planner) recreations(ctx context.Context, scope *template.Scope, recor
 		switch {
 		case how == "":
 		case (row == nil || row.ProvisionedBy != "" && row.ProvisionedBy == t.RecreationLayer(r.LogicalID)) && pl.previousRunUnfinished(ctx):
-			// An earlier attempt of the same command has deleted or recreated it.
+			// An unfinished earlier run of the same command has already deleted or recreated the
+			// resource.
 		case row == nil:
 			problems = append(problems, r.LogicalID+" is not deployed, so it cannot be recreated")
-		case row.ResourceType == r.Type: // a change of type replaces it anyway
+		// A resource whose type changes is skipped, because it is replaced anyway.
+		case row.ResourceType == r.Type:
 			if problem := pl.recreationProblem(r, row); problem != "" {
 				problems = append(problems, fmt.Sprintf("%s (%s) %s", r.LogicalID, r.Type, problem))
 			}

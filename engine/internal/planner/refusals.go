@@ -38,7 +38,9 @@ func (p *Plan) findRefusals() {
 			p.refuse(c, err)
 		} else if c.Action == plan.Update {
 			p.checkUpdate(c, row)
-		} else if c.Restores != "" { // Replan resets this to the template's policy
+			// Show the policy that applies to the current resource when an earlier one is restored.
+			// Replan resets the field to the template's policy.
+		} else if c.Restores != "" {
 			c.UpdateReplacePolicy = p.DisplacedPolicy(c, row)
 		} else if staterow.CertainReplacement(c) && !p.usesRestored(c, row) {
 			p.checkPlannedReplacement(c, row)
@@ -104,8 +106,8 @@ func (p *Plan) refused() (changes []*plan.Change) {
 	return changes
 }
 
-// WarnOfRefusals reports, in a dry run, the changes that would fail a deploy. A taken name is
-// already among the plan's risks.
+// WarnOfRefusals warns, in a dry run, of the changes that would fail a deploy. It skips creates
+// whose name is already taken, because package precheck reports those.
 func (p *Plan) WarnOfRefusals() {
 	for _, c := range p.refused() {
 		if c.Refused != "" && !run.Is[*ownership.ExistsError](p.refusals[c.LogicalID]) {

@@ -39,7 +39,9 @@ func rejected(c *plan.Change, err error) rejection {
 	return rejection{&run.InputError{What: subject + why, Page: guide.PropertyValue}, why}
 }
 
-// rehearse refuses the changes that their providers reject, whatever the unknown values turn out to be.
+// rehearse runs each change through its provider without calling AWS, and refuses the changes that
+// the provider rejects. A rejection counts only if it does not depend on values that are still
+// unknown.
 func (p *Plan) rehearse() {
 	h := provider.NewRehearsal(p.target.Region)
 	for _, c := range p.Plan.Changes {
@@ -49,7 +51,8 @@ func (p *Plan) rehearse() {
 		row := p.compared.Row(c.LogicalID)
 		switch err := p.rehearseChange(h, c, row); {
 		case err == nil:
-		case c.Action == plan.MayReplace && run.Is[*provider.UnsupportedUpdateError](err): // the deploy then replaces it
+		// The provider cannot make this update, so the deploy will replace the resource.
+		case c.Action == plan.MayReplace && run.Is[*provider.UnsupportedUpdateError](err):
 			p.checkPlannedReplacement(c, row)
 		default:
 			p.refuse(c, rejected(c, err))
@@ -86,16 +89,18 @@ func (p *Plan) rehearseChange(h *provider.Rehearsal, c *plan.Change, row *state.
 	})
 }
 
-// certainUpdate reports whether the deploy will send an update that starts from the properties in row.
+// certainUpdate reports whether the deploy is certain to send an update for c, with the properties
+// in state as the previous values.
 func (p *Plan) certainUpdate(c *plan.Change, row *state.Resource) bool {
 	return c.Action != plan.Replace && row != nil && row.Begun == nil && p.Uncertain[c.LogicalID] == nil && !p.RevertsInPlace(c) &&
 		slices.ContainsFunc(c.Properties, func(property plan.PropertyChange) bool { return !Provisional(property) }) &&
 		!slices.ContainsFunc(c.Properties, func(property plan.PropertyChange) bool { return Provisional(property) && property.MayReplace })
 }
 
-// rejectsKnown returns the error of try only if values that are already known cause it. try must
-// fail the same way twice: with placeholders for the unknown values, and with each partly unknown
-// property at its previous value.
+// rejectsKnown calls try with the wanted properties, and returns its error only if the values that
+// are already known cause it. To establish that, try must fail in the same way twice: once with
+// placeholders for the unknown values, and once with each property that has an unknown value reset
+// to its previous value or omitted.
 func rejectsKnown(shape *schema.Type, previous, wanted *value.Object, try func(*value.Object) error) error {
 	filled, ok := withStandIns(shape.Properties, wanted)
 	if !ok {
@@ -114,7 +119,8 @@ func rejectsKnown(shape *schema.Type, previous, wanted *value.Object, try func(*
 		}
 	}
 	again := try(known)
-	// Omitting properties can only add to the SDK's list of missing members.
+	// Two SDK validation errors count as the same even if their text differs. The second attempt
+	// omits properties, which can only lengthen the list of missing fields.
 	if again != nil && again.Error() == err.Error() || run.Is[smithy.InvalidParamsError](err) && run.Is[smithy.InvalidParamsError](again) {
 		return err
 	}
@@ -125,7 +131,8 @@ func rejectsKnown(shape *schema.Type, previous, wanted *value.Object, try func(*
 // boolean.
 const standIn = "1"
 
-// withStandIns replaces unknown scalars and lists of scalars. ok is false if a structure is unknown.
+// withStandIns replaces each unknown scalar or list of scalars with a placeholder. ok is false if a
+// whole object is unknown.
 func withStandIns(shapes map[string]*schema.Property, properties *value.Object) (_ *value.Object, ok bool) {
 	ok = true
 	var fill func(shape *schema.Property, v any) any

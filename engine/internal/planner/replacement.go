@@ -21,7 +21,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A ReplacementError reports why a resource was not replaced. It was not changed.
+// A ReplacementError reports why a required replacement was refused. The resource was not changed.
 type ReplacementError struct {
 	LogicalID, Type, PhysicalID string
 	Properties                  []string // the changes that require the replacement
@@ -53,8 +53,9 @@ func replacementError(c *plan.Change, old *state.Resource, because, next string)
 
 func mayReplace(c *plan.Change) bool { return c.Action == plan.Replace || c.Action == plan.MayReplace }
 
-// CheckReplacement refuses a replacement that would lose data, or whose new instance
-// needs the name or key of the old one. It reports whether old is to be deleted first.
+// CheckReplacement refuses a replacement that would lose data, or whose new resource needs a name
+// or other unique value that the old resource still has. It reports whether the old resource must
+// be deleted before the new one is created.
 func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *state.Resource) (deleteFirst bool, err error) {
 	if err := cmp.Or(p.checkUnchangeable(c, old), p.checkDataLoss(c, old)); err != nil {
 		return false, err
@@ -93,14 +94,17 @@ func (p *Plan) CheckReplacement(c *plan.Change, properties *value.Object, old *s
 		next += "; or list it in recreate to delete the old resource first"
 	case sameName, sameID:
 		next += "; or set replace to delete the old resource first"
-	default: // an attachment, whose key is not the user's choice
+	// The resource is an attachment. Its unique value names the resources that it attaches, so do
+	// not suggest changing that value.
+	default:
 		next = "set replace to delete the old resource first, which leaves a gap until the new one exists"
 	}
 	return false, replacementError(c, old, because, deposedDependencyAdvice(p.stack, c.LogicalID, old)+next)
 }
 
-// declarableIdentifier returns the primary identifier of a Cloud Control type that has no name rule.
-// Its handler must refuse a create with the identifier of an existing resource.
+// declarableIdentifier returns the properties that form the primary identifier of a Cloud Control
+// type for which the catalog lists no name property. A replacement has to change one of them,
+// because Cloud Control handlers must reject a create with the identifier of an existing resource.
 func declarableIdentifier(router *provider.Router, c *plan.Change) []string {
 	typ, known := router.Schema(c.Type)
 	if !known || router.Driver(c.Type) != nil || c.Route.ProvisionedBy == state.ByCloudFormation || catalog.Of(c.Type).Name.Property != "" {
@@ -109,11 +113,13 @@ func declarableIdentifier(router *provider.Router, c *plan.Change) []string {
 	return typ.PrimaryIdentifier
 }
 
-// decideReplaced decides whether the old instance of a replacement is deleted, snapshotted or
-// retained, or the replacement is refused.
+// decideReplaced decides whether a replaced resource is deleted, snapshotted or retained, or
+// whether the replacement is refused.
 func (p *Plan) decideReplaced(c *plan.Change, old *state.Resource) inventory.Verdict {
 	in := inventory.Depose(c.LogicalID, old, c.UpdateReplacePolicy)
-	if old.ResourceType == restype.NestedStack && remote.Is(c.Type) { // all of its resources are recreated
+	// The nested stack is being handed to CloudFormation, which recreates all of its resources, so
+	// apply the data-loss rules of the new type.
+	if old.ResourceType == restype.NestedStack && remote.Is(c.Type) {
 		in.Row.ResourceType = c.Type
 	}
 	if p.startsEmpty(c) {
@@ -122,7 +128,8 @@ func (p *Plan) decideReplaced(c *plan.Change, old *state.Resource) inventory.Ver
 	return step.Decide(p.stack, in, inventory.OnReplace)
 }
 
-// lacksSnapshot reports whether a declared policy asks for a snapshot that cannot be taken.
+// lacksSnapshot reports whether the template's policy asks for a final snapshot that the resource's
+// provider cannot take.
 func (p *Plan) lacksSnapshot(v inventory.Verdict, row *state.Resource) bool {
 	return v.Action() == inventory.Snapshot && v.Policy != "" && !staterow.TakesSnapshot(p.cloud.Router(), row)
 }
@@ -142,7 +149,9 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 		}
 		if v.Exchange {
 			because, next = exchangeReason, keep+"; to switch to an empty one, list the resource in force-stateful-recreation ("+fate(v)+")"
-		} else if pin != "" || p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type) { // Retain would not help
+			// Do not suggest Retain here, because the app would still switch to a new resource without
+			// the data.
+		} else if pin != "" || p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type) {
 			next = keep + "; to accept the data loss, list the resource in force-stateful-recreation"
 		}
 		err := replacementError(c, old, because+source, next)
@@ -152,8 +161,9 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 	return nil
 }
 
-// checkUnchangeable refuses a replacement where CloudFormation fails the update. A policy does
-// not lift the refusal, because the app would still switch to an empty resource.
+// checkUnchangeable refuses to replace a resource for a property change that CloudFormation would
+// reject. UpdateReplacePolicy Retain does not lift the refusal, because the app would still switch
+// to an empty resource.
 func (p *Plan) checkUnchangeable(c *plan.Change, old *state.Resource) error {
 	names, always := c.Unchangeable()
 	enforced := p.target.Features.RejectUnchangeable
@@ -172,8 +182,8 @@ func (p *Plan) checkUnchangeable(c *plan.Change, old *state.Resource) error {
 	return err
 }
 
-// checkPlannedReplacement refuses a replacement that is known to fail, and warns of one that
-// would be refused if data were protected.
+// checkPlannedReplacement refuses a replacement that is known to fail. If the replacement is
+// allowed but loses data without the user's confirmation, it adds a warning.
 func (p *Plan) checkPlannedReplacement(c *plan.Change, old *state.Resource) {
 	_, err := p.CheckReplacement(c, withPlaceholders(plannedProperties(p.cloud.Router(), c)), old)
 	if refused, ok := errors.AsType[*ReplacementError](err); ok {
@@ -189,14 +199,17 @@ func (p *Plan) checkPlannedReplacement(c *plan.Change, old *state.Resource) {
 	}
 }
 
-// reusesName reports whether the new instance would get the unique name of old.
+// reusesName reports whether the replacement would get the same name as the old resource, for a
+// type whose names must be unique.
 func (p *Plan) reusesName(c *plan.Change, name plan.Name, old *state.Resource) bool {
 	if name.Shared {
 		return false
 	}
 	same := name.Value != "" && name.Value == plan.PhysicalName(p.target.Name, c.LogicalID, c.Type, old.Properties).Value
 	if name.Generated {
-		return same && p.target.MayDeleteFirst(p.cloud.Router(), c) // otherwise it gets a new suffix
+		// A generated name is reused only if the old resource is deleted first. In any other case
+		// the replacement's name gets a new suffix.
+		return same && p.target.MayDeleteFirst(p.cloud.Router(), c)
 	}
 	if current := p.prover.Names.Current(c.LogicalID, old); current.Generated {
 		return name.Value == current.Value
@@ -204,9 +217,9 @@ func (p *Plan) reusesName(c *plan.Change, name plan.Name, old *state.Resource) b
 	return same
 }
 
-// deposedDependencyAdvice returns advice for a resource that still uses the deposed
-// instance of an unfinished replacement, or "". The user may want to keep that instance,
-// while a deploy would create a third one and delete it.
+// deposedDependencyAdvice returns advice for a resource that still refers to a dependency which an
+// unfinished run has replaced but not yet deleted, or "". The next successful deploy deletes that
+// old dependency, so the advice explains how to keep it.
 func deposedDependencyAdvice(stack *checkpoint.Stack, logicalID string, row *state.Resource) string {
 	for _, in := range stack.Inventory.Inherited() {
 		current := stack.AsRead().Row(in.LogicalID)
@@ -220,7 +233,8 @@ func deposedDependencyAdvice(stack *checkpoint.Stack, logicalID string, row *sta
 	return ""
 }
 
-// deleteFirstReplacements returns the replacements that delete the old instance first.
+// deleteFirstReplacements returns, by logical ID, whether a replacement deletes the old resource
+// before it creates the new one.
 func (p *Plan) deleteFirstReplacements() map[string]bool {
 	all := map[string]bool{}
 	for _, c := range p.Plan.Changes {
@@ -233,8 +247,9 @@ func (p *Plan) deleteFirstReplacements() map[string]bool {
 	return all
 }
 
-// plannedProperties returns the desired properties of c, omitting identifying properties that refer
-// to another changing resource. The plan still has the outdated values of those.
+// plannedProperties returns the desired properties of c for comparing unique values with the old
+// resource. It omits an identifying property that refers to another changing resource, because the
+// plan still has that property's old value, which would look like a conflict.
 func plannedProperties(router *provider.Router, c *plan.Change) *value.Object {
 	known := c.Desired.Clone()
 	keys := append(slices.Concat(restype.UniqueKeys(router, c.Type)...), declarableIdentifier(router, c)...)
@@ -246,7 +261,8 @@ func plannedProperties(router *provider.Router, c *plan.Change) *value.Object {
 	return known
 }
 
-// withPlaceholders replaces unresolved and secret values by one that matches no name.
+// withPlaceholders replaces each unresolved or secret property with a placeholder that cannot equal
+// any real name.
 func withPlaceholders(properties *value.Object) *value.Object {
 	out := &value.Object{}
 	for name, v := range properties.All() {

@@ -17,11 +17,12 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A secret attribute is known only to the run that produced it. A later run can still change a
-// resource that reads one, if the secret itself stays the same: a credential is left out of the
-// update, and any other value is read back from the resource and sent again.
+// A secret attribute, such as an IAM secret access key, is not stored, so only the run that
+// produced it knows its value. A later run can still update a resource that uses the secret,
+// provided that the secret is unchanged. A credential property is left out of the update. Any other
+// property is read back from the resource and sent again.
 
-// Resolve returns the properties that a change sends.
+// Resolve returns the fully resolved properties to send to AWS for a change.
 func (p *Plan) Resolve(ctx context.Context, c *plan.Change) (template.Resolved, error) {
 	resolved, unknown := p.Scope.ResolvedProperties(ctx, c.LogicalID)
 	if !run.Is[*run.MaskedError](unknown) || p.SecretsUnchanged(ctx, c) {
@@ -80,7 +81,9 @@ func (p *Plan) canKeepSecret(ctx context.Context, c *plan.Change, property strin
 	return known && readableMasks(typ, property, wanted, recorded)
 }
 
-// readableMasks reports whether every mask in wanted is in recorded too, and none is write-only.
+// readableMasks reports whether the secrets in a property can be read back from AWS. Each mask in
+// wanted must also be at the same path in recorded, the value in state, and that path must not be
+// write-only.
 func readableMasks(typ *schema.Type, path string, wanted, recorded any) bool {
 	if !staterow.Masked(wanted) || slices.Contains(typ.WriteOnly, path) {
 		return !staterow.Masked(wanted)
@@ -103,8 +106,9 @@ func readableMasks(typ *schema.Type, path string, wanted, recorded any) bool {
 // redacted matches what services return in place of a secret.
 var redacted = regexp.MustCompile(`(?i)^$|\*{3}|redacted|^hidden`)
 
-// restoreMasked replaces the values of clear that are masks in stored by those of live, and adds
-// them to secrets. It fails unless it finds every one.
+// restoreMasked fills in the secrets that clear, the value to send, lacks. Wherever stored has a
+// mask, it takes the value from live, which was read from AWS, and registers it in secrets for
+// redaction. ok is false if AWS omitted or redacted any of them.
 func restoreMasked(clear, stored, live any, secrets *secret.Set) (restored any, ok bool) {
 	if !staterow.Masked(stored) {
 		return clear, true
@@ -138,8 +142,8 @@ func restoreMasked(clear, stored, live any, secrets *secret.Set) (restored any, 
 	return live, true
 }
 
-// counterpart finds an element in a list that AWS may have reordered, by its name or id.
-// It returns nil unless exactly one element matches.
+// counterpart returns the element of live that corresponds to stored[i]. It matches by name, key or
+// ID, because AWS may have reordered the list. It returns nil unless exactly one element matches.
 func counterpart(stored []any, i int, live []any) any {
 	element, _ := stored[i].(*value.Object)
 	keys := slices.DeleteFunc(slices.Clone(element.Keys()), func(name string) bool {

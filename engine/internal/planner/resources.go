@@ -50,7 +50,8 @@ func (pl *Planner) desiredResources(ctx context.Context, p *Plan) ([]plan.Resour
 	return all, run.Join(errs)
 }
 
-// checkResources rejects masks that the state schema cannot store, and duplicate names.
+// checkResources rejects duplicate resource names, and secret values if the state's schema version
+// cannot store them as masks.
 func (pl *Planner) checkResources(resources []plan.Resource) error {
 	for _, r := range resources {
 		if err := pl.stack.Objects.MayMask(r.LogicalID); err != nil && staterow.MaskedLeaves(r.Properties, nil) != nil {
@@ -60,8 +61,8 @@ func (pl *Planner) checkResources(resources []plan.Resource) error {
 	return checkUniqueNames(pl.stack.Target.Name, resources, pl.cloud.Router())
 }
 
-// checkUniqueNames rejects two resources with one name if the second create would
-// return the first resource.
+// checkUniqueNames rejects two resources that have the same name, for types where the second create
+// would silently return the first resource instead of failing.
 func checkUniqueNames(stack string, resources []plan.Resource, router *provider.Router) error {
 	type key struct{ typ, bus, name string }
 	holders := map[key]string{}
@@ -88,8 +89,8 @@ func checkUniqueNames(stack string, resources []plan.Resource, router *provider.
 	return run.Join(errs)
 }
 
-// knownAttributes restricts Fn::GetAtt to the attributes in a type's schema. The input
-// that allows newer properties also allows newer attributes.
+// knownAttributes restricts Fn::GetAtt to the attributes in a type's schema. An attribute that is
+// newer than the schema can be allowed with allow-unsupported-properties.
 func knownAttributes(options provider.RouterOptions) template.Option {
 	return template.Attributes(func(typ, attribute string) bool {
 		shape, ok := schema.Lookup(typ)

@@ -14,29 +14,32 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// When a commit is reverted after an unfinished replacement, the template describes the
-// deposed instance again. The plan still shows a replacement, because the current
-// instance is removed, but the deposed one takes its place and nothing is created.
+// A run may replace a resource and stop before it deletes the old one. If the commit is then
+// reverted, the template describes the old resource again, so the deploy "restores" it: the old
+// resource goes back into use and nothing is created. The plan still shows a replacement, because
+// the newer resource is removed.
 
-// Restorable returns the deposed instances that can be updated in place to the resolved
-// properties of a replacement, oldest first. They may no longer exist.
+// Restorable returns the resources that c could put back into use instead of creating a new one,
+// oldest first. They were replaced by earlier runs, await deletion, and can be updated in place to
+// properties. They may no longer exist in AWS.
 func (p *Plan) Restorable(c *plan.Change, properties *value.Object) []inventory.Instance {
 	return slices.DeleteFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool {
 		return !p.canRestore(c, in) || !p.updatable(c, in.Row, properties)
 	})
 }
 
-// canRestore reports whether change c may reuse the deposed instance. It excludes instances that a
-// rollback discarded and those whose content may be outdated. It also excludes attachments and
-// custom resources, whose create takes over an existing instance.
+// canRestore reports whether c may put a replaced resource that awaits deletion back into use. It
+// excludes resources that a rollback discarded, and resources such as Lambda versions whose content
+// may be outdated. It also excludes attachments and custom resources, because their create takes
+// over an existing resource anyway.
 func (p *Plan) canRestore(c *plan.Change, in inventory.Instance) bool {
 	return in.LogicalID == c.LogicalID && in.IsOriginal() && c.Recreate == "" && in.Row.ResourceType == c.Type &&
 		p.prover.CanHost(in.Row) && !restype.CapturesContent(c.Type) && !p.stack.Inventory.InUse(in.LogicalID, in.Row) &&
 		(mayReplace(c) || p.oneWay(c, in))
 }
 
-// RevertsInPlace reports whether a change should try to bring back a previously replaced data
-// store, although it could update the current instance. See oneWay.
+// RevertsInPlace reports whether c should try to put a previously replaced data store back into
+// use, even though the current store could be updated in place. See [Plan.oneWay] for an example.
 func (p *Plan) RevertsInPlace(c *plan.Change) bool {
 	return slices.ContainsFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool { return p.canRestore(c, in) && p.oneWay(c, in) })
 }
@@ -44,7 +47,7 @@ func (p *Plan) RevertsInPlace(c *plan.Change) bool {
 // oneWay reports whether a data store was replaced for a change whose reverse may need no
 // replacement. For example, removing a user pool attribute replaces the pool, but adding it back is
 // an update. That update would apply to the empty new pool, so the old pool is restored instead.
-// The pool that the restore displaces does not qualify in turn.
+// After that restore, oneWay is false for the empty pool, so the two are not swapped again.
 func (p *Plan) oneWay(c *plan.Change, in inventory.Instance) bool {
 	current := p.stack.Inventory.Row(c.LogicalID)
 	if c.Action != plan.Update && c.Action != plan.MayReplace || current == nil || !plan.HoldsData(c.Type) {
@@ -53,7 +56,8 @@ func (p *Plan) oneWay(c *plan.Change, in inventory.Instance) bool {
 	return !p.updatable(c, in.Row, cmp.Or(staterow.Begun(p.cloud.Router(), current), current.Properties))
 }
 
-// RouteRestored returns the provider of a restored instance, which may not be that of its replacement.
+// RouteRestored chooses the provider for a replaced resource that is put back into use. It may
+// differ from the provider of the resource that replaced it.
 func (p *Plan) RouteRestored(c *plan.Change, row *state.Resource) (provider.Decision, error) {
 	if planned := p.Decisions[c.LogicalID]; planned.Route.ProvisionedBy == cmp.Or(row.ProvisionedBy, state.BySDK) {
 		return planned, nil
@@ -68,7 +72,8 @@ func (p *Plan) RouteRestored(c *plan.Change, row *state.Resource) (provider.Deci
 func (p *Plan) updatable(c *plan.Change, row *state.Resource, properties *value.Object) bool {
 	want := plan.Resource{LogicalID: c.LogicalID, Type: c.Type, Properties: properties}
 	for name, v := range properties.All() {
-		if staterow.Masked(v) { // equal masks may hide different values
+		// Treat a secret as changed, because equal masks may hide different values.
+		if staterow.Masked(v) {
 			want.Supplied = append(want.Supplied, name)
 		}
 	}
@@ -76,8 +81,8 @@ func (p *Plan) updatable(c *plan.Change, row *state.Resource, properties *value.
 	return err == nil && !mayReplace(change)
 }
 
-// expectsRestore predicts whether the deploy will make a deposed instance current again. It assumes
-// that values which are not known yet will equal the instance's own.
+// expectsRestore predicts whether the deploy will put a replaced resource that awaits deletion back
+// into use. It assumes that the properties which are not known yet will match that resource.
 func (p *Plan) expectsRestore(in inventory.Instance) bool {
 	c := p.Plan.Change(in.LogicalID)
 	if c == nil || in.Void || in.Malformed != "" || !p.canRestore(c, in) {
@@ -92,8 +97,9 @@ func (p *Plan) expectsRestore(in inventory.Instance) bool {
 	return p.updatable(c, in.Row, properties)
 }
 
-// restoreMayFail reports whether an expected restore assumes a value that a new resource may
-// change, or that decides between several deposed instances.
+// restoreMayFail reports whether the prediction of [Plan.expectsRestore] may prove wrong. That
+// needs a property which can force a replacement and is not known yet. In addition, the resource
+// must depend on a new resource, or have several replaced predecessors to choose from.
 func (p *Plan) restoreMayFail(logicalID string) bool {
 	return (p.dependsOnNew(logicalID) || p.severalDeposed(logicalID)) && slices.ContainsFunc(p.Plan.Change(logicalID).Properties, func(property plan.PropertyChange) bool {
 		return Provisional(property) && (property.Replaces || property.MayReplace)
@@ -111,8 +117,9 @@ func (p *Plan) dependsOnNew(logicalID string) bool {
 	})
 }
 
-// planRestores marks the resources that are expected to be restored in the plan's input, so
-// that their dependents follow. It reports whether it marked any.
+// planRestores notes in p.input each replaced resource that the deploy is expected to put back into
+// use, so that the recomputed plan also updates its dependents. It reports whether it changed
+// p.input.
 func (p *Plan) planRestores() (changed bool) {
 	for _, in := range p.stack.Inventory.Inherited() {
 		i := slices.IndexFunc(p.input.Desired, func(r plan.Resource) bool { return r.LogicalID == in.LogicalID })
@@ -123,8 +130,9 @@ func (p *Plan) planRestores() (changed bool) {
 	return changed
 }
 
-// DisplacedPolicy returns the UpdateReplacePolicy of the instance that a restore displaces.
-// Where a replacement would be refused for losing data, the instance is retained instead.
+// DisplacedPolicy returns the UpdateReplacePolicy to apply to the current resource when an earlier
+// one is put back into use in its place. If deleting the current resource would be refused for
+// losing data, the policy is Retain.
 func (p *Plan) DisplacedPolicy(c *plan.Change, displaced *state.Resource) string {
 	v := step.Decide(p.stack, inventory.Depose(c.LogicalID, displaced, c.UpdateReplacePolicy), inventory.OnRestore)
 	if p.lacksSnapshot(v, displaced) {
@@ -133,8 +141,9 @@ func (p *Plan) DisplacedPolicy(c *plan.Change, displaced *state.Resource) string
 	return v.Policy
 }
 
-// usesRestored reports whether a resource is replaced only because it still refers to an
-// instance that is expected to be restored. It then needs no replacement after all.
+// usesRestored reports whether c is planned as a replacement only because the resource still refers
+// to a replaced dependency. If the deploy puts that dependency back into use, as expected, the
+// reference stays valid and c needs no replacement.
 func (p *Plan) usesRestored(c *plan.Change, row *state.Resource) bool {
 	if c.Recreate != "" || slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Replaces && !Provisional(p) }) {
 		return false

@@ -12,12 +12,14 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// AssumeRetained tells a planner without a lock whether the stack has a list of retained resources.
+// AssumeRetained tells the planner whether the stack has a list of retained resources
+// (retained.json). Only an unlocked stack needs this, because locking a stack also lists its
+// objects in the state bucket.
 func (pl *Planner) AssumeRetained(present bool) { pl.hasRetained = present }
 
-// mayHaveRetained reports whether the stack may have a list of retained resources, to save a
-// request if it has none. The state objects of a previewed nested stack are not listed, but it can
-// have such a list only if its parent was ever deployed.
+// mayHaveRetained reports whether the stack may have a list of retained resources, so that no
+// request is sent for a list that does not exist. A nested stack that is planned along with its
+// parent is assumed to have one if the parent was ever deployed.
 func (pl *Planner) mayHaveRetained() bool {
 	if pl.stack.Lock.Taken() {
 		return pl.stack.Presence().Retained
@@ -25,8 +27,9 @@ func (pl *Planner) mayHaveRetained() bool {
 	return pl.hasRetained
 }
 
-// findRetained looks for data stores that the stack retained where the plan creates one. Unless
-// the create takes the original back, it warns and says how to do that.
+// findRetained checks, for each empty data store that the plan creates, whether the stack earlier
+// retained a store under the same logical ID. If so, and the create does not reuse that store, it
+// warns and explains how to import it.
 func (pl *Planner) findRetained(ctx context.Context, p *Plan) error {
 	creates := slices.DeleteFunc(slices.Clone(p.Plan.Changes), func(c *plan.Change) bool {
 		return c.Action != plan.Create && c.Action != plan.Replace || !p.startsEmpty(c)
@@ -65,15 +68,16 @@ func (p *Plan) warnOfOriginals(c *plan.Change, retained []state.Kept) {
 	}
 	latest := ids[len(ids)-1]
 	p.originals[c.LogicalID] = latest
-	if run.Is[*ReplacementError](p.refusals[c.LogicalID]) && c.Needs == plan.ConsentToReplace { // check again, so that the refusal's remedy names the retained store
+	// Rebuild the refusal, so that its advice mentions the retained store that was just found.
+	if run.Is[*ReplacementError](p.refusals[c.LogicalID]) && c.Needs == plan.ConsentToReplace {
 		p.checkPlannedReplacement(c, p.compared.Row(c.LogicalID))
 	}
 	p.warnings = append(p.warnings, fmt.Sprintf("%s.%s (%s) starts empty, but the stack earlier retained %s at this location. If %s still exists and has the properties that the app declares, you can %s",
 		p.target.Name, c.LogicalID, c.Type, strings.Join(ids, ", then "), latest, takeBack(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, latest)))
 }
 
-// takeBack returns advice on importing a retained data store at a location. The command works
-// before and after a deploy has created another store there.
+// takeBack returns advice on how to import a retained data store back into the stack. The suggested
+// command works even if a deploy has already created another store under that logical ID.
 func takeBack(at plan.Location, physicalID string) string {
 	command := advice.Command("import", at.Stack, "--resource", at.LogicalID+"="+physicalID, "--force")
 	return "take it back with `" + command + "`, then deploy; a store that it displaces stays in AWS"

@@ -13,12 +13,17 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A RevertedMoveError protects a moved resource that the app declares at an earlier
-// location again. Reverting a commit removes the mapping entry instead of reversing it.
+// A RevertedMoveError reports that the app declares a moved resource at its old location again,
+// without a mapping entry that moves it back. This happens when the commit with the move is
+// reverted, because that removes the mapping entry instead of reversing it.
 type RevertedMoveError struct {
-	back    plan.Move   // from the current location to the earlier one
-	all     []plan.Move // the whole reverse mapping; it lacks back if that location is taken
-	refused plan.Action // the removal at the current location, or the create at the earlier one
+	back plan.Move // the move from the current location to the earlier one
+	// all lists every move needed to undo the earlier moves. It omits back if another resource now
+	// has that destination.
+	all []plan.Move
+	// refused is the action that was refused: the removal at the current location, or the create at
+	// the earlier one.
+	refused plan.Action
 }
 
 func (e *RevertedMoveError) Error() string {
@@ -41,7 +46,8 @@ func (e *RevertedMoveError) Remedy() string {
 		return fmt.Sprintf(`to delete it, add %q to the mapping file's "delete" list; to move it back, remove the resource that is now at %s with state orphan --resource, then add %q: %q to the mapping file`,
 			m.From, m.To, m.From, m.To)
 	}
-	if len(e.all) > 3 { // too long to repeat with each refusal
+	// A longer list of entries is not spelled out, because every refusal would repeat it.
+	if len(e.all) > 3 {
 		return fmt.Sprintf("to reverse the move of %d resources, add all the detected entries to the mapping file", len(e.all))
 	}
 	var entries []string
@@ -60,7 +66,8 @@ func (p *Plan) Tree() []*Plan {
 	return all
 }
 
-// RequiredMoves returns the moves that resolve the plan's refusals. They may repeat.
+// RequiredMoves returns the mapping file entries that the user must add to resolve the plan's
+// refusals. The result may have duplicates.
 func (p *Plan) RequiredMoves() (all []plan.Move) {
 	for _, id := range run.SortedKeys(p.refusals) {
 		if reverted, ok := errors.AsType[*RevertedMoveError](p.refusals[id]); ok {
@@ -98,10 +105,10 @@ func (p *Plan) movedChanges() (removals, creates []movedChange) {
 	return removals, creates
 }
 
-// refuseRevertedMoves refuses changes, in p and its nested plans, that undo a move without a
-// mapping entry: the removal at the new location or the create at the old one. Both are checked
-// because the other stack may be deployed later or not at all, and an empty resource would block
-// the move back.
+// refuseRevertedMoves refuses the changes, in p and its nested plans, that undo a move without a
+// mapping entry. It checks both the removal at the new location and the create at the old one,
+// because they may be in stacks that are deployed separately. The create alone does harm too: the
+// new, empty resource would block the move back.
 func (pl *Planner) refuseRevertedMoves(ctx context.Context, p *Plan) error {
 	if p.options.Stacks == nil || pl.parent != nil && !pl.stack.Lock.Taken() {
 		return nil
@@ -122,8 +129,8 @@ func (pl *Planner) refuseRevertedMoves(ctx context.Context, p *Plan) error {
 			refused = true
 		}
 	}
-	// Each refusal explains how to reverse all the moves. Every data store is refused; if there is
-	// none, one other resource is enough.
+	// Refuse the change of every data store. If there is no data store, refuse just one change:
+	// that stops the deploy, and its error explains how to reverse all the moves.
 	changes := slices.Concat(removals, creates)
 	for _, m := range back {
 		if plan.HoldsData(m.Type) {
@@ -145,8 +152,8 @@ func (pl *Planner) refuseRevertedMoves(ctx context.Context, p *Plan) error {
 }
 
 // revertedMoves returns the moves that would take resources back to earlier locations which the app
-// declares again. It reads the state of the whole app, but needs access only to the stacks that
-// received resources from the locations of creates.
+// declares again. It reads the state of all the app's stacks. Denied access to a stack is ignored,
+// unless a resource in creates was earlier moved to that stack.
 func (pl *Planner) revertedMoves(ctx context.Context, p *Plan, creates []movedChange) (back, blocked []plan.Move, _ error) {
 	app, records := p.options.Stacks.MoveApp(p.target.Region), move.Records{}
 	for _, owner := range p.Tree() {

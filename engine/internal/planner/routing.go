@@ -48,9 +48,9 @@ func (pl *Planner) want(r *plan.Resource, properties *value.Object, row *state.R
 	return w
 }
 
-// routeReplacements records a replacement under the provider that creates it. The old
-// row may say "sdk" because the cdkd CLI has an SDK provider for the type, while the
-// new physical ID comes from Cloud Control.
+// routeReplacements records Cloud Control as the provider of a replacement whose type has no SDK
+// provider in this program. The old state entry may say "sdk" because the cdkd CLI, which has such
+// a provider, wrote it. The new resource and its physical ID come from Cloud Control.
 func (pl *Planner) routeReplacements(p *Plan) {
 	for _, c := range p.Plan.Changes {
 		d := p.Decisions[c.LogicalID]

@@ -16,20 +16,22 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A secret attribute, such as that of an access key, is known only to the run that
-// produced it. A resource that holds one cannot be compared by value, so its row stores
-// the secret's origin: the stored values that change whenever the secret does.
+// A secret attribute, such as an IAM secret access key, is not stored, so a property that uses one
+// cannot be compared by value. State records a digest of the secret's "origin" instead: non-secret
+// values that change whenever the secret does, such as the access key's ID.
 
-// Origin implements template.OriginWorld.
+// Origin implements template.OriginWorld. It returns non-secret values that change whenever the
+// given secret attribute does.
 func (ev *Evaluator) Origin(ctx context.Context, logicalID, attribute string) (any, error) {
 	return ev.origin(ctx, ev.target.Name+"~"+logicalID, ev.target.Nested[logicalID], ev.stack.Inventory.Row(logicalID), attribute)
 }
 
-// origin returns the origin of an attribute of row. If row is a nested stack, stack is
-// its name and nested its template.
+// origin is [Evaluator.Origin] for the resource in a state entry. If that resource is a nested
+// stack, stack is its name and nested is its template.
 func (ev *Evaluator) origin(ctx context.Context, stack string, nested *assembly.Nested, row *state.Resource, attribute string) (any, error) {
 	switch {
-	case restype.IsCustom(row.ResourceType): // each update may return another secret
+	// The properties count too, because a custom resource may return a new secret on every update.
+	case restype.IsCustom(row.ResourceType):
 		return []any{row.PhysicalID, row.Properties}, nil
 	case nested == nil:
 		return row.PhysicalID, nil
@@ -54,21 +56,26 @@ func (ev *Evaluator) origin(ctx context.Context, stack string, nested *assembly.
 			}
 			inputs, complete = append(inputs, values...), complete && len(source.NoEchoLeaves) == 0
 		case parameter == nil:
-		case parameter.Has("NoEcho"): // not even a digest of it is stored
+		// A change of a NoEcho parameter cannot be detected, because state does not even store a
+		// digest of it.
+		case parameter.Has("NoEcho"):
 			complete = false
 		default:
 			inputs = append(inputs, passed.Value(id), parameter.Value("Default"))
 			complete = complete && parameter.String("Type") == "String" && !staterow.Masked(passed.Value(id))
 		}
 	}
-	if !complete && masksOf(ctx) == masksOnly { // the same origin does not prove the same value
+	// Some inputs of the output are not tracked, so equal results here would not prove that the
+	// secret is unchanged.
+	if !complete && masksOf(ctx) == masksOnly {
 		return nil, template.ErrUnknown
 	}
 	return inputs, nil
 }
 
-// mentionedValues returns the physical ID of row and the values that expression
-// mentions, with origins in place of masks.
+// mentionedValues returns a resource's physical ID and those of its attributes and properties that
+// expression mentions. Each secret is replaced by the non-secret values that track it (see
+// [Evaluator.Origin]).
 func (ev *Evaluator) mentionedValues(ctx context.Context, stack string, nested *assembly.Nested, row *state.Resource, expression string) (all []any, err error) {
 	all = []any{row.PhysicalID}
 	values := staterow.Merge(row.Attributes, row.Properties)
@@ -87,11 +94,13 @@ func (ev *Evaluator) mentionedValues(ctx context.Context, stack string, nested *
 	return all, nil
 }
 
-// externalInput matches the functions that can change an output while all rows stay the same.
+// externalInput matches the template functions that can change an output's value although no
+// resource of the stack changes.
 var externalInput = regexp.MustCompile(`"Fn::(If|FindInMap|ImportValue|GetStackOutput)"|\{\{resolve:`)
 
-// SecretsUnchanged reports whether a change that was only propagated from other resources
-// is unnecessary: the values equal those in state, and the secrets have the same origins.
+// SecretsUnchanged reports whether an update of a resource that uses secret attributes can be
+// skipped. That requires that it was planned only because referenced resources change, that its
+// properties equal those in state, and that no secret was reissued (see [Evaluator.Origin]).
 func (p *Plan) SecretsUnchanged(ctx context.Context, c *plan.Change) bool {
 	row := p.stack.Inventory.Row(c.LogicalID)
 	direct := func(property plan.PropertyChange) bool { return !propagated(property) }

@@ -8,8 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// servedMethods warns of methods that are removed from the REST API of another stack. A
-// deployment of that stack either precedes the delete or does not take place.
+// servedMethods warns of deleted API Gateway methods whose REST API is in another stack. The API's
+// stages keep serving such a method until the API is deployed again. The other stack does not do
+// that: if it deploys the API at all, it does so before the method is deleted.
 func (p *Plan) servedMethods() (warnings []string) {
 	for _, c := range p.Plan.Changes {
 		row := p.compared.Row(c.LogicalID)

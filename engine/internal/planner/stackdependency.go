@@ -12,9 +12,10 @@ import (
 // automaticTag matches the tags that only CloudFormation can set.
 var automaticTag = regexp.MustCompile(`aws:cloudformation:(stack-name|stack-id|logical-id)`)
 
-// stackDependency says how a resource relies on its stack's existence in CloudFormation and what to
-// do, or returns "". properties are as written. A reference to AWS::StackId alone does not count,
-// because it mostly serves as a unique name.
+// stackDependency explains why a resource works only if its stack exists in CloudFormation, and
+// what to do about it. It returns "" for any other resource. properties are unresolved, as in the
+// template. A reference to AWS::StackId alone does not count, because it mostly serves as a unique
+// name.
 func stackDependency(stack, typ string, properties *value.Object) string {
 	switch typ {
 	case "AWS::CodePipeline::Pipeline":
@@ -27,7 +28,8 @@ func stackDependency(stack, typ string, properties *value.Object) string {
 			return "AppRegistry cannot associate a stack that does not exist. Remove the association, and give the resources the application's awsApplication tag"
 		}
 	case "AWS::ResourceGroups::Group":
-		// Without a query or a stack identifier, the group is that of the enclosing stack.
+		// Without a query or a stack identifier, the group selects the resources of the
+		// CloudFormation stack that declares it.
 		query := properties.Object("ResourceQuery")
 		id := query.Object("Query").Value("StackIdentifier")
 		if query == nil && !properties.Has("Configuration") || query.String("Type") == "CLOUDFORMATION_STACK_1_0" && (id == nil || isStack(id, stack)) {
@@ -77,7 +79,8 @@ func hasStackARN(v any, stack string) bool {
 	})
 }
 
-// withStackName returns a string or function in the notation of Fn::Sub, with the stack's name filled in.
+// withStackName renders a string or intrinsic function as text in the notation of Fn::Sub, with the
+// stack's name filled in.
 func withStackName(v any, stack string) string {
 	if call, _ := v.(*value.Object); call.String("Fn::Sub") != "" {
 		v = call.Value("Fn::Sub")

@@ -20,8 +20,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// stackTags returns the tags to apply. Those of a nested stack are the Tags of its
-// resource, which include its parent's. Secret values are not passed on.
+// stackTags returns the stack-level tags to add to the stack's resources. A nested stack takes them
+// from the Tags property of its resource in the parent, which includes the parent's tags. Tags that
+// contain a secret are not passed on to it.
 func (p *Plan) stackTags(ctx context.Context) map[string]string {
 	switch {
 	case !p.target.Features.ApplyTags:
@@ -29,7 +30,8 @@ func (p *Plan) stackTags(ctx context.Context) map[string]string {
 	case p.parent == nil:
 		return p.target.Tags
 	}
-	properties, _, _ := p.parent.Scope.Preview(ctx, p.target.ParentLogicalID) // the parent's plan reports errors
+	// The error is ignored, because the parent's plan reports it.
+	properties, _, _ := p.parent.Scope.Preview(ctx, p.target.ParentLogicalID)
 	if plan.Intrinsic(properties.Value("Tags")) {
 		return p.parent.stackTags(ctx)
 	}
@@ -51,8 +53,9 @@ func withTags(router *provider.Router, tags map[string]string) template.Option {
 	})
 }
 
-// tagSchema returns the schema that says how to tag a type. Unlike lookup, it covers stacks
-// deployed through CloudFormation, which pass their tags on to their resources.
+// tagSchema returns the schema that says how to tag a type. It extends lookup to the types of
+// nested stacks that CloudFormation deploys, because such a stack passes its tags on to its
+// resources.
 func tagSchema(typ string, lookup func(string) (*schema.Type, bool)) (*schema.Type, bool) {
 	if typ == remote.Application {
 		return &schema.Type{TagProperty: "Tags", Properties: map[string]*schema.Property{"Tags": {Type: "object"}}}, true
@@ -100,7 +103,8 @@ func untaggedResources(p *Plan, keys []string, path string, missing map[string]b
 		if !complete || cdkHelper.MatchString(r.LogicalID) {
 			continue
 		}
-		if r.Type == restype.NestedStack { // its tags also apply to its resources
+		// The resources in a nested stack should also have that stack's own tags.
+		if r.Type == restype.NestedStack {
 			if i := slices.IndexFunc(p.nested, func(n *Plan) bool { return n.target.ParentLogicalID == r.LogicalID }); i >= 0 {
 				resources = append(resources, untaggedResources(p.nested[i], slices.Concat(keys, tags), path+r.LogicalID+"/", missing)...)
 			}
@@ -124,7 +128,7 @@ func tagKeys(tags any) (keys []string, complete bool) {
 	return run.SortedKeys(all), !plan.Intrinsic(tags) && (!isList || len(all) == len(list))
 }
 
-// WithStackTags has Bind apply stack tags as a plan does.
+// WithStackTags returns an option that makes [Bind] add stack tags to resources, as a plan does.
 func WithStackTags(router *provider.Router, tags map[string]string) template.Option {
 	return withTags(router, tags)
 }

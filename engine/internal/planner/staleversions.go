@@ -10,19 +10,20 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// publishedSettings are the properties of a function that a version fixes and that can refer to
-// other resources or parameters.
+// publishedSettings are the Lambda function properties that are frozen in a published version and
+// that can refer to other resources or parameters.
 var publishedSettings = []string{"Code", "DeadLetterConfig", "Environment", "EphemeralStorage", "FileSystemConfigs", "Handler", "ImageConfig",
 	"KmsKeyArn", "Layers", "LoggingConfig", "MemorySize", "Role", "Runtime", "Timeout", "VpcConfig"}
 
-// PublishVersion is the remedy for a StaleVersion.
+// PublishVersion tells the user how to fix a [StaleVersion].
 const PublishVersion = "change the function's description, so that the CDK publishes a new version"
 
-// A StaleVersion is a published version that keeps the old settings of its function. The CDK
-// derives a version's logical ID from the function's expressions, not from their values.
+// A StaleVersion is a published Lambda version that keeps old settings although its function is
+// updated. The CDK derives a version's logical ID from the function's template expressions, so no
+// new version is published when only the value of an expression changes.
 type StaleVersion struct {
 	Function *plan.Change
-	Version  string // a logical ID
+	Version  string // the logical ID of the version
 	Settings []plan.PropertyChange
 }
 
@@ -41,7 +42,7 @@ func (p *Plan) staleVersions() (warnings []string) {
 
 // StaleVersions finds the functions whose settings change without a new version.
 func (p *Plan) StaleVersions() (all []StaleVersion) {
-	kept, published := map[string]string{}, map[string]bool{} // by function
+	kept, published := map[string]string{}, map[string]bool{} // keyed by the function's logical ID
 	for _, c := range p.Plan.Changes {
 		if c.Type != "AWS::Lambda::Version" || c.Gone() {
 			continue
@@ -71,7 +72,8 @@ func (p *Plan) StaleVersions() (all []StaleVersion) {
 	return all
 }
 
-// followsReplacement reports whether a property refers to a resource that gets another ID.
+// followsReplacement reports whether a property refers to a resource that is replaced and gets a
+// new physical ID.
 func (p *Plan) followsReplacement(c *plan.Change, property string) bool {
 	for _, ref := range p.References(p.Scope.Resource(c.LogicalID).Properties.Value(property)) {
 		if source := p.Plan.Change(ref.LogicalID); source != nil && staterow.CertainReplacement(source) && !source.DeletesFirst {
@@ -81,8 +83,8 @@ func (p *Plan) followsReplacement(c *plan.Change, property string) bool {
 	return false
 }
 
-// differs reports whether a value changes, or follows a changing output of another stack.
-// Secrets cannot be compared.
+// differs reports whether a value changes, or may change because it reads an output of a stack that
+// is deployed earlier. A secret cannot be compared, so it counts as changed only if it is removed.
 func (p *Plan) differs(before, after any) bool {
 	if o, ok := after.(*value.Object); ok && !plan.Intrinsic(o) {
 		old, _ := before.(*value.Object)

@@ -14,29 +14,35 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// resultMayBeDeleted ends the note of a change that takes over the result of an earlier operation.
-// That resource is deleted if it does not match the app, or by a rollback.
+// resultMayBeDeleted is appended to the Pending text of a change that takes over a resource from an
+// earlier run's unfinished operation. That resource is deleted if it does not match the template,
+// or if the deploy rolls back.
 const resultMayBeDeleted = "; its result may be deleted"
 
-// An unconfirmedCreate may have produced a resource that is not in state.
+// An unconfirmedCreate is a create whose response was never received. It may have produced a
+// resource that is not in state.
 type unconfirmedCreate struct {
-	typ, name string // the name may be unknown
+	typ, name string // name is empty if it is unknown
 	retained  bool
 }
 
-// PlanUnconfirmed adds to a dry run's plan the resources that earlier runs may have created,
-// and that a deploy deletes if it finds them. pending may be nil. The create-token ledger is
-// read only if it has open entries.
+// PlanUnconfirmed adds to a dry run's plan the resources that earlier runs may have created without
+// receiving a response. A deploy that finds such a resource either takes it over or deletes it.
+// pending may be nil. openLedger says that the create-token ledger may list such creates and must
+// be read.
 func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, openLedger bool) {
 	pending = cmp.Or(pending, &state.Pending{})
 	for _, op := range pending.Operations {
 		if c := p.Plan.Change(op.LogicalID); c != nil && op.ChangeType == state.OpUpdate && restype.IsCustom(op.ResourceType) {
-			c.Pending = "unconfirmed update" + resultMayBeDeleted // its handler may have returned another resource
+			// An update of a custom resource counts too, because its handler may have created a new
+			// physical resource.
+			c.Pending = "unconfirmed update" + resultMayBeDeleted
 		}
 	}
 	for _, in := range p.stack.Inventory.Inherited() {
-		// If a pending delete removes the replacement, the deploy plans a create and does not
-		// restore this instance.
+		// An earlier run replaced this resource. If a pending delete removes the replacement, the
+		// deploy creates a new resource instead of putting this one back into use, so this one may
+		// be deleted after all.
 		deleting := slices.ContainsFunc(pending.Operations, func(op state.OpenOperation) bool {
 			return op.ChangeType == state.OpDelete && op.LogicalID == in.LogicalID && op.PhysicalID != in.PhysicalID
 		})
@@ -57,13 +63,17 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 		}
 		v := step.DecideLeaving(p.stack, in)
 		cleanup := p.addCleanup(in, v, "only if an earlier run created it")
-		if v.Action() == inventory.Refuse && (c == nil || c.Gone()) { // the resource may not exist, so the deploy is not refused
+		// Mark the delete as needing confirmation, but do not refuse the plan, because the resource
+		// may not exist.
+		if v.Action() == inventory.Refuse && (c == nil || c.Gone()) {
 			cleanup.Needs = v.Lacks
 		}
 	}
 }
 
-// unconfirmedCreates returns the creates of earlier runs by ledger key.
+// unconfirmedCreates returns the creates of earlier runs whose outcome is unknown, from the
+// create-token ledger and the pending operations. The map uses the ledger's keys, which are
+// normally logical IDs.
 func (p *Plan) unconfirmedCreates(ctx context.Context, pending *state.Pending, openLedger bool) map[string]unconfirmedCreate {
 	creates := map[string]unconfirmedCreate{}
 	if openLedger {
@@ -85,7 +95,8 @@ func (p *Plan) unconfirmedCreates(ctx context.Context, pending *state.Pending, o
 	return creates
 }
 
-// resumes reports whether a change is expected to adopt the result of an earlier create.
+// resumes reports whether c is expected to take over the resource that an earlier run's unfinished
+// create may have produced.
 func (p *Plan) resumes(c *plan.Change, create unconfirmedCreate) bool {
 	if c.Type != create.typ || c.Restores != "" || c.Action != plan.Create && !staterow.CertainReplacement(c) {
 		return false

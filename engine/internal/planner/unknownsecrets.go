@@ -12,8 +12,10 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// checkUnknownSecrets refuses each change that needs a secret attribute which the deploy will
-// neither produce nor be able to keep. Where that is not certain, a dry run warns.
+// checkUnknownSecrets refuses each change that must send a secret attribute, such as an IAM secret
+// access key, whose value is unavailable. State does not store the value, so the deploy must either
+// produce it again or be able to leave it as it is in AWS. If the failure is not certain, a dry run
+// only warns.
 func (p *Plan) checkUnknownSecrets(ctx context.Context, dryRun bool) {
 	for _, r := range p.input.Desired {
 		for _, property := range run.SortedKeys(r.References) {
@@ -28,7 +30,8 @@ func (p *Plan) checkUnknownSecrets(ctx context.Context, dryRun bool) {
 				reason := fmt.Sprintf("%s needs the secret attribute %s.%s, which is not in state", property, ref.LogicalID, ref.Attribute)
 				sent := c.Action == plan.Create || !slices.Contains(r.Unresolved, property) &&
 					slices.ContainsFunc(c.Properties, func(changed plan.PropertyChange) bool { return !propagated(changed) })
-				// The deploy may receive a NoEcho parameter that updates the producer.
+				// The secret may still be produced again: its resource has not finished creating,
+				// or the real deploy may be given a NoEcho parameter that updates that resource.
 				mayBeIssued := producer.Unready || dryRun && len(omittedSecrets(p.target)) > 0
 				if sent && !mayBeIssued {
 					p.Refuse(c, reason, maskedError("attribute "+ref.Attribute, ref.LogicalID, producer.ResourceType))
@@ -40,7 +43,8 @@ func (p *Plan) checkUnknownSecrets(ctx context.Context, dryRun bool) {
 	}
 }
 
-// lacksSecret reports whether an attribute is masked in state, and the plan does not issue it again.
+// lacksSecret reports whether an attribute is a secret that state does not store, and that no
+// planned create or update will return again.
 func (p *Plan) lacksSecret(ref plan.Reference) bool {
 	producer := p.stack.Inventory.Row(ref.LogicalID)
 	if producer == nil || !staterow.Masked(producer.Attributes.Value(ref.Attribute)) || p.stack.Inventory.Plaintext(ref.LogicalID) != nil {

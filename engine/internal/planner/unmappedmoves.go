@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An unmappedMove is the removal of a data store whose name a new resource needs. The
-// create would fail while the name is in use, and another stack would still delete the data.
+// An unmappedMove is the error for removing a data store while a new resource has the same physical
+// name, which suggests a move that the mapping file lacks. The create would fail because the name
+// is taken. If the two are in different stacks, the old store's data would be deleted regardless.
 type unmappedMove struct{ move plan.Move }
 
 func (e unmappedMove) Error() string {
@@ -31,8 +32,8 @@ func (e unmappedMove) Unwrap() error {
 		"to keep it, add %q: %q to the mapping file, with the other detected entries; to start without its data, give the new resource another name", e.move.From, e.move.To)}
 }
 
-// refuseUnmappedMoves refuses to remove a data store whose name a new resource needs, in a
-// top-level plan and its nested plans. It sends no request.
+// refuseUnmappedMoves refuses to remove a data store if the run also creates a resource with the
+// same physical name. It checks a top-level plan and its nested plans, and sends no request.
 func (p *Plan) refuseUnmappedMoves() {
 	if p.options.Stacks == nil || p.parent != nil {
 		return
@@ -51,9 +52,9 @@ func (p *Plan) refuseUnmappedMoves() {
 	}
 }
 
-// namesake finds a resource that the run may create with the same physical name as row, before p
-// deletes row. earlier lists the locations that row was moved from; a generated name gets a suffix
-// there, so it does not collide.
+// namesake looks for a resource that the run may create with the same physical name as the resource
+// in row, while that resource still exists. earlier lists the locations that the resource was moved
+// from. A name generated at one of those locations gets a suffix, so it does not collide.
 func (p *Plan) namesake(row *state.Resource, earlier []plan.Location) (_ plan.Location, found bool) {
 	typ, stacks := row.ResourceType, p.options.Stacks
 	collides := func(l plan.Location, properties *value.Object) bool {

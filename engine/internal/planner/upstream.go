@@ -16,8 +16,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// upstream holds the plans that precede a stack in a dry run. They are not applied,
-// so the stack takes the outputs and SSM parameters that they change from the plans.
+// upstream holds, in a dry run, the plans of the stacks that would be deployed before this one.
+// Those plans are not applied, so any output or SSM parameter that they change is read from them
+// instead of from state or AWS.
 type upstream []*plan.Plan
 
 // outputChange returns the change of an output or export, or nil.
@@ -46,7 +47,8 @@ func (u upstream) parameterChange(account, region, name string) *plan.Change {
 	return nil
 }
 
-// mayAffect reports whether an expression may read an upstream output.
+// mayAffect reports whether an expression may read an output or export of a stack that is deployed
+// earlier.
 func (u upstream) mayAffect(expression any) bool {
 	text := value.JSON(expression)
 	return len(u) > 0 && (strings.Contains(text, `"Fn::ImportValue":`) || strings.Contains(text, `"Fn::GetStackOutput":`))
@@ -102,8 +104,8 @@ func (ev *Evaluator) parametersRead() map[string]string {
 	return maps.Clone(ev.parameters)
 }
 
-// ExternalValues returns the values that the plan read and that this run does not
-// write, keyed by a description.
+// ExternalValues returns the SSM parameters and exports that the plan read and that this run does
+// not write. The keys are descriptions such as "export Name".
 func (p *Plan) ExternalValues() map[string]any {
 	all := map[string]any{}
 	for _, nested := range p.nested {
@@ -122,8 +124,9 @@ func (p *Plan) ExternalValues() map[string]any {
 	return all
 }
 
-// ancestorMayWrite reports whether an enclosing stack may write an SSM parameter first:
-// as a resource, or through a custom resource that the nested stack depends on.
+// ancestorMayWrite reports whether a parent stack, at any level, may write an SSM parameter before
+// this nested stack reads it. The parent may change the parameter as one of its resources, or run a
+// custom resource that the nested stack depends on.
 func (p *Plan) ancestorMayWrite(parameter string) bool {
 	if p.parent == nil {
 		return false

@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// recordValue notes an output or export for the top-level stack. The source of a value from
-// CloudFormation is zero.
+// recordValue adds the value of another stack's output or export to the top-level stack's list of
+// values read. source is zero if the value came from a CloudFormation stack.
 func (ev *Evaluator) recordValue(source state.StackAddress, v any) {
 	for ev.parent != nil {
 		ev = ev.parent
@@ -25,8 +25,9 @@ func (ev *Evaluator) recordValue(source state.StackAddress, v any) {
 
 var parameterReference = regexp.MustCompile(`\{\{resolve:ssm:([\w./-]+)`)
 
-// ValuesRead returns what a top-level stack and its nested stacks have read from outside so
-// far, without secrets. Entries may repeat.
+// ValuesRead returns the values that a top-level stack and its nested stacks have so far read from
+// other stacks and SSM parameters. Secrets, SSM values and values from CloudFormation are masked.
+// Entries may repeat.
 func (p *Plan) ValuesRead() []state.ValueRead {
 	p.evaluator.mu.Lock()
 	all := slices.Clone(p.evaluator.values)

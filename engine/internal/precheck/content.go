@@ -47,13 +47,15 @@ func (s *pass) checkPatchable(r *resource) {
 	}
 }
 
-// A quota is one resource's limit, which several resources may count against.
+// A quota is an AWS limit as it applies to one resource, the owner. Several resources may count
+// against it, as inline policies do against their role's size limit.
 type quota struct {
 	limit        probe.Limit
 	stack, owner string
 }
 
-// checkLimits warns of each exceeded limit, at the last changed resource that counts against it.
+// checkLimits warns of each AWS limit that the plan exceeds. The warning names the last changed
+// resource that counts against the limit.
 func (s *pass) checkLimits() {
 	parts, culprits, packageSize := map[quota]map[string]int64{}, map[quota]*resource{}, s.packageSizes()
 	for _, r := range s.resources {
@@ -88,7 +90,8 @@ func (s *pass) checkLimits() {
 	}
 }
 
-// layerSize returns the size of a function's layers from its own stack, which count against its limit.
+// layerSize returns the total size of the layers that a Lambda function uses from its own stack.
+// Layers count against the function's size limit.
 func (r *resource) layerSize(packageSize func(key string) int64) (size int64) {
 	layers := r.plan.Resource(r.LogicalID).Properties.List("Layers")
 	for _, d := range r.dependencies {
@@ -99,7 +102,8 @@ func (r *resource) layerSize(packageSize func(key string) int64) (size int64) {
 	return size
 }
 
-// ref returns a Ref to the resource as the plan evaluates it.
+// ref returns the value that a Ref to the resource has in the plan: its physical ID, or the
+// unresolved Ref if the ID is not known yet.
 func (r *resource) ref() any {
 	if r.Action == plan.Create || r.Moves("") {
 		return value.NewObject("Ref", r.LogicalID)
@@ -107,10 +111,12 @@ func (r *resource) ref() any {
 	return r.PhysicalID
 }
 
-// packageSizes returns a function that measures the stack's assets by object key, each once.
+// packageSizes returns a function that gives the unzipped size of one of the stack's assets, by S3
+// object key. Results are cached.
 func (s *pass) packageSizes() func(key string) int64 {
 	t, sizes := s.top.Stack().Target, map[string]int64{"": 0}
-	files, _ := asset.Files(t.Assets, asset.Environment{Stack: t.Name, AccountID: s.top.Plan.Account, Region: t.Region}) // validated before planning
+	// The error is ignored, because the assets were validated before planning.
+	files, _ := asset.Files(t.Assets, asset.Environment{Stack: t.Name, AccountID: s.top.Plan.Account, Region: t.Region})
 	return func(key string) int64 {
 		if _, measured := sizes[key]; !measured {
 			if i := slices.IndexFunc(files, func(f *asset.File) bool { return f.Key == key }); i >= 0 {

@@ -25,7 +25,8 @@ func (s *pass) checkDelete(ctx context.Context, r *resource) {
 		return
 	}
 	if r.Gone() && staterow.IsUpsert(router, r.row) && s.mayDeclare(probe.Reference{Type: typ, Name: state.NameIn(typ, r.PhysicalID)}) {
-		return // another resource takes it over
+		// A resource of the run may take this one over by name, in which case it is not deleted.
+		return
 	}
 	const keep = "; to keep it, with the removal policy RETAIN"
 	if setting != "" {

@@ -14,7 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 )
 
-// checkSlots refuses a change that would overwrite a resource with another owner, such as a bucket's policy.
+// checkSlots refuses a change that would overwrite an existing resource which this stack does not
+// own. For example, a bucket has only one policy, so creating a bucket policy overwrites any
+// existing one.
 func (s *pass) checkSlots(ctx context.Context, r *resource) {
 	facts := catalog.Of(r.Type)
 	if checked := facts.Slot.Exclusive || facts.Identical.Rejected || facts.Slot.Defined() && s.Predict; !checked || !r.written() {
@@ -57,8 +59,9 @@ func (s *pass) handlerMayFree(r *resource) bool {
 	return s.followsHandler(r) || r.follows(func(d *resource) bool { return restype.IsCustom(d.Type) })
 }
 
-// reportTaken reports that a new resource's name is used by an existing resource that is in no
-// readable state. certain is false if unreadable state could show that the run frees the name.
+// reportTaken reports that a new resource's name belongs to an existing resource that no stack is
+// known to manage. certain is false if some stack's state could not be read. That stack might free
+// the name during the run, so the create is then not refused.
 func (s *pass) reportTaken(r *resource, err error, certain bool) {
 	f := finding{of: r, kind: result.LikelyToFail, message: err.Error(), remedy: run.Remedy(err)}
 	if s.handlerMayFree(r) {
@@ -69,9 +72,9 @@ func (s *pass) reportTaken(r *resource, err error, certain bool) {
 	s.add(f)
 }
 
-// awaitDeletions waits for resources that have a needed name but may be in the process of deletion,
-// and withdraws the refusal if the name becomes free. It does not wait if the plan is refused in
-// any case.
+// awaitDeletions waits for taken names to become free, for types whose names stay taken for a while
+// after a delete. A create whose name becomes free is not refused. It does not wait if the plan is
+// refused for another reason anyway.
 func (s *pass) awaitDeletions(ctx context.Context) {
 	final := func(f finding) bool {
 		return f.occupied != nil || f.taken != nil && (f.taken.Owner != nil || !restype.NameLingers(f.of.Type))

@@ -14,8 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// newKey returns the unique key, such as a name or port, that a change needs. It returns false if
-// the value is unknown or the resource keeps its current key.
+// newKey returns the value that a change newly needs and that must be unique in AWS, such as a name
+// or a listener's port. It returns false if the value is unknown or the resource already has it.
 func (r *resource) newKey() (probe.Key, bool) {
 	if !r.written() || !r.created() && r.Action != plan.Update {
 		return probe.Key{}, false
@@ -24,13 +24,15 @@ func (r *resource) newKey() (probe.Key, bool) {
 	if !ok || planner.Unknown(key.Values(r.new)) {
 		return key, false
 	}
-	// A replacement that keeps its name is checked by the planner, not here.
+	// A replacement needs its unique value a second time while the old resource exists, even if the
+	// value is unchanged. Names are excluded, because the planner checks replacements that keep
+	// their name.
 	asksAgain := r.created() && !key.IsName && !key.Adopts && !r.plan.Stack().Target.MayDeleteFirst(r.cloud.Router(), r.Change)
 	return key, asksAgain || r.OldType() != r.Type || !plan.Equal(nil, key.Values(r.old), key.Values(r.new))
 }
 
-// mayRefuse reports whether a deploy, and not only a diff, must check that a unique key is free in
-// AWS.
+// mayRefuse reports whether a unique value must be looked up in AWS even without Options.Predict,
+// because a conflict could make a deploy refuse the change or warn of it.
 func (s *pass) mayRefuse(r *resource, key probe.Key) bool {
 	if key.Adopts {
 		return s.features.RejectAdoption && !r.plan.Prover().KnownFree(r.Change, r.new)
@@ -38,8 +40,9 @@ func (s *pass) mayRefuse(r *resource, key probe.Key) bool {
 	return key.IsName && (s.features.RejectTakenNames || !s.top.Stack().Run.Options.DryRun)
 }
 
-// collides compares a key with those of the stack's other resources. It reports whether
-// one has it, so that no lookup is needed.
+// collides checks whether another resource of the stack has or declares the unique value that r
+// needs. If so, it reports any conflict and returns true, and the value need not be looked up in
+// AWS.
 func (s *pass) collides(r *resource, key probe.Key) bool {
 	for _, other := range s.byType[r.Type] {
 		has, wants := key.Conflicts(r.new, other.old), other != r && key.Conflicts(r.new, other.new)
@@ -51,7 +54,9 @@ func (s *pass) collides(r *resource, key probe.Key) bool {
 	return false
 }
 
-// reportCollision warns unless other gives the key up in time. wants is set if the app still declares it for other.
+// reportCollision warns that r and other need the same unique value, such as a name. It does not
+// warn if other releases the value before r is deployed. wants means that other also has the value
+// in the new template.
 func (s *pass) reportCollision(r *resource, key probe.Key, other *resource, wants bool) {
 	subject, change := key.Property+" "+key.Text(r.new), "choose another "+key.Property
 	switch {
@@ -80,7 +85,8 @@ func (s *pass) reportCollision(r *resource, key probe.Key, other *resource, want
 	}
 }
 
-// lookUp asks AWS which resource has a key.
+// lookUp asks AWS whether an existing resource has the unique value that r needs, and reports any
+// conflict.
 func (s *pass) lookUp(ctx context.Context, r *resource, key probe.Key) {
 	s.read(ctx, "name conflicts of", r.Type, func(ctx context.Context) error {
 		req := r.cloud.Request(r.LogicalID, r.Type)
@@ -93,8 +99,8 @@ func (s *pass) lookUp(ctx context.Context, r *resource, key probe.Key) {
 	})
 }
 
-// judge reports the conflict, if any, between a change that needs a unique key and holder, the
-// existing resource that has that key.
+// judge decides whether to report a conflict between r, which needs a unique value such as a name,
+// and holder, the existing resource in AWS that has that value.
 func (s *pass) judge(ctx context.Context, r *resource, key probe.Key, holder probe.Holder) error {
 	hasID := func(typ, id string) bool {
 		return restype.SharesNames(typ, r.Type) && (strings.EqualFold(id, holder.PhysicalID) || state.SameResource(typ, id, holder.PhysicalID))
@@ -121,7 +127,9 @@ func (s *pass) judge(ctx context.Context, r *resource, key probe.Key, holder pro
 	switch managed := manager != (plan.Location{}); {
 	case err != nil:
 		return err
-	case managed && key.Adopts: // the resource is moving to this stack, or the planner has refused the change
+	// There is nothing to report: either the resource is moving from another stack to this one, or
+	// the planner has already refused the change.
+	case managed && key.Adopts:
 	case managed:
 		s.likelyToFail(r, fmt.Sprintf("%s conflicts with %s", subject, manager),
 			fmt.Sprintf("choose another %s; or, only if the resource has moved here and no other environment uses it, add %q: %q to the mapping file", key.Property, manager, r.location()))
@@ -131,7 +139,9 @@ func (s *pass) judge(ctx context.Context, r *resource, key probe.Key, holder pro
 		return s.judgeAdoption(ctx, r, key)
 	case key.IsName && r.created():
 		s.reportTaken(r, r.plan.Prover().ExplainTaken(ctx, r.LogicalID, r.Type, holder.PhysicalID, errors.New("a resource with "+subject+" already exists")), complete)
-	case !s.followsHandler(r): // an earlier custom resource could free the key, for example by deleting a DNS record
+	// Do not warn if a custom resource runs first, because it could free the value, for example by
+	// deleting a DNS record.
+	case !s.followsHandler(r):
 		s.likelyToFail(r, fmt.Sprintf("%s conflicts with the existing %s", subject, holder.PhysicalID), "choose another "+key.Property+", or free it before the deploy")
 	}
 	return nil

@@ -1,9 +1,12 @@
 // Package precheck predicts which planned changes AWS will reject.
 //
-// It looks only at changed resources and known values, and only reads, so a plan without
-// changes costs no request. A false alarm is worse than a missing check: where the run itself
-// may remove a cause, it stays quiet. A failed read is listed and fails nothing. A change
-// is refused only if its name or place certainly belongs to another resource.
+// It makes only read calls, and only for changed resources and known values, so a plan without
+// changes sends no request. A false alarm is worse than a missed problem, so it reports nothing if
+// the run itself may remove the cause. A check whose read fails is listed as not checked, and does
+// not fail the run.
+//
+// Most findings are warnings. A change is refused only if its name is certainly taken, or if it
+// would overwrite a resource with another owner, such as a bucket policy.
 package precheck
 
 import (
@@ -41,7 +44,7 @@ type pass struct {
 	reads     routine.Group
 	mu        sync.Mutex
 	findings  []finding
-	unchecked map[string]string // the reason, by subject
+	unchecked map[string]string // for each check that could not be made, the reason
 }
 
 type finding struct {
@@ -49,17 +52,18 @@ type finding struct {
 	kind            result.RiskKind
 	message, remedy string
 	taken           *ownership.ExistsError // set if the create is certain to fail because its name is taken
-	occupied        error                  // set, in place of a risk, if the change would overwrite a resource
+	occupied        error                  // set if the change is refused because it would overwrite a resource
 }
 
 // Options configure Run.
 type Options struct {
 	Stacks   *app.AccountStacks // may be nil
-	Upstream []*plan.Plan       // of the stacks that would be deployed first
-	// Predict adds the checks of a diff or dry run that only warn, and lists all findings in the stack's result.
+	Upstream []*plan.Plan       // the plans of the stacks that would be deployed first
+	// Predict enables the checks that only warn, and lists all findings in the stack's result. A
+	// diff or dry run sets it.
 	Predict bool
-	// Await delays the refusal of a taken name if the resource that has it may have just been
-	// deleted.
+	// Await waits for a taken name to become free before refusing the create, if the resource that
+	// has the name may have just been deleted.
 	Await bool
 }
 
@@ -88,7 +92,8 @@ func Run(ctx context.Context, p *planner.Plan, opt Options) error {
 	return nil
 }
 
-// predict makes the remaining checks, and adds all findings to the stack's result.
+// predict runs the checks that only a diff or dry run makes, and adds all findings to the stack's
+// result.
 func (s *pass) predict(ctx context.Context) {
 	for _, r := range s.resources {
 		s.checkDelete(ctx, r)
@@ -112,7 +117,8 @@ func (s *pass) predict(ctx context.Context) {
 	s.top.Stack().Report.Edit(func(res *result.Stack) { res.Risks, res.Unchecked = slices.Compact(risks), unchecked })
 }
 
-// warn reports what a deploy could not check or did not refuse. A preview leaves that to the deploy.
+// warn reports the checks that could not be made, and the taken names that did not cause a refusal.
+// It does nothing when stacks are planned ahead of a deploy, because the deploy repeats the checks.
 func (s *pass) warn(unchecked []string) {
 	if s.top.Stack().Run.Options.DryRun {
 		return
@@ -135,7 +141,8 @@ func withNested(plans []*plan.Plan) (all []*plan.Plan) {
 	return all
 }
 
-// read starts a check that calls the service of a type.
+// read starts a check that calls AWS. It runs in the background, within the concurrency limit for
+// typ. If it fails, it is listed as not checked, under a label made of what and typ.
 func (s *pass) read(ctx context.Context, what, typ string, check func(context.Context) error) {
 	s.reads.Go(func() {
 		slots := s.env.LookupSlots(typ)
@@ -153,7 +160,8 @@ func (s *pass) read(ctx context.Context, what, typ string, check func(context.Co
 	})
 }
 
-// reason describes a failed read in the same words for every resource.
+// reason describes a failed read by its API operation and error code only, so that the text is the
+// same for every resource.
 func reason(err error) string {
 	call, outcome := "the read", " failed"
 	if operation, ok := errors.AsType[*smithy.OperationError](err); ok {
@@ -177,7 +185,8 @@ func (s *pass) likelyToFail(r *resource, message, remedy string) {
 	s.add(finding{of: r, kind: result.LikelyToFail, message: message, remedy: remedy})
 }
 
-// finish waits for the reads, sorts the findings and applies the refusals. It returns the checks that failed.
+// finish waits for the reads, sorts the findings and applies the refusals. It returns the checks
+// that could not be made.
 func (s *pass) finish(ctx context.Context) (unchecked []string) {
 	if s.reads.Wait(); s.Await {
 		s.awaitDeletions(ctx)

@@ -42,13 +42,14 @@ func (s *pass) checkReferences(ctx context.Context) {
 	}
 }
 
-// mayImport reports whether a reference may come from another region's output, and be resolved there.
+// mayImport reports whether the referenced name may come from Fn::GetStackOutput. The referenced
+// resource may then be in another region, so it cannot be checked in this one.
 func (r *resource) mayImport(ref probe.Reference) bool {
 	written := value.JSON(r.plan.Resource(r.LogicalID).Properties)
 	return !strings.Contains(written, ref.Name) && (strings.Contains(written, `"Fn::GetStackOutput"`) || r.parent != nil && r.parent.mayImport(ref))
 }
 
-// mayDeclare reports whether a stack of the run may declare the target of a reference.
+// mayDeclare reports whether a stack of the run may declare the resource that ref names.
 func (s *pass) mayDeclare(ref probe.Reference) bool {
 	matches := func(stack, logicalID string, properties *value.Object) bool {
 		name := plan.PhysicalName(stack, logicalID, ref.Type, properties)

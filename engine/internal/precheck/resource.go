@@ -18,8 +18,8 @@ type resource struct {
 	order    int
 	plan     *planner.Plan
 	cloud    *cloud.Client
-	row      *state.Resource // nil if it is new
-	old, new *value.Object   // its properties; nil if it is new, or removed
+	row      *state.Resource // the state entry; nil for a new resource
+	old, new *value.Object   // old is nil for a create; new is nil for a removal
 
 	dependencies []*resource
 	parent       *resource // the nested stack that it is in
@@ -59,7 +59,8 @@ func (r *resource) written() bool {
 	return r.Action != plan.NoChange && !r.Gone() && !r.MetadataOnly() && r.Refused == ""
 }
 
-// created reports whether the deploy is certain to create an instance.
+// created reports whether the deploy is certain to create a physical resource, either a new one or
+// a replacement.
 func (r *resource) created() bool {
 	return r.Restores == "" && (r.Action == plan.Create || staterow.CertainReplacement(r.Change))
 }

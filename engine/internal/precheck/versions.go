@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// checkVersions finds published versions that keep using a resource which the run deletes.
+// checkVersions finds published Lambda versions that keep using a resource which the run deletes.
 func (s *pass) checkVersions() {
 	for _, p := range s.top.Tree() {
 		for _, stale := range p.StaleVersions() {
@@ -33,9 +33,12 @@ func deletesInstance(c *plan.Change) bool {
 	return c.Action == plan.Delete || staterow.CertainReplacement(c) && !c.DeletesFirst && !plan.Keeps(c.UpdateReplacePolicy)
 }
 
-// stopsUsing reports whether only the old value of a setting has a resource's ID or ARN.
+// stopsUsing reports whether the change of a function's setting removes a mention of the ID or ARN
+// of the resource in c.
 func stopsUsing(setting plan.PropertyChange, c *plan.Change) bool {
-	if setting.Path == "Code" || setting.Path == "Layers" { // a version has its own copy
+	// A published version has its own copy of the code and layers, so deleting their source does
+	// not affect it.
+	if setting.Path == "Code" || setting.Path == "Layers" {
 		return false
 	}
 	id := c.PhysicalID

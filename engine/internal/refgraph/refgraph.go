@@ -1,6 +1,6 @@
-// Package refgraph is the graph of references between stacks: imports, output reads and
-// declared dependencies. The assembly gives the references that a deploy will create, and
-// state gives those in effect. The package is pure.
+// Package refgraph is the graph of references between stacks: imports, output reads and declared
+// dependencies. The assembly gives the references that a deploy will create, and state gives those
+// in effect. The package does no I/O.
 package refgraph
 
 import (
@@ -27,7 +27,8 @@ func (s Stack) Top() Stack {
 	return s
 }
 
-// Describe names the stack in a message about a stack of the given account.
+// Describe returns the stack's name and region for a message. It adds the stack's account if that
+// differs from the given one.
 func (s Stack) Describe(account string) string {
 	if s.Account == account {
 		return s.Name + " in " + s.Region
@@ -121,8 +122,9 @@ func (g Graph) Importers() (all []state.Consumer) {
 	return all
 }
 
-// Order makes each of the stacks wait for its producers among them. keys[i] is the key of
-// stacks[i]. A reference that would close a cycle is ignored, so earlier references win.
+// Order returns the dependency edges that make each of the given stacks wait for those that it
+// refers to. keys[i] names stacks[i] in the result. A reference that would close a cycle is
+// ignored, so earlier references win.
 func (g Graph) Order(stacks []Stack, keys []string) graph.Edges {
 	edges := graph.Edges{}
 	for _, r := range g {

@@ -69,7 +69,7 @@ func (c *Client) createChangeSet(ctx context.Context, stack, kind string, templa
 }
 
 func (c *Client) deleteChangeSet(ctx context.Context, stack, name string) error {
-	if _, err := c.API.DeleteChangeSet(ctx, &sdk.DeleteChangeSetInput{StackName: &stack, ChangeSetName: &name}); err != nil && !absent(err) && !changeSetNotFound(err) {
+	if _, err := c.API.DeleteChangeSet(ctx, &sdk.DeleteChangeSetInput{StackName: &stack, ChangeSetName: &name}); err != nil && !stackNotFound(err) && !changeSetNotFound(err) {
 		return fmt.Errorf("delete change set %s of CloudFormation stack %s: %w", name, stack, err)
 	}
 	return nil

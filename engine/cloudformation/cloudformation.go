@@ -104,8 +104,8 @@ func (e *Failed) Remedy() string {
 	return "check the stack's events in CloudFormation, fix the cause and rerun the command to resume"
 }
 
-// absent reports whether err means that the stack does not exist.
-func absent(err error) bool {
+// stackNotFound reports whether err means that the stack does not exist.
+func stackNotFound(err error) bool {
 	api, ok := errors.AsType[smithy.APIError](err)
 	return ok && api.ErrorCode() == "ValidationError" && strings.Contains(api.ErrorMessage(), "does not exist")
 }
@@ -114,7 +114,7 @@ func absent(err error) bool {
 // successfully created (REVIEW_IN_PROGRESS or ROLLBACK_COMPLETE).
 func (c *Client) Status(ctx context.Context, name string) (string, error) {
 	out, err := c.API.DescribeStacks(ctx, &sdk.DescribeStacksInput{StackName: &name})
-	if absent(err) {
+	if stackNotFound(err) {
 		return "", nil
 	}
 	if err != nil {
@@ -134,7 +134,7 @@ func (c *Client) Status(ctx context.Context, name string) (string, error) {
 // describe is like [Client.Stack], but does not list the stack's resources.
 func (c *Client) describe(ctx context.Context, name string) (*Stack, error) {
 	out, err := c.API.DescribeStacks(ctx, &sdk.DescribeStacksInput{StackName: &name})
-	if absent(err) {
+	if stackNotFound(err) {
 		return nil, nil
 	}
 	if err != nil {
@@ -187,7 +187,7 @@ func (c *Client) Stack(ctx context.Context, name string) (*Stack, error) {
 			return nil, fmt.Errorf("list the resources of CloudFormation stack %s: %w", name, err)
 		}
 		for _, r := range page.StackResourceSummaries {
-			if gone(r.ResourceStatus) {
+			if removedFromStack(r.ResourceStatus) {
 				continue
 			}
 			s.Resources = append(s.Resources, Resource{aws.ToString(r.LogicalResourceId), aws.ToString(r.ResourceType), aws.ToString(r.PhysicalResourceId), string(r.ResourceStatus)})
@@ -220,7 +220,7 @@ func (c *Client) OwnerOf(ctx context.Context, typ, physicalID string) (*Owner, e
 		if aws.ToString(r.PhysicalResourceId) != physicalID {
 			continue
 		}
-		if aws.ToString(r.ResourceType) != typ || gone(r.ResourceStatus) {
+		if aws.ToString(r.ResourceType) != typ || removedFromStack(r.ResourceStatus) {
 			return nil, nil
 		}
 		return c.owner(ctx, r, aws.ToString(r.LogicalResourceId))
@@ -236,7 +236,7 @@ func (c *Client) Holds(ctx context.Context, stack, logicalID, typ string) (*Owne
 		return nil, fmt.Errorf("look up whether CloudFormation stack %s has %s: %w", stack, logicalID, err)
 	}
 	for _, r := range all {
-		if aws.ToString(r.LogicalResourceId) == logicalID && aws.ToString(r.ResourceType) == typ && !gone(r.ResourceStatus) {
+		if aws.ToString(r.LogicalResourceId) == logicalID && aws.ToString(r.ResourceType) == typ && !removedFromStack(r.ResourceStatus) {
 			return c.owner(ctx, r, logicalID)
 		}
 	}
@@ -245,7 +245,7 @@ func (c *Client) Holds(ctx context.Context, stack, logicalID, typ string) (*Owne
 
 func (c *Client) resources(ctx context.Context, in *sdk.DescribeStackResourcesInput) ([]types.StackResource, error) {
 	out, err := c.API.DescribeStackResources(ctx, in)
-	if absent(err) {
+	if stackNotFound(err) {
 		return nil, nil
 	}
 	if err != nil {
@@ -254,8 +254,8 @@ func (c *Client) resources(ctx context.Context, in *sdk.DescribeStackResourcesIn
 	return out.StackResources, nil
 }
 
-// gone reports whether a resource has left its stack.
-func gone(s types.ResourceStatus) bool {
+// removedFromStack reports whether a resource has left its stack.
+func removedFromStack(s types.ResourceStatus) bool {
 	return s == types.ResourceStatusDeleteComplete || s == types.ResourceStatusDeleteSkipped
 }
 
@@ -270,7 +270,7 @@ func (c *Client) owner(ctx context.Context, r types.StackResource, logicalID str
 // root returns the name of a stack's top-level stack, or "" if that is deleted.
 func (c *Client) root(ctx context.Context, name string) (string, error) {
 	out, err := c.API.DescribeStacks(ctx, &sdk.DescribeStacksInput{StackName: &name})
-	if absent(err) {
+	if stackNotFound(err) {
 		return "", nil
 	}
 	if err != nil {

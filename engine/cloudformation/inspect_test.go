@@ -6,7 +6,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 )
 
-func TestChangeSetViolations(t *testing.T) {
+func TestChangeSetMayOnlyAddOrModifyAllowedResources(t *testing.T) {
 	modify := func(attribute types.ResourceAttribute, recreation types.RequiresRecreation, evaluation types.EvaluationType, source types.ChangeSource) types.ResourceChange {
 		return types.ResourceChange{Action: "Modify", Details: []types.ResourceChangeDetail{{
 			Evaluation: evaluation, ChangeSource: source, Target: &types.ResourceTargetDefinition{Attribute: attribute, RequiresRecreation: recreation},

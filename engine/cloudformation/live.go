@@ -83,8 +83,8 @@ func (e *NotRetirableError) Error() string {
 // Remedy returns advice for the user.
 func (e *NotRetirableError) Remedy() string { return e.Next }
 
-// settled are the states in which a stack can be updated and deleted.
-var settled = []types.StackStatus{
+// stableStatuses are the states in which a stack can be updated and deleted.
+var stableStatuses = []types.StackStatus{
 	types.StackStatusCreateComplete, types.StackStatusUpdateComplete, types.StackStatusUpdateRollbackComplete,
 	types.StackStatusImportComplete, types.StackStatusImportRollbackComplete,
 }
@@ -121,7 +121,7 @@ func (c *Client) obstacles(ctx context.Context, l *Live, deletedFirst func(stack
 	case deletable:
 	// An earlier run set every resource to Retain but failed to delete the stack, so try again.
 	case l.Status == string(types.StackStatusDeleteFailed) && CheckRetained(l.Template) == nil:
-	case !slices.Contains(settled, types.StackStatus(l.Status)):
+	case !slices.Contains(stableStatuses, types.StackStatus(l.Status)):
 		add("it is "+l.Status, "deploy or repair it with CloudFormation first, so that it matches its template")
 		return all
 	}

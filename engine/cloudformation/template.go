@@ -22,7 +22,7 @@ func ForImport(body *value.Object, left map[string]bool, resolve func(logicalID 
 			continue
 		}
 		r = r.Clone()
-		if on := remaining(r.Value("DependsOn"), left); on != nil {
+		if on := remainingDependencies(r.Value("DependsOn"), left); on != nil {
 			r.Set("DependsOn", on)
 		} else {
 			r.Delete("DependsOn")
@@ -31,7 +31,7 @@ func ForImport(body *value.Object, left map[string]bool, resolve func(logicalID 
 			r.Set("DeletionPolicy", "Retain")
 		}
 		for _, member := range r.Keys() {
-			v, err := without(r.Value(member), left, func(reference any) (any, error) { return resolve(id, reference) })
+			v, err := resolveOmitted(r.Value(member), left, func(reference any) (any, error) { return resolve(id, reference) })
 			if err != nil {
 				return nil, err
 			}
@@ -43,17 +43,17 @@ func ForImport(body *value.Object, left map[string]bool, resolve func(logicalID 
 	return out, nil
 }
 
-// remaining returns the DependsOn value v without the omitted resources, or nil if none remain.
-func remaining(v any, left map[string]bool) any {
+// remainingDependencies returns the DependsOn value v without the omitted resources, or nil if none remain.
+func remainingDependencies(v any, omitted map[string]bool) any {
 	switch v := v.(type) {
 	case string:
-		if !left[v] {
+		if !omitted[v] {
 			return v
 		}
 	case []any:
 		v = slices.DeleteFunc(slices.Clone(v), func(m any) bool {
 			id, _ := m.(string)
-			return left[id]
+			return omitted[id]
 		})
 		if len(v) > 0 {
 			return v
@@ -62,26 +62,26 @@ func remaining(v any, left map[string]bool) any {
 	return nil
 }
 
-// without returns v with each intrinsic function that refers to an omitted resource replaced by the
+// resolveOmitted returns v with each intrinsic function that refers to an omitted resource replaced by the
 // result of resolve.
-func without(v any, left map[string]bool, resolve func(any) (any, error)) (any, error) {
+func resolveOmitted(v any, omitted map[string]bool, resolve func(any) (any, error)) (any, error) {
 	switch v := v.(type) {
 	case []any:
 		out := make([]any, len(v))
 		for i, m := range v {
 			var err error
-			if out[i], err = without(m, left, resolve); err != nil {
+			if out[i], err = resolveOmitted(m, omitted, resolve); err != nil {
 				return nil, err
 			}
 		}
 		return out, nil
 	case *value.Object:
-		if refers(v, left) {
+		if refersToOmitted(v, omitted) {
 			return resolve(v)
 		}
 		out := value.NewObject()
 		for name, m := range v.All() {
-			n, err := without(m, left, resolve)
+			n, err := resolveOmitted(m, omitted, resolve)
 			if err != nil {
 				return nil, err
 			}
@@ -92,8 +92,8 @@ func without(v any, left map[string]bool, resolve func(any) (any, error)) (any, 
 	return v, nil
 }
 
-// refers reports whether o is a Ref, Fn::GetAtt or Fn::Sub that refers to an omitted resource.
-func refers(o *value.Object, left map[string]bool) bool {
+// refersToOmitted reports whether o is a Ref, Fn::GetAtt or Fn::Sub that refers to an omitted resource.
+func refersToOmitted(o *value.Object, omitted map[string]bool) bool {
 	function, arg, ok := o.Sole()
 	if !ok {
 		return false
@@ -105,15 +105,15 @@ func refers(o *value.Object, left map[string]bool) bool {
 	}
 	switch function {
 	case "Ref":
-		return left[text]
+		return omitted[text]
 	case "Fn::GetAtt":
 		id, _, _ := strings.Cut(text, ".")
-		return left[id]
+		return omitted[id]
 	case "Fn::Sub":
 		for _, part := range strings.Split(text, "${")[1:] {
 			name, _, _ := strings.Cut(part, "}")
 			id, _, _ := strings.Cut(name, ".")
-			if left[id] {
+			if omitted[id] {
 				return true
 			}
 		}

@@ -62,7 +62,7 @@ var number = regexp.MustCompile(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][+-]?[0-9]+)?
 
 func fromYAML(n *yaml.Node) (any, error) {
 	if strings.HasPrefix(n.Tag, "!") && !strings.HasPrefix(n.Tag, "!!") {
-		return short(n)
+		return expandShortForm(n)
 	}
 	switch n.Kind {
 	case yaml.AliasNode:
@@ -100,8 +100,8 @@ func fromYAML(n *yaml.Node) (any, error) {
 	return n.Value, nil
 }
 
-// short converts an intrinsic's short form, such as !GetAtt Queue.Arn.
-func short(n *yaml.Node) (any, error) {
+// expandShortForm converts an intrinsic's short form, such as !GetAtt Queue.Arn.
+func expandShortForm(n *yaml.Node) (any, error) {
 	name, plain := strings.TrimPrefix(n.Tag, "!"), *n
 	plain.Tag = ""
 	if n.Kind == yaml.ScalarNode {

@@ -130,10 +130,10 @@ func compare(row *state.Resource, read *value.Object, complete bool) Comparison 
 	if !known {
 		typ = &schema.Type{}
 	}
-	c := comparer{typ: typ, observed: row.Observed != nil, complete: complete && known, silent: map[string]bool{}, declared: row.Properties, dnsNames: catalog.Of(row.ResourceType).DNSNames}
+	c := comparer{typ: typ, observed: row.Observed != nil, complete: complete && known, ignoredPaths: map[string]bool{}, declared: row.Properties, dnsNames: catalog.Of(row.ResourceType).DNSNames}
 	shape := &schema.Property{Properties: typ.Properties}
 	for _, p := range slices.Concat(typ.ReadOnly, typ.WriteOnly) {
-		c.silent[p] = true
+		c.ignoredPaths[p] = true
 	}
 	if !c.observed {
 		c.object(shape, place{}, row.Properties, read)
@@ -143,7 +143,7 @@ func compare(row *state.Resource, read *value.Object, complete bool) Comparison 
 	c.observed = false
 	for name, v := range row.Properties.All() {
 		switch at := (place{}).member(name); {
-		case row.Observed.Has(name), c.silent[name]:
+		case row.Observed.Has(name), c.ignoredPaths[name]:
 		// A property is left out of the saved baseline if the secrets in it could not be located
 		// for redaction. Report it as not comparable.
 		case containsSecret(v):
@@ -194,15 +194,15 @@ type comparer struct {
 	complete bool // the read returns every property that is set; see CompareModel
 	// declared holds the template's properties. Their dynamic references and masks show which paths
 	// hold secrets.
-	declared *value.Object
-	silent   map[string]bool // read-only and write-only schema paths
-	dnsNames []string
+	declared     *value.Object
+	ignoredPaths map[string]bool // read-only and write-only schema paths
+	dnsNames     []string
 }
 
-// silenced reports whether a property is read-only or write-only, and therefore not compared. Some
+// readOrWriteOnly reports whether a property is read-only or write-only, and therefore not compared. Some
 // schemas write a path through a list as A/B instead of A/*/B, so both forms are tried.
-func (c *comparer) silenced(at place) bool {
-	return c.silent[at.schema] || c.silent[strings.ReplaceAll(at.schema, "/*/", "/")]
+func (c *comparer) readOrWriteOnly(at place) bool {
+	return c.ignoredPaths[at.schema] || c.ignoredPaths[strings.ReplaceAll(at.schema, "/*/", "/")]
 }
 
 func (c *comparer) differ(at place, expected, actual any) {
@@ -278,9 +278,9 @@ func (c *comparer) object(shape *schema.Property, at place, want, is *value.Obje
 		c.differ(at, want, is)
 		return
 	}
-	whole := closed(shape)
+	whole := hasUserDefinedKeys(shape)
 	want = schemaSpelling(shape, want, is)
-	if policy(want) || policy(is) {
+	if isPolicyDocument(want) || isPolicyDocument(is) {
 		want, is = canonical(want), canonical(is)
 		shape = &schema.Property{Properties: map[string]*schema.Property{"Statement": {Type: "array", Unordered: true}}}
 	}
@@ -292,7 +292,7 @@ func (c *comparer) object(shape *schema.Property, at place, want, is *value.Obje
 		}
 		v, there := is.Get(name)
 		switch {
-		case c.silenced(next), at.tagMap() && reserved(name), c.transformed(next, want, v):
+		case c.readOrWriteOnly(next), at.tagMap() && isSystemTag(name), c.transformed(next, want, v):
 		case there && v != nil:
 			c.value(shape.Member(name), next, w, v)
 		default:
@@ -301,7 +301,7 @@ func (c *comparer) object(shape *schema.Property, at place, want, is *value.Obje
 	}
 	for name, v := range is.All() {
 		next := at.member(name)
-		if want.Has(name) || c.silenced(next) || c.unset(next, v) || onlySystemTags(next, v) || at.tagMap() && reserved(name) {
+		if want.Has(name) || c.readOrWriteOnly(next) || c.unset(next, v) || onlySystemTags(next, v) || at.tagMap() && isSystemTag(name) {
 			continue
 		}
 		if c.observed && at.schema == "" && c.declared.Has(name) {
@@ -325,7 +325,7 @@ func (c *comparer) missing(at place, want any, inSchema bool) {
 		c.differ(at, want, nil)
 	case standsForSecret(want):
 		c.gap(at, Secret)
-	case inSchema && !c.zeroIsSet(at) && (omitsDefault(want) || c.unreadable(at, want)):
+	case inSchema && !c.zeroIsSet(at) && (meansDisabled(want) || c.unreadable(at, want)):
 	case len(at.path) == 1 && !c.complete,
 		inSchema && (at.named(credentials...) || slices.Contains(c.typ.CreateOnly, at.schema)):
 		c.gap(at, Untold)
@@ -334,13 +334,15 @@ func (c *comparer) missing(at place, want any, inSchema bool) {
 	}
 }
 
-// closed reports whether an object's schema lists no properties, as for a map or a JSON document.
+// hasUserDefinedKeys reports whether an object's schema lists no properties, as for a map or a JSON document.
 // The members of such an object are assumed to come from the user, not from AWS defaults.
-func closed(shape *schema.Property) bool { return shape == nil || len(shape.Properties) == 0 }
+func hasUserDefinedKeys(shape *schema.Property) bool {
+	return shape == nil || len(shape.Properties) == 0
+}
 
 func (c *comparer) list(shape *schema.Property, at place, want, is []any) {
 	want, is = withoutSystemTags(want), withoutSystemTags(is)
-	if tags(want) && tags(is) {
+	if isTagList(want) && isTagList(is) {
 		c.tags(at, want, is)
 		return
 	}

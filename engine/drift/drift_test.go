@@ -57,7 +57,7 @@ func TestDriftIgnoresEquivalentValues(t *testing.T) {
 		{name: "nothing differs", typ: "AWS::SQS::Queue", observed: `{"DelaySeconds":5}`, read: `{"DelaySeconds":5}`},
 		{name: "defaults among attributes", typ: "AWS::ElasticLoadBalancingV2::TargetGroup", declared: `{"TargetGroupAttributes":[{"Key":"a","Value":"1"}]}`,
 			read: `{"TargetGroupAttributes":[{"Key":"a","Value":"2"},{"Key":"b","Value":"3"}]}`, want: []string{`TargetGroupAttributes.a: "1" -> "2"`}},
-		{name: "a value", typ: "AWS::SQS::Queue", observed: `{"DelaySeconds":5}`, read: `{"DelaySeconds":7}`, want: []string{`DelaySeconds: 5 -> 7`}},
+		{name: "a changed value", typ: "AWS::SQS::Queue", observed: `{"DelaySeconds":5}`, read: `{"DelaySeconds":7}`, want: []string{`DelaySeconds: 5 -> 7`}},
 		{name: "removed", typ: "AWS::SQS::Queue", observed: `{"DelaySeconds":5}`, read: `{}`, want: []string{`DelaySeconds: 5 -> none`}},
 		{name: "a property added since the baseline", typ: "AWS::SQS::Queue", declared: `{}`, observed: `{"QueueName":"q"}`, read: `{"QueueName":"q","DelaySeconds":5}`, want: []string{`DelaySeconds: none -> 5`}},
 		{name: "a default beside what the template declares", typ: "AWS::SQS::Queue", declared: `{"QueueName":"q"}`, read: `{"QueueName":"q","DelaySeconds":5}`},
@@ -70,7 +70,7 @@ func TestDriftIgnoresEquivalentValues(t *testing.T) {
 		{name: "zero values equal absent ones", typ: "AWS::SQS::Queue", observed: `{"DelaySeconds":0,"FifoQueue":false,"RedrivePolicy":{},"Tags":[],"KmsMasterKeyId":""}`, read: `{}`},
 		{name: "absent values equal zero ones", typ: "AWS::SQS::Queue", observed: `{}`, read: `{"DelaySeconds":0,"FifoQueue":false,"RedrivePolicy":{},"Tags":[],"KmsMasterKeyId":""}`},
 		{name: "an empty object that selects an action", typ: "AWS::WAFv2::WebACL", declared: `{"DefaultAction":{"Block":{}}}`, read: `{"DefaultAction":{"Allow":{}}}`, want: []string{`DefaultAction: {"Block":{}} -> {"Allow":{}}`}},
-		{name: "a choice in a list", typ: "AWS::WAFv2::WebACL", observed: `{"Rules":[{"Name":"a","Action":{"Block":{}}}]}`, read: `{"Rules":[{"Name":"a","Action":{"Count":{}}}]}`, want: []string{`Rules[0].Action: {"Block":{}} -> {"Count":{}}`}},
+		{name: "a changed action in a list of rules", typ: "AWS::WAFv2::WebACL", observed: `{"Rules":[{"Name":"a","Action":{"Block":{}}}]}`, read: `{"Rules":[{"Name":"a","Action":{"Count":{}}}]}`, want: []string{`Rules[0].Action: {"Block":{}} -> {"Count":{}}`}},
 		{name: "numbers and booleans as strings", typ: "AWS::SQS::Queue", declared: `{"DelaySeconds":"5","FifoQueue":"true","VisibilityTimeout":30}`, read: `{"DelaySeconds":5.0,"FifoQueue":true,"VisibilityTimeout":"30"}`},
 		{name: "texts that look like numbers", typ: "AWS::SSM::Parameter", observed: `{"Value":"010"}`, read: `{"Value":"10"}`, want: []string{`Value: "010" -> "10"`}},
 
@@ -93,7 +93,7 @@ func TestDriftIgnoresEquivalentValues(t *testing.T) {
 			read:     `{"PolicyDocument":"{\"Statement\":[{\"Sid\":\"\",\"Effect\":\"Deny\",\"Action\":[\"y\",\"x\"],\"Resource\":[\"*\"],\"Principal\":{\"AWS\":\"123456789012\"}},{\"Resource\":[\"a\",\"b\"],\"Action\":[\"s3:Get*\"],\"Effect\":\"Allow\"}],\"Version\":\"2012-10-17\"}"}`},
 		{name: "a single statement without a list", typ: "AWS::IAM::ManagedPolicy", observed: `{"PolicyDocument":{"Statement":{"Effect":"Allow","Action":"a","Resource":"*"}}}`,
 			read: `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Action":"a","Resource":"*"}]}}`},
-		{name: "everybody", typ: "AWS::S3::BucketPolicy", observed: `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"*","Action":"a","Condition":{"Bool":{"aws:SecureTransport":false}}}]}}`,
+		{name: "spellings of the wildcard principal", typ: "AWS::S3::BucketPolicy", observed: `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Principal":"*","Action":"a","Condition":{"Bool":{"aws:SecureTransport":false}}}]}}`,
 			read: `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Principal":{"AWS":"*"},"Action":"a","Condition":{"Bool":{"aws:SecureTransport":["false"]}}}]}}`},
 		{name: "a policy that grants more", typ: "AWS::IAM::ManagedPolicy", observed: `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Action":["a"],"Resource":"*"}]}}`,
 			read: `{"PolicyDocument":{"Statement":[{"Effect":"Allow","Action":["a","b"],"Resource":"*"}]}}`, want: []string{`PolicyDocument.Statement[0].Action: none -> ["b"]`}},
@@ -102,7 +102,7 @@ func TestDriftIgnoresEquivalentValues(t *testing.T) {
 			want: []string{`PolicyDocument.Statement: none -> [{"Effect":"Allow","Action":["b"],"Resource":["*"]}]`}},
 
 		{name: "DNS names", typ: "AWS::Route53::RecordSet", declared: `{"Name":"a.Example.com","ResourceRecords":["b.example.com."]}`, read: `{"Name":"a.example.com.","ResourceRecords":["b.example.com"]}`},
-		{name: "prefixes", typ: "AWS::EC2::Route", observed: `{"DestinationIpv6CidrBlock":"2001:DB8:0::/32"}`, read: `{"DestinationIpv6CidrBlock":"2001:db8::/32"}`},
+		{name: "spellings of an IPv6 CIDR block", typ: "AWS::EC2::Route", observed: `{"DestinationIpv6CidrBlock":"2001:DB8:0::/32"}`, read: `{"DestinationIpv6CidrBlock":"2001:db8::/32"}`},
 
 		{name: "a secret", typ: "AWS::Lambda::Function", declared: `{"Environment":{"Variables":{"P":` + secretRef + `,"X":"1"}}}`,
 			observed: `{"Environment":{"Variables":{"P":` + secretRef + `,"X":"1"}}}`, read: `{"Environment":{"Variables":{"P":"hunter2","X":"2"}}}`,

@@ -58,7 +58,7 @@ func equalScalars(a, b any) bool {
 	}
 	s, ok1 := value.Text(a)
 	t, ok2 := value.Text(b)
-	return ok1 && ok2 && (s == t || equalNumbers(a, b) || equalSwitches(a, b) || equalPrefixes(s, t))
+	return ok1 && ok2 && (s == t || equalNumbers(a, b) || equalBooleans(a, b) || equalIPv6CIDRs(s, t))
 }
 
 // equalNumbers compares a number with a string. Two strings are never compared as numbers, because
@@ -72,7 +72,7 @@ func equalNumbers(a, b any) bool {
 	return ok1 && ok2 && value.IsNumber(text) && value.Equal(n, json.Number(text))
 }
 
-func equalSwitches(a, b any) bool {
+func equalBooleans(a, b any) bool {
 	if _, ok := a.(bool); !ok {
 		a, b = b, a
 	}
@@ -81,7 +81,7 @@ func equalSwitches(a, b any) bool {
 	return ok1 && ok2 && (on && strings.EqualFold(text, "true") || !on && strings.EqualFold(text, "false"))
 }
 
-func equalPrefixes(s, t string) bool {
+func equalIPv6CIDRs(s, t string) bool {
 	if strings.Count(s, ":") < 2 || strings.Count(t, ":") < 2 {
 		return false // not IPv6 CIDR blocks, so skip parsing
 	}
@@ -128,8 +128,8 @@ func document(v any) any {
 	return v
 }
 
-// tags reports whether l is a list of tags with distinct keys.
-func tags(l []any) bool {
+// isTagList reports whether l is a list of tags with distinct keys.
+func isTagList(l []any) bool {
 	seen := map[string]bool{}
 	for _, v := range l {
 		o, ok := v.(*value.Object)
@@ -159,7 +159,7 @@ func byKey(l []any) map[string]any {
 // onlySystemTags reports whether v holds only tags with the prefix aws: or cdkd-action:.
 func onlySystemTags(at place, v any) bool {
 	if o, ok := v.(*value.Object); ok {
-		return at.tagMap() && !slices.ContainsFunc(o.Keys(), func(key string) bool { return !reserved(key) })
+		return at.tagMap() && !slices.ContainsFunc(o.Keys(), func(key string) bool { return !isSystemTag(key) })
 	}
 	l, ok := v.([]any)
 	return ok && len(withoutSystemTags(l)) == 0
@@ -168,11 +168,11 @@ func onlySystemTags(at place, v any) bool {
 func withoutSystemTags(l []any) []any {
 	return slices.DeleteFunc(slices.Clone(l), func(v any) bool {
 		o, _ := v.(*value.Object)
-		return reserved(o.String("Key")) && o.Has("Value") || reserved(o.String("TagKey"))
+		return isSystemTag(o.String("Key")) && o.Has("Value") || isSystemTag(o.String("TagKey"))
 	})
 }
 
-func reserved(tagKey string) bool {
+func isSystemTag(tagKey string) bool {
 	return strings.HasPrefix(tagKey, "aws:") || strings.HasPrefix(tagKey, "cdkd-action:")
 }
 

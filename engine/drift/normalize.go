@@ -56,7 +56,7 @@ func (c *comparer) normalized(shape *schema.Property, at place, declared, actual
 	}
 	return arnOf(want, is) || arnOf(is, want) || canonicalText(want) == canonicalText(is) ||
 		at.named(caseless...) && sameHost(want, is) ||
-		at.named("Version") && (refines(want, is) || refines(is, want))
+		at.named("Version") && (inReleaseSeries(want, is) || inReleaseSeries(is, want))
 }
 
 // sameAPIResource reports whether arn is what API Gateway expands execute-api:/path to.
@@ -66,9 +66,9 @@ func sameAPIResource(short, arn string) bool {
 	return ok && strings.Contains(api, ":execute-api:") && path == expanded
 }
 
-// refines reports whether version belongs to a release series. For example, 8.0.45 belongs to 8.0,
+// inReleaseSeries reports whether version belongs to a release series. For example, 8.0.45 belongs to 8.0,
 // and 6.2 to 6.x.
-func refines(series, version string) bool {
+func inReleaseSeries(series, version string) bool {
 	return strings.HasPrefix(version, strings.TrimSuffix(series, ".x")+".")
 }
 
@@ -99,7 +99,7 @@ func canonicalText(text string) string {
 
 // defaultMember reports whether AWS may have added a member to a map or document.
 func defaultMember(at place, object *value.Object, name string) bool {
-	if policy(object) || object.Has("Effect") {
+	if isPolicyDocument(object) || object.Has("Effect") {
 		return name == "Version" || name == "Id" || name == "Sid"
 	}
 	return (at.defaulted || at.named(settings...)) && scalars([]any{object.Value(name)})
@@ -125,9 +125,9 @@ func reorderable(shape *schema.Property, at place, list []any) bool {
 	return shape != nil && (first.Has("Priority") || !at.named(sequences...))
 }
 
-// omitsDefault reports whether a declared value turns a feature off. Many services leave such
+// meansDisabled reports whether a declared value turns a feature off. Many services leave such
 // values out of their responses.
-func omitsDefault(declared any) bool {
+func meansDisabled(declared any) bool {
 	text, _ := declared.(string)
 	return slices.Contains([]string{"false", "0", "none", "off", "disabled"}, strings.ToLower(text))
 }
@@ -137,17 +137,17 @@ func omitsDefault(declared any) bool {
 func (c *comparer) unreadable(at place, declared any) bool {
 	switch v := declared.(type) {
 	case *value.Object:
-		return c.silenced(at) || !slices.ContainsFunc(v.Keys(), func(name string) bool { return !c.unreadable(at.member(name), v.Value(name)) })
+		return c.readOrWriteOnly(at) || !slices.ContainsFunc(v.Keys(), func(name string) bool { return !c.unreadable(at.member(name), v.Value(name)) })
 	case []any:
-		return c.silenced(at) || !slices.ContainsFunc(v, func(e any) bool { return !c.unreadable(at.element(0), e) })
+		return c.readOrWriteOnly(at) || !slices.ContainsFunc(v, func(e any) bool { return !c.unreadable(at.element(0), e) })
 	}
-	return c.silenced(at) || meansUnset(declared)
+	return c.readOrWriteOnly(at) || meansUnset(declared)
 }
 
 // schemaSpelling returns declared with the capitalization of its property names corrected to match
 // the schema.
 func schemaSpelling(shape *schema.Property, declared, actual *value.Object) *value.Object {
-	if closed(shape) {
+	if hasUserDefinedKeys(shape) {
 		return declared
 	}
 	renamed := &value.Object{}

@@ -7,10 +7,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// policy reports whether an object is an IAM policy document. It requires a statement with an
+// isPolicyDocument reports whether an object is an IAM policy document. It requires a statement with an
 // Effect, because WAF rules also have a member named Statement.
-func policy(o *value.Object) bool {
-	return slices.ContainsFunc(several(o.Value("Statement")), func(v any) bool {
+func isPolicyDocument(o *value.Object) bool {
+	return slices.ContainsFunc(asList(o.Value("Statement")), func(v any) bool {
 		statement, _ := v.(*value.Object)
 		return statement.Has("Effect")
 	})
@@ -23,7 +23,7 @@ func canonical(o *value.Object) *value.Object {
 	for name, v := range o.All() {
 		if name == "Statement" {
 			var statements []any
-			for _, s := range several(v) {
+			for _, s := range asList(v) {
 				statements = append(statements, canonicalStatement(s))
 			}
 			v = statements
@@ -44,7 +44,7 @@ func canonicalStatement(v any) any {
 	for name, m := range o.All() {
 		switch name {
 		case "Action", "NotAction", "Resource", "NotResource":
-			m = several(m)
+			m = asList(m)
 		case "Principal", "NotPrincipal":
 			m = canonicalPrincipal(m)
 		case "Condition":
@@ -72,7 +72,7 @@ func canonicalPrincipal(v any) any {
 	out := &value.Object{}
 	for kind, m := range o.All() {
 		var list []any
-		for _, p := range several(m) {
+		for _, p := range asList(m) {
 			if text, ok := p.(string); ok && kind == "AWS" {
 				if root := account.FindStringSubmatch(text); root != nil {
 					p = root[1]
@@ -99,7 +99,7 @@ func canonicalCondition(v any) any {
 		}
 		c := &value.Object{}
 		for key, values := range keys.All() {
-			c.Set(key, texts(several(values)))
+			c.Set(key, texts(asList(values)))
 		}
 		out.Set(operator, c)
 	}
@@ -118,7 +118,7 @@ func texts(l []any) []any {
 	return out
 }
 
-func several(v any) []any {
+func asList(v any) []any {
 	if l, ok := v.([]any); ok {
 		return l
 	}

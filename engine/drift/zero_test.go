@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestChangeToZeroFalseOrEmpty(t *testing.T) {
+func TestZeroFalseOrEmptyIsDriftOnlyIfItDiffersFromUnset(t *testing.T) {
 	for _, c := range []struct {
 		typ, a, b string
 		differ    bool

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestBaselineAfterAnUpdateKeepsExistingDrift(t *testing.T) {
+func TestUpdateDoesNotHideExistingDrift(t *testing.T) {
 	for _, tt := range []struct {
 		name                    string
 		before, observed, after string
@@ -48,7 +48,7 @@ func TestBaselineAfterAnUpdateKeepsExistingDrift(t *testing.T) {
 	}
 }
 
-func TestBaselineReadDoesNotRepeatWarningAboutKeptSetting(t *testing.T) {
+func TestRemovedSettingThatStaysInAWSIsNotReportedTwice(t *testing.T) {
 	const recovery = `{"PointInTimeRecoverySpecification":{"PointInTimeRecoveryEnabled":true}}`
 	previous, row := staterow.New("AWS::DynamoDB::Table", "t", object(t, recovery)), staterow.New("AWS::DynamoDB::Table", "t", object(t, `{}`))
 	previous.Observed, row.ProvisionedBy = object(t, recovery), state.BySDK

@@ -19,7 +19,7 @@ func List(ctx context.Context, env *run.Env) ([]state.Ref, error) {
 		return nil, err
 	}
 	refs, traces, err := store.ListAll(ctx)
-	reportTraces(ctx, env, store, traces)
+	reportIncompleteStacks(ctx, env, store, traces)
 	return refs, err
 }
 
@@ -30,13 +30,13 @@ func Survey(ctx context.Context, env *run.Env) ([]state.Surveyed, error) {
 		return nil, err
 	}
 	all, traces, err := store.SurveyAll(ctx)
-	reportTraces(ctx, env, store, traces)
+	reportIncompleteStacks(ctx, env, store, traces)
 	return all, err
 }
 
-// reportTraces reports stacks that have files in the state bucket but no state file, and stacks
+// reportIncompleteStacks reports stacks that have files in the state bucket but no state file, and stacks
 // that are being migrated.
-func reportTraces(ctx context.Context, env *run.Env, store *state.Store, traces []state.Trace) {
+func reportIncompleteStacks(ctx context.Context, env *run.Env, store *state.Store, traces []state.Trace) {
 	for _, t := range traces {
 		if t.Handover {
 			place := store.Stack(t.Stack, t.Region)
@@ -80,7 +80,7 @@ func Info(ctx context.Context, env *run.Env) (*Overview, error) {
 		}
 	})
 	refs, traces, err := store.ListAll(ctx)
-	reportTraces(ctx, env, store, traces)
+	reportIncompleteStacks(ctx, env, store, traces)
 	if len(refs) > 0 {
 		first, _, err := store.Stack(refs[0].Stack, refs[0].Region).Read(ctx)
 		if err != nil {

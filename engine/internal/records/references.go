@@ -141,7 +141,7 @@ func (s *rewriter) sub(id, place string, arg any, whole *value.Object) any {
 
 // resolve returns the value of a Ref, or of an Fn::GetAtt if attribute is set, that points to an
 // orphaned resource. It returns fallback if the value is unknown.
-func (s *rewriter) resolve(id, place, of, attribute string, otherwise any) any {
+func (s *rewriter) resolve(id, place, of, attribute string, fallback any) any {
 	row := s.record.Row(of)
 	reference := "Ref " + of
 	if attribute != "" {
@@ -164,7 +164,7 @@ func (s *rewriter) resolve(id, place, of, attribute string, otherwise any) any {
 		} else {
 			s.failed = append(s.failed, fmt.Sprintf("%s %s: %s", id, place, reference))
 		}
-		return otherwise
+		return fallback
 	}
 	shown, isText := value.Text(v)
 	if !isText {

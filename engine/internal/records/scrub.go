@@ -76,23 +76,23 @@ func Scrub(ctx context.Context, env *run.Env, opt ScrubOptions) ([]Scrubbed, err
 // values are secret by resolving the stack's template.
 type scrubber struct {
 	Scrubbed
-	stack   *checkpoint.Stack
-	client  *cloud.Client
-	secrets *secret.Set
-	scope   *template.Scope              // nil if the stack never had state
-	texts   map[string]template.Resolved // resolved properties, by logical ID
-	written map[string]*value.Object     // unresolved properties, by logical ID
-	outputs map[string]template.Resolved // resolved outputs, by output name and by export name
-	// answers are the custom resource responses that a killed run left in the bucket and that
+	stack    *checkpoint.Stack
+	client   *cloud.Client
+	secrets  *secret.Set
+	scope    *template.Scope              // nil if the stack never had state
+	resolved map[string]template.Resolved // resolved properties, by logical ID
+	written  map[string]*value.Object     // unresolved properties, by logical ID
+	outputs  map[string]template.Resolved // resolved outputs, by output name and by export name
+	// responses are the custom resource responses that a killed run left in the bucket and that
 	// contain secrets.
-	answers state.Answers
-	masked  []string // values masked so far
+	responses state.Answers
+	masked    []string // values masked so far
 }
 
 // newScrubbers returns a scrubber for a stack and for each of its nested stacks, after looking up
 // the secrets that they refer to.
 func newScrubbers(ctx context.Context, r *run.Run, t *app.Target) (all []*scrubber) {
-	s := &scrubber{Scrubbed: Scrubbed{Ref: state.Ref{Stack: t.Name, Region: t.Region}}, texts: map[string]template.Resolved{}, written: map[string]*value.Object{}}
+	s := &scrubber{Scrubbed: Scrubbed{Ref: state.Ref{Stack: t.Name, Region: t.Region}}, resolved: map[string]template.Resolved{}, written: map[string]*value.Object{}}
 	s.stack, s.secrets = checkpoint.New(r, t, nil), r.Env.Config.Secrets
 	s.client = cloud.New(s.stack)
 	nested, err := s.resolveSecrets(ctx)
@@ -131,7 +131,7 @@ func (s *scrubber) resolveSecrets(ctx context.Context) (nested []*app.Target, er
 			// secrets. Errors are ignored, because a value that cannot be resolved was never sent
 			// to AWS.
 			if strings.Contains(value.JSON(r.Properties), "{{resolve:") {
-				s.texts[r.LogicalID], _ = s.scope.ResolvedProperties(ctx, r.LogicalID)
+				s.resolved[r.LogicalID], _ = s.scope.ResolvedProperties(ctx, r.LogicalID)
 			}
 			continue
 		}
@@ -144,7 +144,7 @@ func (s *scrubber) resolveSecrets(ctx context.Context) (nested []*app.Target, er
 		if err != nil {
 			return nil, fmt.Errorf("find the secrets that %s refers to: %w", r.LogicalID, err)
 		}
-		s.texts[r.LogicalID], s.written[r.LogicalID] = resolved, r.Properties
+		s.resolved[r.LogicalID], s.written[r.LogicalID] = resolved, r.Properties
 		n := s.stack.Target.Nested[r.LogicalID]
 		if r.Type != restype.NestedStack || n == nil {
 			continue

@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestScrubRow(t *testing.T) {
+func TestScrubReplacesSecretsInPropertiesAndKeepsOtherValues(t *testing.T) {
 	const one, two = "{{resolve:secretsmanager:one}}", "{{resolve:secretsmanager:two}}"
 	for _, tt := range []struct {
 		name, recorded string
@@ -64,7 +64,7 @@ func TestScrubRow(t *testing.T) {
 				return o
 			}
 			s := &scrubber{secrets: secrets}
-			s.texts = map[string]template.Resolved{"R": {Clear: parsed(tt.clear), Stored: parsed(tt.stored)}}
+			s.resolved = map[string]template.Resolved{"R": {Clear: parsed(tt.clear), Stored: parsed(tt.stored)}}
 			s.written = map[string]*value.Object{"R": parsed(tt.written)}
 			r := state.NewRecord("S", "us-east-1")
 			r.Set("R", &state.Resource{Properties: parsed(tt.recorded), Observed: parsed(tt.recorded)})
@@ -89,7 +89,7 @@ func TestScrubRow(t *testing.T) {
 
 // An old S3 object version counts as containing a secret only if scrubbing would change it.
 // Physical IDs and literals from the template do not count.
-func TestScrubDetectsVersionsWithSecrets(t *testing.T) {
+func TestScrubDetectsSecretsInOldS3ObjectVersions(t *testing.T) {
 	secrets := &secret.Set{}
 	secrets.Add("hunter2-one", "{{resolve:secretsmanager:one}}")
 	secrets.AddNoEcho("name")
@@ -100,7 +100,7 @@ func TestScrubDetectsVersionsWithSecrets(t *testing.T) {
 		want       bool
 	}{
 		{"a physical id", `{"version":11,"stackName":"S","region":"r","resources":{"R":{"physicalId":"the-name","resourceType":"T","properties":{}}}}`, false},
-		{"written out", `{"version":11,"stackName":"S","region":"r","resources":{"R":{"physicalId":"x","resourceType":"T","properties":{"TableName":"by name"}}}}`, false},
+		{"a literal in the template", `{"version":11,"stackName":"S","region":"r","resources":{"R":{"physicalId":"x","resourceType":"T","properties":{"TableName":"by name"}}}}`, false},
 		{"a property", `{"version":11,"stackName":"S","region":"r","resources":{"R":{"physicalId":"x","resourceType":"T","properties":{"P":"hunter2-one"}}}}`, true},
 		{"an output", `{"version":11,"stackName":"S","region":"r","resources":{},"outputs":{"O":"hunter2-one"}}`, true},
 		{"a journal's id", `{"journalVersion":1,"stackName":"S","region":"r","segments":[{"timestamp":1,"reason":"interrupted","initialDeploy":false,"operations":[{"logicalId":"R","resourceType":"T","changeType":"CREATE","physicalId":"the-name"}]}]}`, false},
@@ -108,13 +108,13 @@ func TestScrubDetectsVersionsWithSecrets(t *testing.T) {
 		{"invalid JSON", `{"n":"hunter2-one"`, true},
 		{"unknown kind of object", `{"n":"hunter2-one"}`, true},
 	} {
-		if got := s.holds([]byte(tt.body)); got != tt.want {
+		if got := s.containsSecret([]byte(tt.body)); got != tt.want {
 			t.Errorf("%s: %t, want %t", tt.name, got, tt.want)
 		}
 	}
 }
 
-func TestScrubValuesRead(t *testing.T) {
+func TestScrubMasksSecretsReadFromOtherStacks(t *testing.T) {
 	s := &scrubber{secrets: &secret.Set{}}
 	s.secrets.Add("hunter2-one", "{{resolve:secretsmanager:one}}")
 	r, from := state.NewRecord("S", "us-east-1"), state.StackAddress{Name: "Data"}

@@ -42,7 +42,7 @@ func (s *scrubber) scrub(ctx context.Context, opt ScrubOptions) error {
 		// An earlier failure to read old versions no longer matters, because they are deleted
 		// whether or not they are readable.
 		versions = nil
-		if err := s.stack.PurgeVersions(ctx, s.answers); err != nil {
+		if err := s.stack.PurgeVersions(ctx, s.responses); err != nil {
 			versions = fmt.Errorf("earlier versions that contain a secret remain in the bucket: %w", err)
 		}
 	}
@@ -109,7 +109,7 @@ func (s *scrubber) ledger(ctx context.Context, record *state.Record, write bool)
 			if sent == nil {
 				continue
 			}
-			clean := s.clean("ledger "+id+" properties", sent, storedForm(sent, s.texts[id].Clear, s.texts[id].Stored), s.written[id])
+			clean := s.clean("ledger "+id+" properties", sent, storedForm(sent, s.resolved[id].Clear, s.resolved[id].Stored), s.written[id])
 			if !value.Equal(clean, sent) {
 				cleaned[name] = ownership.New(s.client, nil, nil).Finder.ScrubLedgerProperties(entries[name].Type(), sent, clean)
 			}
@@ -138,19 +138,19 @@ func (s *scrubber) index(ctx context.Context, clean *state.Record, write bool) e
 // earlierVersions counts the old S3 object versions and stored custom resource responses that
 // contain a secret.
 func (s *scrubber) earlierVersions(ctx context.Context) (int, error) {
-	n, err := s.stack.Objects.EarlierVersions(ctx, s.holds)
+	n, err := s.stack.Objects.EarlierVersions(ctx, s.containsSecret)
 	if err == nil {
-		s.answers, err = s.stack.Objects.LeftAnswers(ctx, s.isSecretResponse)
+		s.responses, err = s.stack.Objects.LeftAnswers(ctx, s.isSecretResponse)
 		if run.Is[*state.AccessError](err) && !slices.ContainsFunc(s.scope.Resources(), func(r *template.Resource) bool { return restype.IsCustom(r.Type) }) {
 			// The stack has no custom resources, so its role is not expected to have access to
 			// their stored responses.
 			err = nil
 		}
-		n += len(s.answers)
+		n += len(s.responses)
 	}
 	for _, o := range s.outputs {
 		if err == nil && !value.Equal(o.Clear, o.Stored) {
-			more, err := s.stack.Objects.EarlierIndexes(ctx, s.holds)
+			more, err := s.stack.Objects.EarlierIndexes(ctx, s.containsSecret)
 			return n + more, err
 		}
 	}
@@ -165,10 +165,10 @@ func (s *scrubber) isSecretResponse(body []byte) bool {
 	return answer.String("StackId") == s.client.StackID() && (noEcho == "true" || s.secrets.Contains(string(body)))
 }
 
-// holds reports whether body, an old version of a file in the state bucket, contains a secret that
+// containsSecret reports whether body, an old version of a file in the state bucket, contains a secret that
 // scrubbing would report. Physical IDs do not count, because they are never scrubbed.
-func (s *scrubber) holds(body []byte) bool {
-	version := &scrubber{secrets: s.secrets, texts: s.texts, written: s.written, outputs: s.outputs}
+func (s *scrubber) containsSecret(body []byte) bool {
+	version := &scrubber{secrets: s.secrets, resolved: s.resolved, written: s.written, outputs: s.outputs}
 	if r, err := state.ParseRecord("", body); err == nil {
 		version.record(r)
 		return !version.Clean()

@@ -17,11 +17,11 @@ import (
 // record removes the secrets from a state record and notes their locations.
 func (s *scrubber) record(r *state.Record) {
 	for _, id := range r.LogicalIDs() {
-		s.row("resource "+id, r.Row(id), s.texts[id], s.written[id])
+		s.row("resource "+id, r.Row(id), s.resolved[id], s.written[id])
 	}
 	for i := range r.Orphans {
 		o := &r.Orphans[i]
-		s.row("orphan "+o.LogicalID, o.State, s.texts[o.LogicalID], nil)
+		s.row("orphan "+o.LogicalID, o.State, s.resolved[o.LogicalID], nil)
 	}
 	r.Outputs = s.cleanOutputs(r.Outputs)
 	for i, v := range r.ValuesRead {
@@ -60,14 +60,14 @@ func (s *scrubber) pending(p *state.Pending) {
 // operations. It returns a cleaned copy of sent, the properties that were sent to AWS. The
 // resource's previous state entry, before, is cleaned in place.
 func (s *scrubber) operation(in, id string, sent *value.Object, before *state.Resource) *value.Object {
-	known := s.texts[id]
+	known := s.resolved[id]
 	sent = s.clean(in+id+" properties", sent, storedForm(sent, known.Clear, known.Stored), nil)
 	s.row(in+id+" before", before, known, nil)
 	return sent
 }
 
 func (s *scrubber) cleanOutputs(outputs *value.Object) *value.Object {
-	source := s.echoes(outputs)
+	source := s.masksForCopies(outputs)
 	for name, v := range outputs.All() {
 		if known, ok := s.outputs[name]; ok && !value.Equal(known.Clear, known.Stored) {
 			if stored := storedForm(v, known.Clear, known.Stored); stored != nil {
@@ -88,7 +88,7 @@ func (s *scrubber) row(where string, row *state.Resource, known template.Resolve
 	}
 	row.Begun = s.clean(where+" metadata", row.Begun, storedForm(row.Begun, known.Clear, known.Stored), written)
 	row.Observed = s.clean(where+" observedProperties", row.Observed, storedForm(row.Observed, known.Clear, known.Stored), written)
-	row.Attributes = s.clean(where+" attributes", row.Attributes, s.echoes(row.Attributes), nil)
+	row.Attributes = s.clean(where+" attributes", row.Attributes, s.masksForCopies(row.Attributes), nil)
 	for name, v := range row.Attributes.All() {
 		if staterow.Masked(v) {
 			row.NoEchoAttributes = run.AppendUnique(row.NoEchoAttributes, name)
@@ -114,11 +114,11 @@ func (s *scrubber) clean(where string, o *value.Object, source any, written *val
 	return v.(*value.Object)
 }
 
-// echoes returns an object with [secret.Masked] for each member of o that contains a value which
+// masksForCopies returns an object with [secret.Masked] for each member of o that contains a value which
 // was already masked elsewhere, such as an attribute that repeats a password property. This is the
 // only way to find copies of a secret that has since been rotated, because its old value cannot be
 // looked up.
-func (s *scrubber) echoes(o *value.Object) *value.Object {
+func (s *scrubber) masksForCopies(o *value.Object) *value.Object {
 	masks := &value.Object{}
 	for name, v := range o.All() {
 		text, _ := v.(string)
@@ -222,15 +222,15 @@ func storedForm(recorded, clear, stored any) any {
 	if recorded != nil && value.Equal(recorded, clear) {
 		return stored
 	}
-	if text, ok := recorded.(string); ok && (stored == secret.Masked && !staterow.StandsForSecret(text) || inPlaceOfSecret(text, stored)) {
+	if text, ok := recorded.(string); ok && (stored == secret.Masked && !staterow.StandsForSecret(text) || matchesAroundSecrets(text, stored)) {
 		return secret.Masked
 	}
 	return nil
 }
 
-// inPlaceOfSecret reports whether text matches stored, a template string whose dynamic references
+// matchesAroundSecrets reports whether text matches stored, a template string whose dynamic references
 // are treated as wildcards. For example, "user:abc" matches "user:{{resolve:secretsmanager:db}}".
-func inPlaceOfSecret(text string, stored any) bool {
+func matchesAroundSecrets(text string, stored any) bool {
 	written, _ := stored.(string)
 	around := staterow.SecretReference.Split(written, -1)
 	if len(around) < 2 || staterow.StandsForSecret(text) {

@@ -21,7 +21,7 @@ import (
 // planDeployed makes the importer i compute the stack's new state from the template, parameters and
 // resources that are deployed in CloudFormation. It does not save the state.
 func (m *migration) planDeployed(ctx context.Context, i *importer) error {
-	i.from(m, m.live)
+	i.requestAllOf(m, m.live)
 	if err := i.useDeployedTemplate(m.live); err != nil {
 		return err
 	}
@@ -60,8 +60,8 @@ func (i *importer) output(ctx context.Context, name string) (v any, exportName s
 	return v, exportName, exported, err
 }
 
-// from sets up the importer to import all resources of the CloudFormation stack live.
-func (i *importer) from(m *migration, live *cloudformation.Live) {
+// requestAllOf sets up the importer to import all resources of the CloudFormation stack live.
+func (i *importer) requestAllOf(m *migration, live *cloudformation.Live) {
 	i.migration, i.live, i.all, i.requested = m, live, true, map[string]string{}
 	for _, r := range live.Resources {
 		if r.Type != restype.NestedStack && r.Type != template.MetadataType && live.Template.Object("Resources").Has(r.LogicalID) {

@@ -141,7 +141,7 @@ func exportAll(ctx context.Context, all []*exporter) error {
 		if err := x.advance(ctx, state.Forgetting); err != nil {
 			return &ExportError{Stack: x.out.Stack, Region: x.out.Region, Err: err}
 		}
-		if err := x.forget(); err != nil {
+		if err := x.removeState(); err != nil {
 			return err
 		}
 		if err := x.stack.Handover.End(); err != nil {

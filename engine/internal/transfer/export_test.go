@@ -43,7 +43,7 @@ func TestExportIncludesNestedStacks(t *testing.T) {
 }
 
 // A resumed export keeps the nested stack names that the first run was given.
-func TestExportNamesNestedStacks(t *testing.T) {
+func TestExportUsesGivenNamesForNestedStacks(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
 	called := func(path, name string) func(*engine.ExportOptions) {
@@ -115,7 +115,7 @@ func TestExportResumesAfterAnyFailedCall(t *testing.T) {
 
 // A resource that CloudFormation cannot import blocks the export unless IncludeNonImportable allows
 // recreating it. Resources that refer to it are still imported.
-func TestExportOfUnimportableResource(t *testing.T) {
+func TestExportRecreatesNonImportableResourceOnlyIfAllowed(t *testing.T) {
 	t.Parallel()
 	const unimportable = `{"Resources": {
 		"Queue": {"Type": "AWS::SQS::Queue", "DependsOn": "Policy", "Properties": {"QueueName": "q", "Tags": [{"Key": "policy", "Value": {"Ref": "Policy"}}]}},
@@ -186,7 +186,7 @@ func TestExportRejectsUnrelatedStackOfSameName(t *testing.T) {
 
 // The export compares each stack with the app. Stack tags that a nested stack inherited must not
 // appear as undeployed changes.
-func TestExportNestedWithStackTags(t *testing.T) {
+func TestExportAcceptsNestedStackWithInheritedStackTags(t *testing.T) {
 	t.Parallel()
 	f := enginetest.NewMigration(t, enginetest.MigrationTemplate)
 	opt := enginetest.DeployAll(t, f.Dir)

@@ -154,22 +154,22 @@ func (x *exporter) verify(ctx context.Context) error {
 		if have == nil {
 			return fmt.Errorf("CloudFormation stack %s does not have %s", s.Name, r.LogicalID)
 		}
-		if !x.same(*have) {
+		if !x.isSameResource(*have) {
 			return fmt.Errorf("CloudFormation stack %s has %s for %s", s.Name, have.PhysicalID, r.LogicalID)
 		}
 	}
 	return nil
 }
 
-// forget removes the state of exported stacks, nested ones first. Cancellation does not
+// removeState removes the state of exported stacks, nested ones first. Cancellation does not
 // interrupt it.
-func (x *exporter) forget() error {
+func (x *exporter) removeState() error {
 	if x.stateRemoved && x.parent != nil {
 		x.out.Done = true
 		return nil
 	}
 	for _, id := range run.SortedKeys(x.children) {
-		if err := x.children[id].forget(); err != nil {
+		if err := x.children[id].removeState(); err != nil {
 			return err
 		}
 	}

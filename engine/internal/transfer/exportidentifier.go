@@ -79,8 +79,8 @@ func attributesOf(req *provider.Request) attribute.Row {
 	return attribute.Row{Type: req.Type, PhysicalID: req.PhysicalID, Properties: req.Properties, Attributes: req.Attributes, AccountID: req.Stack.AccountID, Region: req.Stack.Region}
 }
 
-// same reports whether a CloudFormation resource is the one being exported.
-func (x *exporter) same(have cloudformation.Resource) bool {
+// isSameResource reports whether a CloudFormation resource is the one being exported.
+func (x *exporter) isSameResource(have cloudformation.Resource) bool {
 	r := x.stack.Target.Template.Resource(have.LogicalID)
 	if r == nil || r.Type != have.Type {
 		return false

@@ -136,7 +136,7 @@ func (x *exporter) prepareNesting(ctx context.Context, parameters map[string]str
 func (x *exporter) templateObject(ctx context.Context, logicalID string) (bucket, key string, err error) {
 	v, _ := x.compared.Scope.Property(ctx, logicalID, "TemplateURL")
 	address, _ := v.(string)
-	if bucket, key = objectOf(address); key == "" {
+	if bucket, key = parseS3URL(address); key == "" {
 		err = fmt.Errorf("the TemplateURL of nested stack %s is not an S3 object URL: %q", logicalID, address)
 	}
 	return bucket, key, err
@@ -196,8 +196,8 @@ func (x *exporter) publishTemplate(ctx context.Context, logicalID string) error 
 	return nil
 }
 
-// objectOf parses a path-style or virtual-hosted S3 URL. The key is "" for other URLs.
-func objectOf(address string) (bucket, key string) {
+// parseS3URL parses a path-style or virtual-hosted S3 URL. The key is "" for other URLs.
+func parseS3URL(address string) (bucket, key string) {
 	u, err := url.Parse(address)
 	if err != nil {
 		return "", ""

@@ -248,7 +248,7 @@ func (x *exporter) checkExistingStack() error {
 		return nil
 	}
 	for _, have := range x.existing.Resources {
-		if !x.same(have) {
+		if !x.isSameResource(have) {
 			return &run.InputError{
 				What: fmt.Sprintf("CloudFormation stack %s already exists in %s with other resources, such as %s", x.existing.Name, x.stack.Target.Region, have.LogicalID),
 				Next: "choose another name with cfn-stack-name",

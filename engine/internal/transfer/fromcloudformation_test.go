@@ -75,7 +75,7 @@ func TestImportResumesAfterAnyFailedCall(t *testing.T) {
 	}
 }
 
-func TestImportRejectsStackThatCannotBeRetired(t *testing.T) {
+func TestImportRejectsBusyFailedOrProtectedCloudFormationStack(t *testing.T) {
 	t.Parallel()
 	f := exportedStack(t)
 	for _, c := range []struct {
@@ -126,7 +126,7 @@ func TestImportRejectsStackThatCannotBeRetired(t *testing.T) {
 }
 
 // A stack cannot leave CloudFormation while another stack there imports its export.
-func TestMigrationRespectsExportsInUse(t *testing.T) {
+func TestMigrationRejectsOrderThatBreaksImportValue(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
 	f.Write("manifest.json", `{"version": "48.0.0", "artifacts": {

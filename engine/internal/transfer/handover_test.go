@@ -22,15 +22,15 @@ import (
 const role = `"Role": {"Type": "AWS::IAM::Role", "Properties": {"RoleName": "worker", "AssumeRolePolicyDocument": {"Version": "2012-10-17",
 	"Statement": [{"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}]}}}`
 
-// grant returns a template with an inline policy of two statements, each about size bytes.
-func grant(size int) string {
+// inlinePolicyTemplate returns a template with an inline policy of two statements, each about size bytes.
+func inlinePolicyTemplate(size int) string {
 	return fmt.Sprintf(`{"Resources": {%s, "Policy": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "grant", "Roles": [{"Ref": "Role"}],
 		"PolicyDocument": {"Version": "2012-10-17", "Statement": [
 			{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "arn:aws:s3:::%s"},
 			{"Effect": "Allow", "Action": "s3:PutObject", "Resource": "arn:aws:s3:::%s"}]}}}}}`, role, strings.Repeat("a", size), strings.Repeat("b", min(size, 3500)))
 }
 
-func fetch[T any](v T, err error) func(*testing.T) T {
+func mustValue[T any](v T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()
 		must(v, err)(t)
@@ -43,16 +43,16 @@ func fetch[T any](v T, err error) func(*testing.T) T {
 func wantGranted(f *enginetest.Migration) []string {
 	t, c, worker := f.T, iam.NewFromConfig(f.AWS.LenientConfig()), new("worker")
 	t.Helper()
-	documents, names := "", fetch(c.ListRolePolicies(t.Context(), &iam.ListRolePoliciesInput{RoleName: worker}))(t).PolicyNames
+	documents, names := "", mustValue(c.ListRolePolicies(t.Context(), &iam.ListRolePoliciesInput{RoleName: worker}))(t).PolicyNames
 	for _, name := range names {
-		documents += *fetch(c.GetRolePolicy(t.Context(), &iam.GetRolePolicyInput{RoleName: worker, PolicyName: &name}))(t).PolicyDocument
+		documents += *mustValue(c.GetRolePolicy(t.Context(), &iam.GetRolePolicyInput{RoleName: worker, PolicyName: &name}))(t).PolicyDocument
 	}
-	if n := len(fetch(url.PathUnescape(documents))(t)); n > 10240 {
+	if n := len(mustValue(url.PathUnescape(documents))(t)); n > 10240 {
 		t.Fatalf("the inline policies have %d bytes", n)
 	}
-	for _, p := range fetch(c.ListAttachedRolePolicies(t.Context(), &iam.ListAttachedRolePoliciesInput{RoleName: worker}))(t).AttachedPolicies {
+	for _, p := range mustValue(c.ListAttachedRolePolicies(t.Context(), &iam.ListAttachedRolePoliciesInput{RoleName: worker}))(t).AttachedPolicies {
 		names = append(names, *p.PolicyName)
-		documents += *fetch(c.GetPolicyVersion(t.Context(), &iam.GetPolicyVersionInput{PolicyArn: p.PolicyArn, VersionId: new("v1")}))(t).PolicyVersion.Document
+		documents += *mustValue(c.GetPolicyVersion(t.Context(), &iam.GetPolicyVersionInput{PolicyArn: p.PolicyArn, VersionId: new("v1")}))(t).PolicyVersion.Document
 	}
 	if !strings.Contains(documents, "GetObject") || !strings.Contains(documents, "PutObject") {
 		t.Fatalf("the role lacks permissions; its policies are %q", names)
@@ -60,7 +60,7 @@ func wantGranted(f *enginetest.Migration) []string {
 	return names
 }
 
-func wantOnlyTheGrant(f *enginetest.Migration) {
+func wantOnlyOriginalPolicy(f *enginetest.Migration) {
 	f.T.Helper()
 	if names := wantGranted(f); !slices.Equal(names, []string{"grant"}) {
 		f.T.Fatalf("the role has %q", names)
@@ -82,20 +82,20 @@ func exportKilledAtEachWrite(f *enginetest.Migration) {
 			must(f.Engine.ForceUnlock(t.Context(), []string{"Formed"}, "us-east-1"))(t)
 			if resume {
 				must(f.Export(includeAll))(t)
-				wantOnlyTheGrant(f)
+				wantOnlyOriginalPolicy(f)
 			}
 			if f.Step() != "" || f.Keys() == nil {
 				must(f.Import())(t)
 			}
-			wantOnlyTheGrant(f)
+			wantOnlyOriginalPolicy(f)
 		}
 	}
 	f.WantUnchanged()
 }
 
-func TestInlinePolicyIsNeverMissing(t *testing.T) {
+func TestRoleKeepsInlinePolicyPermissionsWhenExportFails(t *testing.T) {
 	t.Parallel()
-	f := enginetest.DeployMigration(t, grant(10))
+	f := enginetest.DeployMigration(t, inlinePolicyTemplate(10))
 	update := f.AWS.AddFault(sandbox.Fault{Action: "ExecuteChangeSet", Nth: 2, Status: 403, Code: "AccessDenied"})
 	_, err := f.Export(includeAll)
 	if wantError(t, err, "To cancel the export"); slices.Contains(wantGranted(f), "grant") {
@@ -103,36 +103,36 @@ func TestInlinePolicyIsNeverMissing(t *testing.T) {
 	}
 	f.AWS.RemoveFault(update)
 	must(f.Import())(t)
-	wantOnlyTheGrant(f)
+	wantOnlyOriginalPolicy(f)
 	must(f.Export(includeAll))(t)
-	wantOnlyTheGrant(f)
+	wantOnlyOriginalPolicy(f)
 }
 
-func TestInlinePolicyKilledAtAnyWrite(t *testing.T) {
+func TestRoleKeepsPermissionsWhenExportIsKilledAtAnyWrite(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
-	f := enginetest.NewMigrationOn(t, sandbox.Options{Upstream: sandbox.Moto, Strict: true}, grant(10))
+	f := enginetest.NewMigrationOn(t, sandbox.Options{Upstream: sandbox.Moto, Strict: true}, inlinePolicyTemplate(10))
 	exportKilledAtEachWrite(f)
 	// This policy is so large that its temporary copy must be split into two managed policies.
-	f.Write("formed.json", grant(4000))
+	f.Write("formed.json", inlinePolicyTemplate(4000))
 	exportKilledAtEachWrite(f)
-	if left := fetch(iam.NewFromConfig(f.AWS.Config()).ListPolicies(t.Context(), &iam.ListPoliciesInput{Scope: "Local"}))(t).Policies; len(left) > 0 {
+	if left := mustValue(iam.NewFromConfig(f.AWS.Config()).ListPolicies(t.Context(), &iam.ListPoliciesInput{Scope: "Local"}))(t).Policies; len(left) > 0 {
 		t.Errorf("%s was not removed", *left[0].PolicyName)
 	}
 }
 
 // An export by an older release left the inline policy in place, so CloudFormation failed to create
 // it and rolled back. A stack in that condition must still be recoverable.
-func TestExportThatFailedOnAnInlinePolicy(t *testing.T) {
+func TestExportThatFailedOnInlinePolicyCanBeResumedOrCancelled(t *testing.T) {
 	t.Parallel()
-	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, grant(10))
+	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, inlinePolicyTemplate(10))
 	f.Deploy()
-	policy := fetch(f.Engine.Permissions(t.Context(), engine.PermissionsOptions{Selection: f.Selection(), For: permission.Export}))(t)
+	policy := mustValue(f.Engine.Permissions(t.Context(), engine.PermissionsOptions{Selection: f.Selection(), For: permission.Export}))(t)
 	for _, status := range []string{"UPDATE_ROLLBACK_FAILED", "UPDATE_ROLLBACK_COMPLETE"} {
 		f.AWS.AddFault(sandbox.Fault{Action: "PutRolePolicy", Count: 1, Status: 403, Code: "AccessDenied"})
 		_, err := f.Export(includeAll)
 		wantError(t, err, "To cancel the export: cdkd-action import Formed --migrate-from-cloudformation")
-		cdkDeploy(f, grant(10))
+		cdkDeploy(f, inlinePolicyTemplate(10))
 		if k, _ := f.AWS.CloudFormation.Stack("us-east-1", "Formed"); !strings.Contains(k.Reason, "already exists on the role") {
 			t.Fatalf("the update is %s: %s", k.Status, k.Reason)
 		}
@@ -145,7 +145,7 @@ func TestExportThatFailedOnAnInlinePolicy(t *testing.T) {
 		if enginetest.WantAllowed(t, f.AWS, enginetest.AllowedActions(policy), permission.Export); err != nil || f.Step() != "" {
 			t.Fatalf("%s: %v; step %q", status, err, f.Step())
 		}
-		wantOnlyTheGrant(f)
+		wantOnlyOriginalPolicy(f)
 	}
 }
 
@@ -160,7 +160,7 @@ func wantInSync(f *enginetest.Migration) {
 
 func TestExportThatDeletesAResourceFirstNeedsAllowInterruption(t *testing.T) {
 	t.Parallel()
-	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, strings.Replace(grant(6200), role, role+`,
+	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, strings.Replace(inlinePolicyTemplate(6200), role, role+`,
 		"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.0.0.0/16"}},
 		"Acl": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}},
 		"Entry": {"Type": "AWS::EC2::NetworkAclEntry", "Properties": {"NetworkAclId": {"Ref": "Acl"}, "RuleNumber": 9, "Protocol": -1, "RuleAction": "allow", "CidrBlock": "10.0.0.0/8"}}`, 1))
@@ -179,7 +179,7 @@ func TestExportThatDeletesAResourceFirstNeedsAllowInterruption(t *testing.T) {
 	wantInSync(f)
 }
 
-func TestDNSRecordsOfOneName(t *testing.T) {
+func TestAAndAAAARecordsWithSameNameKeepIDsThroughExportAndImport(t *testing.T) {
 	t.Parallel()
 	const record = `{"Type": "AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "www.example.com.", "TTL": "60", `
 	f := enginetest.NewMigrationOn(t, enginetest.WithMoto, `{"Resources": {"Zone": {"Type": "AWS::Route53::HostedZone", "Properties": {"Name": "example.com."}},
@@ -194,7 +194,7 @@ func TestDNSRecordsOfOneName(t *testing.T) {
 	wantRefused(f, "V4 (AWS::Route53::RecordSet): it differs", "drift Formed --revert")
 	f.Engine.Drift(t.Context(), engine.DriftOptions{Recorded: engine.RecordSelection{All: true}, Mode: result.DriftRevert})
 	must(f.Export(includeAll))(t)
-	for _, r := range fetch(f.Import())(t).Resources {
+	for _, r := range mustValue(f.Import())(t).Resources {
 		if want := before.Row(r.LogicalID).PhysicalID; r.PhysicalID != want {
 			t.Errorf("%s is imported as %s, want %s", r.LogicalID, r.PhysicalID, want)
 		}
@@ -210,7 +210,7 @@ func TestTrailIsImportedByItsARN(t *testing.T) {
 		`"Trail": {"Type": "AWS::CloudTrail::Trail", "Properties": {"TrailName": "audit", "IsLogging": true, "S3BucketName": {"Ref": "Logs"}}}`))
 	f.Deploy()
 	f.MustExport()
-	if id := fetch(f.Import())(t).Mapping()["Trail"]; !strings.HasSuffix(id, ":trail/audit") {
+	if id := mustValue(f.Import())(t).Mapping()["Trail"]; !strings.HasSuffix(id, ":trail/audit") {
 		t.Errorf("imported as %s", id)
 	}
 }

@@ -124,7 +124,7 @@ func (c components) readByID(ctx context.Context, req *provider.Request, driver 
 	req.PhysicalID = id
 	if driver == nil {
 		found, made, err := c.client.CloudControl().Existing(ctx, req)
-		return liveResource{ownID(req.Type, made.PhysicalID, found), made.Attributes, found}, c.withID(req, err)
+		return liveResource{primaryID(req.Type, made.PhysicalID, found), made.Attributes, found}, c.withID(req, err)
 	}
 	own, err := driver.Adopt(ctx, req)
 	if err != nil {
@@ -169,7 +169,7 @@ func (c components) readByID(ctx context.Context, req *provider.Request, driver 
 	// Convert an ARN to the type's primary identifier, unless the provider has its own form of
 	// physical ID.
 	if res.Identifier == nil {
-		s.id = ownID(req.Type, s.id, s.properties)
+		s.id = primaryID(req.Type, s.id, s.properties)
 	}
 	return s, nil
 }
@@ -235,8 +235,8 @@ func sameName(a, b string) bool {
 	return ok && (before == "" || strings.ContainsAny(before[len(before)-1:], ":/|"))
 }
 
-// ownID converts an ARN to the type's primary identifier, if that differs.
-func ownID(typ, id string, properties *value.Object) string {
+// primaryID converts an ARN to the type's primary identifier, if that differs.
+func primaryID(typ, id string, properties *value.Object) string {
 	t, ok := schema.Lookup(typ)
 	if !ok || !strings.HasPrefix(id, "arn:") || len(t.PrimaryIdentifier) != 1 {
 		return id

@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 )
 
-func TestImportRejectsIDWithUndeclaredName(t *testing.T) {
+func TestImportRejectsResourceWhoseNameDiffersFromTemplate(t *testing.T) {
 	t.Parallel()
 	const one = `{"Resources": {
 		"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "%[1]s"}},

@@ -246,19 +246,19 @@ func (i *importer) save() error {
 			ids = append(ids, r.LogicalID)
 		}
 	}
-	i.releaseDisplaced()
+	i.releaseOverwritten()
 	err := i.stack.SaveImport(i.before, i.next, ids)
 	i.out.Saved = err == nil
 	return err
 }
 
-// releaseDisplaced warns about each resource that leaves state because an imported resource takes
+// releaseOverwritten warns about each resource that leaves state because an imported resource takes
 // its logical ID. If the old resource holds data, it is added to the stack's list of retained
 // resources, so that later creates avoid its name.
 //
 // Types whose create can adopt an existing resource are not added. A later create would treat the
 // entry as proof of ownership, although the resource may have a new owner by then.
-func (i *importer) releaseDisplaced() {
+func (i *importer) releaseOverwritten() {
 	for _, id := range i.before.Record.LogicalIDs() {
 		old, next := i.before.Record.Row(id), i.next.Row(id)
 		typ := old.ResourceType

@@ -53,7 +53,7 @@ func (m *migration) rehearse(ctx context.Context, all []*migration) *importer {
 	if m.live.ParentID != "" || m.live.Busy() || len(m.live.Resources) == 0 && m.out.Obstacles != nil {
 		return nil
 	}
-	m.checkReaders(ctx)
+	m.checkOutputConsumers(ctx)
 	if m.cancelling() {
 		return nil
 	}

@@ -273,7 +273,7 @@ func (i *importer) findNested(ctx context.Context, r *template.Resource) error {
 	child := newImporter(i.stack.Run, t, i.components, i.opt)
 	child.all, child.otherStacks = true, i.otherStacks
 	if i.live != nil {
-		child.from(i.migration, i.live.Nested[r.LogicalID])
+		child.requestAllOf(i.migration, i.live.Nested[r.LogicalID])
 	}
 	i.mu.Lock()
 	i.children[r.LogicalID] = child

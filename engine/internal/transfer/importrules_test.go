@@ -42,7 +42,7 @@ func createStack(f *enginetest.Migration, name, template string) {
 	must(sdk.NewFromConfig(f.AWS.Config()).CreateStack(f.T.Context(), &sdk.CreateStackInput{StackName: &name, TemplateBody: &template}))(f.T)
 }
 
-func TestExportOf500Resources(t *testing.T) {
+func TestExportAccepts500ResourcesAndRejects501(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	entries := []string{topic}
@@ -69,7 +69,7 @@ func TestExportOf500Resources(t *testing.T) {
 
 // Each template needs special handling to be exported. In strict mode, the emulator also returns a
 // stale stack status after each operation, as AWS can.
-func TestRoundTripsThatNeedSeveralSteps(t *testing.T) {
+func TestNestedStacksAndFalseConditionsSurviveExportAndImport(t *testing.T) {
 	t.Parallel()
 	const retained = `"Kept": {"Type": "AWS::SNS::Topic", "DeletionPolicy": "Retain", "UpdateReplacePolicy": "Retain"}`
 	for name, template := range map[string]string{
@@ -90,7 +90,7 @@ func TestRoundTripsThatNeedSeveralSteps(t *testing.T) {
 	}
 }
 
-func TestExportInBatches(t *testing.T) {
+func TestExportSplitsMoreThan200ResourcesIntoBatches(t *testing.T) {
 	t.Parallel()
 	entries := []string{`"First": {"Type": "AWS::SNS::Topic", "DependsOn": "P199"}`}
 	for n := range 200 {
@@ -99,7 +99,7 @@ func TestExportInBatches(t *testing.T) {
 	enginetest.DeployMigration(t, resources(entries...)).MustExport()
 }
 
-func TestStaleSuccessDoesNotRemoveState(t *testing.T) {
+func TestExportKeepsStateIfChangeSetFailedDespiteCompleteStatus(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, resources(topic))
 	f.FailOnce("ExecuteChangeSet", 2)
@@ -112,7 +112,7 @@ func TestStaleSuccessDoesNotRemoveState(t *testing.T) {
 	}
 }
 
-func TestDeeplyNestedStacks(t *testing.T) {
+func TestDoublyNestedStackImportsButMustBeFlattenedForExport(t *testing.T) {
 	t.Parallel()
 	inner, deep := nested("Inner", "inner.json", ""), nested("Deep", "deep.json", "")
 	f := enginetest.NewMigrationOn(t, strictKumo, resources(inner))
@@ -121,16 +121,16 @@ func TestDeeplyNestedStacks(t *testing.T) {
 		f.AWS.S3.PutObject("x", name, []byte(text))
 	}
 	createStack(f, "Formed", resources(inner))
-	queue := fetch(f.Import())(t).Nested[0].Nested[0].Resources[0].PhysicalID
+	queue := mustValue(f.Import())(t).Nested[0].Nested[0].Resources[0].PhysicalID
 	f.WantUnchanged()
 	wantRefused(f, "a nested stack that has nested stacks (Deep)", "move the inner nested stacks")
 
 	f.Write("formed.json", resources(deep, nested("Inner", "flat.json", "")))
 	f.Write("flat.json", resources(topic))
 	opt := enginetest.DeployAll(t, f.Dir)
-	opt.Moves = fetch(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Formed~Inner~Deep.Queue": "Formed~Deep.Queue"}}]}`)))(t)
+	opt.Moves = mustValue(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Formed~Inner~Deep.Queue": "Formed~Deep.Queue"}}]}`)))(t)
 	must(f.Engine.Deploy(t.Context(), opt))(t)
-	if got := fetch(f.Export())(t).Nested[0].Resources[0].PhysicalID; got != queue {
+	if got := mustValue(f.Export())(t).Nested[0].Resources[0].PhysicalID; got != queue {
 		t.Errorf("exported %s, want %s", got, queue)
 	}
 }
@@ -163,7 +163,7 @@ func TestExportDryRunReportsAllObstacles(t *testing.T) {
 	must(f.Export(func(o *engine.ExportOptions) { o.ChildNames = map[string]string{long: "Short"} }))(t)
 }
 
-func TestCancelExportOfSeveralStacks(t *testing.T) {
+func TestImportCancelsFailedExportOfSeveralStacks(t *testing.T) {
 	t.Parallel()
 	f := deployThree(t)
 	f.FailOnce("ExecuteChangeSet", 5) // fail while the second stack is being exported
@@ -198,7 +198,7 @@ func TestImportPrintsRollbackTriggers(t *testing.T) {
 	}
 }
 
-func TestNameThatDependsOnTheStackID(t *testing.T) {
+func TestExportRejectsResourceNameBuiltFromStackID(t *testing.T) {
 	t.Parallel()
 	const name = `{"Fn::Select": [2, {"Fn::Split": ["/", {"Ref": "AWS::StackId"}]}]}`
 	template := resources(`"Log": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": ` + name + `}}`)
@@ -216,7 +216,7 @@ func TestImportDetectsResourceSharedByTwoStacks(t *testing.T) {
 	f := enginetest.NewMigration(t, "")
 	var artifacts []string
 	for _, name := range []string{"One", "Two"} {
-		template := strings.Replace(grant(10), role, strings.Replace(role, "worker", name, 1)+`, "Shared": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "shared"}}`, 1)
+		template := strings.Replace(inlinePolicyTemplate(10), role, strings.Replace(role, "worker", name, 1)+`, "Shared": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "shared"}}`, 1)
 		createStack(f, name, template)
 		f.Write(name+".json", template)
 		artifacts = append(artifacts, fmt.Sprintf(`%q: {"type": "aws:cloudformation:stack", "properties": {"templateFile": "%[1]s.json"}}`, name))

@@ -35,7 +35,7 @@ func taggedApp() map[string]string {
 }
 
 // Resources found by tag get the same physical IDs that a deploy records.
-func TestImportByTag(t *testing.T) {
+func TestImportByTagRecordsSamePhysicalIDsAsDeploy(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	e, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})

@@ -114,7 +114,7 @@ func TestIncompleteImportBlocksOtherCommands(t *testing.T) {
 	}{
 		{"its state is saved", "GetTemplate", templateReadAfterSave, "retaining",
 			"finish the import: " + finish + "; or, since CloudFormation still manages the whole stack, cancel it: cdkd-action state orphan Formed --stack-region us-east-1"},
-		{"a nested stack is already retired", "DeleteStack", 2, "retiring", "finish the import: " + finish},
+		{"a nested stack is already deleted", "DeleteStack", 2, "retiring", "finish the import: " + finish},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
@@ -175,7 +175,7 @@ func TestIncompleteImportCanBeCancelled(t *testing.T) {
 	f.WantUnchanged()
 }
 
-func TestPartlyRetiredImportCannotBeCancelled(t *testing.T) {
+func TestImportCannotBeCancelledOnceANestedStackIsDeleted(t *testing.T) {
 	t.Parallel()
 	f := exportedStack(t)
 	f.FailOnce("DeleteStack", 2)
@@ -188,7 +188,7 @@ func TestPartlyRetiredImportCannotBeCancelled(t *testing.T) {
 	}
 }
 
-func TestResumedImportSparesNewStackOfSameName(t *testing.T) {
+func TestResumedImportDoesNotDeleteNewStackOfSameName(t *testing.T) {
 	t.Parallel()
 	f := exportedStack(t)
 	f.AWS.AddFault(sandbox.Fault{Service: "s3", Action: "DeleteObject", ID: "stays", Mentions: "handover.json", Status: 403, Code: "AccessDenied"})
@@ -220,9 +220,9 @@ func TestIncompleteExportBlocksOtherCommands(t *testing.T) {
 		nth          int
 		there        string
 	}{
-		{"CloudFormation has a nested stack of it", "ExecuteChangeSet", 3, "REVIEW_IN_PROGRESS"},
-		{"CloudFormation has yet to nest it", "ExecuteChangeSet", 4, "IMPORT_COMPLETE Topic"},
-		{"CloudFormation has all of it", "ExecuteChangeSet", 5, "IMPORT_COMPLETE Topic Inner"},
+		{"only the nested stack is exported", "ExecuteChangeSet", 3, "REVIEW_IN_PROGRESS"},
+		{"the nested stack is not yet in its parent", "ExecuteChangeSet", 4, "IMPORT_COMPLETE Topic"},
+		{"all resources are exported", "ExecuteChangeSet", 5, "IMPORT_COMPLETE Topic Inner"},
 	} {
 		half := func(t *testing.T) *enginetest.Migration {
 			f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
@@ -233,7 +233,7 @@ func TestIncompleteExportBlocksOtherCommands(t *testing.T) {
 			}
 			return f
 		}
-		t.Run(c.name+", and it is finished", func(t *testing.T) {
+		t.Run(c.name+", and a rerun finishes the export", func(t *testing.T) {
 			f := half(t)
 			wantAllCommandsRefused(f, remedy)
 			var refused *engine.HandoverError
@@ -244,7 +244,7 @@ func TestIncompleteExportBlocksOtherCommands(t *testing.T) {
 				t.Errorf("the second run: %v; remaining objects %v; CloudFormation has %q; want a complete export", err, f.Keys(), f.Describe("Legacy"))
 			}
 		})
-		t.Run(c.name+", and it is taken back", func(t *testing.T) {
+		t.Run(c.name+", and an import cancels the export", func(t *testing.T) {
 			f := half(t)
 			if i, err := f.Import(); err != nil || !i.Retired || f.Step() != "" || f.Describe("Legacy")+f.Describe("Legacy-Inner") != "" {
 				t.Fatalf("got %v; step %q; CloudFormation has %q and %q; want a complete import", err, f.Step(), f.Describe("Legacy"), f.Describe("Legacy-Inner"))

@@ -30,7 +30,7 @@ func killedAt(f *enginetest.Migration, nth int, after bool, work func()) bool {
 
 // At every point, either CloudFormation or state has the whole stack. No resource is modified, and
 // a second run finishes the import.
-func TestImportKilledAtAnyRequest(t *testing.T) {
+func TestImportResumesAfterKillAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	first, step := enginetest.RequestsToKill()
@@ -65,7 +65,7 @@ func TestImportKilledAtAnyRequest(t *testing.T) {
 
 // If CloudFormation has any resource when the export is killed, the unfinished migration is
 // recorded and a second run finishes it. No resource is modified.
-func TestExportKilledAtAnyRequest(t *testing.T) {
+func TestExportResumesAfterKillAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	first, step := enginetest.RequestsToKill()

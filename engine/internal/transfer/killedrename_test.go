@@ -23,7 +23,7 @@ func templateWithNames(name string) string {
 
 // A deploy is killed while creating resources, and the next deploy gives them new names. It deletes
 // the resources with the old names if they have the ownership tag, and warns about them otherwise.
-func TestDeployKilledBeforeARename(t *testing.T) {
+func TestRenameAfterKilledDeployDeletesOrReportsOldResources(t *testing.T) {
 	t.Parallel()
 	first, step := enginetest.RequestsToKill()
 	if step > 1 {

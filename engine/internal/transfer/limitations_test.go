@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 )
 
-func TestImportNamesWhatNeedsCloudFormation(t *testing.T) {
+func TestImportWarnsAboutFeaturesThatNeedCloudFormation(t *testing.T) {
 	t.Parallel()
 	const template = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": "by aws:cloudformation:stack-name"}}},
 		"Parameters": {"Key": {"Type": "String", "NoEcho": true, "Default": "made-up-key"}}, "Outputs": {"Out": {"Value": {"Ref": "Key"}}}}`

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestPrivateTypeMigratesBothWays(t *testing.T) {
+func TestPrivateRegistryTypeCanBeExportedAndImported(t *testing.T) {
 	t.Parallel()
 	registry := func(name string) (*schema.Type, bool) {
 		if name != "Acme::DNS::Record" {

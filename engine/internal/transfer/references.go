@@ -29,10 +29,10 @@ func (c components) inCloudFormation(ctx context.Context, s refgraph.Stack) (boo
 	return status != "", err
 }
 
-// checkReaders blocks the migration if a stack that stays in CloudFormation reads this stack's
+// checkOutputConsumers blocks the migration if a stack that stays in CloudFormation reads this stack's
 // outputs with Fn::GetStackOutput. CloudFormation refuses to delete a stack whose exports are in
 // use, but has no such protection for outputs.
-func (m *migration) checkReaders(ctx context.Context) {
+func (m *migration) checkOutputConsumers(ctx context.Context) {
 	for _, reader := range m.selected.DeclaredReferences().OfKind(assembly.OutputRead).Into(m.node()).Outside(m.selected.Nodes()).Consumers() {
 		name := reader.Describe(m.node().Account)
 		switch stays, err := m.inCloudFormation(ctx, reader.Stack); {

@@ -69,7 +69,7 @@ func wantOnlyReads(f *enginetest.Migration) {
 	}
 }
 
-func TestFailedExportSendsNoDelete(t *testing.T) {
+func TestFailedExportSendsNoDeleteToCustomResources(t *testing.T) {
 	t.Parallel()
 	const template = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
 		"Cleaner": {"Type": "Custom::Cleaner", "DeletionPolicy": "Delete", "Properties": {` + token + `}},
@@ -101,7 +101,7 @@ func TestFailedExportSendsNoDelete(t *testing.T) {
 
 // CloudFormation sends Create again for an existing custom resource. If the handler rejects that,
 // the user must be able to cancel the export, remove the resource and export the rest.
-func TestExportAroundFailingHandler(t *testing.T) {
+func TestExportSucceedsAfterFailingCustomResourceIsRemoved(t *testing.T) {
 	t.Parallel()
 	const without = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`
 	const with = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "Named": {"Type": "Custom::Named", "Properties": {` + token + `}}}}`
@@ -127,7 +127,7 @@ func TestExportAroundFailingHandler(t *testing.T) {
 	wantResourcesUntouched(f, "following the remedy")
 }
 
-func TestExportNeverReplaces(t *testing.T) {
+func TestExportStopsInsteadOfReplacingAResource(t *testing.T) {
 	t.Parallel()
 	const reference = `{"Fn::GetAtt": ["Random", "Name"]}`
 	const template = `{"Resources": {"Random": {"Type": "Custom::Random", "Properties": {` + token + `}},
@@ -159,7 +159,7 @@ func TestImportKeepsNonASCIIText(t *testing.T) {
 		"the app has other text":            {app: "Hello", refusal: "would modify Topic (DisplayName)"},
 		"the app has text that looks alike": {app: "Größe", refusal: "would modify Topic (DisplayName)"},
 		"a role without change sets":        {app: "Grüße", denied: true},
-		"such a role, and other text":       {app: "Hello", denied: true, refusal: "AccessDenied"},
+		"no change sets, and other text":    {app: "Hello", denied: true, refusal: "AccessDenied"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := enginetest.DeployMigration(t, template)
@@ -210,7 +210,7 @@ func public(attributes ...string) func(*engine.ImportOptions) {
 	return func(o *engine.ImportOptions) { o.PublicAttributes, o.RequireCleanPlan = attributes, true }
 }
 
-func TestImportCollectsAttributes(t *testing.T) {
+func TestImportReadsCustomResourceAttributesThroughOutputs(t *testing.T) {
 	t.Parallel()
 	f := withHandler(t, `{"Resources": {"Lookup": {"Type": "Custom::Lookup", "Properties": {`+token+`}},
 		"Json": {"Type": "Custom::AWSCDKCfnJson", "Properties": {`+token+`, "Value": "[{\"Key\": \"a\", \"Value\": \"b\"}]"}},
@@ -240,7 +240,7 @@ func TestImportCollectsAttributes(t *testing.T) {
 	must(f.Export(includeAll))(t)
 }
 
-func TestImportRefusesMaskedAttribute(t *testing.T) {
+func TestImportRejectsNoEchoCustomResourceAttribute(t *testing.T) {
 	t.Parallel()
 	f := withHandler(t, `{"Resources": {"Lookup": {"Type": "Custom::Lookup", "Properties": {`+token+`}},
 		"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::GetAtt": ["Lookup", "Text"]}}}}}`, map[string]any{"Text": "plain"})

@@ -66,7 +66,7 @@ func wantImported(f *enginetest.Migration) {
 	}
 }
 
-func TestMigrateSeveralStacks(t *testing.T) {
+func TestStacksWithCrossStackReferencesMigrateTogether(t *testing.T) {
 	t.Parallel()
 	f := deployThree(t)
 	_, err := exportStacks(f, "Strong", "Weak")
@@ -93,7 +93,7 @@ func TestMigrateSeveralStacks(t *testing.T) {
 	wantImported(f)
 }
 
-func TestImportPlansTheNextDeploy(t *testing.T) {
+func TestRequireCleanPlanRejectsImportIfNextDeployWouldDelete(t *testing.T) {
 	t.Parallel()
 	f := exportedStack(t)
 	f.Write("inner.json", strings.ReplaceAll(enginetest.InnerTemplate, `"Queue"`, `"Renamed"`))
@@ -102,7 +102,7 @@ func TestImportPlansTheNextDeploy(t *testing.T) {
 	must(f.Import())(t) // without RequireCleanPlan the import proceeds
 }
 
-func TestMigrateAroundCloudFormationOnlyType(t *testing.T) {
+func TestCloudFormationOnlyTypeBlocksMigrationUntilRemoved(t *testing.T) {
 	t.Parallel()
 	const without = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`
 	const with = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
@@ -127,7 +127,7 @@ func TestMigrateAroundCloudFormationOnlyType(t *testing.T) {
 }
 
 // The process is killed at each write in turn, during both the export and the import.
-func TestSeveralStacksKilledAtAnyWrite(t *testing.T) {
+func TestMigrationOfSeveralStacksResumesAfterKillAtAnyWrite(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	f := deployThree(t)
@@ -160,7 +160,7 @@ func TestSeveralStacksKilledAtAnyWrite(t *testing.T) {
 	}
 }
 
-func TestDeployDoesNotDuplicateSilently(t *testing.T) {
+func TestDeployRejectsOrWarnsIfStackExistsInCloudFormation(t *testing.T) {
 	t.Parallel()
 	f := deployThree(t)
 	must(exportStacks(f, "*"))(t)

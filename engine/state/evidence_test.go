@@ -15,7 +15,7 @@ const (
 	heldName = "shop-Q"
 )
 
-// A ownershipCase is the bucket's contents, and the expected decision on whether the stack owns an
+// An ownershipCase is the bucket's contents, and the expected decision on whether the stack owns an
 // existing resource.
 type ownershipCase struct {
 	name    string

@@ -118,9 +118,9 @@ func (s *Snapshot) checkIdle(ctx context.Context, stack string, before *state.Re
 					next := "roll back stack " + l.TopStack() + " or deploy the app as it was before the move, then try again"
 					if held := s.holdRemedy(l.TopStack()); held != "" {
 						next = held
+					} else if stack == l.TopStack() && len(before.LogicalIDs()) == 0 {
 						// The stack's first deploy never finished. Deploying the app as it was before
 						// the move may not help, because that version may not have this stack.
-					} else if stack == l.TopStack() && len(before.LogicalIDs()) == 0 {
 						next = "delete the resources that the unfinished first deploy of " + stack + " created, with any data in them, then try again: " + advice.Command("state destroy", stack, "--stack-region", s.App.Region)
 					}
 					return &Error{Entry{m.From, m.To}, "an earlier run left unfinished work on " + l.String(), next}

@@ -38,9 +38,9 @@ func (p *Plan) findRefusals() {
 			p.refuse(c, err)
 		} else if c.Action == plan.Update {
 			p.checkUpdate(c, row)
+		} else if c.Restores != "" {
 			// Show the policy that applies to the current resource when an earlier one is restored.
 			// Replan resets the field to the template's policy.
-		} else if c.Restores != "" {
 			c.UpdateReplacePolicy = p.DisplacedPolicy(c, row)
 		} else if staterow.CertainReplacement(c) && !p.usesRestored(c, row) {
 			p.checkPlannedReplacement(c, row)

@@ -149,9 +149,9 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 		}
 		if v.Exchange {
 			because, next = exchangeReason, keep+"; to switch to an empty one, list the resource in force-stateful-recreation ("+fate(v)+")"
+		} else if pin != "" || p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type) {
 			// Do not suggest Retain here, because the app would still switch to a new resource without
 			// the data.
-		} else if pin != "" || p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type) {
 			next = keep + "; to accept the data loss, list the resource in force-stateful-recreation"
 		}
 		err := replacementError(c, old, because+source, next)

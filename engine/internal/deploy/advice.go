@@ -53,7 +53,7 @@ func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) boo
 	var known []plan.Move
 	seen := map[plan.Move]bool{}
 	for _, p := range a.proposals {
-		if !include(p) || p.foreign() {
+		if !include(p) || p.ownedByOtherRepository() {
 			continue
 		}
 		for _, planned := range p.planned.Tree() {
@@ -77,7 +77,7 @@ func (a *adviser) possibleMoves(ctx context.Context, include func(*proposal) boo
 func (a *adviser) warnOfUnselected(ctx context.Context, p *proposal) {
 	ctx, cancel := a.account.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(a.related(p)))) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(a.possibleSourceStacks(p)))) {
 		regional := a.account.MoveApp(a.region)
 		if !a.account.InApp(name) || slices.Contains(regional.Selected, name) || slices.Contains(regional.Elsewhere, name) {
 			continue
@@ -90,10 +90,11 @@ func (a *adviser) warnOfUnselected(ctx context.Context, p *proposal) {
 	}
 }
 
-// related returns the names of the stacks that p's stack may have taken resources from. They
-// include the source stacks of its moves. If p has changes and the run deploys a new stack, they
-// also include every stack that p's stack refers to in state, even a stack of another app.
-func (a *adviser) related(p *proposal) (names []string) {
+// possibleSourceStacks returns the names of the stacks that p's stack may have taken resources
+// from. They include the source stacks of its moves. If p has changes and the run deploys a new
+// stack, they also include every stack that p's stack refers to in state, even a stack of another
+// app.
+func (a *adviser) possibleSourceStacks(p *proposal) (names []string) {
 	for _, m := range a.account.Moves(p.stack.target) {
 		names = append(names, m.From.TopStack())
 	}
@@ -118,9 +119,9 @@ func (s *stack) ownerOf(ctx context.Context, name, region string) run.Owner {
 	return s.env.OwnerOf(ctx, store.Stack(name, region), store.Stack(s.target.Name, s.target.Region))
 }
 
-// foreign reports whether the stack was last deployed from another repository. If so, the resources
-// that the plan removes belong to that repository's app.
-func (p *proposal) foreign() (foreign bool) {
+// ownedByOtherRepository reports whether the stack was last deployed from another repository. If
+// so, the resources that the plan removes belong to that repository's app.
+func (p *proposal) ownedByOtherRepository() (foreign bool) {
 	// Edit is used here only to read. Snapshot would also copy the stack's outcome, which the
 	// stack's own goroutine may be setting.
 	p.stack.report.Edit(func(res *result.Stack) {

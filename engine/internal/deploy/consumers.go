@@ -167,7 +167,7 @@ func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leavin
 	shared, self := d.job.session, d.stack.target.Node(d.stack.env)
 	direct := d.formerOwners(leaving)
 	var references refgraph.Graph
-	if direct != nil || !d.routineRelease(leaving) {
+	if direct != nil || !d.deletesOnlyOldRevisions(leaving) {
 		if references, err = d.storedReferences(ctx); err != nil {
 			return nil, err
 		}
@@ -205,10 +205,10 @@ func (d *deployer) findConsumers(ctx context.Context, leaving []*converge.Leavin
 	return all, cmp.Or(errs...)
 }
 
-// routineRelease reports whether the deploy deletes only superseded revisions, such as old ECS task
-// definitions, that no output exposes. Such a deploy does not scan the state bucket for consumers,
-// so that its duration does not grow with the number of stacks.
-func (d *deployer) routineRelease(leaving []*converge.Leaving) bool {
+// deletesOnlyOldRevisions reports whether the deploy deletes only superseded revisions, such as old
+// ECS task definitions, that no output exposes. Such a deploy does not scan the state bucket for
+// consumers, so that its duration does not grow with the number of stacks.
+func (d *deployer) deletesOnlyOldRevisions(leaving []*converge.Leaving) bool {
 	outputs := staterow.Strings(d.before.Record.Outputs)
 	return len(d.plan.Plan.Outputs)+len(d.before.Record.CleanupAwaits) == 0 && !slices.ContainsFunc(leaving, func(in *converge.Leaving) bool {
 		typ, nested := in.Row.ResourceType, in.Path != in.LogicalID

@@ -127,7 +127,7 @@ func StateDestroy(ctx context.Context, env *run.Env, selection app.RecordSelecti
 			return err
 		}
 		if selection.Agree != nil && !opt.DryRun && len(refs) > 0 {
-			warnBeforeAgreement(reads, env, stacks.Nodes())
+			warnBeforeDestroyPrompt(reads, env, stacks.Nodes())
 			if !selection.Agree(refs) {
 				env.Observe(run.Event{Kind: run.Notice, Text: "not destroyed: declined"})
 				return nil

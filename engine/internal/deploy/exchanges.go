@@ -25,7 +25,7 @@ func checkData(ctx context.Context, stacks *app.Stacks, proposals map[string]*pr
 				continue
 			}
 			p.warnOfSharedConsent(proposals)
-			if !p.removesStore() && !p.guardsCreates() {
+			if !p.removesStore() && !p.mayRefuseNewStore() {
 				continue
 			}
 			if pairing == nil {
@@ -56,16 +56,16 @@ func (p *proposal) creates(match func(typ string) bool) bool {
 	})
 }
 
-// guardsCreates reports whether the plan creates a data store and RefuseExchanges is set. Such a
+// mayRefuseNewStore reports whether the plan creates a data store and RefuseExchanges is set. Such a
 // plan is refused if the new, empty store takes the place of a store in a stack outside the
 // assembly. Without RefuseExchanges, [advise] only warns about that stack.
-func (p *proposal) guardsCreates() bool {
+func (p *proposal) mayRefuseNewStore() bool {
 	return p.stack.target.Replacements.RefuseExchanges && p.createsStore()
 }
 
 func (a *adviser) pair(ctx context.Context) *planner.Pairing {
 	pairing := &planner.Pairing{Plans: map[string]*planner.Plan{}, Outside: map[plan.Location]planner.OutsideStore{}}
-	if slices.ContainsFunc(a.proposals, (*proposal).guardsCreates) {
+	if slices.ContainsFunc(a.proposals, (*proposal).mayRefuseNewStore) {
 		a.outside = a.findOutside(ctx)
 	}
 	for _, s := range a.outside {
@@ -129,8 +129,8 @@ func (v *preview) checkData(ctx context.Context, stacks *app.Stacks, among []run
 // checkData runs the data-loss checks that span stacks on the plan of a locked stack, using the
 // latest plans of the other stacks.
 func (g *gate) checkData(ctx context.Context, p *proposal) error {
-	g.turn <- struct{}{}
-	defer func() { <-g.turn }()
+	g.planningLock <- struct{}{}
+	defer func() { <-g.planningLock }()
 	g.mu.Lock()
 	proposals := maps.Clone(g.proposals)
 	g.mu.Unlock()

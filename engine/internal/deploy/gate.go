@@ -22,9 +22,9 @@ import (
 // any other run, the first stack that has work to do plans the others, so a run without changes
 // sends no extra request.
 type gate struct {
-	stacks *app.Stacks
-	opt    DeployOptions
-	turn   chan struct{} // a mutex, held while the plans of all stacks are computed or compared
+	stacks       *app.Stacks
+	opt          DeployOptions
+	planningLock chan struct{} // a mutex, held while the plans of all stacks are computed or compared
 
 	mu        sync.Mutex
 	proposals map[string]*proposal          // each stack's latest plan, by target key
@@ -34,7 +34,7 @@ type gate struct {
 var errStopped = errors.New("the plan of another stack was refused")
 
 func newGate(stacks *app.Stacks, opt DeployOptions) *gate {
-	return &gate{stacks: stacks, opt: opt, turn: make(chan struct{}, 1), proposals: map[string]*proposal{}}
+	return &gate{stacks: stacks, opt: opt, planningLock: make(chan struct{}, 1), proposals: map[string]*proposal{}}
 }
 
 // refused reports whether a deploy of the plan is known to fail. Other errors in p.err do not
@@ -113,8 +113,8 @@ func (g *gate) admit(ctx context.Context, d *deployer, err error) error {
 }
 
 func (g *gate) previewOnce(ctx context.Context) {
-	g.turn <- struct{}{}
-	defer func() { <-g.turn }()
+	g.planningLock <- struct{}{}
+	defer func() { <-g.planningLock }()
 	g.mu.Lock()
 	decided, checked := g.stopped != nil, maps.Clone(g.proposals)
 	g.mu.Unlock()

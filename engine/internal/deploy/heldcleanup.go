@@ -37,7 +37,7 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 			// Clearing held ends the recursion if two stacks wait for each other.
 			j.held = nil
 			awaited := slices.DeleteFunc(slices.Clone(d.hold.awaited), func(c refgraph.Stack) bool {
-				return complete(c) && !d.readTooEarly(ctx, targets[slices.Index(nodes, c)], c)
+				return complete(c) && !d.mayHaveReadOldOutputs(ctx, targets[slices.Index(nodes, c)], c)
 			})
 			if d.hold.awaited != nil {
 				results[i] = d.stack.finish(d.finishHold(ctx, awaited, released), stackRefs(stacks))
@@ -59,10 +59,10 @@ func finishHolds(ctx context.Context, stacks *app.Stacks, jobs map[*app.Target]*
 	}
 }
 
-// readTooEarly reports whether a consumer stack may have read this stack's outputs before this run
-// changed them. That can happen if the consumer refers to this stack, but the assembly declares no
-// dependency that deploys the consumer later.
-func (d *deployer) readTooEarly(ctx context.Context, t *app.Target, consumer refgraph.Stack) bool {
+// mayHaveReadOldOutputs reports whether a consumer stack may have read this stack's outputs before
+// this run changed them. That can happen if the consumer refers to this stack, but the assembly
+// declares no dependency that deploys the consumer later.
+func (d *deployer) mayHaveReadOldOutputs(ctx context.Context, t *app.Target, consumer refgraph.Stack) bool {
 	s, account := d.stack, d.job.session.stacks.AccountOf(t)
 	if len(d.plan.Plan.Outputs) == 0 || slices.Contains(account.Prerequisites(t), s.target.Key()) {
 		return false

@@ -173,7 +173,7 @@ func (d *deployer) readsOldOutput(ctx context.Context, c *consumer) bool {
 func (d *deployer) withoutConflicts(kept, used []*converge.Leaving, consumers []refgraph.Stack) []*converge.Leaving {
 	s := d.stack
 	for _, in := range deletesAmong(kept) {
-		claimant := d.claimantOfName(in, consumers)
+		claimant := d.resourceNeedingName(in, consumers)
 		if claimant == "" || !slices.Contains(kept, in) {
 			continue
 		}
@@ -189,10 +189,10 @@ func (d *deployer) withoutConflicts(kept, used []*converge.Leaving, consumers []
 	return kept
 }
 
-// claimantOfName looks for a resource, in a consumer or another stack of the run, that cannot be
+// resourceNeedingName looks for a resource, in a consumer or another stack of the run, that cannot be
 // created while the old resource exists because both have the same name. It returns a description
 // of that resource, or "".
-func (d *deployer) claimantOfName(in *converge.Leaving, consumers []refgraph.Stack) string {
+func (d *deployer) resourceNeedingName(in *converge.Leaving, consumers []refgraph.Stack) string {
 	s, typ := d.stack, in.Row.ResourceType
 	name := plan.PhysicalName(s.target.Name, in.LogicalID, typ, in.Row.Properties)
 	// Only an explicit name can conflict. If the type's create is an upsert, the other stack takes

@@ -88,9 +88,9 @@ func destroyWarnings(producer refgraph.Stack, references refgraph.Graph, destroy
 	return warnings
 }
 
-// warnBeforeAgreement warns of remaining stacks that read outputs of the stacks to be destroyed. It
-// runs before the single prompt that confirms all of those stacks.
-func warnBeforeAgreement(ctx context.Context, env *run.Env, destroyed []refgraph.Stack) {
+// warnBeforeDestroyPrompt warns of remaining stacks that read outputs of the stacks to be
+// destroyed. It runs before the single prompt that confirms all of those stacks.
+func warnBeforeDestroyPrompt(ctx context.Context, env *run.Env, destroyed []refgraph.Stack) {
 	// The error is ignored, because each stack looks up its consumers again once it is locked.
 	references, _ := app.ReferencesOfConsumers(ctx, env, func(s refgraph.Stack) bool { return !slices.Contains(destroyed, s) }, destroyed...)
 	for _, s := range destroyed {

@@ -94,7 +94,7 @@ func (t *tracer) received(ctx context.Context, c *consumer, owners []refgraph.St
 		i := slices.IndexFunc(t.consumers, func(other *consumer) bool { return other.Contains(source) })
 		switch {
 		case v.Value == state.Masked:
-			return hasEqual && t.mayProvide(v)
+			return hasEqual && t.mayComeFromProducer(v)
 		case !refersToAny([]string{v.Value}, identifiers):
 			return false
 		case self.Contains(source), slices.Contains(owners, source.Top()):
@@ -108,9 +108,9 @@ func (t *tracer) received(ctx context.Context, c *consumer, owners []refgraph.St
 	})
 }
 
-// mayProvide reports whether a value that state stores only as a mask may have come from the
+// mayComeFromProducer reports whether a value that state stores only as a mask may have come from the
 // producer, judging by where it was read.
-func (t *tracer) mayProvide(v state.ValueRead) bool {
+func (t *tracer) mayComeFromProducer(v state.ValueRead) bool {
 	switch {
 	// The value came from another stack, directly or through an SSM parameter that the CDK uses for
 	// cross-region references.

@@ -116,7 +116,7 @@ func (d *detector) matcher(to *resource, desired any) matcher {
 
 func (d *detector) textMatcher(to *resource, expression any) matcher {
 	for _, id := range graph.Mentioned(expression) {
-		if r := d.beside(to, id); r != nil && len(d.match(r)) == 0 {
+		if r := d.createdInSameStack(to, id); r != nil && len(d.match(r)) == 0 {
 			return func(any) bool { return false }
 		}
 	}
@@ -171,7 +171,7 @@ func (d *detector) referenced(to *resource, call *value.Object) *choice {
 		id, _ = getAtt[0].(string)
 		name, _ = getAtt[1].(string)
 	}
-	r := d.beside(to, id)
+	r := d.createdInSameStack(to, id)
 	if r == nil {
 		return nil
 	}

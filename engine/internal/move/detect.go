@@ -80,7 +80,7 @@ func Detect(ctx context.Context, account, region string, stacks []Planned, known
 	}
 	evident := [][]test{
 		{d.sameProperties}, {sameID, d.sameProperties}, {d.sameConstruct, d.sameProperties}, {sameStack, d.sameProperties},
-		{d.sameConstruct, d.auxiliary},
+		{d.sameConstruct, d.involvesNoData},
 	}
 	guesses := [][]test{
 		{holdsData, d.sameConstruct}, {d.sameProperties, sameLastWord},
@@ -206,7 +206,7 @@ func (d *detector) sameProperties(from, to *resource) bool { return d.match(to)[
 func (d *detector) sameRevision(from, to *resource) bool {
 	return !d.supersedes(from, to, func(expression any) (all []renaming) {
 		for _, id := range graph.Mentioned(expression) {
-			if r := d.beside(to, id); r != nil && r.partner != nil {
+			if r := d.createdInSameStack(to, id); r != nil && r.partner != nil {
 				all = append(all, renamingOf(r.partner, r))
 			}
 		}
@@ -218,17 +218,17 @@ func (d *detector) sameRevision(from, to *resource) bool {
 // suggests that both pairs belong to one renamed construct.
 func (d *detector) sameConstruct(from, to *resource) bool { return d.renamings[renamingOf(from, to)] }
 
-// auxiliary reports whether a pair involves no data: the resource is not a data store, and it
+// involvesNoData reports whether a pair involves no data: the resource is not a data store, and it
 // refers to no created data store that is still unpaired.
-func (d *detector) auxiliary(from, to *resource) bool {
+func (d *detector) involvesNoData(from, to *resource) bool {
 	return !holdsData(from, to) && !slices.ContainsFunc(graph.Mentioned(to.properties), func(id string) bool {
-		r := d.beside(to, id)
+		r := d.createdInSameStack(to, id)
 		return r != nil && r.partner == nil && r.data
 	})
 }
 
-// beside returns the created resource that has the given logical ID in r's stack, or nil.
-func (d *detector) beside(r *resource, logicalID string) *resource {
+// createdInSameStack returns the created resource that has the given logical ID in r's stack, or nil.
+func (d *detector) createdInSameStack(r *resource, logicalID string) *resource {
 	return d.creates[plan.Location{Stack: r.Stack, LogicalID: logicalID}]
 }
 

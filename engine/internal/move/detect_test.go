@@ -67,9 +67,9 @@ func TestMatchingRemovedAndCreatedResourcesAreSuggestedAsMoves(t *testing.T) {
 	}
 }
 
-// functions returns the plans for moving n functions under a new parent construct. Their roles are
-// identical, so each role matches all others.
-func functions(t testing.TB, n int) []Planned {
+// movedFunctionPlans returns the plans for moving n functions under a new parent construct. Their
+// roles are identical, so each role matches all others.
+func movedFunctionPlans(t testing.TB, n int) []Planned {
 	const trust = `{"Statement": [{"Action": "sts:AssumeRole", "Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}}]}`
 	const construct = `"@Role": {"AssumeRolePolicyDocument": ` + trust + `},
 		"@Policy": {"PolicyDocument": ` + trust + `, "PolicyName": "@Policy", "Roles": [<@Role>]},
@@ -83,13 +83,13 @@ func functions(t testing.TB, n int) []Planned {
 	return []Planned{planned(t, "A", plan.Delete, "{"+strings.Join(before, ",")+"}"), planned(t, "A", plan.Create, "{"+strings.Join(after, ",")+"}")}
 }
 
-func TestCancelEndsDetection(t *testing.T) {
+func TestCancelledMoveDetectionSuggestsNoMoves(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
-	if found := Detect(ctx, "", "", functions(t, 3), nil); len(found) != 12 {
+	if found := Detect(ctx, "", "", movedFunctionPlans(t, 3), nil); len(found) != 12 {
 		t.Errorf("got %v, want 12 moves", found)
 	}
 	cancel()
-	if found := Detect(ctx, "", "", functions(t, 3), nil); found != nil {
+	if found := Detect(ctx, "", "", movedFunctionPlans(t, 3), nil); found != nil {
 		t.Errorf("got %v after the cancel", found)
 	}
 }
@@ -97,7 +97,7 @@ func TestCancelEndsDetection(t *testing.T) {
 func BenchmarkDetect(b *testing.B) {
 	for _, resources := range []int{240, 500, 2000} {
 		b.Run(fmt.Sprint(resources), func(b *testing.B) {
-			plans := functions(b, resources/4)
+			plans := movedFunctionPlans(b, resources/4)
 			for b.Loop() {
 				if found := Detect(b.Context(), "", "", plans, nil); len(found) != resources {
 					b.Fatalf("found %d moves", len(found))

@@ -56,7 +56,7 @@ func (e *Edit) start() {
 	for _, m := range e.started {
 		row := e.After.row(m.From)
 		if m.From.Stack == m.To.Stack {
-			e.arrive(m, row.Clone())
+			e.addToDestination(m, row.Clone())
 			e.remove(m, m.To.LogicalID)
 			continue
 		}
@@ -74,7 +74,7 @@ func (e *Edit) start() {
 				row.Dependencies = append(row.Dependencies, other.To.LogicalID)
 			}
 		}
-		e.arrive(m, row)
+		e.addToDestination(m, row)
 		if top := m.To.TopStack(); top != m.From.TopStack() && e.After[top] != nil && e.After[top].ValuesRead != nil {
 			// Drop the destination's list of values read from other stacks. It is now incomplete,
 			// because the moved resource may hold values that its old stack read.
@@ -123,9 +123,9 @@ func (e *Edit) set(l plan.Location, row *state.Resource) {
 	e.dirty[l.Stack] = true
 }
 
-// arrive adds the resource's state entry to the destination stack, along with the list of its
-// earlier locations.
-func (e *Edit) arrive(m plan.Move, row *state.Resource) {
+// addToDestination adds the resource's state entry to the destination stack, along with the list of
+// its earlier locations.
+func (e *Edit) addToDestination(m plan.Move, row *state.Resource) {
 	history := []any{m.From.String()}
 	for _, l := range e.After.earlier(m.From) {
 		if l != m.To {

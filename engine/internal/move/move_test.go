@@ -145,7 +145,7 @@ func TestUnmatchedMappingEntryIsRejectedOnlyIfDataIsAtRisk(t *testing.T) {
 	}
 }
 
-func TestResumeKeepsPoliciesAndDependencies(t *testing.T) {
+func TestResumedMoveKeepsDeletionPoliciesAndDependencies(t *testing.T) {
 	app, records := fixture("A.P A.Q A.R A.S B.T", "B.P2 B.Q2 A.R2 A.S A.T2", "A.P>B.P2 A.Q>B.Q2 A.R>A.R2 B.T>A.T2")
 	records["A"].Row("Q").Dependencies = []string{"P", "R"}
 	records["A"].Row("S").Dependencies = []string{"P", "R"}

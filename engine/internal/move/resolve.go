@@ -127,7 +127,7 @@ func Resolve(app App, records Records) (*Edit, error) {
 		}
 		e.started = append(e.started, plan.Move{From: entry.From, To: entry.To, Type: row.ResourceType, PhysicalID: row.PhysicalID})
 	}
-	e.followSources(app)
+	e.moveOldRevisions(app)
 	e.start()
 	e.finish()
 	e.Moves = append(e.Moves, e.started...)

@@ -108,10 +108,10 @@ func (e *Edit) warnIfStale(app App, entry Entry) {
 	}
 }
 
-// followSources adds a move for each outdated Lambda version or API deployment whose function or
+// moveOldRevisions adds a move for each outdated Lambda version or API deployment whose function or
 // API moves to another stack. The revision keeps its logical ID. It has to move because it can be
 // deleted only after the switch to its successor, which the new stack makes.
-func (e *Edit) followSources(app App) {
+func (e *Edit) moveOldRevisions(app App) {
 	for _, source := range e.started {
 		if source.From.Stack == source.To.Stack {
 			continue
@@ -119,7 +119,7 @@ func (e *Edit) followSources(app App) {
 		record := e.After[source.From.Stack]
 		for _, id := range record.LogicalIDs() {
 			row := record.Row(id)
-			if !slices.Contains(row.Dependencies, source.From.LogicalID) || !captures(row, e.After.row(source.From)) {
+			if !slices.Contains(row.Dependencies, source.From.LogicalID) || !isRevisionOf(row, e.After.row(source.From)) {
 				continue
 			}
 			m := plan.Move{From: source.From, To: source.To, Type: row.ResourceType, PhysicalID: row.PhysicalID}
@@ -132,8 +132,8 @@ func (e *Edit) followSources(app App) {
 	}
 }
 
-// captures reports whether row is an immutable copy of source, as a Lambda version is of its
+// isRevisionOf reports whether row is an immutable copy of source, as a Lambda version is of its
 // function.
-func captures(row, source *state.Resource) bool {
+func isRevisionOf(row, source *state.Resource) bool {
 	return restype.CapturesContent(row.ResourceType) && staterow.Mentions(row.Properties, source)
 }

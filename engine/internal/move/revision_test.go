@@ -20,7 +20,7 @@ var hashed = strings.NewReplacer(
 ).Replace
 
 // In each case, the resource Old is also renamed to New.
-func TestRevisionsAreNeitherSuggestedNorMoved(t *testing.T) {
+func TestNewVersionOfAResourceIsNotTreatedAsARename(t *testing.T) {
 	const (
 		version, deployment, instance = "AWS::Lambda::Version", "AWS::ApiGateway::Deployment", "AWS::EC2::Instance"
 		ofOld, ofNew                  = `{"Of": "id-Old"}`, `{"Of": {"Ref": "New"}}`

@@ -57,7 +57,7 @@ func (ev *Evaluator) importInto(ctx context.Context, importer, name string) (any
 		return nil, err
 	case !found:
 		return ev.importUnindexed(ctx, importer, name)
-	case ev.unusable(ctx, export.Value):
+	case ev.needsMaskedValue(ctx, export.Value):
 		return nil, &run.MaskedError{What: fmt.Sprintf("export %s of stack %s is secret and masked in state, so it cannot be imported", name, export.ProducerStack)}
 	}
 	i := state.Import{SourceStack: export.ProducerStack, SourceRegion: export.ProducerRegion, ExportName: name}
@@ -98,9 +98,9 @@ func (ev *Evaluator) importUnindexed(ctx context.Context, importer, name string)
 	return nil, missing
 }
 
-// unusable reports whether the deploy needs the real value of v, an output of another stack, but v
-// is a secret that state stores only as a mask.
-func (ev *Evaluator) unusable(ctx context.Context, v any) bool {
+// needsMaskedValue reports whether the deploy needs the real value of v, an output of another
+// stack, but v is a secret that state stores only as a mask.
+func (ev *Evaluator) needsMaskedValue(ctx context.Context, v any) bool {
 	return ev.applying && masksOf(ctx) != masksAllowed && staterow.Masked(v)
 }
 
@@ -135,7 +135,7 @@ func (ev *Evaluator) StackOutput(ctx context.Context, ref template.StackOutput) 
 	if err != nil {
 		return nil, err
 	}
-	if ev.unusable(ctx, v) {
+	if ev.needsMaskedValue(ctx, v) {
 		return nil, &run.MaskedError{What: fmt.Sprintf("output %s of stack %s is secret and masked in state, so it cannot be read", ref.OutputName, ref.StackName)}
 	}
 	ev.recordRead(account, ref, v)

@@ -63,7 +63,7 @@ func (p *Plan) planDeletions() {
 	for _, in := range inv.Inherited() {
 		v := p.decideDeposed(in)
 		if v.Action() == inventory.Restore && p.restoreMayFail(in.LogicalID) {
-			p.addUnrestored(in)
+			p.addDeleteUnlessRestored(in)
 		}
 		if !inv.InUse(in.LogicalID, in.Row) && (v.Deletes() || v.Action() == inventory.Retain || v.Lacks != "") {
 			p.checkConsent(p.addCleanup(in, v, in.PhysicalID+", left by an earlier run"), in, v)
@@ -78,9 +78,9 @@ func (p *Plan) decideDeposed(in inventory.Instance) inventory.Verdict {
 	return step.DecideDeposed(p.stack, p.Plan, in)
 }
 
-// addUnrestored adds a conditional delete to the plan, for a replaced resource that the deploy
-// expects to put back into use. The resource is deleted only if that proves impossible.
-func (p *Plan) addUnrestored(in inventory.Instance) {
+// addDeleteUnlessRestored adds a conditional delete to the plan, for a replaced resource that the
+// deploy expects to put back into use. The resource is deleted only if that proves impossible.
+func (p *Plan) addDeleteUnlessRestored(in inventory.Instance) {
 	p.addCleanup(in, step.DecideDeposed(p.stack, p.Plan, in), in.PhysicalID+", only if it cannot be restored")
 }
 
@@ -116,6 +116,6 @@ func (p *Plan) warnUnprotected(c *plan.Change, what string) {
 	if names, _ := c.Unchangeable(); names != nil && !plan.HoldsData(c.Type) {
 		version = 3
 	}
-	p.unprotected = run.AppendUnique(p.unprotected,
+	p.dataLossWarnings = run.AppendUnique(p.dataLossWarnings,
 		fmt.Sprintf("%s.%s (%s) %s; behavior-version %d requires consent for this", p.target.Name, c.LogicalID, c.OldType(), what, version))
 }

@@ -28,8 +28,8 @@ func (p *Plan) startsEmpty(c *plan.Change) bool {
 	return plan.RemovalNeedsConsent(c.Type) && !entry.InCluster(c.Desired) && !restored && c.Restores == "" && !p.reclaimed[c.LogicalID]
 }
 
-// fate describes what happens to the old data store when an empty one takes its place.
-func fate(v inventory.Verdict) string {
+// describeOldStore describes what happens to the old data store when an empty one takes its place.
+func describeOldStore(v inventory.Verdict) string {
 	if plan.Keeps(v.Policy) {
 		return "the old one stays in AWS"
 	}
@@ -37,7 +37,7 @@ func fate(v inventory.Verdict) string {
 }
 
 func exchangeWarning(at plan.Location, typ, successor string, v inventory.Verdict) string {
-	text := fmt.Sprintf("%s (%s) is exchanged for an empty data store%s; %s", at, typ, successor, fate(v))
+	text := fmt.Sprintf("%s (%s) is exchanged for an empty data store%s; %s", at, typ, successor, describeOldStore(v))
 	if v.Lacks != "" {
 		text += "; behavior-version 3 requires consent for this"
 	}
@@ -48,9 +48,9 @@ func exchangeWarning(at plan.Location, typ, successor string, v inventory.Verdic
 // empty or is restored from an old backup. If it starts empty, markReplaced also sets c.Exchange.
 func (p *Plan) markReplaced(c *plan.Change, old *state.Resource) {
 	if text := p.replacedWarning(c, old); text != "" {
-		c.Exchange, p.unprotected = plan.Exchanged, append(p.unprotected, text)
+		c.Exchange, p.dataLossWarnings = plan.Exchanged, append(p.dataLossWarnings, text)
 	} else if source := reusedBackup(c, old); source != "" {
-		p.unprotected = append(p.unprotected, fmt.Sprintf("%s (%s): its replacement is restored from the same %s, without the data written since. "+
+		p.dataLossWarnings = append(p.dataLossWarnings, fmt.Sprintf("%s (%s): its replacement is restored from the same %s, without the data written since. "+
 			"To keep using that data, restore from a current backup, or revert the change before it is deployed", c.LogicalID, c.Type, source))
 	}
 }
@@ -128,7 +128,7 @@ func (e *ExchangeError) Remedy() string {
 		return fmt.Sprintf("to switch and leave stack %s unchanged, set force-stateful-recreation: %s:%s; only if that stack was renamed or removed and no app deploys it any more, %s, with the other detected entries",
 			e.from.TopStack(), e.to[0].Stack, e.to[0].LogicalID, e.mapping())
 	}
-	return fmt.Sprintf(`to keep using its data, %s, with the other detected entries; to continue without the data, add %q to "delete" in the mapping file (%s)`, e.mapping(), e.from, fate(e.verdict))
+	return fmt.Sprintf(`to keep using its data, %s, with the other detected entries; to continue without the data, add %q to "delete" in the mapping file (%s)`, e.mapping(), e.from, describeOldStore(e.verdict))
 }
 
 func (e *ExchangeError) warning(physicalID string, guess bool) string {
@@ -141,7 +141,7 @@ func (e *ExchangeError) warning(physicalID string, guess bool) string {
 	}
 	text += ". To keep using its data, " + e.mapping() + " before the deploy"
 	if len(e.to) == 1 && plan.Keeps(e.verdict.Policy) {
-		text += "; after the deploy, " + takeBack(e.to[0], physicalID)
+		text += "; after the deploy, " + reimportAdvice(e.to[0], physicalID)
 	}
 	return text
 }

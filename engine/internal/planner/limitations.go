@@ -31,7 +31,7 @@ func (p *Plan) Limitations(all bool) (warnings []string) {
 		return warnings
 	}
 	for _, o := range p.input.Outputs {
-		if (all || p.Plan.Moved(p.Plan.Stack, p.Plan.Region, o.Name) != nil) && p.withholds(o) {
+		if (all || p.Plan.Moved(p.Plan.Stack, p.Plan.Region, o.Name) != nil) && p.outputHasSecret(o) {
 			warnings = append(warnings, WithheldOutput(o.Name))
 		}
 	}
@@ -44,8 +44,8 @@ func WithheldOutput(name string) string {
 		"Store the value in Secrets Manager in the deploy that creates it, and output the secret's ARN"
 }
 
-// withholds reports whether an output is known to contain a secret.
-func (p *Plan) withholds(o plan.Output) bool {
+// outputHasSecret reports whether an output is known to contain a secret.
+func (p *Plan) outputHasSecret(o plan.Output) bool {
 	if !o.Unresolved {
 		return staterow.HasSecret(o.Value)
 	}
@@ -56,7 +56,7 @@ func (p *Plan) withholds(o plan.Output) bool {
 func (p *Plan) isSecret(ref plan.Reference) bool {
 	for _, nested := range p.nested {
 		if nested.target.ParentLogicalID == ref.LogicalID {
-			return slices.ContainsFunc(nested.input.Outputs, func(o plan.Output) bool { return "Outputs."+o.Name == ref.Attribute && nested.withholds(o) })
+			return slices.ContainsFunc(nested.input.Outputs, func(o plan.Output) bool { return "Outputs."+o.Name == ref.Attribute && nested.outputHasSecret(o) })
 		}
 	}
 	return attribute.Secret(p.Scope.Resource(ref.LogicalID).Type, ref.Attribute)

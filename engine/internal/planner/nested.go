@@ -126,7 +126,7 @@ func (pl *Planner) planNested(ctx context.Context, p *Plan, record *state.Record
 			// A nested stack that is being deleted does not report its own plan, so the parent
 			// reports its data-loss warnings.
 			if v.plan.Scope == nil {
-				p.unprotected = append(p.unprotected, v.plan.unprotected...)
+				p.dataLossWarnings = append(p.dataLossWarnings, v.plan.dataLossWarnings...)
 			}
 		}
 	}

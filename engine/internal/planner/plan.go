@@ -38,13 +38,13 @@ type Plan struct {
 	compared      *state.Record // nil for a new stack
 	readopted     bool
 	reclaimed     map[string]bool     // logical IDs whose create reuses a retained resource
-	originals     map[string]string   // the physical ID of the data store last retained under each logical ID
+	lastRetained  map[string]string   // the physical ID of the data store last retained under each logical ID
 	refusals      map[string]error    // by logical ID
 	exportSources map[string][]string // the logical IDs that each export refers to
 	outputs       map[string]output   // the results of Output
 
 	notices, warnings []string
-	unprotected       []string // warnings of data loss that the plan does not refuse
+	dataLossWarnings  []string // warnings of data loss that the plan does not refuse
 }
 
 // Stack returns the planned stack.

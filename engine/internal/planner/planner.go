@@ -133,7 +133,7 @@ func (pl *Planner) report(p *Plan) {
 	for _, text := range p.notices {
 		pl.stack.Report.Notice("%s", text)
 	}
-	for _, text := range slices.Concat(p.warnings, p.unprotected, ignoredPolicies(p.Desired, p.target.Features), missingTags(p), p.staleVersions(), p.servedMethods(), p.Limitations(false)) {
+	for _, text := range slices.Concat(p.warnings, p.dataLossWarnings, ignoredPolicies(p.Desired, p.target.Features), missingTags(p), p.staleVersions(), p.stillServedMethodWarnings(), p.Limitations(false)) {
 		pl.stack.Report.Warn("%s", text)
 	}
 }

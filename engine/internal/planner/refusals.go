@@ -28,7 +28,7 @@ func (p *Plan) refuse(c *plan.Change, r refusal) {
 // findRefusals marks the changes that are known to fail. A replacement that may prove
 // unnecessary, or whose name is unknown, is checked when it is applied.
 func (p *Plan) findRefusals() {
-	p.refusals, p.unprotected = map[string]error{}, nil
+	p.refusals, p.dataLossWarnings = map[string]error{}, nil
 	omitted := omittedSecrets(p.target).deployed(p.Desired, p.compared)
 	for _, c := range p.Plan.Changes {
 		row := p.compared.Row(c.LogicalID)

@@ -82,7 +82,7 @@ func (p *Plan) rehearseChange(h *provider.Rehearsal, c *plan.Change, row *state.
 			return nil
 		}
 	}
-	return rejectsKnown(shape, req.Previous, req.Properties, func(properties *value.Object) error {
+	return errorFromKnownValues(shape, req.Previous, req.Properties, func(properties *value.Object) error {
 		req.Properties = properties
 		p.prover.Names.Set(req)
 		return operation(driver, req)
@@ -97,11 +97,11 @@ func (p *Plan) certainUpdate(c *plan.Change, row *state.Resource) bool {
 		!slices.ContainsFunc(c.Properties, func(property plan.PropertyChange) bool { return Provisional(property) && property.MayReplace })
 }
 
-// rejectsKnown calls try with the wanted properties, and returns its error only if the values that
-// are already known cause it. To establish that, try must fail in the same way twice: once with
-// placeholders for the unknown values, and once with each property that has an unknown value reset
-// to its previous value or omitted.
-func rejectsKnown(shape *schema.Type, previous, wanted *value.Object, try func(*value.Object) error) error {
+// errorFromKnownValues calls try with the wanted properties, and returns its error only if the
+// values that are already known cause it. To establish that, try must fail in the same way twice:
+// once with placeholders for the unknown values, and once with each property that has an unknown
+// value reset to its previous value or omitted.
+func errorFromKnownValues(shape *schema.Type, previous, wanted *value.Object, try func(*value.Object) error) error {
 	filled, ok := withStandIns(shape.Properties, wanted)
 	if !ok {
 		return nil

@@ -143,12 +143,12 @@ func (p *Plan) checkDataLoss(c *plan.Change, old *state.Resource) error {
 		because, next := "its data would be lost", "set UpdateReplacePolicy to Retain to keep the old resource; to accept the data loss, list the resource in force-stateful-recreation"
 		source, pin := p.externalCause(c)
 		keep := "to keep using its data, " + cmp.Or(pin, "revert the change")
-		if original := p.originals[c.LogicalID]; original != "" && pin == "" {
+		if original := p.lastRetained[c.LogicalID]; original != "" && pin == "" {
 			keep = fmt.Sprintf("if the app describes the retained %s again, %s. To keep using %s, revert the change",
-				original, takeBack(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, original), old.PhysicalID)
+				original, reimportAdvice(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, original), old.PhysicalID)
 		}
 		if v.Exchange {
-			because, next = exchangeReason, keep+"; to switch to an empty one, list the resource in force-stateful-recreation ("+fate(v)+")"
+			because, next = exchangeReason, keep+"; to switch to an empty one, list the resource in force-stateful-recreation ("+describeOldStore(v)+")"
 		} else if pin != "" || p.target.Replacements.RefuseExchanges && plan.RemovalNeedsConsent(c.Type) {
 			// Do not suggest Retain here, because the app would still switch to a new resource without
 			// the data.

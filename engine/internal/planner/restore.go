@@ -35,20 +35,22 @@ func (p *Plan) Restorable(c *plan.Change, properties *value.Object) []inventory.
 func (p *Plan) canRestore(c *plan.Change, in inventory.Instance) bool {
 	return in.LogicalID == c.LogicalID && in.IsOriginal() && c.Recreate == "" && in.Row.ResourceType == c.Type &&
 		p.prover.CanHost(in.Row) && !restype.CapturesContent(c.Type) && !p.stack.Inventory.InUse(in.LogicalID, in.Row) &&
-		(mayReplace(c) || p.oneWay(c, in))
+		(mayReplace(c) || p.revertAvoidsReplacement(c, in))
 }
 
 // RevertsInPlace reports whether c should try to put a previously replaced data store back into
-// use, even though the current store could be updated in place. See [Plan.oneWay] for an example.
+// use, even though the current store could be updated in place. See [Plan.revertAvoidsReplacement]
+// for an example.
 func (p *Plan) RevertsInPlace(c *plan.Change) bool {
-	return slices.ContainsFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool { return p.canRestore(c, in) && p.oneWay(c, in) })
+	return slices.ContainsFunc(p.stack.Inventory.Inherited(), func(in inventory.Instance) bool { return p.canRestore(c, in) && p.revertAvoidsReplacement(c, in) })
 }
 
-// oneWay reports whether a data store was replaced for a change whose reverse may need no
-// replacement. For example, removing a user pool attribute replaces the pool, but adding it back is
-// an update. That update would apply to the empty new pool, so the old pool is restored instead.
-// After that restore, oneWay is false for the empty pool, so the two are not swapped again.
-func (p *Plan) oneWay(c *plan.Change, in inventory.Instance) bool {
+// revertAvoidsReplacement reports whether a data store was replaced for a change whose reverse may
+// need no replacement. For example, removing a user pool attribute replaces the pool, but adding it
+// back is an update. That update would apply to the empty new pool, so the old pool is restored
+// instead. After that restore, revertAvoidsReplacement is false for the empty pool, so the two are
+// not swapped again.
+func (p *Plan) revertAvoidsReplacement(c *plan.Change, in inventory.Instance) bool {
 	current := p.stack.Inventory.Row(c.LogicalID)
 	if c.Action != plan.Update && c.Action != plan.MayReplace || current == nil || !plan.HoldsData(c.Type) {
 		return false

@@ -42,12 +42,12 @@ func (pl *Planner) findRetained(ctx context.Context, p *Plan) error {
 		p.warnings = append(p.warnings, fmt.Sprintf("could not check whether new data stores have retained originals: %v", err))
 		return nil
 	}
-	p.reclaimed, p.originals = map[string]bool{}, map[string]string{}
+	p.reclaimed, p.lastRetained = map[string]bool{}, map[string]string{}
 	for _, c := range creates {
 		if pl.prover.Names.TakesBack(c, retained) {
 			p.reclaimed[c.LogicalID] = true
 		} else {
-			p.warnOfOriginals(c, retained)
+			p.warnOfRetainedStores(c, retained)
 		}
 	}
 	if slices.ContainsFunc(creates, func(c *plan.Change) bool { return c.Exchange != "" && p.reclaimed[c.LogicalID] }) {
@@ -56,7 +56,7 @@ func (pl *Planner) findRetained(ctx context.Context, p *Plan) error {
 	return nil
 }
 
-func (p *Plan) warnOfOriginals(c *plan.Change, retained []state.Kept) {
+func (p *Plan) warnOfRetainedStores(c *plan.Change, retained []state.Kept) {
 	var ids []string
 	for _, kept := range retained {
 		if kept.LogicalID == c.LogicalID && kept.ResourceType == c.Type && !p.stack.Inventory.Names(c.Type, kept.PhysicalID) {
@@ -67,18 +67,18 @@ func (p *Plan) warnOfOriginals(c *plan.Change, retained []state.Kept) {
 		return
 	}
 	latest := ids[len(ids)-1]
-	p.originals[c.LogicalID] = latest
+	p.lastRetained[c.LogicalID] = latest
 	// Rebuild the refusal, so that its advice mentions the retained store that was just found.
 	if run.Is[*ReplacementError](p.refusals[c.LogicalID]) && c.Needs == plan.ConsentToReplace {
 		p.checkPlannedReplacement(c, p.compared.Row(c.LogicalID))
 	}
 	p.warnings = append(p.warnings, fmt.Sprintf("%s.%s (%s) starts empty, but the stack earlier retained %s at this location. If %s still exists and has the properties that the app declares, you can %s",
-		p.target.Name, c.LogicalID, c.Type, strings.Join(ids, ", then "), latest, takeBack(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, latest)))
+		p.target.Name, c.LogicalID, c.Type, strings.Join(ids, ", then "), latest, reimportAdvice(plan.Location{Stack: p.target.Name, LogicalID: c.LogicalID}, latest)))
 }
 
-// takeBack returns advice on how to import a retained data store back into the stack. The suggested
-// command works even if a deploy has already created another store under that logical ID.
-func takeBack(at plan.Location, physicalID string) string {
+// reimportAdvice returns advice on how to import a retained data store back into the stack. The
+// suggested command works even if a deploy has already created another store under that logical ID.
+func reimportAdvice(at plan.Location, physicalID string) string {
 	command := advice.Command("import", at.Stack, "--resource", at.LogicalID+"="+physicalID, "--force")
 	return "take it back with `" + command + "`, then deploy; a store that it displaces stays in AWS"
 }

@@ -47,7 +47,7 @@ func (p *Plan) PlanUnconfirmed(ctx context.Context, pending *state.Pending, open
 			return op.ChangeType == state.OpDelete && op.LogicalID == in.LogicalID && op.PhysicalID != in.PhysicalID
 		})
 		if deleting && p.decideDeposed(in).Action() == inventory.Restore && !p.restoreMayFail(in.LogicalID) {
-			p.addUnrestored(in)
+			p.addDeleteUnlessRestored(in)
 		}
 	}
 	creates := p.unconfirmedCreates(ctx, pending, openLedger)

@@ -44,7 +44,7 @@ func (p *Plan) refuseUnmappedMoves() {
 			if !c.Gone() || row == nil || !plan.RemovalNeedsConsent(c.Type) || run.Is[*RevertedMoveError](owner.refusals[c.LogicalID]) {
 				continue
 			}
-			if to, found := p.namesake(row, move.Earlier(owner.compared, c.LogicalID)); found {
+			if to, found := p.findCreateWithSameName(row, move.Earlier(owner.compared, c.LogicalID)); found {
 				from := plan.Location{Stack: owner.target.Name, LogicalID: c.LogicalID}
 				owner.refuse(c, unmappedMove{plan.Move{From: from, To: to, Type: c.Type, PhysicalID: row.PhysicalID}})
 			}
@@ -52,10 +52,11 @@ func (p *Plan) refuseUnmappedMoves() {
 	}
 }
 
-// namesake looks for a resource that the run may create with the same physical name as the resource
-// in row, while that resource still exists. earlier lists the locations that the resource was moved
-// from. A name generated at one of those locations gets a suffix, so it does not collide.
-func (p *Plan) namesake(row *state.Resource, earlier []plan.Location) (_ plan.Location, found bool) {
+// findCreateWithSameName looks for a resource that the run may create with the same physical name
+// as the resource in row, while that resource still exists. earlier lists the locations that the
+// resource was moved from. A name generated at one of those locations gets a suffix, so it does not
+// collide.
+func (p *Plan) findCreateWithSameName(row *state.Resource, earlier []plan.Location) (_ plan.Location, found bool) {
 	typ, stacks := row.ResourceType, p.options.Stacks
 	collides := func(l plan.Location, properties *value.Object) bool {
 		name := plan.PhysicalName(l.Stack, l.LogicalID, typ, properties)

@@ -14,10 +14,10 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 )
 
-// checkSlots refuses a change that would overwrite an existing resource which this stack does not
+// checkOverwrite refuses a change that would overwrite an existing resource which this stack does not
 // own. For example, a bucket has only one policy, so creating a bucket policy overwrites any
 // existing one.
-func (s *pass) checkSlots(ctx context.Context, r *resource) {
+func (s *pass) checkOverwrite(ctx context.Context, r *resource) {
 	facts := catalog.Of(r.Type)
 	if checked := facts.Slot.Exclusive || facts.Identical.Rejected || facts.Slot.Defined() && s.Predict; !checked || !r.written() {
 		return
@@ -36,9 +36,9 @@ func (s *pass) checkSlots(ctx context.Context, r *resource) {
 	})
 }
 
-// judgeAdoption warns of or refuses a create that would take over an existing resource which is in
+// checkAdoption warns of or refuses a create that would take over an existing resource which is in
 // no stack's state.
-func (s *pass) judgeAdoption(ctx context.Context, r *resource, key probe.Key) error {
+func (s *pass) checkAdoption(ctx context.Context, r *resource, key probe.Key) error {
 	if !s.features.RejectAdoption {
 		s.add(finding{of: r, kind: result.Adopts,
 			message: key.Text(r.new) + " already exists; the deploy takes it over with the app's settings, or fails if AWS rejects them",

@@ -95,13 +95,13 @@ func (s *pass) lookUp(ctx context.Context, r *resource, key probe.Key) {
 		if err != nil || holder.PhysicalID == "" {
 			return err
 		}
-		return s.judge(ctx, r, key, holder)
+		return s.checkExistingConflict(ctx, r, key, holder)
 	})
 }
 
-// judge decides whether to report a conflict between r, which needs a unique value such as a name,
-// and holder, the existing resource in AWS that has that value.
-func (s *pass) judge(ctx context.Context, r *resource, key probe.Key, holder probe.Holder) error {
+// checkExistingConflict decides whether to report a conflict between r, which needs a unique value
+// such as a name, and holder, the existing resource in AWS that has that value.
+func (s *pass) checkExistingConflict(ctx context.Context, r *resource, key probe.Key, holder probe.Holder) error {
 	hasID := func(typ, id string) bool {
 		return restype.SharesNames(typ, r.Type) && (strings.EqualFold(id, holder.PhysicalID) || state.SameResource(typ, id, holder.PhysicalID))
 	}
@@ -136,7 +136,7 @@ func (s *pass) judge(ctx context.Context, r *resource, key probe.Key, holder pro
 	case holder.Problem != "":
 		s.likelyToFail(r, holder.Problem, holder.Remedy)
 	case key.Adopts:
-		return s.judgeAdoption(ctx, r, key)
+		return s.checkAdoption(ctx, r, key)
 	case key.IsName && r.created():
 		s.reportTaken(r, r.plan.Prover().ExplainTaken(ctx, r.LogicalID, r.Type, holder.PhysicalID, errors.New("a resource with "+subject+" already exists")), complete)
 	// Do not warn if a custom resource runs first, because it could free the value, for example by

@@ -82,7 +82,7 @@ func Run(ctx context.Context, p *planner.Plan, opt Options) error {
 		if key, ok := r.newKey(); ok && (s.Predict || s.mayRefuse(r, key)) && !s.collides(r, key) {
 			s.lookUp(ctx, r, key)
 		}
-		s.checkSlots(ctx, r)
+		s.checkOverwrite(ctx, r)
 	}
 	if s.Predict {
 		s.predict(ctx)

@@ -8,22 +8,27 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A Reading is what the bucket held for a stack at one time.
+// A Reading is a snapshot of a stack's state file and related objects in the state bucket.
 type Reading struct {
 	Record   *state.Record // nil if there is no state file
 	ETag     state.ETag
 	Presence state.Presence
-	Runs     *state.RunIndex // nil if it could not be read; its writer then tries again
-	Status   run.StackStatus // zero if the stack is processed with its parent
-	Early    bool            // the read began while another run held the lock, and that run may have written since
+	// Runs is the index of the stack's run histories. It is nil if it could not be read, in which
+	// case it is read again when this run's history is written.
+	Runs *state.RunIndex
+	// Status is zero for a nested stack that is processed as part of its parent.
+	Status run.StackStatus
+	// Early means that the read began while another run still held the lock. That run may have
+	// changed the state since.
+	Early bool
 }
 
 // Unfinished reports whether an earlier run left creates or other operations pending.
 func Unfinished(p state.Presence) bool { return p.OpenCreates || p.Listed && p.Pending }
 
-// Acquire takes the lock and reads the stack concurrently. The reading is
-// therefore provisional and must be confirmed before anything is changed.
-// Release must be called even after an error.
+// Acquire takes the lock and reads the stack's state concurrently. Because the read may finish
+// before the lock is held, the result must be checked with [Stack.Confirm] before anything is
+// changed. Release must be called even after an error.
 func (s *Stack) Acquire(ctx context.Context, opt state.LockOptions) (Reading, error) {
 	var (
 		wg                        routine.Group
@@ -53,7 +58,8 @@ func (s *Stack) Acquire(ctx context.Context, opt state.LockOptions) (Reading, er
 	return r, err
 }
 
-// Confirm returns r, or a new reading if state has changed since.
+// Confirm checks that the state file has not changed since r was read. If it has, Confirm returns a
+// new Reading.
 func (s *Stack) Confirm(ctx context.Context, r Reading) (Reading, error) {
 	err := s.Objects.Confirm(ctx, r.ETag)
 	if run.Is[*state.ConflictError](err) {
@@ -74,17 +80,18 @@ func (s *Stack) Reread(ctx context.Context, r Reading) (_ Reading, err error) {
 	return r, err
 }
 
-// SetReading sets the reading that the run starts from.
+// SetReading sets the snapshot of the bucket that [Stack.AsRead] and [Stack.Presence] report.
 func (s *Stack) SetReading(r Reading) { s.reading.Store(&r) }
 
-// AsRead returns the record that the run started from, or nil.
+// AsRead returns the stack's state as it was at the start of the run, or nil if there was none.
 func (s *Stack) AsRead() *state.Record { return s.reading.Load().Record }
 
-// Presence returns which objects existed when the run started.
+// Presence reports which of the stack's S3 objects, such as the rollback journal, existed when the
+// run started.
 func (s *Stack) Presence() state.Presence { return s.reading.Load().Presence }
 
-// LockHolder returns the stack whose lock covers this one: itself, or the
-// ancestor that it is planned with.
+// LockHolder returns s if it has taken its own lock, and otherwise its nearest locked ancestor. A
+// nested stack has no lock of its own while it is planned together with its parent.
 func (s *Stack) LockHolder() *Stack {
 	for !s.Lock.Taken() && s.Parent != nil {
 		s = s.Parent
@@ -92,7 +99,8 @@ func (s *Stack) LockHolder() *Stack {
 	return s
 }
 
-// Background runs work that only Release waits for. A signal cancels it.
+// Background runs do in a goroutine that [Stack.Release] waits for. Cancelling the run cancels the
+// context passed to do.
 func (s *Stack) Background(ctx context.Context, do func(context.Context)) {
 	ctx, cancel := s.Run.Env.Config.Window.Interruptible(ctx)
 	s.background.Go(func() {
@@ -101,7 +109,7 @@ func (s *Stack) Background(ctx context.Context, do func(context.Context)) {
 	})
 }
 
-// PurgeLockVersions removes earlier versions of the lock in the background.
+// PurgeLockVersions deletes the noncurrent S3 versions of the lock file in the background.
 func (s *Stack) PurgeLockVersions(ctx context.Context) {
 	s.Background(ctx, func(ctx context.Context) {
 		if err := s.Objects.PurgeLock(ctx); err != nil {
@@ -113,7 +121,8 @@ func (s *Stack) PurgeLockVersions(ctx context.Context) {
 // Release waits for all writes and releases the lock, if it was taken.
 func (s *Stack) Release() {
 	if fault := routine.Try(func() error { s.background.Wait(); return nil }); fault != nil {
-		defer panic(fault) // background work must not keep the stack locked
+		// The panic from the background work is raised only after the lock is released.
+		defer panic(fault)
 	}
 	defer s.history.Wait()
 	if !s.Lock.Taken() {
@@ -130,8 +139,9 @@ func (s *Stack) Release() {
 	s.Lock.release(last)
 }
 
-// ReleaseAfter is Release at the end of a deploy. An interrupted nested stack is
-// released while its parent seals, which saves a round trip per level.
+// ReleaseAfter is like Release, for a deploy that ended with err. If the run was cancelled, a
+// nested stack is released in the background while its parent saves its own progress. That saves
+// one S3 round trip per level of nesting.
 func (s *Stack) ReleaseAfter(err error) {
 	if err == nil || s.Parent == nil || !s.site.interrupted() {
 		s.Release()

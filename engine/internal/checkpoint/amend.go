@@ -12,12 +12,13 @@ import (
 // An Amendment is a change to a stack's state that does not provision resources.
 type Amendment struct {
 	Lock state.LockOptions
-	// AfterDeploy marks the follow-up of a deploy, which has checked the stack and is in its history.
+	// AfterDeploy is set for a change that follows a deploy, such as saving drift baselines. The
+	// deploy has already checked the stack's status and written its history, so Amend does neither.
 	AfterDeploy bool
 	// Settle, if set, first reconciles the pending operations of earlier runs.
 	Settle func(context.Context, Reading) (Reading, error)
-	// Edit changes the record as read under the lock, which may be nil, and
-	// reports whether to save it.
+	// Edit modifies the state that was read under the lock and reports whether to save it. Its
+	// argument is nil if the stack has no state file.
 	Edit func(*state.Record) (bool, error)
 	// Saved, if set, runs after the save, with the lock still held.
 	Saved func(context.Context, *state.Record)

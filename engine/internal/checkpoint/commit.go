@@ -4,16 +4,17 @@ import (
 	"github.com/org/cdkd-action/engine/internal/inventory"
 )
 
-// Commit applies transitions to the inventory and starts a save without waiting
-// for it. The State must be open.
+// Commit applies changes to the in-memory inventory and starts saving the state file, without
+// waiting for the save. [State.Open] must have been called.
 func (s *Stack) Commit(transitions ...inventory.Transition) {
-	// Save fails only after a conflict, which CheckLock and Flush report.
+	// Starting a save fails only if another run has written the state file, which CheckLock and
+	// Flush report.
 	_ = s.Inventory.Commit(s.State.saver.Load().SaveShared, transitions...)
 }
 
-// Vacate removes deleted instances from state and waits for the save. It precedes
-// the creates that replace them, whose ledger entries would count as settled
-// while the old rows are stored.
+// Vacate removes deleted resources from state and waits for the save. Call it before creating them
+// again. If the saved state still listed the old resource, a later run would wrongly conclude that
+// the new create had finished.
 func (s *Stack) Vacate(logicalIDs ...string) {
 	if len(logicalIDs) == 0 {
 		return
@@ -27,7 +28,8 @@ func (s *Stack) Vacate(logicalIDs ...string) {
 	s.Commit(removals...)
 	ctx, cancel := s.Run.Env.Config.Window.Cleanup(saveTimeout)
 	defer cancel()
-	_ = s.State.FlushContext(ctx) // the final flush reports a failure
+	// If the save fails, the flush at the end of the run reports the error.
+	_ = s.State.FlushContext(ctx)
 }
 
 // SaveFinal saves the state at the end of a successful deploy, unless the last
@@ -40,7 +42,8 @@ func (s *Stack) SaveFinal() error {
 	settled := s.Ledger.settleAhead(s.State.saves)
 	err := s.State.FlushOrFail()
 	if err != nil {
-		settled() // before a rollback writes to the ledger
+		// Wait for the write to the create-token ledger, because a rollback may write to it next.
+		settled()
 	} else {
 		s.background.Go(settled)
 	}

@@ -16,7 +16,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Intend stores planned creates. After an error none of them may be sent.
+// Intend records planned creates in the create-token ledger. If it returns an error, none of them
+// may be sent to AWS.
 func (l *Ledger) Intend(ctx context.Context, intents ...state.Intent) error {
 	if len(intents) == 0 {
 		return nil
@@ -27,11 +28,14 @@ func (l *Ledger) Intend(ctx context.Context, intents ...state.Intent) error {
 	for i, intent := range intents {
 		if err == nil {
 			if intent.Name != "" {
-				tickets[i].Token = run.NewToken() // for a named resource the ledger stores the name as the token, so the request needs a real one
+				// For a resource with a physical name, the ledger stores that name in the token
+				// field, so the request needs a separate idempotency token.
+				tickets[i].Token = run.NewToken()
 			}
 			l.tickets[intent.LogicalID] = tickets[i]
 		}
-		// A failed write may still take effect, although its create is not sent.
+		// Mark the create as not sent yet. That is needed after a failed write too, because S3 may
+		// have stored the entry anyway.
 		if _, known := l.stack.Inventory.Fate(intent.LogicalID); err == nil || !known {
 			l.setFate(intent.LogicalID, state.FateNothing)
 		}
@@ -39,8 +43,8 @@ func (l *Ledger) Intend(ctx context.Context, intents ...state.Intent) error {
 	return err
 }
 
-// Admit gives a create its token and ownership tag and treats it as sent. It
-// returns false if Intend has not stored the create.
+// Admit sets the idempotency token and ownership tag of a create request. From then on, the create
+// is assumed to have been sent. Admit returns false if [Ledger.Intend] has not recorded the create.
 func (l *Ledger) Admit(req *provider.Request) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -51,8 +55,8 @@ func (l *Ledger) Admit(req *provider.Request) bool {
 	return ok
 }
 
-// IntendUnplanned is Intend and Admit for a create that is not in the plan. It
-// returns the entry of an earlier run that may have sent the same create, or nil.
+// IntendUnplanned combines [Ledger.Intend] and [Ledger.Admit] for a create that is not in the plan.
+// If an earlier run may have sent the same create, it returns that run's ledger entry.
 func (l *Ledger) IntendUnplanned(ctx context.Context, req *provider.Request, intent state.Intent) (earlier *state.Entry, err error) {
 	intent.LogicalID, intent.Type, intent.Called, intent.Keep = req.LogicalID, req.Type, l.env.PublicName(req.Name), true
 	if entry, open := l.Open(ctx)[req.LogicalID]; open && entry.Answers(intent) {
@@ -75,13 +79,15 @@ func (l *Ledger) setFate(logicalID string, fate state.Fate) {
 	l.stack.Inventory.Apply(inventory.CreateEnded{LogicalID: logicalID, Fate: fate})
 }
 
-// Sending adds the properties of a create to its entry without waiting for the
-// write. vacant means that similar resources seen at planning time are gone.
+// Sending adds the properties of a create that is about to be sent to its ledger entry, without
+// waiting for the write. The entry may list similar resources that existed at planning time, so
+// that they are not mistaken for the new resource; vacant means that they have since been deleted.
 func (l *Ledger) Sending(ctx context.Context, logicalID, properties string, vacant bool) {
 	l.file(ctx).Sending(logicalID, properties, vacant)
 }
 
-// End records the outcome of a create, if Tracking.
+// End notes in memory how a create ended, for [Ledger.Settle] to store. It does nothing unless
+// [Ledger.Track] was called.
 func (l *Ledger) End(logicalID, typ, physicalID string, err error) {
 	tracked, _ := l.views()
 	if tracked.loaded() == nil {
@@ -100,7 +106,7 @@ func (l *Ledger) End(logicalID, typ, physicalID string, err error) {
 	l.setFate(logicalID, fate)
 }
 
-// Retire saves state and then drops the ledger entry of a create whose resource is now recorded, so
+// Retire saves state and then drops the ledger entry of a create whose resource is now in state, so
 // that another create of the logical ID gets a new token.
 func (l *Ledger) Retire(ctx context.Context, logicalID string) error {
 	if err := l.stack.State.FlushOrFail(); err != nil {
@@ -112,20 +118,24 @@ func (l *Ledger) Retire(ctx context.Context, logicalID string) error {
 	return l.Drop(ctx, logicalID)
 }
 
-// definiteFailure reports whether Cloud Control, CloudFormation or a handler said
-// that a create failed. Anything that it left behind is in the journal.
+// definiteFailure reports whether Cloud Control, CloudFormation or a custom resource handler
+// confirmed that a create failed. Any resource left by such a create is listed in the rollback
+// journal.
 func definiteFailure(err error) bool {
 	return run.Is[*cloudcontrol.FailedError](err) || run.Is[*cloudcontrol.CancelledError](err) ||
 		run.Is[*customresource.FailedError](err) || run.Is[*cfnstack.FailedError](err) || run.Is[*provider.ForeignError](err)
 }
 
-// ReplacementUnconfirmed reports whether the deploy being rolled back may have
-// created a replacement whose ID is unknown. Its entry must not be overwritten.
+// ReplacementUnconfirmed reports whether the deploy being rolled back sent the create of a
+// replacement and never learned its physical ID. If so, the rollback must not overwrite that
+// create's ledger entry, which is needed to find the replacement.
 func (l *Ledger) ReplacementUnconfirmed(ctx context.Context, logicalID string) bool {
 	if entry, _ := l.Sent(ctx, logicalID); entry.Base == "" || entry.Undo {
 		return false
 	}
-	if !l.Tracking() { // the rollback has already set aside the entries without a pending operation
+	if !l.Tracking() {
+		// This is the rollback command. It has already protected the entries that have no pending
+		// operation by moving them to other keys (see [Ledger.SetAside]).
 		return l.stack.Pending.UnansweredCreates()[logicalID]
 	}
 	v := l.stack.Inventory
@@ -133,7 +143,8 @@ func (l *Ledger) ReplacementUnconfirmed(ctx context.Context, logicalID string) b
 	return fate == state.FateUnknown && v.Row(logicalID) == nil || v.HasEarlierCreate(logicalID) && fate != state.FateOver
 }
 
-// Settle stores the outcomes of the creates in the ledger at the end of the run.
+// Settle writes the outcomes of this run's creates to the create-token ledger. It is called at the
+// end of the run.
 func (l *Ledger) Settle(ctx context.Context) {
 	if l.Tracking() {
 		l.warnIf(l.file(ctx).Settle(ctx, l.settlement(l.stack.Succeeded())))
@@ -141,20 +152,22 @@ func (l *Ledger) Settle(ctx context.Context) {
 	l.warnIf(l.renew(ctx))
 }
 
-// SettleAtEnd is Settle with its own deadline.
+// SettleAtEnd calls [Ledger.Settle] with a context that survives the run's cancellation.
 func (l *Ledger) SettleAtEnd() {
 	ctx, cancel := l.cleanup()
 	defer cancel()
 	l.Settle(ctx)
 }
 
-// SettleAgainst removes the entries that record accounts for.
+// SettleAgainst removes the ledger entries of the creates whose resources are in the given state.
 func (l *Ledger) SettleAgainst(ctx context.Context, record *state.Record) {
 	l.warnIf(l.file(ctx).Settle(ctx, state.Settlement{Record: record}))
 }
 
-// settlement describes the end of the run. Unless the deploy is final, entries of
-// upserts stay: a rollback needs them to prove that they created their resources.
+// settlement returns the saved state and the outcomes of this run's creates, which decide the
+// ledger entries to remove. final means that the deploy can no longer be rolled back. Until then,
+// the entries of upserts (creates that also succeed on an existing resource) are kept, because a
+// rollback needs them as proof that the resources are new.
 func (l *Ledger) settlement(final bool) state.Settlement {
 	s := l.stack
 	end := state.Settlement{Record: s.State.Written()}
@@ -177,9 +190,9 @@ func (l *Ledger) settlement(final bool) state.Settlement {
 	return end
 }
 
-// settleAhead settles the ledger during the final save, once earlier saves account
-// for every create. A nested stack keeps its entries for a rollback. The returned
-// function must be called after the save.
+// settleAhead empties the ledger concurrently with the last state save, as soon as the saved state
+// lists every created resource. It does nothing for a nested stack, whose entries are still needed
+// if the parent rolls back. The returned function must be called after the last save.
 func (l *Ledger) settleAhead(saves <-chan struct{}) (wait func()) {
 	tracked, _ := l.views()
 	file := tracked.loaded()
@@ -198,7 +211,7 @@ func (l *Ledger) settleAhead(saves <-chan struct{}) (wait func()) {
 		}
 		ctx, cancel := l.cleanup()
 		defer cancel()
-		_ = file.SettleAhead(ctx, l.settlement(true)) // Settle retries and reports a failure
+		_ = file.SettleAhead(ctx, l.settlement(true)) // on failure, Settle tries again and reports the error
 	})
 	return func() {
 		close(saved)
@@ -206,9 +219,12 @@ func (l *Ledger) settleAhead(saves <-chan struct{}) (wait func()) {
 	}
 }
 
-// renew changes the nonce after resources were released, so that a later create
-// does not repeat a token and get one of them back. The nonce also validates the
-// pending file, so an interrupted run, which may not manage both writes, keeps it.
+// renew changes the ledger's nonce, and with it future idempotency tokens, after resources were
+// removed from state but left in AWS. A later create with the old token would return one of those
+// resources.
+//
+// The pending file has a copy of the nonce, which must be updated to match. A cancelled run may not
+// have time for both writes, so it keeps the old nonce.
 func (l *Ledger) renew(ctx context.Context) error {
 	ids := l.stack.Inventory.SpentTokens()
 	l.stack.Inventory.Apply(inventory.TokensRenewed{})

@@ -12,9 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Delete deletes the state of a stack without resources and releases its name.
-// remains lists the objects to delete with it, or is nil to look them up.
-// deleted, if set, is called as soon as the state file is gone.
+// Delete deletes the state file of an empty stack and removes the stack from the stack registry.
+// remains lists the stack's other S3 objects to delete; if it is nil, they are looked up. deleted,
+// if set, is called as soon as the state file is gone.
 func (s *Stack) Delete(ctx context.Context, remains *state.Remains, deleted func()) error {
 	if err := s.CheckLock(ctx); err != nil {
 		return err
@@ -42,8 +42,9 @@ func (s *Stack) Delete(ctx context.Context, remains *state.Remains, deleted func
 	return nil
 }
 
-// FindRemains starts listing the objects to pass to Delete. The returned function
-// waits for the list and adds what this run has written since; nil means unknown.
+// FindRemains starts listing the stack's S3 objects for [Stack.Delete]. The returned function waits
+// for the list and adds the objects that this run may have written since. It returns nil if the
+// listing failed.
 func (s *Stack) FindRemains(ctx context.Context) func() *state.Remains {
 	var listing routine.Group
 	var found state.Remains
@@ -60,7 +61,8 @@ func (s *Stack) FindRemains(ctx context.Context) func() *state.Remains {
 	}
 }
 
-// AbandonFirstDeploy removes what a first deploy wrote before it changed any resource.
+// AbandonFirstDeploy cleans up the state bucket after a first deploy that ended before it changed
+// any resource.
 func (s *Stack) AbandonFirstDeploy() {
 	ctx, cancel := s.site.cleanup()
 	defer cancel()
@@ -74,9 +76,9 @@ func (s *Stack) AbandonFirstDeploy() {
 	}
 }
 
-// Vacant reports whether state can be deleted after an initial deploy was rolled
-// back. An empty state file stays while anything is pending: deleting it would
-// discard the evidence, and the next deploy would create a duplicate.
+// Vacant reports whether the state file can be deleted after a stack's first deploy was rolled
+// back. An empty state file is kept while any operation has an unknown outcome. Deleting it would
+// discard the record of that operation, and the next deploy could create a duplicate resource.
 func (s *Stack) Vacant(ctx context.Context, initial bool) bool {
 	// Deleting state also deletes the journal, which is the only record of a resource that a failed
 	// create left behind.

@@ -6,7 +6,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// IndexExports makes the exports index match a stack's record; nil removes the stack.
+// IndexExports updates the region's index of exports to match a stack's state. A nil record removes
+// the stack from the index.
 func IndexExports(ctx context.Context, store *state.Store, ref state.Ref, record *state.Record) error {
 	return store.Exports(ref.Region).Update(ctx, ref.Stack, record)
 }

@@ -56,7 +56,7 @@ func RefuseHandover(ctx context.Context, objects *state.Stack) error {
 	return NewHandoverError(objects, h)
 }
 
-// WithRemedy formats an error and its remedy as one line.
+// WithRemedy formats an error and the advice on how to fix it as one line.
 func WithRemedy(err error) string {
 	if remedy := run.Remedy(err); remedy != "" {
 		return fmt.Sprintf("%v; %s", err, remedy)
@@ -67,19 +67,21 @@ func WithRemedy(err error) string {
 // Handover records the progress of a migration from or to CloudFormation.
 type Handover struct {
 	site
-	lock   *Lock
-	exempt bool                // this run performs the migration, or has checked the parent
+	lock *Lock
+	// exempt disables Check, either because this run performs the migration or because the parent
+	// stack has already been checked.
+	exempt bool
 	file   *state.HandoverFile // nil until Open
 }
 
-// Join declares that this run performs the migration, so that Acquire accepts an
-// unfinished one.
+// Join declares that this run performs the migration, so that Acquire accepts a stack whose
+// migration is unfinished.
 func (h *Handover) Join() { h.exempt = true }
 
 // Check returns a *HandoverError if the stack is being migrated by another run.
 func (h *Handover) Check(ctx context.Context, present state.Presence) error {
-	// The migration's progress is stored with the top-level stack, so a nested stack's listing
-	// cannot show whether there is any.
+	// The migration's progress is stored with the top-level stack. present lists only this stack's
+	// own objects, so a nested stack always has to read the progress.
 	if h.exempt || h.objects.Top() == h.objects.Name && !present.Handover {
 		return nil
 	}

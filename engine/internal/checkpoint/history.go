@@ -8,8 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// StartHistory opens the run's event history; a nested stack shares its parent's.
-// r supplies the run index if it was read with the lock, and may be zero.
+// StartHistory starts recording the run's events. It does nothing for a nested stack, whose events
+// go to its parent's history. r supplies the index of earlier runs if Acquire has read it, and may
+// be zero.
 func (s *Stack) StartHistory(ctx context.Context, command string, start time.Time, r Reading) {
 	if s.Parent != nil {
 		return
@@ -20,9 +21,9 @@ func (s *Stack) StartHistory(ctx context.Context, command string, start time.Tim
 	}))
 }
 
-// FinishHistory starts writing the end of the run's history; a nested stack's
-// continues in its parent's. The lock can be released meanwhile, because the run
-// index is written conditionally and no other run writes this history.
+// FinishHistory writes the run's outcome to its event history in the background. It does nothing
+// for a nested stack. The lock can be released during the write, because the index of runs is
+// written conditionally and no other run writes this history.
 func (s *Stack) FinishHistory(err error) {
 	history := s.Report.History()
 	if history == nil || s.Parent != nil {
@@ -55,7 +56,8 @@ func (s *Stack) PurgeHistory() {
 	s.site.warnIf(s.Objects.PurgeEvents(ctx))
 }
 
-// LogCommand records the caller of a change that has no event history.
+// LogCommand records who ran a command that changes state without writing an event history, such as
+// `state orphan`.
 func (s *Stack) LogCommand(logicalIDs ...string) {
 	env := s.Run.Env
 	if env.Config.Caller.Command == "" || s.Objects.Region == "" {

@@ -13,30 +13,35 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Journal writes the rollback journal, which has one segment per unfinished run.
+// Journal writes the rollback journal. The journal has one segment for each deploy that did not
+// finish, which lists that deploy's operations.
 type Journal struct {
 	site
 	lock      *Lock
 	state     *State
 	inventory *inventory.Inventory
 
-	initial   bool
-	live      *atomic.Bool  // the changes have served traffic; shared with nested stacks
-	before    *state.Record // a nested stack's state before this run
-	appending iosync.Mutex  // the latest segment must be written last
+	initial bool
+	// live is set once the deployed changes have served traffic. Nested stacks share it.
+	live   *atomic.Bool
+	before *state.Record // a nested stack's state before this run
+	// appending serializes writes, so that an older list of operations cannot overwrite a newer
+	// one.
+	appending iosync.Mutex
 	appended  atomic.Bool
 	early     routine.Group
 }
 
-// SetInitial records, before any step, whether this is the stack's first deploy.
+// SetInitial records whether this is the stack's first deploy. Call it before changing any
+// resource.
 func (j *Journal) SetInitial(initial bool) { j.initial = initial }
 
 // Initial reports whether this is the stack's first deploy.
 func (j *Journal) Initial() bool { return j.initial }
 
 func (j *Journal) segment(reason state.Reason) *state.Segment {
-	// Rolling back an initial deploy deletes a whole nested stack, so a deploy that adopted an
-	// earlier run's resources does not count as initial.
+	// Rolling back a nested stack's first deploy deletes the whole nested stack. A deploy that
+	// adopted resources created by an earlier run is therefore not marked as the first.
 	initial := j.initial && len(j.inventory.Confirmed()) == 0
 	return &state.Segment{
 		RunID: j.runID, Timestamp: time.Now().UnixMilli(), Reason: reason, InitialDeploy: initial, Live: j.Live(),
@@ -45,9 +50,9 @@ func (j *Journal) segment(reason state.Reason) *state.Segment {
 	}
 }
 
-// Append writes or replaces this run's segment; a failure is only a warning. A run
-// that was taken over writes none, because rolling it back would also undo the
-// new owner's work.
+// Append writes this run's operations to the rollback journal, replacing any that it wrote before.
+// A failure is only a warning. Nothing is written if another run has taken over the stack, because
+// rolling this run back would also undo the other run's work.
 func (j *Journal) Append(reason state.Reason) (written bool) {
 	j.appending.Lock()
 	defer j.appending.Unlock()
@@ -67,14 +72,15 @@ func (j *Journal) Append(reason state.Reason) (written bool) {
 // Appended reports whether Append has attempted a write.
 func (j *Journal) Appended() bool { return j.appended.Load() }
 
-// appendEarly journals the operations so far, in case a kill follows the signal.
+// appendEarly writes the operations so far to the rollback journal in the background. It is called
+// when the run is cancelled, because the process may be killed soon afterwards.
 func (j *Journal) appendEarly() { j.early.Go(func() { j.Append(state.Interrupted) }) }
 
-// Wait waits for the write that a signal started, if any.
+// Wait waits for the background write that starts when the run is cancelled, if there is one.
 func (j *Journal) Wait() { j.early.Wait() }
 
-// AppendForParent writes the segment of a nested stack whose deploy succeeded,
-// with its previous outputs, in case the parent fails.
+// AppendForParent writes the operations and previous outputs of a successfully deployed nested
+// stack to its rollback journal, so that it can be rolled back if its parent fails.
 func (j *Journal) AppendForParent(ctx context.Context, before *state.Record) {
 	j.before = before
 	g := j.segment(state.PendingParent)
@@ -84,7 +90,8 @@ func (j *Journal) AppendForParent(ctx context.Context, before *state.Record) {
 	}
 }
 
-// EndRollback reduces this run's segment to its failed operations, or removes it.
+// EndRollback removes this run's completed operations from the journal after they were rolled back.
+// Its failed operations, if any, stay in the journal.
 func (j *Journal) EndRollback(ctx context.Context) error {
 	g := j.segment(state.RollbackClean)
 	if len(g.Failed) == 0 {
@@ -94,7 +101,7 @@ func (j *Journal) EndRollback(ctx context.Context) error {
 	return j.lock.held.Load().AppendSegment(ctx, g)
 }
 
-// Pop removes this run's segment.
+// Pop removes this run's operations from the rollback journal.
 func (j *Journal) Pop(ctx context.Context) error { return j.objects.PopSegment(ctx, j.runID) }
 
 // Write replaces the journal. The write is unconditional, so the lock is first

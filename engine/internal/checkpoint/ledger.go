@@ -14,28 +14,30 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Ledger writes the create-token ledger. Each create is entered before it is
-// sent, so that a later run can find what a killed one may have created.
-// The object is read on first use.
+// Ledger writes the create-token ledger. Each create is entered before it is sent, so that a later
+// run can find the resources that a killed run may have created. The S3 object is read on first
+// use.
 type Ledger struct {
 	site
 	stack *Stack
 
 	mu        sync.Mutex
-	tracked   *ledgerView             // nil unless Tracking
-	untracked *ledgerView             // nil until it is needed without Tracking
+	tracked   *ledgerView             // set by Track
+	untracked *ledgerView             // used when tracked is nil; created on first use
 	tickets   map[string]state.Ticket // by logical ID
 }
 
-// A ledgerView is the ledger as interpreted against one reading of state.
+// A ledgerView pairs the ledger with one snapshot of state. The snapshot determines which creates
+// count as unfinished: those whose resources it does not list.
 type ledgerView struct {
-	reading  Reading
-	opening  iosync.Mutex
-	file     atomic.Pointer[state.Ledger] // nil until it is read
-	evidence *state.Evidence              // proof of ownership for named resources; set only after Track
+	reading Reading
+	opening iosync.Mutex
+	file    atomic.Pointer[state.Ledger] // nil until it is read
+	// evidence is the result of [Ledger.Evidence]. It is set only in a view that Track created.
+	evidence *state.Evidence
 }
 
-// loaded returns the object if it has been read. v may be nil.
+// loaded returns the ledger, or nil if it has not been read yet. v may be nil.
 func (v *ledgerView) loaded() *state.Ledger {
 	if v == nil {
 		return nil
@@ -49,11 +51,13 @@ func (l *Ledger) views() (tracked, untracked *ledgerView) {
 	return l.tracked, l.untracked
 }
 
-// Track makes this run responsible for the ledger's creates: they become Unconfirmed instances, and
-// Settle stores their outcomes. The ledger is read again and compared with r.
+// Track makes this run responsible for the outcomes of the creates in the ledger. On its next use,
+// the ledger is read again, and creates whose resources are missing from the state in r enter the
+// inventory as [inventory.Unconfirmed]. [Ledger.Settle] stores their outcomes at the end of the
+// run.
 func (l *Ledger) Track(r Reading) { l.setTracked(&ledgerView{reading: r}) }
 
-// Untrack reverts Track after its reading turned out to be stale.
+// Untrack reverts Track. It is called when the state passed to Track turns out to be out of date.
 func (l *Ledger) Untrack() { l.setTracked(nil) }
 
 func (l *Ledger) setTracked(v *ledgerView) {
@@ -104,8 +108,8 @@ func (l *Ledger) view(ctx context.Context) *ledgerView {
 
 func (l *Ledger) file(ctx context.Context) *state.Ledger { return l.view(ctx).loaded() }
 
-// stateSaved notes that a state file exists, so that a ledger that outlives it
-// can be recognized as void.
+// stateSaved records in the ledger that the stack has a state file. If a later run finds the ledger
+// without a state file, it knows that the state was removed and the entries no longer apply.
 func (l *Ledger) stateSaved() {
 	if tracked, _ := l.views(); tracked.loaded() != nil {
 		tracked.loaded().Recorded()
@@ -128,10 +132,11 @@ func (l *Ledger) Err(ctx context.Context) error { return l.file(ctx).Err() }
 // Nonce returns the value that distinguishes this ledger from earlier ones.
 func (l *Ledger) Nonce(ctx context.Context) string { return l.file(ctx).Nonce() }
 
-// Open returns the creates of earlier runs whose resources were not in state, by ledger key.
+// Open returns the ledger's open entries by key. An entry is open if an earlier run recorded the
+// create and its resource is not in state.
 func (l *Ledger) Open(ctx context.Context) map[string]state.Entry { return l.file(ctx).Open() }
 
-// Tracked returns the unconfirmed creates of earlier runs. It returns nil unless Track was called
+// Tracked is like [Ledger.Open], but never reads from S3. It returns nil unless Track was called
 // and the ledger has been read.
 func (l *Ledger) Tracked() map[string]state.Entry {
 	if tracked, _ := l.views(); tracked.loaded() != nil {
@@ -140,8 +145,9 @@ func (l *Ledger) Tracked() map[string]state.Entry {
 	return nil
 }
 
-// Unconfirmed is Open without the creates that this run has accounted for and
-// those that the pending file describes in more detail.
+// Unconfirmed returns the creates of earlier runs whose outcome is still unknown, by ledger key. It
+// omits creates that also have an operation in the pending file, which describes them in more
+// detail.
 func (l *Ledger) Unconfirmed(ctx context.Context) map[string]state.Entry {
 	if !l.mayExist() {
 		return nil
@@ -154,12 +160,14 @@ func (l *Ledger) Unconfirmed(ctx context.Context) map[string]state.Entry {
 	return entries
 }
 
-// Sent returns the entry of a create, or the zero Entry, and its ownership tag.
+// Sent returns the ledger entry and the ownership tag of a create. The entry is zero if there is
+// none.
 func (l *Ledger) Sent(ctx context.Context, key string) (entry state.Entry, ownerTag string) {
 	return l.file(ctx).Sent(key)
 }
 
-// Evidence returns what can prove that an existing named resource is the stack's.
+// Evidence returns the stored records, such as the ledger and the list of retained resources, that
+// can prove that an existing resource with a given name belongs to the stack.
 func (l *Ledger) Evidence(ctx context.Context) *state.Evidence {
 	v := l.view(ctx)
 	if v.evidence != nil {
@@ -168,12 +176,12 @@ func (l *Ledger) Evidence(ctx context.Context) *state.Evidence {
 	return l.objects.Evidence(l.stack.AsRead(), v.loaded())
 }
 
-// Abandoned returns the latest time at which the run that left the open entries
-// could have created anything, or the zero time.
+// Abandoned returns the latest time at which the earlier run that left unfinished creates in the
+// ledger could have created a resource. It returns the zero time if that is unknown.
 func (l *Ledger) Abandoned(ctx context.Context) time.Time { return l.file(ctx).Abandoned() }
 
-// EndOf returns when the run that wrote an entry ended: at the latest, when this
-// run took the lock.
+// EndOf returns when the run that wrote a ledger entry ended. If that is unknown, it returns the
+// time at which this run took the lock, which is an upper bound.
 func (l *Ledger) EndOf(ctx context.Context, entry state.Entry) time.Time {
 	ended, locked := l.Abandoned(ctx), time.Now()
 	if entry.FailedAt > 0 {
@@ -182,27 +190,32 @@ func (l *Ledger) EndOf(ctx context.Context, entry state.Entry) time.Time {
 	if held := l.stack.Lock.held.Load(); held != nil {
 		locked = held.Record().Acquired
 	}
-	if ended.UnixMilli() < entry.FirstSentAt || ended.After(locked) { // the end is unknown, or is only an upper bound
+	if ended.UnixMilli() < entry.FirstSentAt || ended.After(locked) {
+		// The recorded end time is missing, or is a looser bound than the time of the lock.
 		return locked
 	}
 	return ended
 }
 
-// UntilVisible returns how much longer an entry's resource may take to appear.
+// UntilVisible returns how much longer the resource from an earlier run's create may take to appear
+// in AWS's eventually consistent reads.
 func (l *Ledger) UntilVisible(ctx context.Context, entry state.Entry) time.Duration {
 	if l.stack.Lock.TookOver() {
-		return 0 // the earlier run's lock has expired, which takes longer than a resource takes to appear
+		// The earlier run's lock has expired. That takes long enough for its resources to have
+		// become visible.
+		return 0
 	}
 	return restype.LateArrival - time.Since(l.EndOf(ctx, entry))
 }
 
-// Drop removes the entries of creates whose resources are recorded, deleted or released.
+// Drop removes the entries of creates whose resources are now in state, deleted, or deliberately
+// left in AWS.
 func (l *Ledger) Drop(ctx context.Context, keys ...string) error {
 	return l.file(ctx).Drop(ctx, keys...)
 }
 
-// SetAside moves entries to keys of their own, so that new creates of the same
-// logical IDs do not overwrite them.
+// SetAside moves ledger entries, which are normally keyed by logical ID, to unique keys. A new
+// create of the same logical ID then does not overwrite them.
 func (l *Ledger) SetAside(ctx context.Context, logicalIDs ...string) error {
 	return l.file(ctx).SetAside(ctx, logicalIDs...)
 }

@@ -13,8 +13,10 @@ func (j *Journal) Live() bool { return j.live.Load() }
 // its nested stacks.
 func (j *Journal) SetLive() { j.live.Store(true) }
 
-// RecordLive is SetLive for later runs too. It journals this run as a cancel would, and also
-// marks the unfinished runs before it, whose changes are part of the same release.
+// RecordLive calls SetLive and stores the flag in the rollback journal, so that a later rollback
+// also knows that the changes have served traffic. It writes this run's operations as if the run
+// were cancelled now. Earlier unfinished runs get the flag too, because their changes go live with
+// this run's.
 func (j *Journal) RecordLive() error {
 	j.SetLive()
 	j.appending.Lock()
@@ -39,7 +41,8 @@ func (j *Journal) RecordLive() error {
 	return j.Write(journal)
 }
 
-// Withdraw removes the segment that RecordLive wrote for this run.
+// Withdraw removes this run's operations from the rollback journal after [Journal.RecordLive] wrote
+// them there.
 func (j *Journal) Withdraw() error {
 	j.appending.Lock()
 	defer j.appending.Unlock()

@@ -70,8 +70,8 @@ func (l *Lock) lost() <-chan struct{} {
 	return nil
 }
 
-// release releases the lock, unless a save may still take effect: the next run
-// would then plan from state that is about to change.
+// release releases the lock, unless S3 has not responded to the last state save. That save may
+// still take effect, so the next run could plan from state that is about to change.
 func (l *Lock) release(last saveOutcome) {
 	held := l.held.Load()
 	defer l.env.UntrackLock(held)

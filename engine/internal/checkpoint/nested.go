@@ -11,11 +11,13 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// AwaitParentRow waits until a nested stack's row is saved in its parent's state.
-// After a kill, nothing else leads to the nested stack's resources or orders their deletion.
+// AwaitParentRow waits until the parent's saved state lists this nested stack. If the run is
+// killed, later runs need that entry to find the nested stack's resources and to delete them in the
+// right order.
 //
-// The instances that the row depends on must be saved too. Otherwise the next deploy would
-// recover them as its own creates, and its rollback would delete them while they are in use.
+// It also waits until the parent's resources that the nested stack depends on are saved. If they
+// were missing, the next deploy would adopt them as newly created, and a rollback of that deploy
+// would delete them while the nested stack uses them.
 func (s *Stack) AwaitParentRow(ctx context.Context) error {
 	if s.Parent == nil {
 		return nil
@@ -38,12 +40,14 @@ func (s *Stack) AwaitParentRow(ctx context.Context) error {
 		return nil
 	}
 	parent := s.Parent.State
-	ctx, found := context.WithCancel(ctx) // later saves need not be awaited
+	// Stop waiting as soon as one save contains the nested stack's entry, even if more saves are
+	// queued.
+	ctx, found := context.WithCancel(ctx)
 	var wg routine.Group
 	defer wg.Wait()
 	defer found()
 	wg.Go(func() {
-		_ = parent.Wrote(ctx, hasRow) // the flush returns the cause
+		_ = parent.Wrote(ctx, hasRow) // FlushContext below returns any error
 		found()
 	})
 	if err := parent.FlushContext(ctx); !hasRow(parent.Written()) {
@@ -52,8 +56,9 @@ func (s *Stack) AwaitParentRow(ctx context.Context) error {
 	return nil
 }
 
-// Resume locks a nested stack again for the cleanup that its deploy deferred.
-// Release must be called even after an error.
+// Resume locks a nested stack again to delete its removed and replaced resources, which is
+// postponed until the top-level stack's creates and updates have succeeded. Release must be called
+// even after an error.
 func (s *Stack) Resume(ctx context.Context) error {
 	reads, cancel := s.Run.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -64,8 +69,8 @@ func (s *Stack) Resume(ctx context.Context) error {
 	var wg routine.Group
 	var confirmErr, popErr error
 	wg.Go(func() { confirmErr = s.Objects.Confirm(reads, etag) })
-	// The run stays out of the journal until it is known what was deleted.
-	// Otherwise a rollback would rely on instances that no longer exist.
+	// Remove this run from the rollback journal during the deletes; Conclude writes it back. If it
+	// stayed there and the run were killed, a rollback could try to restore deleted resources.
 	wg.Go(func() { popErr = s.Journal.Pop(reads) })
 	wg.Wait()
 	if err := cmp.Or(confirmErr, popErr); err != nil {
@@ -76,17 +81,22 @@ func (s *Stack) Resume(ctx context.Context) error {
 	return nil
 }
 
-// Conclude stores the outcome of the cleanup that followed Resume.
+// Conclude saves the state, pending operations and rollback journal of a nested stack after the
+// deletes that followed [Stack.Resume].
 func (s *Stack) Conclude(ctx context.Context) {
 	lost := s.CheckLock(ctx) != nil
 	cleanup, cancel := s.site.cleanup()
 	defer cancel()
 	var wg routine.Group
-	if !lost { // after a lost lock, the run that took it continues from state
+	// If the lock was lost, the journal is left alone: the run that now holds the lock continues
+	// from the state file.
+	if !lost {
 		wg.Go(func() { s.Journal.AppendForParent(cleanup, s.Journal.before) })
 	}
 	if s.site.interrupted() {
-		wg.Go(s.Pending.Seal) // there is no time to wait for the save first
+		// A cancelled run may be killed soon, so store the pending operations without waiting for
+		// the state save.
+		wg.Go(s.Pending.Seal)
 	}
 	if s.State.FlushOrWarn() != nil {
 		s.State.ReportUnsaved()
@@ -99,8 +109,9 @@ func (s *Stack) Conclude(ctx context.Context) {
 	}
 }
 
-// Contents reports whether a stack or its nested stacks have resources that a
-// rollback retains or has retained, and whether they have any other rows.
+// Contents examines the state of a stack and its nested stacks. retains reports whether any
+// resource has the DeletionPolicy Retain or was retained by an earlier rollback. rows reports
+// whether there are any other resources.
 func Contents(ctx context.Context, store *state.Store, name, region string) (retains, rows bool, err error) {
 	record, _, err := store.Stack(name, region).Read(ctx)
 	if record == nil || err != nil {

@@ -24,15 +24,19 @@ type Operation struct {
 	entry       state.OpenOperation
 	invocations []customresource.Sent
 	written     bool // the entry is in the pending file
-	inDoubt     bool // this update failed, and its entry replaced that of an earlier update with an unknown outcome
+	// inDoubt is set if this update failed and an earlier run's update of the resource has an
+	// unknown outcome. The two share one entry in the pending file, so that entry must stay.
+	inDoubt bool
 }
 
-// The pending file holds one operation per key.
+// An operationKey identifies an entry in the pending file, which holds one operation per logical ID
+// and change type.
 type operationKey struct{ logicalID, changeType string }
 
 func keyOf(op state.OpenOperation) operationKey { return operationKey{op.LogicalID, op.ChangeType} }
 
-// WithoutTokens returns op without the means to query its outcome.
+// WithoutTokens returns op without its Cloud Control request token and custom resource response
+// key. The result says only that the request was sent, so a later run cannot query its outcome.
 func WithoutTokens(op state.OpenOperation) state.OpenOperation {
 	clearTokens(&op)
 	op.Stage, op.Sent = state.StageSent, nil
@@ -43,7 +47,8 @@ func clearTokens(op *state.OpenOperation) {
 	op.RequestToken, op.ResponseKey, op.RequestID, op.AnswerBy = "", "", "", 0
 }
 
-// storable returns op as it is stored. Sent matters only if the outcome can be queried.
+// storable returns op in the form to write to the pending file. It drops op.Sent, which is needed
+// only if a request token or response key lets a later run query the outcome.
 func storable(op state.OpenOperation) state.OpenOperation {
 	if op.Sent != nil && op.RequestToken == "" && op.ResponseKey == "" {
 		return WithoutTokens(op)
@@ -56,7 +61,7 @@ func (p *Pending) startedNow(op state.OpenOperation) state.OpenOperation {
 	return op
 }
 
-// Begin registers an operation in memory. entry is what to store if the run ends
+// Begin registers an operation in memory. entry is written to the pending file if the run ends
 // before the operation does.
 func (p *Pending) Begin(req *provider.Request, entry state.OpenOperation) *Operation {
 	entry.LogicalID, entry.ResourceType = req.LogicalID, req.Type
@@ -73,21 +78,23 @@ func (p *Pending) Begin(req *provider.Request, entry state.OpenOperation) *Opera
 // Request returns the request given to Begin.
 func (op *Operation) Request() *provider.Request { return op.request }
 
-// Entry returns the operation's entry.
+// Entry returns the operation as it would be stored in the pending file.
 func (op *Operation) Entry() state.OpenOperation {
 	op.pending.mu.Lock()
 	defer op.pending.mu.Unlock()
 	return op.entry
 }
 
-// Amend edits the entry in memory, for a create that is sent again in another form.
+// Amend edits the operation's pending entry in memory. It is used when a create is retried with a
+// changed request.
 func (op *Operation) Amend(edit func(*state.OpenOperation)) {
 	op.pending.mu.Lock()
 	defer op.pending.mu.Unlock()
 	edit(&op.entry)
 }
 
-// End records the call's result. An operation without an outcome stays pending.
+// End records the result of the provider call. If err leaves the outcome in AWS unknown, the
+// operation stays pending for the next run.
 func (op *Operation) End(err error) {
 	p, entry := op.pending, &op.entry
 	p.mu.Lock()
@@ -103,22 +110,26 @@ func (op *Operation) End(err error) {
 		p.closing = append(p.closing, op)
 	case entry.ChangeType == state.OpUpdate:
 		for _, ahead := range p.closing {
-			if ahead.request == nil && keyOf(ahead.entry) == keyOf(*entry) { // the entry was stored in advance, together with the phase's other operations
+			// An operation without a request was stored in advance, together with other planned
+			// operations.
+			if ahead.request == nil && keyOf(ahead.entry) == keyOf(*entry) {
 				ahead.inDoubt = inDoubt
 			}
 		}
 	}
 }
 
-// suspend reports whether err leaves an operation without an outcome, and updates
-// op with how far it got.
+// suspend reports whether an operation that ended with err must stay pending because its outcome is
+// unknown. It records in op how far the operation got.
 func (p *Pending) suspend(op *state.OpenOperation, err error) bool {
 	interrupted := p.interrupted()
 	cloud, inCloudControl := errors.AsType[*cloudcontrol.OpenError](err)
 	handler, inHandler := errors.AsType[*customresource.OpenError](err)
 	partial, exists := errors.AsType[*provider.PartialError](err)
 	switch {
-	case op.ResourceType == restype.NestedStack: // even after success, a nested stack may have instances pending deletion
+	case op.ResourceType == restype.NestedStack:
+		// Even after a successful deploy, a nested stack may have replaced resources that await
+		// deletion.
 		op.Stage = state.StageAccepted
 		return p.nested[op.LogicalID]
 	case err == nil, errors.Is(err, run.ErrNotStarted):
@@ -146,8 +157,8 @@ func (p *Pending) suspend(op *state.OpenOperation, err error) bool {
 	return true
 }
 
-// AwaitsHandler reports whether an operation ended without a response that its
-// custom resource or Cloud Control handler may still send.
+// AwaitsHandler reports whether the run stopped waiting for a custom resource or Cloud Control
+// handler that may still be working on the resource.
 func (p *Pending) AwaitsHandler(logicalID string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -156,15 +167,16 @@ func (p *Pending) AwaitsHandler(logicalID string) bool {
 	})
 }
 
-// SetNested records whether a nested stack leaves anything for the next run. If
-// so, the operation on its row stays pending.
+// SetNested records whether a nested stack has unfinished work for the next run. If it has, the
+// parent's operation on that nested stack stays pending too.
 func (p *Pending) SetNested(logicalID string, pending bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.nested[logicalID] = pending
 }
 
-// SuspendNested makes the next run visit a nested stack whose cleanup is unfinished.
+// SuspendNested records a pending update of a nested stack that still has resources to delete, so
+// that the next run deploys it again.
 func (p *Pending) SuspendNested(logicalID string, row *state.Resource) {
 	op := p.startedNow(state.OpenOperation{
 		LogicalID: logicalID, ResourceType: restype.NestedStack, ChangeType: state.OpUpdate,

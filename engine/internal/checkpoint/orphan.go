@@ -10,11 +10,11 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// OrphanLock is the lock of commands that remove entries from state.
+// OrphanLock holds the lock options of the commands that remove entries from state.
 var OrphanLock = state.LockOptions{Operation: "orphan", FailFast: true}
 
-// Orphan removes a stack's objects and releases its name. Cancellation does not interrupt
-// it.
+// Orphan deletes a stack's state and registry entry, and leaves its resources in AWS. Cancellation
+// does not interrupt it.
 func (s *Stack) Orphan(etag state.ETag, force bool) error {
 	ctx, cancel := s.Run.Env.Config.Window.Cleanup(saveTimeout)
 	defer cancel()
@@ -34,7 +34,8 @@ func (s *Stack) Orphan(etag state.ETag, force bool) error {
 		return err
 	}
 	regions := []string{place.Region}
-	if place.Region == "" { // legacy state may belong to any region
+	// State in the old layout has no region in its S3 key, so it may belong to any region.
+	if place.Region == "" {
 		var err error
 		if regions, err = store.Regions(ctx, place.Name); err != nil {
 			return err
@@ -61,7 +62,8 @@ func relinquish(ctx context.Context, env *run.Env, store *state.Store, place *st
 	}
 }
 
-// RenewTokens prevents later creates from reusing the tokens of orphaned resources.
+// RenewTokens prevents later creates from reusing the idempotency tokens of resources that were
+// removed from state but remain in AWS.
 func (s *Stack) RenewTokens(ctx context.Context, record *state.Record, ids []string) {
 	env, place := s.Run.Env, s.Objects
 	present, err := place.Presence(ctx)
@@ -81,8 +83,8 @@ func (s *Stack) RenewTokens(ctx context.Context, record *state.Record, ids []str
 	}
 }
 
-// dropOrphanedEntries drops the pending entries of orphaned resources, and binds the rest
-// to the ledger's new nonce.
+// dropOrphanedEntries removes the orphaned resources in ids from the pending file. It also changes
+// the file's copy of the ledger nonce from before to after, which keeps the other entries valid.
 func dropOrphanedEntries(ctx context.Context, env *run.Env, place *state.Stack, ids []string, before, after string) error {
 	file, err := place.OpenPending(ctx, true)
 	if err != nil {
@@ -102,8 +104,8 @@ func dropOrphanedEntries(ctx context.Context, env *run.Env, place *state.Stack, 
 	})
 }
 
-// DiscardPending locks the stack and drops the pending operations that ids select.
-// An unreadable object is deleted whole.
+// DiscardPending locks the stack and drops the pending operations of the logical IDs in ids. If
+// unreadable is set, it deletes the whole pending file instead.
 func (s *Stack) DiscardPending(ctx context.Context, ids []string, unreadable bool) (err error) {
 	if err := s.Lock.Take(ctx, OrphanLock); err != nil {
 		return err
@@ -125,8 +127,8 @@ func (s *Stack) DiscardPending(ctx context.Context, ids []string, unreadable boo
 	return err
 }
 
-// discardEntries drops pending entries and their create tokens, so that a later create is
-// a new one.
+// discardEntries removes the resources in ids from the pending file and the create-token ledger, so
+// that a later deploy does not resume their creates.
 func discardEntries(ctx context.Context, place *state.Stack, ids []string) error {
 	file, err := place.OpenPending(ctx, true)
 	if err != nil {
@@ -163,7 +165,7 @@ func discardEntries(ctx context.Context, place *state.Stack, ids []string) error
 	return dropLedgerEntries(ctx, place, record, creates)
 }
 
-// ReadUnconfirmed returns the ledger entries that have no row in state.
+// ReadUnconfirmed returns the creates in the create-token ledger whose resources are not in state.
 func ReadUnconfirmed(ctx context.Context, place *state.Stack) (map[string]state.Entry, error) {
 	record, _, err := place.Read(ctx)
 	if err != nil {
@@ -172,7 +174,7 @@ func ReadUnconfirmed(ctx context.Context, place *state.Stack) (map[string]state.
 	return UnconfirmedIn(ctx, place, record)
 }
 
-// UnconfirmedIn is ReadUnconfirmed for a record that was already read.
+// UnconfirmedIn is like [ReadUnconfirmed], but uses the given state instead of reading it.
 func UnconfirmedIn(ctx context.Context, place *state.Stack, record *state.Record) (map[string]state.Entry, error) {
 	present, err := place.Presence(ctx)
 	if err != nil || !present.Ledger {

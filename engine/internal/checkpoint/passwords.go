@@ -13,10 +13,10 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// hashing limits memory use to that of one hash.
+// hashing allows one Argon2 hash at a time, because each needs 64 MiB of memory.
 var hashing sync.Mutex
 
-// hashPassword uses the second parameter set that RFC 9106 recommends.
+// hashPassword returns an Argon2id hash, using the second parameter set that RFC 9106 recommends.
 func hashPassword(salt string, row *state.Resource, password string) string {
 	hashing.Lock()
 	defer hashing.Unlock()
@@ -24,7 +24,8 @@ func hashPassword(salt string, row *state.Resource, password string) string {
 	return fmt.Sprintf("argon2id %s %x", salt, argon2.IDKey([]byte(password), []byte(salt+instance), 3, 64<<10, 4, 32))
 }
 
-// SamePassword reports whether a resource is known to have been sent this password last.
+// SamePassword reports whether password matches the stored hash of the last password that was sent
+// to a resource. It returns false if there is no valid hash.
 func (s *Stack) SamePassword(ctx context.Context, row *state.Resource, password string) (bool, error) {
 	if !row.PasswordHashed {
 		return false, nil
@@ -44,7 +45,8 @@ func (s *Stack) SavePassword(ctx context.Context, logicalID, password string) er
 	return nil
 }
 
-// ForgetPassword deletes a resource's hash. Even if that fails, state no longer trusts it.
+// ForgetPassword deletes the stored hash of a resource's password. It first marks the hash as
+// invalid in state, so the hash is ignored even if the delete fails.
 func (s *Stack) ForgetPassword(ctx context.Context, logicalID string, row *state.Resource) error {
 	if !row.PasswordHashed {
 		return nil

@@ -6,7 +6,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Peek is Open for a stack that is not locked. record is its state, or nil.
+// Peek returns the unfinished creates of a stack that is not locked, as [Ledger.Open] does for a
+// locked stack. record is the stack's state, or nil.
 func (l *Ledger) Peek(ctx context.Context, record *state.Record) (map[string]state.Entry, error) {
 	file := l.objects.OpenLedger(ctx, true, record)
 	defer file.End(ctx)

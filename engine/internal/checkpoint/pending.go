@@ -13,9 +13,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Pending writes the pending file: the operations and deposed instances that the
-// next run has to finish if this one ends now. A run without either never reads
-// or writes it.
+// Pending writes the pending file (pending.json), which lists the work that the next run must
+// finish if this run ends now: operations in progress, and replaced resources that await deletion.
+// If there is no such work, the file is neither read nor written.
 type Pending struct {
 	site
 	stack    *Stack
@@ -23,18 +23,26 @@ type Pending struct {
 
 	opening iosync.Mutex
 	file    atomic.Pointer[state.PendingFile] // nil until it is needed
-	void    bool                              // the loaded entries outlived the stack's state
+	// void is set if the stack's state was removed or exported after the loaded entries were
+	// written.
+	void bool
 
-	planning iosync.Mutex // held while the planned updates are written ahead
+	// planning guards planned, and is held while writePlanned stores the plan's updates.
+	planning iosync.Mutex
 	planned  bool
 
-	mu        sync.Mutex
-	running   map[operationKey]*Operation
-	suspended []state.OpenOperation // operations that ended without an outcome; Seal stores them
-	closing   []*Operation          // operations stored before they were sent; Seal removes them once state has their outcome
-	nested    map[string]bool       // nested stacks with pending operations
-	unstored  []inventory.Instance  // instances that Depose failed to store; every later write adds them
-	dirty     bool                  // entries were written since the last Seal
+	mu      sync.Mutex
+	running map[operationKey]*Operation
+	// suspended holds the operations that ended with an unknown outcome. Seal stores them.
+	suspended []state.OpenOperation
+	// closing holds operations that were stored before they were sent. Seal removes them from the
+	// file once their outcome is in the saved state.
+	closing []*Operation
+	nested  map[string]bool // nested stacks with pending operations
+	// unstored holds the replaced resources that Depose failed to write. The next write includes
+	// them.
+	unstored []inventory.Instance
+	dirty    bool // entries were written since the last Seal
 }
 
 func (p *Pending) open(ctx context.Context) (*state.PendingFile, error) {
@@ -63,13 +71,15 @@ func (p *Pending) stored() *state.Pending {
 }
 
 func (p *Pending) syncInventory() {
-	p.mu.Lock() // an older snapshot must not overwrite a newer one
+	// The mutex keeps a concurrent call from applying an older copy of the file after a newer one.
+	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.stack.Inventory.Apply(inventory.DeposedStored{Instances: inventory.DeposedIn(p.stored())})
 }
 
-// change edits the file and waits for the write. The ledger's nonce and the
-// state's timestamp later prove that the entries still belong to the stack.
+// change edits the pending file and waits for the write. It also stores the create-token ledger's
+// nonce and the state's modification time, from which a later run can tell whether the stack's
+// state was removed in the meantime.
 func (p *Pending) change(ctx context.Context, edit func(*state.Pending)) error {
 	file, err := p.open(ctx)
 	if err != nil {
@@ -89,7 +99,9 @@ func (p *Pending) change(ctx context.Context, edit func(*state.Pending)) error {
 	p.mu.Unlock()
 	defer p.syncInventory()
 	err = file.Change(ctx, func(doc *state.Pending) {
-		if p.runID != "" { // a command without a run ID adds no operations
+		// A command without a run ID adds no operations, so the file keeps the run ID of its last
+		// writer.
+		if p.runID != "" {
 			for i, op := range doc.Operations {
 				if op.RunID == "" && doc.RunID != p.runID {
 					doc.Operations[i].RunID = doc.RunID
@@ -104,7 +116,8 @@ func (p *Pending) change(ctx context.Context, edit func(*state.Pending)) error {
 	return p.retryIfFailed(retried, err)
 }
 
-// retryIfFailed keeps instances for the next write if err is not nil, and returns err.
+// retryIfFailed returns err, the result of writing instances to the pending file. If that write
+// failed, it queues them to be included in the next write.
 func (p *Pending) retryIfFailed(instances []inventory.Instance, err error) error {
 	if err != nil {
 		p.mu.Lock()
@@ -114,7 +127,8 @@ func (p *Pending) retryIfFailed(instances []inventory.Instance, err error) error
 	return err
 }
 
-// OpenIDs returns the logical IDs that have a valid stored operation.
+// OpenIDs returns the logical IDs that have an operation in the pending file. Operations from
+// before the stack's state was removed or exported do not count.
 func (p *Pending) OpenIDs() map[string]bool {
 	ids := map[string]bool{}
 	for _, op := range p.stored().Operations {
@@ -123,8 +137,9 @@ func (p *Pending) OpenIDs() map[string]bool {
 	return ids
 }
 
-// UnansweredCreates returns the logical IDs whose stored operation may describe the same
-// create as their ledger entry. Any other operation concerns an instance that is in state.
+// UnansweredCreates returns the logical IDs for which the pending file has a create with no result
+// yet, or a malformed entry that might be such a create. The create-token ledger may list the same
+// creates. All other pending operations concern resources that are already in state.
 func (p *Pending) UnansweredCreates() map[string]bool {
 	ids := map[string]bool{}
 	for _, op := range p.stored().Operations {
@@ -144,8 +159,9 @@ func (p *Pending) Any() bool {
 		p.stack.Presence().Pending && !p.Loaded() || !p.stored().Empty()
 }
 
-// Depose stores instances as pending deletion, or updates their entries. It must
-// precede the commit that removes them from state.
+// Depose records in the pending file that resources await deletion, typically because they are
+// being replaced, or updates their entries. Call it before they are removed from state, so that a
+// killed run cannot lose track of them.
 func (p *Pending) Depose(ctx context.Context, instances ...inventory.Instance) error {
 	if len(instances) == 0 {
 		return nil
@@ -163,8 +179,8 @@ func (p *Pending) addDeposed(doc *state.Pending, instances []inventory.Instance)
 	}
 }
 
-// MarkDeleting records that a deposed instance is about to be deleted, so that no
-// rollback restores it.
+// MarkDeleting records that a replaced resource is about to be deleted, so that no rollback
+// restores it.
 func (p *Pending) MarkDeleting(ctx context.Context, row *state.Resource) error {
 	return p.change(ctx, func(doc *state.Pending) {
 		for i, entry := range doc.Leftovers {
@@ -175,20 +191,22 @@ func (p *Pending) MarkDeleting(ctx context.Context, row *state.Resource) error {
 	})
 }
 
-// DropDeposed removes a deposed instance that no longer exists, without waiting for Seal.
+// DropDeposed removes a replaced resource that no longer exists from the pending file now, instead
+// of at the end of the run.
 func (p *Pending) DropDeposed(ctx context.Context, row *state.Resource) error {
 	return p.change(ctx, func(doc *state.Pending) {
 		doc.Leftovers = slices.DeleteFunc(doc.Leftovers, func(entry state.Leftover) bool { return entry.Malformed == "" && row.Is(entry.Row()) })
 	})
 }
 
-// pruneDeposed removes the deposed instances that are deleted or in use again.
+// pruneDeposed removes from doc the replaced resources that no longer await deletion, because they
+// were deleted or are in use again.
 func (p *Pending) pruneDeposed(doc *state.Pending) {
 	v := p.stack.Inventory
 	doc.Leftovers = slices.DeleteFunc(doc.Leftovers, func(entry state.Leftover) bool {
 		row := entry.Row()
-		// Until the saved state has a restored instance, its pending entry is the only record of
-		// it.
+		// A replaced resource that was put back into use keeps its entry until the saved state
+		// lists it, because nothing else records it.
 		unsaved := v.InheritedRow(entry.LogicalID, row, time.Time{}) != nil && !inventory.InUse(p.stack.State.Written(), entry.LogicalID, row)
 		return entry.Malformed == "" && (v.InUse(entry.LogicalID, row) && !unsaved || v.IsDisposed(row))
 	})

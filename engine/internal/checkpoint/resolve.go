@@ -9,8 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Load returns what earlier runs left pending. All entries are marked void if the
-// stack's state has since been removed or exported.
+// Load returns the contents of the pending file as earlier runs left it. If the stack's state has
+// since been removed or exported, all entries are marked Void, which means that they no longer
+// prove that the stack owns their resources.
 func (p *Pending) Load(ctx context.Context) (*state.Pending, error) {
 	file, err := p.open(ctx)
 	if err != nil {
@@ -23,19 +24,21 @@ func (p *Pending) Load(ctx context.Context) (*state.Pending, error) {
 	return found, nil
 }
 
-// A Resolution is what was learned about an earlier run's operation.
+// A Resolution describes the outcome of an earlier run's pending operation, and how its entry in
+// the pending file must change.
 type Resolution struct {
 	Op         state.OpenOperation
-	Unresolved bool                // the entry stays as it is
-	Stage      string              // the stage at which the operation stays pending; "" removes it
-	Answered   bool                // its request tokens are of no further use
-	PhysicalID string              // of the resource that it produced, if any
-	Deposed    *inventory.Instance // now pending deletion
-	Deleted    *inventory.Instance // no longer pending deletion
+	Unresolved bool                // the outcome is still unknown, so the entry is unchanged
+	Stage      string              // the entry's new stage; "" removes the entry
+	Answered   bool                // the response arrived, so the request tokens are cleared
+	PhysicalID string              // the resource that the operation produced, if any
+	Deposed    *inventory.Instance // a resource to add to those that await deletion
+	Deleted    *inventory.Instance // a resource to remove from those that await deletion
 }
 
-// Resolve stores resolutions and removes the deposed instances in gone. The
-// remaining valid ones become the inventory's inherited instances.
+// Resolve writes the outcomes of earlier runs' operations to the pending file, and drops the
+// replaced resources listed in gone. The other replaced resources with valid entries are added to
+// the inventory for this run to delete.
 func (p *Pending) Resolve(ctx context.Context, resolutions []Resolution, gone []inventory.Instance) error {
 	err := p.change(ctx, func(doc *state.Pending) {
 		if p.void {

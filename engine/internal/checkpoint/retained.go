@@ -16,14 +16,15 @@ type Retained struct {
 	mu    iosync.Mutex // concurrent writes would conflict
 }
 
-// Save adds the instances that this run released and drops those that are in state again.
+// Save adds to the list the resources that this run left in AWS, and drops those that are in state
+// again.
 func (r *Retained) Save(ctx context.Context) {
 	v := r.stack.Inventory
 	r.write(ctx, r.stack.Presence().Retained, v.Retained(), v.Record())
 	v.Apply(inventory.RetainedListed{})
 }
 
-// Add adds one resource.
+// Add adds one resource to the list of retained resources.
 func (r *Retained) Add(ctx context.Context, kept state.Kept) {
 	r.write(ctx, true, []state.Kept{kept}, nil)
 }

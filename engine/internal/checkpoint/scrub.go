@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// RewritePending replaces the pending entries with scrubbed copies.
+// RewritePending replaces the entries of the pending file with those of clean, from which secrets
+// have been removed.
 func (s *Stack) RewritePending(ctx context.Context, clean *state.Pending) error {
 	file, err := s.Objects.OpenPending(ctx, true)
 	if err != nil {
@@ -17,7 +18,8 @@ func (s *Stack) RewritePending(ctx context.Context, clean *state.Pending) error 
 	return file.Change(ctx, func(p *state.Pending) { p.Operations, p.Leftovers = clean.Operations, clean.Leftovers })
 }
 
-// RewriteLedger replaces the properties of the ledger entries that scrub returns, by key.
+// RewriteLedger removes secrets from the create-token ledger. scrub receives all entries and
+// returns, by ledger key, the new properties of the entries to change.
 func (s *Stack) RewriteLedger(ctx context.Context, record *state.Record, scrub func(map[string]state.Entry) map[string]string) error {
 	ledger := s.Objects.OpenLedger(ctx, true, record)
 	defer ledger.End(ctx)
@@ -31,8 +33,8 @@ func (s *Stack) RewriteLedger(ctx context.Context, record *state.Record, scrub f
 	return nil
 }
 
-// PurgeVersions deletes the noncurrent versions of the stack's objects, and the given
-// handler responses.
+// PurgeVersions deletes the noncurrent versions of the stack's objects, and the given custom
+// resource responses.
 func (s *Stack) PurgeVersions(ctx context.Context, responses state.Answers) error {
 	return errors.Join(s.Objects.PurgeVersions(ctx), s.Objects.RemoveAnswers(ctx, responses))
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A seal is the difference between the pending file and the end of the run.
+// A seal holds the changes that [Pending.Seal] makes to the pending file at the end of a run.
 type seal struct {
 	inventory.Writes
 	suspended []state.OpenOperation
@@ -23,9 +23,9 @@ type seal struct {
 	unsaved   map[operationKey]unsavedChange // operations that have ended but whose outcome is not saved yet
 }
 
-// Seal brings the pending file up to date at the end of a run: it adds operations
-// without an outcome and removes those that are over. It does not wait for state;
-// an operation whose outcome is not saved yet stays.
+// Seal brings the pending file up to date at the end of a run. It adds the operations whose outcome
+// is unknown and removes the finished ones. It does not wait for state to be saved, so a finished
+// operation stays in the file if its result is not in the saved state yet.
 func (p *Pending) Seal() {
 	ctx, cancel := p.cleanup()
 	defer cancel()
@@ -110,7 +110,9 @@ func (s seal) addUnfinished(doc *state.Pending) {
 	for _, op := range s.suspended {
 		op.SealedAt = time.Now().UnixMilli()
 		doc.Enter(op)
-		if op.Sent != nil { // this entry covers any partly applied update of the resource, and its outcome can be queried
+		if op.Sent != nil {
+			// This entry already includes the properties of any partly applied update of the resource.
+			// It must not be overwritten below, because it has the token for querying the outcome.
 			covered[op.LogicalID] = true
 		}
 	}
@@ -121,8 +123,9 @@ func (s seal) addUnfinished(doc *state.Pending) {
 	}
 }
 
-// removeUntracked removes the operations on resources that are neither current nor
-// deposed. Those that this run wrote ahead stay, because the saved state may lag.
+// removeUntracked removes the pending operations on resources that are neither in state nor
+// awaiting deletion. It keeps the operations that this run stored before sending them, because the
+// saved state may not reflect them yet.
 func (s seal) removeUntracked(doc *state.Pending, v *inventory.Inventory) {
 	doc.Operations = slices.DeleteFunc(doc.Operations, func(op state.OpenOperation) bool {
 		if op.Malformed != "" || op.ChangeType == state.OpCreate && op.Stage != state.StageSettling {
@@ -139,7 +142,7 @@ func (s seal) removeUntracked(doc *state.Pending, v *inventory.Inventory) {
 	})
 }
 
-// DiscardResponses deletes the remaining handler responses of a deleted stack.
+// DiscardResponses deletes a destroyed stack's remaining custom resource responses from S3.
 func (p *Pending) DiscardResponses(ctx context.Context) {
 	p.mu.Lock()
 	closing := slices.Clone(p.closing)
@@ -165,7 +168,7 @@ func (p *Pending) Report(ops ...state.OpenOperation) { p.reportSuspended(ops, tr
 func (p *Pending) reportSuspended(ops []state.OpenOperation, stored bool) {
 	for _, op := range ops {
 		if op.Stage == state.StageSettling && p.stack.Inventory.Row(op.LogicalID) == nil {
-			continue // it was rolled back
+			continue // the resource that was stabilizing has been rolled back
 		}
 		p.report.AddPending(PendingResult(p.objects.Name, op))
 		if stored {

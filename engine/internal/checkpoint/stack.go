@@ -16,7 +16,7 @@ import (
 // A Cause is the reason why a stack or a resource is changed.
 type Cause int32
 
-// The causes.
+// The values of Cause.
 const (
 	Deploy Cause = iota
 	Rollback
@@ -24,14 +24,15 @@ const (
 	Repair
 )
 
-// A Stack is one stack during one run. Its exported fields never change.
+// A Stack holds one stack's lock, inventory and S3 objects for the duration of one run. Its
+// exported fields never change.
 type Stack struct {
 	Run       *run.Run
 	Target    *app.Target
-	Parent    *Stack // nil unless it is processed as part of its parent
+	Parent    *Stack // nil unless this nested stack is processed as part of its parent
 	Report    *run.Reporter
 	Inventory *inventory.Inventory
-	Objects   *state.Stack // other packages only read through it
+	Objects   *state.Stack // the stack's S3 objects; other packages must not write them
 
 	Lock     *Lock
 	State    *State
@@ -52,7 +53,8 @@ type Stack struct {
 	history    routine.Group
 }
 
-// A site is where a stack's objects are, and where problems with them are reported.
+// A site holds the fields that all writers of a stack's S3 objects share: the objects' location,
+// the run, and the reporter for warnings.
 type site struct {
 	env     *run.Env
 	runID   string
@@ -60,7 +62,8 @@ type site struct {
 	report  *run.Reporter
 }
 
-// cleanup returns a context for a write that a signal must not cancel at once.
+// cleanup returns a context for a write that should still finish after the run is cancelled. The
+// context has its own deadline.
 func (s site) cleanup() (context.Context, context.CancelFunc) {
 	return s.env.Config.Window.Cleanup(run.CleanupTimeout)
 }

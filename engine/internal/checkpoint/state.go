@@ -16,10 +16,12 @@ const (
 	// batchWindow is how long a save waits for other changes. Without it, the first
 	// change would be sent alone and the rest would wait for its response.
 	batchWindow = 10 * time.Millisecond
-	// createWindow is how long a save that directly follows another waits for
-	// expected creates. One that misses it delays the ledger by a round trip.
+	// createWindow is how long a save that directly follows another waits for creates that are
+	// about to finish (see [State.Expect]). A create that misses the save needs another, which
+	// delays the final write of the create-token ledger by one round trip.
 	createWindow = 50 * time.Millisecond
-	// saveTimeout is generous, because a late save is worth more than an early unlock.
+	// saveTimeout limits the wait for a state save. It is generous, because saving state matters
+	// more than releasing the lock quickly.
 	saveTimeout = 30 * time.Second
 )
 
@@ -40,10 +42,11 @@ type State struct {
 
 	saver      atomic.Pointer[state.Saver] // nil unless open
 	saves      chan struct{}               // signals that a save has completed
-	unanswered atomic.Bool                 // the latest flush had no response
+	unanswered atomic.Bool                 // S3 did not respond to the latest flush
 }
 
-// Open starts saving commits on top of the version etag, whose content is read.
+// Open enables saving. etag and read are the ETag and the content of the state file as it was last
+// read. The first save is conditional on that ETag.
 func (st *State) Open(ctx context.Context, etag state.ETag, read *state.Record) {
 	st.saver.Store(state.NewSaver(ctx, st.objects, etag, state.SaverOptions{
 		Read: read, Gather: batchWindow, Patience: createWindow, Warn: st.warn,
@@ -66,8 +69,8 @@ func (st *State) IsOpen() bool { return st.saver.Load() != nil }
 // ETag returns the version last written or read.
 func (st *State) ETag() state.ETag { return st.saver.Load().ETag() }
 
-// Written returns the record that the bucket is known to hold. It is nil if there
-// is none or the state is not open.
+// Written returns the state that the bucket is known to hold. It is nil if there is none or the
+// state is not open.
 func (st *State) Written() *state.Record {
 	if saver := st.saver.Load(); saver != nil {
 		return saver.Written()
@@ -116,7 +119,8 @@ func (st *State) FlushOrWarn() error {
 	return err
 }
 
-// FlushOrFail is Flush with an error that is suitable as the stack's outcome.
+// FlushOrFail is like Flush, but converts a failure to the error that the command returns for the
+// stack, usually a [RecordError].
 func (st *State) FlushOrFail() error {
 	switch err := st.Flush(); {
 	case err == nil || run.Is[*state.ConflictError](err):
@@ -128,8 +132,8 @@ func (st *State) FlushOrFail() error {
 	}
 }
 
-// Replace saves next over the version etag, whose content is read, and returns
-// the new version. It bypasses the inventory.
+// Replace overwrites the state file with next, bypassing the inventory, and returns the new ETag.
+// etag and read are the ETag and the content of the version to overwrite.
 func (st *State) Replace(ctx context.Context, etag state.ETag, read, next *state.Record) (state.ETag, error) {
 	saver := state.NewSaver(ctx, st.objects, etag, state.SaverOptions{Read: read, Warn: st.warn})
 	err := saveOnce(ctx, saver, next)
@@ -144,7 +148,8 @@ func saveOnce(ctx context.Context, saver *state.Saver, record *state.Record) err
 	return saver.Flush(ctx)
 }
 
-// conflict returns a channel that closes when a save meets another run's write.
+// conflict returns a channel that closes when a save fails because another run has written the
+// state file.
 func (st *State) conflict() <-chan struct{} {
 	if saver := st.saver.Load(); saver != nil {
 		return saver.Conflict()
@@ -156,10 +161,10 @@ func (st *State) conflictErr() error {
 	if !run.IsClosed(st.conflict()) {
 		return nil
 	}
-	return st.FlushContext(context.Background()) // returns the conflict at once
+	return st.FlushContext(context.Background()) // after a conflict, this returns its error without blocking
 }
 
-// takeover returns the evidence that another run has the stack, or nil.
+// takeover returns an error if another run has written the state file or taken the lock.
 func (st *State) takeover() error {
 	if err := st.conflictErr(); err != nil || !run.IsClosed(st.lock.lost()) {
 		return err
@@ -175,8 +180,8 @@ const (
 	saveUnknown
 )
 
-// end stops all saves and returns the outcome of the last one. The command has
-// already reported a failure.
+// end stops all saves and returns the outcome of the last one. It does not report a failed save,
+// because the command has already done so.
 func (st *State) end() saveOutcome {
 	last := saveDone
 	if saver := st.saver.Load(); saver != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// phase holds the signals that stop a stack's work.
+// phase holds the flags and channels that stop a stack's work.
 type phase struct {
 	// Nested stacks use these fields of their top-level stack, because they are all part of one
 	// deploy.
@@ -22,19 +22,22 @@ type phase struct {
 	halt          context.CancelFunc
 	aborted, live atomic.Bool
 
-	stop atomic.Pointer[<-chan struct{}] // nil between phases
+	stop atomic.Pointer[<-chan struct{}] // the channel from Stopping; nil outside a phase of work
 }
 
-// Stopping starts a phase. The channel closes when no operation may start or be
-// retried: after a signal, when another run takes the stack over or, with
-// atFailure, when any resource of the family fails. done ends the phase.
+// Stopping starts a phase of work, such as a deploy or a rollback, and returns a channel that
+// closes when no more operations may start or be retried. That happens when the run is cancelled or
+// another run takes over the stack. With atFailure, it also happens when a resource fails in the
+// top-level stack or any nested stack. done ends the phase.
 func (s *Stack) Stopping(atFailure bool) (stop <-chan struct{}, done func()) {
 	running := context.Background()
 	if atFailure {
 		running = s.Top().phase.halted
 		s.Report.OnFailure(s.Top().phase.halt)
 	}
-	running, end := context.WithCancel(running) // a failure cancels it synchronously
+	// With atFailure, a failure cancels this context at once through its parent, without waiting
+	// for the goroutine below.
+	running, end := context.WithCancel(running)
 	stopped, quit, draining := running.Done(), make(chan struct{}), s.Run.Env.Config.Window.Draining()
 	s.phase.stop.Store(&stopped)
 
@@ -48,14 +51,16 @@ func (s *Stack) Stopping(atFailure bool) (stop <-chan struct{}, done func()) {
 			if atFailure {
 				s.Journal.appendEarly()
 			}
-		case <-s.Lock.lost(): // the lock has reported its new owner
+		case <-s.Lock.lost(): // the lock has already logged a warning about its new owner
 		case <-s.State.conflict():
 			s.Report.Warn("another process changed the state file; no new operations will start")
 		}
 		end()
 	})
 	if run.IsClosed(draining) {
-		<-stopped // after a signal, the channel must be closed before any operation can start
+		// The run is already cancelled. Wait until the channel is closed, so that no operation can
+		// start.
+		<-stopped
 	}
 	return stopped, func() {
 		s.phase.stop.Store(nil)
@@ -65,7 +70,8 @@ func (s *Stack) Stopping(atFailure bool) (stop <-chan struct{}, done func()) {
 	}
 }
 
-// Stop returns the channel of the current phase, or nil between phases.
+// Stop returns the channel from the current call to [Stack.Stopping], which closes when no more
+// operations may start. It returns nil if no such call is in effect.
 func (s *Stack) Stop() <-chan struct{} {
 	if stop := s.phase.stop.Load(); stop != nil {
 		return *stop
@@ -77,8 +83,8 @@ func (s *Stack) Stop() <-chan struct{} {
 // the deploy.
 func (s *Stack) Halted() bool { return s.Top().phase.halted.Err() != nil }
 
-// Abort stops the deploy of the top-level stack and its nested stacks as a failure does, and also
-// ends its waits for rollouts.
+// Abort stops the deploy of the top-level stack and its nested stacks, as a failed resource does.
+// It also ends any waits for rollouts, such as an ECS deployment.
 func (s *Stack) Abort() {
 	s.Top().phase.aborted.Store(true)
 	s.Top().phase.halt()
@@ -87,8 +93,9 @@ func (s *Stack) Abort() {
 // Aborted reports whether Abort was called and the stack is not rolling back yet.
 func (s *Stack) Aborted() bool { return s.Top().phase.aborted.Load() && s.Cause() != Rollback }
 
-// CheckLock returns an error wrapping run.ErrNotStarted unless the run may still
-// change the stack. It precedes every step, because a step may wait long for its turn.
+// CheckLock returns an error wrapping run.ErrNotStarted if the lock was lost, another run wrote the
+// state file, or the inventory is inconsistent. It is called just before each change to a resource,
+// because the change may have been queued for a long time.
 func (s *Stack) CheckLock(ctx context.Context) error {
 	err := s.Lock.Assure(ctx)
 	if errors.Is(err, state.ErrLost) {
@@ -100,9 +107,10 @@ func (s *Stack) CheckLock(ctx context.Context) error {
 	return nil
 }
 
-// VerifyLock is CheckLock against the bucket, for a step that cannot be undone. Otherwise a
-// run learns of a force-unlock only at its next renewal. A nested stack also needs the lock
-// of its top-level stack, which another run can deploy without visiting it.
+// VerifyLock asks S3 whether this run still holds the lock. Call it before a change that cannot be
+// undone, because CheckLock notices a force-unlock only at the next lock renewal. For a nested
+// stack it also checks the top-level stack's lock, because another run can deploy the top-level
+// stack without locking this nested stack.
 func (s *Stack) VerifyLock(ctx context.Context) error {
 	for _, stack := range slices.Compact([]*Stack{s, s.Top()}) {
 		if held := stack.Lock.held.Load(); held != nil && (run.IsClosed(held.Lost()) || held.Verify(ctx) != nil) {
@@ -113,7 +121,8 @@ func (s *Stack) VerifyLock(ctx context.Context) error {
 }
 
 // Ousted returns an error if another run has taken over the stack or the inventory is inconsistent.
-// Unlike StopCause it ignores signals, for a phase whose steps have all started.
+// Unlike StopCause it ignores cancellation, which no longer matters once all operations have
+// started.
 func (s *Stack) Ousted() error { return cmp.Or(s.State.takeover(), s.verify()) }
 
 // StopCause returns why work has stopped, or nil.
@@ -124,13 +133,13 @@ func (s *Stack) StopCause() error {
 	return run.ErrInterrupted
 }
 
-// TakenOver reports whether another run has written the state, or may have.
+// TakenOver reports whether another run has written the state file or taken the lock.
 func (s *Stack) TakenOver() bool { return s.State.takeover() != nil }
 
 var crashOnViolation atomic.Bool
 
-// CrashOnViolation makes an inconsistent inventory fatal to the process. Tests call
-// it, so that one that expects a failure cannot hide a violation.
+// CrashOnViolation makes an inconsistent inventory fatal to the process. Tests call it, so that a
+// test that expects an error cannot pass because of such an inconsistency.
 func CrashOnViolation() { crashOnViolation.Store(true) }
 
 func (s *Stack) verify() error {
@@ -147,7 +156,9 @@ func (s *Stack) Interrupted(p *plan.Plan) error {
 	if p != nil && s.State.IsOpen() {
 		n := s.Report.Snapshot().Counts
 		e.Done, e.Unrecorded = n.Created+n.Updated+n.Deleted, len(s.State.unsaved()) > 0
-		e.Planned = max(run.CountChanges(p), e.Done) // some nested stacks cannot be planned ahead
+		// More changes may be done than were planned, because some nested stacks cannot be planned
+		// in advance.
+		e.Planned = max(run.CountChanges(p), e.Done)
 	}
 	return e
 }

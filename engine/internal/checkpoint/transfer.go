@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// SaveImport saves next, in which the logical IDs ids were imported. Cancellation does
-// not interrupt it.
+// SaveImport saves next, the state after importing the resources whose logical IDs are in ids.
+// Cancellation does not interrupt it.
 func (s *Stack) SaveImport(before Reading, next *state.Record, ids []string) error {
 	if err := s.Lock.Assure(context.Background()); err != nil {
 		return errors.Join(run.ErrLockLost, err)
@@ -31,8 +31,8 @@ func (s *Stack) SaveImport(before Reading, next *state.Record, ids []string) err
 	return nil
 }
 
-// afterImport updates the stack's other objects. Failures are warnings: the import is
-// complete.
+// afterImport updates the stack's other S3 objects, such as the exports index, to match the
+// imported state. Failures are only warnings, because the import itself is already saved.
 func (s *Stack) afterImport(ctx context.Context, next *state.Record, ids []string) {
 	if s.Target.Parent == nil {
 		s.site.warnIf(s.Registry.Check(ctx))
@@ -49,8 +49,8 @@ func (s *Stack) afterImport(ctx context.Context, next *state.Record, ids []strin
 	s.site.warnIf(s.Run.Store.Exports(s.Target.Region).Update(ctx, s.Target.Name, next))
 }
 
-// dropImportedEntries drops the pending operations of imported resources and reports other
-// resources that they created.
+// dropImportedEntries drops the pending operations of the imported logical IDs. It warns if such an
+// operation created a different resource from the imported one.
 func (s *Stack) dropImportedEntries(ctx context.Context, next *state.Record, ids []string) error {
 	file, err := s.Objects.OpenPending(ctx, true)
 	if err != nil {

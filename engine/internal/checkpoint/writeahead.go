@@ -15,12 +15,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// WriteAhead stores, in one write, the deletes and reverts that a phase is about to
-// send. Without it, a kill before the next save would leave state that lists
-// deleted resources, and a plan would find nothing to do.
+// WriteAhead stores deletes and rollback updates in the pending file, in one write, before they are
+// sent. Without these entries, a run that is killed before its next save would leave deleted
+// resources in state, and the next plan would treat them as unchanged.
 //
-// Nested stacks write their own entries, and custom resources are stored by
-// Sending. A destroy needs no entries, because its lock says state.Destroying.
+// Nested stacks are skipped because they have their own pending files, and custom resources because
+// [Pending.Sending] stores them. A destroy does not need WriteAhead: its lock tells the next run
+// that any resource may be deleted (see [state.Destroying]).
 func (p *Pending) WriteAhead(ctx context.Context, ops ...state.OpenOperation) {
 	var ahead []*Operation
 	for _, op := range ops {
@@ -45,7 +46,8 @@ func (p *Pending) WriteAhead(ctx context.Context, ops ...state.OpenOperation) {
 	}
 }
 
-// WriteAheadDeletes is WriteAhead for the deletes of rows that are not retained.
+// WriteAheadDeletes stores a pending delete for each logical ID in ids, unless its DeletionPolicy
+// is Retain. See [Pending.WriteAhead].
 func (p *Pending) WriteAheadDeletes(ctx context.Context, ids []string, rows map[string]*state.Resource) {
 	var ops []state.OpenOperation
 	for _, id := range ids {
@@ -56,7 +58,7 @@ func (p *Pending) WriteAheadDeletes(ctx context.Context, ids []string, rows map[
 	p.WriteAhead(ctx, ops...)
 }
 
-// DeleteOf returns the entry for the delete of a row.
+// DeleteOf returns the pending operation that describes the delete of a resource.
 func DeleteOf(logicalID string, row *state.Resource) state.OpenOperation {
 	return state.OpenOperation{
 		LogicalID: logicalID, ResourceType: row.ResourceType, ChangeType: state.OpDelete,
@@ -64,9 +66,10 @@ func DeleteOf(logicalID string, row *state.Resource) state.OpenOperation {
 	}
 }
 
-// WriteAhead stores an update, so that it is applied again after a kill. The first update
-// also stores the planned ones, which then need no write unless they turn out to differ.
-// It does nothing once the lock is lost, and a failure is only a warning.
+// WriteAhead stores an update in the pending file before it is sent, so that the next run applies
+// it again if this run is killed. The run's first call also stores all updates that planned
+// returns; later calls then write only if their update differs from the plan. Nothing is written
+// once the lock is lost, and a failure is only a warning.
 func (op *Operation) WriteAhead(ctx context.Context, planned func() []state.OpenOperation) {
 	p := op.pending
 	ctx, cancel := p.env.Config.Window.Interruptible(ctx)
@@ -87,8 +90,9 @@ func (op *Operation) WriteAhead(ctx context.Context, planned func() []state.Open
 	}
 }
 
-// writePlanned stores the first update and the planned ones. An earlier run's operation
-// stays until the update that supersedes it is sent.
+// writePlanned stores the run's first update and all other planned updates in one write. Later
+// calls do nothing. It skips resources that have an earlier run's pending operation, because that
+// entry must stay until the new update is actually sent.
 func (p *Pending) writePlanned(ctx context.Context, first state.OpenOperation, planned func() []state.OpenOperation) {
 	p.planning.Lock()
 	defer p.planning.Unlock()
@@ -104,27 +108,31 @@ func (p *Pending) writePlanned(ctx context.Context, first state.OpenOperation, p
 		}
 	}
 	p.mu.Unlock()
-	_ = p.change(ctx, func(doc *state.Pending) { // each update tries again and reports a failure
+	// If this write fails, Operation.WriteAhead retries it for each update and reports the error.
+	_ = p.change(ctx, func(doc *state.Pending) {
 		for _, op := range entries {
 			doc.Enter(op)
 		}
 	})
 }
 
-// sameUpdate reports whether this run has already stored an update as it is about to be sent.
+// sameUpdate reports whether stored, an entry in the pending file, was written by this run and
+// matches op, the update that is about to be sent.
 func sameUpdate(stored, op state.OpenOperation) bool {
 	return keyOf(stored) == keyOf(op) && stored.RunID == "" && stored.PhysicalID == op.PhysicalID && stored.Previous != nil &&
 		value.Equal(stored.Properties, op.Properties) && value.Equal(stored.Previous.Properties, op.Previous.Properties) &&
 		stored.Previous.Overwritten == op.Previous.Overwritten
 }
 
-// Sending stores a request before a custom resource's handler is invoked. From
-// then on, only the response can show what the handler did.
+// Sending stores a custom resource request in the pending file before the handler is invoked. If
+// the run is killed, the next run uses the entry to find the handler's response, which is the only
+// way to learn what the handler did.
 func (p *Pending) Sending(ctx context.Context, r *provider.Request, requestType string, sent customresource.Sent) error {
 	changeType := strings.ToUpper(requestType)
 	p.mu.Lock()
 	op := p.running[operationKey{r.LogicalID, changeType}]
-	if op == nil { // the Delete that follows a failed Create
+	if op == nil {
+		// The Delete request that cleans up after a failed Create was not registered with Begin.
 		op = &Operation{pending: p, request: r, entry: p.startedNow(state.OpenOperation{
 			LogicalID: r.LogicalID, ResourceType: r.Type, ChangeType: changeType, PhysicalID: r.PhysicalID, ProvisionedBy: state.BySDK,
 		})}
@@ -137,7 +145,8 @@ func (p *Pending) Sending(ctx context.Context, r *provider.Request, requestType 
 	return p.change(ctx, func(doc *state.Pending) { doc.Enter(entry) })
 }
 
-// Undelivered records that a request reached no handler, so it has no response to discard.
+// Undelivered records that a custom resource request never reached its handler, so there is no
+// response to delete from S3.
 func (p *Pending) Undelivered(sent customresource.Sent) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -17,7 +17,8 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// A Client reads and addresses the resources of one stack. It is safe for concurrent use.
+// A Client reads the resources of one stack and builds provider requests for them. It is safe for
+// concurrent use.
 type Client struct {
 	stack  *checkpoint.Stack
 	env    *run.Env
@@ -75,7 +76,8 @@ func New(stack *checkpoint.Stack) *Client {
 // Stack returns the client's stack.
 func (c *Client) Stack() *checkpoint.Stack { return c.stack }
 
-// Router returns the router, which sends nested stacks to [restype.NestedPlaceholder].
+// Router returns the router that chooses each resource's provider. It maps nested stacks to
+// [restype.NestedPlaceholder].
 func (c *Client) Router() *provider.Router { return c.router }
 
 // CloudControl returns the Cloud Control provider.

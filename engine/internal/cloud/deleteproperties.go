@@ -13,7 +13,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// RememberSent keeps properties that state will mask, for a rollback in this run.
+// RememberSent keeps in memory the plaintext of properties whose NoEcho values are masked in state,
+// so that a rollback in this run can send them again.
 func (c *Client) RememberSent(logicalID, physicalID string, sent template.Resolved) {
 	if sent.Masked != nil {
 		c.stack.Run.SentSecrets().Put(c.stack.Target.Region, c.ref(logicalID, physicalID), sent)
@@ -24,14 +25,16 @@ func (c *Client) ref(logicalID, physicalID string) staterow.Ref {
 	return staterow.Ref{Stack: c.stack.Target.Name, LogicalID: logicalID, PhysicalID: physicalID}
 }
 
-// DeleteProperties returns the properties to send with the delete of a row.
+// DeleteProperties returns the properties to send with the delete of a resource.
 //
-// A custom resource's handler receives them with references resolved. Masked
-// values are known only to the run that sent them, and other runs omit them.
-// Few handlers need them, and refusing would block every destroy of such a stack.
+// For a custom resource, dynamic references are resolved. NoEcho values are not stored, so they are
+// omitted with a warning unless this run sent them. Few handlers need them for a Delete, and
+// returning an error would make such a stack impossible to destroy.
 func (c *Client) DeleteProperties(ctx context.Context, logicalID string, row *state.Resource) (*value.Object, error) {
 	if driver := c.router.Driver(row.ResourceType); driver != nil && driver.Resource().Find != nil && restype.FoundByProperties(driver) && staterow.Begun(c.router, row) != nil {
-		return row.Begun, nil // the key may include updatable properties, such as a DNS record's type
+		// The create did not finish, so row.Properties has only the immutable properties. Finding
+		// the resource may also take updatable ones, such as a DNS record's type.
+		return row.Begun, nil
 	}
 	if !restype.IsCustom(row.ResourceType) {
 		return row.Properties, nil

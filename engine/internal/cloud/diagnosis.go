@@ -13,7 +13,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// statuses holds what each resource last waited for, by logical ID.
+// statuses holds, by logical ID, the last status that each resource's provider reported while
+// waiting.
 type statuses struct {
 	mu   sync.Mutex
 	last map[string]string
@@ -28,7 +29,8 @@ func (s *statuses) set(logicalID, status string) {
 	s.last[logicalID] = status
 }
 
-// TakeStatus returns and forgets the last state or rejection that a resource's provider reported.
+// TakeStatus returns and clears the last status or AWS error that a resource's provider reported
+// while waiting.
 func (c *Client) TakeStatus(logicalID string) string {
 	c.statuses.mu.Lock()
 	defer c.statuses.mu.Unlock()
@@ -50,8 +52,9 @@ func (c *Client) lineViewer(logicalID, typ string) func(source, lines string) {
 	}
 }
 
-// logViewer returns the function that prints the end of a resource's log stream, or nil. It shows
-// the first stream that has lines, because a crashing service repeats them with every task.
+// logViewer returns a function that prints the end of a resource's CloudWatch log stream, or nil if
+// container logs are disabled. Only the first nonempty stream is printed, because each task of a
+// crashing ECS service logs the same lines.
 func (c *Client) logViewer(logicalID, typ string) func(context.Context, provider.LogStream) {
 	show := c.lineViewer(logicalID, typ)
 	if show == nil {

@@ -10,7 +10,8 @@ import (
 
 type identity struct{ account, stackID string }
 
-// Identify resolves the stack's account and id, which requests need. record may be nil.
+// Identify determines the stack's account ID and stack ID, which provider requests need. record is
+// the stack's state, or nil.
 func (c *Client) Identify(ctx context.Context, record *state.Record) error {
 	account, err := c.env.Account(ctx)
 	if err != nil {
@@ -31,7 +32,7 @@ func (c *Client) Environment() template.Environment {
 	return template.Environment{AccountID: c.Account(), Region: c.stack.Target.Region, StackName: c.stack.Target.Name, StackID: c.StackID()}
 }
 
-// Place returns the stack as providers see it.
+// Place returns the description of the stack that is included in provider requests.
 func (c *Client) Place() provider.Stack {
 	return c.stack.Target.ProviderStack(c.Account(), c.StackID())
 }

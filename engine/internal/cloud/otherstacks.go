@@ -22,8 +22,9 @@ func (c *Client) readAllRecords(ctx context.Context) ([]state.Surveyed, error) {
 	return all, err
 }
 
-// RecordedOfType returns the stored properties of all resources of a type in the
-// stack's region. With an error, the result covers the readable records.
+// RecordedOfType returns the stored properties of all resources of a type in the stack's region. If
+// some stacks' state cannot be read, it returns an error along with the resources of the other
+// stacks.
 func (c *Client) RecordedOfType(ctx context.Context, typ string) (found []*value.Object, err error) {
 	all, err := c.AllRecords(ctx)
 	for _, s := range all {

@@ -13,7 +13,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// ViaCloudFormation is the reason why drift, import and export do not support a fallback resource.
+// ViaCloudFormation is the reason why drift, import and export do not support resources that are
+// provisioned through CloudFormation.
 const ViaCloudFormation = "it is provisioned through a CloudFormation stack of its own"
 
 // A NotReadableError reports that a resource's properties cannot be read from AWS.
@@ -39,7 +40,9 @@ func (c *Client) Read(ctx context.Context, logicalID string, row *state.Resource
 		return nil, &NotReadableError{logicalID, row.ResourceType, "it does not correspond to a single AWS resource"}
 	}
 	req := c.RowRequest(logicalID, row)
-	if c.stack.Target.Template == nil { // other stacks' state is consulted only outside a deploy
+	// The provider may consult other stacks' state only outside a deploy, when there is no
+	// template.
+	if c.stack.Target.Template == nil {
 		req.Recorded = func(typ string) ([]*value.Object, error) { return c.RecordedOfType(ctx, typ) }
 	}
 	var found *value.Object
@@ -61,7 +64,8 @@ func (c *Client) Read(ctx context.Context, logicalID string, row *state.Resource
 	return found, nil
 }
 
-// ReadStorable is Read followed by Storable.
+// ReadStorable reads a resource's current properties and returns them without secrets, ready to be
+// saved in state.
 func (c *Client) ReadStorable(ctx context.Context, logicalID string, row *state.Resource) (*value.Object, error) {
 	found, err := c.Read(ctx, logicalID, row)
 	if err != nil {
@@ -70,9 +74,9 @@ func (c *Client) ReadStorable(ctx context.Context, logicalID string, row *state.
 	return c.Storable(found, row.Properties), nil
 }
 
-// Attributes reads a resource's attributes. It returns nil for custom resources
-// and nested stacks, which have only their stored attributes, and for fallback
-// resources, where reading more attributes takes a stack update.
+// Attributes reads a resource's attributes. It returns nil for custom resources and nested stacks,
+// which have only their stored attributes, and for resources provisioned through CloudFormation,
+// where reading more attributes takes a stack update.
 func (c *Client) Attributes(ctx context.Context, logicalID string, row *state.Resource) (*value.Object, error) {
 	if restype.IsCustom(row.ResourceType) || row.ResourceType == restype.NestedStack || row.ProvisionedBy == state.ByCloudFormation {
 		return nil, nil

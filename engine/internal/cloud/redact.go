@@ -19,9 +19,10 @@ func (c *Client) Redact(o *value.Object) *value.Object {
 	return v.(*value.Object)
 }
 
-// Storable removes the secrets from properties read from AWS, restoring the
-// references and masks of the recorded ones. A property whose secrets cannot all
-// be located, as in a longer or reordered list, is omitted.
+// Storable removes the secrets from properties that were read from AWS (found). Each secret is
+// replaced by the dynamic reference or mask at the same path in state (recorded). A property is
+// omitted if its secrets cannot all be located, for example in a list that has grown or was
+// reordered.
 func (c *Client) Storable(found, recorded *value.Object) *value.Object {
 	v, _ := c.env.Config.Secrets.Redact(found, recorded)
 	out := v.(*value.Object)
@@ -34,8 +35,8 @@ func (c *Client) Storable(found, recorded *value.Object) *value.Object {
 	return out
 }
 
-// secretsInPlace reports whether, wherever recorded has a reference or mask,
-// read has the same one or no value.
+// secretsInPlace reports whether read was fully redacted: wherever recorded has a dynamic reference
+// or a mask, read has the same text or no value.
 func secretsInPlace(read, recorded any) bool {
 	switch recorded := recorded.(type) {
 	case string:
@@ -65,16 +66,16 @@ func secretsInPlace(read, recorded any) bool {
 	return true
 }
 
-// LearnSecrets resolves a row's references so that copies of the secrets are
-// masked too. A secret that cannot be read is skipped.
+// LearnSecrets resolves a resource's dynamic references, which registers their values as secrets to
+// mask wherever else they appear. A secret that cannot be read is skipped.
 func (c *Client) LearnSecrets(ctx context.Context, row *state.Resource) {
 	if staterow.HasSecret(row.Properties) {
 		_, _ = c.Resolve(ctx, row.Properties)
 	}
 }
 
-// learnMasked registers the values read in place of masks as secrets, so that
-// their copies are masked too. It skips lists, which AWS may reorder.
+// learnMasked registers a value read from AWS as a secret if state has a mask at the same path, so
+// that the value is also masked wherever else it appears. It skips lists, which AWS may reorder.
 func (c *Client) learnMasked(found, recorded *value.Object) {
 	for name, v := range recorded.All() {
 		if members, ok := v.(*value.Object); ok {

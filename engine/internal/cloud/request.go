@@ -47,19 +47,20 @@ func (c *Client) Request(logicalID, typ string) *provider.Request {
 	}
 }
 
-// RowRequest returns a Request for the resource that a row describes.
+// RowRequest returns a Request for the resource that a state entry describes.
 func (c *Client) RowRequest(logicalID string, row *state.Resource) *provider.Request {
 	req := c.Request(logicalID, row.ResourceType)
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
 	return req
 }
 
-// defaultTimeout is the default of resource-timeout.
+// defaultTimeout is the default value of the resource-timeout input.
 const defaultTimeout = 30 * time.Minute
 
-// Timeout returns the time limit of an operation. A limit given for the type is
-// exact; the general limit is raised to what the type is known to need. Only the default
-// is raised further, to what the schema allows a handler.
+// Timeout returns the time limit of an operation on a resource type. A limit that the user set for
+// the type is used as is. The general resource-timeout is raised to the minimum that the type is
+// known to need. If resource-timeout has its default value, a Cloud Control type also gets at least
+// the handler timeout from its schema.
 func (c *Client) Timeout(typ string) time.Duration {
 	options := &c.stack.Run.Options
 	if exact, ok := options.TypeTimeouts[typ]; ok {
@@ -75,8 +76,9 @@ func (c *Client) Timeout(typ string) time.Duration {
 // maxRollout is the time that CloudFormation allows for an ECS deployment.
 const maxRollout = 36 * time.Hour
 
-// RolloutTimeout returns the time limit of a create or update whose wait can tell a healthy
-// rollout from a stalled one, and 0 for others. Timeout then limits only the stalls.
+// RolloutTimeout returns the overall time limit of a create or update whose progress can be
+// observed, such as an ECS deployment. [Client.Timeout] then limits only the time without progress.
+// It returns 0 for other types, and if the user set a limit for the type.
 func (c *Client) RolloutTimeout(typ string) time.Duration {
 	_, exact := c.stack.Run.Options.TypeTimeouts[typ]
 	if driver := c.router.Driver(typ); exact || driver == nil || driver.Resource().Wait == nil || driver.Resource().Wait.Progressing == "" {

@@ -15,12 +15,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// emptyTemplate gives commands without a template a scope. Stored properties
-// need no more, because they contain only dynamic references.
+// emptyTemplate stands in for the app's template in commands that work from state alone. It is
+// enough to resolve stored properties, which contain dynamic references but no intrinsic functions.
 var emptyTemplate = []byte(`{"Resources":{"None":{"Type":"AWS::CDK::Metadata"}}}`)
 
-// UseRecord prepares the stack for a command without a template. It identifies
-// the stack, loads the record into the inventory and binds an empty scope.
+// UseRecord prepares the client for a command that works from state alone, without a template. It
+// calls Identify, loads record into the inventory, and sets a scope in which [Client.Resolve] can
+// resolve dynamic references.
 func (c *Client) UseRecord(ctx context.Context, record *state.Record) error {
 	if err := c.Identify(ctx, record); err != nil {
 		return err
@@ -36,20 +37,21 @@ func (c *Client) UseRecord(ctx context.Context, record *state.Record) error {
 	return err
 }
 
-// UseScope sets the bound template that resolves stored properties.
+// UseScope sets the template scope in which [Client.Resolve] resolves stored properties.
 func (c *Client) UseScope(scope *template.Scope) { c.scope.Store(scope) }
 
 // Scope returns the scope from the last UseScope or UseRecord, or nil.
 func (c *Client) Scope() *template.Scope { return c.scope.Load() }
 
-// Resolve resolves the dynamic references in a stored value. It requires a scope.
+// Resolve resolves the dynamic references in a stored value. UseScope or UseRecord must have been
+// called.
 func (c *Client) Resolve(ctx context.Context, stored any) (template.Resolved, error) {
 	return c.Scope().ResolveRecorded(ctx, stored)
 }
 
-// ResolveForSend is Resolve for properties that will be sent to AWS. It returns a
-// *run.SkipError for a reference that may have come from a stack in another
-// region, because the same name denotes a different secret in this one.
+// ResolveForSend is like Resolve, for properties that will be sent to AWS. It returns a
+// *run.SkipError if a reference to a secret by name may have come from the output of a stack in
+// another region. In this stack's region, that name could resolve to a different secret.
 func (c *Client) ResolveForSend(ctx context.Context, properties *value.Object) (template.Resolved, error) {
 	named := slices.DeleteFunc(staterow.SecretReference.FindAllStringSubmatch(value.JSON(properties), -1),
 		func(m []string) bool { return strings.HasPrefix(m[2], "arn:") })
@@ -89,7 +91,8 @@ func (c *Client) referencedAttributes(logicalID string) (names []string) {
 	return names
 }
 
-// dynamicOnly is the template.World of emptyTemplate, which has no intrinsic functions.
+// dynamicOnly is a template.World that resolves only dynamic references. It is used with
+// emptyTemplate.
 type dynamicOnly struct{ *reference.Resolver }
 
 func (dynamicOnly) Ref(context.Context, string) (any, error) { return nil, template.ErrUnknown }

@@ -5,8 +5,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// tracked returns the resources of a type that the stack or its parents have in state, had at the
-// start of the run, or have pending deletion from earlier runs. It implements
+// tracked returns the resources of a type that belong to the stack or its parents: those in state
+// now or at the start of the run, and those that earlier runs left awaiting deletion. It implements
 // [provider.Request.Tracked].
 func (c *Client) tracked(typ string) (resources []*provider.Request) {
 	add := func(logicalID string, row *state.Resource) {

@@ -16,12 +16,15 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// PreviousProperties returns the properties that an update is compared with.
+// PreviousProperties returns the old properties that a provider compares an update with.
 //
-// State holds a secret's reference, which differs from its value. With MinimalUpdates, an
-// unchanged reference is no change. Without, that holds only for credentials and for
-// properties that could replace the resource; the others are sent again.
-// planned holds the plan's changes, which masks could otherwise hide.
+// State holds a secret's dynamic reference and the update holds its plaintext, so an unchanged
+// secret would look changed and be sent again. To prevent that, the result has the plaintext too.
+// With MinimalUpdates this applies to all unchanged references; without it, only to credentials and
+// to properties whose change could replace the resource.
+//
+// planned lists the properties that the plan changes, because two masks look equal even if their
+// values differ.
 func (c *Client) PreviousProperties(row *state.Resource, wanted template.Resolved, planned []plan.PropertyChange) *value.Object {
 	typ, known := c.router.Schema(row.ResourceType)
 	if !known || restype.IsCustom(row.ResourceType) {
@@ -42,7 +45,7 @@ func (c *Client) PreviousProperties(row *state.Resource, wanted template.Resolve
 	return previous
 }
 
-// NoticeResent names the properties that an update sends only because they refer to secrets.
+// NoticeResent logs the properties that an update sends only because they refer to secrets.
 func NoticeResent(req *provider.Request, planned []plan.PropertyChange) {
 	names := slices.DeleteFunc(provider.Compare(req.Previous, req.Properties).Properties(), func(name string) bool {
 		return !strings.Contains(value.JSON(req.Previous.Value(name)), "{{resolve:") ||
@@ -53,8 +56,10 @@ func NoticeResent(req *provider.Request, planned []plan.PropertyChange) {
 	}
 }
 
-// withUnchangedSecrets substitutes the plaintext wherever recorded equals stored.
-// In a property that changes, two masks do not count as equal.
+// withUnchangedSecrets returns recorded, the old value in state, with its unchanged parts replaced
+// by their plaintext. stored is the new value in the form that state uses, and plain is its
+// plaintext. If changes is set, the plan changes this property, so a masked part never counts as
+// unchanged.
 func withUnchangedSecrets(recorded, stored, plain any, changes bool) any {
 	if value.Equal(recorded, stored) && !(changes && staterow.Masked(stored)) {
 		return plain
@@ -69,7 +74,8 @@ func withUnchangedSecrets(recorded, stored, plain any, changes bool) any {
 	return recorded
 }
 
-// OmittedCredentials names the properties that are stored but withheld from the request.
+// OmittedCredentials returns the names of the credential properties that are saved in state but
+// left out of the request to AWS.
 func OmittedCredentials(resolved template.Resolved) []string {
 	return slices.DeleteFunc(slices.Clone(resolved.Stored.(*value.Object).Keys()), resolved.Clear.(*value.Object).Has)
 }

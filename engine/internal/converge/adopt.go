@@ -20,11 +20,12 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// adopt records the result of an unanswered create and updates it to match the template.
+// adopt adds to state a resource from a create whose response was never received, and updates the
+// resource to match the template.
 func (g *Template) adopt(ctx context.Context, s step.Adopt) error {
-	// The app may have changed since an earlier run. The resource is compared before it is
-	// recorded, because later runs trust the properties in state. If it cannot be read, the update
-	// may still detect a mismatch.
+	// If an earlier run created the resource, the app may have changed since. Compare the resource
+	// with the template before adding it to state, because later runs trust the properties there.
+	// If it cannot be read, the update below may still detect a mismatch.
 	if s.Earlier {
 		live, err := g.loop.cloud.Read(ctx, s.Change.LogicalID, s.Row)
 		if err == nil {
@@ -44,8 +45,9 @@ func (g *Template) adopt(ctx context.Context, s step.Adopt) error {
 	return g.created(ctx, s.Change, out)
 }
 
-// surplus returns the undeclared properties of a resource that was found by its properties,
-// for the update to remove. The create of a similar resource may have produced it.
+// surplus returns the updatable properties that an adopted resource has in AWS but not in the
+// template, so that the update removes them. It applies only to a resource that was found by
+// comparing properties, because that search can also match a similar resource with more settings.
 func (g *Template) surplus(c *plan.Change, row *state.Resource, live *value.Object) *value.Object {
 	surplus := &value.Object{}
 	driver := g.loop.prover.Finder.ByProperties(c)
@@ -61,9 +63,12 @@ func (g *Template) surplus(c *plan.Change, row *state.Resource, live *value.Obje
 	return surplus
 }
 
-// obsolete reports whether a new resource can be created instead of adopting the one that an
-// earlier run created. That requires that no update makes the earlier one match the template, the
-// two can coexist, it holds no data, and the cleanup will find it.
+// obsolete reports whether to create a new resource instead of adopting physicalID, which an
+// earlier run created. All of these must be true of the earlier resource:
+//   - No update can make it match the template.
+//   - It can coexist with the new resource.
+//   - It holds no data.
+//   - The deploy's cleanup phase will be able to find and delete it.
 func (g *Template) obsolete(ctx context.Context, s step.Create, physicalID string) bool {
 	c, prover := s.Change, g.loop.prover
 	entry := g.inv.EarlierCreate(c.LogicalID)
@@ -78,8 +83,8 @@ func (g *Template) obsolete(ctx context.Context, s step.Create, physicalID strin
 	return err == nil && found.PhysicalID == physicalID
 }
 
-// mismatchedRow returns the row of a resource that fails compareImmutable. It returns nil
-// if the resource passes or cannot be read.
+// mismatchedRow reads a resource and returns a state entry for it if its immutable properties
+// differ from the template. It returns nil if they match or the resource cannot be read.
 func (g *Template) mismatchedRow(ctx context.Context, def step.Definition, physicalID string) *state.Resource {
 	row := g.loop.executor.IncompleteRow(def, provider.Created{PhysicalID: physicalID})
 	if live, err := g.loop.cloud.Read(ctx, def.Change.LogicalID, row); err == nil {
@@ -90,8 +95,9 @@ func (g *Template) mismatchedRow(ctx context.Context, def step.Definition, physi
 	return nil
 }
 
-// compareImmutable returns the row to record for a recovered resource, and whether the
-// resource differs from the template in properties that no update can change.
+// compareImmutable compares live, the properties of a resource that an earlier run created but
+// never saved, with the template. It returns the state entry to save, and whether the two differ in
+// a property that no update can change.
 func (g *Template) compareImmutable(ctx context.Context, def step.Definition, wanted *state.Resource, live *value.Object) (*state.Resource, bool) {
 	c, router := def.Change, g.loop.cloud.Router()
 	row := wanted.Clone()
@@ -107,7 +113,9 @@ func (g *Template) compareImmutable(ctx context.Context, def step.Definition, wa
 	for _, name := range g.loop.repairer.WithdrawnImmutable(c) {
 		if live.Has(name) && !c.Desired.Has(name) {
 			different = run.AppendUnique(different, name)
-			row.Properties.Set(name, state.Masked) // it may have been a secret
+			// The template no longer has this property, so it is unknown whether its value is a
+			// secret.
+			row.Properties.Set(name, state.Masked)
 		}
 	}
 	change, err := g.plan.Replan(ctx, c, row, def.Resolved)
@@ -119,14 +127,16 @@ func (g *Template) compareImmutable(ctx context.Context, def step.Definition, wa
 	row.Properties = wanted.Properties.Clone()
 	for _, name := range different {
 		if typ, known := router.Schema(c.Type); known && typ.Replaces(name) == schema.MayReplace {
-			row.Properties.Delete(name) // so that the update tries to set it
+			// Leaving the property out of state makes the update try to set it.
+			row.Properties.Delete(name)
 		}
 	}
 	return row, false
 }
 
-// mayBeEquivalent reports whether AWS may have normalized a declared value: an ARN for a
-// name or alias, a name for a number, a full version for its prefix, or another case.
+// mayBeEquivalent reports whether live may be AWS's normalized form of declared. AWS may return an
+// ARN in place of a name or alias, a name in place of a number, a full version in place of its
+// prefix, or different letter case.
 func mayBeEquivalent(live, declared any) bool {
 	a, isText := live.(string)
 	b, _ := value.Text(declared)

@@ -23,7 +23,7 @@ type condition int
 
 const (
 	stable      condition = iota
-	stabilizing           // an earlier run stopped waiting for it
+	stabilizing           // an earlier run ended before the resource became stable
 	repairable            // stabilizing, and of a type that an update can help to stabilize
 	cascaded              // deleted along with another resource
 )
@@ -42,12 +42,12 @@ const (
 	updatePolicies
 )
 
-// nextAction picks the action for a change whose inputs are known.
+// nextAction picks the action for a change whose references to other resources have been resolved.
 func nextAction(c *plan.Change, is condition) action {
 	switch {
 	case is == cascaded:
 		return recreate
-	case c.Action == plan.Replace: // do not wait for the old instance, which may never stabilize
+	case c.Action == plan.Replace: // do not wait for the old resource, which may never stabilize
 		return replace
 	case is == repairable && c.Action == plan.Update && !c.MetadataOnly():
 		return updateThenAwait
@@ -75,8 +75,8 @@ func (g *Template) conditionOf(c *plan.Change) condition {
 	return stabilizing
 }
 
-// applyChange brings one resource to the template. Its dependencies are done, so it is
-// resolved and planned again with their actual values.
+// applyChange makes one resource match the template. Its dependencies have been deployed by now, so
+// its properties are resolved and its change is planned again with their actual values.
 func (g *Template) applyChange(ctx context.Context, c *plan.Change) error {
 	l := g.loop
 	resolved, err := g.plan.Resolve(ctx, c)
@@ -114,14 +114,18 @@ func (g *Template) applyChange(ctx context.Context, c *plan.Change) error {
 	def := l.executor.Define(c, resolved)
 	def.Existing, def.Foreign = occupancy.Existing, occupancy.Foreign
 	err = g.perform(ctx, def, g.conditionOf(c))
-	if in, ok := g.inv.Current(c.LogicalID); ok && occupancy.Vacant && row == nil { // the attachment is new, so a rollback may delete it whoever owns its target
+	if in, ok := g.inv.Current(c.LogicalID); ok && occupancy.Vacant && row == nil {
+		// Nothing was in this attachment's place before (for example, the bucket had no policy), so
+		// this run created it. A rollback may therefore delete it, even if someone else owns the
+		// bucket.
 		g.inv.Apply(inventory.Proven(in.Key))
 	}
 	return err
 }
 
-// replan decides a change again. If a planned replacement proves unnecessary, no create
-// resumes an earlier run's attempt at it, so that attempt is left to the cleanup.
+// replan plans a change again with its resolved properties. A planned replacement may turn out to
+// be unnecessary. If an earlier run had started to create that replacement, this run will not
+// resume the create, so any resource from it is left for the cleanup phase to delete.
 func (g *Template) replan(ctx context.Context, planned *plan.Change, row *state.Resource, resolved template.Resolved) (*plan.Change, error) {
 	c, err := g.plan.Replan(ctx, planned, row, resolved)
 	if intents := g.loop.prover.Intents; err == nil && intents.MayCreate(planned) && !intents.MayCreate(c) && g.inv.HasEarlierCreate(c.LogicalID) {
@@ -162,7 +166,9 @@ func (g *Template) perform(ctx context.Context, def step.Definition, is conditio
 	case updatePolicies:
 		return g.failure(c, g.loop.repairer.Apply(ctx, step.UpdatePolicies{Definition: def, Row: row}))
 	}
-	if sources := def.Resolved.Sources; row != nil && row.Sources == nil && sources != nil { // for the next plan to compare
+	if sources := def.Resolved.Sources; row != nil && row.Sources == nil && sources != nil {
+		// State has no digests of the expressions behind the masked properties yet. Store them, so that
+		// the next plan can tell whether those properties changed.
 		g.loop.stack.Commit(inventory.Amended{LogicalID: c.LogicalID, Edit: func(row *state.Resource) { row.Sources = sources }})
 	}
 	g.countUnchanged(1)
@@ -185,8 +191,9 @@ func (g *Template) update(ctx context.Context, def step.Definition, row *state.R
 	return g.report.Fail(def.Change, row.PhysicalID, err)
 }
 
-// replace restores or creates another instance. The old one is deposed, unless it must be
-// deleted first.
+// replace replaces a resource, either by creating a new one or by restoring one that an earlier run
+// replaced but did not delete. The old resource is deleted in the cleanup phase, unless it must be
+// deleted before the create.
 func (g *Template) replace(ctx context.Context, def step.Definition, old *state.Resource) error {
 	c := def.Change
 	restorable, err := g.findRestorable(ctx, def)
@@ -197,7 +204,9 @@ func (g *Template) replace(ctx context.Context, def step.Definition, old *state.
 	if err != nil {
 		return g.report.Fail(c, old.PhysicalID, err)
 	}
-	if c.Action == plan.MayReplace { // the plan did not know of this delete
+	if c.Action == plan.MayReplace {
+		// The plan did not know that the old resource would be deleted, so check now that no other
+		// state prefix manages this stack.
 		if err := g.loop.stack.Registry.Check(ctx); err != nil {
 			g.report.Unaddressed(c.LogicalID, c.Type, old.PhysicalID, fmt.Sprintf("it requires replacement but was not replaced: %v", err), run.Remedy(err))
 			return nil
@@ -224,7 +233,7 @@ func (g *Template) awaitAssets(ctx context.Context, c *plan.Change, resolved tem
 	return g.host.AwaitAssets(ctx, resolved.Clear)
 }
 
-// sentRow returns the current row without the properties that were never sent to AWS.
+// sentRow returns a resource's state entry without the properties that were never sent to AWS.
 func (g *Template) sentRow(logicalID string) *state.Resource {
 	return staterow.Sent(g.loop.cloud.Router(), g.inv.Row(logicalID))
 }
@@ -238,7 +247,8 @@ func (g *Template) resolve(ctx context.Context, logicalID string) (template.Reso
 	return cloud.WithoutDropped(resolved, g.plan.Decisions[logicalID]), nil
 }
 
-// failure records the error of a step, if it has one.
+// failure reports out.Err as a failure of the resource and returns the error. It returns nil if the
+// step succeeded.
 func (g *Template) failure(c *plan.Change, out step.Outcome) error {
 	if out.Err == nil {
 		return nil

@@ -17,18 +17,19 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// cleanup is the removal phase of a deploy. As in CloudFormation, deposed instances are
-// deleted first. Then come the resources that left the template, together with the deposed
-// instances that they use or that use them.
+// cleanup is the last phase of a deploy, which deletes the resources that are no longer needed. As
+// in CloudFormation, replaced resources are deleted first. Resources that were removed from the
+// template follow, together with any replaced resources that use them or are used by them.
 //
-// A nested stack's cleanup runs later than the rest of its deploy, as a goal of its own.
+// cleanup implements [Goal] because a nested stack's cleanup runs separately, after the top-level
+// stack's creates and updates.
 type cleanup struct {
 	loop    *Loop
 	plan    *plan.Plan
 	host    Host
 	started bool
 
-	postponed []inventory.Key // other stacks may still use them
+	postponed []inventory.Key // not deleted yet, because other stacks may still use them
 
 	mu       sync.Mutex
 	deferred []*deferredCleanup
@@ -59,15 +60,18 @@ func (c *cleanup) needed() bool {
 		len(c.loop.settler.Unconfirmed.Keys()) > 0 || len(c.nested()) > 0
 }
 
-// hasDeposed reports whether deposed instances await cleanup, also in nested stacks.
+// hasDeposed reports whether the stack or its nested stacks have replaced resources that await
+// deletion.
 func (c *cleanup) hasDeposed() bool {
 	return c.loop.inv.HasDeposed() || slices.ContainsFunc(c.nested(), func(d *deferredCleanup) bool { return d.cleanup.hasDeposed() })
 }
 
-// partition separates the deposed instances that can be deleted on their own from those
-// that must be ordered with the other removals.
+// partition splits the replaced resources into those that can be deleted right away (free) and
+// those whose deletes must be ordered with the deletes of other resources (tied).
 func (c *cleanup) partition(deposed []inventory.Instance) (free, tied []inventory.Instance) {
-	if len(c.nested()) > 0 { // dependencies across nested stacks are unknown
+	// Dependencies across nested stacks are unknown, so no replaced resource can be deleted ahead
+	// of the others.
+	if len(c.nested()) > 0 {
 		return nil, deposed
 	}
 	var removed []inventory.Instance
@@ -100,7 +104,8 @@ func (c *cleanup) deposedBatch(free, tied []inventory.Instance) Batch {
 	}}
 }
 
-// withNested returns the removals of deposed instances and the cleanups of nested stacks.
+// withNested returns one Removal for each replaced resource in deposed, and one for each nested
+// stack that has resources to delete.
 func (c *cleanup) withNested(deposed []inventory.Instance) []Removal {
 	removals := removalsOf(deposed, deposedPolicy{c.loop, step.Deploy})
 	for _, d := range c.nested() {
@@ -135,7 +140,8 @@ func (c *cleanup) removedBatch(ctx context.Context, tied []inventory.Instance) (
 	}
 	if removals = append(removals, c.withNested(tied)...); len(removals) > 0 {
 		l.remnants.deleteCustom(ctx)
-		l.stack.Pending.WriteAheadDeletes(ctx, ids, leaving) // deposed instances already have pending deletes
+		// ids omits the replaced resources, because the pending file already lists them.
+		l.stack.Pending.WriteAheadDeletes(ctx, ids, leaving)
 		c.started = true
 	}
 	return Batch{Removals: removals, Finish: func(results []Result) error {
@@ -155,9 +161,9 @@ func (c *cleanup) removedBatch(ctx context.Context, tied []inventory.Instance) (
 	}}, nil
 }
 
-// approved returns the resources recovered from earlier runs' creates that may be removed. A plan
-// approval does not cover them, so in a deploy that needs approval a data store stays in state for
-// the next plan.
+// approved returns the logical IDs in recovered that may be deleted. These resources were created
+// by earlier runs and found only now, so no approved plan shows their deletion. If the deploy needs
+// approval, any that may hold data stay in state and appear in the next plan.
 func (c *cleanup) approved(recovered []string) []string {
 	l := c.loop
 	return slices.DeleteFunc(recovered, func(id string) bool {
@@ -171,7 +177,9 @@ func (c *cleanup) approved(recovered []string) []string {
 	})
 }
 
-// undeclared returns the recovered instances and those that left the template.
+// undeclared returns the resources in state that the template does not declare: those that the plan
+// removes, and those in recovered, which interrupted runs created. It omits resources whose
+// deletion is postponed.
 func (c *cleanup) undeclared(recovered []string) []inventory.Instance {
 	ids := slices.Clone(recovered)
 	for _, change := range c.plan.Changes {
@@ -186,8 +194,9 @@ func (c *cleanup) undeclared(recovered []string) []inventory.Instance {
 	return without(inventory.CurrentsOf(ids, c.loop.inv.Rows()), c.postponed)
 }
 
-// forgetHeld drops the rows whose resources another logical ID now manages. It comes last,
-// so that an earlier rollback still finds the rows and keeps the resources.
+// forgetHeld removes the state entries of old logical IDs whose AWS resources another logical ID
+// now manages. It runs last in the cleanup, so that a rollback before this point still sees the old
+// entries and does not delete the resources.
 func (c *cleanup) forgetHeld(ctx context.Context, held []inventory.Held, leaving map[string]*state.Resource) error {
 	l := c.loop
 	for _, h := range held {

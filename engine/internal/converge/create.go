@@ -19,7 +19,9 @@ import (
 // createNew creates a resource that is not in state.
 func (g *Template) createNew(ctx context.Context, def step.Definition) error {
 	c, repairer := def.Change, g.loop.repairer
-	if err := repairer.Cascade(ctx, c.LogicalID, c.Type); err != nil { // an earlier run may have deleted the resource to replace it
+	// An earlier run may have deleted this resource in order to replace it. Check whether AWS
+	// deleted any dependents along with it.
+	if err := repairer.Cascade(ctx, c.LogicalID, c.Type); err != nil {
 		return g.report.Fail(c, "", err)
 	}
 	err := g.create(ctx, def, nil)
@@ -29,9 +31,9 @@ func (g *Template) createNew(ctx context.Context, def step.Definition) error {
 	return err
 }
 
-// recreateCascaded creates a resource that was deleted along with another. It needs a new entry in
-// the create-token ledger: it replaces nothing, and the similar resources that existed at planning
-// time are gone.
+// recreateCascaded recreates a resource that AWS deleted along with another, such as an alias with
+// its function. Its entry in the create-token ledger is rewritten first, because the old resource
+// and any similar ones that existed at planning time are now gone.
 func (g *Template) recreateCascaded(ctx context.Context, c plan.Change, resolved template.Resolved) error {
 	c.Action = plan.Replace
 	if err := g.loop.prover.Intents.Rewrite(ctx, &c); err != nil {
@@ -40,15 +42,17 @@ func (g *Template) recreateCascaded(ctx context.Context, c plan.Change, resolved
 	return g.create(ctx, g.loop.executor.Define(&c, resolved), g.inv.DeletedFirst(c.LogicalID))
 }
 
-// create creates an instance, or adopts the result of an earlier attempt. old is the row
-// that it replaces, or nil.
+// create creates a resource, or adopts the one that an earlier attempt created. old is the state
+// entry of the resource to replace, or nil.
 func (g *Template) create(ctx context.Context, def step.Definition, old *state.Resource) error {
 	l, c := g.loop, def.Change
 	s, release, err := l.executor.PrepareCreate(ctx, def, old)
 	if err != nil {
 		return g.report.Fail(c, "", err)
 	}
-	defer release() // other stacks wait for this physical name until the resource is in state
+	// PrepareCreate reserved the physical name. Other stacks that want the name wait until this
+	// resource is in state.
+	defer release()
 
 	if id, err := g.findEarlier(ctx, s); err != nil {
 		return g.report.Fail(c, "", fmt.Errorf("look up resources from an earlier run: %w", err))
@@ -80,7 +84,8 @@ func (g *Template) created(ctx context.Context, c *plan.Change, out step.Outcome
 	return g.loop.repairer.ReattachCreated(ctx, c.LogicalID)
 }
 
-// findEarlier returns the physical ID of a usable resource from an unanswered create, or "".
+// findEarlier looks for a resource to adopt from an earlier create whose response was never
+// received. It returns the physical ID, or "".
 func (g *Template) findEarlier(ctx context.Context, s step.Create) (string, error) {
 	prover := g.loop.prover
 	id, err := prover.FindEarlier(ctx, s.Change, s.Request, s.Resolved, func(id string) bool { return g.mismatchedRow(ctx, s.Definition, id) != nil })
@@ -93,8 +98,9 @@ func (g *Template) findEarlier(ctx context.Context, s step.Create) (string, erro
 	return prover.FindConflicting(ctx, s.Change, s.Request), nil
 }
 
-// removeConflicts removes what earlier runs left in the way of a create. attachment is an
-// unconfirmed instance that attaches the same gateway elsewhere, or nil.
+// removeConflicts removes the resources and settings that earlier runs left behind and that would
+// conflict with a create. attachment, if not nil, is a gateway attachment that an earlier run
+// created but never saved, and that attaches the same gateway elsewhere.
 func (g *Template) removeConflicts(ctx context.Context, s *step.Create, attachment *state.Resource) (err error) {
 	l, c := g.loop, s.Change
 	unsent := func(err error) error {
@@ -119,11 +125,13 @@ func (g *Template) removeConflicts(ctx context.Context, s *step.Create, attachme
 	return l.remnants.deleteBeforeCreate(ctx, s.Definition)
 }
 
-// freeName deletes a deposed instance whose physical name the new resource needs, if an interrupted
-// rollback was about to delete it. It may be partly deleted, so it is not adopted.
+// freeName deletes a resource that has the physical name which a create needs, if it is a
+// replacement that an interrupted rollback was about to delete. Such a resource is not adopted,
+// because it may be partly deleted.
 //
-// The instance stays if it may hold data or is still referred to, if an upsert will return it
-// anyway, or if a delete was sent: the name may have another owner since.
+// It is left alone if it may hold data, if it is still referenced, or if the create call reuses an
+// existing resource anyway. It is also left alone if its delete was already sent, because someone
+// else may have taken the name since.
 func (g *Template) freeName(ctx context.Context, c *plan.Change, req *provider.Request) (deleted bool, err error) {
 	l, inherited := g.loop, g.inv.Inherited()
 	i := slices.IndexFunc(inherited, func(in inventory.Instance) bool {
@@ -156,7 +164,7 @@ func (g *Template) freeName(ctx context.Context, c *plan.Change, req *provider.R
 	return !gone, nil
 }
 
-// referenced reports whether an output or another logical ID may refer to the instance,
+// referenced reports whether an output or another logical ID may refer to the given resource,
 // including through an unfinished create or update.
 func (g *Template) referenced(in inventory.Instance) bool {
 	mentions := func(values *value.Object) bool { return values != nil && staterow.Mentions(values, in.Row) }

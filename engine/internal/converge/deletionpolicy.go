@@ -19,7 +19,8 @@ const afterDependents = "no action needed: it will be deleted after its dependen
 
 var errStopped = errors.Join(run.ErrAbandoned, run.ErrNotStarted)
 
-// currentPolicy removes a current instance whose logical ID leaves the stack.
+// currentPolicy is the [Policy] for a resource that was removed from the template or whose stack is
+// being destroyed.
 type currentPolicy struct {
 	loop  *Loop
 	cause step.Cause // Deploy or Destroy
@@ -31,7 +32,8 @@ func (p currentPolicy) Decide(ctx context.Context, in inventory.Instance) (Decis
 		return Decision{}, errStopped
 	}
 	if l.inv.Disputed(id, row) != nil {
-		return Decision{}, nil // the ownership dispute was already reported
+		// The resource may now belong to someone else, which has already been reported.
+		return Decision{}, nil
 	}
 	if err := l.repairer.RestoreOtherStacks(ctx, id, row); err != nil {
 		return Decision{}, p.notDeleted(in, err)
@@ -66,7 +68,7 @@ func (p currentPolicy) Decide(ctx context.Context, in inventory.Instance) (Decis
 	return Decision{Disposal: Delete, Cause: p.cause, Verdict: verdict}, nil
 }
 
-// reportRefused reports an instance that stays because its data is protected.
+// reportRefused reports a resource that is not deleted because its data would be lost.
 func (l *Loop) reportRefused(in inventory.Instance, v inventory.Verdict) {
 	if v.Lacks == "" {
 		l.unaddressed(in, "superseded by a newer resource, but not deleted because its data would be lost",
@@ -102,8 +104,8 @@ func (p currentPolicy) Ended(in inventory.Instance, err error) error {
 	return err
 }
 
-// notDeleted returns the error for a failed delete. Only a destroy records a resource failure: a
-// deploy has already succeeded when it starts deleting.
+// notDeleted returns the error for a failed delete. Only a destroy records a resource failure,
+// because a deploy has already succeeded when it starts deleting.
 func (p currentPolicy) notDeleted(in inventory.Instance, err error) error {
 	if p.cause == step.Destroy {
 		return p.fail(in, err)

@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// updateDependents updates the resources that the plan left unchanged and that read a value
-// which an update turned out to change, so that an undisturbed deploy reaches the template.
+// updateDependents updates resources that the plan left unchanged, but that refer to an attribute
+// which an update in this run changed unexpectedly. Without it, they would keep the old value until
+// the next deploy.
 func (g *Template) updateDependents(ctx context.Context) error {
 	unchanged, stale := map[string]bool{}, false
 	var tasks []graph.Task
@@ -41,7 +42,8 @@ func (g *Template) updateDependent(ctx context.Context, c *plan.Change) error {
 			return g.report.Fail(c, row.PhysicalID, err)
 		}
 		if now, err := g.plan.Replan(ctx, c, row, resolved); err == nil && (now.Action == plan.NoChange || now.Action == plan.Update) {
-			g.countUnchanged(-1) // applyChange counts it
+			// applyChange counts the resource again, so remove it from the unchanged count.
+			g.countUnchanged(-1)
 			return g.applyChange(ctx, c)
 		}
 	}
@@ -49,10 +51,11 @@ func (g *Template) updateDependent(ctx context.Context, c *plan.Change) error {
 	return nil
 }
 
-// staleReference names a value that a resource reads and that this run has changed, or "".
+// staleReference returns a Ref or Fn::GetAtt target in a resource's properties whose value this run
+// has changed, as "ID" or "ID.Attribute". It returns "" if there is none.
 func (g *Template) staleReference(ctx context.Context, c *plan.Change) string {
 	if g.inv.Row(c.LogicalID) == nil || g.needsReplan(c) {
-		return "" // visit has handled it
+		return "" // Template.visit has already handled this resource
 	}
 	evaluator := g.plan.Evaluator()
 	for _, ref := range g.plan.References(g.plan.Scope.Resource(c.LogicalID).Properties) {
@@ -65,7 +68,8 @@ func (g *Template) staleReference(ctx context.Context, c *plan.Change) string {
 		}
 		was, had := planner.Dotted(before.Attributes, ref.Attribute)
 		is, has := planner.Dotted(now.Attributes, ref.Attribute)
-		if had && !has { // the update dropped it, to be read again
+		if had && !has {
+			// The update removed the attribute from state, so read its new value from AWS.
 			var err error
 			is, err = evaluator.Attribute(ctx, ref.LogicalID, ref.Attribute)
 			has = err == nil

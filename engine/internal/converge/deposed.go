@@ -16,8 +16,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// takeDeposed empties the inventory's queues of deposed instances. It returns this run's,
-// and those of earlier runs that may be deleted.
+// takeDeposed returns the replaced resources that await deletion, and clears the inventory's lists
+// of them. Resources that earlier runs replaced are included only if they may be deleted.
 func (l *Loop) takeDeposed(ctx context.Context, except ...inventory.Key) ([]inventory.Instance, error) {
 	inherited, err := l.deletableInherited(ctx, without(l.inv.Inherited(), except))
 	if err != nil {
@@ -28,8 +28,8 @@ func (l *Loop) takeDeposed(ctx context.Context, except ...inventory.Key) ([]inve
 	return deposed, nil
 }
 
-// deletableInherited returns the deposed instances of earlier runs that no stack manages
-// and no policy retains. It reports the others.
+// deletableInherited filters the resources that earlier runs replaced but did not delete. It
+// returns those that no stack manages and no policy protects, and reports the others.
 func (l *Loop) deletableInherited(ctx context.Context, inherited []inventory.Instance) (deletable []inventory.Instance, _ error) {
 	if len(inherited) == 0 {
 		return nil, nil
@@ -44,7 +44,9 @@ func (l *Loop) deletableInherited(ctx context.Context, inherited []inventory.Ins
 	for _, in := range inherited {
 		verdict := l.decideDeposed(in)
 		if verdict.Policy != in.Row.UpdateReplacePolicy {
-			// The policy is stored because the row that declares it may be deleted first.
+			// The retention policy may come from the replacement's state entry, and that entry may
+			// be deleted first. Store the policy with the replaced resource, so that a later run
+			// still finds it.
 			in.Row = in.Row.Clone()
 			in.Row.UpdateReplacePolicy = verdict.Policy
 			if err := l.stack.Pending.Depose(ctx, in); err != nil {
@@ -74,8 +76,8 @@ func (l *Loop) deletableInherited(ctx context.Context, inherited []inventory.Ins
 	return deletable, nil
 }
 
-// removableDeposed retains the instances whose policy says so. It returns the others,
-// except those that are also a current instance.
+// removableDeposed returns the replaced resources to delete. It retains those whose policy requires
+// that, and omits any that is the same AWS resource as one still in state.
 func (l *Loop) removableDeposed(ctx context.Context, deposed []inventory.Instance) []inventory.Instance {
 	var unwanted []inventory.Instance
 	for _, in := range deposed {
@@ -96,14 +98,16 @@ func (l *Loop) decideDeposed(in inventory.Instance) inventory.Verdict {
 func (l *Loop) retainDeposed(ctx context.Context, in inventory.Instance) {
 	retain := step.Retain{LogicalID: in.LogicalID, Row: in.Row}
 	if current := l.inv.Row(in.LogicalID); current != nil && !plan.Keeps(current.UpdateReplacePolicy) && plan.HoldsData(in.Row.ResourceType) {
-		retain.Reason = "because it may hold data" // for example, the instance that a restore displaced
+		// No policy in the template explains the retention. This happens, for example, to a
+		// replacement whose original was restored.
+		retain.Reason = "because it may hold data"
 	}
 	l.repairer.Apply(ctx, retain)
 	l.inv.Apply(inventory.Disposed{LogicalID: in.LogicalID, Row: in.Row})
 }
 
-// deposedPolicy deletes a deposed instance. One that cannot be deleted stays pending, and
-// is not a resource failure.
+// deposedPolicy is the [Policy] for a replaced resource that awaits deletion. If the delete fails,
+// it stays pending for a later run and does not count as a failed resource.
 type deposedPolicy struct {
 	loop  *Loop
 	cause step.Cause // Deploy or Destroy
@@ -132,7 +136,9 @@ func (p deposedPolicy) Deleted(in inventory.Instance, out step.Outcome) error {
 	case out.Skipped != "":
 		l.unaddressed(in, out.Skipped, "deploy or destroy again to retry; or leave it in AWS: "+run.DiscardCommand(l.stack.Target.Name, in.LogicalID))
 		return run.ErrKept
-	case in.Inherited: // otherwise it is counted as part of the replacement
+	case in.Inherited:
+		// Count the delete only if an earlier run replaced the resource. For this run's replacements,
+		// it is part of a change that is already counted.
 		l.report.Count(func(n *result.Counts) { n.Deleted++ })
 	}
 	return nil

@@ -15,8 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Destroy removes every instance of the stack, and then its state file if nothing remains.
-// deleted, which may be nil, is called as soon as the state file is gone.
+// Destroy removes every resource of the stack, and then its state file if nothing remains. deleted,
+// which may be nil, is called as soon as the state file is gone.
 func (l *Loop) Destroy(ctx context.Context, p *plan.Plan, deleted func()) error {
 	remains := l.stack.FindRemains(ctx)
 	defer remains()
@@ -32,22 +32,25 @@ func (l *Loop) Destroy(ctx context.Context, p *plan.Plan, deleted func()) error 
 	if !run.Is[*run.ResourcesError](err) {
 		return err
 	}
-	// Part of the stack is deleted and part remains, which is a partial outcome.
+	// Some resources could not be deleted. Report them as skipped instead of returning an error, so
+	// that the destroy counts as partly successful.
 	for _, f := range l.report.Snapshot().Failures {
 		l.report.Skipped(f.LogicalID, f.Type, f.PhysicalID, f.Message, l.destroyRemedy(f))
 	}
 	return nil
 }
 
-// destroyOrphanedStacks deletes the state of nested stacks that exists only to list the
-// resources that a rollback retained.
+// destroyOrphanedStacks deletes the state files of nested stacks that were rolled back. Those files
+// were kept only to list the resources that the rollback retained.
 func (l *Loop) destroyOrphanedStacks(ctx context.Context) error {
 	for _, o := range l.inv.Header().Orphans {
 		if o.State.ResourceType != restype.NestedStack {
 			continue
 		}
 		_, hasRows, err := checkpoint.Contents(ctx, l.stack.Run.Store, l.stack.Target.Name+"~"+o.LogicalID, l.stack.Target.Region)
-		if err == nil && !hasRows { // otherwise the whole stack was retained
+		// A nested stack whose state lists more than retained resources was itself retained, and
+		// keeps its state file.
+		if err == nil && !hasRows {
 			err = l.executor.Apply(ctx, step.DestroyOrphanedStack{LogicalID: o.LogicalID}).Err
 		}
 		if err != nil {
@@ -62,7 +65,9 @@ func (l *Loop) saveRemaining(hadExports bool) {
 	s.Commit()
 	var wg routine.Group
 	if s.Run.Env.Config.Window.Interrupted() {
-		wg.Go(s.Pending.Seal) // in parallel, because little time is left
+		// A cancelled run may be killed soon, so store the pending operations concurrently with the
+		// state.
+		wg.Go(s.Pending.Seal)
 	}
 	if s.State.FlushOrWarn() == nil && hadExports {
 		s.PublishExports()
@@ -80,10 +85,13 @@ func (l *Loop) deleteState(ctx context.Context, remains func() *state.Remains, d
 			l.repairer.Apply(ctx, step.Retain{LogicalID: o.LogicalID, Row: o.State})
 		}
 	}
-	// Pending operations are written (sealed) after the last save of state. Once the create-token
-	// ledger is deleted, only the version of the state file proves that they belong to this stack.
+	// Wait for the last state save before Seal writes the pending file, which records that save's
+	// timestamp. Once the create-token ledger is deleted, only that timestamp proves that the
+	// pending operations belong to this stack.
 	err := s.State.Discard()
-	s.Pending.Seal() // before the delete, so that all objects that remain can go with the state file
+	// Update the pending file now, so that Delete below can remove all of the stack's remaining S3
+	// objects with the state file.
+	s.Pending.Seal()
 	if err != nil && !run.Is[*state.RequestError](err) && !run.Is[*state.AccessError](err) {
 		return err
 	}
@@ -99,7 +107,8 @@ func (l *Loop) deleteState(ctx context.Context, remains func() *state.Remains, d
 	if err == nil || run.Is[*state.ConflictError](err) {
 		return err
 	}
-	s.Commit() // the state file may still exist, and must not list deleted resources
+	// Deleting the state file failed, so save it without the deleted resources.
+	s.Commit()
 	if s.State.FlushOrWarn() != nil {
 		s.State.ReportUnsaved()
 		return &checkpoint.RecordError{Err: err}

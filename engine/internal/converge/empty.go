@@ -13,18 +13,20 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// empty is the goal of a destroy. Current instances are deleted first, because they may still
-// use deposed ones. The deposed instances follow, together with the resources that they use.
+// empty is the [Goal] of a destroy. The resources in state are deleted first, because they may
+// still use replaced resources that await deletion. The replaced resources follow, together with
+// their own dependencies.
 type empty struct {
 	loop    *Loop
 	plan    *plan.Plan
-	blocked bool // a delete was skipped, or a deposed instance remains
+	blocked bool // a delete was skipped, or a replaced resource still exists
 }
 
 func (*empty) FailFast() bool { return false }
 
-// Apply clears the outputs, which is saved with the first delete. Imports stay as long as
-// the state file, because the remaining resources may use them.
+// Apply clears the stack's outputs in memory; the save after the first delete stores that change.
+// The list of imported values is kept until the state file is deleted, because the remaining
+// resources may use them.
 func (g *empty) Apply(context.Context) error {
 	g.loop.inv.Apply(inventory.TeardownStarted{})
 	return nil
@@ -33,7 +35,9 @@ func (g *empty) Apply(context.Context) error {
 func (g *empty) Unwanted(ctx context.Context) iter.Seq2[Batch, error] {
 	l := g.loop
 	return func(yield func(Batch, error) bool) {
-		deposed, err := l.takeDeposed(ctx) // first, while state still has the current resources' policies
+		// This must precede the deletes, because the policy for a replaced resource may come from
+		// its replacement's state entry.
+		deposed, err := l.takeDeposed(ctx)
 		if err != nil {
 			yield(Batch{}, err)
 			return
@@ -52,7 +56,8 @@ func (g *empty) Unwanted(ctx context.Context) iter.Seq2[Batch, error] {
 
 func (g *empty) Finish(context.Context) error { return g.loop.stack.Ousted() }
 
-// partition splits the current instances by whether a deposed instance depends on them.
+// partition splits the resources in state by whether any of the replaced resources in deposed
+// depends on them.
 func (g *empty) partition(deposed []inventory.Instance) (unused, used []Removal) {
 	l := g.loop
 	var ids, dependencies []string
@@ -63,7 +68,9 @@ func (g *empty) partition(deposed []inventory.Instance) (unused, used []Removal)
 		dependencies = run.AppendUnique(dependencies, in.Row.Dependencies...)
 	}
 	dependencies = l.inv.WithDependencies(dependencies)
-	current, _ := l.inv.Removable(l.cloud.Router(), inventory.CurrentsOf(ids, l.inv.Rows())) // in a destroy, no remaining logical ID can share a resource
+	// The second result lists resources that a remaining logical ID shares. In a destroy no logical
+	// ID remains.
+	current, _ := l.inv.Removable(l.cloud.Router(), inventory.CurrentsOf(ids, l.inv.Rows()))
 	for _, r := range removalsOf(current, currentPolicy{l, step.Destroy}) {
 		if slices.Contains(dependencies, r.LogicalID) {
 			used = append(used, r)

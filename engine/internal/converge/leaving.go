@@ -9,26 +9,29 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Leaving is an instance that the cleanup of a stack or one of its nested stacks would remove.
+// Leaving is a resource that the deploy's cleanup phase is about to remove from a stack or one of
+// its nested stacks.
 type Leaving struct {
 	inventory.Instance
-	Path     string // its logical ID, after those of the nested stacks that contain it
+	Path     string // the logical ID, or Nested/ID within a nested stack
 	Retained bool   // it is removed from state but stays in AWS
 
-	dependencies []string // as paths, including those of the nested stacks
+	// dependencies holds the paths of the resource's dependencies, including the dependencies of
+	// the nested stacks that contain it.
+	dependencies []string
 	cleanup      *cleanup
 }
 
-// DependsOn reports whether the instance must be deleted before the other.
+// DependsOn reports whether in depends on other, and must therefore be deleted first.
 func (in *Leaving) DependsOn(other *Leaving) bool {
 	return slices.ContainsFunc(in.dependencies, func(path string) bool { return strings.HasPrefix(other.Path+"/", path+"/") })
 }
 
-// Postpone leaves the instance to a later cleanup.
+// Postpone excludes the resource from this cleanup phase, so that it is deleted later.
 func (in *Leaving) Postpone() { in.cleanup.postponed = append(in.cleanup.postponed, in.Key) }
 
-// Leaving returns what the cleanup would remove, and the rows that stay in those stacks. It is
-// valid between Apply and Unwanted.
+// Leaving returns the resources that the cleanup phase is about to remove from the stack and its
+// nested stacks, and the state entries that stay. Call it after Apply and before Unwanted.
 func (g *Template) Leaving() (leaving []*Leaving, staying []*state.Resource) {
 	return g.cleanup.leaving("", nil)
 }

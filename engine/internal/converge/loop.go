@@ -22,21 +22,22 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Goal is what a stack should contain, with the order and the policies that lead there.
+// A Goal is the desired set of resources of a stack. It applies its own creates and updates, and
+// tells the [Loop] which resources to remove.
 type Goal interface {
 	// FailFast reports whether a failed resource stops all work in the top-level stack
 	// and its nested stacks.
 	FailFast() bool
 	// Apply creates and updates the resources that the goal contains.
 	Apply(context.Context) error
-	// Unwanted yields the instances that the goal lacks. Each batch is computed after the
-	// previous one has finished.
+	// Unwanted yields the resources to remove because the goal does not contain them. Each batch is
+	// computed after the previous one has finished.
 	Unwanted(context.Context) iter.Seq2[Batch, error]
 	// Finish is called after the last batch, unless an error has ended the run.
 	Finish(context.Context) error
 }
 
-// A Loop drives one stack to a goal.
+// A Loop changes the resources of one stack until they match a [Goal].
 type Loop struct {
 	stack    *checkpoint.Stack
 	inv      *inventory.Inventory
@@ -65,13 +66,15 @@ func New(settler *settle.Settler, parent *Loop) *Loop {
 	return l
 }
 
-// Settler returns the stack's settler, which leads to its other components.
+// Settler returns the component that determines the outcomes of earlier runs' unfinished
+// operations. It also gives access to the stack's other components.
 func (l *Loop) Settler() *settle.Settler { return l.settler }
 
 // Remnants returns the component that cleans up after failed creates.
 func (l *Loop) Remnants() *Remnants { return l.remnants }
 
-// Run drives the stack to the goal. The stack must be locked, with its state open.
+// Run changes the stack's resources to match the goal. The stack must be locked, and
+// [checkpoint.State.Open] must have been called.
 func (l *Loop) Run(ctx context.Context, goal Goal) error {
 	_, done := l.stack.Stopping(goal.FailFast())
 	defer done()
@@ -89,7 +92,8 @@ func (l *Loop) Run(ctx context.Context, goal Goal) error {
 	return goal.Finish(ctx)
 }
 
-// HasUnfinishedWork reports whether earlier runs left work that no plan shows.
+// HasUnfinishedWork reports whether earlier runs left work that does not appear as a change in the
+// plan, such as a replaced resource to delete or a resource to wait for.
 func (l *Loop) HasUnfinishedWork() bool {
 	return len(l.inv.Inherited()) > 0 || l.inv.AnyStabilizing() || len(l.repairer.Damaged()) > 0 ||
 		len(l.prover.Desired().Revisit) > 0 || l.stack.Parent == nil && l.repairer.FamilyDamaged()
@@ -105,7 +109,8 @@ func (l *Loop) schedule(ctx context.Context, tasks []graph.Task, after graph.Edg
 	return l.errorOf(graph.Run(ctx, tasks, after, l.stack.Run.Pace(l.stack.Stop())))
 }
 
-// errorOf returns why some tasks did not succeed: the cause of a stop, or the first failure.
+// errorOf returns nil if all tasks succeeded. Otherwise it returns why the run was stopped, such as
+// a cancellation, or else the first failure.
 func (l *Loop) errorOf(outcomes map[string]graph.Outcome) error {
 	var first error
 	var waiting []string
@@ -115,7 +120,9 @@ func (l *Loop) errorOf(outcomes map[string]graph.Outcome) error {
 		case graph.Failed:
 			l.stack.Run.Env.Explain(o.Err)
 			if !errors.Is(o.Err, run.ErrAbandoned) {
-				first = cmp.Or(first, o.Err) // the reporter does not know of a panic
+				// Keep this error as a fallback, because FirstFailure below does not include
+				// panics.
+				first = cmp.Or(first, o.Err)
 			}
 			unfinished = true
 		case graph.NotStarted, graph.Skipped:

@@ -11,25 +11,29 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A deferredCleanup is the cleanup of a nested stack, which waits for all creates and updates
-// of the top-level stack. Until then the nested stack keeps its removed rows and deposed
-// instances, where a rollback or the deploy after a kill finds them.
+// A deferredCleanup holds the deletes of a nested stack, which wait until all creates and updates
+// of the top-level stack have succeeded. Until then, the resources to delete stay in the nested
+// stack's state or pending file, so that a rollback or a later deploy can still find them.
 type deferredCleanup struct {
-	cleanup  *cleanup
-	instance inventory.Instance // the stack's entry in its parent before the deploy; its dependencies order the cleanup
-	recorded bool               // the parent has a pending operation for this cleanup
+	cleanup *cleanup
+	// instance is the nested stack's state entry in its parent from before the deploy. Its
+	// dependencies determine when the cleanup runs.
+	instance inventory.Instance
+	recorded bool // the parent has a pending operation for this cleanup
 	complete bool
 }
 
-// DeferCleanup hands a nested stack's removals, if it has any, to its parent. previous is
-// the stack's row in the parent before the deploy, or nil.
+// DeferCleanup postpones a nested stack's deletes, if it has any, until its parent's cleanup phase.
+// previous is the nested stack's state entry in the parent from before the deploy, or nil.
 func (g *Template) DeferCleanup(previous *state.Resource) {
 	if !g.cleanup.needed() {
 		return
 	}
 	id, parent := g.loop.stack.Target.ParentLogicalID, g.parent.cleanup
 	previous = cmp.Or(previous, &state.Resource{ResourceType: restype.NestedStack})
-	parent.loop.stack.Pending.SetNested(id, false) // this run will finish its pending operations
+	// This run will finish the nested stack's pending deletes, so the parent need not record them
+	// for the next run.
+	parent.loop.stack.Pending.SetNested(id, false)
 	parent.loop.executor.KeepDependencies(id, previous.Dependencies)
 	deferred := &deferredCleanup{cleanup: g.cleanup, instance: inventory.CurrentOf(id, previous)}
 	parent.mu.Lock()
@@ -37,8 +41,8 @@ func (g *Template) DeferCleanup(previous *state.Resource) {
 	parent.deferred = append(parent.deferred, deferred)
 }
 
-// Dependencies returns the dependencies to record for a resource. A nested stack keeps its
-// previous ones until its cleanup is complete, which may take another run.
+// Dependencies returns the dependencies to save in state for a resource. A nested stack also keeps
+// its previous dependencies until its removed resources are deleted, which may take another run.
 func (g *Template) Dependencies(logicalID string) []string {
 	declared := g.plan.Dependencies[logicalID]
 	for _, d := range g.cleanup.nested() {
@@ -69,7 +73,8 @@ func (c *cleanup) nested() []*deferredCleanup {
 	return slices.Clone(c.deferred)
 }
 
-// resume runs the cleanup and merges its result into the parent's.
+// resume runs a nested stack's postponed deletes and merges their result into the parent stack's
+// result.
 func (d *deferredCleanup) resume(ctx context.Context) error {
 	stack := d.cleanup.loop.stack
 	err := d.runLocked(ctx)

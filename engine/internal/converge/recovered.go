@@ -9,9 +9,10 @@ import (
 	"github.com/org/cdkd-action/engine/internal/step"
 )
 
-// replaceRecovered handles a resource that an earlier run created and that no update can make match
-// the template. It saves the resource in state as that run would have, and plans the change again,
-// so the usual policies and refusals apply. A rollback returns to the saved resource.
+// replaceRecovered replaces a resource that an earlier run created but never saved, and whose
+// immutable properties differ from the template. It first saves the resource in state and plans the
+// change again, so that the usual policies and data-loss checks apply to the replacement. A
+// rollback then restores the saved resource.
 func (g *Template) replaceRecovered(ctx context.Context, s step.Adopt) error {
 	l, id, row := g.loop, s.Change.LogicalID, s.Row
 	l.notice(inventory.CurrentOf(id, row), "recovered: "+step.ErrImmutable.Error())
@@ -39,9 +40,10 @@ func (g *Template) replaceRecovered(ctx context.Context, s step.Adopt) error {
 	return g.perform(ctx, l.executor.Define(c, s.Resolved), stable)
 }
 
-// deleteRecovered deletes a mismatched resource from an earlier run's create, during a replacement
-// that has already deleted its old instance. A rollback must return to that old instance, so the
-// recovered one cannot take its place in state.
+// deleteRecovered deletes a replacement that an earlier run created but never saved, and whose
+// immutable properties differ from the template. It is used when this run has already deleted the
+// original resource. A rollback must recreate that original, so the mismatched resource cannot be
+// saved in state in its place.
 func (g *Template) deleteRecovered(ctx context.Context, s step.Adopt) error {
 	l, c := g.loop, s.Change
 	cause := inventory.OnRecreate

@@ -22,34 +22,41 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// Remnants deletes the resources of failed creates, which only the rollback journal lists.
+// Remnants deletes the resources that failed creates left behind. They are listed only in the
+// rollback journal, not in state.
 //
-// Only its handler knows what the failed create of a custom resource left. As in
-// CloudFormation, the handler gets a Delete request: before anything that it needs is deleted,
-// or before the next Create. It gets none after a successful Create, because many handlers
-// delete by properties and would delete the new resource. A Cloud Control remnant is also
-// deleted before the next create, with which it would conflict.
+// For a custom resource, only the handler knows what a failed Create left. As in CloudFormation, it
+// is sent a Delete request. That happens before the next Create, or before the handler's own
+// dependencies are deleted. No Delete is sent after a later Create has succeeded, because many
+// handlers delete by properties and would delete the new resource.
+//
+// A resource left by a failed Cloud Control create is also deleted before the next create, because
+// the two would conflict.
 type Remnants struct {
 	stack    *checkpoint.Stack
 	prover   *ownership.Prover
 	repairer *repair.Repairer
 	attempts *remnantAttempts
 
-	// undeleted holds, by logical ID, the properties of custom resources whose handler must be
-	// invoked again. It does not change during a batch of removals.
+	// undeleted holds, by logical ID, the properties of custom resources whose Delete request
+	// failed, so that their handlers are kept for a retry. It does not change during a batch of
+	// removals.
 	undeleted map[string]*value.Object
 }
 
-// remnantAttempts holds the outcome of each delete, for a top-level stack and its nested stacks.
+// remnantAttempts records which resources left by failed creates this run has tried to delete, and
+// whether it succeeded. A top-level stack shares it with its nested stacks.
 type remnantAttempts struct {
 	mu       sync.Mutex
 	resolved map[staterow.Ref]bool
 }
 
-// SettleJournal ends the rollback journal after a successful deploy and before a destroy.
-// Remnants are deleted first. Those that remain stay in the journal, and the outcome is partial.
+// SettleJournal clears the rollback journal after a successful deploy or before a destroy. It first
+// deletes the resources left by failed creates. Any that cannot be deleted stay in the journal, and
+// the run counts as only partly successful.
 //
-// A nested stack that a rollback destroys keeps its segments, which prove that the run created it.
+// If a rollback is destroying this nested stack, the completed operations stay too, because they
+// prove that the failed deploy created the nested stack.
 func (l *Loop) SettleJournal(ctx context.Context) {
 	journal, err := l.stack.Objects.ReadJournal(ctx)
 	if err != nil {
@@ -87,12 +94,14 @@ func (r *Remnants) LeftBy(op *state.Operation) bool {
 		return false
 	}
 	if row := r.stack.Inventory.Row(op.LogicalID); restype.IsCustom(op.ResourceType) && row != nil && row.ResourceType == op.ResourceType {
-		return false // the handler got its Delete request before it created that row
+		// A later Create has succeeded, and the Delete request for the failed Create was sent
+		// before it.
+		return false
 	}
 	return !r.stack.Inventory.InUse(op.LogicalID, RemnantRow(op))
 }
 
-// RemnantRow returns a row for the resource of a failed create.
+// RemnantRow returns a state entry that describes the resource left by a failed create.
 func RemnantRow(op *state.Operation) *state.Resource {
 	return &state.Resource{PhysicalID: op.PhysicalID, ResourceType: op.ResourceType, Properties: op.Properties, ProvisionedBy: op.ProvisionedBy, DeletionPolicy: op.DeletionPolicy}
 }
@@ -117,7 +126,8 @@ func (r *Remnants) all(ctx context.Context) iter.Seq2[*state.Segment, *state.Ope
 	}
 }
 
-// deleteCustom deletes the remnants of custom resources while their handlers still exist.
+// deleteCustom sends a Delete request for each failed create of a custom resource. It runs before
+// removed resources are deleted, because those may include the handlers.
 func (r *Remnants) deleteCustom(ctx context.Context) {
 	for segment, op := range r.all(ctx) {
 		if restype.IsCustom(op.ResourceType) {
@@ -129,7 +139,8 @@ func (r *Remnants) deleteCustom(ctx context.Context) {
 // deleteOnce deletes the resource that a failed create left, and reports whether the operation can
 // leave the journal. A run tries each resource once, however many journal segments list it.
 func (r *Remnants) deleteOnce(ctx context.Context, segment *state.Segment, op *state.Operation) bool {
-	// A handler may delete by properties, so they are part of the key.
+	// A custom resource's handler may choose what to delete by the properties instead of the
+	// physical ID, so the key includes both.
 	key := staterow.Ref{Stack: r.stack.Target.Name, LogicalID: op.LogicalID, PhysicalID: op.PhysicalID + value.JSON(op.Properties)}
 	r.attempts.mu.Lock()
 	resolved, tried := r.attempts.resolved[key]
@@ -185,8 +196,9 @@ func (r *Remnants) RollBack(ctx context.Context, op *state.Operation) error {
 	return r.repairer.DeleteFailedCreate(ctx, op)
 }
 
-// deleteBeforeCreate deletes the remnants of a resource that is about to be created. A failure
-// is a warning; only cancellation is an error.
+// deleteBeforeCreate deletes any resources left by earlier failed creates of the logical ID that is
+// about to be created. A failed delete is only a warning; an error means that the run was
+// cancelled.
 func (r *Remnants) deleteBeforeCreate(ctx context.Context, def step.Definition) error {
 	c, custom := def.Change, restype.IsCustom(def.Change.Type)
 	if custom && r.stack.Inventory.Row(c.LogicalID) != nil || !custom && def.Decision.Route.ProvisionedBy != state.ByCloudControl {
@@ -210,9 +222,9 @@ func (r *Remnants) deleteBeforeCreate(ctx context.Context, def step.Definition) 
 	return nil
 }
 
-// needing returns the logical ID of a custom resource whose failed create still needs cleanup and
-// whose handler is or uses the given resource, or "". If the handler were deleted, the cleanup
-// would wrongly count as done.
+// needing returns the logical ID of a custom resource whose failed create still awaits a Delete
+// request, if its handler is or uses the given resource. Otherwise it returns "". The handler must
+// be kept, because a Delete request to a missing handler counts as a success.
 func (r *Remnants) needing(logicalID string) string {
 	for _, id := range run.SortedKeys(r.undeleted) {
 		if r.stack.Inventory.Serves(r.prover.Cloud.Router(), logicalID, r.undeleted[id]) {
@@ -227,7 +239,9 @@ func (r *Remnants) needing(logicalID string) string {
 func (r *Remnants) HandlerRemedy(logicalID string) string {
 	target := r.stack.Target
 	name := target.Name
-	if r.stack.Cause() == checkpoint.Rollback { // the top-level journal also has the run
+	if r.stack.Cause() == checkpoint.Rollback {
+		// The failed deploy is also in the top-level stack's journal, so the suggested command must
+		// name the top-level stack.
 		name = r.stack.Top().Target.Name
 		logicalID = strings.ReplaceAll(strings.TrimPrefix(target.Name+"~", name+"~"), "~", "/") + logicalID
 	}

@@ -16,17 +16,17 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A Removal is an instance to remove because the goal does not contain it. After unfinished
-// replacements, several removals can have the same logical ID.
+// A Removal is a resource to remove because the [Goal] does not contain it. Several removals can
+// have the same logical ID if earlier replacements left old resources behind.
 type Removal struct {
 	inventory.Instance
 	Policy Policy
 
-	// nested is set in place of Policy for a nested stack that stays, but has instances to remove.
+	// nested is set in place of Policy for a nested stack that stays, but has resources to remove.
 	nested *deferredCleanup
 }
 
-// A Batch is a set of removals that are ordered together.
+// A Batch is a set of removals that run together, in dependency order.
 type Batch struct {
 	Removals []Removal
 	// Finish receives the results, in the order of Removals. An error ends the run.
@@ -39,48 +39,52 @@ type Result struct {
 	graph.Outcome
 }
 
-// A Policy is how a goal removes an instance: it checks the owner, acts on the instance's
-// verdict, and reports the outcome.
+// A Policy decides how a resource is removed from the stack. It checks who owns the resource,
+// chooses between deleting and retaining it, and reports the outcome.
 type Policy interface {
-	// Decide is called when the instance's dependents are gone. A Disposal other than
-	// Delete is carried out even if it comes with an error.
+	// Decide chooses what happens to a resource. It is called once the resource's dependents are
+	// removed. A Disposal other than Delete is carried out even if Decide also returns an error.
 	Decide(context.Context, inventory.Instance) (Decision, error)
-	// Deleted interprets the outcome of the Delete step.
+	// Deleted receives the outcome of the delete, if Decide chose one, and returns the error of the
+	// removal.
 	Deleted(inventory.Instance, step.Outcome) error
-	// Ended is called when a removal of a batch ends. If it returns an error, the
-	// instance's dependencies are not removed.
+	// Ended is called when a removal of a batch ends. If it returns an error, the resource's
+	// dependencies are not removed.
 	Ended(inventory.Instance, error) error
 }
 
-// A Disposal is what happens to an unwanted instance.
+// A Disposal is what happens to a resource that the stack no longer needs.
 type Disposal int
 
-// The disposals. Only Delete changes the resource.
+// The values of Disposal. Only Delete changes the resource in AWS.
 const (
 	Skip   Disposal = iota // no action
 	Delete                 // the resource is deleted
-	Forget                 // its row is dropped, because the resource has another owner
-	Retain                 // it is reported as retained, and its row is dropped
-	Spare                  // like Retain, but the row stays until the state file is deleted
+	Forget                 // it is removed from state, because it has another owner
+	Retain                 // it is removed from state and reported as retained
+	Spare                  // like Retain, but it stays in state until a destroy deletes the state file
 	Orphan                 // like Retain, but state lists it so that a later deploy can readopt it
 )
 
-// A Decision is a policy's choice for one instance. The zero value skips it.
+// A Decision is the choice of a [Policy] for one resource. The zero value leaves the resource
+// alone.
 type Decision struct {
 	Disposal Disposal
-	Row      *state.Resource   // if set, used in place of the instance's row
+	Row      *state.Resource   // if set, used in place of the resource's state entry
 	Cause    step.Cause        // used only with Delete
 	Verdict  inventory.Verdict // used only with Delete
-	Reason   string            // why it is retained; "" means by its policy
+	Reason   string            // why it is retained; "" if its deletion policy is the reason
 }
 
-// RemoveAll removes each instance after those that depend on it.
+// RemoveAll removes each resource after the resources that depend on it.
 func (l *Loop) RemoveAll(ctx context.Context, removals []Removal) []Result {
 	if len(removals) == 0 {
 		return nil
 	}
 	instances := make([]inventory.Instance, len(removals))
-	exclusive := map[string]*iosync.Mutex{} // one delete per logical ID at a time, because that ID keys the pending operation
+	// Delete only one resource per logical ID at a time, because the pending file holds one delete
+	// per logical ID.
+	exclusive := map[string]*iosync.Mutex{}
 	for i, r := range removals {
 		instances[i], exclusive[r.LogicalID] = r.Instance, new(iosync.Mutex)
 	}
@@ -111,7 +115,7 @@ func (l *Loop) RemoveAll(ctx context.Context, removals []Removal) []Result {
 	return results
 }
 
-// Remove carries out the policy's decision about one instance.
+// Remove asks r.Policy what to do with one resource, and does it.
 func (l *Loop) Remove(ctx context.Context, r Removal) error {
 	decision, err := r.Policy.Decide(ctx, r.Instance)
 	id, row := r.LogicalID, cmp.Or(decision.Row, r.Row)
@@ -185,7 +189,9 @@ func (l *Loop) reportUndeleted(results ...Result) {
 			reason += ": a dependent resource still exists"
 		case r.Status == graph.NotStarted, errors.Is(r.Err, run.ErrAbandoned):
 			if !deposed && (nested == nil || !nested.cleanup.hasDeposed()) {
-				continue // it is in state, and the run reports that it ended early
+				// No separate report is needed, because the resource is still in state and the run
+				// reports that it ended early.
+				continue
 			}
 			reason += ": the run ended early"
 		default:
@@ -200,7 +206,8 @@ func (l *Loop) reportUndeleted(results ...Result) {
 	}
 }
 
-// onlyLingering reports whether all failed removals just wait for AWS to release a resource.
+// onlyLingering reports whether some deletes failed, and all of those failed only because AWS has
+// not released the resource yet (see [step.ErrLingering]).
 func onlyLingering(results []Result) bool {
 	failed := slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Status == graph.Succeeded || r.Status == graph.Skipped })
 	return len(failed) > 0 && !slices.ContainsFunc(failed, func(r Result) bool { return !errors.Is(r.Err, step.ErrLingering) })

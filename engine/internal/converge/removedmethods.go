@@ -8,10 +8,10 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// deleteRemovedMethods deletes the methods that left a REST API before its next deployment
-// copies them. CloudFormation deletes them afterwards, and the stage keeps serving them
-// (aws/aws-cdk#14660). Clients notice nothing until the stage switches, and a rollback
-// recreates the methods.
+// deleteRemovedMethods deletes the methods that were removed from a REST API before its new API
+// Gateway deployment takes a snapshot of the API. CloudFormation deletes them after the snapshot,
+// so the stage keeps serving them (aws/aws-cdk#14660). Deleting early is safe: clients are
+// unaffected until the stage switches deployments, and a rollback recreates the methods.
 func (g *Template) deleteRemovedMethods(ctx context.Context) error {
 	redeployed := map[string]bool{}
 	for _, c := range g.plan.Plan.Changes {

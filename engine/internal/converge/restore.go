@@ -14,9 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// findRestorable returns the row of a deposed instance that can serve as the result of a
-// replacement, or nil. It fails if one cannot be examined, because a new instance would
-// cause it to be deleted.
+// findRestorable looks for a resource that an earlier run replaced but did not delete, and that can
+// be reused instead of creating a replacement. It returns nil if there is none. Failing to read a
+// candidate is an error, because creating a new resource would cause the candidate to be deleted.
 func (g *Template) findRestorable(ctx context.Context, def step.Definition) (*state.Resource, error) {
 	for _, in := range g.plan.Restorable(def.Change, def.Resolved.Stored.(*value.Object)) {
 		survives, err := g.loop.settler.Survives(ctx, in)
@@ -37,7 +37,8 @@ func (g *Template) findRestorable(ctx context.Context, def step.Definition) (*st
 	return nil, nil
 }
 
-// restore makes a deposed instance current, and updates it if it differs from the template.
+// restore puts original, a replaced resource that was awaiting deletion, back in state in place of
+// displaced. It then updates original if it differs from the template.
 func (g *Template) restore(ctx context.Context, def step.Definition, original, displaced *state.Resource) error {
 	decision, err := g.plan.RouteRestored(def.Change, original)
 	if err != nil {
@@ -59,11 +60,11 @@ func (g *Template) restore(ctx context.Context, def step.Definition, original, d
 	case c.Action == plan.NoChange:
 		return nil
 	}
-	c.Action = plan.Update // it must not be replaced a second time
+	c.Action = plan.Update // the restored resource must not be replaced again
 	c.Route, def.Change = decision.Route, c
 	if err := g.update(ctx, def, row); err != nil {
 		return err
 	}
-	g.report.Count(func(n *result.Counts) { n.Updated-- }) // the restore is already counted
+	g.report.Count(func(n *result.Counts) { n.Updated-- }) // count the restore and its update as one change
 	return nil
 }

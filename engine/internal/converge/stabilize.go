@@ -15,9 +15,9 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// stabilize resumes a wait that an earlier run abandoned, before the resource or its
-// dependents are changed. A resource that has since failed is recreated from the template.
-// resolved may be zero.
+// stabilize waits for a resource that was not yet stable when an earlier run ended. It runs before
+// the resource or its dependents are changed. A resource that has since failed or disappeared is
+// recreated from the template. If resolved is zero, the properties are resolved when needed.
 func (g *Template) stabilize(ctx context.Context, c *plan.Change, resolved template.Resolved) (recreated bool, err error) {
 	op, row := g.inv.Stabilizing(c.LogicalID), g.inv.Row(c.LogicalID)
 	if op == nil || row == nil || row.PhysicalID != op.PhysicalID {
@@ -39,7 +39,7 @@ func (g *Template) stabilize(ctx context.Context, c *plan.Change, resolved templ
 			return true, g.recreateFailed(ctx, c, resolved, row)
 		}
 	case run.Cancelled(err):
-		g.loop.stack.Pending.Report(*op) // it stays pending
+		g.loop.stack.Pending.Report(*op) // tell the user that the next run resumes the wait
 	}
 	return false, g.report.Fail(c, row.PhysicalID, err)
 }
@@ -79,8 +79,8 @@ func (g *Template) recreateFailed(ctx context.Context, c *plan.Change, resolved 
 	return g.create(ctx, g.loop.executor.Define(&again, resolved), nil)
 }
 
-// verifications returns a task for each new resource whose check was deferred so that its
-// dependents could start.
+// verifications returns a task that checks the status of each new resource that the deploy did not
+// wait for. The wait was skipped so that the resource's dependents could start.
 func (g *Template) verifications() (tasks []graph.Task) {
 	l := g.loop
 	if l.stack.Run.Options.Wait == provider.WaitNone {
@@ -95,8 +95,8 @@ func (g *Template) verifications() (tasks []graph.Task) {
 	return tasks
 }
 
-// verify fails the deploy for a resource in a failed state. One whose state is still unknown
-// stays listed as not waited for.
+// verify fails the deploy if AWS reports that a resource has failed. A resource that is neither
+// ready nor failed stays in the result's list of resources that were not waited for.
 func (g *Template) verify(ctx context.Context, c *plan.Change, driver *provider.Driver) error {
 	ctx, cancel := context.WithTimeout(ctx, g.loop.cloud.Timeout(c.Type))
 	defer cancel()
@@ -113,7 +113,8 @@ func (g *Template) verify(ctx context.Context, c *plan.Change, driver *provider.
 		}
 		return nil
 	}
-	// Without a rollback, the next deploy recreates it.
+	// Mark the resource as not ready, so that the next deploy recreates it if this deploy is not
+	// rolled back.
 	g.loop.stack.Commit(inventory.Amended{LogicalID: c.LogicalID, Edit: func(row *state.Resource) { row.Unready = true }})
 	g.report.Observe(run.Event{Kind: run.ResourceFailed, Action: c.Action, LogicalID: c.LogicalID, Type: c.Type, PhysicalID: row.PhysicalID, Text: err.Error()})
 	return g.report.Fail(c, row.PhysicalID, err)

@@ -17,7 +17,8 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// A Host is the part of a stack's deploy that lies outside the loop.
+// A Host provides the parts of a deploy that this package does not implement, such as checking
+// exports and publishing assets.
 type Host interface {
 	// HoldExports fails if the deploy would change an export that another stack imports.
 	HoldExports(context.Context) error
@@ -25,17 +26,18 @@ type Host interface {
 	CheckOutputs(context.Context) error
 	// NeedsApproval reports whether the deploy is limited to an approved plan.
 	NeedsApproval() bool
-	// ReadBack may wrap the tasks so that they capture drift baselines.
+	// ReadBack may wrap the tasks so that each resource is read from AWS after its change, as a
+	// baseline for drift detection.
 	ReadBack(ctx context.Context, tasks []graph.Task, after graph.Edges)
 	// NeedsAssets reports whether the properties refer to unpublished assets.
 	NeedsAssets(properties any) bool
-	// AwaitAssets waits until those assets are published.
+	// AwaitAssets waits until the assets that the properties refer to are published.
 	AwaitAssets(ctx context.Context, properties any) error
 	// MergeIntoParent moves a nested stack's result into its parent's.
 	MergeIntoParent()
 }
 
-// Template is the goal of a deploy.
+// Template is the [Goal] of a deploy, which makes the stack match its template.
 type Template struct {
 	loop    *Loop
 	inv     *inventory.Inventory
@@ -46,7 +48,7 @@ type Template struct {
 	cleanup *cleanup
 }
 
-// NewTemplate returns the goal of a final plan. parent is nil for a top-level stack.
+// NewTemplate returns the [Goal] that carries out the plan p. parent is nil for a top-level stack.
 func NewTemplate(loop *Loop, p *planner.Plan, host Host, parent *Template) *Template {
 	return &Template{
 		loop: loop, inv: loop.inv, report: loop.report, plan: p, host: host, parent: parent,
@@ -90,7 +92,8 @@ func (g *Template) Apply(ctx context.Context) error {
 	if err := g.host.CheckOutputs(ctx); err != nil {
 		return err
 	}
-	return l.stack.State.FlushOrFail() // state has the new resources before anything is deleted
+	// Save the new resources in state before the cleanup phase deletes anything.
+	return l.stack.State.FlushOrFail()
 }
 
 // Unwanted implements Goal. A nested stack yields nothing: see DeferCleanup.
@@ -110,12 +113,13 @@ func (g *Template) Finish(ctx context.Context) error {
 	return nil
 }
 
-// Committed reports whether the deploy has started to remove instances. A rollback would
-// then delete the resources that took their place.
+// Committed reports whether the deploy has started to delete old resources. From then on it must
+// not be rolled back, because that would delete their replacements too.
 func (g *Template) Committed() bool { return g.cleanup.started }
 
-// Tasks returns the creates and updates, and their order. An unchanged resource has a task
-// if it has not stabilized, if a delete may cascade to it, or if it is a stack to revisit.
+// Tasks returns the deploy's creates and updates, and their order. An unchanged resource also gets
+// a task if it is still stabilizing, if AWS may delete it along with another resource, or if it is
+// a nested stack with unfinished creates from an earlier run.
 func (g *Template) Tasks() ([]graph.Task, graph.Edges) {
 	var tasks []graph.Task
 	scheduled, atRisk := map[string]bool{}, g.loop.repairer.AtRisk()
@@ -140,13 +144,15 @@ func (g *Template) visit(ctx context.Context, c *plan.Change) error {
 			_, err := g.stabilize(ctx, c, template.Resolved{})
 			return err
 		}
-		g.countUnchanged(-1) // applyChange counts it
+		// applyChange counts the resource again, so remove it from the unchanged count.
+		g.countUnchanged(-1)
 	}
 	if err := g.applyChange(ctx, c); err != nil {
 		return err
 	}
-	// A resource that returned a secret fails if the state's schema version has no masks.
-	// It is recorded without the secret, so that it can be rolled back.
+	// If the resource returned NoEcho attributes and the state's schema version does not support
+	// masked values, the deploy fails. The resource is already in state without the secret, so it
+	// can be rolled back.
 	row := g.inv.Row(c.LogicalID)
 	if err := g.loop.stack.Objects.MayMask(c.LogicalID); err != nil && row != nil && len(row.NoEchoAttributes) > 0 {
 		return g.report.Fail(c, row.PhysicalID, err)
@@ -154,8 +160,9 @@ func (g *Template) visit(ctx context.Context, c *plan.Change) error {
 	return nil
 }
 
-// revisit deploys an unchanged nested stack so that it looks for its unconfirmed creates.
-// It may find none, so only what changes inside the stack counts as a change.
+// revisit deploys an unchanged nested stack, so that it looks for the resources of earlier creates
+// whose responses were never received. There may be none, so the nested stack itself is not counted
+// as updated.
 func (g *Template) revisit(ctx context.Context, c plan.Change) error {
 	c.Action, c.ChildChanged = plan.Update, true
 	err := g.applyChange(ctx, &c)
@@ -164,8 +171,9 @@ func (g *Template) revisit(ctx context.Context, c plan.Change) error {
 	return err
 }
 
-// needsReplan reports whether an unchanged resource depends on one that this run deleted,
-// and can be compared with the template again.
+// needsReplan reports whether an unchanged resource must be planned again because this run deleted
+// and recreated one of its dependencies. Nested stacks and resources with masked properties are
+// excluded, because they cannot be compared with the template here.
 func (g *Template) needsReplan(c *plan.Change) bool {
 	row := g.inv.Row(c.LogicalID)
 	return g.loop.repairer.DependsOnDeleted(c.LogicalID) && c.Type != restype.NestedStack && (row == nil || !staterow.HasMasks(row))
@@ -175,9 +183,9 @@ func (g *Template) countUnchanged(delta int) {
 	g.report.Count(func(n *result.Counts) { n.Unchanged += delta })
 }
 
-// CountSettled counts the pending operations that this run saw complete, unless it changed
-// the resource again. The run that started them did not count them, and a workflow step
-// that depends on a change must learn of it.
+// CountSettled adds to the change counts the operations that an earlier run started and this run
+// saw finish, unless this run changed the resource again. The earlier run did not count them, so a
+// workflow step that runs only after a change would otherwise miss them.
 func (g *Template) CountSettled() {
 	for id, changeType := range g.inv.AllConcluded() {
 		counted, c := g.report.Counted(id), g.plan.Plan.Change(id)

@@ -22,16 +22,19 @@ import (
 // the name of that other resource.
 const RemovedBy = "it was removed by the deletion of "
 
-// Reattach restores the attachments of a resource that was created again. If it has the
-// same name, their properties are unchanged and no plan includes them.
+// Reattach restores the attachments of a resource that was deleted and created again, such as the
+// policies of a role. If the resource kept its name, the attachments' properties are unchanged, so
+// the plan has no change for them.
 func (r *Repairer) Reattach(ctx context.Context, logicalID string, onFailure OnFailure) {
 	r.reattachIf(ctx, logicalID, func(*state.Resource) bool { return true }, onFailure)
 }
 
-// ReattachCreated must follow a deploy's successful Create or Adopt. An attachment that
-// cannot be restored fails the stack; the error has been reported.
+// ReattachCreated calls Reattach for a resource that a deploy has just created or adopted. An
+// attachment that cannot be restored fails the stack. The returned error has already been reported.
 func (r *Repairer) ReattachCreated(ctx context.Context, logicalID string) (first error) {
-	for _, m := range r.marksOn(r.inventory.Row(logicalID)) { // a new resource is attached to all of its hosts
+	// If the new resource is itself an attachment, such as a policy, its create has already
+	// attached it to all its targets. Record that, so that it is not attached again.
+	for _, m := range r.marksOn(r.inventory.Row(logicalID)) {
 		r.reattached.Add(link{r.stack.Target.Name, logicalID, m})
 	}
 	r.Reattach(ctx, logicalID, func(id string, row *state.Resource, err error) {
@@ -57,7 +60,8 @@ func (r *Repairer) reattachIf(ctx context.Context, hostID string, selected func(
 	}
 }
 
-// attach attaches a resource to a host again. reason says how it was detached.
+// attach attaches a resource to host again, such as a policy to its role. reason says how it was
+// detached.
 func (r *Repairer) attach(ctx context.Context, logicalID string, row, host *state.Resource, reason string) error {
 	r.report.Observe(notice(logicalID, row, "reapplied: "+reason))
 	req, decision, err := r.storedRequest(ctx, logicalID, row, staterow.NamingProperties(r.router, row, host.ResourceType))
@@ -70,8 +74,9 @@ func (r *Repairer) attach(ctx context.Context, logicalID string, row, host *stat
 	return nil
 }
 
-// hostOf returns the logical ID of the host that an attachment refers to by name. It is ""
-// if the stack has no such host, or if its ownership is disputed.
+// hostOf returns the logical ID of the resource that an attachment refers to by name, such as the
+// role of a policy. It returns "" if the stack has no such resource, or if the resource may now
+// belong to someone else.
 func hostOf(p *ownership.Prover, attachment *state.Resource, name string) string {
 	for id, row := range p.Stack.Inventory.All() {
 		if p.CanHost(row) && slices.Contains(staterow.OwnerNames(p.Cloud.Router(), attachment, row), name) && p.Stack.Inventory.Disputed(id, row) == nil {
@@ -81,8 +86,9 @@ func hostOf(p *ownership.Prover, attachment *state.Resource, name string) string
 	return ""
 }
 
-// attachedPart returns a row without the hosts that are gone or may belong to someone
-// else, and whether any of the resource still exists.
+// attachedPart returns the state entry of an attachment, such as a policy on several roles, without
+// the targets that were deleted or may now belong to someone else. exists is false if the
+// attachment was deleted along with those targets.
 func (r *Repairer) attachedPart(ctx context.Context, logicalID string, row *state.Resource) (part *state.Resource, exists bool, err error) {
 	hostProperties := restype.OwnerProperties(r.router, row.ResourceType)
 	if hostProperties == nil {
@@ -110,8 +116,10 @@ func (r *Repairer) attachedPart(ctx context.Context, logicalID string, row *stat
 	return part, exists, nil
 }
 
-// withoutHosts removes lost hosts from the lists in a row. The resource no longer exists
-// if a scalar property names one, or if it has no host left and does not outlive them.
+// withoutHosts returns a copy of an attachment's state entry without the targets named in lost,
+// such as deleted roles in a policy's Roles. exists is false if a scalar property names a lost
+// target. It is also false if no target remains, unless outlives says that the resource exists on
+// its own, as an instance profile does.
 func withoutHosts(row *state.Resource, hostProperties, lost []string, outlives bool) (part *state.Resource, exists bool) {
 	isLost := func(v any) bool {
 		name, _ := v.(string)
@@ -135,8 +143,9 @@ func withoutHosts(row *state.Resource, hostProperties, lost []string, outlives b
 	return part, exists || outlives
 }
 
-// possiblyDeletedHosts returns the hosts of an attachment that earlier runs were to
-// delete. Since is when each was last known to be the stack's.
+// possiblyDeletedHosts returns the targets of an attachment, such as a policy's roles, that an
+// earlier run may have deleted. The Since field of each is when it was last known to belong to the
+// stack.
 func possiblyDeletedHosts(p *ownership.Prover, attachment *state.Resource) []inventory.Instance {
 	hosts := slices.Clone(p.Stack.Inventory.Deposed())
 	for id, row := range p.Stack.Inventory.All() {

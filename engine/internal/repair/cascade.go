@@ -15,10 +15,10 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A delete cascades: a function takes its aliases with it, a database its tables. No list
-// of such types is complete, so before a deleted resource is created again, its
-// dependents are read. Those that are gone count as deleted first: this run or the next
-// creates them, and a rollback recreates them.
+// AWS deletes some resources along with their parent, such as a function's aliases or a database's
+// tables. There is no complete list of such types, so before a deleted resource is created again,
+// its dependents are read. A missing dependent is treated like a resource that was deleted before
+// its replacement: this run, the next run or a rollback creates it again.
 
 // MayCascade reports whether AWS may delete row's resource along with a dependency of type typ, so
 // that it must be read after that delete.
@@ -34,15 +34,16 @@ func (r *Repairer) MayCascade(row *state.Resource, typ string) bool {
 	if driver := r.router.Driver(row.ResourceType); driver == nil || driver.Resource().Read != nil || row.ProvisionedBy == state.ByCloudControl {
 		return true
 	}
-	// Cloud Control would read a resource that it did not create. Its "not found" alone
-	// does not justify creating another.
+	// The SDK provider has no Read, so the resource would be read through Cloud Control, which did
+	// not create it. A "not found" from that read alone is too unreliable to justify a new create,
+	// so also require an immutable property that is named after the deleted type.
 	return slices.ContainsFunc(restype.FixedProperties(r.router, row.ResourceType, row.Properties).Keys(), func(property string) bool {
 		return strings.Contains(property, restype.Noun(typ))
 	})
 }
 
-// Cascaded reads whether a resource was deleted with another. It returns an error only
-// if the run is ending, and reports any other failure.
+// Cascaded reads a resource to find out whether AWS deleted it along with the resource deletedID.
+// It returns an error only if the run is cancelled; other read failures are reported to the user.
 func (r *Repairer) Cascaded(ctx context.Context, logicalID string, row *state.Resource, deletedID string) (bool, error) {
 	_, err := r.cloud.Read(ctx, logicalID, row)
 	switch {
@@ -61,8 +62,9 @@ func reportUnread(report *run.Reporter, logicalID string, row *state.Resource, d
 		"check whether the resource exists; if not, deploy with recreate: "+logicalID)
 }
 
-// Cascade removes from state what was deleted with a resource, and waits for the save. It
-// ignores dependents that do not wait for the resource, since their steps may be running.
+// Cascade removes from state the dependents that AWS deleted along with a resource, and waits for
+// the save. It skips dependents that the new template no longer orders after the resource, because
+// they may be deploying concurrently.
 func (r *Repairer) Cascade(ctx context.Context, logicalID, typ string) error {
 	ctx, cancel := r.stack.Run.Env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -100,13 +102,13 @@ func dependents(record *state.Record, logicalID string) []string {
 	return slices.DeleteFunc(record.LogicalIDs(), func(id string) bool { return !slices.Contains(record.Row(id).Dependencies, logicalID) })
 }
 
-// AtRisk returns the unchanged resources that depend on one whose delete may remove them too. The
-// deploy must visit them, because the plan has no change for a resource that refers to another by a
-// literal name.
+// AtRisk returns the unchanged resources that AWS may delete along with a dependency that is
+// recreated. The deploy must check them, because the plan shows no change for a resource that
+// refers to its dependency by a fixed name.
 func (r *Repairer) AtRisk() map[string]bool {
 	desired, atRisk := r.prover.Desired(), map[string]bool{}
 	for _, c := range desired.Plan.Changes {
-		mayBeDeleted := c.Action == plan.Create || // an earlier run may have deleted it
+		mayBeDeleted := c.Action == plan.Create || // it may be missing because an earlier run deleted it
 			c.Action != plan.NoChange && r.stack.Target.MayDeleteFirst(r.router, c) ||
 			r.inventory.Stabilizing(c.LogicalID) != nil // it is recreated if it has since failed to stabilize
 		if !mayBeDeleted || c.Gone() || len(dependents(r.stack.AsRead(), c.LogicalID)) == 0 {

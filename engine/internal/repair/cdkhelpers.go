@@ -12,13 +12,17 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// The CDK gives a bucket or repository custom resources whose Delete empties it or clears
-// its notifications. They assume that it is deleted next, as in CloudFormation. Here it
-// may stay: under another logical ID, in another stack, as someone else's, or retained
-// by a rollback.
+// The CDK adds custom resources whose Delete request empties a bucket or repository, or clears a
+// bucket's notifications. They assume that their target is deleted next, as in CloudFormation. Here
+// the target may survive: it may have moved to another logical ID or stack, belong to someone else,
+// or be retained by a rollback. The functions below decide when to skip that request.
 
-// mayEmpty reports whether a bucket or repository is certain to be deleted. Answering no
-// is safe for the SDK's delete, which empties it if its tag allows; Cloud Control's does not.
+// mayEmpty reports whether the CDK's custom resource may empty a bucket or repository. That is
+// allowed only if the target is certain to be deleted.
+//
+// In doubtful cases the result depends on the target's provider. The SDK provider's delete empties
+// a target that has the auto-delete tag, so the custom resource can be skipped. Cloud Control's
+// delete does not.
 func (r *Repairer) mayEmpty(ctx context.Context, target *state.Resource) (bool, error) {
 	id := r.inventory.Heir(r.router, "", target, nil)
 	row := r.inventory.Row(id)
@@ -40,7 +44,9 @@ func (r *Repairer) mayEmpty(ctx context.Context, target *state.Resource) (bool, 
 	return r.willDelete(id) && r.willDrop(id) && (row.DeleteSent == 0 || row.ProvisionedBy == state.ByCloudControl), nil
 }
 
-// notificationsInUse says who else manages a bucket's only notification configuration, or returns "".
+// notificationsInUse returns a message that names another resource or stack that manages a bucket's
+// notifications, or "". A bucket has only one notification configuration, so clearing it would
+// remove their notifications too.
 func (r *Repairer) notificationsInUse(ctx context.Context, logicalID string, row, bucket *state.Resource) (string, error) {
 	if managed, _ := value.Text(row.Properties.Value("Managed")); managed == "false" { // in this mode the handler removes only the notifications that it added
 		return "", nil
@@ -63,7 +69,8 @@ func (r *Repairer) notificationsInUse(ctx context.Context, logicalID string, row
 	return "stack " + owner + " manages the bucket", nil
 }
 
-// otherOwner returns another stack that has taken over a bucket or that it was moved to, or "".
+// otherOwner returns the name of another stack that now manages a bucket, after adopting it or
+// after a move. It returns "" if there is none.
 func (r *Repairer) otherOwner(ctx context.Context, bucket *state.Resource) (string, error) {
 	if id := r.inventory.Heir(r.router, "", bucket, nil); id != "" {
 		claims, err := r.prover.Claims.On(ctx, id, r.inventory.Row(id))

@@ -18,8 +18,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A delete that does not finish may have removed a role's policies or disabled a
-// distribution. The executor marks such a row as Stripped, and its attachments as Off.
+// A delete that does not finish can leave its resource damaged: it may already have removed a
+// role's policies or disabled a distribution. Package step records this in state, in the Stripped
+// field of the resource and the Off field of its attachments. This file repairs such resources.
 
 // Damaged returns the resources that lost settings or attachments to a delete, except those that
 // the plan deletes. changes may be nil.
@@ -51,7 +52,7 @@ func (r *Repairer) Damaged() []string {
 	return nil
 }
 
-// Repair restores what deletes removed from resources.
+// Repair restores the settings and attachments that deletes removed from the given resources.
 func (r *Repairer) Repair(ctx context.Context, logicalIDs []string, onFailure OnFailure) {
 	for _, id := range logicalIDs {
 		if row := r.inventory.Row(id); row.Stripped {
@@ -65,7 +66,8 @@ func (r *Repairer) Repair(ctx context.Context, logicalIDs []string, onFailure On
 	}
 }
 
-// ReportUnrepaired is a deploy's [OnFailure]. The deploy continues, because its changes may be the fix.
+// ReportUnrepaired is the [OnFailure] callback of a deploy. It only reports the failed repair,
+// because the deploy's own changes may fix the cause.
 func (r *Repairer) ReportUnrepaired(path string, row *state.Resource, err error) {
 	selector := path
 	if i := strings.LastIndex(path, "/"); i >= 0 || r.stack.Parent != nil {
@@ -75,7 +77,8 @@ func (r *Repairer) ReportUnrepaired(path string, row *state.Resource, err error)
 	r.report.Unaddressed(path, row.ResourceType, row.PhysicalID, err.Error(), remedy)
 }
 
-// restoreStripped reapplies the properties that a delete removes first.
+// restoreStripped repairs a resource after an unfinished delete. It reapplies the properties that
+// the delete removes before the resource itself, such as a role's policies.
 func (r *Repairer) restoreStripped(ctx context.Context, logicalID string, row *state.Resource) error {
 	if identity, err := r.prover.SinceDelete(ctx, logicalID, row); err != nil {
 		return err
@@ -89,7 +92,9 @@ func (r *Repairer) restoreStripped(ctx context.Context, logicalID string, row *s
 	unmark := inventory.Amended{LogicalID: logicalID, Edit: func(row *state.Resource) { row.DeleteSent, row.Stripped = 0, false }}
 	if stripped := staterow.DetachedOnDelete(r.router, row); exists && slices.ContainsFunc(stripped, row.Properties.Has) {
 		req, decision, err := r.storedRequest(ctx, logicalID, attached, stripped)
-		if errors.Is(err, run.ErrNoEcho) && !r.rollingBack() { // state never has the NoEcho value, so no later run can repair this; report it once
+		if errors.Is(err, run.ErrNoEcho) && !r.rollingBack() {
+			// State never stores NoEcho values, so no later run can repair the resource either. Clear
+			// the flags, so that the problem is reported only once.
 			r.stack.Commit(unmark)
 			return &run.RemedyError{Next: "run drift to see the differences and fix them manually, or deploy with recreate: " + logicalID, Err: err}
 		} else if err != nil {

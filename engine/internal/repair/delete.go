@@ -13,9 +13,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// DeleteFirst deletes a replaced instance before its replacement is created. Its row
-// leaves state, so a run that is killed in between leaves a resource to create. A
-// rollback recreates the old instance.
+// DeleteFirst deletes a resource before its replacement is created, and removes it from state. If
+// the run is killed before the create, the next deploy therefore plans a plain create. A rollback
+// recreates the old resource.
 func (r *Repairer) DeleteFirst(ctx context.Context, c *plan.Change, old *state.Resource) error {
 	id := c.LogicalID
 	_, policy := r.prover.Desired().Policies(id)
@@ -40,13 +40,15 @@ func (r *Repairer) DeleteFirst(ctx context.Context, c *plan.Change, old *state.R
 	return r.Cascade(ctx, id, old.ResourceType)
 }
 
-// DeleteFailedCreate deletes what a failed create left, unless that is the current
-// instance or its policy keeps it.
+// DeleteFailedCreate deletes the resource left by a failed create, unless it is in state or its
+// DeletionPolicy keeps it.
 func (r *Repairer) DeleteFailedCreate(ctx context.Context, op *state.Operation) error {
 	row := &state.Resource{PhysicalID: op.PhysicalID, ResourceType: op.ResourceType, Properties: op.Properties, ProvisionedBy: op.ProvisionedBy, DeletionPolicy: op.DeletionPolicy}
 	verdict := step.Decide(r.stack, inventory.CurrentOf(op.LogicalID, row), inventory.OnRollback)
 	current := r.inventory.Row(op.LogicalID)
-	if current != nil && current.PhysicalID == op.PhysicalID || !verdict.Deletes() || verdict.Policy == "Snapshot" { // no snapshot can be taken of a resource whose create failed
+	// A resource with the Snapshot policy is kept, because no snapshot can be taken after a failed
+	// create.
+	if current != nil && current.PhysicalID == op.PhysicalID || !verdict.Deletes() || verdict.Policy == "Snapshot" {
 		return nil
 	}
 	return r.Apply(ctx, step.Delete{Cause: step.Rollback, Instance: step.Untracked, LogicalID: op.LogicalID, Row: row, Verdict: verdict}).Failure()

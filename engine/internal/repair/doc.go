@@ -1,17 +1,19 @@
-// Package repair handles the effects that a step has on other resources.
+// Package repair handles the effects that changing one resource has on other resources.
 //
-// An attachment is a resource that exists on a host: a policy on a role, a permission on
-// a function. AWS changes more than the resource that a call names:
+// An attachment is a resource that exists on another resource, its host or target: for example, a
+// policy on a role or a permission on a function. An AWS call can change more than the resource
+// that it names:
 //
-//   - A delete removes the host's attachments (attachments.go), including those of other
-//     stacks (family.go, otherstacks.go), and may cascade to dependents (cascade.go).
+//   - Deleting a host removes its attachments (attachments.go), including those of other stacks
+//     (family.go, otherstacks.go), and may delete other dependents (cascade.go).
 //   - A failed delete may have removed parts of the resource (damage.go).
-//   - An upsert overwrites a resource that another row describes (overwrite.go, slots.go),
-//     or keeps the settings of an earlier attempt (withdrawn.go).
+//   - A create that also succeeds on an existing resource (an upsert) may overwrite the resource of
+//     another logical ID (overwrite.go, slots.go), or keep the settings of an earlier attempt
+//     (withdrawn.go).
 //   - One AWS resource may be declared both inline and standalone (inline.go).
 //   - Some of the CDK's custom resources empty a bucket when deleted (cdkhelpers.go).
 //
-// Damage is marked in state, so whichever run comes next repairs it. Nothing is attached
-// to or detached from a host that may belong to someone else. Every repair is a step;
+// Damage is recorded in state, so whichever run comes next repairs it. Nothing is attached to or
+// detached from a host that may belong to someone else. Every repair goes through package step;
 // this package calls no provider to change anything.
 package repair

@@ -17,14 +17,16 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A family is a top-level stack and the stacks nested in it. One may attach a resource to
-// a host of another. Deleting the host removes the attachment while the state that lists
-// it is not locked, so the host is marked in the top-level state instead, on the row of a
-// nested stack, before the delete is sent. A mark is the host's type, a space and one of
-// its names. The attachments are restored once all creates and updates are done or undone.
+// A family is a top-level stack and its nested stacks. One of them may attach a resource, such as a
+// policy, to a host in another, such as a role. Deleting the role removes the policy, but the
+// policy's stack is not locked at that time, so its state cannot record the loss.
+//
+// Instead, a mark of the form "TYPE NAME" that identifies the host is saved before the delete. It
+// goes in the top-level stack's state, in the Off field of a nested stack's entry. The attachments
+// are restored once all creates and updates are finished or rolled back.
 
-// A link identifies an attachment and one of its hosts that another stack of the family may have
-// deleted.
+// A link pairs an attachment, such as a policy, with a target that may have been deleted by another
+// stack under the same top-level stack. mark identifies the target as "TYPE NAME".
 type link struct{ stack, logicalID, mark string }
 
 func markedHost(mark string) *state.Resource {
@@ -44,7 +46,8 @@ func familyMarks(p *ownership.Prover) (marks []string) {
 	return marks
 }
 
-// editMarks adds marks to the row of a nested stack and drops others.
+// editMarks returns a transition that edits the list of possibly deleted attachment targets ("TYPE
+// NAME") in a nested stack's state entry.
 func editMarks(logicalID string, added, dropped []string) inventory.Transition {
 	return inventory.Amended{LogicalID: logicalID, Edit: func(row *state.Resource) {
 		marks := slices.DeleteFunc(slices.Concat(row.Off, added), func(mark string) bool { return slices.Contains(dropped, mark) })
@@ -65,11 +68,13 @@ func (r *Repairer) marksOn(row *state.Resource) []string {
 	return slices.DeleteFunc(familyMarks(r.prover), func(mark string) bool { return !staterow.IsAttached(r.router, row, markedHost(mark)) })
 }
 
-// markFamily marks a host that is about to be deleted if another stack of the family has
-// attachments on it. done removes the new marks if the delete detached nothing.
+// markFamily records in the top-level stack's state that host is about to be deleted, if another
+// stack under the same top-level stack has attached resources to it. Call done after the delete; it
+// removes the record again if the delete detached nothing.
 func (r *Repairer) markFamily(ctx context.Context, host *state.Resource) (done func(detached bool), err error) {
 	top, own, rows := r.stack.Top(), r.stack.Target.Name, r.prover.NestedRows()
-	if len(rows) == 0 || !r.prover.CanHost(host) || top.Inventory.Emptying() || top.Succeeded() || !top.State.IsOpen() { // a destroy leaves nothing to restore
+	// A destroy (Emptying) needs no record, because it leaves nothing to reattach.
+	if len(rows) == 0 || !r.prover.CanHost(host) || top.Inventory.Emptying() || top.Succeeded() || !top.State.IsOpen() {
 		return func(bool) {}, nil
 	}
 	relatives, err := r.prover.Family(ctx)
@@ -77,7 +82,9 @@ func (r *Repairer) markFamily(ctx context.Context, host *state.Resource) (done f
 		return nil, err
 	}
 	var atRisk []link
-	added := map[string][]string{} // new marks, by the logical ID of the nested stack whose entry stores them
+	// added holds the new "TYPE NAME" marks, keyed by the logical ID of the nested stack whose
+	// state entry stores them.
+	added := map[string][]string{}
 	for _, relative := range relatives {
 		nested := relative.Name
 		if relative.Path == nil {
@@ -120,7 +127,7 @@ func (r *Repairer) markFamily(ctx context.Context, host *state.Resource) (done f
 	return done, nil
 }
 
-// A family is a snapshot of the state of its stacks.
+// A family is a snapshot of the state of a top-level stack and all its nested stacks.
 type family struct {
 	stacks  []ownership.Relative
 	pending []string // the stacks with pending operations
@@ -133,15 +140,17 @@ func readFamily(ctx context.Context, p *ownership.Prover) (f family, err error) 
 	return f, err
 }
 
-// host returns the row of a marked host and its stack, or nil. owned is false if the
-// resource with that name may belong to someone else.
+// host returns the state entry and the stack of the resource that mark ("TYPE NAME") identifies, or
+// nil. owned is false if the resource with that name may now belong to someone else.
 func (f family) host(mark string) (row *state.Resource, stack string, owned bool) {
 	marked := markedHost(mark)
 	for _, s := range f.stacks {
 		for id, row := range s.Record.Resources {
 			switch {
 			case row.ResourceType != marked.ResourceType || !staterow.IsNameOf(marked.PhysicalID, row):
-			case s.Live == nil: // this run has not resolved that stack's pending operations
+			case s.Live == nil:
+				// This run has not processed that stack, so any pending operations there leave the
+				// ownership in doubt.
 				return row, s.Name, !slices.Contains(f.pending, s.Name)
 			default:
 				return row, s.Name, s.Live.Stack.Inventory.Disputed(id, row) == nil
@@ -151,7 +160,8 @@ func (f family) host(mark string) (row *state.Resource, stack string, owned bool
 	return nil, "", false
 }
 
-// lostFamilyHosts returns the names of a row's marked hosts that are gone or may belong to someone else.
+// lostFamilyHosts returns the names of an attachment's targets that were deleted or may now belong
+// to someone else. It considers only the targets that markFamily recorded.
 func (r *Repairer) lostFamilyHosts(ctx context.Context, row *state.Resource) (names []string, err error) {
 	marks := r.marksOn(row)
 	if len(marks) == 0 {
@@ -166,12 +176,13 @@ func (r *Repairer) lostFamilyHosts(ctx context.Context, row *state.Resource) (na
 	return names, err
 }
 
-// hostsAwaiting returns, by mark, the hosts in other stacks to which a row can be reattached.
+// hostsAwaiting returns the resources in other stacks to which an attachment still has to be
+// reattached, keyed by "TYPE NAME".
 func (r *Repairer) hostsAwaiting(f family, stack, logicalID string, row *state.Resource) map[string]*state.Resource {
 	hosts := map[string]*state.Resource{}
 	for _, mark := range r.marksOn(row) {
-		// Skip a host that an incomplete delete has damaged: it is being deleted, or its own stack
-		// has reported the failed repair.
+		// Skip a target that an unfinished delete has damaged (Stripped). Either it is still being
+		// deleted, or its own stack has already reported that the repair failed.
 		if host, in, owned := f.host(mark); owned && in != stack && !host.Stripped && !r.reattached.Has(link{stack, logicalID, mark}) {
 			hosts[mark] = host
 		}
@@ -190,9 +201,10 @@ func (r *Repairer) attachToFamily(ctx context.Context, f family, logicalID strin
 	return nil
 }
 
-// ReattachEarly restores an attachment before its own step, since a missing one can be
-// neither updated nor used. That step may be the fix for a failure, so only
-// [Repairer.RepairFamily], which tries again, reports one.
+// ReattachEarly restores an attachment that a delete in another stack removed, just before the
+// attachment's own change is applied, because a missing resource cannot be updated or used. Errors
+// are ignored, because that change may fix their cause. [Repairer.RepairFamily] tries again later
+// and reports them.
 func (r *Repairer) ReattachEarly(ctx context.Context, logicalID string) {
 	if len(r.marksOn(r.inventory.Row(logicalID))) == 0 {
 		return
@@ -202,8 +214,9 @@ func (r *Repairer) ReattachEarly(ctx context.Context, logicalID string) {
 	}
 }
 
-// RepairFamily restores the attachments that a delete in one stack of the family removed from
-// another. It does nothing in a nested stack.
+// RepairFamily restores attachments across a top-level stack and its nested stacks, such as a
+// policy in one stack whose role was recreated in another. It does nothing when called for a nested
+// stack.
 func (r *Repairer) RepairFamily(ctx context.Context, onFailure OnFailure) {
 	if r.stack.Parent != nil || !r.FamilyDamaged() {
 		return
@@ -242,13 +255,16 @@ func (r *Repairer) RepairFamily(ctx context.Context, onFailure OnFailure) {
 	}
 }
 
-// withLocked calls repair under the lock of a stack of the family, and saves its state.
+// withLocked locks a nested stack, calls repair with a Repairer for it, and saves its state. For
+// the top-level stack, which is already locked, it only calls repair.
 func (r *Repairer) withLocked(ctx context.Context, relative ownership.Relative, repair func(*Repairer)) error {
 	if relative.Path == nil {
 		repair(r)
 		return nil
 	}
-	p := relative.Live // reuse the run's Prover, because that stack's cleanup continues from the state version that it last wrote
+	// If this run has deployed the nested stack, reuse its state writer. The nested stack's cleanup
+	// runs later, and fails if any other writer has changed the state file.
+	p := relative.Live
 	if p == nil || r.rollingBack() {
 		p = r.prover.OpenRelative(relative)
 		p.Stack.SetCause(r.stack.Cause())
@@ -278,15 +294,16 @@ func (r *Repairer) withLocked(ctx context.Context, relative ownership.Relative, 
 	return stack.State.Flush()
 }
 
-// ClearFamilyMarks removes the marks that are no longer needed. It comes last, because
-// marks also keep deletes from detaching anything from someone else's host.
+// ClearFamilyMarks removes the records of deleted attachment targets (see markFamily) that are no
+// longer needed. It runs after all deletes, because the records also stop a delete from detaching
+// anything from a target that may now belong to someone else.
 func (r *Repairer) ClearFamilyMarks(ctx context.Context) {
 	if r.stack.Parent != nil || !r.FamilyDamaged() {
 		return
 	}
 	f, err := readFamily(ctx, r.prover)
 	if err != nil {
-		return // the marks stay for the next run
+		return // the next run tries again
 	}
 	unrepaired := map[string]bool{}
 	for _, s := range f.stacks {
@@ -298,13 +315,17 @@ func (r *Repairer) ClearFamilyMarks(ctx context.Context) {
 	}
 	obsolete := slices.DeleteFunc(familyMarks(r.prover), func(mark string) bool {
 		host, _, owned := f.host(mark)
-		if host == nil { // the host has left the app; after a rollback it may yet be created
+		if host == nil {
+			// No stack has the target any more. Keep its mark after a rollback or an incomplete deploy,
+			// because a later deploy may create the target again.
 			return r.rollingBack() || len(r.report.Snapshot().Unaddressed) > 0
 		}
 		if !owned && r.rollingBack() {
 			r.report.Warn("an earlier run may have removed resources that other stacks attached to %s; the next deploy checks and reapplies them", mark)
 		}
-		return !owned || host.Stripped || unrepaired[mark] || r.rollingBack() && host.DeleteSent != 0 // that delete may yet take effect
+		// A rollback also keeps the mark if a delete of the target was sent, because that delete
+		// may still take effect.
+		return !owned || host.Stripped || unrepaired[mark] || r.rollingBack() && host.DeleteSent != 0
 	})
 	for id := range r.prover.NestedRows() {
 		r.stack.Commit(editMarks(id, nil, obsolete))

@@ -14,11 +14,12 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A security group rule, a role's policy and a subscription can be standalone resources
-// or entries in a list of their host. AWS has one object either way, so when a deploy or
-// rollback switches forms, removing the old form must not remove the object.
+// A security group rule, a role's policy and a subscription can be standalone resources or entries
+// in a list property of the group, role or topic. AWS has one object either way, so when a deploy
+// or rollback switches forms, removing the old form must not remove the object.
 
-// inlineEntry returns the entry of a host's list that equals a standalone resource, or nil.
+// inlineEntry returns the entry in a list property of host, such as a role's Policies, that
+// declares the same AWS object as the standalone resource row. It returns nil if there is none.
 func inlineEntry(form restype.InlineForm, host, row *state.Resource) *value.Object {
 	if host.ResourceType != form.Host || row.ResourceType != form.Type {
 		return nil
@@ -40,8 +41,10 @@ func inlineEntry(form restype.InlineForm, host, row *state.Resource) *value.Obje
 	return nil
 }
 
-// spareInline returns a row to delete without the hosts that declare it inline, or nil if
-// nothing is left. On those hosts it is updated to match the inline entry.
+// spareInline prepares the delete of a standalone resource, such as a policy, that some of its
+// targets now declare inline. On those targets, the resource is updated to match the inline entry
+// instead of being deleted. The result is the state entry with only the other targets, or nil if
+// there is nothing to delete.
 func (r *Repairer) spareInline(ctx context.Context, logicalID string, row *state.Resource) (*state.Resource, error) {
 	for _, form := range restype.InlineForms {
 		if form.Type != row.ResourceType {
@@ -78,7 +81,8 @@ func (r *Repairer) spareInline(ctx context.Context, logicalID string, row *state
 	return row, nil
 }
 
-// restoreStandalone reattaches the standalone resources whose inline entries an update removed.
+// restoreStandalone runs after an update that removed inline entries, such as from a role's
+// Policies. It reattaches the standalone resources that describe the same AWS objects.
 func (r *Repairer) restoreStandalone(ctx context.Context, update *provider.Request) error {
 	before := staterow.New(update.Type, update.PhysicalID, update.Previous)
 	host := staterow.New(update.Type, update.PhysicalID, update.Properties)

@@ -16,14 +16,17 @@ type foreignRow struct {
 	logicalID string
 }
 
-// ReportOtherStacks reports, once each, the resources of other stacks that a delete
-// removed and that the family's marks do not cover. This run may not change their state.
+// ReportOtherStacks reports the resources of other stacks that AWS removed when host was deleted.
+// They are only reported, once each, because this run may not change those stacks' state.
+// Attachments under the same top-level stack are omitted, because [Repairer.RepairFamily] restores
+// them.
 func (r *Repairer) ReportOtherStacks(ctx context.Context, logicalID string, host *state.Resource) {
 	if !r.prover.CanHost(host) {
 		return
 	}
 	own := r.stack.Target
-	// A resource that refers to a generated ID is replaced anyway when that changes.
+	// Dependents need checking only if host has a fixed name. If AWS generates its ID, the new ID
+	// causes the dependents to be replaced anyway.
 	named := plan.PhysicalName(own.Name, logicalID, host.ResourceType, host.Properties).Value != "" || staterow.Mentions(host.Properties, host)
 	stacks, err := r.cloud.AllRecords(ctx)
 	if err != nil {

@@ -24,7 +24,8 @@ import (
 // properties for it. A rollback restores the resource, and so does the next deploy that keeps the
 // old logical ID.
 
-// RecordOverwrites marks the rows whose resources this run's creates overwrote.
+// RecordOverwrites records a pending update for each resource that this run overwrote by creating
+// the same AWS resource under another logical ID.
 func (r *Repairer) RecordOverwrites() {
 	for _, op := range r.inventory.Completed() {
 		row := r.inventory.Row(op.LogicalID)
@@ -39,7 +40,8 @@ func (r *Repairer) RecordOverwrites() {
 	}
 }
 
-// RecordOverwrite records, as a pending update, that a resource has the properties of another row.
+// RecordOverwrite records that a resource was overwritten with by.Properties. This is stored as a
+// pending update, so that the next deploy reapplies the resource's own properties.
 func (r *Repairer) RecordOverwrite(logicalID string, by *state.Resource) {
 	row := r.inventory.Row(logicalID)
 	if value.Equal(row.Properties, by.Properties) {
@@ -101,7 +103,9 @@ func (r *Repairer) RestoreOtherStacks(ctx context.Context, logicalID string, row
 		switch {
 		case inFamily(r.stack, c.Stack):
 			err = r.restoreClaim(ctx, logicalID, row, c)
-		case r.rollingBack(): // only a rollback restores an unrelated stack's resource: by a later deploy, that stack may have been deployed again
+		case r.rollingBack():
+			// The resource of an unrelated stack is restored only in a rollback. By the time a later
+			// deploy removes this logical ID, that stack may have been deployed again.
 			err = r.restoreForeignClaim(ctx, logicalID, row, c)
 		}
 		if err != nil {
@@ -111,10 +115,12 @@ func (r *Repairer) RestoreOtherStacks(ctx context.Context, logicalID string, row
 	return nil
 }
 
-// mayHaveOverwritten reports whether a shared resource may have the properties of the logical ID
-// that is being removed, instead of those of the one that keeps it. An interrupted run does not
-// record which create came last. Masked values cannot be resent, so an entry with masks counts only
-// if no deploy with it has succeeded.
+// mayHaveOverwritten reports whether the logical ID that is being removed may have been the last to
+// write an AWS resource that it shares with another logical ID. That cannot be known for sure,
+// because an interrupted run does not record which create came last.
+//
+// NoEcho values cannot be sent again. Outside a rollback, a resource that has them therefore counts
+// only if no deploy that contains it has succeeded.
 func (r *Repairer) mayHaveOverwritten(ctx context.Context, logicalID string, row *state.Resource) bool {
 	if !staterow.IsUpsert(r.router, row) || row.DeleteSent != 0 || r.stack.Top().Inventory.Emptying() {
 		return false
@@ -123,14 +129,16 @@ func (r *Repairer) mayHaveOverwritten(ctx context.Context, logicalID string, row
 	return unverified || r.rollingBack() || !staterow.HasMasks(row)
 }
 
-// upsertMerges reports whether a row's create keeps the settings that it omits, as a
-// bucket's does. A policy's replaces everything.
+// upsertMerges reports whether creating a resource over an existing one keeps the settings that the
+// create omits. That is true for a bucket, whereas creating a policy replaces the whole policy.
 func upsertMerges(router *provider.Router, row *state.Resource) bool {
 	return staterow.IsUpsert(router, row) && router.Driver(row.ResourceType).Resource().Lookup != nil
 }
 
-// spareSharedTargets keeps an update from detaching a resource from a target to which
-// another row attaches it too. That row is reapplied instead, unless it is leaving.
+// spareSharedTargets handles an update that removes a target from an attachment, such as a role
+// from a policy. If another logical ID attaches the same policy to that role, the policy is not
+// detached, and the other logical ID's properties are reapplied instead. Logical IDs in leaving do
+// not count.
 func (r *Repairer) spareSharedTargets(ctx context.Context, update *provider.Request, leaving map[string]*state.Resource) error {
 	dropped := staterow.DroppedTargets(update.Type, update.PhysicalID, update.Previous, update.Properties)
 	if dropped == nil {
@@ -167,7 +175,9 @@ func (r *Repairer) spareSharedTargets(ctx context.Context, update *provider.Requ
 	return nil
 }
 
-// restoreForeignClaim is restoreClaim for a stack that may have been deployed since its state was read.
+// restoreForeignClaim is like restoreClaim, for a resource that is shared with an unrelated stack.
+// It first reads that stack's state again, because the stack may have been deployed in the
+// meantime.
 func (r *Repairer) restoreForeignClaim(ctx context.Context, logicalID string, removed *state.Resource, c ownership.Claim) (err error) {
 	if c.Row, err = rereadClaim(ctx, r.stack.Run.Store, c); err != nil {
 		reportOverwrite(r.report, logicalID, removed, c, err)
@@ -176,7 +186,8 @@ func (r *Repairer) restoreForeignClaim(ctx context.Context, logicalID string, re
 	return r.restoreClaim(ctx, logicalID, removed, c)
 }
 
-// rereadClaim returns the present row of a claim, or nil. It fails if that stack is locked.
+// rereadClaim reads the state of the other stack that c names and returns its entry for the shared
+// resource, or nil if it no longer has one. It fails if that stack is locked.
 func rereadClaim(ctx context.Context, store *state.Store, c ownership.Claim) (*state.Resource, error) {
 	stack := store.Stack(c.Stack, c.Region)
 	if lock, err := stack.Peek(ctx); err != nil {
@@ -191,15 +202,19 @@ func rereadClaim(ctx context.Context, store *state.Store, c ownership.Claim) (*s
 	return record.Row(c.LogicalID), err
 }
 
-// restoreClaim updates a resource from the properties of a removed row to those of the
-// row that keeps it. A failure that no later run could avoid is only reported.
+// restoreClaim handles an AWS resource that two logical IDs share, when one of them is removed. It
+// updates the resource from the properties in removed to those of the remaining owner, c. An error
+// that a retry cannot fix is reported instead of returned.
 func (r *Repairer) restoreClaim(ctx context.Context, logicalID string, removed *state.Resource, c ownership.Claim) error {
 	removed, exists, err := r.attachedPart(ctx, logicalID, removed)
 	if !exists || c.Row == nil {
 		return err
 	}
 	previous, kept := onCommonTargets(removed, c.Row)
-	for _, form := range restype.InlineForms { // restoreStandalone cannot see the other stack's standalone resources
+	// When a resource moves to another stack, keep its inline entries, such as a role's Policies.
+	// That stack may declare them as standalone resources, which restoreStandalone cannot see and
+	// so could not restore.
+	for _, form := range restype.InlineForms {
 		if c.Stack != r.stack.Target.Name && !r.rollingBack() && form.Host == removed.ResourceType &&
 			previous.Has(form.List) && !value.Equal(previous.Value(form.List), kept.Properties.Value(form.List)) {
 			staterow.SetOrDelete(previous, form.List, kept.Properties.Value(form.List))
@@ -225,7 +240,8 @@ func (r *Repairer) restoreClaim(ctx context.Context, logicalID string, removed *
 	return nil
 }
 
-// onCommonTargets returns copies of a's properties and of b with only the targets that both have.
+// onCommonTargets narrows two attachments to the targets that they have in common, such as the
+// roles that two policies both list. It returns a copy of a's properties and a copy of b.
 func onCommonTargets(a, b *state.Resource) (*value.Object, *state.Resource) {
 	properties, row := a.Properties.Clone(), b.Clone()
 	row.Properties = b.Properties.Clone()

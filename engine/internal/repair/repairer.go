@@ -18,8 +18,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Repairer applies the steps of one stack together with the repairs that they need.
-// It is safe for concurrent use.
+// A Repairer applies changes to the resources of one stack and repairs their side effects on other
+// resources. It is safe for concurrent use.
 type Repairer struct {
 	executor  *step.Executor
 	prover    *ownership.Prover
@@ -29,12 +29,14 @@ type Repairer struct {
 	inventory *inventory.Inventory
 	report    *run.Reporter
 
-	reattached *run.Set[link]      // attachments restored since their host was last about to be deleted; shared with nested stacks
+	// reattached holds the attachments that have been restored since their target was last deleted.
+	// Nested stacks share it.
+	reattached *run.Set[link]
 	reported   run.Set[foreignRow] // the resources that ReportOtherStacks has already reported
 }
 
-// OnFailure receives a resource that could not be repaired. Its path is its logical ID,
-// after those of the nested stacks that lead to it.
+// OnFailure is called for a resource that could not be repaired. path is its logical ID, or
+// Nested/ID within a nested stack.
 type OnFailure = func(path string, row *state.Resource, err error)
 
 // New returns the repairer of the executor's stack. parent is nil for a top-level stack.
@@ -52,7 +54,7 @@ func New(x *step.Executor, parent *Repairer) *Repairer {
 // Executor returns the stack's executor.
 func (r *Repairer) Executor() *step.Executor { return r.executor }
 
-// Prover returns the stack's prover.
+// Prover returns the component that checks whether a resource belongs to the stack.
 func (r *Repairer) Prover() *ownership.Prover { return r.prover }
 
 // Cloud returns the stack's read-only client.
@@ -61,7 +63,8 @@ func (r *Repairer) Cloud() *cloud.Client { return r.cloud }
 // Stack returns the stack.
 func (r *Repairer) Stack() *checkpoint.Stack { return r.stack }
 
-// Apply applies a step and protects the other resources that it affects.
+// Apply runs a step, such as a create or a delete, and prevents or repairs its side effects on
+// other resources.
 func (r *Repairer) Apply(ctx context.Context, s step.Step) step.Outcome {
 	if adopt, ok := s.(step.Adopt); ok && adopt.Earlier {
 		if err := withdrawalOf(r, adopt.Create).reset(ctx, adopt.Found); err != nil {
@@ -94,8 +97,9 @@ func (r *Repairer) willDrop(logicalID string) bool {
 	return !r.rollingBack() && (c == nil || c.Gone())
 }
 
-// storedRequest returns a request with the properties of a row. It fails if they have
-// masks, except that an attachment which outlives its hosts needs only the required ones.
+// storedRequest returns a provider request with a resource's properties from state. It returns
+// run.ErrNoEcho if any of them is masked. For an attachment that survives the deletion of its
+// target, such as an instance profile, only the properties named in required must be unmasked.
 func (r *Repairer) storedRequest(ctx context.Context, logicalID string, row *state.Resource, required []string) (*provider.Request, provider.Decision, error) {
 	masked := func(property string) bool { return staterow.Masked(row.Properties.Value(property)) }
 	if staterow.HasMasks(row) && (!r.router.Driver(row.ResourceType).Resource().Outlives || slices.ContainsFunc(required, masked)) {

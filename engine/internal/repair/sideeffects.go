@@ -58,9 +58,11 @@ func (e sideEffects) WithholdDelete(ctx context.Context, logicalID string, row *
 
 func (e sideEffects) NarrowDelete(ctx context.Context, logicalID string, row *state.Resource) (*state.Resource, error) {
 	switch attached, exists, err := e.r.attachedPart(ctx, logicalID, row); {
-	case !exists: // it was deleted with its host
+	case !exists: // it was deleted along with the resource that it was attached to
 		return nil, err
-	case e.r.stack.Top().Inventory.Emptying(): // a destroy deletes the inline forms too
+	case e.r.stack.Top().Inventory.Emptying():
+		// There is no need to protect inline declarations of this resource, because a destroy deletes
+		// those too.
 		return attached, nil
 	default:
 		return e.r.spareInline(ctx, logicalID, attached)

@@ -16,12 +16,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A slot holds one resource at a time: a subnet's route table association, a REST API's
-// stage, a bucket's policy. A create displaces the previous holder.
+// Some places in AWS hold only one resource at a time, such as a subnet's route table association,
+// a REST API's stage or a bucket's policy. This file calls such a place a slot. Creating a resource
+// in a slot overwrites the previous one, which may have to be restored later.
 
-// RestoreAssociation is called before a route table association is deleted. If that association
-// displaced another that stays in state, the displaced one is recreated; otherwise the subnet would
-// fall back to the main route table.
+// RestoreAssociation is called before a route table association is deleted. If creating it replaced
+// another association of the subnet that is still in state, that association is recreated. Without
+// this, the subnet would fall back to the main route table.
 func (r *Repairer) RestoreAssociation(ctx context.Context, logicalID string, row *state.Resource, leaving map[string]*state.Resource) error {
 	if row.ResourceType != restype.RouteTableAssociation {
 		return nil
@@ -34,14 +35,15 @@ func (r *Repairer) RestoreAssociation(ctx context.Context, logicalID string, row
 			continue
 		}
 		if _, err := r.cloud.Read(ctx, logicalID, row); errors.Is(err, provider.ErrNotFound) {
-			return nil // the other association is newer and has already displaced this one
+			return nil // the other association is newer and has already replaced this one
 		}
 		return r.attach(ctx, id, other, subnet, state.Subject(logicalID)+" had been associated with its subnet")
 	}
 	return nil
 }
 
-// RestoreContent undoes the overwrite of a [state.Existing] resource.
+// RestoreContent writes back the previous content of a resource that existed outside the stack
+// until a deploy overwrote it, such as a bucket policy. See [state.Existing].
 func (r *Repairer) RestoreContent(ctx context.Context, logicalID string, existing *state.Resource) error {
 	row := existing.Clone()
 	row.Properties = staterow.Merge(existing.Properties, existing.Observed)
@@ -52,8 +54,9 @@ func (r *Repairer) RestoreContent(ctx context.Context, logicalID string, existin
 	return r.executor.Apply(ctx, step.Rewrite{Request: req, Decision: decision, Row: row}).Err
 }
 
-// stageHeir returns the newest remaining deployment or stage that names the same stage as
-// a REST API deployment that is deleted, or nil.
+// stageHeir is called when a REST API deployment is deleted. It returns a request for the resource
+// that takes over the deployment's stage: the newest remaining deployment or stage with the same
+// API and stage name. It returns nil if there is none.
 func (r *Repairer) stageHeir(ctx context.Context, row *state.Resource) (*provider.Request, error) {
 	if row.ResourceType != restype.RestDeployment || r.inventory.Emptying() {
 		return nil, nil
@@ -101,8 +104,8 @@ func (r *Repairer) SlotHolder(typ string, sent *value.Object, leaving map[string
 	return ""
 }
 
-// nameHolder returns the logical ID of a remaining resource that has the name which another logical
-// ID's unconfirmed create asked for, or "".
+// nameHolder returns the logical ID of the stack's resource that has the physical name requested in
+// entry, or "". entry describes another logical ID's create, whose response was never received.
 func nameHolder(p *ownership.Prover, key string, entry state.Entry) string {
 	for _, c := range p.Desired().Plan.Changes {
 		if c.Type != entry.Type() || c.Gone() || p.Intents.MayCreate(c) || c.LogicalID == state.Subject(key) {
@@ -115,8 +118,9 @@ func nameHolder(p *ownership.Prover, key string, entry state.Entry) string {
 	return ""
 }
 
-// ReclaimSlot reapplies the recorded properties of a resource that an unconfirmed create may have
-// overwritten instead of producing a new one. It reports whether there is such a resource.
+// ReclaimSlot handles a create whose response was never received, and that may have overwritten
+// another of the stack's resources, such as the policy of the same bucket. It reapplies that
+// resource's properties from state, and reports whether there is such a resource.
 func (r *Repairer) ReclaimSlot(ctx context.Context, key string, entry state.Entry, leaving map[string]*state.Resource) bool {
 	sent := ownership.SentProperties(entry)
 	holder := cmp.Or(r.SlotHolder(entry.Type(), sent, leaving), nameHolder(r.prover, key, entry))

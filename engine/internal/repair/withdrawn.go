@@ -20,17 +20,19 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A create that resumes an earlier run's applies what the app has now. Settings that the
-// app has withdrawn since would stay: a rule that expires objects, an open port. The
-// ledger has the names of those properties, and AWS has their values.
+// When a deploy resumes an earlier run's unfinished create, it sends the app's current properties.
+// A setting that was removed from the app in between, such as a lifecycle rule or an open port,
+// would stay on the resource. This file removes such settings. The create-token ledger supplies
+// their names, and their values are read from AWS.
 
 const manualReset = "check the resource and remove them manually"
 
-// A withdrawal is the settings to remove from the result of a resumed create.
+// A withdrawal lists the settings that an earlier run's unfinished create may have applied, but
+// that the app no longer declares.
 type withdrawal struct {
 	r        *Repairer
 	create   step.Create
-	settings []string // property names; those of lists end in ownership.ListMark
+	settings []string // property names; a list property's name ends in ownership.ListMark
 	dropped  ownership.DroppedMembers
 }
 
@@ -47,26 +49,29 @@ func withdrawalOf(r *Repairer, s step.Create) withdrawal {
 	return withdrawal{r, s, settings, dropped}
 }
 
-// resumedCreate returns the entry of the earlier create that a change resumes, or the zero Entry.
+// resumedCreate returns the create-token ledger entry of the earlier run's create that c resumes,
+// or the zero Entry if c resumes none.
 func resumedCreate(p *ownership.Prover, c *plan.Change) state.Entry {
 	earlier := p.Stack.Inventory.EarlierCreate(c.LogicalID)
 	if earlier.Type() != c.Type {
 		return state.Entry{}
 	}
-	// The ledger is loaded, so this sends no request.
+	// The create-token ledger is already in memory, so this sends no request.
 	if now, _ := p.Stack.Ledger.Sent(context.Background(), c.LogicalID); now.Token != earlier.Token {
 		return state.Entry{}
 	}
 	return earlier
 }
 
-// needingReset returns the settings that only an update can remove. The create overwrites
-// those that the app still declares, except for lists.
+// needingReset returns the settings of an earlier create that a separate update must remove. It
+// omits immutable properties. It also omits properties that the app still declares, because the
+// resumed create overwrites them, unless they are lists.
 func needingReset(settings []string, properties *value.Object) []string {
 	return slices.DeleteFunc(settings, func(name string) bool { return properties.Has(name) || strings.HasSuffix(name, ownership.FixedMark) })
 }
 
-// WithdrawnImmutable returns the immutable properties that only the resumed create had.
+// WithdrawnImmutable returns the immutable properties that an earlier run's unfinished create set,
+// but that the app no longer declares.
 func (r *Repairer) WithdrawnImmutable(c *plan.Change) (properties []string) {
 	for _, setting := range resumedCreate(r.prover, c).Withdrawn(r.prover.Intents.Settings(c)) {
 		if name, immutable := strings.CutSuffix(setting, ownership.FixedMark); immutable {
@@ -76,8 +81,9 @@ func (r *Repairer) WithdrawnImmutable(c *plan.Change) (properties []string) {
 	return properties
 }
 
-// ResetHolder removes withdrawn settings from the resource that an upsert is about to take
-// over by name. One that may belong to someone else keeps them.
+// ResetHolder runs before a create that reuses any existing resource with the same name. If an
+// earlier run's attempt created that resource, ResetHolder removes the settings that the app no
+// longer declares. If the resource may belong to someone else, it only warns.
 func (r *Repairer) ResetHolder(ctx context.Context, s step.Create) error {
 	w, id := withdrawalOf(r, s), s.Change.LogicalID
 	create, upsert := r.prover.UnverifiedCreate(ctx, id, w.row(provider.Created{}))
@@ -100,14 +106,15 @@ func (r *Repairer) ResetHolder(ctx context.Context, s step.Create) error {
 	return nil
 }
 
-// row identifies the result of the create. It has no properties, so a read returns all of them.
+// row returns a state entry that identifies the created resource. The entry has no properties, so
+// that a read returns all of the resource's properties.
 func (w withdrawal) row(resource provider.Created) *state.Resource {
 	return &state.Resource{ResourceType: w.create.Change.Type, PhysicalID: resource.PhysicalID, Attributes: resource.Attributes, ProvisionedBy: w.create.ProvisionedBy()}
 }
 
-// resetAttachment removes the settings that the app has dropped from an attachment, such as a
-// subscription. The attachment is identified only once its create has succeeded, so no later run
-// retries a failure.
+// resetAttachment removes the settings that the app no longer declares from an attachment, such as
+// a subscription. This can happen only after the create has succeeded and returned the ID. No later
+// run resumes the create after that, so a failure is reported for the user to fix.
 func (w withdrawal) resetAttachment(ctx context.Context, created provider.Created) {
 	r, c, row := w.r, w.create.Change, w.row(created)
 	if len(w.settings) == 0 || !staterow.IsUpsert(r.router, row) || upsertMerges(r.router, row) {
@@ -124,9 +131,10 @@ func (w withdrawal) resetAttachment(ctx context.Context, created provider.Create
 	}
 }
 
-// reset removes the settings as an update from the earlier app would. It precedes
-// recording the resource, so after an error the ledger makes the next run try again. A
-// refusal would only recur, so it is reported instead of returned.
+// reset sends an update that removes the settings which the app no longer declares. It runs before
+// the resource is saved in state, so if it returns an error, the next run resumes the create and
+// tries again. If AWS rejects the update itself, a retry would not help, so that error is reported
+// instead of returned.
 func (w withdrawal) reset(ctx context.Context, resource provider.Created) error {
 	if len(w.settings) == 0 {
 		return nil
@@ -164,9 +172,12 @@ func (w withdrawal) reset(ctx context.Context, resource provider.Created) error 
 	return nil
 }
 
-// addTo adds the settings that can safely be removed to an update's previous properties.
-// Others may have added to the lists of a resource that they can name, and tagged any resource,
-// so those lose only the members that the ledger identifies.
+// addTo adds the unwanted settings to previous, an update's old properties, so that the update
+// removes them. It returns the names of the settings that will be removed and of those that may
+// remain.
+//
+// Someone else may have added tags, or added to a list of a resource with a known name. Such lists
+// lose only the members that the create-token ledger attributes to the earlier create.
 func (w withdrawal) addTo(previous, live *value.Object) (removed, kept []string) {
 	named := restype.IDHoldsName(w.r.router, w.create.Change.Type, w.create.Request.NameProperty)
 	for _, setting := range w.settings {
@@ -175,7 +186,9 @@ func (w withdrawal) addTo(previous, live *value.Object) (removed, kept []string)
 		case live.Has(name) && !(isList && named) && !strings.HasSuffix(name, "Tags"):
 			previous.Set(name, live.Value(name))
 		case !isList && w.create.ProvisionedBy() == state.BySDK:
-			previous.Set(name, true) // reads can be incomplete, and most removals need no value
+			// A read may omit the property, so use a placeholder. Most SDK providers remove a
+			// property without looking at its old value.
+			previous.Set(name, true)
 		default:
 			if !w.dropped.Complete(name) || w.dropped.Any(name) && !live.Has(name) {
 				kept = run.AppendUnique(kept, name)

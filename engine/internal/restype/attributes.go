@@ -6,9 +6,9 @@ import (
 	"github.com/org/cdkd-action/engine/internal/catalog"
 )
 
-// IDSubstitutesFor reports whether the physical ID is used for an attribute that is not
-// available yet. As in the cdkd CLI, this applies only to the endpoint of a database
-// whose creation was not awaited.
+// IDSubstitutesFor reports whether Fn::GetAtt falls back to the physical ID while an attribute is
+// not available yet. As in the cdkd CLI, this applies only to the endpoint of a database that the
+// deploy did not wait for.
 func IDSubstitutesFor(typ, attribute string) bool {
 	return slices.Contains(catalog.Of(typ).LateAttributes, attribute)
 }
@@ -17,7 +17,8 @@ func IDSubstitutesFor(typ, attribute string) bool {
 // resource, as the CIDR blocks of a VPC do.
 func HasVolatileAttributes(typ string) bool { return catalog.Of(typ).VolatileAttributes }
 
-// SecretAvailability explains how a deploy can obtain a secret attribute again.
+// SecretAvailability returns a message that tells the user how a deploy can obtain a secret
+// attribute again, since state does not store it.
 func SecretAvailability(typ, logicalID string) string {
 	const afterUpdate = "it becomes available after the resource is updated"
 	switch hint := catalog.Of(typ).SecretHint; {

@@ -9,8 +9,8 @@ const (
 	CDKMetadata = "AWS::CDK::Metadata"
 )
 
-// CapturesContent reports whether a resource is a snapshot of another one at the time
-// of its creation. Its properties do not describe that content.
+// CapturesContent reports whether a resource is a snapshot of another resource, as a Lambda version
+// is of its function. Its properties do not describe the content of the snapshot.
 func CapturesContent(typ string) bool { return catalog.Of(typ).CapturesContent }
 
 // HasReplicas reports whether a resource has replicas in other regions.

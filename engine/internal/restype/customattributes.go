@@ -10,7 +10,7 @@ import (
 // not to be secret, and whether it is a list.
 func PublicAttribute(typ, name string) (public, list bool) {
 	switch typ {
-	case "Custom::CrossRegionExportReader": // the values of plain SSM parameters
+	case "Custom::CrossRegionExportReader": // its attributes are the values of unencrypted SSM parameters
 		return true, false
 	case "Custom::CDKBucketDeployment":
 		return name == "DestinationBucketArn" || name == "SourceObjectKeys", name == "SourceObjectKeys"

@@ -1,7 +1,7 @@
-// Package restype answers the lifecycle code's questions about resource types, so that
-// it asks for a trait instead of comparing names.
+// Package restype describes the traits of resource types, so that the deploy and rollback code can
+// test for a trait instead of comparing type names.
 //
-// The answers combine the catalog, the schemas, and what providers declare, which is
-// read through a *provider.Router. Per-type tables belong in the catalog. Nothing in
-// this package performs I/O.
+// It combines package catalog, the CloudFormation schemas, and the providers' declarations, which
+// it reads through a *provider.Router. Per-type tables belong in the catalog. Nothing in this
+// package performs I/O.
 package restype

@@ -42,10 +42,10 @@ func UniqueKeys(router *provider.Router, typ string) (keys [][]string) {
 	return keys
 }
 
-// Restorable reports whether a rollback can recreate a deleted resource without
-// breaking references. It is false for a type with a unique key that others
-// reference by a generated id, such as a subnet. Such a resource is deleted
-// before its replacement only if the recreate input names it.
+// Restorable reports whether a rollback can recreate a deleted resource without breaking references
+// to it. It is false for a type such as a subnet, which has a unique key (see [UniqueKeys]) but is
+// referenced by a generated ID. Such a resource is deleted before its replacement only if the user
+// lists it in the recreate input.
 func Restorable(router *provider.Router, typ string) bool {
 	return UniqueKeys(router, typ) == nil || IsPart(typ)
 }

@@ -2,7 +2,8 @@ package restype
 
 import "github.com/org/cdkd-action/engine/internal/catalog"
 
-// SharesNames reports whether resources of two types compete for names, as tables and global tables do.
+// SharesNames reports whether resources of two types share one namespace, as DynamoDB tables and
+// global tables do.
 func SharesNames(a, b string) bool {
 	property := catalog.Of(a).Name.Property
 	return a == b || Service(a) == Service(b) && property != "" && property != "Name" && property == catalog.Of(b).Name.Property

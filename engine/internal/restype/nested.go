@@ -12,13 +12,13 @@ import (
 // NestedStack is the resource type of nested stacks.
 const NestedStack = "AWS::CloudFormation::Stack"
 
-// NestedID returns the physical id of a nested stack's row.
+// NestedID returns the physical ID under which a nested stack is recorded in its parent's state.
 func NestedID(region, account, parent, logicalID string) string {
 	return fmt.Sprintf("arn:cdkd-local:%s:%s:nested-stack/%s/%s", region, account, parent, logicalID)
 }
 
-// NestedPlaceholder lets a router accept nested stacks. Every call fails: the
-// step executor substitutes the provider that deploys them.
+// NestedPlaceholder is a provider that only lets a router accept the nested stack type. All its
+// methods fail; package step uses another provider to deploy nested stacks.
 type NestedPlaceholder struct{}
 
 var errPlaceholder = errors.New("this command cannot operate on a nested stack as a resource")

@@ -10,7 +10,8 @@ import (
 // outcome of their interrupted creates.
 func IsPart(typ string) bool { return catalog.Of(typ).Part }
 
-// OwnerProperties returns the properties that name the resource to which one of this type is attached.
+// OwnerProperties returns the properties that name the resources to which a resource of this type
+// is attached, such as a policy's Roles.
 func OwnerProperties(router *provider.Router, typ string) []string {
 	driver := router.Driver(typ)
 	if driver == nil {
@@ -22,8 +23,8 @@ func OwnerProperties(router *provider.Router, typ string) []string {
 	return driver.Resource().PutOn
 }
 
-// ParentProperty returns the property that names the resource whose delete also deletes one
-// of this type, or "".
+// ParentProperty returns the property that names a resource's parent, if deleting the parent also
+// deletes the resource. Otherwise it returns "".
 func ParentProperty(router *provider.Router, typ string) string {
 	if driver := router.Driver(typ); driver != nil && IsPart(typ) {
 		return driver.Resource().Parent

@@ -7,23 +7,25 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// The result of an unanswered create is normally found by tag, natural key or
-// name. Some types have none of these, or do not need them.
+// If the response to a create was never received, a later run normally finds the resource by its
+// ownership tag, its name or another unique key. This file covers the types that cannot be found
+// that way, or whose create can simply be sent again.
 
-// ByToken is the ResendReason of types with an idempotency token.
+// ByToken is the result of [ResendReason] for types whose create takes an idempotency token.
 const ByToken = catalog.ByToken
 
 // ResendReason explains why repeating a create cannot produce a duplicate.
 // It returns "" if repeating it is unsafe.
 func ResendReason(typ string) string { return catalog.Of(typ).Resend }
 
-// UnfindableReason explains why the result of an unanswered create cannot be identified.
+// UnfindableReason explains why a resource of this type cannot be found if the response to its
+// create was never received.
 func UnfindableReason(typ string) string {
 	return cmp.Or(catalog.Of(typ).Unfindable, "resources of this type cannot be matched to a create request")
 }
 
-// FoundByProperties reports whether the result of a create is identified by the
-// properties that were sent, for lack of a tag or name.
+// FoundByProperties reports whether a type has no ownership tag or name to search for, so that the
+// resource from a create without a response is found by the properties that were sent.
 func FoundByProperties(driver *provider.Driver) bool {
 	res := driver.Resource()
 	return res.KnownBy != nil || !res.Tags.AtCreate && res.Lookup == nil && res.Holder == nil &&

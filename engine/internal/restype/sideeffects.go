@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Creating a RouteTableAssociation ends the previous one of its Subnet.
+// A subnet has one route table association at a time, so creating a new association replaces the
+// previous one.
 const (
 	RouteTableAssociation = "AWS::EC2::SubnetRouteTableAssociation"
 	Subnet                = "AWS::EC2::Subnet"
@@ -22,9 +23,9 @@ func AttachesAcrossServices(typ string) bool {
 	return service == "AWS::ApplicationAutoScaling" || service == "AWS::WAFv2"
 }
 
-// OccupiesSlot reports whether a resource can have only one attachment of a type with the same
-// identifying properties, as a bucket has one policy. Of other types, such as filters, it may have
-// several that look alike.
+// OccupiesSlot reports whether creating a resource of this type overwrites any other with the same
+// identifying properties, as a new bucket policy overwrites the bucket's old one. Other types, such
+// as filters, allow several similar resources on one target.
 func OccupiesSlot(typ string) bool {
 	return strings.HasSuffix(typ, "Policy") || typ == "AWS::Lambda::EventInvokeConfig"
 }
@@ -38,8 +39,9 @@ func IsClusterMember(typ string, properties *value.Object) bool {
 // BucketNotifications is the CDK's custom resource for a bucket's notification configuration.
 const BucketNotifications = "Custom::S3BucketNotifications"
 
-// ClearedBy returns the type of the resource that one of the CDK's custom resources
-// clears when it is deleted, and the property that names it. Both are "" for other types.
+// ClearedBy describes the CDK's custom resources whose Delete clears another resource, for example
+// by emptying a bucket. It returns the type of that resource and the property that names it. Both
+// are "" for other types.
 func ClearedBy(typ string) (target, property string) {
 	clears := catalog.Of(typ).Clears
 	return clears.Type, clears.Property

@@ -13,10 +13,11 @@ import (
 const (
 	// TokenLifetime is how long a service is assumed to honor an idempotency token. Few document it.
 	TokenLifetime = time.Hour
-	// LateArrival is how long after a run has ended its last requests may still
-	// arrive, or their results be missing from reads.
+	// LateArrival is how long after a run has ended its last requests may still reach AWS, or their
+	// results may still be missing from eventually consistent reads.
 	LateArrival = 2 * time.Minute
-	// SearchInterval is the time between searches for a result that is not visible yet.
+	// SearchInterval is the time between searches for a new resource that is not visible in AWS's
+	// reads yet.
 	SearchInterval = 5 * time.Second
 )
 
@@ -37,7 +38,8 @@ func MinTimeout(router *provider.Router, typ string) time.Duration {
 // NameLingers reports whether a name may appear taken for a while after its resource was deleted.
 func NameLingers(typ string) bool { return catalog.Of(typ).NameLingers }
 
-// Stabilizes reports whether a separate wait follows the response to a create.
+// Stabilizes reports whether the SDK provider has to wait for a resource to become ready after the
+// create call returns.
 func Stabilizes(router *provider.Router, typ, provisionedBy string) bool {
 	driver := router.Driver(typ)
 	return driver != nil && driver.Resource().Wait != nil && provisionedBy != state.ByCloudControl

@@ -2,13 +2,13 @@ package restype
 
 import "strings"
 
-// IsCustom reports whether a handler in the app provisions the type.
+// IsCustom reports whether typ is a custom resource type.
 func IsCustom(typ string) bool {
 	return strings.HasPrefix(typ, "Custom::") || typ == "AWS::CloudFormation::CustomResource"
 }
 
-// Service returns the service prefix of a type, such as AWS::SQS or Custom.
-// A nested stack has none, because it only waits for its own resources.
+// Service returns the service prefix of a type, such as AWS::SQS or Custom. It returns "" for a
+// nested stack, which calls no service itself and only waits for its own resources.
 func Service(typ string) string {
 	if typ == NestedStack {
 		return ""

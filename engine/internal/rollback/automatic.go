@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Automatic rolls back the operations of this run's failed deploy and settles the journal.
+// Automatic rolls back the operations of this run's failed deploy and updates the rollback journal.
 // It reports whether a signal stopped the rollback.
 func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 	defer s.begin()()
@@ -37,7 +37,9 @@ func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 		p.stuckNested = append(p.stuckNested, s.stack.Target.ParentLogicalID)
 		p.mu.Unlock()
 	}
-	s.report.Count(func(n *result.Counts) { n.Deleted = deleted }) // a nested stack's resources count as undone
+	// Reset the delete count, because deleting the resources of a new nested stack only undoes
+	// their creates.
+	s.report.Count(func(n *result.Counts) { n.Deleted = deleted })
 
 	s.stack.Commit()
 	if s.stack.State.FlushOrWarn() == nil && g.progress.clean() && !s.report.Snapshot().RollbackIncomplete {
@@ -45,7 +47,8 @@ func (s *Stack) Automatic(ctx context.Context) (interrupted bool) {
 		return false
 	}
 	s.report.Edit(func(r *result.Stack) { r.RollbackIncomplete = true })
-	s.stack.Ledger.SettleAtEnd() // before the journal, as in finishClean
+	// Update the create-token ledger before the journal; finishClean explains why.
+	s.stack.Ledger.SettleAtEnd()
 	if len(remaining) < len(completed) || len(s.inv.Failed()) < len(failed) {
 		s.inv.Apply(inventory.RolledBack{Remaining: remaining})
 		s.stack.Journal.Append(state.RollbackStarted)
@@ -74,8 +77,9 @@ func (s *Stack) finishClean() {
 		}
 		return
 	}
-	// The create-token ledger is updated before the journal: if the run is killed, only the journal
-	// shows which tokens belong to deleted resources and must not be sent again.
+	// Update the create-token ledger before the journal. Until the ledger is updated, only the
+	// journal tells a later run which idempotency tokens belong to deleted resources and must not
+	// be sent again.
 	s.stack.Ledger.SettleAtEnd()
 	if err := s.stack.Journal.EndRollback(ctx); err != nil {
 		s.report.Warn("%v", err)
@@ -89,7 +93,8 @@ func (s *Stack) finishClean() {
 	}
 }
 
-// warnOfEarlierRuns warns if the stack is not back at its last successful deploy.
+// warnOfEarlierRuns warns if changes from earlier failed or cancelled deploys remain, because an
+// automatic rollback undoes only this run.
 func (s *Stack) warnOfEarlierRuns(ctx context.Context) {
 	if !s.stack.Presence().Journal || s.stack.Parent != nil || s.EarlierRunsFollow {
 		return

@@ -19,13 +19,14 @@ import (
 // An attempt tracks the undo of one update, replacement or delete.
 type attempt struct {
 	op  *state.Operation
-	err error // of the last try, not reported yet
+	err error // the error of the last try, which has not been reported yet
 	due bool
 }
 
 // undoChanges undoes updates and replacements, newest first, so that nothing uses a replacement
-// when it is deleted. A resource may however need its dependencies restored first, as a handler
-// needs its old policy. A failed undo is therefore tried again when a related one succeeds.
+// when it is deleted. Some resources need their dependencies restored first; for example, a custom
+// resource's handler may need its old policy. A failed undo is therefore retried after a related
+// undo succeeds.
 func (g *goal) undoChanges(ctx context.Context) {
 	var attempts []*attempt
 	for _, op := range undoOrder(g.operations) {
@@ -33,7 +34,9 @@ func (g *goal) undoChanges(ctx context.Context) {
 			attempts = append(attempts, &attempt{op: op, due: true})
 		}
 		if row := g.inv.Row(op.LogicalID); staterow.AlreadyUndone(op, row) || g.keepsReplacement(op, row) {
-			g.restored.set(op.LogicalID, op.Previous) // early, so that no dependent is sent the old ID
+			// The resource already has its final physical ID. Record that now, so that dependents
+			// that are undone before it are not sent its outdated ID.
+			g.restored.set(op.LogicalID, op.Previous)
 		}
 	}
 	for ; slices.ContainsFunc(attempts, func(a *attempt) bool { return a.due }); slices.Reverse(attempts) {
@@ -53,8 +56,8 @@ func (g *goal) undoChanges(ctx context.Context) {
 }
 
 // undoOrder returns the operations newest first, with one exception. If a resource and its
-// dependency were both deleted before being replaced, the dependency comes first, because the
-// resource is recreated in it.
+// dependency were both deleted before being replaced, the dependency comes first, because it must
+// exist before the resource can be recreated.
 func undoOrder(completed []*state.Operation) (order []*state.Operation) {
 	rest := slices.Clone(completed)
 	slices.Reverse(rest)
@@ -71,8 +74,9 @@ func undoOrder(completed []*state.Operation) (order []*state.Operation) {
 	return order
 }
 
-// keepsReplacement reports whether a delete-first replacement will stay in place of the
-// original resource. It must be called in undo order.
+// keepsReplacement reports whether the rollback can keep a replacement whose original was deleted
+// first, because recreating the original would produce an identical resource. The result depends on
+// the resources restored so far, so it must be called in the order of undoOrder.
 func (g *goal) keepsReplacement(op *state.Operation, row *state.Resource) bool {
 	if !op.OldDeletedFirst || op.Previous == nil || row == nil || row.PhysicalID != op.PhysicalID || !equivalent(row, g.restored.rebase(op).Previous) {
 		return false
@@ -82,13 +86,14 @@ func (g *goal) keepsReplacement(op *state.Operation, row *state.Resource) bool {
 	})
 }
 
-// equivalent reports whether recreating the original resource would only produce the replacement again.
+// equivalent reports whether a replacement is complete and has the same type, provider and
+// properties as the original, so that recreating the original would change nothing.
 func equivalent(replacement, original *state.Resource) bool {
 	return replacement.ResourceType == original.ResourceType && replacement.ProvisionedBy == original.ProvisionedBy &&
 		!replacement.Unready && replacement.Begun == nil && !staterow.HasMasks(original) && value.Equal(replacement.Properties, original.Properties)
 }
 
-// try reports whether it undid the change.
+// try makes one attempt to undo an operation, and reports whether it succeeded.
 func (g *goal) try(ctx context.Context, a *attempt) bool {
 	op, id := a.op, a.op.LogicalID
 	if a.due = false; run.IsClosed(g.stack.Stop()) {
@@ -128,9 +133,12 @@ func (g *goal) try(ctx context.Context, a *attempt) bool {
 // unblocks reports whether a failed attempt may succeed now that another change is undone.
 func (g *goal) unblocks(undone *state.Operation, a *attempt) bool {
 	switch op := a.op; {
-	case op.ResourceType == restype.NestedStack, op.Previous == nil: // a nested stack has reported its failures
+	case op.ResourceType == restype.NestedStack, op.Previous == nil:
+		// A nested stack is not retried, because it has already reported its failures.
 		return false
-	case isReplacement(op): // retried only if the undo was not started, or was rejected for an ID that has changed
+	case isReplacement(op):
+		// Undoing a replacement is retried in two cases: it never started and its obstacle is now gone,
+		// or AWS rejected it and a dependency's ID has since changed.
 		return errors.Is(a.err, errNeeded) && g.stillNeeded(op.LogicalID) == nil ||
 			errors.Is(a.err, errNotRestored) && g.checkDependencies(op.Previous) == nil ||
 			slices.Contains(op.Previous.Dependencies, undone.LogicalID) && g.restored.rebase(op) != op && !provider.Ambiguous(a.err)
@@ -201,5 +209,7 @@ func (g *goal) revert(ctx context.Context, s step.Revert) (err error) {
 	if g.inv.Row(op.LogicalID).PhysicalID == s.Row.PhysicalID {
 		return nil
 	}
-	return g.discardReplacement(ctx, op, s.Row, authorship.Create{}) // its handler returned another ID
+	// A custom resource's handler returned a new physical ID, so the resource with the old ID must
+	// be deleted.
+	return g.discardReplacement(ctx, op, s.Row, authorship.Create{})
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// UnfinishedRunError says that a stack has traces of a run, but no journal to roll it back from.
+// UnfinishedRunError returns the error for a stack that has no rollback journal, although a lock or
+// pending operations show that a run did not finish.
 func UnfinishedRunError(place *state.Stack) error {
 	return &run.InputError{
 		What: fmt.Sprintf("stack %s in %s has no rollback journal, but has an unfinished run that is in progress, was killed or left pending deletions", place.Name, place.Region),
@@ -21,7 +22,7 @@ func UnfinishedRunError(place *state.Stack) error {
 	}
 }
 
-// checkJournal refuses a stack that lacks the journal or the state that a rollback needs.
+// checkJournal returns an error if the stack lacks the journal or the state that a rollback needs.
 func (s *Stack) checkJournal(record *state.Record, journal *state.Journal) error {
 	if journal == nil && record == nil {
 		return run.StackNotFound(s.stack.Target.Name, s.stack.Run.Store)
@@ -47,8 +48,8 @@ func onlyJournalRemains(journal *state.Journal) bool {
 	})
 }
 
-// checkOrphans refuses logical IDs that the journal lacks. Those in a nested stack are
-// checked when that stack is planned.
+// checkOrphans returns an error if the orphan option names a logical ID that is not in the rollback
+// journal. IDs inside a nested stack are checked when that stack's rollback is planned.
 func checkOrphans(journal *state.Journal, ids []string) error {
 	var errs []error
 	for _, id := range ids {
@@ -69,8 +70,8 @@ func checkOrphans(journal *state.Journal, ids []string) error {
 	return run.Join(errs)
 }
 
-// checkIndependent refuses a nested stack while its parent's journal has a segment of the
-// same run. The parent's rollback covers both.
+// checkIndependent returns an error if the user tries to roll back a nested stack on its own while
+// its parent's journal lists the same deploy. Rolling back the parent undoes both.
 func (s *Stack) checkIndependent(ctx context.Context, journal *state.Journal) error {
 	i := strings.LastIndex(s.stack.Target.Name, "~")
 	if i < 0 {

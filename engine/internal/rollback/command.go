@@ -42,7 +42,8 @@ func (s *Stack) Command(ctx context.Context, opt Options) error {
 	if reading, err = s.settler.Settle(reads, reading, settle.Resume); err != nil {
 		return err
 	}
-	if s.stack.Pending.Loaded() { // resolving the pending operations has changed the journal
+	// Settle may have changed the journal while resolving pending operations, so read it again.
+	if s.stack.Pending.Loaded() {
 		if journal, err = s.stack.Objects.ReadUndoable(reads); err != nil {
 			return err
 		}
@@ -88,7 +89,8 @@ func (s *Stack) Command(ctx context.Context, opt Options) error {
 	return err
 }
 
-// lockAndRead returns the state and a non-empty journal, as they are under the lock.
+// lockAndRead locks the stack and returns its state and rollback journal. It returns an error if
+// there is nothing to roll back.
 func (s *Stack) lockAndRead(ctx context.Context, wait time.Duration) (checkpoint.Reading, *state.Journal, error) {
 	reading, err := s.stack.Acquire(ctx, state.LockOptions{
 		Operation: "rollback", Wait: wait,
@@ -129,7 +131,9 @@ func (s *Stack) confirm(p *plan.Plan, journal *state.Journal, opt Options) bool 
 	return confirmed
 }
 
-// warnOfUnjournaledReplacements warns of unfinished replacements after an otherwise complete rollback.
+// warnOfUnjournaledReplacements warns of unfinished replacements that were not rolled back because
+// the run that made them wrote no rollback journal. It stays silent if the rollback has reported
+// other problems.
 func (s *Stack) warnOfUnjournaledReplacements() {
 	var ids []string
 	for _, in := range s.inv.Inherited() {

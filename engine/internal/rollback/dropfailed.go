@@ -17,7 +17,7 @@ import (
 // dropFailed removes failed operations from the journals of a stack and its nested stacks,
 // each under its own lock. All paths are checked before anything is written.
 func (s *Stack) dropFailed(ctx context.Context, journal *state.Journal, paths []string) error {
-	ids := map[string][]string{} // by the path of their stack
+	ids := map[string][]string{} // logical IDs by nested stack path; "" is this stack
 	for _, path := range paths {
 		i := strings.LastIndex(path, "/")
 		stack := path[:max(i, 0)]
@@ -56,9 +56,9 @@ func (s *Stack) dropFailed(ctx context.Context, journal *state.Journal, paths []
 	return nil
 }
 
-// removeFailed removes failed operations from the newest segment, and refuses IDs that it lacks. A
-// custom resource's failed creates are removed from all segments, because any one of them would
-// prevent the deletion of its handler.
+// removeFailed removes the failed operations of ids from the newest run in the journal, and returns
+// an error for an ID that has none. A custom resource's failed creates are removed from all runs,
+// because any one of them would prevent the deletion of its handler.
 func (s *Stack) removeFailed(journal *state.Journal, ids []string) error {
 	newest := &state.Segment{}
 	if n := len(journal.Segments); n > 0 {
@@ -82,7 +82,9 @@ func (s *Stack) removeFailed(journal *state.Journal, ids []string) error {
 	for _, in := range slices.Clone(journal.Segments) {
 		n := len(in.Failed)
 		in.Failed = slices.DeleteFunc(in.Failed, func(op *state.Operation) bool { return slices.Contains(ids, op.LogicalID) && droppable(in, op) })
-		if n > 0 && len(in.Operations)+len(in.Failed) == 0 && s.parent == nil { // a nested stack's segment proves that the run created it
+		// A nested stack keeps the run in its journal even without operations, as proof that the
+		// run created the nested stack.
+		if n > 0 && len(in.Operations)+len(in.Failed) == 0 && s.parent == nil {
 			journal.Remove(in)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 )
 
 // restoreExisting restores the previous content of resources that existed before an operation
-// adopted or overwrote them. It returns the part of row that remains to be undone, or nil if all of
-// it existed before.
+// adopted or overwrote them. It returns the part of row that the operation added, such as a policy
+// with only the roles that did not have it before, or nil if it added nothing.
 func (g *goal) restoreExisting(ctx context.Context, op *state.Operation, row *state.Resource) (rest *state.Resource, _ error) {
 	existing := staterow.Existing(op)
 	if existing == nil {
@@ -32,8 +32,9 @@ func (g *goal) restoreExisting(ctx context.Context, op *state.Operation, row *st
 	return staterow.WithoutShared(staterow.WithSentTargets(g.router, row), existing), nil
 }
 
-// spareExisting returns the row from which to revert an update. It lacks the added targets that
-// already had the attachment, so that the revert does not detach them.
+// spareExisting returns the state entry from which to revert an update of an attachment, such as a
+// policy. If the update added a role that already had that policy, the role is left out of the
+// entry, so that the revert does not detach the policy from it.
 func (g *goal) spareExisting(ctx context.Context, op *state.Operation, row *state.Resource) (*state.Resource, error) {
 	rest, err := g.restoreExisting(ctx, op, row)
 	if rest == nil && err == nil {

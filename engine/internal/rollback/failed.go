@@ -15,11 +15,14 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// deleteRemnants deletes what this run's failed creates left, while their handlers still
-// exist. Any that remain stay in the journal.
+// deleteRemnants deletes the resources left by this run's failed creates. It runs first, while the
+// handlers of custom resources still exist. A resource that cannot be deleted stays in the rollback
+// journal.
 func (g *goal) deleteRemnants(ctx context.Context) {
 	for _, op := range g.inv.Failed() {
-		if g.progress.isStuck(op.LogicalID) { // a nested stack, whose row lacks the new parameters
+		if g.progress.isStuck(op.LogicalID) {
+			// This is a nested stack whose own rollback was incomplete. It may still use the resources
+			// named in its new parameters, which its state entry does not show.
 			g.progress.keepEffect(op, false)
 		} else if g.stack.Pending.AwaitsHandler(op.LogicalID) {
 			g.progress.keepEffect(op, false)
@@ -36,7 +39,7 @@ func (g *goal) deleteRemnants(ctx context.Context) {
 		case err == nil:
 			g.inv.Apply(inventory.FailureUndone{Op: op})
 		case restype.IsCustom(op.ResourceType):
-			g.progress.keepEffect(op, false) // its handler must be invoked again
+			g.progress.keepEffect(op, false) // keep its handler, so that the Delete request can be retried
 			g.report.Unaddressed(op.LogicalID, op.ResourceType, op.PhysicalID, "could not clean up its failed create: "+err.Error(),
 				"the next deploy retries the cleanup; or manually delete the resources that its handler created")
 		default:
@@ -45,8 +48,8 @@ func (g *goal) deleteRemnants(ctx context.Context) {
 	}
 }
 
-// revertPartialUpdates sends the old properties to resources of some types whose update failed
-// in this run after it had an effect, as CloudFormation does.
+// revertPartialUpdates sends the old properties to the resources whose update failed partway in
+// this run, as CloudFormation does. ofType selects the resource types to revert.
 func (g *goal) revertPartialUpdates(ctx context.Context, ofType func(string) bool) {
 	for _, op := range slices.Backward(g.inv.Failed()) {
 		if op.ChangeType != state.OpUpdate || !ofType(op.ResourceType) || !g.inv.IsPartlyApplied(op.LogicalID) {
@@ -68,15 +71,15 @@ func (g *goal) revertPartialUpdates(ctx context.Context, ofType func(string) boo
 	}
 }
 
-// reverts reports whether a failed operation is undone. That is always so for a failed create that
-// left a resource, which only the journal lists, and for an update that did not fail but was
-// interrupted.
+// reverts reports whether the rollback undoes a failed operation. That normally requires the
+// revert-failed option. Two cases are always undone: a failed create that left a resource, because
+// only the journal lists that resource, and an update that was merely interrupted.
 func (s scope) reverts(segment *state.Segment, op *state.Operation) bool {
 	interrupted := segment.Reason == state.Interrupted && op.ChangeType == state.OpUpdate && op.ResourceType != restype.NestedStack
 	return s.revertFailed || staterow.IsPartialCreate(op) || interrupted
 }
 
-// undoFailures undoes the failed operations of a segment and returns those that remain. The
+// undoFailures undoes the failed operations of one run and returns those that were not undone. The
 // operations that a nested stack completed before it failed are always undone.
 func (g *goal) undoFailures(ctx context.Context, segment *state.Segment) (remaining []*state.Operation) {
 	for _, op := range slices.Backward(segment.Failed) {
@@ -107,7 +110,9 @@ func (g *goal) undoFailures(ctx context.Context, segment *state.Segment) (remain
 			if update || restype.IsCustom(op.ResourceType) {
 				g.progress.keepEffect(op, false)
 			}
-		case update && (err != nil || g.progress.isPermanent(id)): // a nested stack can remain partly unrestored without an error
+		case update && (err != nil || g.progress.isPermanent(id)):
+			// isPermanent covers a nested stack, which returns no error even if some of its resources
+			// can never be restored.
 			g.progress.keepEffect(op, true)
 		case err != nil && op.PhysicalID != "":
 			g.progress.markPermanent(id)
@@ -126,7 +131,9 @@ func (g *goal) undoFailure(ctx context.Context, op *state.Operation) error {
 	case op.ChangeType == state.OpDelete:
 		return nil
 	case op.ResourceType == restype.NestedStack && op.ChangeType == state.OpUpdate:
-		_, err := g.undoNested(ctx, g.owner.nested(op.LogicalID)) // a nested stack with no journal segment has already rolled itself back
+		// It is not an error if the nested stack's journal lacks this run, because it has then
+		// already rolled itself back.
+		_, err := g.undoNested(ctx, g.owner.nested(op.LogicalID))
 		return err
 	case create && op.PhysicalID == "":
 		return skip("its create failed without returning an ID; any resource it created is not in state")
@@ -144,8 +151,9 @@ func (g *goal) undoFailure(ctx context.Context, op *state.Operation) error {
 	return g.revert(ctx, step.Revert{Operation: op, Row: row, Unsure: true})
 }
 
-// rowAfterFailure returns the resource as a failed operation may have left it. It returns nil
-// if state has another resource in its place, or if the operation identifies none.
+// rowAfterFailure returns a state entry that describes a resource as a failed operation may have
+// left it. It returns nil if the operation has no physical ID, or if the entry in state (recorded)
+// has a different one.
 func rowAfterFailure(op *state.Operation, recorded *state.Resource) *state.Resource {
 	switch {
 	case op.ChangeType == state.OpDelete, op.PhysicalID == "", recorded != nil && recorded.PhysicalID != op.PhysicalID:
@@ -154,7 +162,7 @@ func rowAfterFailure(op *state.Operation, recorded *state.Resource) *state.Resou
 		return converge.RemnantRow(op)
 	case op.ChangeType == state.OpUpdate && recorded != nil && op.Previous != nil && op.Properties != nil:
 		row := recorded.Clone()
-		row.Properties = op.Properties // the update may have applied only some of these
+		row.Properties = op.Properties // the update may have applied only some of these properties
 		return row
 	}
 	return recorded

@@ -21,12 +21,14 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A scope says what a rollback undoes.
+// A scope selects the run and the resources that a rollback undoes.
 type scope struct {
 	runID        string   // the run to undo; "" if the journal does not say
-	orphan       []string // resources to leave as they are; those of nested stacks as Nested/Resource
-	revertFailed bool     // also revert what failed operations may have changed
-	deleteErr    error    // why nothing may be deleted: the stack may belong to another state prefix
+	orphan       []string // resources not to roll back, as ID or Nested/ID
+	revertFailed bool     // also revert failed operations, which may be partly applied
+	// deleteErr, if set, forbids all deletes. It means that the stack registry could not confirm
+	// that the stack belongs to this state prefix.
+	deleteErr error
 }
 
 func (s scope) excludes(logicalID string) bool { return slices.Contains(s.orphan, logicalID) }
@@ -47,7 +49,7 @@ func (s scope) within(logicalID string) scope {
 // converge.Goal.
 type goal struct {
 	owner    *Stack
-	parent   *goal // of the parent stack, or nil
+	parent   *goal // the parent stack's goal, or nil
 	stack    *checkpoint.Stack
 	inv      *inventory.Inventory
 	report   *run.Reporter
@@ -57,15 +59,21 @@ type goal struct {
 
 	scope      scope
 	operations []*state.Operation // the completed operations of the run
-	older      []*state.Operation // those of earlier runs, which the rollback command undoes next
+	older      []*state.Operation // earlier runs' operations, which the rollback command undoes next
 
 	progress *progress
 	restored *restored
-	reverted []*state.Operation         // the updates and replacements that are undone
-	unwanted map[string]*unwanted       // instances to remove once updates are undone; nil until the loop runs
-	leaving  map[string]*state.Resource // the created rows of the current batch
-	cascaded map[string]*state.Resource // deleted with a parent resource, and restored by no operation
-	occupied map[string]*run.SkipError  // new resources that must stay because they may be in use, with the reason
+	reverted []*state.Operation // the updates and replacements undone so far
+	// unwanted holds the new resources to remove once the updates are undone. It is nil until
+	// Apply.
+	unwanted map[string]*unwanted
+	// leaving holds the newly created resources that the current batch of removals contains.
+	leaving map[string]*state.Resource
+	// cascaded holds the resources that AWS deleted along with a parent, and that have no journaled
+	// operation whose undo would recreate them.
+	cascaded map[string]*state.Resource
+	// occupied holds the new resources that must stay because they may be in use, with the reason.
+	occupied map[string]*run.SkipError
 }
 
 func (s *Stack) newGoal(in scope, parent *goal) *goal {
@@ -79,12 +87,12 @@ func (s *Stack) newGoal(in scope, parent *goal) *goal {
 	}
 }
 
-// undo rolls back completed operations, and returns those that a later rollback must look at.
-// It omits reverted nested stacks, whose own journals no longer have the run, and resources
-// that may have another owner.
+// undo rolls back completed operations, and returns those to keep in the journal if the rollback is
+// incomplete. It omits reverted nested stacks, whose own journals no longer list the run, and
+// resources that may belong to someone else.
 func (g *goal) undo(ctx context.Context, operations []*state.Operation) (remaining []*state.Operation) {
 	g.operations = operations
-	_ = g.owner.loop.Run(ctx, g) // this goal reports each failure and returns none
+	_ = g.owner.loop.Run(ctx, g) // a rollback reports its failures instead of returning them
 	return slices.DeleteFunc(slices.Clone(operations), func(op *state.Operation) bool {
 		return op.ResourceType == restype.NestedStack && slices.Contains(g.reverted, op) || slices.Contains(g.progress.disowned, op.LogicalID)
 	})
@@ -101,8 +109,8 @@ func (g *goal) Apply(ctx context.Context) error {
 			g.unwanted[op.LogicalID] = &unwanted{created, op, cmp.Or(g.inv.Row(op.LogicalID), &state.Resource{})}
 		}
 	}
-	// A partly applied update is reverted before the resources that it may refer to are deleted.
-	// That of a custom resource waits until its handler is restored.
+	// Revert partly applied updates before deleting the resources that they may refer to. Custom
+	// resources come after undoChanges, which restores their handlers.
 	g.revertPartialUpdates(ctx, func(typ string) bool { return !restype.IsCustom(typ) })
 	g.undoChanges(ctx)
 	g.revertPartialUpdates(ctx, restype.IsCustom)
@@ -114,12 +122,14 @@ func (g *goal) Unwanted(ctx context.Context) iter.Seq2[converge.Batch, error] {
 	return func(yield func(converge.Batch, error) bool) { yield(g.batch(ctx, g.unwanted), nil) }
 }
 
-// Finish restores what deletes have detached. Anything that stays detached counts as not undone.
+// Finish restores the attachments that deletes removed, such as the policies of a recreated role.
+// An attachment that cannot be restored is reported as not rolled back.
 func (g *goal) Finish(ctx context.Context) error {
 	if !g.progress.stopped {
 		g.warnOfMismatches()
 	}
-	// Resources that had left the app, or that a later rollback deletes, need no repair.
+	// Skip resources that were removed from the app, and new resources that a later rollback will
+	// delete.
 	damaged := slices.DeleteFunc(g.repairer.Damaged(), func(id string) bool {
 		c := g.prover.Desired().Plan.Change(id)
 		return g.sameRun() && c != nil && c.Gone() || g.wasCreated(id)
@@ -164,8 +174,9 @@ func (g *goal) writeAhead(ctx context.Context, operations ...*state.Operation) {
 	g.stack.Pending.WriteAhead(ctx, pending...)
 }
 
-// countUndone subtracts an operation from the counts of its own deploy, if it was counted.
-// The rollback command counts the change that it made.
+// countUndone updates the change counts for an undone operation. An automatic rollback subtracts
+// the operation from its deploy's counts. The rollback command instead counts the undo as a delete
+// or an update.
 func (g *goal) countUndone(op *state.Operation) {
 	create, counted := op.ChangeType == state.OpCreate, 0
 	if g.sameRun() {
@@ -188,10 +199,11 @@ func (g *goal) countUndone(op *state.Operation) {
 	})
 }
 
-// isReplacement reports whether an operation replaced its resource, in either order.
+// isReplacement reports whether an operation replaced its resource, whether the old resource was
+// deleted first or the new one was created first.
 func isReplacement(op *state.Operation) bool { return staterow.Replaced(op) || op.OldDeletedFirst }
 
-// rowAfter returns enough of a row to identify the resource that an operation produced.
+// rowAfter returns a minimal state entry that identifies the resource that an operation produced.
 func rowAfter(op *state.Operation) *state.Resource {
 	return staterow.New(op.ResourceType, op.PhysicalID, op.Properties)
 }

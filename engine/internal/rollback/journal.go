@@ -16,7 +16,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// undoJournal undoes the segments, newest first, until one is not undone completely.
+// undoJournal undoes the runs in the rollback journal, newest first. It stops at the first run that
+// cannot be undone completely.
 func (s *Stack) undoJournal(ctx context.Context, journal *state.Journal, in scope) error {
 	defer s.begin()()
 	for len(journal.Segments) > 0 {
@@ -30,7 +31,9 @@ func (s *Stack) undoJournal(ctx context.Context, journal *state.Journal, in scop
 			return nil
 		case g.progress.failed > 0:
 			s.reportNotReached(g.older, in)
-			return err // usually nil: the journal keeps what was not undone
+			// err is usually nil, because the failures are already reported and stay in the
+			// journal.
+			return err
 		case err != nil:
 			return err
 		}
@@ -48,12 +51,15 @@ func (s *Stack) reportNotReached(older []*state.Operation, in scope) {
 	}
 }
 
-// undoSegment undoes one run. Its segment leaves the journal unless something failed.
+// undoSegment undoes one run's operations and, if nothing failed, removes them from the rollback
+// journal.
 func (s *Stack) undoSegment(ctx context.Context, g *goal, journal *state.Journal, segment *state.Segment) error {
 	for _, op := range segment.SpareImported() {
 		s.report.Warn("%s has since been imported, so the %s of %s is not rolled back", op.LogicalID, strings.ToLower(op.ChangeType), cmp.Or(op.PhysicalID, "it"))
 	}
-	before := &state.Record{} // the previous properties may have been read from other stacks
+	// Record the stack's previous references to other stacks' outputs again, because the properties
+	// to restore may have come from them.
+	before := &state.Record{}
 	segment.Restore(before)
 	s.inv.Apply(inventory.ReferencesAdded{Reads: before.OutputReads})
 	g.older = staterow.Undoable(journal.Segments[:max(slices.Index(journal.Segments, segment), 0)])
@@ -85,12 +91,15 @@ func (s *Stack) undoSegment(ctx context.Context, g *goal, journal *state.Journal
 	if segment.PreviousOutputs != nil {
 		s.stack.PublishExports()
 	}
-	s.stack.Pending.Seal() // before the journal write, so that a kill in between only repeats the undo
+	// Write the pending file before removing the run from the journal. If the process is killed in
+	// between, the next rollback only repeats the undo.
+	s.stack.Pending.Seal()
 	return s.removeSegment(journal, segment)
 }
 
-// removeSegment also deletes the state file if the rollback of a first deploy left it empty.
-// The journal is deleted last, so that a killed rollback can be run again.
+// removeSegment removes an undone run from the rollback journal. It also deletes the state file if
+// the rollback of a first deploy left it empty. The journal is deleted last, so that a killed
+// rollback can be run again.
 func (s *Stack) removeSegment(journal *state.Journal, segment *state.Segment) error {
 	ctx, cancel := s.stack.Run.Env.Config.Window.Cleanup(run.CleanupTimeout)
 	defer cancel()
@@ -106,8 +115,9 @@ func (s *Stack) removeSegment(journal *state.Journal, segment *state.Segment) er
 	return s.stack.Delete(ctx, nil, nil)
 }
 
-// keepProtectivePolicies preserves a Retain or Snapshot policy that the segment set, if an older
-// segment created the resource. That one is undone next, and the plan showed this policy.
+// keepProtectivePolicies stops the rollback from reverting a Retain or Snapshot policy that one
+// failed deploy set on a resource that an older failed deploy created. The older deploy is undone
+// next, and must remove the resource under the policy that the rollback's plan showed.
 func (s *Stack) keepProtectivePolicies(journal *state.Journal, segment *state.Segment) {
 	protects := func(policy string) bool { return policy == "Retain" || policy == "Snapshot" }
 	for _, op := range slices.Concat(segment.Operations, segment.Failed) {
@@ -139,9 +149,11 @@ func (s *Stack) dropLedgerEntries(ctx context.Context, operations []*state.Opera
 		id, row := op.LogicalID, s.inv.Row(op.LogicalID)
 		entry, _ := ledger.Sent(ctx, id)
 		_, unanswered := open[id]
-		ofReplacement := pending[id] && entry.Replaces(op.PhysicalID) // the entry is for a later run's replacement, which is not undone here
+		// The ledger entry may belong to a later run's unfinished replacement of this resource,
+		// which is not undone here.
+		ofReplacement := pending[id] && entry.Replaces(op.PhysicalID)
 		if ofReplacement || unanswered && row == nil && op.ChangeType == state.OpCreate && s.unsaved(ctx, op) {
-			continue // the entry is the only way to find the resource
+			continue // keep the ledger entry, which is the only way to find the resource
 		}
 		deleted := row == nil && (op.ChangeType == state.OpCreate || op.OldDeletedFirst && !unanswered && !entry.Undo)
 		restored := row != nil && staterow.Replaced(op) && row.Is(op.Previous) && entry.Replaces(row.PhysicalID)
@@ -157,8 +169,9 @@ func (s *Stack) dropLedgerEntries(ctx context.Context, operations []*state.Opera
 	}
 }
 
-// unsaved reports whether the resource of a journaled create may exist although state lacks it.
-// Either the deploy could not save its state, or a killed rollback has deleted the resource.
+// unsaved reports whether a created resource that is in the journal but not in state may still
+// exist. It asks AWS, because there are two possible causes: the deploy could not save its state,
+// or a rollback deleted the resource and was then killed.
 func (s *Stack) unsaved(ctx context.Context, op *state.Operation) bool {
 	row := converge.RemnantRow(op)
 	if s.inv.AccountsFor(row) {

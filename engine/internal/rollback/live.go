@@ -9,8 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A release that was monitored for alarms has served traffic. Its rollback deletes no data
-// store: a new one stays in the stack, and a replacement is retained.
+// A deploy that reached alarm monitoring has served traffic, so its new data stores may already
+// hold data. Its rollback deletes none of them: a newly created store stays in the stack, and a
+// replacement is left in AWS.
 
 const becauseLive = "because it may hold data written while the release was live"
 
@@ -41,7 +42,8 @@ func (g *goal) keepLiveStores() (ids []string) {
 	return ids
 }
 
-// retainLiveReplacement reports a replacement that leaves the stack, and keeps its dependencies.
+// retainLiveReplacement handles a replacement data store that is left in AWS because it has served
+// traffic. It keeps the store's dependencies, and returns a run.SkipError that tells the user.
 func (g *goal) retainLiveReplacement(op *state.Operation, row *state.Resource) error {
 	g.progress.keepEffect(op, true, row.Dependencies...)
 	return &run.SkipError{

@@ -16,7 +16,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// revertNested undoes the run's operations in a nested stack and restores its row.
+// revertNested undoes the run's operations in a nested stack and restores its entry in the parent's
+// state.
 func (g *goal) revertNested(ctx context.Context, op *state.Operation) error {
 	id := op.LogicalID
 	// The nested stack's resources are about to refer to their previous dependencies again. No
@@ -27,7 +28,9 @@ func (g *goal) revertNested(ctx context.Context, op *state.Operation) error {
 		_ = g.stack.State.FlushContext(ctx) // the rollback continues, and its last save reports the error
 	}
 	if !value.Equal(g.inv.Row(id).Attributes, op.Previous.Attributes) {
-		g.removeEarly(ctx, id) // new resources of the parent may use the nested stack's new outputs
+		// The nested stack's outputs will change back, so first remove the parent's new resources
+		// that may use them.
+		g.removeEarly(ctx, id)
 	}
 	child := g.owner.nested(id)
 	found, err := g.undoNested(ctx, child)
@@ -57,8 +60,9 @@ func (g *goal) revertNested(ctx context.Context, op *state.Operation) error {
 	return err
 }
 
-// usedBy returns the new or replaced dependencies that a nested stack still refers to after its
-// rollback. It can have resources of an interrupted run, which are in no journal.
+// usedBy returns the parent's new or replaced resources that a nested stack still refers to after
+// its rollback. That can happen if the nested stack has resources from an interrupted run, which no
+// journal lists.
 func (g *goal) usedBy(child *Stack, dependencies, previous []string) (used []string) {
 	for _, id := range dependencies {
 		dependency := g.inv.Row(id)
@@ -77,11 +81,13 @@ func (g *goal) usedBy(child *Stack, dependencies, previous []string) (used []str
 	return used
 }
 
-// prepareNestedDelete reports whether a created nested stack can be deleted as a whole.
+// prepareNestedDelete reports whether a nested stack that the deploy created can be deleted as a
+// whole.
 //
-// Unless the run created all of it and none of it is retained, its segment is undone first. The
-// stack then keeps its row if it has resources of other runs. If it has only retained ones, it
-// becomes an orphan and keeps its state file, so that a later deploy can readopt them.
+// It can if the deploy created all its resources and none is retained. Otherwise the deploy's
+// operations in it are first undone one by one. If resources from other runs remain, the nested
+// stack stays in state. If only retained resources remain, it is recorded as an orphan and keeps
+// its state file, so that a later deploy can adopt them again.
 func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bool, error) {
 	id, store, region := op.LogicalID, g.stack.Run.Store, g.stack.Target.Region
 	name := g.stack.Target.Name + "~" + id
@@ -117,7 +123,8 @@ func (g *goal) prepareNestedDelete(ctx context.Context, op *state.Operation) (bo
 	return !retains, nil
 }
 
-// undoNested undoes the run's segment of a nested stack, and reports whether there was one.
+// undoNested undoes the run's operations in a nested stack. found reports whether the nested
+// stack's journal lists the run.
 func (g *goal) undoNested(ctx context.Context, child *Stack) (found bool, err error) {
 	logicalID := child.stack.Target.ParentLogicalID
 	nested := child.newGoal(g.scope.within(logicalID), g)
@@ -126,7 +133,8 @@ func (g *goal) undoNested(ctx context.Context, child *Stack) (found bool, err er
 	if err := g.progress.merge(nested.progress, err); err != nil {
 		return found, err
 	}
-	if !child.stack.Pending.Any() { // so the parent needs no pending operation for it
+	if !child.stack.Pending.Any() {
+		// The nested stack has no unfinished work, so drop the parent's pending operations on it.
 		g.inv.Apply(inventory.Finished{LogicalID: logicalID, ChangeType: state.OpCreate}, inventory.Finished{LogicalID: logicalID, ChangeType: state.OpUpdate})
 	}
 	return found, nil
@@ -163,6 +171,6 @@ func (s *Stack) undoUnderLock(ctx context.Context, g *goal) (found bool, err err
 		return true, err
 	}
 	s.stack.State.Open(ctx, etag, record)
-	defer s.stack.Pending.Seal() // also after an incomplete rollback
+	defer s.stack.Pending.Seal() // update the pending file even if the rollback is incomplete
 	return true, s.undoSegment(ctx, g, journal, segment)
 }

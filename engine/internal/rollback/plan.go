@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// plan returns what the rollback would do to the stack and its nested stacks. It refuses a
-// rollback that is not safe. outside are the pending updates of other stacks that may use its outputs.
+// plan returns the changes that the rollback will make to the stack and its nested stacks, or an
+// error if the rollback is not safe. For a nested stack, outside lists the resources outside it
+// that have unfinished updates and may use its outputs.
 func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.Journal, in scope, outside []user) (*plan.Plan, error) {
 	p := &plan.Plan{Stack: s.stack.Target.Name, Region: s.stack.Target.Region}
 	var nested []string
@@ -64,7 +65,7 @@ func (s *Stack) plan(ctx context.Context, record *state.Record, journal *state.J
 	}
 	for _, id := range nested {
 		if c := p.Change(id); c != nil && c.Action == plan.Retain || in.excludes(id) {
-			continue // it stays, with all of its resources
+			continue // the nested stack is kept, with all of its resources
 		}
 		if child, err := s.nested(id).planNested(ctx, runs[id], in.within(id), usersOf(id)); err != nil {
 			return nil, err
@@ -80,8 +81,8 @@ func mayRemove(c *plan.Change) bool {
 	return c != nil && (c.Action == plan.Delete || c.Action == plan.Replace || c.Type == restype.NestedStack)
 }
 
-// addOlder merges a change with that of a newer operation on the same resource. The oldest
-// operation says what the resource goes back to.
+// addOlder adds c to the plan. If the plan already undoes a newer operation on the same resource,
+// the two changes are merged, and c determines the properties that the resource returns to.
 func addOlder(p *plan.Plan, c *plan.Change) {
 	newer := p.Change(c.LogicalID)
 	if newer == nil {
@@ -96,8 +97,8 @@ func addOlder(p *plan.Plan, c *plan.Change) {
 	}
 }
 
-// planNested plans the rollback of some runs in an unlocked nested stack. It returns nil if
-// the journal has none of them.
+// planNested plans the rollback of the given runs in a nested stack, without locking it. It returns
+// nil if the nested stack's journal has none of those runs.
 func (s *Stack) planNested(ctx context.Context, runIDs []string, in scope, outside []user) (*plan.Plan, error) {
 	selected, err := s.readSegments(ctx, runIDs)
 	if err != nil || selected.Segments == nil {
@@ -116,7 +117,8 @@ func (s *Stack) planNested(ctx context.Context, runIDs []string, in scope, outsi
 	return s.plan(ctx, record, selected, in, outside)
 }
 
-// readSegments returns the journal reduced to some runs, which are given newest first.
+// readSegments reads the rollback journal and keeps only the runs in runIDs, which lists the newest
+// first.
 func (s *Stack) readSegments(ctx context.Context, runIDs []string) (*state.Journal, error) {
 	journal, err := s.stack.Objects.ReadJournal(ctx)
 	if err != nil {
@@ -131,8 +133,9 @@ func (s *Stack) readSegments(ctx context.Context, runIDs []string) (*state.Journ
 	return selected, nil
 }
 
-// readUnlocked returns a nested stack's state, or nil, and adds its deposed instances and
-// pending updates to the inventory without settling them.
+// readUnlocked reads a nested stack's state without locking it, and returns nil if there is none.
+// It also loads the stack's pending updates and replaced resources into the inventory, without
+// checking them in AWS.
 func (s *Stack) readUnlocked(ctx context.Context) (*state.Record, error) {
 	record, _, err := s.stack.Objects.Read(ctx)
 	if record == nil || err != nil {
@@ -151,7 +154,8 @@ func (s *Stack) readUnlocked(ctx context.Context) (*state.Record, error) {
 	return record, nil
 }
 
-// changeUndoing returns the change that undoes an operation on a row.
+// changeUndoing returns the planned change that undoes op. row is the resource's current state
+// entry.
 func (s *Stack) changeUndoing(op *state.Operation, row *state.Resource) *plan.Change {
 	c := &plan.Change{LogicalID: op.LogicalID, Type: op.ResourceType, PhysicalID: row.PhysicalID, Action: plan.Delete,
 		DeletionPolicy: plan.DeletionPolicy(row.ResourceType, row.Properties, row.DeletionPolicy)}

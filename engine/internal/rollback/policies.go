@@ -24,17 +24,18 @@ var (
 	forget = converge.Decision{Disposal: converge.Forget}
 )
 
-// decide returns whether the rollback deletes or retains an instance that the deploy created.
+// decide returns whether the rollback deletes or retains a resource that the deploy created.
 func (s *Stack) decide(in inventory.Instance) inventory.Verdict {
 	return step.DecideRollback(s.stack, in)
 }
 
-// retainsCreated reports whether the result of a create stays in AWS by its policy.
+// retainsCreated reports whether the rollback leaves a newly created resource in AWS, for example
+// because of its DeletionPolicy.
 func (s *Stack) retainsCreated(logicalID string, row *state.Resource) bool {
 	return !s.decide(inventory.CurrentOf(logicalID, row)).Deletes()
 }
 
-// retainsReplacement reports whether the new instance of a replacement stays in AWS when the
+// retainsReplacement reports whether the new resource of a replacement stays in AWS when the
 // replacement is undone.
 func (s *Stack) retainsReplacement(logicalID string, row *state.Resource) bool {
 	return !s.decide(inventory.DeposeUndone(logicalID, row)).Deletes()
@@ -44,7 +45,7 @@ func (g *goal) deletion(in inventory.Instance) converge.Decision {
 	return converge.Decision{Disposal: converge.Delete, Cause: step.Rollback, Row: in.Row, Verdict: g.owner.decide(in)}
 }
 
-// createdPolicy undoes a create.
+// createdPolicy is the [converge.Policy] that removes a resource which the failed deploy created.
 type createdPolicy struct {
 	goal *goal
 	op   *state.Operation
@@ -56,7 +57,9 @@ func (p createdPolicy) Decide(ctx context.Context, in inventory.Instance) (conve
 		return leave, err
 	}
 	if sharers := g.repairer.Sharers(id, in.Row, g.leaving); sharers != nil || g.inv.Heir(g.router, id, in.Row, nil) != "" {
-		return p.restoreOverwritten(ctx, in.Row, sharers) // the resource existed before the create
+		// Another logical ID manages the same AWS resource, so the create only overwrote it.
+		// Restore its properties instead of deleting it.
+		return p.restoreOverwritten(ctx, in.Row, sharers)
 	}
 	if err := g.repairer.RestoreOtherStacks(ctx, id, in.Row); err != nil {
 		return leave, err
@@ -69,7 +72,9 @@ func (p createdPolicy) Decide(ctx context.Context, in inventory.Instance) (conve
 		return p.deleteIfOwned(ctx, row)
 	}
 	retain := converge.Decision{Disposal: converge.Orphan, Row: row}
-	if row.ResourceType == restype.NestedStack { // it has a state file of its own
+	// A nested stack needs no orphan entry in its parent, because its own state file still lists
+	// its resources.
+	if row.ResourceType == restype.NestedStack {
 		retain.Disposal = converge.Retain
 	}
 	if !g.owner.retainsCreated(id, row) {
@@ -96,8 +101,8 @@ func (p createdPolicy) mustStay(in inventory.Instance) error {
 	return g.occupied[id]
 }
 
-// restoreOverwritten reverts the resources in logicalIDs, which were overwritten when the deploy
-// created by with a call that also updates an existing resource.
+// restoreOverwritten restores the properties of the resources in logicalIDs. The deploy overwrote
+// them with by.Properties when it created the same AWS resource under another logical ID.
 func (p createdPolicy) restoreOverwritten(ctx context.Context, by *state.Resource, logicalIDs []string) (_ converge.Decision, skipped error) {
 	g := p.goal
 	for _, id := range logicalIDs {
@@ -139,7 +144,8 @@ func (p createdPolicy) deleteIfOwned(ctx context.Context, row *state.Resource) (
 		p.uncount()
 		return leave, nil
 	}
-	// The rollback command may run days later, when the name belongs to another resource.
+	// The rollback command may run days after the deploy. By then someone else may have recreated
+	// the data store under the same name, so check before deleting it.
 	if saved := g.stack.AsRead(); !g.sameRun() && saved != nil && row.OwnerTag != "" && plan.HoldsData(row.ResourceType) {
 		switch _, sameness, err := g.prover.Successor(ctx, g.owner.cloud.Request(id, row.ResourceType), row, time.UnixMilli(saved.LastModified)); {
 		case err != nil:
@@ -164,8 +170,8 @@ func (p createdPolicy) deleteIfOwned(ctx context.Context, row *state.Resource) (
 	return g.deletion(inventory.CurrentOf(id, row)), nil
 }
 
-// emptiesKeptStore reports whether a row is a CDK handler whose Delete would empty a bucket
-// or repository that the rollback does not delete.
+// emptiesKeptStore reports whether row is one of the CDK's custom resources whose Delete request
+// would empty a bucket or repository that the rollback keeps.
 func (g *goal) emptiesKeptStore(row *state.Resource) bool {
 	typ, property := restype.ClearedBy(row.ResourceType)
 	if typ == "" || row.ResourceType == restype.BucketNotifications {
@@ -184,9 +190,13 @@ func (p createdPolicy) Deleted(in inventory.Instance, out step.Outcome) error {
 		g.countUndone(p.op)
 		p.warnOfSameID(in)
 		return nil
-	case in.Row.ResourceType == restype.NestedStack: // its resources are reported, and a later rollback tries again
+	case in.Row.ResourceType == restype.NestedStack:
+		// The nested stack has reported its undeleted resources. Return a failure instead of a
+		// SkipError, so that a later rollback tries again.
 		return out.Failure()
-	case staterow.IsPartialCreate(p.op) && g.inv.Row(in.LogicalID) == nil: // only the journal lists it
+	case staterow.IsPartialCreate(p.op) && g.inv.Row(in.LogicalID) == nil:
+		// Only the journal lists the resource of a failed create. Return a failure instead of a
+		// SkipError, so that it stays there.
 		return &run.RemedyError{Next: g.owner.loop.Remnants().HandlerRemedy(in.LogicalID), Err: out.Failure()}
 	}
 	return skip("%s", out.Skipped)
@@ -201,7 +211,8 @@ func (p createdPolicy) Ended(in inventory.Instance, err error) error {
 	return nil
 }
 
-// transfer drops the row if err says that another stack manages the resource. It returns any other error.
+// transfer removes the resource from state if err says that another stack manages it. It returns
+// any other error.
 func (p createdPolicy) transfer(in inventory.Instance, err error) error {
 	owner, moved := errors.AsType[*ownership.ElsewhereError](err)
 	if !moved {
@@ -213,15 +224,17 @@ func (p createdPolicy) transfer(in inventory.Instance, err error) error {
 	return nil
 }
 
-// uncount stops a deploy from counting as created a resource that is not the stack's.
+// uncount removes a resource from the deploy's count of creates, after the resource turned out not
+// to belong to the stack.
 func (p createdPolicy) uncount() {
 	if p.goal.sameRun() {
 		p.goal.countUndone(p.op)
 	}
 }
 
-// warnOfSameID warns of remaining custom resources with the ID and handler of a deleted one.
-// As in CloudFormation, only the handler knows whether they were the same resource.
+// warnOfSameID warns if a remaining custom resource has the same physical ID and handler as one
+// that the rollback deleted. As in CloudFormation, only the handler knows whether the two were the
+// same resource.
 func (p createdPolicy) warnOfSameID(deleted inventory.Instance) {
 	g, row := p.goal, deleted.Row
 	if !restype.IsCustom(row.ResourceType) {
@@ -235,8 +248,9 @@ func (p createdPolicy) warnOfSameID(deleted inventory.Instance) {
 	}
 }
 
-// deposedPolicy deletes the new instance of a replacement after the original is back in state.
-// Every error is reported as a run.SkipError, because the delete stays pending for a later run.
+// deposedPolicy is the [converge.Policy] that deletes a replacement after the original resource is
+// back in state. Every error is reported as a run.SkipError, because the delete stays pending for a
+// later run.
 type deposedPolicy struct {
 	goal *goal
 	op   *state.Operation
@@ -267,13 +281,15 @@ func (p deposedPolicy) Ended(_ inventory.Instance, err error) error {
 	return nil
 }
 
-// leftBehind keeps the replacement and its dependencies until a deploy or destroy deletes them.
+// leftBehind returns the error for a replacement that the rollback could not delete. It also keeps
+// the replacement's dependencies, until a later deploy or destroy deletes them all.
 func (p deposedPolicy) leftBehind(in inventory.Instance, why error, remedy string) error {
 	p.goal.progress.keepEffect(p.op, true, in.Row.Dependencies...)
 	return &run.SkipError{Reason: fmt.Sprintf("its replacement %s was left behind: %v", in.Row.PhysicalID, why), Next: remedy, Restored: true}
 }
 
-// conflictPolicy deletes a current replacement that has the name which its original needs.
+// conflictPolicy is the [converge.Policy] that deletes a replacement before the original resource
+// is recreated, because both need the same name.
 type conflictPolicy struct {
 	goal *goal
 	kind kind
@@ -281,7 +297,9 @@ type conflictPolicy struct {
 
 func (p conflictPolicy) Decide(ctx context.Context, in inventory.Instance) (converge.Decision, error) {
 	g := p.goal
-	if p.kind == contained { // goal.writeAhead recorded no pending delete if this replacement was expected to stay
+	if p.kind == contained {
+		// Store the pending delete now. goal.writeAhead may have skipped it, because it expected this
+		// replacement to be kept.
 		g.stack.Pending.WriteAhead(ctx, checkpoint.DeleteOf(in.LogicalID, in.Row))
 	}
 	if g.owner.holdsLiveData(in.LogicalID, in.Row) {
@@ -309,5 +327,6 @@ func (p conflictPolicy) Deleted(in inventory.Instance, out step.Outcome) error {
 	return nil
 }
 
-// Ended ignores the error: the undo of the instance's own operation tries again and reports it.
+// Ended ignores a failed delete. When the rollback reaches the operation that created the
+// replacement, it retries the delete and reports the error.
 func (conflictPolicy) Ended(inventory.Instance, error) error { return nil }

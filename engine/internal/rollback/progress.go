@@ -25,21 +25,26 @@ func skip(format string, args ...any) error {
 
 func isSkip(err error) bool { return run.Is[*run.SkipError](err) }
 
-// progress records and reports what the rollback of a segment could not undo.
+// progress records and reports the operations of one run that the rollback could not undo.
 type progress struct {
 	owner *Stack
 
-	// stuck lists the updates and replacements that a later rollback may still undo.
-	// It changes only outside a batch of removals.
+	// stuck lists the logical IDs whose update or replacement could not be undone this time; a
+	// later rollback may succeed. It needs no mutex, because it does not change while removals run
+	// concurrently.
 	stuck []string
 
 	mu        sync.Mutex
 	failed    int
 	skipped   int
-	stopped   bool     // before every operation was attempted
+	stopped   bool     // the rollback stopped before it had tried every operation
 	permanent []string // resources that no later rollback would restore either
-	disowned  []string // resources that may have another owner: no journal may list them
-	effects   []user   // what failed operations and kept replacements may still use; state does not show it
+	// disowned lists the resources that may belong to someone else. They are removed from the
+	// journal, so that no later rollback deletes them.
+	disowned []string
+	// effects lists failed operations and undeleted replacements. They may still use new resources,
+	// although state does not show that.
+	effects []user
 }
 
 func (p *progress) clean() bool { return p.failed == 0 && p.skipped == 0 }
@@ -82,13 +87,15 @@ func (p *progress) keptEffects() []user {
 	return slices.Clone(p.effects)
 }
 
-// hasUsers reports whether something remains that may use new resources of the parent stack.
+// hasUsers reports whether a nested stack has resources that were not rolled back, and so may still
+// use new resources of its parent.
 func (p *progress) hasUsers() bool {
 	return len(p.keptEffects()) > 0 || slices.ContainsFunc(p.permanentIDs(), func(id string) bool { return p.owner.inv.Row(id) != nil })
 }
 
-// inherit carries over the resources that could not be rolled back in the next newer journal
-// segment, because they may also use this segment's resources.
+// inherit applies when several runs are rolled back in turn. It copies the resources that could not
+// be rolled back for the newer run, because they may also use resources that the run in segment
+// created.
 func (p *progress) inherit(journal *state.Journal, segment *state.Segment) {
 	family, name := p.owner.family, p.owner.stack.Target.Name
 	family.mu.Lock()
@@ -109,7 +116,8 @@ func (p *progress) inherit(journal *state.Journal, segment *state.Segment) {
 	p.effects = slices.DeleteFunc(later.keptEffects(), func(u user) bool { return decidedAgain(u.logicalID) })
 }
 
-// merge adds the progress of a nested stack whose rollback ended with err, and returns its failure.
+// merge adds the progress of a nested stack whose rollback ended with err. It returns an error if
+// that rollback failed in whole or in part.
 func (p *progress) merge(nested *progress, err error) error {
 	target := nested.owner.stack.Target
 	p.mu.Lock()
@@ -140,7 +148,8 @@ func (p *progress) report(op *state.Operation, err error) {
 	p.record(op, err, summary, "roll back the stack: use `command: rollback` in the Action, or run `"+p.owner.report.RollbackCommand()+"`")
 }
 
-// reportFailed is report for an operation that failed and may have changed its resource.
+// reportFailed is like report, for an operation that failed during the deploy but may have changed
+// its resource.
 func (p *progress) reportFailed(op *state.Operation, err error) {
 	if errors.Is(err, run.ErrNoEcho) {
 		p.owner.noteSecretHolder(op.LogicalID, true)
@@ -171,9 +180,9 @@ func (p *progress) record(op *state.Operation, err error, summary, retry string)
 		remedy = cmp.Or(s.Next, "deploy the intended version of the app")
 		p.owner.report.Emit(state.Event{EventType: state.RollbackResourceSkipped, Operation: op.ChangeType, LogicalID: op.LogicalID,
 			ResourceType: op.ResourceType, PhysicalID: op.PhysicalID, Reason: p.owner.stack.Run.Env.Mask(s.Reason)})
-	case stopped: // there is nothing to fix
+	case stopped: // nothing failed, so the user only needs to run the rollback again
 		remedy = retry
-	case strings.Contains(remedy, "\n"): // its last line is a command to paste
+	case strings.Contains(remedy, "\n"): // the advice ends in a command to paste, so add a new line
 		remedy += "\nthen " + retry
 	default:
 		remedy += ", then " + retry

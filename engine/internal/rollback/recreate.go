@@ -21,15 +21,18 @@ import (
 
 var errNotRestored = errors.New("was not restored")
 
-// recreateOriginal creates the deleted original again and then removes its replacement, row,
-// which may be nil. If both need the same name, the replacement is removed first.
+// recreateOriginal undoes a replacement whose original resource was deleted. It creates the
+// original again and then removes row, the replacement, which may be nil. If both need the same
+// name, the replacement is removed first.
 func (g *goal) recreateOriginal(ctx context.Context, op *state.Operation, row *state.Resource) error {
 	s, err := g.repairer.Executor().PrepareRecreate(ctx, op)
 	if err := cmp.Or(err, g.checkDependencies(op.Previous)); err != nil {
 		return err
 	}
 	var create authorship.Create
-	if row != nil { // now, because the recreate overwrites the ledger entry
+	// Read the replacement's entry in the create-token ledger now, because recreating the original
+	// overwrites it. The entry is needed to check ownership before the replacement is deleted.
+	if row != nil {
 		create = g.prover.CreateOf(ctx, op.LogicalID, row, state.RunBegan(g.scope.runID))
 	}
 	if err := g.freeName(ctx, s.Request, op.Previous); err != nil {
@@ -40,7 +43,9 @@ func (g *goal) recreateOriginal(ctx context.Context, op *state.Operation, row *s
 		if err == nil {
 			return g.discardReplacement(ctx, op, row, create)
 		}
-		if !retry.NameTaken(err) || op.OldRetained { // if the two coexisted, something else has the name
+		// With OldRetained, the original and its replacement existed side by side. A third resource
+		// must have the name, so deleting the replacement would not help.
+		if !retry.NameTaken(err) || op.OldRetained {
 			return err
 		}
 	}
@@ -77,15 +82,18 @@ func (g *goal) recreate(ctx context.Context, s step.Recreate) error {
 		g.report.Unaddressed(id, row.ResourceType, row.PhysicalID, err.Error(), "restore it manually, or deploy with recreate: "+id)
 	})
 	for id, row := range before {
-		if row.Off != nil && !g.restored.has(id) { // its readers need its new attributes, such as a function URL
+		// Reattaching a resource may give it new attributes, such as a new function URL. Record the
+		// old ones, so that the resources that refer to them are updated.
+		if row.Off != nil && !g.restored.has(id) {
 			g.restored.set(id, row)
 		}
 	}
 	return out.Err
 }
 
-// freeName deletes a resource that the deploy created under another logical ID with the
-// original's name or key. That name was free if a delete had cascaded to the original.
+// freeName deletes any resource that the deploy created under another logical ID with the name or
+// unique key of the resource to recreate. The deploy could have taken that name if AWS had deleted
+// the original along with its parent.
 func (g *goal) freeName(ctx context.Context, req *provider.Request, original *state.Resource) error {
 	for _, op := range g.operations {
 		id, row := op.LogicalID, g.inv.Row(op.LogicalID)
@@ -105,9 +113,9 @@ func (g *goal) freeName(ctx context.Context, req *provider.Request, original *st
 	return nil
 }
 
-// findCascaded drops the rows of resources that were deleted along with the one about to be
-// recreated. Their own operations restore them, also in a later rollback; updateReferences
-// restores those that have none.
+// findCascaded removes from state the dependents that AWS deleted along with parent's resource,
+// which is about to be recreated. A dependent that has its own journaled operation is recreated
+// when this or a later rollback undoes it. updateReferences recreates the others.
 func (g *goal) findCascaded(ctx context.Context, parent *state.Operation) error {
 	g.repairer.ReportOtherStacks(ctx, parent.LogicalID, parent.Previous)
 	deletedTypes := map[string]string{parent.LogicalID: parent.Previous.ResourceType}
@@ -142,8 +150,9 @@ func (g *goal) findCascaded(ctx context.Context, parent *state.Operation) error 
 	return nil
 }
 
-// checkDependencies refuses to recreate a resource whose dependency is missing, or is still a
-// replacement: a version published from a function's replacement would have the new code.
+// checkDependencies returns an error if a resource cannot be recreated yet, because a dependency is
+// missing or has not been rolled back. For example, a Lambda version published from the function's
+// replacement would have the new code.
 func (g *goal) checkDependencies(original *state.Resource) error {
 	for _, op := range g.operations {
 		id := op.LogicalID

@@ -15,12 +15,13 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// updateReferences updates the remaining resources that refer to a changed identifier, and
-// recreates those that a delete cascaded to.
+// updateReferences updates the resources that refer to an ID or attribute that changed during the
+// rollback. It also recreates the resources that AWS deleted along with a parent.
 func (g *goal) updateReferences(ctx context.Context) {
 	rows := maps.Clone(g.cascaded)
 	maps.Copy(rows, g.inv.Rows())
-	for _, id := range dependenciesFirst(rows) { // each step may change another identifier
+	// Dependencies come first, because updating a resource may change its own ID or attributes too.
+	for _, id := range dependenciesFirst(rows) {
 		if u := g.unwanted[id]; u != nil && u.kind == created || g.progress.isStuck(id) || g.scope.excludes(id) {
 			continue
 		}
@@ -58,7 +59,8 @@ func (g *goal) updateReference(ctx context.Context, op *state.Operation) error {
 	return g.recreateCascaded(ctx, op)
 }
 
-// recreateCascaded recreates a resource that was deleted along with another and has no row.
+// recreateCascaded recreates a resource that AWS deleted along with another. The resource must
+// already be removed from state.
 func (g *goal) recreateCascaded(ctx context.Context, op *state.Operation) error {
 	if !g.restored.has(op.LogicalID) {
 		g.restored.set(op.LogicalID, op.Previous)
@@ -73,7 +75,8 @@ func (g *goal) recreateCascaded(ctx context.Context, op *state.Operation) error 
 	return nil
 }
 
-// reportStaleOutputs reports restored outputs that contain a changed identifier.
+// reportStaleOutputs tells the user if a stack output still contains an ID or attribute that
+// changed during the rollback.
 func (g *goal) reportStaleOutputs() {
 	if _, changed := g.restored.rewrite(g.inv.Header().Outputs, g.inv.LogicalIDs()); changed != "" {
 		g.progress.skipped++

@@ -26,7 +26,8 @@ func (g *goal) undoReplacement(ctx context.Context, op *state.Operation, row *st
 			return err
 		}
 	} else if op.ResourceType == restype.RouteTableAssociation && row != nil && row.Properties.String("SubnetId") == op.Previous.Properties.String("SubnetId") {
-		exists = false // the subnet's new association replaced the original
+		// A subnet has only one association, so creating the replacement removed the original.
+		exists = false
 	}
 	if exists {
 		return g.restoreDeposed(ctx, op, row)
@@ -34,19 +35,22 @@ func (g *goal) undoReplacement(ctx context.Context, op *state.Operation, row *st
 	if op.OldRetained && !staterow.SameInstance(row, op.Previous) && g.owner.neverDeleted(op, cmp.Or(row, op.Previous)) { // no run deleted the original, but AWS reports that it is gone
 		g.inv.Apply(inventory.Disposed{LogicalID: op.LogicalID, Row: op.Previous})
 	}
-	// The original is recreated even if other resources still use the replacement: their rollback
-	// may need the original.
+	// The original is recreated even if other resources still use the replacement, because their
+	// own rollback may need the original.
 	return g.recreateOriginal(ctx, g.restored.rebase(op), row)
 }
 
-// restoreDeposed makes the original instance current again and deposes its replacement.
+// restoreDeposed undoes a replacement whose original resource still exists. It puts the original
+// back in state and removes row, the replacement.
 func (g *goal) restoreDeposed(ctx context.Context, op *state.Operation, row *state.Resource) error {
 	restore := inventory.Recorded{LogicalID: op.LogicalID, Row: op.Previous.Clone()}
 	if row == nil {
 		g.stack.Commit(restore)
 		return nil
 	}
-	if err := g.stillNeeded(op.LogicalID); errors.Is(err, errNeeded) { // left to a later rollback
+	if err := g.stillNeeded(op.LogicalID); errors.Is(err, errNeeded) {
+		// A resource that could not be rolled back still uses the replacement, so leave both to a later
+		// rollback.
 		return err
 	}
 	row, err := g.restoreExisting(ctx, op, row)
@@ -67,15 +71,16 @@ func (g *goal) restoreDeposed(ctx context.Context, op *state.Operation, row *sta
 		g.report.Warn("%v", err)
 	}
 	g.stack.Commit(restore)
-	// After a kill, state must not name a deleted replacement: the next deploy would create
-	// another one and delete the original.
+	// Save state before deleting the replacement. If the run were killed while state still listed
+	// the deleted replacement, the next deploy would create another one and delete the original.
 	if err := g.stack.State.FlushContext(ctx); err != nil {
 		return err
 	}
 	return g.removeReplacement(ctx, op, row)
 }
 
-// discardReplacement removes a replacement that a step has already deposed.
+// discardReplacement deletes a replacement, if that is safe, after the original has been recreated.
+// The step that recreated the original has already recorded the replacement as awaiting deletion.
 func (g *goal) discardReplacement(ctx context.Context, op *state.Operation, row *state.Resource, create authorship.Create) error {
 	if g.deposedEarlier(op.LogicalID, row) {
 		return nil
@@ -87,14 +92,18 @@ func (g *goal) discardReplacement(ctx context.Context, op *state.Operation, row 
 	return g.removeReplacement(ctx, op, row)
 }
 
-// mayDeleteReplacement reports whether row can be deleted once original takes its place.
+// mayDeleteReplacement reports whether row, a replacement, can be deleted once original is back in
+// state. If the replacement is left in AWS unmanaged, it also returns a run.SkipError that says
+// why.
 func (g *goal) mayDeleteReplacement(ctx context.Context, op *state.Operation, original, row *state.Resource, create authorship.Create) (bool, error) {
 	id := op.LogicalID
 	if staterow.SameInstance(original, row) || g.deposedEarlier(id, row) || g.inv.Heir(g.router, id, row, nil) != "" {
 		return false, nil
 	}
 	if g.owner.retainsReplacement(id, row) {
-		if !g.prover.Names.Declared(id, row) { // so that the next deploy generates another name
+		if !g.prover.Names.Declared(id, row) {
+			// The replacement has a generated name. List it as retained, so that the next deploy
+			// generates a different name.
 			g.stack.Retained.Add(ctx, state.Kept{LogicalID: id, ResourceType: row.ResourceType, PhysicalID: row.PhysicalID})
 		}
 		if g.owner.holdsLiveData(id, row) {
@@ -109,7 +118,9 @@ func (g *goal) mayDeleteReplacement(ctx context.Context, op *state.Operation, or
 	if staterow.IsUpsert(g.router, row) {
 		doubt, err := g.prover.DoubtOf(ctx, id, row, create)
 		if err != nil {
-			doubt = err.Error() // no later run checks again
+			// Treat a failed ownership check as unproven ownership. The replacement leaves state,
+			// so no later run can check again.
+			doubt = err.Error()
 		}
 		if doubt != "" {
 			return false, &run.SkipError{
@@ -123,8 +134,9 @@ func (g *goal) mayDeleteReplacement(ctx context.Context, op *state.Operation, or
 	return true, nil
 }
 
-// deposedEarlier reports whether a replacement is an instance that an earlier run deposed,
-// which may still be in service.
+// deposedEarlier reports whether a replacement is in fact an older resource that an earlier run
+// replaced but did not delete. Such a resource may still be in service, so the rollback must not
+// delete it.
 func (g *goal) deposedEarlier(logicalID string, row *state.Resource) bool {
 	return g.sameRun() && g.inv.InheritedRow(logicalID, row, time.Time{}) != nil ||
 		restype.IsCustom(row.ResourceType) && slices.ContainsFunc(g.older, func(op *state.Operation) bool {
@@ -132,8 +144,9 @@ func (g *goal) deposedEarlier(logicalID string, row *state.Resource) bool {
 		})
 }
 
-// resumeUndo removes a replacement that an earlier rollback deposed but did not delete. An
-// instance that was deposed before the run began is left for an older segment to restore.
+// resumeUndo finishes the work of an earlier rollback that restored the original resource but did
+// not delete the replacement. If the replacement was already awaiting deletion before the deploy
+// began, it is kept, because the rollback of an older deploy may restore it.
 func (g *goal) resumeUndo(ctx context.Context, op *state.Operation, current *state.Resource) error {
 	if err := g.revertRestored(ctx, op, current); err != nil {
 		return err
@@ -147,8 +160,9 @@ func (g *goal) resumeUndo(ctx context.Context, op *state.Operation, current *sta
 	return g.removeReplacement(ctx, op, row)
 }
 
-// removeReplacement removes a deposed replacement. If other resources still use it, it is
-// removed later, in order with the created resources.
+// removeReplacement deletes a replacement after the original is back in state. If other resources
+// still use it, it is queued and deleted later, in dependency order with the resources that the
+// deploy created.
 func (g *goal) removeReplacement(ctx context.Context, op *state.Operation, row *state.Resource) error {
 	if id := g.laterUser(op.LogicalID, row); id != "" {
 		return &run.SkipError{
@@ -169,8 +183,9 @@ func (g *goal) removeReplacement(ctx context.Context, op *state.Operation, row *
 	return u.remove(ctx, g)
 }
 
-// revertRestored undoes the update of an original that a killed deploy restored.
-// That update may have pointed it at resources which this rollback deletes.
+// revertRestored handles a replaced resource that a later deploy put back in state and updated
+// before it was killed. It reverts that update, which may have pointed the resource at resources
+// that this rollback deletes.
 func (g *goal) revertRestored(ctx context.Context, op *state.Operation, current *state.Resource) error {
 	if g.sameRun() || !current.Is(op.Previous) {
 		return nil
@@ -178,7 +193,9 @@ func (g *goal) revertRestored(ctx context.Context, op *state.Operation, current 
 	pending := g.inv.InDoubt(op.LogicalID)
 	if pending == nil || pending.ChangeType != state.OpUpdate || pending.Properties == nil ||
 		pending.PhysicalID != current.PhysicalID || pending.StartedAt < state.RunBegan(g.scope.runID).UnixMilli() {
-		if op.OldRetained && !value.Equal(current.Properties, op.Previous.Properties) { // the update completed and was saved in state
+		if op.OldRetained && !value.Equal(current.Properties, op.Previous.Properties) {
+			// No update is pending, but the properties differ, so the killed deploy finished and saved
+			// its update.
 			return g.revert(ctx, step.Revert{Operation: g.restored.rebaseInPlace(g.router, op), Row: current})
 		}
 		return nil

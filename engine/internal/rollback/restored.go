@@ -24,7 +24,7 @@ type restored struct {
 	finder *ownership.Finder
 
 	mu   sync.Mutex
-	rows map[string]*state.Resource // from before the deploy, by logical ID
+	rows map[string]*state.Resource // state entries from before the deploy, by logical ID
 }
 
 func (r *restored) set(logicalID string, original *state.Resource) {
@@ -41,8 +41,9 @@ func (r *restored) original(logicalID string) *state.Resource {
 
 func (r *restored) has(logicalID string) bool { return r.original(logicalID) != nil }
 
-// substitutions maps a resource's original ID and attributes to the current ones. ambiguous are
-// original values that cannot be told from other text: a handler may return a region's name.
+// substitutions maps a restored resource's ID and attributes from before the deploy to their
+// current values. ambiguous lists the old values that are unsafe to substitute because they may
+// also be unrelated text, such as a region name that a custom resource returned.
 func (r *restored) substitutions(logicalID string) (current map[string]string, ambiguous []string) {
 	was, row := r.original(logicalID), r.inv.Row(logicalID)
 	if was == nil || row == nil {
@@ -65,10 +66,13 @@ func (r *restored) substitutions(logicalID string) (current map[string]string, a
 	return current, ambiguous
 }
 
-// rewrite returns values with the current identifiers of some resources. changed describes one
-// substitution without its value, which may be a handler's data. It is "" if there was none.
+// rewrite returns values with the old IDs and attributes of the resources in logicalIDs replaced by
+// the current ones. changed describes one of the substitutions for use in messages, or is "" if
+// there were none. It never includes the value, which may be data from a custom resource.
 func (r *restored) rewrite(values *value.Object, logicalIDs []string) (_ *value.Object, changed string) {
-	longestFirst := func(a, b string) int { return len(b) - len(a) } // a URL may contain the ID and other changes
+	// Substitute longer values first. A URL may contain the ID, and would no longer match once the
+	// ID was replaced.
+	longestFirst := func(a, b string) int { return len(b) - len(a) }
 	for _, id := range logicalIDs {
 		if next := renumber(values, r.original(id), r.inv.Row(id)); next != values {
 			values, changed = next, "an attribute of "+id+" that changed during the rollback"
@@ -83,8 +87,8 @@ func (r *restored) rewrite(values *value.Object, logicalIDs []string) (_ *value.
 	return values, changed
 }
 
-// rebase returns the operation with current identifiers in its previous row, or op itself if
-// none has changed.
+// rebase returns a copy of op whose previous properties refer to the current IDs and attributes of
+// their dependencies. It returns op itself if the rollback has changed none of them.
 func (r *restored) rebase(op *state.Operation) *state.Operation {
 	properties, changed := r.rewrite(op.Previous.Properties, op.Previous.Dependencies)
 	if changed == "" || op.ResourceType == restype.NestedStack {
@@ -93,13 +97,15 @@ func (r *restored) rebase(op *state.Operation) *state.Operation {
 	next := *op
 	next.Previous = op.Previous.Clone()
 	next.Previous.Properties = properties
-	if baseline := op.Previous.Observed; baseline != nil { // otherwise reverting drift would restore the old ID
+	// Update the drift baseline too, so that reverting drift does not bring back the old ID.
+	if baseline := op.Previous.Observed; baseline != nil {
 		next.Previous.Observed, _ = r.rewrite(baseline, op.Previous.Dependencies)
 	}
 	return &next
 }
 
-// rebaseInPlace is rebase, but returns op if an update cannot apply the substitutions.
+// rebaseInPlace is like rebase, but returns op unchanged if a substitution would change an
+// immutable property.
 func (r *restored) rebaseInPlace(router *provider.Router, op *state.Operation) *state.Operation {
 	fixed := func(op *state.Operation) *value.Object {
 		return restype.FixedProperties(router, op.ResourceType, op.Previous.Properties)

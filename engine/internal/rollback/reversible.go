@@ -22,13 +22,14 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// The rollback command may run after a later deploy has deleted deposed instances, and a
-// segment only says how its own run ended. So the originals are looked up before anything is
-// undone: a replacement that has to stay needs its dependencies and its readers.
+// The journal says whether a replaced resource still existed when its deploy ended, but a later
+// deploy may have deleted it. The rollback command therefore looks up the replaced resources before
+// it undoes anything. It fails if one cannot be restored, because the replacement would have to
+// stay while its dependencies and dependents were rolled back.
 
-// checkReversible refuses a plan that would lose data, or delete a resource that stays in use.
-// usersOf returns the pending updates, in the top-level stack and its nested stacks, that no
-// journal lists and that depend on a logical ID.
+// checkReversible returns an error if the planned rollback would lose data or delete a resource
+// that is still in use. usersOf returns the resources that may use a logical ID because of an
+// unfinished update that no journal lists. They may be in the top-level stack or any nested stack.
 func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state.Record, journal *state.Journal, in scope, usersOf func(string) []user) error {
 	var errs []error
 	refuse := func(op *state.Operation, format string, args ...any) {
@@ -85,14 +86,17 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 	return run.Join(errs)
 }
 
-// mayUseUnjournaled reports whether a resource that the journal does not list may refer to the
-// result of op in AWS. State may not show the reference, because a killed run did not save it.
+// mayUseUnjournaled reports whether the resource logicalID is missing from the journal and may
+// refer to the resource that op created. State may not show the reference, because the run that
+// added it was killed before saving.
 func (s *Stack) mayUseUnjournaled(logicalID string, op *state.Operation, record *state.Record, journal *state.Journal) bool {
 	row := s.inv.WithPendingUses(logicalID, record.Row(logicalID))
 	if !slices.Contains(row.Dependencies, op.LogicalID) || lists(journal, logicalID) {
 		return false
 	}
-	if row.ResourceType == restype.NestedStack { // a nested stack's dependencies are saved before its deploy, its parameters only after
+	// A nested stack's dependencies are saved before its deploy, but its parameters only
+	// afterwards, so the saved parameters may not show the reference.
+	if row.ResourceType == restype.NestedStack {
 		return op.Previous == nil || !row.Properties.Has("TemplateURL")
 	}
 	return refersToResult(row.Begun, op, record)
@@ -105,8 +109,9 @@ func lists(journal *state.Journal, logicalID string) bool {
 	})
 }
 
-// unjournaledUpdates returns the pending updates that the rollback would not revert, in the
-// stack and in the nested stacks that descend selects. Those of a nested stack have its dependencies.
+// unjournaledUpdates returns the unfinished updates that the rollback will not revert because no
+// journal lists them. It searches the stack and the nested stacks that descend selects. An update
+// inside a nested stack is returned with the dependencies of the nested stack itself.
 func (s *Stack) unjournaledUpdates(ctx context.Context, record *state.Record, journal *state.Journal, in scope, descend func(logicalID string) bool) (users []user, _ error) {
 	for _, id := range record.LogicalIDs() {
 		row := s.inv.WithPendingUses(id, record.Row(id))
@@ -130,7 +135,8 @@ func (s *Stack) unjournaledUpdates(ctx context.Context, record *state.Record, jo
 	return users, nil
 }
 
-// readUnjournaledUpdates is unjournaledUpdates for an unlocked nested stack and all below it.
+// readUnjournaledUpdates reads a nested stack without locking it, and returns the result of
+// unjournaledUpdates for it and all the stacks nested in it.
 func (s *Stack) readUnjournaledUpdates(ctx context.Context, parent *state.Journal, in scope) ([]user, error) {
 	record, err := s.readUnlocked(ctx)
 	if record == nil || err != nil {
@@ -151,8 +157,8 @@ func refersToResult(properties *value.Object, op *state.Operation, record *state
 	return properties != nil && staterow.Mentions(properties, record.Row(op.LogicalID)) && (op.Previous == nil || !staterow.Mentions(properties, op.Previous))
 }
 
-// unjournaledUser returns a resource that refers to the result of an operation and is not
-// rolled back, or "".
+// unjournaledUser returns the logical ID of a resource that refers to the resource which op
+// created, and that the rollback will not change. It returns "" if there is none.
 func (s *Stack) unjournaledUser(op *state.Operation, record *state.Record, journal *state.Journal, p *plan.Plan, in scope, updates []user) string {
 	for _, u := range updates {
 		if refersToResult(u.properties, op, record) {
@@ -169,15 +175,18 @@ func (s *Stack) unjournaledUser(op *state.Operation, record *state.Record, journ
 	return ""
 }
 
-// originalExists reports whether a replaced resource can be restored; otherwise it must be
-// recreated. A run.SkipError says why neither is safe. row is the replacement, or nil.
+// originalExists reports whether a replaced resource still exists and can be put back in state,
+// instead of being recreated. It returns a run.SkipError if neither is safe. row is the
+// replacement, or nil.
 func (s *Stack) originalExists(ctx context.Context, op *state.Operation, row *state.Resource) (exists bool, err error) {
 	if !op.OldRetained {
 		return false, nil
 	}
 	old := op.Previous
 	if driver := s.cloud.Router().Driver(old.ResourceType); driver != nil && driver.Resource().Lookup != nil {
-		exists, err = s.prover.Exists(ctx, op.LogicalID, old) // needs only the permissions of a deploy
+		// Try a lookup by name first. Unlike a full read, it needs only the permissions that a
+		// deploy has.
+		exists, err = s.prover.Exists(ctx, op.LogicalID, old)
 	}
 	if !exists && err == nil {
 		_, err = s.cloud.Read(ctx, op.LogicalID, old)
@@ -197,7 +206,7 @@ func (s *Stack) originalExists(ctx context.Context, op *state.Operation, row *st
 	inherited := s.inv.Inherited()
 	i := slices.IndexFunc(inherited, func(in inventory.Instance) bool { return in.Row.Is(old) })
 	if i < 0 {
-		return true, nil // it was retained
+		return true, nil // it does not await deletion, so its policy retained it
 	}
 	switch _, sameness, err := s.prover.Successor(ctx, s.cloud.Request(op.LogicalID, old.ResourceType), old, inherited[i].Since); {
 	case err != nil:
@@ -210,16 +219,17 @@ func (s *Stack) originalExists(ctx context.Context, op *state.Operation, row *st
 	return true, nil
 }
 
-// neverDeleted reports whether no run has started to delete a replaced resource: the policy
-// of row retains it, or it is still deposed.
+// neverDeleted reports whether it is certain that no run has started to delete the resource that op
+// replaced. That is so if the UpdateReplacePolicy in row retains it, or if it awaits deletion and
+// no delete has been sent.
 func (s *Stack) neverDeleted(op *state.Operation, row *state.Resource) bool {
 	return row.UpdateReplacePolicy == "Retain" || slices.ContainsFunc(s.inv.Inherited(), func(in inventory.Instance) bool {
 		return in.LogicalID == op.LogicalID && in.Row.Is(op.Previous) && in.Status != inventory.DeleteUnknown
 	})
 }
 
-// restorableWithoutRow reports whether the original resource is restored although its
-// replacement has no row, for example because it failed later and was deleted.
+// restorableWithoutRow reports whether a replacement can be undone although the new resource is not
+// in state, for example because it later failed and was deleted.
 func (s *Stack) restorableWithoutRow(op *state.Operation) bool {
 	if op.OldDeletedFirst {
 		return op.Previous != nil && op.ResourceType != restype.NestedStack

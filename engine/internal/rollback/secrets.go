@@ -10,11 +10,14 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A secret attribute is known only to the run that created it, so a resource that holds one
-// cannot be given the old value back. The source of the new secret must then stay as well.
+// A secret attribute, such as an access key's secret, is known only to the run that created it. If
+// a deploy passed a new secret to a resource, a rollback cannot send the old one again. The
+// resource keeps the new secret, so the resource that produced it must be kept too.
 
-// noteSecretHolder records that a resource with a masked value was not restored. local says
-// that the secret may be a new one of this stack. It may always come from a parent stack.
+// noteSecretHolder records that a resource could not be rolled back because its old properties
+// include a secret that state does not store. local means that its new secret may come from a
+// resource in this stack. Parent stacks are always told, because the secret may have been passed in
+// as a parameter.
 func (s *Stack) noteSecretHolder(logicalID string, local bool) {
 	if s.parent != nil {
 		s.parent.noteSecretHolder(s.stack.Target.ParentLogicalID, true)

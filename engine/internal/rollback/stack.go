@@ -18,17 +18,19 @@ import (
 
 // A Host connects a stack's rollback to the command that runs it.
 type Host interface {
-	// Loop returns the stack's loop.
+	// Loop returns the [converge.Loop] that changes the stack's resources.
 	Loop() *converge.Loop
-	// Nested returns a new, unlocked nested stack whose cause is a rollback.
+	// Nested returns the Host for rolling back a nested stack. The nested stack is not locked yet.
 	Nested(logicalID string) Host
 	// MergeIntoParent moves a nested stack's result into its parent's.
 	MergeIntoParent()
 }
 
-// A Stack rolls back one stack. It holds what outlasts the rollback of a single segment.
+// A Stack rolls back one stack. If several runs are undone, each gets its own goal, and they share
+// the Stack.
 type Stack struct {
-	// EarlierRunsFollow says that the caller of Automatic also rolls back earlier runs.
+	// EarlierRunsFollow is set if the caller of Automatic goes on to roll back earlier runs. It
+	// suppresses the warning that their changes remain.
 	EarlierRunsFollow bool
 
 	host   Host
@@ -48,12 +50,12 @@ type Stack struct {
 	secretHolders []string // resources that were not restored and may hold a new secret
 }
 
-// A family is what a top-level stack shares with its nested stacks.
+// A family holds the rollback data that a top-level stack shares with its nested stacks.
 type family struct {
 	orphans []user // created resources that the orphan option keeps; set while planning
 
 	mu     sync.Mutex
-	latest map[string]*progress // of the segment that was last undone, by stack name
+	latest map[string]*progress // the progress of the run that was undone last, by stack name
 }
 
 // New returns the rollback of a stack. parent is nil for a top-level stack.

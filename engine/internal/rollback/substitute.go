@@ -11,11 +11,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// minIDLength is the length below which an ID or attribute may as well be any other text.
+// minIDLength is the length of the shortest ID or attribute that is searched for in properties.
+// Shorter values could match unrelated text.
 const minIDLength = 6
 
-// renumber substitutes attributes that are too short to search for, in properties that are
-// named after them, such as an alias's FunctionVersion. Without any it returns values itself.
+// renumber updates references to changed attributes that are too short to search for, such as a
+// Lambda version number. It changes only properties whose name ends in the attribute's name, as an
+// alias's FunctionVersion ends in Version. If nothing changes, it returns values itself.
 func renumber(values *value.Object, original, current *state.Resource) *value.Object {
 	if original == nil || current == nil || restype.IsCustom(current.ResourceType) {
 		return values
@@ -36,14 +38,16 @@ func renumber(values *value.Object, original, current *state.Resource) *value.Ob
 	return next
 }
 
-// substitute returns a copy of values with id wherever old occurs as a whole name.
+// substitute returns a copy of values in which old is replaced by id, except where old is part of a
+// longer name.
 func substitute(values *value.Object, old, id string) *value.Object {
 	return editStrings(values.Clone(), func(s string) string {
 		var b strings.Builder
 		for i := 0; i < len(s); {
 			n, text := 1, s[i:i+1]
-			startsName := !isNameByte(s, i-1) || i > 1 && s[i-2] == '\\' // or follows a JSON escape
-			for _, candidate := range []string{old, id} {                // the new ID may contain the old one
+			startsName := !isNameByte(s, i-1) || i > 1 && s[i-2] == '\\' // a name may also start after a JSON escape such as \n
+			// Match the new ID too, so that it is left intact if it contains the old ID.
+			for _, candidate := range []string{old, id} {
 				if len(candidate) > n && strings.HasPrefix(s[i:], candidate) && startsName && !isNameByte(s, i+len(candidate)) {
 					n, text = len(candidate), id
 				}
@@ -55,7 +59,8 @@ func substitute(values *value.Object, old, id string) *value.Object {
 	}).(*value.Object)
 }
 
-// containsOld reports whether values contain old anywhere but inside id.
+// containsOld reports whether values still contain the old ID, other than as part of the new ID,
+// id.
 func containsOld(values *value.Object, old, id string) (found bool) {
 	editStrings(values.Clone(), func(s string) string {
 		found = found || strings.Contains(strings.ReplaceAll(s, id, ""), old)

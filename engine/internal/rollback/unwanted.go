@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// An unwanted instance is the result of an operation that is being undone.
+// unwanted describes a resource that the rollback must remove, and the operation that created it.
 type unwanted struct {
 	kind kind
 	op   *state.Operation
@@ -25,8 +25,8 @@ type unwanted struct {
 type kind int
 
 const (
-	created     kind = iota // the result of a create
-	deposed                 // a replacement whose original is current again
+	created     kind = iota // a resource that the deploy added
+	deposed                 // a replacement whose original is back in state
 	conflicting             // a replacement that must be deleted before its original is recreated
 	contained               // like conflicting, but deleted early because one of its dependencies must be deleted
 )
@@ -42,17 +42,20 @@ func (u *unwanted) removal(g *goal) converge.Removal {
 	return converge.Removal{Instance: current, Policy: conflictPolicy{g, u.kind}}
 }
 
-// remove removes the instance outside a batch. The caller reports the error.
+// remove removes the resource now, instead of in a batch with the others. The caller reports the
+// error.
 func (u *unwanted) remove(ctx context.Context, g *goal) error {
 	return g.owner.loop.Remove(ctx, u.removal(g))
 }
 
-// deletes reports whether undoing a create deletes its resource, unless it has another owner.
+// deletes reports whether the rollback intends to delete a resource that the deploy created. The
+// resource's ownership is checked separately.
 func (g *goal) deletes(logicalID string, row *state.Resource) bool {
 	return g.scope.deleteErr == nil && !g.scope.excludes(logicalID) && !g.owner.retainsCreated(logicalID, row)
 }
 
-// batch returns the removals of some unwanted instances.
+// batch returns a [converge.Batch] that removes the given resources and reports any that it did not
+// get to.
 func (g *goal) batch(ctx context.Context, instances map[string]*unwanted) converge.Batch {
 	var removals []converge.Removal
 	seen, toVerify := map[string]bool{}, map[string]*state.Resource{}
@@ -78,7 +81,7 @@ func (g *goal) batch(ctx context.Context, instances map[string]*unwanted) conver
 	return converge.Batch{Removals: removals, Finish: func(results []converge.Result) error {
 		for _, r := range results {
 			switch u := instances[r.Removal.LogicalID]; {
-			case u.kind == contained: // reported when its own operation is undone
+			case u.kind == contained: // a failure is reported later, when the replacement itself is undone
 			case r.Status == graph.NotStarted:
 				g.progress.report(u.op, errStopped)
 			case r.Status == graph.Skipped:
@@ -89,8 +92,8 @@ func (g *goal) batch(ctx context.Context, instances map[string]*unwanted) conver
 	}}
 }
 
-// removeEarly removes the unwanted instances that depend on a resource, and the resource
-// itself if the deploy created it.
+// removeEarly removes the new resources that depend on logicalID now, instead of at the end of the
+// rollback. It also removes logicalID itself if the deploy created it.
 func (g *goal) removeEarly(ctx context.Context, logicalID string) {
 	if g.unwanted == nil {
 		return

@@ -17,10 +17,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A resource that is not rolled back keeps the new resources that it uses: a function its role,
-// a custom resource its handler. CloudFormation does not clean up after such a rollback either.
-// If a later rollback may get further, they stay in the journal. Otherwise they are skipped,
-// and stay in state for the next deploy.
+// If a resource is not rolled back, the new resources that it uses are kept too, such as a
+// function's role or a custom resource's handler. CloudFormation does not clean up after such a
+// rollback either. If a later rollback may succeed, the kept resources stay in the journal. If not,
+// they stay only in state, for the next deploy to handle.
 
 var errNeeded = errors.New("it is kept")
 
@@ -29,7 +29,7 @@ var errNeeded = errors.New("it is kept")
 type user struct {
 	logicalID    string
 	permanent    bool          // no later rollback would restore it
-	properties   *value.Object // searched for references; nil if dependencies lists them all
+	properties   *value.Object // searched for references; nil if dependencies is complete
 	dependencies []string      // logical IDs in the stack being rolled back
 }
 
@@ -45,8 +45,8 @@ func (s *Stack) addOrphan(logicalID string, row *state.Resource) {
 	s.family.orphans = append(s.family.orphans, user{logicalID: logicalID, permanent: true, properties: properties})
 }
 
-// keepDependencies keeps a replacement's dependencies if the replacement must stay for a resource
-// that no rollback can restore.
+// keepDependencies keeps a replacement's dependencies if the replacement itself must stay, because
+// it is used by a resource that can never be rolled back.
 func (g *goal) keepDependencies(op *state.Operation, replacement *state.Resource) {
 	if isSkip(g.stillNeeded(op.LogicalID)) {
 		g.progress.keepEffect(op, true, replacement.Dependencies...)
@@ -57,7 +57,8 @@ func (g *goal) keepDependencies(op *state.Operation, replacement *state.Resource
 // that the orphan option keeps at any level of nesting.
 func (g *goal) users() (users []user) {
 	for at, child := g, ""; at != nil; at, child = at.parent, at.stack.Target.ParentLogicalID {
-		planned := at.prover.Desired().Dependencies // empty without a template
+		// planned is empty in the rollback command, which has no template.
+		planned := at.prover.Desired().Dependencies
 		for _, u := range at.progress.keptEffects() {
 			if u.dependencies = slices.Concat(u.dependencies, planned[u.logicalID]); at != g {
 				u.dependencies = nil
@@ -73,8 +74,9 @@ func (g *goal) users() (users []user) {
 			if dependencies := slices.Concat(row.Dependencies, planned[id]); at == g {
 				u.dependencies = dependencies
 			} else if slices.Contains(dependencies, child) {
-				// A parent's resource keeps only those resources of the nested stack that its
-				// properties name. Its own rollback may need the rest to be restored first.
+				// A resource in the parent stack was not rolled back. Keep only those resources of
+				// the nested stack that its properties name, because its own rollback may need the
+				// others to be restored first.
 				u.properties = row.Properties
 			}
 			users = append(users, u)
@@ -100,8 +102,9 @@ func (g *goal) stillNeeded(logicalID string) (why error) {
 	return why
 }
 
-// laterUser returns a resource that refers to a replacement and is in no segment, or "".
-// A run that was killed after the failed one may have created or updated it.
+// laterUser returns the logical ID of a resource that refers to a replacement but is not in the
+// rollback journal, or "". A later run may have created or updated that resource and been killed
+// before it wrote the journal.
 func (g *goal) laterUser(logicalID string, replacement *state.Resource) string {
 	if g.sameRun() {
 		return ""
@@ -116,9 +119,9 @@ func (g *goal) laterUser(logicalID string, replacement *state.Resource) string {
 	return ""
 }
 
-// warnOfMismatches warns of resources that were not rolled back but rely on updates that were.
-// Those updates are reverted anyway, because a permission that the failed deploy granted would
-// otherwise outlive it.
+// warnOfMismatches warns of resources that were not rolled back but depend on resources whose
+// updates were. Those updates are reverted anyway, so that a permission granted by the failed
+// deploy does not remain in effect.
 func (g *goal) warnOfMismatches() {
 	reliesOn := map[string][]string{}
 	for _, u := range g.users() {
@@ -138,9 +141,12 @@ func (g *goal) warnOfMismatches() {
 	}
 }
 
-// findOccupied keeps the new resources that an earlier run's pending update may refer to, or that
-// contain unconfirmed instances, and their dependencies. Only networks are searched: other
-// deletes either cascade or fail at once.
+// findOccupied fills g.occupied with the new resources that must not be deleted, and their
+// dependencies. These include resources that an earlier run's unfinished update may refer to, and
+// networks that contain a resource from a create whose response was never received.
+//
+// Only networks, such as VPCs, are searched for such contents. Deleting other types either deletes
+// their contents too or fails at once.
 func (g *goal) findOccupied(ctx context.Context) {
 	unconfirmed := g.owner.settler.Unconfirmed
 	rows := unconfirmed.CreatedBy(g.operations)
@@ -167,7 +173,9 @@ func (g *goal) findOccupied(ctx context.Context) {
 		})
 		keep(used, &run.SkipError{Reason: "kept because " + id + " may refer to it after an earlier run"})
 	}
-	confirmed := g.inv.Confirmed() // no operation of this run created them, so they stay
+	// Earlier runs created these resources and this run only found them, so the rollback keeps
+	// them.
+	confirmed := g.inv.Confirmed()
 	for _, id := range run.SortedKeys(confirmed) {
 		used := slices.DeleteFunc(slices.Clone(confirmed[id].Dependencies), func(other string) bool {
 			return rows[other] == nil || !g.inv.HasEarlierCreate(other)
@@ -194,9 +202,9 @@ func (g *goal) findOccupied(ctx context.Context) {
 	}
 }
 
-// usedByResumedCreate returns the new resources that an update refers to if it completed an
-// earlier run's create. Such an update is not reverted, so the resource stays as it is unless
-// that create is rolled back in the same step.
+// usedByResumedCreate handles an update that completed an earlier run's unfinished create. Such an
+// update is not reverted, so the function returns the new resources that it refers to, which must
+// be kept. It returns nil if the create is being rolled back too.
 func (g *goal) usedByResumedCreate(op *state.Operation, created map[string]*state.Resource) []string {
 	row := g.inv.Row(op.LogicalID)
 	if row == nil || op.ChangeType != state.OpUpdate || op.Previous == nil || staterow.Replaced(op) || staterow.Begun(g.router, op.Previous) == nil {
@@ -212,8 +220,9 @@ func (g *goal) usedByResumedCreate(op *state.Operation, created map[string]*stat
 	})
 }
 
-// usedByKeptStore returns the new resources, such as a key or subnet group, that a recovered
-// data store refers to. No operation lists such a store, so it stays as it is.
+// usedByKeptStore returns the new resources, such as a KMS key or subnet group, that are used by a
+// data store which an earlier run created. They must be kept, because the store has no operation to
+// undo and stays as it is.
 func (g *goal) usedByKeptStore(logicalID string) (used []string) {
 	store := g.inv.Row(logicalID)
 	if !plan.HoldsData(store.ResourceType) {

@@ -10,12 +10,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// IsAttached reports whether row's resource is attached to owner's.
+// IsAttached reports whether row is attached to owner, as a policy is to a role.
 func IsAttached(router *provider.Router, row, owner *state.Resource) bool {
 	return OwnerNames(router, row, owner) != nil
 }
 
-// OwnerNames returns the values by which part refers to a resource that it is attached to.
+// OwnerNames returns the names or ARNs by which part (for example, a policy) refers to owner (for
+// example, a role). It returns nil if part is not attached to owner.
 func OwnerNames(router *provider.Router, part, owner *state.Resource) (names []string) {
 	for _, property := range NamingProperties(router, part, owner.ResourceType) {
 		for _, v := range append(slices.Clone(part.Properties.List(property)), part.Properties.Value(property)) {
@@ -27,9 +28,9 @@ func OwnerNames(router *provider.Router, part, owner *state.Resource) (names []s
 	return names
 }
 
-// NamingProperties returns the properties that can attach part to a resource of
-// the type. Ids alone are ambiguous: a role may have the name of a user, and a
-// function URL has the id of its function.
+// NamingProperties returns the properties that can attach part to a resource of type typ, such as a
+// policy's Roles for a role. The type matters because IDs alone are ambiguous: a role and a user
+// may have the same name, and a function URL has the ID of its function.
 func NamingProperties(router *provider.Router, part *state.Resource, typ string) []string {
 	if restype.Service(part.ResourceType) != restype.Service(typ) {
 		return nil
@@ -39,7 +40,7 @@ func NamingProperties(router *provider.Router, part *state.Resource, typ string)
 
 // WithSentTargets applies to a resource that attaches to several targets, such as a policy on
 // roles. If its create is incomplete, the result has the properties that were sent, which are the
-// only record of its targets. Other rows are returned unchanged.
+// only record of its targets. Other state entries are returned unchanged.
 func WithSentTargets(router *provider.Router, row *state.Resource) *state.Resource {
 	if _, spreads := restype.SpreadOf(row.ResourceType); spreads && Begun(router, row) != nil {
 		row = row.Clone()
@@ -48,8 +49,8 @@ func WithSentTargets(router *provider.Router, row *state.Resource) *state.Resour
 	return row
 }
 
-// SharesTarget reports whether two rows attach the same item to a common target, such as the same
-// policy to one role.
+// SharesTarget reports whether two state entries attach the same item to a common target, such as
+// the same policy to one role.
 func SharesTarget(row, other *state.Resource) bool {
 	spread, _ := restype.SpreadOf(row.ResourceType)
 	return slices.ContainsFunc(spread.Targets, func(property string) bool {
@@ -65,8 +66,9 @@ func SharesOn(row, other *state.Resource, property string, target any) bool {
 		slices.ContainsFunc(other.Properties.List(property), func(v any) bool { return value.Equal(v, target) })
 }
 
-// WithoutShared returns the row without the targets that it shares with others.
-// It returns nil if no target remains or the type has no [restype.Spread].
+// WithoutShared returns a copy of an attachment, such as a policy on several roles, without the
+// targets to which one of others attaches the same item. It returns nil if no target remains, or if
+// the type has no list of targets (see [restype.Spread]).
 func WithoutShared(row *state.Resource, others []*state.Resource) (rest *state.Resource) {
 	properties := row.Properties.Clone()
 	spread, _ := restype.SpreadOf(row.ResourceType)
@@ -85,7 +87,8 @@ func WithoutShared(row *state.Resource, others []*state.Resource) (rest *state.R
 	return rest
 }
 
-// DroppedTargets returns a row with the targets that an update detaches, or nil if there are none.
+// DroppedTargets returns a state entry with only the targets that an update detaches, such as the
+// roles removed from a policy. It returns nil if there are none.
 func DroppedTargets(typ, physicalID string, previous, wanted *value.Object) *state.Resource {
 	if _, spreads := restype.SpreadOf(typ); !spreads {
 		return nil

@@ -6,7 +6,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Existing returns the parts of an operation's resource that existed before the operation.
+// Existing returns the resources that an operation found already in place and adopted or overwrote,
+// such as a bucket's previous policy.
 func Existing(op *state.Operation) []*state.Resource {
 	if op.Existing == nil {
 		return nil

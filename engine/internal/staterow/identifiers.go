@@ -17,8 +17,8 @@ var (
 	generic = regexp.MustCompile(`^(\d{0,12}|\d+\.\d+(\.\d+)?|\$?[A-Z_]+|true|false|\*+|[a-z]{2}(-[a-z]+)+-\d[a-z]?)$`)
 )
 
-// Identifiers returns the values by which other resources may refer to a row's resource: its
-// ID and name, and the attributes that AWS assigned, such as an ARN or an endpoint.
+// Identifiers returns the values by which other resources may refer to a resource: its ID and name,
+// and the attributes that AWS assigned, such as an ARN or an endpoint.
 func Identifiers(row *state.Resource) (all []string) {
 	if catalog.Of(row.ResourceType).Slot.Defined() { // a resource such as a bucket policy has its bucket's ID, and none of its own
 		return nil

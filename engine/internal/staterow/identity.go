@@ -16,24 +16,25 @@ import (
 // A Ref identifies a resource in a run's result.
 type Ref struct{ Stack, LogicalID, PhysicalID string }
 
-// New returns a row with only the fields that identify a resource.
+// New returns a state entry with only the fields that identify a resource.
 func New(typ, physicalID string, properties *value.Object) *state.Resource {
 	return &state.Resource{ResourceType: typ, PhysicalID: physicalID, Properties: properties}
 }
 
-// SameInstance reports whether both sides of a replacement are one physical
-// resource, possibly under two types. a may be nil.
+// SameInstance reports whether the old and new state entries of a replacement describe the same
+// physical resource, even if their resource types differ. a may be nil.
 func SameInstance(a, b *state.Resource) bool {
 	return a != nil && b.Is(&state.Resource{ResourceType: b.ResourceType, PhysicalID: a.PhysicalID, Properties: a.Properties, Attributes: a.Attributes})
 }
 
-// SameResource reports whether rows of two stacks describe one physical resource.
+// SameResource reports whether state entries from two stacks describe one physical resource.
 func SameResource(a, b *state.Resource) bool {
 	return a.Is(b) && SameScope(a.ResourceType, a.Properties, b.Properties)
 }
 
-// SameScope distinguishes resources with one name under different parents, such
-// as the hooks of two groups. Either side may give the parent as an ARN.
+// SameScope reports whether two resources with the same name also have the same parent. For
+// example, it is false for lifecycle hooks of two different Auto Scaling groups. Either resource
+// may give its parent as an ARN instead of a name.
 func SameScope(typ string, a, b *value.Object) bool {
 	shape, ok := schema.Lookup(typ)
 	if !ok {
@@ -49,12 +50,13 @@ func SameScope(typ string, a, b *value.Object) bool {
 	return true
 }
 
-// IsNameOf reports whether name is the row's physical id, name or ARN.
+// IsNameOf reports whether name is the resource's physical ID, name or ARN.
 func IsNameOf(name string, row *state.Resource) bool {
 	return name == row.PhysicalID || name == state.NameIn(row.ResourceType, row.PhysicalID) || name == row.Attributes.Value("Arn")
 }
 
-// WithoutName removes the names of owner from a list, and reports whether v is or held one.
+// WithoutName reports whether v, a string or a list, refers to owner by physical ID, name or ARN.
+// If v is a list, rest is that list without those references.
 func WithoutName(v any, owner *state.Resource) (rest any, found bool) {
 	switch v := v.(type) {
 	case string:
@@ -84,14 +86,15 @@ func JSONMentions(text string, used *state.Resource) bool {
 	return found
 }
 
-// BothHave reports whether a and b have equal values for every property of the key.
+// BothHave reports whether a and b both have every property named in key, with equal values.
 func BothHave(a, b *value.Object, key []string) bool {
 	return len(key) > 0 && !slices.ContainsFunc(key, func(property string) bool {
 		return !a.Has(property) || !value.Equal(a.Value(property), b.Value(property))
 	})
 }
 
-// SameKey returns a unique key of the type on which a and b collide, or nil.
+// SameKey returns a set of properties that must be unique for the type but on which a and b have
+// the same values, such as a subnet's VPC and CIDR block. It returns nil if there is none.
 func SameKey(router *provider.Router, typ string, a, b *value.Object) []string {
 	for _, key := range restype.UniqueKeys(router, typ) {
 		if BothHave(a, b, key) {

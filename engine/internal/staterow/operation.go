@@ -13,9 +13,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// FailedCreateID returns the id by which the remains of a failed create are
-// deleted, or "" if there are none. As in CloudFormation, the logical id is used
-// for a custom resource whose handler did not respond.
+// FailedCreateID returns the physical ID with which to delete the resource left by a failed create,
+// or "" if none was left. As in CloudFormation, the logical ID is used for a custom resource whose
+// handler did not respond.
 func FailedCreateID(logicalID string, err error) string {
 	failed, answered := errors.AsType[*customresource.FailedError](err)
 	switch {
@@ -33,7 +33,8 @@ func IsPartialCreate(op *state.Operation) bool {
 		(restype.IsCustom(op.ResourceType) || op.IDFromError && op.ProvisionedBy == state.ByCloudControl)
 }
 
-// Undoable returns the operations that a rollback of the segments considers.
+// Undoable returns the operations that a rollback of the given runs has to undo: all completed
+// operations, and the failed creates that left a resource behind.
 func Undoable(segments []*state.Segment) (ops []*state.Operation) {
 	for _, segment := range segments {
 		ops = append(ops, segment.Operations...)
@@ -61,11 +62,14 @@ func AlreadyUndone(op *state.Operation, row *state.Resource) bool {
 		value.Equal(row.Properties, op.Previous.Properties) && !value.Equal(row.Properties, op.Properties)
 }
 
-// Previous returns the row from before an operation, with the resource's current id and ownership tag.
+// Previous returns the state entry from before an operation, with the resource's current id and
+// ownership tag.
 func Previous(op *state.Operation, physicalID, ownerTag string) *state.Resource {
 	row := op.Previous.Clone()
 	if row.PhysicalID != physicalID {
-		row.Observed = nil // the drift baseline has the generated names of the previous instance
+		// Drop the drift baseline, because it contains the generated names of the old physical
+		// resource.
+		row.Observed = nil
 	}
 	row.PhysicalID, row.OwnerTag, row.Overwritten = physicalID, ownerTag, nil
 	return row
@@ -82,7 +86,7 @@ func ActionOf(op state.OpenOperation) plan.Action {
 	return plan.Update
 }
 
-// SubjectOf returns a row that identifies the resource of a pending operation.
+// SubjectOf returns a state entry that identifies the resource of a pending operation.
 func SubjectOf(op state.OpenOperation) *state.Resource {
 	row := New(op.ResourceType, op.PhysicalID, nil)
 	switch {
@@ -102,8 +106,9 @@ func PreviousProperties(op *state.OpenOperation) *value.Object {
 	return op.Previous.Properties
 }
 
-// InDoubt names the properties that a pending update changed, or may have
-// changed behind a mask, and that no run has stored since.
+// InDoubt returns the properties whose values in AWS are unknown after an unfinished update: those
+// that the update changed and that still have their old value in state. A masked property that can
+// be updated in place always counts as changed, because its values cannot be compared.
 func InDoubt(op *state.OpenOperation, row *state.Resource) (names []string) {
 	for name := range Merge(op.Properties, PreviousProperties(op)).All() {
 		sent, hasSent := op.Properties.Get(name)
@@ -117,7 +122,8 @@ func InDoubt(op *state.OpenOperation, row *state.Resource) (names []string) {
 	return names
 }
 
-// CertainReplacement reports whether a change is a replacement regardless of its unknown values.
+// CertainReplacement reports whether a change replaces its resource no matter how the values that
+// are unknown at planning time turn out.
 func CertainReplacement(c *plan.Change) bool {
 	return c.Action == plan.Replace && (c.Recreate != "" ||
 		slices.ContainsFunc(c.Properties, func(p plan.PropertyChange) bool { return p.Replaces && !p.Propagated }))

@@ -7,8 +7,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// AttachedToPrincipal returns the element that row adds to a list property of an IAM
-// role, user or group. property is "" if it adds none.
+// AttachedToPrincipal returns the element that a resource adds to a list property of an IAM role,
+// user or group. For example, a managed policy adds its ARN to a role's ManagedPolicyArns. property
+// is "" if row adds nothing.
 func AttachedToPrincipal(row, principal *state.Resource) (property, element string) {
 	principals := strings.TrimPrefix(principal.ResourceType, "AWS::IAM::") + "s"
 	switch {

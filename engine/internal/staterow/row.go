@@ -8,16 +8,16 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// WithPolicy returns a copy of the row with another deletion policy.
+// WithPolicy returns a copy of the state entry with another deletion policy.
 func WithPolicy(row *state.Resource, policy string) *state.Resource {
 	c := row.Clone()
 	c.DeletionPolicy = policy
 	return c
 }
 
-// IsUpsert reports whether the row's create may have returned an existing
-// resource. An earlier lookup does not rule that out: someone else may have
-// taken the name since.
+// IsUpsert reports whether a resource's create call also succeeds if the resource exists, and so
+// may have returned someone else's. A lookup before the create does not rule that out, because the
+// name may have been taken in between.
 func IsUpsert(router *provider.Router, row *state.Resource) bool {
 	driver := router.Driver(row.ResourceType)
 	return driver != nil && row.ProvisionedBy != state.ByCloudControl &&
@@ -32,7 +32,7 @@ func Begun(router *provider.Router, row *state.Resource) *value.Object {
 	return row.Begun
 }
 
-// Sent returns the row without the stored properties that were never sent to AWS.
+// Sent returns a state entry without the properties that were never sent to AWS.
 func Sent(router *provider.Router, row *state.Resource) *state.Resource {
 	if row == nil || row.ProvisionedBy == state.ByCloudControl {
 		return row
@@ -46,7 +46,8 @@ func Sent(router *provider.Router, row *state.Resource) *state.Resource {
 	return c
 }
 
-// DetachedOnDelete returns the properties whose attachments a delete removes first.
+// DetachedOnDelete returns the properties that the provider clears before it deletes the resource
+// itself, such as a role's policies.
 func DetachedOnDelete(router *provider.Router, row *state.Resource) []string {
 	if driver := router.Driver(row.ResourceType); driver != nil && row.ProvisionedBy != state.ByCloudControl {
 		return driver.Resource().Strips
@@ -64,7 +65,7 @@ func TakesSnapshot(router *provider.Router, row *state.Resource) bool {
 	return driver != nil && driver.Resource().FinalSnapshot && row.ProvisionedBy != state.ByCloudControl
 }
 
-// HasNested reports whether the record contains a nested stack.
+// HasNested reports whether a stack's state contains a nested stack.
 func HasNested(record *state.Record) bool {
 	for _, row := range record.Resources {
 		if row.ResourceType == restype.NestedStack {
@@ -74,7 +75,7 @@ func HasNested(record *state.Record) bool {
 	return false
 }
 
-// NestedIDs returns the logical ids of the record's nested stacks.
+// NestedIDs returns the logical IDs of the nested stacks in a stack's state.
 func NestedIDs(r *state.Record) (ids []string) {
 	for _, id := range r.LogicalIDs() {
 		if r.Row(id).ResourceType == restype.NestedStack {

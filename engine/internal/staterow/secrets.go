@@ -16,7 +16,8 @@ var SecretReference = regexp.MustCompile(`\{\{resolve:(secretsmanager|ssm-secure
 // RefersToSecret reports whether text contains a SecretReference.
 func RefersToSecret(text string) bool { return SecretReference.MatchString(text) }
 
-// StandsForSecret reports whether text is a mask or contains a dynamic reference.
+// StandsForSecret reports whether text is the placeholder for a masked secret or contains a dynamic
+// reference.
 func StandsForSecret(text string) bool {
 	return text == secret.Masked || strings.Contains(text, "{{resolve:")
 }
@@ -24,7 +25,7 @@ func StandsForSecret(text string) bool {
 // HasSecret reports whether v contains a mask or a dynamic reference.
 func HasSecret(v any) bool { return containsString(v, StandsForSecret) }
 
-// Masked reports whether v contains a mask.
+// Masked reports whether v contains the placeholder that replaces a secret in state.
 func Masked(v any) bool {
 	return containsString(v, func(text string) bool { return text == secret.Masked })
 }
@@ -45,8 +46,8 @@ func containsString(v any, match func(string) bool) bool {
 	return false
 }
 
-// HasMasks reports whether the row had NoEcho properties. Masks compare equal
-// even if the values behind them differ.
+// HasMasks reports whether a state entry has NoEcho properties, which are stored as masks. Two
+// masks compare equal even if the values behind them differ.
 func HasMasks(row *state.Resource) bool {
 	return len(row.NoEchoLeaves) > 0 || strings.Contains(value.JSON(row.Properties), `"`+state.Masked+`"`)
 }
@@ -73,8 +74,8 @@ func MaskedLeaves(v any, prefix []any) (paths []any) {
 	return paths
 }
 
-// MaskAttributes updates the row's list of masked attributes in place.
-// If all is set, it masks every attribute first.
+// MaskAttributes updates a state entry's list of masked attributes in place. If all is set, it
+// masks every attribute first.
 func MaskAttributes(row *state.Resource, all bool) {
 	row.Attributes, row.NoEchoAttributes = row.Attributes.Clone(), nil
 	for name, v := range row.Attributes.All() {

@@ -8,8 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// provenance records how this run obtained an instance. Each field is set by the transition of the
-// same name.
+// provenance records how this run obtained a physical resource. The transitions [Created],
+// [Recreated], [Recovered] and [Proven] each set the field of the same name.
 type provenance struct {
 	created   bool
 	recreated bool
@@ -25,15 +25,17 @@ func (v *Inventory) provenance(logicalID, physicalID string) *provenance {
 	return instances[physicalID]
 }
 
-// anyInstance reports whether match holds for a past or present instance of a logical ID.
+// anyInstance reports whether match is true for any physical resource that this run has obtained
+// for a logical ID, including resources that have since left state.
 func (v *Inventory) anyInstance(logicalID string, match func(*provenance) bool) bool {
 	return lookup(v, logicalID, func(r *resource) bool {
 		return slices.ContainsFunc(slices.Collect(maps.Values(r.instances)), match)
 	})
 }
 
-// Created records the result of a create, once when the resource exists and again
-// when it is complete. Replaces is the current instance that it replaces, if any.
+// Created puts the result of a create in state. It is applied once when the resource exists and
+// again when the create is complete. Replaces is the state entry of the resource that is being
+// replaced, or nil.
 type Created struct {
 	LogicalID     string
 	Row, Replaces *state.Resource
@@ -42,7 +44,8 @@ type Created struct {
 func (t Created) apply(v *Inventory) {
 	if old := v.current.record.Row(t.LogicalID); old != nil && old.PhysicalID != t.Row.PhysicalID {
 		replaced := t.Replaces != nil && t.Replaces.PhysicalID == old.PhysicalID
-		// A provider may report a provisional ID before the final one.
+		// A different ID is allowed if this run created the old entry too, because a provider may
+		// report a provisional ID before the final one.
 		if !replaced && !v.provenance(t.LogicalID, old.PhysicalID).created {
 			v.violate(t.LogicalID, "the create of %s displaced %s, which is no longer tracked", t.Row.PhysicalID, old.PhysicalID)
 		} else if replaced {
@@ -53,8 +56,9 @@ func (t Created) apply(v *Inventory) {
 	Updated{t.LogicalID, t.Row}.apply(v)
 }
 
-// Updated records the result of an update. A nested stack's row keeps its list of
-// detached resources, which the stack's own steps may have changed meanwhile.
+// Updated puts the result of an update in state. The entry of a nested stack keeps its existing
+// list of detached resources (Off), because steps inside the nested stack may have changed that
+// list during the update.
 type Updated struct {
 	LogicalID string
 	Row       *state.Resource
@@ -68,7 +72,8 @@ func (t Updated) apply(v *Inventory) {
 	v.current.set(t.LogicalID, t.Row)
 }
 
-// Recorded makes a row current as it is: one that was restored, settled or imported.
+// Recorded puts Row in state without any check. It is used when a resource is restored or imported,
+// or when the outcome of an interrupted operation becomes known.
 type Recorded struct {
 	LogicalID string
 	Row       *state.Resource
@@ -76,7 +81,8 @@ type Recorded struct {
 
 func (t Recorded) apply(v *Inventory) { v.current.set(t.LogicalID, t.Row) }
 
-// Amended edits a copy of the current row, if there is one. Edit must not use the inventory.
+// Amended replaces the state entry of a logical ID, if there is one, with a copy that Edit has
+// modified. Edit runs with the inventory locked, so it must not call the inventory.
 type Amended struct {
 	LogicalID string
 	Edit      func(*state.Resource)
@@ -89,8 +95,8 @@ func (t Amended) apply(v *Inventory) {
 	}
 }
 
-// Recovered makes an Unconfirmed instance current, now that it has been found
-// and proven to be the stack's.
+// Recovered adds the result of a create that got no response to state, after the resource has been
+// found in AWS and proven to belong to the stack.
 type Recovered Recorded
 
 func (t Recovered) apply(v *Inventory) {
@@ -99,14 +105,14 @@ func (t Recovered) apply(v *Inventory) {
 	v.provenance(t.LogicalID, t.Row.PhysicalID).recovered = true
 }
 
-// WasRecovered reports whether this run found and recorded a resource that an unconfirmed create of
-// the logical ID had produced.
+// WasRecovered reports whether this run added a resource to state under the logical ID after
+// finding that a create which got no response had produced it.
 func (v *Inventory) WasRecovered(logicalID string) bool {
 	return v.anyInstance(logicalID, func(p *provenance) bool { return p.recovered })
 }
 
-// Recovered returns, in the order of state, the logical IDs whose resources this run found from
-// unconfirmed creates.
+// Recovered returns the logical IDs of the resources that this run found in AWS after their creates
+// got no response. They are in the same order as in the state file.
 func (v *Inventory) Recovered() (ids []string) {
 	for _, id := range v.LogicalIDs() {
 		if v.WasRecovered(id) {
@@ -116,8 +122,8 @@ func (v *Inventory) Recovered() (ids []string) {
 	return ids
 }
 
-// Recreated records a deleted instance that a rollback created again. Its
-// ownership needs no further evidence.
+// Recreated puts a resource in state that a deploy deleted and its rollback has created again. The
+// resource needs no further proof that it belongs to the stack.
 type Recreated Recorded
 
 func (t Recreated) apply(v *Inventory) {
@@ -125,19 +131,18 @@ func (t Recreated) apply(v *Inventory) {
 	v.provenance(t.LogicalID, t.Row.PhysicalID).recreated = true
 }
 
-// WasRecreated reports whether a rollback in this run created a deleted instance of the logical ID
-// again.
+// WasRecreated reports whether a rollback in this run recreated the deleted resource of a logical
+// ID.
 func (v *Inventory) WasRecreated(logicalID string) bool {
 	return v.anyInstance(logicalID, func(p *provenance) bool { return p.recreated })
 }
 
-// Proven records that an instance is the result of one of the stack's creates.
+// Proven records that a physical resource is known to have been created by this stack.
 type Proven Key
 
 func (t Proven) apply(v *Inventory) { v.provenance(t.LogicalID, t.PhysicalID).proven = true }
 
-// IsProven reports whether this run has established that one of the stack's creates produced an
-// instance.
+// IsProven reports whether this run has established that the stack created a physical resource.
 func (v *Inventory) IsProven(logicalID, physicalID string) bool {
 	return lookup(v, logicalID, func(r *resource) bool {
 		p := r.instances[physicalID]
@@ -145,7 +150,8 @@ func (v *Inventory) IsProven(logicalID, physicalID string) bool {
 	})
 }
 
-// Revealed keeps the unmasked form of a row for the rest of the run. It is never stored.
+// Revealed keeps a state entry with its secrets unmasked in memory for the rest of the run. The
+// unmasked entry is never saved.
 type Revealed Recorded
 
 func (t Revealed) apply(v *Inventory) { v.resource(t.LogicalID).plaintext = t.Row }

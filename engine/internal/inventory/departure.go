@@ -7,17 +7,21 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A departure describes a current instance that is about to leave the stack.
+// A departure describes how a resource that is still in state is about to leave the stack.
 type departure struct {
 	spared bool
-	ceding *state.Resource // the row that is being deleted; ignored once another row is current
+	// ceding is the state entry of the resource while it is being deleted; see [Ceding]. It is
+	// ignored once the logical ID has a different state entry.
+	ceding *state.Resource
 	to     Owner
 }
 
-// An Owner is a resource of another stack.
+// An Owner identifies the stack that has taken over a resource, and the resource's logical ID
+// there.
 type Owner struct{ Stack, LogicalID string }
 
-// Removed removes a current instance that is deleted, absent, foreign or released.
+// Removed removes a resource from state, because it no longer exists, belongs to someone else, or
+// is left in AWS unmanaged.
 type Removed Key
 
 func (t Removed) apply(v *Inventory) {
@@ -32,7 +36,8 @@ func (t Removed) apply(v *Inventory) {
 	}
 }
 
-// Orphaned turns a current instance into a Retained one that a later deploy can adopt.
+// Orphaned moves a resource to the state file's list of orphans. The resource stays in AWS, and a
+// later deploy can adopt it.
 type Orphaned struct {
 	LogicalID string
 	Row       *state.Resource
@@ -46,39 +51,40 @@ func (t Orphaned) apply(v *Inventory) {
 	}
 }
 
-// DisplacedOrphan returns the orphan that orphaning row would displace, or nil.
-// The record holds one orphan per logical ID.
+// DisplacedOrphan returns the entry that would be overwritten if row were added to the state file's
+// list of orphans, or nil. That list holds only one resource for each logical ID.
 func (v *Inventory) DisplacedOrphan(logicalID string, row *state.Resource) *state.Orphan {
 	return v.Header().Orphan(logicalID, row, time.Time{})
 }
 
-// Spared marks an instance that its policy retains during a teardown. Its row is
-// deleted only with the record.
+// Spared marks a resource that its DeletionPolicy retains while the whole stack is being deleted.
+// The resource stays in state until the state file itself is deleted.
 type Spared struct{ LogicalID string }
 
 func (t Spared) apply(v *Inventory) { v.resource(t.LogicalID).departure.spared = true }
 
-// Remaining returns the logical IDs of the current instances that a teardown has neither removed
-// nor retained.
+// Remaining returns the logical IDs of the resources that the deletion of the stack has so far
+// neither removed nor retained.
 func (v *Inventory) Remaining() []string {
 	spared := collect(v, func(r *resource) bool { return r.departure.spared })
 	return slices.DeleteFunc(v.LogicalIDs(), func(id string) bool { return spared[id] })
 }
 
-// Ceding marks a current instance that is being deleted, so that other stacks do
-// not leave a shared resource to it.
+// Ceding marks a resource that this stack is deleting. Another stack that has the same resource in
+// state then knows that it cannot rely on this stack to keep managing the resource.
 type Ceding struct{ LogicalID string }
 
 func (t Ceding) apply(v *Inventory) {
 	v.resource(t.LogicalID).departure.ceding = v.current.record.Row(t.LogicalID)
 }
 
-// CedingCancelled records that an instance is not being deleted after all, which reverts Ceding.
+// CedingCancelled records that a resource is not being deleted after all, which reverts [Ceding].
 type CedingCancelled struct{ LogicalID string }
 
 func (t CedingCancelled) apply(v *Inventory) { v.resource(t.LogicalID).departure.ceding = nil }
 
-// Transferred records that another stack now manages a current instance.
+// Transferred records that another stack has taken over a resource that is still in this stack's
+// state.
 type Transferred struct {
 	LogicalID string
 	To        Owner
@@ -92,8 +98,9 @@ func (v *Inventory) Transfers() map[string]Owner {
 	return collect(v, func(r *resource) Owner { return r.departure.to })
 }
 
-// Relinquished reports whether other stacks must ignore a logical ID's claim on
-// its resource: it is Ceding, Transferred or already Removed.
+// Relinquished reports whether the stack has given up a resource: it is deleting the resource, has
+// transferred it to another stack, or has removed it from state. Other stacks must then not treat
+// this stack as the owner.
 func (v *Inventory) Relinquished(logicalID string) bool {
 	return lookup(v, logicalID, func(r *resource) bool {
 		row := v.current.record.Row(logicalID)
@@ -101,24 +108,26 @@ func (v *Inventory) Relinquished(logicalID string) bool {
 	})
 }
 
-// Withdrawn records a replacement that a rollback has proven to be its own and is
-// removing from state.
+// Withdrawn records that a rollback is removing the new resource of a replacement from state, and
+// has verified that the resource belongs to the stack.
 type Withdrawn Recorded
 
 func (t Withdrawn) apply(v *Inventory) { v.resource(t.LogicalID).withdrawn = t.Row }
 
-// Withdrawn returns, by logical ID, the replacements that a rollback has verified and is removing
-// from state.
+// Withdrawn returns, by logical ID, the replacement resources that a rollback is removing from
+// state and has verified to belong to the stack.
 func (v *Inventory) Withdrawn() map[string]*state.Resource {
 	return collect(v, func(r *resource) *state.Resource { return r.withdrawn })
 }
 
-// Released records that the stack stops managing an instance that stays in AWS.
+// Released records that the stack stops managing a resource that stays in AWS.
 type Released struct {
 	LogicalID string
 	Row       *state.Resource
-	ByToken   bool // a create with the same idempotency token would return it
-	Listed    bool // it belongs in the stack's list of retained resources
+	// ByToken means that a create with the same idempotency token would return this resource.
+	ByToken bool
+	// Listed means that the resource must be added to the stack's list of retained resources.
+	Listed bool
 }
 
 func (t Released) apply(v *Inventory) { v.released = append(v.released, t) }
@@ -146,8 +155,8 @@ func (RetainedListed) apply(v *Inventory) {
 	}
 }
 
-// SpentTokens returns the logical IDs of the Released instances whose create
-// tokens must not be sent again.
+// SpentTokens returns the logical IDs whose idempotency tokens must not be sent again, because a
+// create with such a token would return a resource that the stack has stopped managing.
 func (v *Inventory) SpentTokens() (ids []string) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()

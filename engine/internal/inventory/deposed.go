@@ -7,29 +7,33 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A deposedInstance is one resource that is pending deletion. It is stored before
-// its replacement becomes current, so that a killed run cannot lose it.
+// A deposedInstance tracks one replaced or abandoned resource that awaits deletion. A replaced
+// resource is written to pending.json before its replacement enters state, so that a killed run
+// cannot lose track of it.
 type deposedInstance struct {
 	identity Instance
 
-	// The next three fields describe the instance according to three sources, and each may be nil.
-	// They can differ in policy, time and status, and decisions about an earlier run need that
-	// run's view.
-	stored    *Instance // in the pending file now
-	inherited *Instance // left by an earlier run, until cleanup starts
-	replaced  *Instance // replaced by this run, until cleanup starts
+	// The next three fields are versions of the same resource from different sources, and each may
+	// be nil. They are kept apart because their policy, timestamp and status can differ, and a
+	// decision about an earlier run must use the values that that run left.
+	stored    *Instance // as pending.json lists it now
+	inherited *Instance // as an earlier run left it; nil once cleanup starts
+	replaced  *Instance // as this run replaced it; nil once cleanup starts
 
-	disposed bool // its stored entry is obsolete
-	freed    bool // deleted to free its name: a resource with its ID is now a different one
+	// disposed means that the resource's entry in pending.json is obsolete and is to be removed.
+	disposed bool
+	// freed means that the resource was deleted to free its name. Any resource that has the same
+	// physical ID now is a different one.
+	freed bool
 }
 
-// deposedSet holds deposed instances in the order in which they became known.
+// deposedSet holds the resources that await deletion, in the order in which they became known.
 type deposedSet struct {
 	all    []*deposedInstance
 	byName map[physicalName][]*deposedInstance
 }
 
-// entry returns the entry of an instance, adding it if necessary.
+// entry returns the set's entry for a physical resource, adding one if necessary.
 func (s *deposedSet) entry(in Instance) *deposedInstance {
 	name := nameOf(in.Row)
 	for _, d := range s.byName[name] {
@@ -42,7 +46,8 @@ func (s *deposedSet) entry(in Instance) *deposedInstance {
 	return d
 }
 
-// findDeposed returns a copy of the first entry that is row's resource and matches.
+// findDeposed looks for row's resource among those that await deletion. It returns a copy of the
+// first entry for that resource for which match is true.
 func findDeposed(v *Inventory, row *state.Resource, match func(*deposedInstance) bool) (deposedInstance, bool) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -65,7 +70,7 @@ func listDeposed(v *Inventory, source func(*deposedInstance) *Instance) (all []I
 	return all
 }
 
-// DeposedStored records which instances the pending file holds.
+// DeposedStored tells the inventory which resources pending.json now lists as awaiting deletion.
 type DeposedStored struct{ Instances []Instance }
 
 func (t DeposedStored) apply(v *Inventory) {
@@ -84,13 +89,14 @@ func (t DeposedStored) apply(v *Inventory) {
 	}
 }
 
-// Deposed returns the instances in the pending file, including invalid ones and
-// those whose replacement has not been created yet.
+// Deposed returns the resources that pending.json lists as awaiting deletion. That includes
+// malformed entries, and resources whose replacement has not been created yet.
 func (v *Inventory) Deposed() []Instance {
 	return listDeposed(v, func(d *deposedInstance) *Instance { return d.stored })
 }
 
-// AccountsFor reports whether a resource is in state or stored as deposed.
+// AccountsFor reports whether a resource is in state, or is listed in pending.json as awaiting
+// deletion.
 func (v *Inventory) AccountsFor(row *state.Resource) bool {
 	if v.InUse("", row) {
 		return true
@@ -99,7 +105,7 @@ func (v *Inventory) AccountsFor(row *state.Resource) bool {
 	return stored
 }
 
-// Inherited sets the instances that earlier runs left for this one to delete.
+// Inherited sets the resources that earlier runs left for this run to delete.
 type Inherited struct{ Instances []Instance }
 
 func (t Inherited) apply(v *Inventory) {
@@ -112,13 +118,14 @@ func (t Inherited) apply(v *Inventory) {
 	}
 }
 
-// Inherited returns the instances of earlier runs that await cleanup.
+// Inherited returns the resources that earlier runs left for this run to delete.
 func (v *Inventory) Inherited() []Instance {
 	return listDeposed(v, func(d *deposedInstance) *Instance { return d.inherited })
 }
 
-// InheritedRow returns the row of a resource if an earlier run deposed it at or
-// after since, and otherwise nil.
+// InheritedRow looks for row's resource among those that earlier runs left for this run to delete,
+// and returns the state entry saved with it. It returns nil if the resource is not there, or was
+// marked for deletion before since.
 func (v *Inventory) InheritedRow(logicalID string, row *state.Resource, since time.Time) *state.Resource {
 	d, found := findDeposed(v, row, func(d *deposedInstance) bool {
 		return d.inherited != nil && !d.freed && d.inherited.is(logicalID, row) && d.inherited.Since.UnixMilli() >= since.UnixMilli()
@@ -129,8 +136,9 @@ func (v *Inventory) InheritedRow(logicalID string, row *state.Resource, since ti
 	return d.inherited.Row
 }
 
-// Replaced marks Op as the replacement of Old. Unless Old was DeletedFirst, it
-// becomes a deposed instance under the UpdateReplacePolicy Policy.
+// Replaced turns the journal entry Op into a replacement of the resource Old. Unless Old was
+// already deleted (see [DeletedFirst]), it now awaits deletion. Policy is the UpdateReplacePolicy
+// that applies to Old.
 type Replaced struct {
 	Op     *state.Operation
 	Old    *state.Resource
@@ -149,13 +157,14 @@ func (t Replaced) apply(v *Inventory) {
 	}
 }
 
-// Replaced returns the instances that this run replaced and that await cleanup.
+// Replaced returns the resources that this run replaced and that await cleanup.
 func (v *Inventory) Replaced() []Instance {
 	return listDeposed(v, func(d *deposedInstance) *Instance { return d.replaced })
 }
 
-// Restored makes an inherited instance current again, and deposes the current one under
-// the UpdateReplacePolicy Policy. If no run has seen Row stabilize, this run waits for it.
+// Restored puts Row, a resource that an earlier run replaced but did not delete, back in state. The
+// resource that was in state until now awaits deletion instead, with Policy as its
+// UpdateReplacePolicy. If no run has seen Row stabilize, this run waits for it.
 type Restored struct {
 	LogicalID string
 	Row       *state.Resource
@@ -169,18 +178,21 @@ func (t Restored) apply(v *Inventory) {
 	v.deposed.entry(displaced).replaced = &displaced
 	v.current.set(t.LogicalID, t.Row)
 	r := v.resource(t.LogicalID)
-	r.plaintext, r.pending.stabilizing = nil, nil // both described the instance that was current until now
+	// Both fields described the resource that has just left state.
+	r.plaintext, r.pending.stabilizing = nil, nil
 	record := state.NewRecord("", "")
 	record.Set(t.LogicalID, t.Row)
 	record.LastModified = v.current.record.LastModified
 	UnreadyNoted{record}.apply(v)
 }
 
-// HasDeposed reports whether any instance awaits cleanup.
+// HasDeposed reports whether this or an earlier run has left any resource for the cleanup phase to
+// delete.
 func (v *Inventory) HasDeposed() bool { return len(v.Replaced())+len(v.Inherited()) > 0 }
 
-// CleanupStarted empties the results of Inherited and Replaced. The instances
-// stay stored until they are Disposed.
+// CleanupStarted records that the cleanup phase has taken charge of the resources that await
+// deletion, so [Inventory.Inherited] and [Inventory.Replaced] no longer return them. Each stays in
+// pending.json until [Disposed] is applied to it.
 type CleanupStarted struct{}
 
 func (CleanupStarted) apply(v *Inventory) {
@@ -189,11 +201,13 @@ func (CleanupStarted) apply(v *Inventory) {
 	}
 }
 
-// Disposed records that a deposed instance no longer needs to be deleted.
+// Disposed records that a replaced or abandoned resource no longer awaits deletion, so its entry
+// can be removed from pending.json.
 type Disposed struct {
 	LogicalID string
 	Row       *state.Resource
-	Deleted   bool // this run deleted it, so a rollback would have to create it again
+	// Deleted means that this run deleted the resource, so a rollback has to create it again.
+	Deleted bool
 }
 
 func (t Disposed) apply(v *Inventory) {
@@ -210,20 +224,21 @@ func (t Disposed) apply(v *Inventory) {
 	}
 }
 
-// IsDisposed reports whether a resource no longer needs to be deleted, although the pending file
-// has yet to be updated.
+// IsDisposed reports whether a resource no longer needs to be deleted, although pending.json has
+// yet to be updated.
 func (v *Inventory) IsDisposed(row *state.Resource) bool {
 	_, disposed := findDeposed(v, row, func(d *deposedInstance) bool { return d.disposed })
 	return disposed
 }
 
-// Freed records that an inherited instance is gone and a create may reuse its ID.
+// Freed records that a resource which an earlier run left for deletion no longer exists, so a
+// create may reuse its physical ID.
 type Freed Recorded
 
 func (t Freed) apply(v *Inventory) { v.deposed.entry(CurrentOf(t.LogicalID, t.Row)).freed = true }
 
-// DeletedFirst records the first half of a replacement: Row was deleted before
-// its successor, of type Type, is created.
+// DeletedFirst records the first half of a replacement that deletes before it creates. Row is the
+// deleted resource, and Type is the resource type of its replacement.
 type DeletedFirst struct {
 	LogicalID, Type string
 	Row             *state.Resource
@@ -239,7 +254,7 @@ func (t DeletedFirst) apply(v *Inventory) {
 	v.resource(t.LogicalID).deletedFirst = t.Row
 }
 
-// DeletedFirst returns the instance that this run deleted before creating its replacement, or nil.
+// DeletedFirst returns the resource that this run deleted before creating its replacement, or nil.
 func (v *Inventory) DeletedFirst(logicalID string) *state.Resource {
 	return lookup(v, logicalID, func(r *resource) *state.Resource { return r.deletedFirst })
 }

@@ -9,75 +9,107 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A Cause is why an instance is no longer wanted.
+// A Cause is the reason why a stack no longer wants a physical resource.
 type Cause int
 
-// The causes.
+// The reasons for which [Disposition] is asked about a resource.
 const (
-	OnRemoval   Cause = iota // its logical ID left the app
-	OnDestroy                // its stack is being destroyed
-	OnRollback               // a deploy that failed created it
-	OnReplace                // it is about to be replaced
-	OnRecreate               // it is deleted and created again, although the app did not change it
-	OnCleanup                // its replacement is in place
-	OnRevert                 // it was replaced, and the app declares it again
-	OnRestore                // the instance that it replaced is being restored
-	OnFailure                // it failed to stabilize after an earlier run created it
-	OnUnplanned              // it is in the way, but no plan or approval covers its delete
+	// OnRemoval means that the resource's logical ID was removed from the app.
+	OnRemoval Cause = iota
+	// OnDestroy means that the resource's stack is being destroyed.
+	OnDestroy
+	// OnRollback means that the deploy which created the resource is being rolled back.
+	OnRollback
+	// OnReplace means that the resource is about to be replaced.
+	OnReplace
+	// OnRecreate means that the resource is to be deleted and created again, although the app did
+	// not change it.
+	OnRecreate
+	// OnCleanup means that the resource has been replaced and its replacement is in place.
+	OnCleanup
+	// OnRevert means that the resource was replaced but not yet deleted, and the app has gone back
+	// to declaring it.
+	OnRevert
+	// OnRestore means that the resource is a replacement, and the original that it replaced is
+	// being put back in state.
+	OnRestore
+	// OnFailure means that the resource failed to stabilize after an earlier run created it.
+	OnFailure
+	// OnUnplanned means that the resource blocks another operation, but its deletion was neither
+	// planned nor approved.
+	OnUnplanned
 
-	OnEmptySuccessor   // OnRemoval, and an empty data store takes its place under another logical ID
-	OnEmptyReplacement // OnReplace, by an empty data store
-	OnFailedCreate     // Cloud Control created it, but the create failed
-	OnLiveRollback     // OnRollback, but the deploy has served traffic
+	// OnEmptySuccessor means that a data store was removed from the app, and a new, empty store
+	// with another logical ID takes its place.
+	OnEmptySuccessor
+	// OnEmptyReplacement means that a data store is about to be replaced by a new, empty store.
+	OnEmptyReplacement
+	// OnFailedCreate means that a failed Cloud Control create left the resource behind.
+	OnFailedCreate
+	// OnLiveRollback means that the deploy which created the resource is being rolled back after it
+	// has served traffic.
+	OnLiveRollback
 )
 
-// Consent is what the user has allowed for one resource.
+// Consent says which losses of data need the user's approval, and which approvals the user has
+// given for one resource.
 type Consent struct {
-	Required     bool // every loss of data needs consent, not only a plan.Stateful replacement
-	ForExchange  bool // switching to an empty data store needs consent even if a policy preserves the old data
-	LoseData     bool // the resource is listed in force-stateful-recreation
-	Delete       bool // the resource is in the mapping file's delete list
+	// Required means that every loss of data needs approval. Without it, only the replacement of a
+	// [plan.Stateful] type does.
+	Required bool
+	// ForExchange means that switching the app to an empty data store needs approval, even if a
+	// Retain or Snapshot policy preserves the old data.
+	ForExchange bool
+	// LoseData means that the force-stateful-recreation input lists the resource.
+	LoseData bool
+	// Delete means that the mapping file, which declares moved and deleted resources, lists the
+	// resource for deletion.
+	Delete       bool
 	SkipSnapshot bool
 }
 
-// An Action is what happens to an unwanted instance.
+// An Action is what happens to a resource that its stack no longer wants.
 type Action int
 
 // The actions.
 const (
-	Refuse   Action = iota // it stays in AWS and in the stack
-	Retain                 // it stays in AWS and leaves the stack
-	Restore                // it becomes current again
-	Snapshot               // it is deleted after a final snapshot
+	Refuse   Action = iota // the resource stays in AWS and in the stack
+	Retain                 // the resource stays in AWS and leaves the stack
+	Restore                // the replaced resource is put back in state
+	Snapshot               // the resource is deleted after a final snapshot
 	Delete
 )
 
-// A Verdict is the result of Disposition. The zero value refuses.
+// A Verdict is the decision of [Disposition] on whether to delete a resource. The zero value
+// refuses the deletion.
 type Verdict struct {
-	// Policy is the declared policy that applies, or "".
+	// Policy is the declared DeletionPolicy or UpdateReplacePolicy that applies, or "".
 	Policy string
-	// Lacks is the consent that would lift a refusal. With any other action, it is the
-	// consent that would be missing if it were Required.
+	// Lacks names the approval for losing data that the user has not given. If the action is
+	// Refuse, that approval would allow the change. With any other action, the change goes ahead
+	// without the approval.
 	Lacks plan.Consent
-	// Exchange is set if the policy preserves the data, but the app switches to an empty store.
+	// Exchange is set if the app switches to an empty data store while a Retain or Snapshot policy
+	// preserves the old data.
 	Exchange bool
 
 	action   Action
 	instance Key
 }
 
-// Action returns what happens to the instance.
+// Action returns what happens to the resource.
 func (v Verdict) Action() Action { return v.action }
 
-// Deletes reports whether the instance is deleted, with or without a snapshot.
+// Deletes reports whether the resource is deleted, with or without a snapshot.
 func (v Verdict) Deletes() bool { return v.action == Delete || v.action == Snapshot }
 
-// Permits reports whether the verdict deletes this very instance.
+// Permits reports whether the decision is to delete, and was made for the resource that k
+// identifies.
 func (v Verdict) Permits(k Key) bool { return v.Deletes() && v.instance == k }
 
-// Disposition decides what happens to an unwanted instance. It holds every rule about
-// policies and data: plans show its verdict, and no instance is deleted without one.
-// Whether the instance belongs to the stack is a separate question.
+// Disposition decides whether a resource that its stack no longer wants is deleted or kept. Every
+// rule about deletion policies and loss of data is here. Plans show the result, and no resource is
+// deleted without it. Disposition does not check that the resource belongs to the stack.
 func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	v := Verdict{Policy: in.policy(cause), instance: in.Key}
 	typ := in.Row.ResourceType
@@ -86,7 +118,9 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	case cause == OnLiveRollback && (!in.holdsData() || !plan.RemovalNeedsConsent(typ)):
 		return Disposition(in, OnRollback, consent)
 	case cause == OnLiveRollback:
-		if in.Role == Deposed { // the replacement must leave the stack, because the original needs its logical ID back
+		// This resource is a replacement that the rollback is undoing. It cannot stay in the stack,
+		// because the original needs the logical ID back, so it is retained.
+		if in.Role == Deposed {
 			v.action, v.Policy = Retain, "Retain"
 		}
 		return v
@@ -95,7 +129,9 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	case cause == OnEmptyReplacement:
 		return in.exchange(OnReplace, plan.ConsentToReplace, consent)
 	case cause == OnFailedCreate && (v.Policy != "Retain" || !in.holdsData()):
-		v.action = Delete // the failed resource would block the next attempt, and no snapshot can be taken of it
+		// If the failed resource stayed, it would block the next attempt to create it. No snapshot
+		// can be taken of it.
+		v.action = Delete
 		return v
 	case cause == OnRevert:
 		v.action = Restore
@@ -108,7 +144,9 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	}
 	v.Lacks = in.missingConsent(cause, v.Policy, consent)
 	switch refused := v.Lacks == plan.ConsentToReplace && guarded || v.Lacks == plan.ConsentToDelete && consent.Required; {
-	case refused && cause == OnRestore: // restoring the original must not fail, so its replacement is retained instead
+	// A missing approval must not prevent the original resource from being restored, so its
+	// replacement is retained instead of deleted.
+	case refused && cause == OnRestore:
 		v.action, v.Policy = Retain, "Retain"
 	case refused:
 		v.action = Refuse
@@ -120,8 +158,9 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	return v
 }
 
-// exchange returns the verdict for a data store whose place an empty one takes. Even if a policy
-// preserves the old data, the app no longer sees it, which may need consent.
+// exchange decides what happens to a data store when the app switches to a new, empty store. Even
+// if a policy preserves the old data, the app no longer sees that data, so the switch may need the
+// user's approval.
 func (in Instance) exchange(cause Cause, needs plan.Consent, consent Consent) Verdict {
 	v := Disposition(in, cause, consent)
 	v.Exchange = (v.action == Retain || v.action == Snapshot) && in.holdsData() && plan.RemovalNeedsConsent(in.Row.ResourceType)
@@ -149,8 +188,10 @@ func (in Instance) missingConsent(cause Cause, policy string, consent Consent) p
 	return ""
 }
 
-// policy returns the policy that governs the instance. Until a replacement is finished, the
-// original has the data that the DeletionPolicy of its logical ID is meant to protect.
+// policy returns the DeletionPolicy of a resource in state, or the UpdateReplacePolicy of a
+// replaced resource. If the logical ID is removed or destroyed before a data store's replacement is
+// finished, the safer of the two applies, because the old store still has the data that the
+// DeletionPolicy is meant to protect.
 func (in Instance) policy(cause Cause) string {
 	switch {
 	case in.Role != Deposed:

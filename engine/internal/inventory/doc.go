@@ -1,22 +1,23 @@
-// Package inventory is the in-memory account of every resource that a stack
-// has or may have. It performs no I/O; package checkpoint loads and stores it.
+// Package inventory tracks in memory every resource that a stack has or may have. It performs no
+// I/O; package checkpoint loads and stores it.
 //
-// A logical ID can have several physical instances, each in one role:
+// A logical ID can have several physical resources, as it does during a replacement. The code calls
+// each an instance, and calls its state entry a row. An instance has one of these roles:
 //
-//	Current      a row of the state file; at most one per logical ID
-//	Deposed      replaced or abandoned, and pending deletion
-//	Unconfirmed  the possible result of a create that had no response
+//	Current      in the state file; at most one per logical ID
+//	Deposed      replaced or abandoned, and awaiting deletion
+//	Unconfirmed  the possible result of a create that got no response
 //	Retained     left in AWS by a policy or a rollback
 //
-// The inventory also holds the operations that this run completed or failed,
-// and those of earlier runs that it has to resume.
+// The inventory also holds the operations that this run completed or failed, and those of earlier
+// runs that it has to resume.
 //
 // Rules:
 //
 //   - Every change is a [Transition] passed to [Inventory.Apply].
-//   - Rows are immutable once they are applied or returned.
-//   - A current instance is removed only by its key, and a create displaces
-//     only the instance that it replaces.
+//   - State entries are immutable once they are applied or returned.
+//   - Removing a state entry requires both its logical and its physical ID, and
+//     a create may overwrite only the entry of the resource that it replaces.
 //   - Transitions are checked as they are applied, so [Inventory.Verify] takes
-//     constant time. Stored state is accepted as it is.
+//     constant time. State that is loaded from the bucket is not checked.
 package inventory

@@ -9,8 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Loaded replaces the working record with a copy of Record, or with an empty one
-// if that is nil. Everything else in the inventory is kept.
+// Loaded replaces the in-memory state file with a copy of Record, or with empty state if Record is
+// nil. Everything else in the inventory is kept.
 type Loaded struct{ Record *state.Record }
 
 func (t Loaded) apply(v *Inventory) {
@@ -44,7 +44,8 @@ func (t OutputsSet) apply(v *Inventory) {
 	v.current.record.Outputs, v.current.record.ExportNames = t.Values, t.ExportNames
 }
 
-// OutputsRestored restores the outputs and references saved in a journal segment.
+// OutputsRestored restores the outputs and cross-stack references that were saved in Segment, one
+// run's part of the rollback journal.
 type OutputsRestored struct{ Segment *state.Segment }
 
 func (t OutputsRestored) apply(v *Inventory) { t.Segment.Restore(v.current.record) }
@@ -78,14 +79,15 @@ type ValuesReadSet struct{ Values []state.ValueRead }
 
 func (t ValuesReadSet) apply(v *Inventory) { v.current.record.ValuesRead = t.Values }
 
-// CleanupHeld replaces the list of stacks that the cleanup waits for.
+// CleanupHeld replaces the list of other stacks that still use resources which this stack is
+// waiting to delete.
 type CleanupHeld struct{ For []state.StackAddress }
 
 func (t CleanupHeld) apply(v *Inventory) { v.current.record.CleanupAwaits = t.For }
 
-// TeardownStarted begins the deletion of all resources. Outputs are removed now,
-// because they may soon refer to deleted resources. References stay as long as the
-// record does, because the remaining resources may use them.
+// TeardownStarted begins the deletion of all resources. Outputs are removed now, because they may
+// soon refer to deleted resources. References to other stacks stay until the state file is deleted,
+// because the remaining resources may use them.
 type TeardownStarted struct{}
 
 func (TeardownStarted) apply(v *Inventory) {

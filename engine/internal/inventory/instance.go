@@ -10,11 +10,12 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A Key identifies an instance within its stack. An Unconfirmed instance has
-// its ledger key as LogicalID and no PhysicalID.
+// A Key identifies a physical resource within its stack. For a create that got no response,
+// PhysicalID is empty and LogicalID is the create's key in the create-token ledger.
 type Key struct{ LogicalID, PhysicalID string }
 
-// A Role is an instance's relation to its logical ID.
+// A Role says how a physical resource relates to its logical ID, such as being in state or awaiting
+// deletion.
 type Role int
 
 // The roles, as described in the package comment.
@@ -25,36 +26,44 @@ const (
 	Retained
 )
 
-// A Status is what is known about an instance in AWS.
+// A Status says whether a resource is ready, or has an unfinished operation.
 type Status int
 
-// The statuses of an instance.
+// The statuses of a resource.
 const (
 	Ready         Status = iota
-	Incomplete           // its create has not finished, or it has not stabilized
+	Incomplete           // the create is unfinished, or the resource is not yet stable
 	UpdateUnknown        // an update may have taken effect
 	DeleteUnknown        // a delete may have taken effect
 )
 
-// An Instance is a snapshot of one physical resource.
+// An Instance describes one physical resource at one moment. Row is its state entry.
 type Instance struct {
 	Key
 	Role   Role
 	Status Status
 	Row    *state.Resource
 
-	// The remaining fields describe a Deposed instance.
-	Reason    string // state.LeftReplaced, state.LeftRemnant or state.LeftSuperseded
-	Since     time.Time
-	Inherited bool   // an earlier run deposed it, so its owner must be checked again
-	Undone    bool   // it is a replacement that a rollback reverted
-	Void      bool   // state has since been removed or exported, so the entry proves nothing
-	Malformed string // why its entry is invalid
+	// The remaining fields are set only for a resource that awaits deletion (role Deposed).
+	Reason string // state.LeftReplaced, state.LeftRemnant or state.LeftSuperseded
+	Since  time.Time
+	// Inherited means that an earlier run marked the resource for deletion, so this run must check
+	// that the resource still belongs to the stack.
+	Inherited bool
+	// Undone means that the resource was created by a replacement that has been rolled back.
+	Undone bool
+	// Void means that the stack's state was removed or exported after the resource was listed in
+	// pending.json, so being listed no longer proves that the stack owns it.
+	Void bool
+	// Malformed says why the resource's entry in pending.json is invalid, or is "".
+	Malformed string
 
-	entry *state.Leftover // as stored, with the members that this version does not know
+	// entry is the entry as read from pending.json. It is kept so that JSON fields unknown to this
+	// version are written back.
+	entry *state.Leftover
 }
 
-// CurrentOf returns the instance of a row.
+// CurrentOf converts a state entry to an [Instance] with the role Current.
 func CurrentOf(logicalID string, row *state.Resource) Instance {
 	in := Instance{Key: Key{logicalID, row.PhysicalID}, Row: row}
 	switch {
@@ -66,7 +75,7 @@ func CurrentOf(logicalID string, row *state.Resource) Instance {
 	return in
 }
 
-// CurrentsOf returns the instances of rows in the given order.
+// CurrentsOf converts state entries to [Instance] values. order lists the logical IDs to convert.
 func CurrentsOf(order []string, rows map[string]*state.Resource) (all []Instance) {
 	for _, id := range order {
 		all = append(all, CurrentOf(id, rows[id]))
@@ -74,22 +83,23 @@ func CurrentsOf(order []string, rows map[string]*state.Resource) (all []Instance
 	return all
 }
 
-// Depose returns the instance that a row becomes when it is replaced under an
-// UpdateReplacePolicy.
+// Depose converts the state entry of a replaced resource to an [Instance] that awaits deletion.
+// policy is the UpdateReplacePolicy that applies to it.
 func Depose(logicalID string, row *state.Resource, policy string) Instance {
 	row = row.Clone()
 	row.UpdateReplacePolicy = policy
 	return Instance{Key: Key{logicalID, row.PhysicalID}, Role: Deposed, Row: row, Reason: state.LeftReplaced, Since: time.Now()}
 }
 
-// DeposeUndone returns the instance that a replacement becomes in a rollback.
+// DeposeUndone converts the state entry of a replacement resource to an [Instance] that awaits
+// deletion because a rollback is undoing the replacement.
 func DeposeUndone(logicalID string, row *state.Resource) Instance {
 	in := Depose(logicalID, row, row.UpdateReplacePolicy)
 	in.Undone = true
 	return in
 }
 
-// DeposedIn returns the deposed instances stored in p, which may be nil.
+// DeposedIn returns the resources that p lists as awaiting deletion. p may be nil.
 func DeposedIn(p *state.Pending) (all []Instance) {
 	if p == nil {
 		return nil
@@ -100,7 +110,7 @@ func DeposedIn(p *state.Pending) (all []Instance) {
 	return all
 }
 
-// FromEntry converts a deposed instance from its stored form.
+// FromEntry converts the pending.json entry of a resource that awaits deletion to an [Instance].
 func FromEntry(e state.Leftover) Instance {
 	in := Instance{
 		Key: Key{e.LogicalID, e.PhysicalID}, Role: Deposed, Row: e.Row(), Reason: e.Reason,
@@ -112,7 +122,7 @@ func FromEntry(e state.Leftover) Instance {
 	return in
 }
 
-// Entry converts a deposed instance to its stored form.
+// Entry converts a resource that awaits deletion to its entry in pending.json.
 func (in Instance) Entry() state.Leftover {
 	var e state.Leftover
 	if in.entry != nil {
@@ -124,21 +134,24 @@ func (in Instance) Entry() state.Leftover {
 	return e
 }
 
-// Same reports whether two valid instances are one resource.
+// Same reports whether in and other describe the same AWS resource. It is false if either is
+// malformed.
 func (in Instance) Same(other Instance) bool {
 	return in.Malformed == "" && other.Malformed == "" && in.PhysicalID == other.PhysicalID && other.Row.Is(in.Row)
 }
 
-// Uses reports whether the instance depends on any instance of the other's logical ID.
+// Uses reports whether the resource's recorded dependencies include other's logical ID.
 func (in Instance) Uses(other Instance) bool {
 	return slices.Contains(in.Row.Dependencies, other.LogicalID)
 }
 
-// IsOriginal reports whether a deposed instance was in service until a deploy replaced it.
+// IsOriginal reports whether a resource that awaits deletion was in service until a deploy replaced
+// it. It is false, for example, for a replacement that was rolled back.
 func (in Instance) IsOriginal() bool { return in.Reason == state.LeftReplaced && !in.Undone }
 
-// WithLaterPolicies returns a deposed instance with its own policies, unless the app or the
-// current row, which may be nil, has since been given ones that preserve more data.
+// WithLaterPolicies updates the UpdateReplacePolicy and DeletionPolicy of a replaced resource that
+// awaits deletion. If the app or the current state entry now has a policy that preserves more data,
+// such as Retain instead of Delete, that policy is used. current may be nil.
 func (in Instance) WithLaterPolicies(t *app.Target, current *state.Resource) Instance {
 	if in.Reason != state.LeftReplaced {
 		return in
@@ -157,13 +170,14 @@ func (in Instance) WithLaterPolicies(t *app.Target, current *state.Resource) Ins
 	return in
 }
 
-// PendingText describes an inherited instance for plans and logs.
+// PendingText describes, for plans and logs, a resource that an earlier run left for deletion.
 func (in Instance) PendingText() string {
 	return fmt.Sprintf("its instance %s is pending deletion", in.PhysicalID)
 }
 
-// is reports whether row, of logicalID, is this instance. Handlers choose the
-// IDs of custom resources, so those are unique only within a logical ID.
+// is reports whether row, the state entry of logicalID, describes this resource. For a custom
+// resource the logical IDs must match too, because its handler chooses the physical ID, which need
+// not be unique.
 func (in Instance) is(logicalID string, row *state.Resource) bool {
 	return row.Is(in.Row) && (!restype.IsCustom(row.ResourceType) || logicalID == in.LogicalID)
 }

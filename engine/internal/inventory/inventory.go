@@ -15,17 +15,18 @@ type Inventory struct {
 	current   rows
 	deposed   deposedSet
 	released  []Released
-	resources map[string]*resource // by logical ID or ledger key
+	resources map[string]*resource // by logical ID or create-token ledger key
 	log       operationLog
 	emptying  bool
 	violation error // the first violated invariant; see Verify
 }
 
-// A resource is what this run knows about a logical ID besides its rows.
+// A resource holds the facts that this run keeps about one logical ID in addition to its state
+// entry.
 type resource struct {
 	instances    map[string]*provenance // by physical ID
-	plaintext    *state.Resource        // the current row without masks; never stored
-	departure    departure              // how the current instance is leaving the stack
+	plaintext    *state.Resource        // the state entry with secrets unmasked; never saved
+	departure    departure              // how the resource is leaving the stack
 	deletedFirst *state.Resource
 	withdrawn    *state.Resource
 	create       createState
@@ -54,8 +55,8 @@ func (v *Inventory) Apply(transitions ...Transition) {
 	}
 }
 
-// Commit is Apply followed by save. No other change comes between the two, so
-// save sees records in order. It must not block, keep the record or use v.
+// Commit applies transitions and calls save under the same lock, so save sees the versions of the
+// state in order. save must not block, keep its argument or call v.
 func (v *Inventory) Commit(save func(*state.Record) error, transitions ...Transition) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -65,7 +66,7 @@ func (v *Inventory) Commit(save func(*state.Record) error, transitions ...Transi
 	return save(v.current.record)
 }
 
-// Current returns the current instance of a logical ID.
+// Current returns the physical resource that state has for a logical ID.
 func (v *Inventory) Current(logicalID string) (Instance, bool) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -108,7 +109,8 @@ func (v *Inventory) Instances() (all []Instance) {
 	return all
 }
 
-// resource returns the entry of a logical ID for writing.
+// resource returns v.resources[logicalID], adding it if necessary. The caller must hold the write
+// lock.
 func (v *Inventory) resource(logicalID string) *resource {
 	r := v.resources[logicalID]
 	if r == nil {
@@ -118,7 +120,8 @@ func (v *Inventory) resource(logicalID string) *resource {
 	return r
 }
 
-// lookup returns get's value for a logical ID, or the zero value.
+// lookup calls get with v.resources[logicalID] under the read lock. It returns the zero value if
+// there is no such entry.
 func lookup[T any](v *Inventory, logicalID string, get func(*resource) T) (found T) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -128,7 +131,8 @@ func lookup[T any](v *Inventory, logicalID string, get func(*resource) T) (found
 	return found
 }
 
-// collect returns get's non-zero values by logical ID.
+// collect calls get with every entry of v.resources under the read lock, and returns the non-zero
+// results by logical ID.
 func collect[T comparable](v *Inventory, get func(*resource) T) map[string]T {
 	v.mu.RLock()
 	defer v.mu.RUnlock()

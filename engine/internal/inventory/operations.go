@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// operationLog is this run's segment of the rollback journal.
+// operationLog lists the operations that this run completed or failed. They become its part of the
+// rollback journal.
 type operationLog struct {
 	completed, failed []*state.Operation
 	unconfirmed       []string        // logical IDs of creates that failed without a response
@@ -37,7 +38,8 @@ type Completed struct{ Op *state.Operation }
 
 func (t Completed) apply(v *Inventory) {
 	if v.resource(t.Op.LogicalID).deletedFirst != nil {
-		// The two halves of a delete-first replacement are one operation.
+		// A replacement that deletes before it creates is journaled as one operation, so this entry
+		// takes the place of the entry for the delete.
 		t.Op.OldDeletedFirst = true
 		v.log.reset(slices.DeleteFunc(v.log.completed, func(op *state.Operation) bool {
 			return op.LogicalID == t.Op.LogicalID && op.OldDeletedFirst
@@ -48,8 +50,9 @@ func (t Completed) apply(v *Inventory) {
 
 // Failed logs an operation that was started and failed.
 type Failed struct {
-	Op          *state.Operation
-	Unconfirmed bool // a create without a response, which may have produced a resource
+	Op *state.Operation
+	// Unconfirmed means that Op is a create that got no response and may have produced a resource.
+	Unconfirmed bool
 }
 
 func (t Failed) apply(v *Inventory) {
@@ -66,7 +69,8 @@ func (t FailureUndone) apply(v *Inventory) {
 	v.log.failed = slices.DeleteFunc(v.log.failed, func(op *state.Operation) bool { return op == t.Op })
 }
 
-// RolledBack reduces the completed operations to those left for another rollback.
+// RolledBack replaces the list of completed operations with Remaining, the operations that a
+// rollback did not undo.
 type RolledBack struct{ Remaining []*state.Operation }
 
 func (t RolledBack) apply(v *Inventory) { v.log.reset(t.Remaining) }
@@ -106,7 +110,8 @@ func (v *Inventory) Fresh(physicalID string) bool {
 	return v.log.fresh[physicalID]
 }
 
-// WasCreated reports whether this run completed the first create of a logical ID.
+// WasCreated reports whether this run completed a create of a logical ID. A replacement does not
+// count.
 func (v *Inventory) WasCreated(logicalID string) bool {
 	v.mu.RLock()
 	defer v.mu.RUnlock()

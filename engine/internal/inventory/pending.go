@@ -13,13 +13,19 @@ type pendingState struct {
 	stabilizing *state.OpenOperation
 	inDoubt     *state.OpenOperation
 	unresolved  *run.UnresolvedError
-	concluded   string   // the change type of an earlier operation that counts as a change of this run
-	finished    []string // the change types whose stored pending operations are obsolete
+	// concluded is the change type of an earlier run's operation that this run reports as its own
+	// change; see [Concluded].
+	concluded string
+	// finished lists the change types, such as state.OpUpdate, whose entries in pending.json are
+	// obsolete.
+	finished []string
 
-	partial *state.OpenOperation // an operation of this run that failed after it had an effect
+	// partial is an operation of this run that failed after it had an effect.
+	partial *state.OpenOperation
 }
 
-// status returns what the operations imply about an instance.
+// status returns the [Status] of a physical resource according to the unfinished operations on it,
+// or Ready if there are none.
 func (p *pendingState) status(physicalID string) Status {
 	for _, op := range []*state.OpenOperation{p.partial, p.inDoubt, p.stabilizing} {
 		switch {
@@ -36,13 +42,15 @@ func (p *pendingState) status(physicalID string) Status {
 	return Ready
 }
 
-// Stabilizing records that an earlier run stopped waiting for a current instance.
+// Stabilizing records that an earlier run ended while it was waiting for a resource to stabilize.
+// This run resumes the wait.
 type Stabilizing struct{ Op state.OpenOperation }
 
 func (t Stabilizing) apply(v *Inventory) { v.resource(t.Op.LogicalID).pending.stabilizing = &t.Op }
 
-// UnreadyNoted applies Stabilizing to the rows of Record that no run has seen
-// stabilize. A killed run leaves no pending operation for them.
+// UnreadyNoted makes this run wait for every resource in Record that no run has seen stabilize. A
+// killed run saves no pending operation for such a resource, so the Unready flag in state is used
+// instead.
 type UnreadyNoted struct{ Record *state.Record }
 
 func (t UnreadyNoted) apply(v *Inventory) {
@@ -56,7 +64,8 @@ func (t UnreadyNoted) apply(v *Inventory) {
 	}
 }
 
-// Stabilizing returns the operation whose wait this run must resume, or nil.
+// Stabilizing returns an earlier run's operation whose resource has yet to stabilize, or nil. This
+// run must resume the wait.
 func (v *Inventory) Stabilizing(logicalID string) *state.OpenOperation {
 	return lookup(v, logicalID, func(r *resource) *state.OpenOperation { return r.pending.stabilizing })
 }
@@ -101,8 +110,8 @@ func (v *Inventory) AllUnresolved() map[string]*run.UnresolvedError {
 	return collect(v, func(r *resource) *run.UnresolvedError { return r.pending.unresolved })
 }
 
-// Disputed returns an error if, after a delete without a response, the resource
-// with row's ID may have another owner.
+// Disputed returns an error if an earlier run's delete of row's resource got no response, and the
+// resource that has the same physical ID now may have been created by someone else.
 func (v *Inventory) Disputed(logicalID string, row *state.Resource) error {
 	if u := v.Unresolved(logicalID); u != nil && u.Disputed != "" && u.Disputed == row.PhysicalID {
 		return u
@@ -110,10 +119,11 @@ func (v *Inventory) Disputed(logicalID string, row *state.Resource) error {
 	return nil
 }
 
-// Concluded records that an earlier run's operation counts as a change of this run.
+// Concluded records that this run saw an earlier run's unfinished operation to its end, and reports
+// it as one of its own changes.
 type Concluded struct {
 	LogicalID, ChangeType string
-	IfAbsent              bool // keep a change type that is already recorded
+	IfAbsent              bool // do not overwrite a change type that is already recorded
 }
 
 func (t Concluded) apply(v *Inventory) {
@@ -122,19 +132,20 @@ func (t Concluded) apply(v *Inventory) {
 	}
 }
 
-// Concluded returns the change type of an earlier run's operation that counts as a change of this
-// run, or "".
+// Concluded returns the change type, such as state.OpCreate, of an earlier run's operation that
+// this run saw to its end and reports as its own, or "".
 func (v *Inventory) Concluded(logicalID string) string {
 	return lookup(v, logicalID, func(r *resource) string { return r.pending.concluded })
 }
 
-// AllConcluded returns, by logical ID, the change types of earlier runs' operations that count as
-// changes of this run.
+// AllConcluded returns, by logical ID, the change types of earlier runs' operations that this run
+// saw to their end and reports as its own.
 func (v *Inventory) AllConcluded() map[string]string {
 	return collect(v, func(r *resource) string { return r.pending.concluded })
 }
 
-// Finished records that a pending operation, if one is stored, is obsolete.
+// Finished records that an operation has ended, so any entry for it in pending.json is to be
+// removed.
 type Finished struct{ LogicalID, ChangeType string }
 
 func (t Finished) apply(v *Inventory) {
@@ -160,17 +171,17 @@ func (v *Inventory) IsPartlyApplied(logicalID string) bool {
 	return lookup(v, logicalID, func(r *resource) bool { return r.pending.partial != nil })
 }
 
-// Writes are the changes that the pending file needs to match the inventory.
+// Writes are the changes that pending.json needs to match the inventory.
 type Writes struct {
-	Partial  []state.OpenOperation // to add, sorted by logical ID
-	Finished []Finished            // to remove
-	Disposed bool                  // some deposed instances are to be removed
+	Partial  []state.OpenOperation // operations to add, sorted by logical ID
+	Finished []Finished            // operations to remove
+	Disposed bool                  // whether some listed resources no longer await deletion
 }
 
 // Empty reports whether there is nothing to write.
 func (w Writes) Empty() bool { return len(w.Partial)+len(w.Finished) == 0 && !w.Disposed }
 
-// Unsealed returns the changes that have yet to be written to the pending file.
+// Unsealed returns the changes that have yet to be written to pending.json.
 func (v *Inventory) Unsealed() (w Writes) {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -187,7 +198,8 @@ func (v *Inventory) Unsealed() (w Writes) {
 	return w
 }
 
-// Sealed records that the result of Unsealed has been written.
+// Sealed records that the changes returned by [Inventory.Unsealed] have been written to
+// pending.json.
 type Sealed struct{}
 
 func (Sealed) apply(v *Inventory) {

@@ -11,16 +11,16 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Held is an unwanted instance whose resource stays, because the current instance
-// of logical ID By is the same resource.
+// Held is a removed or replaced resource that must not be deleted, because the state entry of
+// logical ID By refers to the same AWS resource.
 type Held struct {
 	Instance
 	By string
 }
 
-// Removable splits unwanted instances into those to delete and those that must stay because a
-// current instance is the same AWS resource. A partly shared resource, such as a policy on several
-// roles, is reduced to its unshared targets.
+// Removable splits removed or replaced resources into those to delete and those that must stay
+// because another state entry refers to the same AWS resource. If only part is shared, as with a
+// policy on several roles, the resource is returned for deletion with only its unshared targets.
 func (v *Inventory) Removable(router *provider.Router, unwanted []Instance) (removable []Instance, held []Held) {
 	leaving := map[string]*state.Resource{}
 	for _, in := range unwanted {
@@ -41,7 +41,8 @@ func (v *Inventory) Removable(router *provider.Router, unwanted []Instance) (rem
 				by = v.Heir(router, in.LogicalID, in.Row, leaving)
 			}
 		case !in.Inherited && staterow.SameInstance(current, in.Row) && !restype.IsCustom(current.ResourceType):
-			by = in.LogicalID // the replacement's create returned the same resource
+			// The create of the replacement returned the old resource instead of a new one.
+			by = in.LogicalID
 		default:
 			by = v.Heir(router, in.LogicalID, in.Row, nil)
 		}
@@ -54,9 +55,11 @@ func (v *Inventory) Removable(router *provider.Router, unwanted []Instance) (rem
 	return removable, held
 }
 
-// Partition splits deposed instances into those that can be deleted on their own
-// and those that must be ordered with the removed ones: they use or are used by
-// one, possibly indirectly, or they may contain an unconfirmed instance.
+// Partition splits the replaced resources that await deletion into two groups. The free group can
+// be deleted independently. The tied group must be deleted in one dependency order with the removed
+// resources. A resource is tied if a chain of dependencies in either direction links it to a
+// removed resource, or if it may contain the result of a create that got no response, as a VPC
+// contains a subnet.
 func Partition(deposed, removed []Instance, unconfirmedTypes []string) (free, tied []Instance) {
 	isTied := func(in Instance) bool {
 		linked := func(other Instance) bool { return in.Uses(other) || other.Uses(in) }
@@ -73,18 +76,20 @@ func Partition(deposed, removed []Instance, unconfirmedTypes []string) (free, ti
 	return free, tied
 }
 
-// DeletionOrder returns a unique task key for each instance and the deletes that
-// each must wait for.
+// DeletionOrder returns a unique task key for each resource, and the deletes that each delete must
+// wait for.
 //
-// A recorded dependency names a logical ID, so it applies to all instances of
-// that ID. Instances from different deploys can then appear to use each other;
-// the more likely use wins.
+// A recorded dependency names a logical ID, so it applies to both the old and the new resource of a
+// replacement. Resources from different deploys can therefore form a cycle. To break it, a
+// dependency takes priority if the dependent's properties mention the physical resource.
 func DeletionOrder(all []Instance) (keys []string, waits graph.Edges) {
 	byID := map[string][]int{}
 	for i, in := range all {
 		keys = append(keys, in.LogicalID+" "+strconv.Itoa(i))
 		byID[in.LogicalID] = append(byID[in.LogicalID], i)
-		if id := state.Subject(in.LogicalID); id != in.LogicalID { // a replacement found through the ledger has a derived key, so index it by its logical ID too
+		// A replacement whose create got no response is tracked under a key derived from its
+		// logical ID. Dependencies name the plain logical ID, so index it under that too.
+		if id := state.Subject(in.LogicalID); id != in.LogicalID {
 			byID[id] = append(byID[id], i)
 		}
 	}
@@ -119,7 +124,8 @@ func DeletionOrder(all []Instance) (keys []string, waits graph.Edges) {
 	return keys, graph.Deletion(keys, nodes)
 }
 
-// RowDeletionOrder is DeletionOrder for one instance per logical ID, keyed by that ID.
+// RowDeletionOrder returns, by logical ID, the deletes that each resource's delete must wait for.
+// Unlike [DeletionOrder], it allows only one resource for each logical ID.
 func RowDeletionOrder(order []string, rows map[string]*state.Resource) graph.Edges {
 	nodes := map[string]graph.Row{}
 	for id, row := range rows {

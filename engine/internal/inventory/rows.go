@@ -10,14 +10,15 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// rows is the working state record, indexed so that no query has to scan it.
+// rows is the in-memory state file, indexed so that no query has to scan it.
 type rows struct {
 	record *state.Record
-	byName map[physicalName][]string // logical IDs
+	byName map[physicalName][]string // the logical IDs that refer to each resource
 	nested map[string]*state.Resource
 }
 
-// A physicalName is equal for all spellings of one physical ID.
+// A physicalName is a map key that is equal for all spellings of one physical ID, such as a queue's
+// URL with different host names.
 type physicalName struct{ typ, name string }
 
 func nameOf(row *state.Resource) physicalName {
@@ -58,8 +59,9 @@ func (r rows) inUse(logicalID string, row *state.Resource) bool {
 	return inUseBy(r.record, r.byName[nameOf(row)], logicalID, row)
 }
 
-// InUse reports whether a row or an orphan of record, which may be nil, is the
-// given resource. A deposed instance is in use once it has been restored.
+// InUse reports whether record, a state file that may be nil, lists row's resource among its
+// resources or orphans. That is true, for example, of a replaced resource that has since been
+// restored.
 func InUse(record *state.Record, logicalID string, row *state.Resource) bool {
 	return record != nil && inUseBy(record, record.LogicalIDs(), logicalID, row)
 }
@@ -78,7 +80,7 @@ func (v *Inventory) InUse(logicalID string, row *state.Resource) bool {
 	return v.current.inUse(logicalID, row)
 }
 
-// Names reports whether a current instance has exactly this type and physical ID.
+// Names reports whether a resource in state has exactly this type and physical ID.
 func (v *Inventory) Names(typ, physicalID string) bool {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -87,28 +89,28 @@ func (v *Inventory) Names(typ, physicalID string) bool {
 	})
 }
 
-// Row returns the row of a logical ID's current instance, or nil.
+// Row returns the state entry of a logical ID, or nil.
 func (v *Inventory) Row(logicalID string) *state.Resource {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return v.current.record.Row(logicalID)
 }
 
-// Rows returns a snapshot of the current rows by logical ID.
+// Rows returns a snapshot of the state entries by logical ID.
 func (v *Inventory) Rows() map[string]*state.Resource {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return maps.Clone(v.current.record.Resources)
 }
 
-// NestedRows is Rows for nested stacks only.
+// NestedRows returns a snapshot of the state entries of nested stacks, by logical ID.
 func (v *Inventory) NestedRows() map[string]*state.Resource {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return maps.Clone(v.current.nested)
 }
 
-// All iterates over a snapshot of the current rows, in the record's order.
+// All iterates over a snapshot of the state entries, in the order of the state file.
 func (v *Inventory) All() iter.Seq2[string, *state.Resource] {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -126,22 +128,22 @@ func (v *Inventory) All() iter.Seq2[string, *state.Resource] {
 	}
 }
 
-// LogicalIDs returns the logical IDs of the current rows, in the record's order.
+// LogicalIDs returns the logical IDs in state, in the order of the state file.
 func (v *Inventory) LogicalIDs() []string {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return v.current.record.LogicalIDs()
 }
 
-// Record returns a copy of the working record.
+// Record returns a copy of the in-memory state file.
 func (v *Inventory) Record() *state.Record {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
 	return v.current.record.Clone()
 }
 
-// Header returns a copy of the working record's stack-level fields. Its rows
-// and logical IDs must not be used.
+// Header returns a copy of the state file's stack-level fields, such as its outputs. The resources
+// and logical IDs of the copy must not be used.
 func (v *Inventory) Header() *state.Record {
 	v.mu.RLock()
 	defer v.mu.RUnlock()

@@ -4,14 +4,21 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// createState tracks the creates under one ledger key.
+// createState tracks the creates under one key of the create-token ledger. The key is usually a
+// logical ID.
 type createState struct {
-	earlier state.Entry     // an earlier run's create that no row accounts for
-	fate    *state.Fate     // nil until this run plans a create or settles the earlier one
-	result  *state.Resource // the resource that the earlier create turned out to have produced
+	// earlier is the create-token ledger entry of an earlier run's create whose result is not in
+	// state.
+	earlier state.Entry
+	// fate is the create's outcome so far. It is nil until this run plans a create or determines
+	// the outcome of the earlier run's create.
+	fate *state.Fate
+	// result is the resource that the earlier run's create turned out to have produced.
+	result *state.Resource
 }
 
-// LedgerOpened sets the Unconfirmed instances of earlier runs, by ledger key.
+// LedgerOpened sets the creates of earlier runs that got no response. Entries has the same keys as
+// the create-token ledger.
 type LedgerOpened struct{ Entries map[string]state.Entry }
 
 func (t LedgerOpened) apply(v *Inventory) {
@@ -23,7 +30,8 @@ func (t LedgerOpened) apply(v *Inventory) {
 	}
 }
 
-// LedgerDiscarded forgets everything derived from a ledger that is out of date.
+// LedgerDiscarded clears all information about creates, because the copy of the create-token ledger
+// that it came from is out of date.
 type LedgerDiscarded struct{}
 
 func (LedgerDiscarded) apply(v *Inventory) {
@@ -32,21 +40,24 @@ func (LedgerDiscarded) apply(v *Inventory) {
 	}
 }
 
-// EarlierCreate returns an earlier run's unconfirmed create, or the zero Entry.
+// EarlierCreate returns the create-token ledger's entry for an earlier run's create that got no
+// response, or the zero Entry.
 func (v *Inventory) EarlierCreate(key string) state.Entry {
 	return lookup(v, key, func(r *resource) state.Entry { return r.create.earlier })
 }
 
-// HasEarlierCreate reports whether an earlier run left an unconfirmed create under a ledger key.
+// HasEarlierCreate reports whether a key of the create-token ledger holds an earlier run's create
+// that got no response.
 func (v *Inventory) HasEarlierCreate(key string) bool { return v.EarlierCreate(key) != state.Entry{} }
 
-// EarlierCreates returns the unconfirmed creates of earlier runs by ledger key.
+// EarlierCreates returns the creates of earlier runs that got no response, by their keys in the
+// create-token ledger.
 func (v *Inventory) EarlierCreates() map[string]state.Entry {
 	return collect(v, func(r *resource) state.Entry { return r.create.earlier })
 }
 
-// Confirmed makes the result of an earlier run's create current, as if that run had saved
-// it. Replaces, which may be nil, is the instance that the create deposed.
+// Confirmed puts the result of an earlier run's create in state, as if that run had saved it. If
+// the create was a replacement, Replaces is the old resource, which now awaits deletion.
 type Confirmed Created
 
 func (t Confirmed) apply(v *Inventory) {
@@ -73,7 +84,8 @@ func (v *Inventory) WasConfirmed(logicalID string, row *state.Resource) bool {
 	return lookup(v, logicalID, func(r *resource) *state.Resource { return r.create.result }).Is(row)
 }
 
-// CreateEnded sets the outcome that the ledger records for a create if the run ends now.
+// CreateEnded sets the outcome of a create as far as it is known. The create-token ledger is
+// updated with the latest such outcome when the run ends.
 type CreateEnded struct {
 	LogicalID string
 	Fate      state.Fate
@@ -81,7 +93,8 @@ type CreateEnded struct {
 
 func (t CreateEnded) apply(v *Inventory) { v.resource(t.LogicalID).create.fate = &t.Fate }
 
-// Fate returns what is known about the outcome of a create, and whether this run has set that.
+// Fate returns the outcome of a create as far as it is known. The boolean is false if this run has
+// not set an outcome with [CreateEnded].
 func (v *Inventory) Fate(key string) (state.Fate, bool) {
 	if fate := lookup(v, key, func(r *resource) *state.Fate { return r.create.fate }); fate != nil {
 		return *fate, true
@@ -89,7 +102,7 @@ func (v *Inventory) Fate(key string) (state.Fate, bool) {
 	return state.FateUnknown, false
 }
 
-// Fates returns the outcomes of creates that this run has set, by ledger key.
+// Fates returns the outcomes of creates that this run has set, by create-token ledger key.
 func (v *Inventory) Fates() map[string]state.Fate {
 	fates := map[string]state.Fate{}
 	for key, fate := range collect(v, func(r *resource) *state.Fate { return r.create.fate }) {
@@ -98,7 +111,7 @@ func (v *Inventory) Fates() map[string]state.Fate {
 	return fates
 }
 
-// unconfirmed reports whether a create may have produced a resource that no row names.
+// unconfirmed reports whether a create may have produced a resource that is not in state.
 func (c createState) unconfirmed() bool {
 	if c.fate == nil || *c.fate == state.FateNothing {
 		return c.earlier != state.Entry{}

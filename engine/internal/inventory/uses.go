@@ -15,14 +15,17 @@ import (
 // to match by chance to be treated as an identifier.
 const shortestOutput = 6
 
-// Heir returns the logical ID of another current instance that is the same
-// resource as row, or "". Rows in leaving do not count.
+// Heir returns another logical ID whose state entry refers to the same AWS resource as row, or "".
+// It ignores the entries in leaving, which are being removed.
 //
-// A resource has two rows when its logical ID changed but its name did not: the
-// new create returns the existing resource, which must then not be deleted.
+// A resource has two state entries when its logical ID changed but its name did not. The create for
+// the new logical ID then returns the existing resource, which must not be deleted with the old
+// logical ID.
 func (v *Inventory) Heir(router *provider.Router, logicalID string, row *state.Resource, leaving map[string]*state.Resource) string {
 	if router.Driver(row.ResourceType) == nil {
-		return "" // handlers choose the IDs of custom resources
+		// A custom resource's handler chooses its physical ID, so equal IDs do not mean the same
+		// resource.
+		return ""
 	}
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -34,9 +37,10 @@ func (v *Inventory) Heir(router *provider.Router, logicalID string, row *state.R
 	return ""
 }
 
-// Unshared applies to types that put one thing, such as a policy, on several
-// targets. It returns row without the targets on which other rows put the same
-// thing, or nil if none remain, and those rows. Rows in leaving do not count.
+// Unshared applies to types that attach one thing to several targets, such as a policy to several
+// roles. rest is row without the targets to which other state entries attach the same thing, or nil
+// if no target remains. by lists the logical IDs of those entries. Entries in leaving are being
+// removed and are ignored.
 func (v *Inventory) Unshared(logicalID string, row *state.Resource, leaving map[string]*state.Resource) (rest *state.Resource, by []string) {
 	if _, spreads := restype.SpreadOf(row.ResourceType); !spreads {
 		return nil, nil
@@ -51,9 +55,10 @@ func (v *Inventory) Unshared(logicalID string, row *state.Resource, leaving map[
 	return staterow.WithoutShared(row, others), by
 }
 
-// Serves reports whether a resource with the given properties needs logicalID:
-// the properties name it or one of its dependents, or it is attached to one of
-// those, as a policy is to a handler's role.
+// Serves reports whether a resource with the given properties needs the resource logicalID. It
+// needs every resource that the properties mention, their transitive dependencies, and anything
+// attached to those. For example, a custom resource needs its handler, the handler's role and the
+// role's policy.
 func (v *Inventory) Serves(router *provider.Router, logicalID string, properties *value.Object) bool {
 	if properties == nil || v.Row(logicalID) == nil {
 		return false
@@ -74,7 +79,8 @@ func mentionsOutput(properties *value.Object, row *state.Resource) bool {
 	})
 }
 
-// PlacesOf returns those of ids and their dependencies that logicalID is attached to.
+// PlacesOf returns the resources that logicalID is attached to, as a policy is to a role. It
+// considers only ids and their transitive dependencies.
 func (v *Inventory) PlacesOf(router *provider.Router, logicalID string, ids []string) []string {
 	attachment := v.Row(logicalID)
 	return slices.DeleteFunc(v.WithDependencies(ids), func(id string) bool {
@@ -83,7 +89,8 @@ func (v *Inventory) PlacesOf(router *provider.Router, logicalID string, ids []st
 	})
 }
 
-// WithDependencies returns ids and their transitive dependencies, including pending ones.
+// WithDependencies returns ids and their transitive dependencies, including the dependencies that
+// an interrupted update may have added.
 func (v *Inventory) WithDependencies(ids []string) (all []string) {
 	seen := map[string]bool{}
 	for queue := slices.Clone(ids); len(queue) > 0; queue = queue[1:] {
@@ -97,8 +104,8 @@ func (v *Inventory) WithDependencies(ids []string) (all []string) {
 	return all
 }
 
-// WithPendingUses returns row with the dependencies of an update that is InDoubt,
-// because the resource may already refer to them.
+// WithPendingUses returns the state entry row, extended by the dependencies of an earlier run's
+// interrupted update. That update may have taken effect, so the resource may already refer to them.
 func (v *Inventory) WithPendingUses(logicalID string, row *state.Resource) *state.Resource {
 	return withUsesOf(v.InDoubt(logicalID), row)
 }

@@ -7,11 +7,12 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Verify returns the first invariant that this run violated, or nil. It precedes every step,
-// so each transition checks the instances that it affects against the others.
+// Verify returns the first invariant that this run violated, or nil. It is called before every step
+// and must be fast, so the checks themselves run as each transition is applied.
 //
-// What earlier runs stored is never a violation. A kill or the cdkd CLI can leave a resource
-// in several roles or under two logical IDs, and entries that state has outlived.
+// Data that earlier runs stored is never a violation. A killed run or the cdkd CLI can leave
+// obsolete entries, a resource under two logical IDs, or a resource that is both in state and
+// awaiting deletion.
 func (v *Inventory) Verify() error {
 	v.mu.RLock()
 	defer v.mu.RUnlock()
@@ -25,22 +26,25 @@ func (v *Inventory) violate(logicalID, format string, args ...any) {
 	}
 }
 
-// verifyDeposed checks that a current instance was deposed or deleted before it is displaced.
+// verifyDeposed checks that a resource was deleted or marked for deletion before its replacement
+// overwrites its state entry.
 func (v *Inventory) verifyDeposed(logicalID string, row *state.Resource) {
 	if len(v.deposed.byName[nameOf(row)]) == 0 {
 		v.violate(logicalID, "%s was replaced, but is neither deleted nor pending deletion", row.PhysicalID)
 	}
 }
 
-// verifyRestorable checks that an instance that becomes current again was deposed by an earlier run.
+// verifyRestorable checks that a resource that is being put back in state is one that an earlier
+// run left for deletion.
 func (v *Inventory) verifyRestorable(logicalID string, row *state.Resource) {
 	if !slices.ContainsFunc(v.deposed.byName[nameOf(row)], func(d *deposedInstance) bool { return d.inherited != nil }) {
 		v.violate(logicalID, "%s was restored, but was not pending deletion", row.PhysicalID)
 	}
 }
 
-// verifyStillTracked checks that an instance that this run replaced leaves the pending file
-// only when it is disposed, current or retained. An inherited entry may turn out to be obsolete.
+// verifyStillTracked checks that a resource which this run replaced is not dropped from
+// pending.json too early. It must have been marked [Disposed], or be in state again as a resource
+// or an orphan. Entries from earlier runs are exempt, because they may turn out to be obsolete.
 func (v *Inventory) verifyStillTracked(d *deposedInstance) {
 	in := d.replaced
 	if in == nil || d.stored != nil || v.current.inUse(in.LogicalID, in.Row) {

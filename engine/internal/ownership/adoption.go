@@ -18,12 +18,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// For a type with a Lookup, a create adopts any existing resource that has the same name. This file
-// decides whether that is allowed for a name that the template declares; namecheck.go covers
-// generated names.
+// If a type's provider defines Lookup, its create adopts any existing resource that has the same
+// name. This file decides whether that is allowed for a name that the template declares;
+// namecheck.go covers generated names.
 
-// declaredName returns the request that looks up the declared name of a change. It returns
-// nil if the create cannot adopt, or if the name is known to be free.
+// declaredName returns a request to look up the physical name that the template declares for a
+// resource. It returns nil if the create cannot adopt an existing resource, or if the name is known
+// to be free.
 func (p *Prover) declaredName(c *plan.Change, properties *value.Object) *provider.Request {
 	if !p.Names.checkable(c) {
 		return nil
@@ -60,8 +61,9 @@ func (p *Prover) checksAdoption() bool {
 // RejectsAdoption reports whether a create may adopt only the stack's own resources.
 func (p *Prover) RejectsAdoption() bool { return p.Stack.Top().Target.Features.RejectAdoption }
 
-// PrefetchNames looks up the declared names of the plan's new resources in batches, so that
-// later checks need no request for a free one. Those checks repeat a failed lookup.
+// PrefetchNames looks up, in batches, the names that the template declares for new resources. Free
+// names are cached, so that [Prover.CheckAdoption] needs no request for them. Errors are ignored,
+// because CheckAdoption repeats a failed lookup.
 func (p *Prover) PrefetchNames(ctx context.Context) {
 	byType := map[string][]*provider.Request{}
 	for _, c := range p.desired.changes() {
@@ -96,8 +98,9 @@ func (p *Prover) KnownFree(c *plan.Change, properties *value.Object) bool {
 	return p.declaredName(c, properties) == nil
 }
 
-// CheckAdoption returns an *ExistsError if a create would take a resource that does not
-// belong to the stack. Any other error is that of the lookup.
+// CheckAdoption returns an *ExistsError if a resource with the declared name exists and does not
+// belong to the stack, because the create would adopt it. Any other error means that the lookup
+// failed.
 func (p *Prover) CheckAdoption(ctx context.Context, c *plan.Change, properties *value.Object) error {
 	req := p.declaredName(c, properties)
 	if req == nil {
@@ -128,11 +131,14 @@ func (p *Prover) AwaitFree(ctx context.Context, c *plan.Change, properties *valu
 	})
 }
 
-// AdmitAdoption is the last check of a declared name before its create is sent. It covers
-// the names that the plan did not know. Without RejectAdoption it at most warns.
+// AdmitAdoption checks, just before a create is sent, that its declared name does not belong to
+// someone else's resource. This covers names that were unresolved during planning. Unless the
+// RejectAdoption feature is on, a name that is in use causes at most a warning.
 func (p *Prover) AdmitAdoption(ctx context.Context, c *plan.Change, req *provider.Request) error {
 	req.RejectAdoption = p.RejectsAdoption()
-	// The CDK names a log group after each function. Its create reports an existing group, so no lookup precedes it.
+	// The CDK declares a named log group for each Lambda function. If the function is the stack's
+	// own, the name is not looked up in advance, because the create itself reports an existing
+	// group.
 	if !p.checksAdoption() || p.hasFunction(defaultLogWriter(req)) {
 		return nil
 	}
@@ -142,8 +148,8 @@ func (p *Prover) AdmitAdoption(ctx context.Context, c *plan.Change, req *provide
 		p.Stack.Report.Warn("%s (%s): %v. Unless AWS rejects the create, this stack adopts it and may later delete it; behavior-version 4 refuses this", c.LogicalID, c.Type, err)
 	case exists && p.AwaitFree(ctx, c, req.Properties, taken):
 	case err == nil:
-		// An adopted resource keeps its old ownership tag, so state must not record this create's
-		// tag for it.
+		// Held says that the create will adopt an existing resource. That resource keeps its old
+		// ownership tag, so state must not record this create's tag for it.
 		req.Held = c.Action == plan.Create && !p.KnownFree(c, req.Properties) && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID)
 	case exists, run.Cancelled(err), req.RejectAdoption && !provider.AccessDenied(err):
 		return err
@@ -153,9 +159,10 @@ func (p *Prover) AdmitAdoption(ctx context.Context, c *plan.Change, req *provide
 	return nil
 }
 
-// MayAdopt reports whether the holder of a declared name belongs to the stack: its records
-// name it, another stack hands it over, or it is the default log group of one of its
-// functions. unread is the error of any record that could not be read.
+// MayAdopt reports whether the stack may adopt held, the existing resource that has a declared
+// name. It may if the stack's files in the state bucket list the resource, if another stack is
+// giving it up, or if it is the default log group of one of the stack's functions. unread reports
+// any file that could not be read.
 func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *provider.Holder) (ours bool, unread error) {
 	wanted := wantedName{logicalID: req.LogicalID, typ: req.Type, name: plan.Name{Property: req.NameProperty, Value: req.Name}, properties: req.Properties}
 	isHolder := func(row *state.Resource) bool {
@@ -178,17 +185,21 @@ func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *prov
 	case manager != plan.Location{}:
 		return p.Claims.checkWanted(ctx, wanted) == nil, nil
 	case retained || p.ownsFunction(ctx, defaultLogWriter(req)):
-		// CloudFormation may have imported or created it in the meantime. That lookup is an optional permission.
+		// A CloudFormation stack may have imported or created the resource in the meantime. An
+		// error is ignored, because the permission to ask CloudFormation is optional.
 		owner, _ := p.cloudFormationOwner(ctx, req.LogicalID, req.Type, held.PhysicalID)
 		return owner == nil, nil
 	}
 	return false, errors.Join(verdict.Unread...)
 }
 
-// deposedInRun reports whether this or another stack of the run has a matching instance that is pending deletion.
+// deposedInRun reports whether this or another stack of the run has a matching resource that is
+// pending deletion.
 func (p *Prover) deposedInRun(typ string, matches func(*state.Resource) bool) bool {
 	var deposed []inventory.Instance
-	for at := p; at != nil; at = at.Parent { // a preview enrolls no stacks in Peers, so the next loop would miss these
+	// A plan-only run registers no stacks in Peers, so the next loop does not always cover this
+	// stack and its parents.
+	for at := p; at != nil; at = at.Parent {
 		deposed = append(deposed, at.Stack.Inventory.Inherited()...)
 	}
 	for _, m := range p.peers.members() {
@@ -199,8 +210,8 @@ func (p *Prover) deposedInRun(typ string, matches func(*state.Resource) bool) bo
 	return slices.ContainsFunc(deposed, func(in inventory.Instance) bool { return matches(in.Row) })
 }
 
-// defaultLogWriter returns the name of the function for which Lambda creates the requested
-// log group, or "".
+// defaultLogWriter returns NAME if req is for the log group /aws/lambda/NAME, which Lambda creates
+// by default for the function NAME. For any other request it returns "".
 func defaultLogWriter(req *provider.Request) string {
 	if function, ok := strings.CutPrefix(req.Name, "/aws/lambda/"); ok && req.Type == "AWS::Logs::LogGroup" {
 		return function
@@ -208,12 +219,13 @@ func defaultLogWriter(req *provider.Request) string {
 	return ""
 }
 
-// hasFunction reports whether a function is in the state of the stack or one of its parents.
+// hasFunction reports whether a Lambda function is in the state of the stack or one of its parents.
 func (p *Prover) hasFunction(name string) bool {
 	return p != nil && name != "" && (p.Stack.Inventory.Names(restype.FunctionHandler, name) || p.Parent.hasFunction(name))
 }
 
-// ownsFunction is hasFunction, and also accepts a planned function whose name is free.
+// ownsFunction reports whether a Lambda function is in the state of the stack or its parents, or is
+// about to be created by the stack under a name that is still free.
 func (p *Prover) ownsFunction(ctx context.Context, name string) bool {
 	if name == "" || p.hasFunction(name) {
 		return name != ""
@@ -224,7 +236,9 @@ func (p *Prover) ownsFunction(ctx context.Context, name string) bool {
 			req.Properties = c.Desired
 			p.Names.Set(req)
 			if held, err := p.Cloud.Router().Driver(c.Type).Holder(ctx, req); held == nil && (err == nil || provider.HasCode(err, "ResourceNotFoundException")) {
-				p.peers.freeNames.Add(nameKey(req)) // a later check may overlap the function's create
+				// Remember that the name was free, because a later call may find the function that
+				// this run is creating.
+				p.peers.freeNames.Add(nameKey(req))
 			}
 			return p.peers.freeNames.Has(nameKey(req))
 		}

@@ -16,12 +16,14 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// For some types no read reveals which create produced a resource. The result is then
-// among the candidates that match the request, are not older than it, and are in no
-// stack's state. A single such candidate is proven if it was created in time and has a
-// generated name or a parent resource that the stack owns.
+// This file finds the result of a create that got no response, for types where no read reveals
+// which create produced a resource. The candidates are the resources that match the request, are
+// not older than it, and are in no stack's state. A candidate is accepted only if it is the only
+// one, was created around the time of the request, and has a generated name or a parent resource
+// that the stack owns.
 
-// An UnprovenError lists resources that a create may have produced.
+// An UnprovenError lists resources that a create may have produced, but that cannot be proven to
+// belong to the stack.
 type UnprovenError struct{ candidates []provider.Candidate }
 
 func unproven(physicalID string) error {
@@ -43,7 +45,7 @@ func (e *UnprovenError) Error() string {
 	return fmt.Sprintf("it may have created %s, but ownership is unverified", strings.Join(ids, " and "))
 }
 
-// HistoryName is the error's name in stored histories.
+// HistoryName returns the name under which the deployment history stores this error.
 func (e *UnprovenError) HistoryName() string { return "*engine.doubtError" }
 
 // Only returns the ID of the only candidate, or "" if there are several or it is secret.
@@ -54,16 +56,20 @@ func (e *UnprovenError) Only() string {
 	return e.candidates[0].PhysicalID
 }
 
-// A sendWindow is the period in which a create can have been sent.
+// A sendWindow is the period in which a create request may have been sent. It is used to rule out
+// resources that the create cannot have produced.
 type sendWindow struct {
-	from, to          time.Time
-	replaces          func(physicalID string) bool // reports whether the create was meant to replace this resource
-	predates          func(physicalID string) bool // reports whether this resource existed when the create was planned
-	propertiesUnknown bool                         // the properties that were sent are unknown, and the app may have changed since
+	from, to time.Time
+	replaces func(physicalID string) bool // reports whether the create was meant to replace this resource
+	predates func(physicalID string) bool // reports whether this resource existed when the create was planned
+	// propertiesUnknown means that the request's properties were not recorded. The app may have
+	// changed since, so the template may not show them either.
+	propertiesUnknown bool
 }
 
-// maxSendWindow caps the window of a ledger entry, whose only known end may be the next
-// run, days later. A resource created after it is unproven.
+// maxSendWindow limits how long after its entry in the create-token ledger a create is assumed to
+// have been sent. For a killed run, the only other bound may be the start of the next run, days
+// later. A resource created after this limit is not accepted as the create's result.
 const maxSendWindow = time.Hour
 
 func (f *Finder) entryWindow(ctx context.Context, entry state.Entry) sendWindow {
@@ -85,7 +91,8 @@ func (f *Finder) operationWindow(ctx context.Context, op state.OpenOperation, en
 	}
 }
 
-// match runs a driver's own search: by tag, by natural key or among candidates.
+// match searches for the result of a create in the way that the type's SDK provider supports: by
+// ownership tag, by identifying properties, or by choosing from a list of candidates.
 func (f *Finder) match(ctx context.Context, driver *provider.Driver, req *provider.Request, sent sendWindow) (Verdict, error) {
 	proof := ByTag
 	if restype.FoundByProperties(driver) {
@@ -178,8 +185,9 @@ func (f *Finder) noteUnmatched(req *provider.Request, physicalID string) {
 	f.unmatched[resourceKey{typ: req.Type, name: physicalID}] = req.LogicalID
 }
 
-// WarnUnmatched names the resources that a killed run may have created from another
-// version of the app, and that no create of this run adopted.
+// WarnUnmatched warns about resources that a killed run may have created, but whose properties do
+// not match the current template. That run may have deployed another version of the app. Resources
+// that this run has since adopted are skipped.
 func (f *Finder) WarnUnmatched() {
 	f.mu.Lock()
 	unmatched := maps.Clone(f.unmatched)
@@ -196,19 +204,20 @@ func (f *Finder) accountsFor(req *provider.Request, physicalID string) bool {
 	return f.stack.Inventory.AccountsFor(staterow.New(req.Type, physicalID, req.Properties))
 }
 
-// containsResource reports whether one of the rows describes a search result.
+// containsResource reports whether one of the state entries in rows refers to the resource with
+// physicalID.
 func containsResource(rows []*state.Resource, req *provider.Request, physicalID string) bool {
 	found := staterow.New(req.Type, physicalID, req.Properties)
 	return slices.ContainsFunc(rows, func(row *state.Resource) bool {
-		// Cloud Control's identifiers also contain the parent's ID.
+		// A Cloud Control identifier can also contain the parent resource's ID, separated by "|".
 		return row.Is(found) ||
 			row.ResourceType == req.Type && row.PhysicalID != physicalID && slices.Contains(strings.Split(row.PhysicalID, "|"), physicalID)
 	})
 }
 
-// ownsParent reports whether a create's property refers to a resource of the stack or of a stack
-// above it. An API with a Body or BodyS3Location does not count, because AWS creates child
-// resources from that definition.
+// ownsParent reports whether the given property of a create refers to a resource of this stack or
+// its parent stacks. An API with a Body or BodyS3Location does not count, because AWS itself
+// creates child resources from that definition.
 func (f *Finder) ownsParent(req *provider.Request, property string) bool {
 	id, _ := req.Properties.Value(property).(string)
 	if id == "" {
@@ -226,8 +235,9 @@ func (f *Finder) ownsParent(req *provider.Request, property string) bool {
 	return false
 }
 
-// managedRows returns the resources in scope that any stack in the bucket accounts for.
-// complete is false if some state was unreadable.
+// managedRows returns the state entries of all stacks in the state bucket, limited to resources
+// that are global or in this stack's region. complete is false if some stack's state was
+// unreadable.
 func (f *Finder) managedRows(ctx context.Context) (rows []*state.Resource, complete bool, err error) {
 	surveyed, complete, err := f.peers.records.survey(ctx, f.stack)
 	if err != nil {

@@ -18,9 +18,9 @@ import (
 
 // Claims compares a stack's resources with those of other stacks.
 //
-// A resource with a declared name can move between stacks, because the new owner's
-// create returns the existing resource. Both then have a row for it, and removing
-// either row must not delete it.
+// A resource with a declared name can move between stacks, because the new owner's create returns
+// the existing resource. Both stacks then have a state entry for the resource, and removing either
+// entry must not delete the resource.
 type Claims struct {
 	stack   *checkpoint.Stack
 	cloud   *cloud.Client
@@ -46,7 +46,7 @@ func (e *ElsewhereError) Error() string {
 	return fmt.Sprintf("not deleted: %s is now managed as %s in stack %s", e.PhysicalID, e.LogicalID, e.Stack)
 }
 
-// InRun reports whether the run has reached a stack.
+// InRun reports whether this run has started to work on a stack.
 func (c *Claims) InRun(stack string) bool {
 	return slices.ContainsFunc(c.peers.members(), func(m member) bool { return m.ref().Stack == stack })
 }
@@ -54,8 +54,9 @@ func (c *Claims) InRun(stack string) bool {
 // NoteRecord caches a stack's state so that it is not read again.
 func (c *Claims) NoteRecord(ref state.Ref, record *state.Record) { c.peers.records.store(ref, record) }
 
-// Hold waits until no other stack of the run operates on the resource with a name, and
-// keeps them waiting until release is called. ev describes the operation.
+// Hold locks a physical name against the other stacks of this run until release is called. It waits
+// if another stack is operating on the resource with that name. ev identifies the waiting operation
+// in progress messages.
 func (c *Claims) Hold(ctx context.Context, ev run.Event, name string) (release func(), err error) {
 	if name == "" {
 		return func() {}, nil
@@ -84,9 +85,10 @@ func (c *Claims) Hold(ctx context.Context, ev run.Event, name string) (release f
 	}
 }
 
-// Serialize runs an operation alone if it depends on the results of others of its type:
-// an update that detaches a policy, or the create of an egress rule that may displace
-// the default rule of a group in service.
+// Serialize keeps an operation from running concurrently with others of its resource type, if it
+// depends on their results. That applies to an update that detaches a policy, and to the create of
+// an egress rule that may remove the default rule of an existing security group. Call done when the
+// operation ends.
 func (c *Claims) Serialize(typ string, row *state.Resource, wanted *value.Object) (done func()) {
 	key, exclusive := "", true
 	if _, spreads := restype.SpreadOf(typ); spreads {
@@ -106,8 +108,9 @@ func (c *Claims) Serialize(typ string, row *state.Resource, wanted *value.Object
 	return turn.RUnlock
 }
 
-// movable reports whether another stack's create can have returned a row's resource:
-// its name is declared, or its create overwrites whatever is in its place.
+// movable reports whether another stack's create could have taken over the resource. That is
+// possible if the template declares its name, or if its create overwrites an existing resource, as
+// a bucket policy's does.
 func (c *Claims) movable(logicalID string, row *state.Resource) bool {
 	if restype.IsCustom(row.ResourceType) || row.ResourceType == restype.NestedStack {
 		return false
@@ -119,7 +122,8 @@ func (c *Claims) movable(logicalID string, row *state.Resource) bool {
 	return reason != "" && reason != restype.ByToken
 }
 
-// On returns the claims of other stacks on all or part of a row's resource.
+// On returns the state entries of other stacks that refer to row's resource, or to part of it, such
+// as the same policy on one of its roles.
 func (c *Claims) On(ctx context.Context, logicalID string, row *state.Resource) (found []Claim, err error) {
 	if !c.movable(logicalID, row) {
 		return nil, nil
@@ -172,7 +176,8 @@ func overlaps(row, other *state.Resource) bool {
 	return staterow.SameResource(row, other)
 }
 
-// Unclaimed returns the part of a row that no claim covers, or nil.
+// Unclaimed returns the part of row's resource that no other stack manages, or nil. For a policy on
+// several roles, that is a state entry with only the roles that are not in claims.
 func Unclaimed(row *state.Resource, claims []Claim) *state.Resource {
 	if claims == nil {
 		return row
@@ -184,19 +189,20 @@ func Unclaimed(row *state.Resource, claims []Claim) *state.Resource {
 	return staterow.WithoutShared(row, others)
 }
 
-// ManagedElsewhere reports whether other stacks are known to claim all of a row's resource.
+// ManagedElsewhere reports whether other stacks are known to manage the whole of row's resource.
 func (c *Claims) ManagedElsewhere(ctx context.Context, logicalID string, row *state.Resource) bool {
 	claims, err := c.On(ctx, logicalID, row)
 	return err == nil && Unclaimed(row, claims) == nil
 }
 
-// Cede gives up a row that is about to be deleted and returns the part that no other
-// stack claims. If there is none, the error is an *ElsewhereError.
+// Cede is called before a delete. It returns the part of row's resource that no other stack
+// manages, which is the part that may be deleted. If other stacks manage all of it, the error is an
+// *ElsewhereError.
 func (c *Claims) Cede(ctx context.Context, logicalID string, row *state.Resource) (*state.Resource, error) {
 	v := c.stack.Inventory
 	if _, spreads := restype.SpreadOf(row.ResourceType); spreads && v.Row(logicalID).Is(row) {
-		// Give up this stack's claim before reading the others. Otherwise two stacks that delete
-		// the same policy concurrently could each leave it for the other to delete.
+		// Mark the resource as being deleted before looking at other stacks. Otherwise two stacks
+		// that delete the same policy concurrently could each leave it for the other to delete.
 		v.Apply(inventory.Ceding{LogicalID: logicalID})
 	}
 	claims, err := c.On(ctx, logicalID, row)
@@ -211,16 +217,17 @@ func (c *Claims) Cede(ctx context.Context, logicalID string, row *state.Resource
 	return nil, err
 }
 
-// awaitSaved waits for the state of a claiming stack that is part of the run, so that a kill
-// cannot leave the resource in no state. That stack reports a failed save.
+// awaitSaved waits until the stack that took over a resource in this run has saved its state.
+// Without the wait, a killed run could leave the resource in neither stack's state. An error is
+// ignored, because the other stack reports it.
 func (c *Claims) awaitSaved(ctx context.Context, claim Claim) {
 	if m, live := byRef(c.peers.members())[state.Ref{Stack: claim.Stack, Region: claim.Region}]; live && claim.Created {
 		_ = m.prover.Stack.State.FlushContext(ctx)
 	}
 }
 
-// Transfer notes that another stack now manages a resource. Its row stays until
-// CompleteTransfers.
+// Transfer records that another stack now manages a resource. The resource stays in this stack's
+// state until [Claims.CompleteTransfers].
 func (c *Claims) Transfer(logicalID string, to *ElsewhereError) {
 	c.stack.Inventory.Apply(inventory.Transferred{LogicalID: logicalID, To: inventory.Owner{Stack: to.Stack, LogicalID: to.LogicalID}})
 }
@@ -235,7 +242,7 @@ func (c *Claims) CompleteTransfers() {
 	}
 }
 
-// ReportTransfer names the new owner of a resource that was not deleted.
+// ReportTransfer tells the user that a resource was not deleted, and which stack manages it now.
 func (c *Claims) ReportTransfer(logicalID string, row *state.Resource, to *ElsewhereError) {
 	c.stack.Report.Observe(run.Event{
 		Kind: run.Notice, LogicalID: logicalID, Type: row.ResourceType, PhysicalID: row.PhysicalID,

@@ -35,9 +35,10 @@ func MigrationAdvice(stack string) string {
 	return advice.Command("import", stack, "--migrate-from-cloudformation") + "; in a workflow, command: import with migrate-from-cloudformation: true"
 }
 
-// RefuseCloudFormationStack returns a *FormedError for the first deploy of a stack that
-// CloudFormation has. It only warns if duplicates are allowed and no declared name can
-// collide. A failed check refuses nothing.
+// RefuseCloudFormationStack is called on a stack's first deploy, and returns a *FormedError if
+// CloudFormation has a stack with the same name. It only warns if the RejectDuplicates feature is
+// off and the template declares no name that could collide. If CloudFormation cannot be asked, the
+// deploy continues.
 func (p *Prover) RefuseCloudFormationStack(ctx context.Context) error {
 	t := p.Stack.Target
 	if p.Stack.Parent != nil {
@@ -57,13 +58,15 @@ func (p *Prover) RefuseCloudFormationStack(ctx context.Context) error {
 	return nil
 }
 
-// DuplicateWarning describes the first deploy of a stack that CloudFormation has.
+// DuplicateWarning returns the warning for a first deploy when CloudFormation has a stack with the
+// same name.
 func DuplicateWarning(stack string) string {
 	return fmt.Sprintf("CloudFormation also has a stack %s: a deploy creates a second, empty set of its resources, which behavior-version 2 refuses", stack)
 }
 
-// RefuseDuplicates checks all stacks that reject duplicates before any of them starts. A
-// failed request is left to each stack's own check, which also suffices for a single stack.
+// RefuseDuplicates fails a deploy of several stacks before any of them starts, if a stack without
+// state has the name of a CloudFormation stack. [Prover.RefuseCloudFormationStack] checks each
+// stack again later, so a failed request is ignored here and a single stack is skipped.
 func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 	if all := stacks.Targets(); len(all) < 2 || !all[0].Features.RejectDuplicates {
 		return nil
@@ -95,7 +98,8 @@ func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 		if err == nil || len(refused) == 1 && requested {
 			return err
 		}
-		// A stack cannot be imported without the stacks that read its outputs.
+		// Suggest one command for all the stacks, because a stack cannot be imported without the
+		// stacks that read its outputs.
 		command := a.Env.Aim(advice.Command("import", append(refused, "--migrate-from-cloudformation")...))
 		if !requested {
 			return &run.RemedyError{Err: err, Next: "to leave dependencies to CloudFormation, pass --exclusively; in a workflow, exclusively: true. To migrate them instead: " + command}
@@ -104,15 +108,17 @@ func RefuseDuplicates(ctx context.Context, stacks *app.Stacks) error {
 	})
 }
 
-// DeclaresNames reports whether a stack or its nested stacks declare a unique name, so
-// that a create would fail or return the existing resource.
+// DeclaresNames reports whether a stack or its nested stacks give a resource a fixed name that must
+// be unique. In a second copy of the stack, that resource's create would fail or return the
+// existing resource.
 func DeclaresNames(router *provider.Router, t *app.Target) bool {
 	for _, r := range t.Declared() {
 		rule, named := plan.NameRuleOf(r.Type)
 		switch driver := router.Driver(r.Type); {
 		case restype.IsPart(r.Type), named && !r.Properties.Has(rule.Property):
 		case !named:
-			// A computed identifier may only refer to the parent resource.
+			// Only a literal identifier counts, because a computed one may be just a reference to
+			// the parent resource.
 			if _, literal := r.Properties.Value(restype.Identifier(r.Type)).(string); literal {
 				return true
 			}

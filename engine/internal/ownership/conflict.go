@@ -23,16 +23,20 @@ import (
 type ExistsError struct {
 	Stack, LogicalID string
 	PhysicalID       string // "" if unknown
-	Recorded         string // the ID of the resource that it was to replace, if any
+	Recorded         string // the ID of the resource being replaced, if any
 	Err              error
 
 	Owner    *cloudformation.Owner // nil unless CloudFormation manages the resource
-	NotAsked error                 // why the owner is unknown
-	Fresh    string                // the top-level stack, if it has no resources in state
+	NotAsked error                 // the error if CloudFormation could not be asked for Owner
+	// Fresh is the name of the top-level stack if that stack has no resources in state yet, and
+	// otherwise "".
+	Fresh string
 
-	global bool            // the generated name is the same in every region
-	own    string          // the remedy, if this run replaces or removes the resource that probably has the name
-	taken  *NameTakenError // nil unless a stack in the state bucket manages the resource
+	global bool // the generated name is the same in every region
+	// own is the advice to show if the name probably belongs to a resource that this run replaces
+	// or removes.
+	own   string
+	taken *NameTakenError // nil unless a stack in the state bucket manages the resource
 }
 
 func (e *ExistsError) Error() string {
@@ -78,8 +82,8 @@ func (e *ExistsError) Remedy() string {
 
 const importCondition = "only if no other deployment uses the existing one, since this stack may then delete it"
 
-// ExplainConflict adds a remedy to the error of a create whose name or key is taken.
-// It returns other errors unchanged.
+// ExplainConflict adds advice for the user to the error of a create whose name or unique key is in
+// use. It returns other errors unchanged.
 func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, resolved template.Resolved, err error) error {
 	if !retry.NameTaken(err) && !isRejection(err) || run.Remedy(err) != "" {
 		return err
@@ -115,7 +119,8 @@ func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, res
 	case restype.IDIsName(typ, name.Property):
 		e.PhysicalID = name.Value
 	case driver != nil:
-		if held, _ := driver.Lookup(ctx, req); held != nil { // if the lookup finds nothing, the remedy asks the user for the ID
+		// An error is ignored. Without a physical ID, the advice asks the user to supply it.
+		if held, _ := driver.Lookup(ctx, req); held != nil {
 			e.PhysicalID = held.PhysicalID
 		}
 	}
@@ -134,8 +139,9 @@ func (p *Prover) ExplainConflict(ctx context.Context, logicalID, typ string, res
 	return e
 }
 
-// deposedConflictRemedy explains what to do about a deposed instance that blocks a
-// create. Only a run that ended before its cleanup leaves a journal to roll back.
+// deposedConflictRemedy returns advice for a create that conflicts with a replaced resource which
+// an earlier run did not delete. It suggests a rollback only if the rollback journal has the
+// replacement, which requires that the run ended before its cleanup phase.
 func (p *Prover) deposedConflictRemedy(ctx context.Context, in inventory.Instance) string {
 	var undoable []*state.Operation
 	if journal, _ := p.Stack.Objects.ReadJournal(ctx); journal != nil {

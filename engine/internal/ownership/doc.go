@@ -1,6 +1,7 @@
 // Package ownership decides whether a resource in AWS belongs to a stack.
 //
-// Each stack has one [Prover], which verifies the instances in state. It has four parts:
+// Each stack has one [Prover], which verifies the ownership of the resources in state. It has four
+// parts:
 //
 //   - [Names] generates physical names and checks that they are free.
 //   - [Intents] records creates in the create-token ledger before they are sent.

@@ -13,9 +13,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// foreignHost applies to types whose create returns an identical existing resource
-// ([catalog.Identical]). It reports whether the host, the resource that the new one is attached to,
-// is outside this stack and its parents. The slot identifies that host.
+// foreignHost reports whether a new resource is attached to a resource outside this stack and its
+// parents, such as a route in someone else's route table. s identifies that outside resource. It
+// applies only to types whose create returns an identical existing resource ([catalog.Identical]).
 func (p *Prover) foreignHost(typ string, properties *value.Object) (s slot, ok bool) {
 	host := catalog.Of(typ).Identical.Host
 	s = slot{typ: typ, hostProperty: host.Property, host: properties.String(host.Property)}
@@ -33,7 +33,9 @@ func (p *Prover) foreignHost(typ string, properties *value.Object) (s slot, ok b
 // it is attached to is outside the stack.
 func (p slotCheck) checkDuplicate(ctx context.Context, c *plan.Change, s slot, properties *value.Object) (o Occupancy, err error) {
 	rejects := catalog.Of(c.Type).Identical.Rejected && p.RejectsAdoption()
-	// Only the response to a create shows whether a host has changed since its latest snapshot.
+	// Some types are snapshots of another resource, as a Lambda version is of its function. Their
+	// create returns the latest snapshot only if that resource is unchanged, which is not known
+	// until the create responds.
 	snapshot := catalog.Of(c.Type).CapturesContent
 	if p.planning && (!rejects || snapshot || plan.Unresolved(properties) || staterow.HasSecret(properties)) {
 		return o, nil

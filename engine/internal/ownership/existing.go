@@ -19,7 +19,7 @@ import (
 // about to be created or updated.
 type Occupancy struct {
 	Vacant   bool                   // nothing would be overwritten or shared with another stack
-	Existing *state.Existing        // what is there and not in the stack's state, or nil
+	Existing *state.Existing        // the existing resources that are not in state, or nil
 	Foreign  *provider.ForeignError // an existing resource that the create must not adopt, or nil
 }
 
@@ -56,7 +56,9 @@ func (p *Prover) findAdoptable(ctx context.Context, c *plan.Change, driver *prov
 			return staterow.WithoutShared(row, nil)
 		}
 	case c.Action == plan.Update:
-	case res.Latest == nil || siblings == nil: // a create that returns the latest version would return a sibling, which is already in state
+	// Skip the lookup for a type such as a Lambda version if the stack already has a version of the
+	// function. The create could only return the latest version, which is then in state.
+	case res.Latest == nil || siblings == nil:
 		row.PhysicalID, err = driver.Duplicate(ctx, req)
 	}
 	if err != nil && !errors.Is(err, provider.ErrNotFound) {

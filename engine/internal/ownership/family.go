@@ -11,14 +11,14 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A Relative is one stack of a family: a top-level stack and those nested in it.
+// A Relative is one of the stacks in the tree formed by a top-level stack and its nested stacks.
 type Relative struct {
 	Name   string
 	Path   []string // logical IDs from the top-level stack to this one
 	Record *state.Record
 	Live   *Prover // nil until the run reaches the stack
 
-	removed bool // its parent's plan removes it
+	removed bool // the parent stack's plan removes this stack
 }
 
 // Removes reports whether the plans of the run remove a resource of the stack.
@@ -30,7 +30,8 @@ func (r Relative) Removes(logicalID string) bool {
 	return c != nil && c.Gone()
 }
 
-// Family returns the stacks of the family that have state, parents first.
+// Family returns this stack's top-level stack and all stacks nested in it, parents first. Stacks
+// without state are omitted.
 func (p *Prover) Family(ctx context.Context) ([]Relative, error) {
 	live := byRef(p.peers.members())
 	var all []Relative
@@ -58,11 +59,11 @@ func (p *Prover) Family(ctx context.Context) ([]Relative, error) {
 	return all, nil
 }
 
-// NestedRows returns the top-level stack's rows of nested stacks, by logical ID.
+// NestedRows returns the top-level stack's state entries for its nested stacks, by logical ID.
 func (p *Prover) NestedRows() map[string]*state.Resource { return p.Stack.Top().Inventory.NestedRows() }
 
-// OpenRelative returns a new Prover for a nested stack of the family. The stack is
-// neither locked nor read.
+// OpenRelative returns a new Prover for another nested stack under the same top-level stack. It
+// neither locks that stack nor reads its state.
 func (p *Prover) OpenRelative(r Relative) *Prover {
 	at := p.Top()
 	for _, id := range r.Path {
@@ -72,7 +73,7 @@ func (p *Prover) OpenRelative(r Relative) *Prover {
 	return at
 }
 
-// viewOf returns a Prover for read-only questions about a relative.
+// viewOf returns a Prover for read-only queries about another stack under the same top-level stack.
 func (p *Prover) viewOf(ctx context.Context, r Relative) (*Prover, error) {
 	if r.Live != nil {
 		return r.Live, nil

@@ -25,19 +25,22 @@ type Finder struct {
 	peers   *Peers
 	planner Planner // may be nil
 
-	mu        sync.Mutex
-	unmatched map[resourceKey]string // the logical ID for each resource that WarnUnmatched reports
+	mu sync.Mutex
+	// unmatched maps each resource that [Finder.WarnUnmatched] warns about to the logical ID whose
+	// create may have produced it.
+	unmatched map[resourceKey]string
 }
 
-// An Attempt is the evidence of a create that got no response. A killed run leaves only
-// a ledger entry. A cancelled run also leaves a pending operation.
+// An Attempt holds the stored information about a create that got no response. A killed run leaves
+// only an entry in the create-token ledger. A cancelled run also leaves a pending operation.
 type Attempt struct {
 	Key   string // the key of Entry in the create-token ledger
 	Entry state.Entry
 
-	Operation *state.OpenOperation // optional; requires the next two fields
-	Request   *provider.Request    // as the operation sent it
-	Ended     time.Time            // the last moment at which its run can have sent it
+	// Operation is the pending operation, or nil. If it is set, Request and Ended are required.
+	Operation *state.OpenOperation
+	Request   *provider.Request // the create request, rebuilt from Operation
+	Ended     time.Time         // the latest time at which the request may have been sent
 }
 
 // Named reports whether the result of a pending create is looked up by its name.
@@ -50,13 +53,13 @@ type Status int
 
 // The results of Find.
 const (
-	Unknown Status = iota // the evidence does not decide it
+	Unknown Status = iota // the outcome of the create cannot be determined
 	Absent                // no resource is visible, but the request may still arrive
 	Foreign               // another resource has the requested name, so the create cannot succeed
-	Ours                  // it produced Verdict.PhysicalID
+	Ours                  // the create produced the resource Verdict.PhysicalID
 )
 
-// A Proof ties a resource to a create. Its value is shown to users.
+// A Proof names the evidence that a create produced a resource. Its value is shown to users.
 type Proof string
 
 // The kinds of proof.
@@ -68,23 +71,29 @@ const (
 	ByProperties Proof = "its properties and creation time"
 )
 
-// A Verdict is the result of Find.
+// A Verdict is the result of [Finder.Find]: whether a create produced a resource, and which.
 type Verdict struct {
 	Status     Status
-	PhysicalID string // set for Ours
-	Proof      Proof  // set for Ours
+	PhysicalID string // set if Status is Ours
+	Proof      Proof  // set if Status is Ours
 
-	// Candidate is a resource that has the create's name or key, without proof. The
-	// stack may delete it only together with the resource that the key refers to.
+	// Candidate is the ID of a resource that has the create's name or identifying properties, but
+	// is not proven to be its result. The stack may delete it only when also deleting the parent
+	// resource that those properties refer to.
 	Candidate string
 
-	// The rest is set for an Attempt without an Operation.
-	Row         *state.Resource // describes PhysicalID or Candidate, with the properties that are known
-	Exact       bool            // those properties are from the ledger, not the current template
-	Description string          // the type and name or key, for messages
+	// The remaining fields are set only if Attempt.Operation is nil.
+
+	// Row is a state entry for PhysicalID or Candidate, with the properties that are known.
+	Row *state.Resource
+	// Exact means that Row has the properties that were sent, from the create-token ledger, instead
+	// of those in the current template.
+	Exact       bool
+	Description string // the type and name or key, for messages
 }
 
-// verdictOf converts the result of a search.
+// verdictOf converts the result of a search to a [Verdict]. An empty physicalID means that nothing
+// was found.
 func verdictOf(physicalID string, proof Proof, err error) (Verdict, error) {
 	switch {
 	case err != nil:
@@ -95,8 +104,9 @@ func verdictOf(physicalID string, proof Proof, err error) (Verdict, error) {
 	return Verdict{Status: Ours, PhysicalID: physicalID, Proof: proof}, nil
 }
 
-// Find determines whether a create produced a resource. An error explains an Unknown
-// verdict; it is an *UnprovenError if some resources match without proof.
+// Find determines whether a create produced a resource. With an error the status is Unknown. The
+// error is an *UnprovenError if some resources match but cannot be proven to be the create's
+// result.
 func (f *Finder) Find(ctx context.Context, a Attempt) (Verdict, error) {
 	op := a.Operation
 	if op == nil {
@@ -118,7 +128,9 @@ func (f *Finder) findPendingByName(ctx context.Context, driver *provider.Driver,
 	if err != nil || held == nil {
 		return verdictOf("", "", err)
 	}
-	if op.Void { // state was since removed or exported, so the operation does not prove ownership
+	// The stack's state was removed or exported after this create was sent, so the pending
+	// operation no longer proves that the stack owns the resource.
+	if op.Void {
 		return Verdict{Candidate: held.PhysicalID}, nil
 	}
 	proof := f.stack.Ledger.Evidence(ctx).License(ctx, holderOf(op.LogicalID, op.ResourceType, op.Name, held)).Proof
@@ -126,7 +138,9 @@ func (f *Finder) findPendingByName(ctx context.Context, driver *provider.Driver,
 	case proof == "":
 		return Verdict{Status: Foreign}, nil
 	case proof == state.ProvedByIntent && (op.NameOrigin == "declared" || lacksTag(driver, held)) && authorship.Doubt(create, held) != "":
-		return Verdict{}, unproven(held.PhysicalID) // the ledger entry alone is not enough proof of ownership to delete the resource
+		// The only evidence is the entry in the create-token ledger. That is too weak, because a
+		// resource reported as the stack's may be deleted.
+		return Verdict{}, unproven(held.PhysicalID)
 	}
 	return verdictOf(held.PhysicalID, ByName, nil)
 }
@@ -146,8 +160,9 @@ func (f *Finder) Tagged(ctx context.Context, req *provider.Request) (physicalID 
 	return physicalID, true, err
 }
 
-// awaitTagged repeats Tagged after the running creates of the type have ended, because
-// their resources need not be listed before.
+// awaitTagged searches for the Cloud Control resource with a create's ownership tag. If there is
+// none, it waits for the type's running creates to end and searches again, because AWS may not list
+// a resource that is still being created.
 func (f *Finder) awaitTagged(ctx context.Context, req *provider.Request) (Verdict, error) {
 	id, searchable, err := f.Tagged(ctx, req)
 	if err == nil && searchable && id == "" {
@@ -172,7 +187,8 @@ func (f *Finder) DeletedSince(ctx context.Context, req *provider.Request, physic
 	return errors.Is(err, provider.ErrNotFound)
 }
 
-// AwaitVisible waits until the results of earlier runs' creates would be visible.
+// AwaitVisible waits long enough for AWS to show any resources that earlier runs' creates produced.
+// keys identify those creates in the create-token ledger.
 func (f *Finder) AwaitVisible(ctx context.Context, keys ...string) error {
 	entries := f.stack.Ledger.Open(ctx)
 	var wait time.Duration

@@ -16,21 +16,22 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A rebuiltCreate is a create request reconstructed from the ledger and the template.
+// A rebuiltCreate is a create request reconstructed from the create-token ledger and the template.
 type rebuiltCreate struct {
 	key   string
 	entry state.Entry
 	req   *provider.Request
 	name  plan.Name
 
-	exact      bool     // the ledger has the properties that were sent
+	exact      bool     // the create-token ledger has the properties that were sent
 	declared   bool     // the properties are known from the ledger or the template
 	unresolved []string // properties whose values are unknown
 }
 
 func (c rebuiltCreate) lacks(property string) bool { return slices.Contains(c.unresolved, property) }
 
-// findFromLedger is Find for a create that has only a ledger entry.
+// findFromLedger searches for the result of a create that has an entry in the create-token ledger
+// but no pending operation.
 func (f *Finder) findFromLedger(ctx context.Context, key string, entry state.Entry) (v Verdict, err error) {
 	c := f.rebuild(ctx, key, entry)
 	row := &state.Resource{ResourceType: entry.Type(), Properties: c.req.Properties, ProvisionedBy: state.BySDK}
@@ -80,7 +81,7 @@ func (f *Finder) rebuild(ctx context.Context, key string, entry state.Entry) reb
 	return c
 }
 
-// declaration returns a resource of the unevaluated template, or nil.
+// declaration returns a resource as the unevaluated template declares it, or nil.
 func (f *Finder) declaration(logicalID string) *template.Resource {
 	if t := f.stack.Target.Template; t != nil {
 		return t.Resource(logicalID)
@@ -88,7 +89,8 @@ func (f *Finder) declaration(logicalID string) *template.Resource {
 	return nil
 }
 
-// evaluate returns the properties of a declaration that are known, and names the rest.
+// evaluate returns the properties of a template resource that can be resolved now, and the names of
+// the others.
 func (f *Finder) evaluate(ctx context.Context, r *template.Resource) (known *value.Object, unresolved []string) {
 	if f.planner != nil {
 		if scope, err := f.planner.BindTemplate(ctx); err == nil {
@@ -100,7 +102,8 @@ func (f *Finder) evaluate(ctx context.Context, r *template.Resource) (known *val
 			}
 		}
 	}
-	// Parameters may be missing, because a destroy does not require them.
+	// Fall back to the literal strings. Evaluation can fail for lack of parameter values, because a
+	// destroy does not require them.
 	known = &value.Object{}
 	for name, v := range r.Properties.All() {
 		if text, ok := v.(string); ok {
@@ -133,13 +136,17 @@ func (f *Finder) findByGeneratedName(ctx context.Context, driver *provider.Drive
 	switch create := createSentAt(f.stack, c.entry.FirstSentAt, c.req.OwnerTag); {
 	case proof == state.ProvedByTag, proof == state.ProvedByIntent && held.Unread == nil && authorship.Doubt(create, held) == "":
 		return verdictOf(held.PhysicalID, ByName, nil)
-	case proof == state.ProvedByIntent: // the ledger entry is enough proof to adopt the resource, but not to delete it
+	// An entry in the create-token ledger is enough evidence to adopt the resource, but not to
+	// delete it.
+	case proof == state.ProvedByIntent:
 		return Verdict{}, fmt.Errorf("%s has the same name, but ownership is unverified", held.PhysicalID)
 	}
-	return Verdict{Status: Foreign}, nil // it has another owner, is in use, or was retained
+	// The resource with this name belongs to someone else, is already in use, or was retained.
+	return Verdict{Status: Foreign}, nil
 }
 
-// findRebuilt chooses a search that the type and the known properties allow.
+// findRebuilt searches for the result of a create, using whichever method the resource type and the
+// known properties allow. If none does, the status is Unknown.
 func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c rebuiltCreate) (v Verdict, err error) {
 	res, req := driver.Resource(), c.req
 	needed := restype.SearchProperties(req.Type)
@@ -161,8 +168,9 @@ func (f *Finder) findRebuilt(ctx context.Context, driver *provider.Driver, c reb
 	case res.Lookup != nil && req.Name != "":
 		v, err = f.findByNameAndTag(ctx, driver, req)
 	}
-	// If its declaration is gone or now describes another instance, the resource may
-	// have a different name or parent than the search assumed.
+	// Finding nothing is conclusive only if the search used the right name and parent. If those
+	// came from the template, they may be wrong when the logical ID has since been removed or now
+	// describes a different resource.
 	conclusive := c.exact || c.declared && req.LogicalID == c.key || (res.Name == "" || c.entry.Called != "") && len(needed) == 0
 	if v.Status != Ours && !conclusive {
 		v.Status = Unknown
@@ -180,14 +188,17 @@ func (f *Finder) findByNameAndTag(ctx context.Context, driver *provider.Driver, 
 	case held.Tags[provider.OwnerTagKey] == req.OwnerTag:
 		return verdictOf(held.PhysicalID, ByName, nil)
 	case !driver.Resource().Tags.AtCreate && !f.accountsFor(req, held.PhysicalID):
-		return Verdict{}, unproven(held.PhysicalID) // the run may have ended before tagging it
+		// This type is tagged by a second call, and the earlier run may have ended before that
+		// call.
+		return Verdict{}, unproven(held.PhysicalID)
 	}
 	return Verdict{Status: Foreign}, nil
 }
 
-// findByKey searches by the natural key that a create was sent with. A match is proven
-// only if the stack owns its parent resource. Any other match may be something that is
-// now declared in a different way.
+// findByKey searches by the identifying properties that a create was sent with, such as a route's
+// table and destination. A match counts as the create's result only if the stack owns the parent
+// resource. Under any other parent, the match may be a resource that is now declared in some other
+// way.
 func (f *Finder) findByKey(ctx context.Context, driver *provider.Driver, c rebuiltCreate) (Verdict, error) {
 	v, err := f.match(ctx, driver, c.req, f.entryWindow(ctx, c.entry))
 	if v.Status != Ours {

@@ -54,8 +54,9 @@ func (h *holderCache) store(row *state.Resource, held *provider.Holder) {
 	h.found[resourceKey{typ: row.ResourceType, name: row.PhysicalID}] = held
 }
 
-// Prefetch makes the lookups of DoubtOf in batches, for services that accept several
-// names at once. The rows of a failed batch are looked up individually later.
+// Prefetch looks up resources by name in batches, where the service allows that, and caches the
+// results for the ownership checks of [Prover.DoubtOf]. If a batch fails, DoubtOf looks its
+// resources up individually.
 func (p *Prover) Prefetch(ctx context.Context, rows map[string]*state.Resource) {
 	router := p.Cloud.Router()
 	byType := map[string][]string{}
@@ -86,8 +87,8 @@ func (p *Prover) Prefetch(ctx context.Context, rows map[string]*state.Resource) 
 	wg.Wait()
 }
 
-// Exists reports whether a row's resource exists. It prefers a name lookup, which needs
-// only the permissions of a deploy.
+// Exists reports whether the resource of a state entry exists in AWS. It prefers a lookup by name
+// to a full read, because the lookup needs only the permissions of a deploy.
 func (p *Prover) Exists(ctx context.Context, logicalID string, row *state.Resource) (bool, error) {
 	req := p.Cloud.RowRequest(logicalID, row)
 	if driver := p.Cloud.Router().Driver(row.ResourceType); driver != nil && driver.Resource().Lookup != nil {
@@ -103,7 +104,8 @@ func (p *Prover) Exists(ctx context.Context, logicalID string, row *state.Resour
 	return err == nil, err
 }
 
-// Probe reads a row's resource once. It returns provider.ErrNotFound if there is none.
+// Probe reads the resource of a state entry from AWS once. It returns provider.ErrNotFound if the
+// resource does not exist.
 func (p *Prover) Probe(ctx context.Context, req *provider.Request, row *state.Resource) error {
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
 	read := p.Cloud.CloudControl().Read

@@ -28,26 +28,28 @@ type Intents struct {
 	claims  *Claims
 	finder  *Finder
 
-	groups  map[string]*intentGroup // by type; read-only after Start
+	groups  map[string]*intentGroup // by resource type; read-only after Start
 	writers routine.Group
 }
 
-// An intentGroup is the planned creates of one type.
+// An intentGroup holds the create-token ledger entries for the planned creates of one resource
+// type.
 type intentGroup struct {
 	intents []state.Intent
-	fast    bool // its name lookups take at most one round trip
+	fast    bool // the group's name lookups take at most one round trip
 	written chan struct{}
 	err     error
 }
 
-// gatherWindow is how long the first ledger write waits for lookups that were sent at
-// the same time. A type that misses the write loses a whole round trip.
+// gatherWindow is how long the first write of the create-token ledger waits for the name lookups of
+// further resource types, which were sent at the same time. A type that misses this write must wait
+// a whole round trip for the next.
 const gatherWindow = 25 * time.Millisecond
 
-// MayCreate reports whether a change may send a create that needs a ledger entry.
+// MayCreate reports whether a change may send a create that needs a create-token ledger entry.
 func (in *Intents) MayCreate(c *plan.Change) bool { return in.desired.mayCreate(c) }
 
-// Start begins to record the plan's creates.
+// Start begins to write the plan's creates to the create-token ledger in the background.
 func (in *Intents) Start(ctx context.Context) {
 	byType := map[string][]*plan.Change{}
 	for _, c := range in.desired.changes() {
@@ -77,14 +79,15 @@ func (in *Intents) Start(ctx context.Context) {
 	})
 }
 
-// Wait returns when no name lookup or ledger write is running.
+// Wait returns when no name lookup or create-token ledger write is running.
 func (in *Intents) Wait() {
 	in.names.wait()
 	in.writers.Wait()
 }
 
-// gather waits for one group, then up to gatherWindow for the given number of fast
-// groups. It returns all that are ready.
+// gather collects the groups of creates that share the next write of the create-token ledger. It
+// waits for the first group, then up to gatherWindow until the given number of groups with fast
+// name lookups have arrived.
 func gather(ready <-chan *intentGroup, fast int) (batch []*intentGroup) {
 	var deadline <-chan time.Time
 	for len(batch) == 0 || fast > 0 || len(ready) > 0 {
@@ -117,8 +120,8 @@ func (in *Intents) write(ctx context.Context, batch []*intentGroup) {
 	}
 }
 
-// prepare returns the ledger intents for the changes' creates. Each new intent lists the existing
-// resources that could later be mistaken for the result of its create.
+// prepare returns the create-token ledger entries for the changes' creates. Each new entry lists
+// the existing resources that could later be mistaken for the result of its create.
 func (in *Intents) prepare(ctx context.Context, changes []*plan.Change) []state.Intent {
 	const concurrency = 4
 	intents, slots := make([]state.Intent, len(changes)), make(chan struct{}, concurrency)
@@ -136,7 +139,8 @@ func (in *Intents) prepare(ctx context.Context, changes []*plan.Change) []state.
 	return intents
 }
 
-// Describe returns the part of a change's intent that identifies its create.
+// Describe returns the identifying fields of a change's entry in the create-token ledger, such as
+// the type, the name and the resource being replaced.
 func (in *Intents) Describe(c *plan.Change) state.Intent {
 	i := state.Intent{LogicalID: c.LogicalID, Type: c.Type, OwnStack: in.desired.provisionedBy(c.LogicalID) == state.ByCloudFormation}
 	if c.Action == plan.Create {
@@ -158,11 +162,12 @@ func (in *Intents) intent(ctx context.Context, c *plan.Change) state.Intent {
 	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c)
 	i.Repeated = in.finder.repeats(ctx, c)
 	if i.Name != "" {
-		// Keep an earlier run's ledger entry if its create has taken the name or still may. The
-		// entry may be the only proof that the stack owns that resource.
+		// Keep an earlier run's create-token ledger entry if its create has taken the name or still
+		// may. The entry may be the only proof that the stack owns that resource.
 		i.Keep = !in.names.isFree(c.LogicalID) || i.Repeated
 	} else {
-		// Reusing the token finds what an earlier run may have created.
+		// Keep an earlier run's create-token ledger entry, because its token is needed to find any
+		// resource that its create produced.
 		i.Keep = in.stack.Inventory.EarlierCreate(c.LogicalID).Type() == c.Type
 	}
 	if row := in.stack.Inventory.Row(c.LogicalID); row != nil && i.Replaces == "" && staterow.IsUpsert(in.cloud.Router(), row) {
@@ -173,14 +178,14 @@ func (in *Intents) intent(ctx context.Context, c *plan.Change) state.Intent {
 	return i
 }
 
-// Suffixes of the property names in Settings.
+// Suffixes that [Intents.Settings] appends to property names.
 const (
 	ListMark  = "[]" // the property is a list
 	FixedMark = "!"  // the property is immutable
 )
 
-// Settings returns a create's properties as the template writes them. From these a
-// later run learns which properties the app has since dropped.
+// Settings returns a create's unevaluated template properties for the create-token ledger. If the
+// create is interrupted, a later run uses them to learn which properties the app has since dropped.
 func (in *Intents) Settings(c *plan.Change) *value.Object {
 	settings, r := &value.Object{}, in.desired.get().Resource(c.LogicalID)
 	if r == nil {
@@ -191,7 +196,9 @@ func (in *Intents) Settings(c *plan.Change) *value.Object {
 		switch _, isList := c.Desired.Value(name).([]any); {
 		case !c.Desired.Has(name):
 		case fixed.Has(name):
-			settings.Set(name+FixedMark, true) // the value is omitted, because reading the resource shows whether it has changed
+			// An immutable property's value is not needed, because a later run can read the
+			// resource to see whether the value differs from its template.
+			settings.Set(name+FixedMark, true)
 		case isList:
 			settings.Set(name+ListMark, v)
 		default:
@@ -201,7 +208,8 @@ func (in *Intents) Settings(c *plan.Change) *value.Object {
 	return settings
 }
 
-// Admit waits until a create may be sent, and sets its token and ownership tag.
+// Admit waits until a create's generated name has been checked and its entry in the create-token
+// ledger has been written. It then sets the request's idempotency token and ownership tag.
 func (in *Intents) Admit(ctx context.Context, c *plan.Change, req *provider.Request) error {
 	if in.desired.get().Decisions[c.LogicalID].Direct {
 		req.Token = run.NewToken()
@@ -213,14 +221,18 @@ func (in *Intents) Admit(ctx context.Context, c *plan.Change, req *provider.Requ
 		}
 	}
 	if err := in.names.admit(ctx, req); err != nil {
-		if run.Is[*state.NameHeldError](err) { // a moved resource keeps its generated name
+		// A resource that was moved to another stack or logical ID keeps its generated name. If
+		// that is the conflict, say which stack has the resource now.
+		if run.Is[*state.NameHeldError](err) {
 			if taken := in.claims.managerOf(ctx, wantedName{logicalID: req.LogicalID, typ: req.Type, name: plan.Name{Value: req.Name}, properties: req.Properties}); taken != nil {
 				return taken
 			}
 		}
 		return err
 	}
-	if ledger := in.stack.Ledger; !ledger.Admit(req) { // no ledger entry yet: the create was not planned, or its name was in use at first
+	// The create has no create-token ledger entry yet, because it was not planned or its name was
+	// still in use at the first lookup.
+	if ledger := in.stack.Ledger; !ledger.Admit(req) {
 		if err := ledger.Intend(ctx, in.intent(ctx, c)); err != nil {
 			return err
 		}
@@ -236,8 +248,9 @@ func (in *Intents) Resumes(c *plan.Change) bool {
 		in.stack.Inventory.EarlierCreate(c.LogicalID).Type() == c.Type
 }
 
-// Restart gives a create a new token. The earlier run's create stays in the ledger as
-// an unconfirmed instance, which the cleanup looks for.
+// Restart gives a create a new idempotency token instead of resuming an earlier run's create. The
+// earlier create moves to a separate key in the create-token ledger, so that the cleanup phase
+// looks for any resource that it produced.
 func (in *Intents) Restart(ctx context.Context, c *plan.Change, req *provider.Request) error {
 	if err := in.stack.Ledger.SetAside(ctx, c.LogicalID); err != nil {
 		return err
@@ -248,8 +261,9 @@ func (in *Intents) Restart(ctx context.Context, c *plan.Change, req *provider.Re
 	return in.readmit(ctx, c, req, i)
 }
 
-// Withdraw removes the entry of a planned create that will not be sent, so that no row is
-// mistaken for its result. An earlier run's create stays as an unconfirmed instance.
+// Withdraw removes a planned create that will not be sent from the create-token ledger, so that no
+// state entry is mistaken for its result. If the ledger entry is an earlier run's, it moves to a
+// separate key instead, because that create may have produced a resource.
 func (in *Intents) Withdraw(ctx context.Context, c *plan.Change) error {
 	if g := in.groups[c.Type]; g != nil {
 		<-g.written
@@ -260,21 +274,24 @@ func (in *Intents) Withdraw(ctx context.Context, c *plan.Change) error {
 	return in.stack.Ledger.Drop(ctx, c.LogicalID)
 }
 
-// RenewToken gives a create a new token after the earlier one proved to have no result.
+// RenewToken gives a create a new idempotency token, once it is known that the request with the old
+// token left no resource.
 func (in *Intents) RenewToken(ctx context.Context, c *plan.Change, req *provider.Request) error {
 	i := in.intent(ctx, c)
 	i.Keep = false
 	return in.readmit(ctx, c, req, i)
 }
 
-// UseOwnStack records that a create goes to the CloudFormation provider, contrary to the plan.
+// UseOwnStack records in the create-token ledger that a resource will be created through a
+// CloudFormation stack of its own, instead of through the provider that the plan chose.
 func (in *Intents) UseOwnStack(ctx context.Context, c *plan.Change, req *provider.Request) error {
 	i := in.intent(ctx, c)
 	i.Keep, i.OwnStack = true, true
 	return in.readmit(ctx, c, req, i)
 }
 
-// Rewrite records a change's create again after its circumstances have changed.
+// Rewrite recomputes and saves a change's entry in the create-token ledger, for use when the entry
+// written with the plan is out of date.
 func (in *Intents) Rewrite(ctx context.Context, c *plan.Change) error {
 	if g := in.groups[c.Type]; g != nil {
 		<-g.written
@@ -282,7 +299,8 @@ func (in *Intents) Rewrite(ctx context.Context, c *plan.Change) error {
 	return in.stack.Ledger.Intend(ctx, in.prepare(ctx, []*plan.Change{c})...)
 }
 
-// UseNextName renames a create whose generated name belongs to another account.
+// UseNextName switches a create to the next generated name, because its current name belongs to
+// another account.
 func (in *Intents) UseNextName(ctx context.Context, c *plan.Change, req *provider.Request) error {
 	if err := in.names.advance(ctx, req); err != nil {
 		return err
@@ -301,8 +319,8 @@ func (in *Intents) readmit(ctx context.Context, c *plan.Change, req *provider.Re
 	return in.Admit(ctx, c, req)
 }
 
-// RecordProperties adds a create's properties to its ledger entry, if its type is found
-// by them. The create does not wait for the write.
+// RecordProperties adds a create's properties to its entry in the create-token ledger, if a later
+// run would need them to find the resource. It does not wait for the write.
 func (in *Intents) RecordProperties(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved) {
 	driver := in.finder.ByProperties(c)
 	if driver == nil {
@@ -310,14 +328,16 @@ func (in *Intents) RecordProperties(ctx context.Context, c *plan.Change, req *pr
 	}
 	entry, _ := in.stack.Ledger.Sent(ctx, c.LogicalID)
 	// A create that reuses an earlier run's idempotency token returns that run's resource, so the
-	// ledger keeps the earlier properties.
+	// create-token ledger keeps the earlier properties.
 	resumed := restype.ResendReason(c.Type) == restype.ByToken && entry.Token == in.stack.Inventory.EarlierCreate(c.LogicalID).Token
 	properties := in.finder.LedgerProperties(driver, resolved)
 	if properties == nil || resumed {
 		return
 	}
 	vacant := false
-	if entry.HasOlder() && driver.Resource().Find != nil { // if the older resource is gone, the new one may get its ID
+	// A matching resource existed at planning time, so later searches ignore its ID. Check whether
+	// it is gone, because the new resource may then get the same ID.
+	if entry.HasOlder() && driver.Resource().Find != nil {
 		id, err := driver.Find(ctx, req)
 		vacant = id == "" && err == nil
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Types whose lookups were sent together share the first ledger write, and a slow one
-// does not delay it.
+// Resource types whose name lookups finish close together share the first write of the create-token
+// ledger. A type with slow lookups does not delay that write.
 func TestCreatesThatAreReadyTogetherShareOneLedgerWrite(t *testing.T) {
 	const ms = time.Millisecond
 	for name, tt := range map[string]struct {

@@ -12,14 +12,19 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-// An earlier run's create may take effect up to restype.LateArrival after that run ended.
-// A create that AWS would perform twice is not repeated during that time. One with a unique
-// name is repeated at once, under the same ledger entry, so that both have the same tag.
-// Its resource is not deleted during that time, or the other request could create it again.
+// An earlier run's create request may still take effect up to restype.LateArrival after that run
+// ended. If sending it again could produce a second resource, this run waits until that time has
+// passed.
+//
+// A create with a unique name cannot produce two resources, so it is sent again at once, with the
+// same create-token ledger entry and thus the same ownership tag. Deleting that resource must wait
+// instead, because the late request could create it again.
 
 // untilArrival returns how much longer an earlier run's create may take effect.
 func (f *Finder) untilArrival(ctx context.Context, entry state.Entry) time.Duration {
-	if entry.Repeated { // two runs sent the create, and FailedAt may only be when the first one ended
+	// Two runs sent this create, and FailedAt may be the end of the first run. Count from the end
+	// of the later run.
+	if entry.Repeated {
 		entry.FailedAt = max(entry.FailedAt, f.stack.Ledger.Abandoned(ctx).UnixMilli())
 	}
 	elapsed := restype.LateArrival - f.stack.Ledger.UntilVisible(ctx, entry)
@@ -30,26 +35,32 @@ func hasUniqueName(driver *provider.Driver) bool {
 	return driver.Resource().Lookup != nil || driver.Resource().Holder != nil
 }
 
-// mayDuplicate reports whether an entry's create and its repetition could both succeed.
+// mayDuplicate reports whether sending an earlier run's create again could result in two resources.
 func mayDuplicate(driver *provider.Driver, entry state.Entry) bool {
 	switch res := driver.Resource(); {
 	case restype.ResendReason(res.Type) != "", driver.SendsToken(), hasUniqueName(driver):
 		return false
-	case res.Candidates != nil: // the ledger gets the properties when the request is sent, so an entry without them counts as unsent
+	// For these types, the properties are added to the create-token ledger entry when the request
+	// is sent. An entry without properties therefore counts as never sent.
+	case res.Candidates != nil:
 		return entry.Properties != "" && res.Type != restype.RestDeployment
 	default:
-		// Untagged types have a natural key. A tagged type's key, such as a subnet's
-		// CIDR block, is not in the ledger and may have changed.
+		// Types without tags are identified by their properties, which prevents a duplicate. A
+		// tagged type may have such a property too, such as a subnet's CIDR block, but the
+		// create-token ledger does not record it and the app may have changed it.
 		return res.Tags.AtCreate
 	}
 }
 
-// BeforeResend returns the resource that a ledger entry's SDK create produced, or "" once
-// it can be sent again. If that is undecidable, the error is a *run.UnresolvedError.
+// BeforeResend looks for the result of an earlier run's SDK create before the create is sent again.
+// It returns the physical ID of the resource, or "" as soon as resending is safe. If the outcome
+// cannot be determined, the error is a *run.UnresolvedError.
 func (f *Finder) BeforeResend(ctx context.Context, req *provider.Request, entry state.Entry) (string, error) {
 	driver := f.cloud.Router().Driver(req.Type)
 	for first := true; ; first = false {
-		wait := f.untilArrival(ctx, entry) // the last search must start after the deadline
+		// Compute the remaining time before searching, so that the last search starts after the
+		// earlier request can no longer take effect.
+		wait := f.untilArrival(ctx, entry)
 		id, err := f.resultOf(ctx, req, entry)
 		if id != "" || err != nil || wait <= 0 || !mayDuplicate(driver, entry) {
 			return id, err
@@ -63,7 +74,8 @@ func (f *Finder) BeforeResend(ctx context.Context, req *provider.Request, entry 
 	}
 }
 
-// overlap returns how much longer an earlier run's create of a unique name may arrive.
+// overlap returns how much longer an earlier run's request may still create the uniquely named
+// resource that this run also creates. It returns 0 if there is no such request.
 func (f *Finder) overlap(ctx context.Context, logicalID, typ string) time.Duration {
 	entry, driver := f.stack.Inventory.EarlierCreate(logicalID), f.cloud.Router().Driver(typ)
 	if entry.Type() != typ || driver == nil || !hasUniqueName(driver) ||
@@ -73,16 +85,18 @@ func (f *Finder) overlap(ctx context.Context, logicalID, typ string) time.Durati
 	return f.untilArrival(ctx, entry)
 }
 
-// repeats reports whether another request may produce, or has produced, the resource of a
-// planned create. An upsert is sent even if the resource exists.
+// repeats reports whether a planned create is a second request for a resource that an earlier
+// request has produced or may still produce. That includes a create that adopts an existing
+// resource, because it is sent even though the resource exists.
 func (f *Finder) repeats(ctx context.Context, c *plan.Change) bool {
 	id := c.LogicalID
 	resentUpsert := f.stack.Inventory.EarlierCreate(id).Type() == c.Type && f.names.checkable(c) && !f.names.isFree(id)
 	return resentUpsert || f.names.Reclaims(id) || f.overlap(ctx, id, c.Type) > 0
 }
 
-// NoteCreated records how long AwaitDeletable must delay the delete of a new resource, because an
-// earlier run's request for the same name may still arrive.
+// NoteCreated records the earliest time at which a resource that was just created may be deleted.
+// Until then, an earlier run's request for the same name could arrive and create it again; see
+// [Finder.AwaitDeletable].
 func (f *Finder) NoteCreated(ctx context.Context, req *provider.Request, physicalID string) {
 	if wait := f.overlap(ctx, req.LogicalID, req.Type); wait > 0 && physicalID != "" {
 		f.peers.mu.Lock()
@@ -91,7 +105,8 @@ func (f *Finder) NoteCreated(ctx context.Context, req *provider.Request, physica
 	}
 }
 
-// AwaitDeletable waits until no earlier run's request can create a new resource again.
+// AwaitDeletable delays the delete of a resource that this run created, until an earlier run's late
+// create request can no longer bring it back.
 func (f *Finder) AwaitDeletable(ctx context.Context, logicalID string, row *state.Resource) error {
 	f.peers.mu.Lock()
 	at := f.peers.deletableAt[resourceKey{f.stack.Target.Region, row.ResourceType, row.PhysicalID}]
@@ -99,8 +114,8 @@ func (f *Finder) AwaitDeletable(ctx context.Context, logicalID string, row *stat
 	return f.awaitArrival(ctx, logicalID, row.ResourceType, time.Until(at))
 }
 
-// AwaitRepeated waits for a create that two interrupted runs may have sent. Finding its
-// resource does not prove that both requests have arrived.
+// AwaitRepeated waits until a create that two interrupted runs may have sent can no longer take
+// effect. Even if its resource has been found, the second request may still be on its way.
 func (f *Finder) AwaitRepeated(ctx context.Context, key string, entry state.Entry) error {
 	if !entry.Repeated {
 		return nil

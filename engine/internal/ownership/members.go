@@ -14,16 +14,18 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// The ledger records each element of a create's list properties, such as a tag, as PROPERTY=ID. A
-// later run can then tell those elements from ones that others added. The ID is a digest of the
-// element's key. An inline policy has its name instead, because it can only be read by name.
+// The create-token ledger records each element of a create's list properties, such as a tag, as
+// PROPERTY=ID. A later run that adopts the resource can then tell those elements from elements that
+// someone else added. The ID is a digest of the element's key. For an inline policy it is the name,
+// because the policy can only be read by name.
 
 const (
 	inlinePolicies = "Policies"
 	unknownMember  = "?" // the ID of a list element whose key is missing, unresolved or secret
 )
 
-// membersOf returns the members of a list or of a map of tags.
+// membersOf returns the elements of a list property. A map of tags is converted to a list of Key
+// and Value objects.
 func membersOf(properties *value.Object, property string) []any {
 	members := properties.List(property)
 	if strings.HasSuffix(property, "Tags") {
@@ -34,7 +36,8 @@ func membersOf(properties *value.Object, property string) []any {
 	return members
 }
 
-// memberKey returns the text that identifies a member within its list, or "".
+// memberKey returns the text that identifies an element within its list, such as a tag's key, or
+// "".
 func memberKey(member any) string {
 	if o, ok := member.(*value.Object); ok {
 		for _, name := range []string{"Key", "TagKey", "PolicyName", "Id"} {
@@ -57,7 +60,7 @@ func memberID(property string, member any) string {
 }
 
 // members returns PROPERTY=ID for each element of a change's mutable lists, to be stored in the
-// ledger.
+// create-token ledger.
 func (in *Intents) members(c *plan.Change) (marks []string) {
 	fixed := restype.FixedProperties(in.cloud.Router(), c.Type, c.Desired)
 	for property, v := range c.Desired.All() {
@@ -75,11 +78,12 @@ func (in *Intents) members(c *plan.Change) (marks []string) {
 	return marks
 }
 
-// DroppedMembers holds, for each list of an earlier create, the IDs of the members that the
-// app no longer declares.
+// DroppedMembers maps each list property, such as Tags, to the IDs of the elements that an earlier
+// run's create sent and that the app no longer declares.
 type DroppedMembers map[string][]string
 
-// DroppedSince compares the lists of an earlier create with the declared properties.
+// DroppedSince returns the list elements that an earlier run's create sent and that are missing
+// from the properties declared now.
 func DroppedSince(earlier state.Entry, declared *value.Object) DroppedMembers {
 	dropped := DroppedMembers{}
 	for _, mark := range earlier.Members() {
@@ -93,18 +97,21 @@ func DroppedSince(earlier state.Entry, declared *value.Object) DroppedMembers {
 	return dropped
 }
 
-// Any reports whether an identified member of a list was dropped.
+// Any reports whether the app has dropped an element of a list property. Elements whose IDs are
+// unknown do not count.
 func (d DroppedMembers) Any(property string) bool {
 	return slices.ContainsFunc(d[property], func(id string) bool { return id != unknownMember })
 }
 
-// Complete reports whether the ledger identifies every member of a list.
+// Complete reports whether the create-token ledger has an ID for every element that the earlier
+// create sent in a list property.
 func (d DroppedMembers) Complete(property string) bool {
 	ids, recorded := d[property]
 	return recorded && !slices.Contains(ids, unknownMember)
 }
 
-// ReadHint returns the properties that make a read include the dropped members, or nil.
+// ReadHint returns a Policies property that names the inline policies which the app has dropped, or
+// nil. A read of the resource needs it, because inline policies are read only by name.
 func (d DroppedMembers) ReadHint() *value.Object {
 	var policies []any
 	for _, id := range d[inlinePolicies] {
@@ -118,8 +125,9 @@ func (d DroppedMembers) ReadHint() *value.Object {
 	return value.NewObject(inlinePolicies, policies)
 }
 
-// AddTo adds the dropped members that are in live to an update's previous properties, so that
-// the update removes them. It reports whether there are any.
+// AddTo makes an update remove the list elements that the app has dropped, by adding them to the
+// update's previous properties. It adds only elements that are still in live, the properties read
+// from AWS, and reports whether it added any.
 func (d DroppedMembers) AddTo(previous, live *value.Object, property string) (added bool) {
 	isMap := previous.Object(property) != nil || !previous.Has(property) && live.Object(property) != nil
 	for _, member := range membersOf(live, property) {

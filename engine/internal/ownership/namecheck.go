@@ -22,12 +22,15 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// nameChecks are the lookups of a plan's generated names.
+// nameChecks tracks the lookups that check whether the generated names of a plan's new resources
+// are free.
 type nameChecks struct {
 	byID    map[string]*nameCheck
-	running map[string]*routine.Group // by type
-	queued  []string                  // types that need more than one round trip
-	deposed []inventory.Instance      // the instances pending deletion, copied at the start because a lookup may outlast the cleanup
+	running map[string]*routine.Group // by resource type
+	queued  []string                  // types whose lookups need more than one round trip
+	// deposed lists the resources that earlier runs left for deletion. It is a copy, because a
+	// lookup may still be running when the cleanup phase clears the inventory's list.
+	deposed []inventory.Instance
 }
 
 // A nameCheck is the lookup of the name that one create would take.
@@ -43,8 +46,9 @@ type nameCheck struct {
 // StartChecks chooses the plan's generated names and starts to look them up.
 func (n *Names) StartChecks(ctx context.Context) { n.startChecks(ctx, n.chooseSuffixes(nil, nil)) }
 
-// Revise repeats the lookups if the ledger or the retained resources change a name.
-// That is rare, so the first lookups do not wait for them.
+// Revise chooses the generated names again, now considering earlier runs' creates and the retained
+// resources, and repeats the lookups if a name changes. That is rare, so [Names.StartChecks] does
+// not wait for those two lists to be read.
 func (n *Names) Revise(ctx context.Context, retained []state.Kept) {
 	suffixes := n.chooseSuffixes(n.stack.Inventory.EarlierCreates(), retained)
 	if !maps.Equal(suffixes, n.suffixes) {
@@ -52,7 +56,8 @@ func (n *Names) Revise(ctx context.Context, retained []state.Kept) {
 	}
 }
 
-// Recheck repeats the lookups after a wait.
+// Recheck looks up the generated names again, because a name may have been taken while the caller
+// was waiting.
 func (n *Names) Recheck(ctx context.Context) {
 	if len(n.checks.byID) > 0 {
 		n.startChecks(ctx, n.suffixes)
@@ -110,11 +115,13 @@ func (n *Names) startChecks(ctx context.Context, suffixes map[string]naming.Suff
 			continue
 		}
 		if row := n.stack.Inventory.Row(c.LogicalID); row != nil && row.ResourceType == c.Type && state.NameIn(c.Type, row.PhysicalID) == name.Value {
-			continue // the current instance has the name
+			// The resource being replaced already has this name, so no lookup is needed.
+			continue
 		}
 		req := n.cloud.Request(c.LogicalID, c.Type)
 		req.Properties, req.Name, req.NameProperty = c.Desired, name.Value, name.Property
-		// A rule's name is scoped to its event bus, which may not exist yet.
+		// An EventBridge rule's name is scoped to its event bus. If the bus is an unresolved
+		// reference, it may not exist yet, so the lookup is postponed.
 		_, deferred := c.Desired.Value("EventBusName").(*value.Object)
 		n.checks.byID[c.LogicalID] = &nameCheck{request: req, deferred: deferred}
 	}
@@ -129,7 +136,8 @@ func (n *Names) startChecks(ctx context.Context, suffixes map[string]naming.Suff
 	}
 }
 
-// startLookups runs the checks of one type, within a limit that all stacks share.
+// startLookups starts the name lookups of one resource type, within a concurrency limit that all
+// stacks share.
 func (n *Names) startLookups(ctx context.Context, typ string, checks []*nameCheck) {
 	size := max(n.cloud.Router().Driver(typ).Resource().Batch, 1)
 	if len(checks) > size*restype.LookupConcurrency(typ) {
@@ -139,7 +147,9 @@ func (n *Names) startLookups(ctx context.Context, typ string, checks []*nameChec
 	n.checks.running[typ] = lookups
 	for batch := range slices.Chunk(checks, size) {
 		lookups.Go(func() {
-			if slots.Acquire(ctx, 1) == nil { // otherwise the lookup fails with the context's error
+			// Acquire fails only if ctx is done. The lookup still runs then, so that it records the
+			// context's error.
+			if slots.Acquire(ctx, 1) == nil {
 				defer slots.Release(1)
 			}
 			n.lookUp(ctx, batch...)
@@ -147,7 +157,8 @@ func (n *Names) startLookups(ctx context.Context, typ string, checks []*nameChec
 	}
 }
 
-// lookUp decides whether creates of one type may take their names.
+// lookUp looks up the generated names for creates of one resource type, and records in each check
+// whether the create may use its name.
 func (n *Names) lookUp(ctx context.Context, batch ...*nameCheck) {
 	typ := batch[0].request.Type
 	var requests []*provider.Request
@@ -182,9 +193,9 @@ func (n *Names) warnUnchecked(typ string, err error) {
 	n.stack.Report.WarnOnce("look up "+typ, "skipped the name conflict check for new %s resources, which requires %s: %v", typ, strings.Join(needed.Plan, ", "), err)
 }
 
-// holderFor describes the existing resource that has the name that a create requests. Without a
-// creation time, only its tag distinguishes a retained resource from one that another owner has
-// since created.
+// holderFor describes, for an ownership check, the existing resource that has the name a create
+// requests. If AWS reports no creation time, the check must compare ownership tags, because nothing
+// else distinguishes a resource that the stack retained from a newer one with the same name.
 func (n *Names) holderFor(req *provider.Request, held *provider.Holder) state.Holder {
 	h := holderOf(req.LogicalID, req.Type, req.Name, held)
 	h.Declared = req.Declared
@@ -205,8 +216,8 @@ func (n *Names) verifyHolder(ctx context.Context, req *provider.Request, held *p
 }
 
 // withoutRefused waits for the name lookups of a type and drops the changes whose names were
-// refused. They must get no ledger entry: after a kill, it would count as proof that the stack
-// created the existing resource.
+// refused. They must get no entry in the create-token ledger, because if this run were killed, the
+// entry would count as proof that the stack created the existing resource.
 func (n *Names) withoutRefused(typ string, changes []*plan.Change) []*plan.Change {
 	if lookups := n.checks.running[typ]; lookups != nil {
 		lookups.Wait()
@@ -238,14 +249,15 @@ func (n *Names) admit(ctx context.Context, req *provider.Request) error {
 	return check.refusal
 }
 
-// awaitDeletion polls for a while, if deleted resources of the type stay visible. It reports
-// whether done returned true.
+// awaitDeletion waits for a name to become free, for types whose resources stay visible for a while
+// after they are deleted. It polls done for about a minute and reports whether done returned true.
 func (n *Names) awaitDeletion(ctx context.Context, req *provider.Request, holder string, done func() bool) bool {
 	const interval, limit = 10 * time.Second, 65 * time.Second
 	if !restype.NameLingers(req.Type) {
 		return false
 	}
-	env, t := n.stack.Run.Env, n.stack.Target // a preview's own reporter is silent
+	// Report through env, because the stack's own reporter prints nothing in a plan-only run.
+	env, t := n.stack.Run.Env, n.stack.Target
 	env.Observe(run.Event{Kind: run.Notice, Stack: t.Name, Region: t.Region, LogicalID: req.LogicalID, Type: req.Type, Text: fmt.Sprintf(
 		"its name is in use by %s, which may have just been deleted; checking every %s for up to %s", holder, interval, limit)})
 	for waited := time.Duration(0); waited < limit && provider.Sleep(ctx, env.Config.Window.Draining(), interval) == nil; waited += interval {

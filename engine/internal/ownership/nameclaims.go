@@ -27,8 +27,10 @@ type NameTakenError struct {
 	Stack, HolderID, Region string
 	OfApp                   bool // the other stack is in the same app
 
-	destination plan.Location // where a mapping entry would move the resource; zero if it cannot be moved
-	owner       run.Owner     // who deploys the other stack
+	// destination is the location that the suggested mapping file entry moves the existing resource
+	// to. It is zero if the resource cannot be moved.
+	destination plan.Location
+	owner       run.Owner // who deploys the other stack
 }
 
 func (e *NameTakenError) Error() string {
@@ -80,7 +82,9 @@ type wantedName struct {
 	logicalID, typ string
 	name           plan.Name
 	properties     *value.Object
-	slot           *slot // set if the create needs a place, such as a bucket's policy; name is then that of the bucket
+	// slot is set if the create writes to a place that holds only one resource, such as a bucket's
+	// policy. In that example, name is the bucket's name.
+	slot *slot
 }
 
 func (w wantedName) heldBy(row *state.Resource) bool {
@@ -92,8 +96,9 @@ func (w wantedName) heldBy(row *state.Resource) bool {
 		value.Equal(w.properties.Value("EventBusName"), row.Properties.Value("EventBusName"))
 }
 
-// declaredBy reports whether a template, without being evaluated, shows that one of its
-// resources keeps the name.
+// declaredBy reports whether another stack's template still declares logicalID with the wanted
+// name. The template is not evaluated, so a conditional resource does not count and a computed name
+// is assumed to match.
 func (w wantedName) declaredBy(t *template.Template, logicalID string) bool {
 	if t == nil {
 		return false
@@ -114,14 +119,15 @@ func (c *Claims) takenBy(w wantedName, stack state.Ref, logicalID string, ofApp 
 	return e
 }
 
-// managerOf says which stack manages a resource that is known to have the name. It returns
-// nil if none does, or if state cannot be read.
+// managerOf returns an error that says which stack manages the existing resource with the wanted
+// name. It returns nil if no stack does, or if state cannot be read.
 func (c *Claims) managerOf(ctx context.Context, wanted wantedName) *NameTakenError {
 	all, _, _ := c.peers.records.survey(ctx, c.stack)
 	return c.holderIn(ctx, all, wanted)
 }
 
-// holderIn finds another resource with the name in the state of stacks, or returns nil.
+// holderIn searches the state of the given stacks for another resource with the wanted name. It
+// returns an error that describes the resource, or nil.
 func (c *Claims) holderIn(ctx context.Context, stacks []state.Surveyed, wanted wantedName) *NameTakenError {
 	for _, s := range stacks {
 		for _, id := range s.Record.LogicalIDs() {
@@ -136,9 +142,10 @@ func (c *Claims) holderIn(ctx context.Context, stacks []state.Surveyed, wanted w
 	return nil
 }
 
-// checkName returns a *NameTakenError if another stack keeps a resource with the name.
-// It checks the stacks of the run, and for an upsert every stack in the bucket. If the
-// other stack is about to remove its row, the create may take the resource over.
+// checkName returns a *NameTakenError if another stack has a resource with the name and is keeping
+// it. It checks the stacks of the run, or every stack in the state bucket if the create would adopt
+// an existing resource. If the other stack is about to remove the resource, the create may take it
+// over.
 func (c *Claims) checkName(ctx context.Context, logicalID, typ string, name plan.Name, properties *value.Object) error {
 	return c.checkWanted(ctx, wantedName{logicalID: logicalID, typ: typ, name: name, properties: properties})
 }
@@ -160,7 +167,8 @@ func (c *Claims) checkWanted(ctx context.Context, wanted wantedName) error {
 		}
 	}
 	if name.Generated {
-		return nil // Names checks generated names against resources that predate this run
+		// Stored state need not be searched, because [Names] looks up generated names in AWS.
+		return nil
 	}
 	return c.checkStoredNames(ctx, wanted, byRef(members))
 }
@@ -175,7 +183,8 @@ func generateSameNames(a, b string) bool {
 	return strings.EqualFold(strings.ReplaceAll(a, "~", "-"), strings.ReplaceAll(b, "~", "-"))
 }
 
-// checkStoredNames is checkName for the stacks that the run has not reached.
+// checkStoredNames checks for a name conflict in the stored state of the stacks that this run has
+// not started to work on.
 func (c *Claims) checkStoredNames(ctx context.Context, wanted wantedName, live map[state.Ref]member) (err error) {
 	targets := c.peers.selected
 	var all []state.Surveyed
@@ -208,8 +217,10 @@ func (c *Claims) checkStoredNames(ctx context.Context, wanted wantedName, live m
 	return nil
 }
 
-// mayHandOver reports whether a stack of the app gives up a resource by no longer declaring it.
-// The template of a stack outside the run may never be deployed, as on a preview's branch.
+// mayHandOver reports whether this stack may take over a resource that another stack of the app has
+// in state but no longer declares. With the RejectAdoption feature, this run must deploy the other
+// stack too, because its changed template may otherwise never be deployed, as on a pull request's
+// branch.
 func (c *Claims) mayHandOver(stack state.Ref) bool {
 	top, _, _ := strings.Cut(stack.Stack, "~")
 	return !c.stack.Top().Target.Features.RejectAdoption ||
@@ -224,7 +235,8 @@ type appStack struct {
 	record   *state.Record
 }
 
-// readAppStacks reads the targets in scope for a type and the nested stacks in their state.
+// readAppStacks reads the state of the given stacks and of their nested stacks. Stacks in other
+// regions are skipped unless the resource type typ is global.
 func (c *Claims) readAppStacks(ctx context.Context, targets []*app.Target, typ string, live map[state.Ref]member) ([]appStack, error) {
 	var all, level []appStack
 	for _, t := range targets {
@@ -273,14 +285,15 @@ func (c *Claims) SurveyEarly(ctx context.Context, record *state.Record) (wait fu
 	var wg routine.Group
 	if record == nil && slices.ContainsFunc(c.stack.Target.Template.Resources, namesUpsert) {
 		wg.Go(func() {
-			_, _, _ = c.peers.records.survey(ctx, c.stack) // checkName repeats a failed survey and reports the error
+			// If this read fails, checkName repeats it and reports the error.
+			_, _, _ = c.peers.records.survey(ctx, c.stack)
 		})
 	}
 	return wg.Wait
 }
 
-// PredictConflicts marks the planned creates that TakeName would refuse, and
-// returns their errors by logical ID.
+// PredictConflicts marks the planned creates whose declared name another stack uses, which
+// [Claims.TakeName] would reject during the deploy. It returns their errors by logical ID.
 func (c *Claims) PredictConflicts(ctx context.Context) (map[string]*NameTakenError, error) {
 	conflicts := map[string]*NameTakenError{}
 	for _, change := range c.desired.changes() {

@@ -25,7 +25,8 @@ type Names struct {
 	cloud   *cloud.Client
 	desired *currentPlan
 
-	checks nameChecks // replaced only while no lookup or step runs
+	// checks needs no lock, because it is assigned only while no lookup or step is running.
+	checks nameChecks
 
 	mu       sync.Mutex
 	suffixes map[string]naming.Suffix // by logical ID
@@ -37,7 +38,8 @@ func (n *Names) Namer(logicalID, typ string, properties *value.Object) naming.Re
 	return naming.Resource{Account: n.cloud.Account(), Region: t.Region, Stack: t.Name, LogicalID: logicalID, Type: typ, Properties: properties}
 }
 
-// nameSource returns the string of a row that contains the resource's name.
+// nameSource returns the attribute or physical ID in a state entry that contains the resource's
+// name.
 func nameSource(row *state.Resource) string {
 	if attribute := restype.NameAttribute(row.ResourceType); attribute != "" {
 		return row.Attributes.String(attribute)
@@ -59,7 +61,9 @@ func (n *Names) Current(logicalID string, row *state.Resource) plan.Name {
 // New returns the name under which this deploy creates a resource.
 func (n *Names) New(logicalID, typ string, properties *value.Object) plan.Name {
 	var suffix naming.Suffix
-	if n.stack.Ledger.Tracking() { // otherwise the suffixes belong to a discarded plan
+	// Tracking stops when a plan is discarded, and the suffixes chosen for that plan must not be
+	// used.
+	if n.stack.Ledger.Tracking() {
 		n.mu.Lock()
 		suffix = n.suffixes[logicalID]
 		n.mu.Unlock()
@@ -87,13 +91,14 @@ func (n *Names) Set(req *provider.Request) {
 	req.Name, req.NameProperty, req.Declared = name.Value, name.Property, name.Property != "" && !name.Generated
 }
 
-// Declared reports whether a resource has no generated name.
+// Declared reports whether a resource's physical name, if it has one, comes from the template
+// instead of being generated.
 func (n *Names) Declared(logicalID string, row *state.Resource) bool {
 	return !plan.PhysicalName(n.stack.Target.Name, logicalID, row.ResourceType, row.Properties).Generated
 }
 
-// Collides reports whether a create asks for the name, identifier or unique key (such
-// as a subnet's addresses) of a row of its type.
+// Collides reports whether a create asks for the same name, identifier or unique key (such as a
+// subnet's CIDR block) as row, a state entry of the same type.
 func (n *Names) Collides(req *provider.Request, row *state.Resource) bool {
 	if name := n.Current(req.LogicalID, row); name.Value != "" {
 		return name.Value == req.Name && !name.Shared
@@ -104,12 +109,13 @@ func (n *Names) Collides(req *provider.Request, row *state.Resource) bool {
 		staterow.SameKey(router, req.Type, req.Properties, row.Properties) != nil
 }
 
-// key returns the unique key that a create declares, as the plan sees it.
+// key returns the properties of a create whose values AWS requires to be unique. It uses the same
+// definition as the checks made during planning.
 func (n *Names) key(req *provider.Request) (probe.Key, bool) {
 	return probe.KeyOf(n.cloud.Router(), req.Type, n.desired.provisionedBy(req.LogicalID), req.Properties)
 }
 
-// MayCollide reports whether a recorded resource of the same type can be the reason why AWS rejects
+// MayCollide reports whether a resource of the same type in state can be the reason why AWS rejects
 // a create as a conflict.
 func (n *Names) MayCollide(req *provider.Request, logicalID string, row *state.Resource) bool {
 	name := n.Current(logicalID, row).Value
@@ -118,7 +124,9 @@ func (n *Names) MayCollide(req *provider.Request, logicalID string, row *state.R
 		return true
 	case restype.UniqueKeys(n.cloud.Router(), req.Type) != nil:
 		return n.Collides(req, row) || staterow.HasMasks(row)
-	case declared && req.Name == "": // ignore the key's scope, which can be written in several ways, such as a name or an ARN
+	// Compare the unique values but not the parent within which they must be unique, because the
+	// same parent can be written as a name or as an ARN.
+	case declared && req.Name == "":
 		return key.Shared(req.Properties, row.Sent()) || staterow.HasSecret(key.Values(row.Sent()))
 	case req.Name == "" || n.stack.Run.Env.PublicName(name) == "":
 		return true
@@ -146,8 +154,9 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 		start = r.Next("")
 	}
 	if to := n.stack.Inventory.MovedTo(c.LogicalID); to != "" {
-		// The resource that moved away keeps its name, whose suffix is unknown here. Each
-		// destination therefore starts another sequence.
+		// A resource that was moved away from this logical ID keeps its generated name, whose
+		// suffix is unknown here. To avoid that name, derive a different sequence of suffixes from
+		// the move's destination.
 		start = r.Next(naming.Suffix(to))
 	}
 	var taken []string
@@ -155,7 +164,9 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 		name := n.Current(c.LogicalID, old).Value
 		if suffix, ok := r.SuffixIn(name); ok && r.Name(suffix).Value == name {
 			if c.Action == plan.NoChange || n.stack.Target.MayDeleteFirst(n.cloud.Router(), c) {
-				return suffix // the name is reused, because a new resource is created only after the old one is gone
+				// Keep the current name. If a new resource is created at all, the old one is
+				// deleted first.
+				return suffix
 			}
 			start, taken = suffix, []string{name}
 			for _, deposed := range n.stack.Inventory.Inherited() {
@@ -174,14 +185,16 @@ func (n *Names) chooseSuffix(c *plan.Change, r naming.Resource, earlier state.En
 			continue
 		}
 		if suffix, ok := r.SuffixIn(kept.PhysicalID); ok && taken == nil && n.checkable(c) {
-			return suffix // reuse the retained resource's name: the lookup verifies ownership, and the create adopts it
+			// Reuse the retained resource's name, so that the create adopts the resource once the
+			// name lookup has verified its ownership.
+			return suffix
 		}
 		taken = append(taken, kept.PhysicalID)
 	}
 	return r.FirstFree(start, taken)
 }
 
-// TakesBack reports whether a planned create returns one of the stack's retained resources.
+// TakesBack reports whether a planned create will adopt a resource that the stack retained earlier.
 func (n *Names) TakesBack(c *plan.Change, retained []state.Kept) bool {
 	r := n.Namer(c.LogicalID, c.Type, c.Desired)
 	name := r.Name(n.chooseSuffix(c, r, state.Entry{}, retained)).Value
@@ -190,7 +203,8 @@ func (n *Names) TakesBack(c *plan.Change, retained []state.Kept) bool {
 	})
 }
 
-// ChooseAgain chooses the generated name of a change whose current instance was unknown to the plan.
+// ChooseAgain chooses a change's generated name again, for use when the resource that it replaces
+// entered state only after planning.
 func (n *Names) ChooseAgain(ctx context.Context, c *plan.Change) {
 	r := n.Namer(c.LogicalID, c.Type, c.Desired)
 	if name := r.Name(""); !name.Generated || name.Shared {
@@ -206,8 +220,9 @@ func (n *Names) ChooseAgain(ctx context.Context, c *plan.Change) {
 	}
 }
 
-// ReadRetained returns the retained resources if they can affect a name. If the list is
-// unreadable, a create that collides with one of them fails.
+// ReadRetained returns the stack's list of retained resources, or nil if the plan creates nothing
+// whose name could collide with them. A read error is only logged; a create that collides with a
+// retained resource then fails.
 func (n *Names) ReadRetained(ctx context.Context) []state.Kept {
 	if !n.stack.Presence().Retained || !slices.ContainsFunc(n.desired.changes(), n.desired.mayCreate) {
 		return nil

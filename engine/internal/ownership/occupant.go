@@ -28,13 +28,15 @@ func (e *OccupiedError) Error() string { return e.what }
 // Remedy explains how to resolve the conflict.
 func (e *OccupiedError) Remedy() string { return e.next }
 
-// CheckSlots reads what a change would overwrite. If that has another owner, it returns an
-// *OccupiedError where CloudFormation fails too, and otherwise warns.
+// CheckSlots reads any existing resource that a change would overwrite, such as a bucket's current
+// policy. If someone else owns that resource, it returns an *OccupiedError for types whose create
+// CloudFormation would fail too, and warns for other types.
 func (p *Prover) CheckSlots(ctx context.Context, c *plan.Change, properties *value.Object) (Occupancy, error) {
 	return slotCheck{Prover: p, warn: p.Stack.Report.Warn}.run(ctx, c, properties)
 }
 
-// PredictOverwrite is CheckSlots for a planned change. Without warn, the warnings are left to CheckSlots.
+// PredictOverwrite checks during planning whether a change would overwrite someone else's resource.
+// If warn is false it prints no warnings, and leaves them to [Prover.CheckSlots] during the deploy.
 func (p *Prover) PredictOverwrite(ctx context.Context, c *plan.Change, warn bool) error {
 	check := slotCheck{Prover: p, planning: true, warn: func(string, ...any) {}}
 	if warn {
@@ -46,7 +48,9 @@ func (p *Prover) PredictOverwrite(ctx context.Context, c *plan.Change, warn bool
 
 type slotCheck struct {
 	*Prover
-	planning bool // values may be unknown, and nothing is kept for a rollback
+	// planning means that the check runs during planning, when property values may be unresolved
+	// and existing content need not be saved for a rollback.
+	planning bool
 	warn     func(format string, args ...any)
 }
 
@@ -65,7 +69,8 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 		return o, nil
 	}
 	name := p.Names.New(c.LogicalID, c.Type, properties)
-	if name.Property == "" && !properties.Has(naming.FilterProperty) { // filters have no name rule
+	// Names.New does not cover CloudWatch Logs filters, so derive the generated filter name here.
+	if name.Property == "" && !properties.Has(naming.FilterProperty) {
 		name = plan.Name{Property: naming.FilterProperty, Value: naming.Filter(p.Stack.Target.Name, c.LogicalID), Generated: true}
 	}
 	generated := name.Generated && slices.Contains(facts.ID, name.Property) && c.Action == plan.Create
@@ -78,9 +83,13 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 		if p.Stack.Fresh(s.host) || p.tracksSlot(s) || resumed && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID) {
 			continue
 		}
-		// Every copy of the app writes the same name and content to a shared host.
+		// If the resource is attached to something outside the stack, such as a shared role,
+		// another deployment of this app would write the same generated name and content there.
+		// Neither proves ownership then.
 		shared := facts.Exclusive && p.RejectsAdoption() && !p.familyHasHost(s)
-		own := generated && !shared || resumed // the content counts as the stack's own, and is read only so that a rollback can restore it
+		// If own is true, any existing content counts as this stack's. It is then read only so that
+		// a rollback can restore it.
+		own := generated && !shared || resumed
 		if own && p.planning {
 			continue
 		}
@@ -94,7 +103,10 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 		case run.Cancelled(err), provider.Ambiguous(err) && facts.Exclusive && !p.planning && !own:
 			return o, err
 		case err != nil:
-			if !own && (!p.planning || !p.hasHost(s)) { // the plan role may only read what is attached to resources outside the stack
+			// During planning, do not warn if the attachment is on one of the stack's own
+			// resources. The IAM role for plans may be allowed to read only attachments on
+			// resources outside the stack.
+			if !own && (!p.planning || !p.hasHost(s)) {
 				p.warn("%s (%s): could not check whether it overwrites an existing resource %s: %v", c.LogicalID, c.Type, s, err)
 			}
 			continue
@@ -103,7 +115,9 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 		adds := slices.ContainsFunc(properties.Keys(), func(name string) bool {
 			return !found.Has(name) && !s.key.Has(name) && !slices.Contains(driver.Resource().PutOn, name)
 		})
-		if differs || adds { // an added setting is no conflict, but a rollback removes it
+		// Save the existing content for a rollback. That is needed even if the change only adds a
+		// setting, which is not a conflict but must be undone.
+		if differs || adds {
 			row.Observed = p.Cloud.Redact(found)
 		}
 		if !own && (differs || shared && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID)) {
@@ -118,12 +132,12 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 	return o, nil
 }
 
-// holdsSlot reports whether one of the stack's resources may occupy s. That includes the result of
-// a create that got no response.
+// holdsSlot reports whether the place s, such as a bucket's policy, may be occupied by one of the
+// stack's resources. That includes the result of a create that got no response.
 func (p *Prover) holdsSlot(s slot) bool { return p.tracksSlot(s) || p.sentEarlier(s) }
 
-// tracksSlot reports whether a resource that is in state, has a pending operation or is pending
-// deletion occupies s.
+// tracksSlot reports whether the place s, such as a bucket's policy, is occupied by a resource that
+// is in the stack's state, has a pending operation or awaits deletion.
 func (p *Prover) tracksSlot(s slot) bool {
 	v := p.Stack.Inventory
 	for _, row := range v.All() {
@@ -139,10 +153,12 @@ func (p *Prover) tracksSlot(s slot) bool {
 	return s.heldIn(p.Stack.AsRead()) || slices.ContainsFunc(v.Inherited(), func(in inventory.Instance) bool { return s.heldBy(in.Row) })
 }
 
-// sentEarlier reports whether an earlier run's unconfirmed create may have filled a slot.
+// sentEarlier reports whether an earlier run's create that got no response may have written to the
+// place s, such as a bucket's policy.
 func (p *Prover) sentEarlier(s slot) bool {
 	for _, entry := range p.Stack.Inventory.EarlierCreates() {
-		// An entry without properties may never have been sent.
+		// If the create-token ledger has no properties for a create, the create may never have been
+		// sent. It then counts only if s is on one of the stack's own resources.
 		if sent := SentProperties(entry); entry.Type() == s.typ && (sent == nil && p.hasHost(s) || sent != nil && s.heldBy(staterow.New(s.typ, "", sent))) {
 			return true
 		}
@@ -165,7 +181,8 @@ func (p *Prover) familyHasHost(s slot) bool {
 	return p != nil && (p.hasHost(s) || p.Parent.familyHasHost(s))
 }
 
-// sameContent reports whether writing wanted over found loses nothing.
+// sameContent reports whether the wanted properties match those found in AWS, so that overwriting
+// the existing resource loses nothing.
 func sameContent(driver *provider.Driver, wanted, found *value.Object) bool {
 	res := driver.Resource()
 	wanted, found = wanted.Clone(), found.Clone()
@@ -173,7 +190,8 @@ func sameContent(driver *provider.Driver, wanted, found *value.Object) bool {
 		wanted.Delete(name)
 		found.Delete(name)
 	}
-	// Both directions are compared, because drift ignores undeclared members.
+	// Compare in both directions, because drift.Compare ignores fields that only its second
+	// argument has.
 	covers := func(a, b *value.Object) bool {
 		return drift.Compare(staterow.New(res.Type, "", a), b).Differences == nil
 	}
@@ -206,7 +224,9 @@ func (p slotCheck) contest(ctx context.Context, c *plan.Change, s slot, differs,
 	case err != nil:
 		return err
 	case p.heldElsewhere(ctx, s):
-		return nil // that stack no longer declares it, so it moves here
+		// Another stack managed the resource but no longer declares it, so this stack takes it
+		// over.
+		return nil
 	case c.Action == plan.Create:
 		conflict.next += ". Or, " + importCondition + ", copy its content into the app, which will replace it, and " +
 			state.ImportAdvice(p.Stack.Target.Name, c.LogicalID, s.id(), "")
@@ -222,19 +242,23 @@ func (p slotCheck) contest(ctx context.Context, c *plan.Change, s slot, differs,
 	return nil
 }
 
-// heldElsewhere reports whether another stack had the slot at any time during this run.
+// heldElsewhere reports whether another stack managed the resource in the place s, such as a
+// bucket's policy, at any time during this run.
 func (p *Prover) heldElsewhere(ctx context.Context, s slot) bool {
 	for _, m := range p.peers.members() {
 		if p.Claims.competes(m.ref(), s.typ) && m.prover.holdsSlot(s) {
 			return true
 		}
 	}
-	all, _, _ := p.peers.records.survey(ctx, p.Stack) // checkWanted has already read and cached every stack's state
+	// The error can be ignored, because checkWanted has already read and cached every stack's
+	// state.
+	all, _, _ := p.peers.records.survey(ctx, p.Stack)
 	return slices.ContainsFunc(all, func(other state.Surveyed) bool { return p.Claims.competes(other.Ref, s.typ) && s.heldIn(other.Record) })
 }
 
-// hasUnconfirmedCreates reports whether an earlier run may have left creates without a response. It
-// asks the bucket, because a plan may not have read the ledger.
+// hasUnconfirmedCreates reports whether an earlier run may have sent creates that got no response.
+// It queries the state bucket, because the create-token ledger may not have been read during
+// planning.
 func (p *Prover) hasUnconfirmedCreates(ctx context.Context) bool {
 	present, err := p.Stack.Objects.Presence(ctx)
 	return err != nil || present.OpenCreates

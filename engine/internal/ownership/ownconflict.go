@@ -16,17 +16,19 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A deploy deletes only after its creates, so a create can collide with a resource that the
-// same run replaces or removes. Neither renaming nor importing resolves that.
+// A deploy deletes resources only after all its creates, so a create can collide with a resource
+// that the same run replaces or removes. The usual advice to rename or import does not fit such a
+// conflict, so this file provides its own.
 
-// isRejection reports whether AWS refused a request for its content.
+// isRejection reports whether AWS rejected a request because of its content, as opposed to an
+// outage or a missing permission.
 func isRejection(err error) bool {
 	return run.Is[smithy.APIError](err) && !provider.Outage(err) && !provider.Ambiguous(err) && !provider.AccessDenied(err) && !run.Is[*provider.PartialError](err)
 }
 
-// mayBlock reports whether a recorded resource can explain the failure of a create. A resource with
-// the same unique key always can, whatever the error says. If AWS reports a conflict, so can any
-// resource for which MayCollide is true, unless its identifier differs.
+// mayBlock reports whether the stack's existing resource row could be the reason why a create
+// failed with err. A resource with the same unique key always could. If err is a name conflict, a
+// resource for which [Names.MayCollide] is true also could, unless its primary identifier differs.
 func (p *Prover) mayBlock(req *provider.Request, logicalID string, row *state.Resource, err error) bool {
 	if row == nil || row.ResourceType != req.Type {
 		return false
@@ -46,7 +48,8 @@ func (p *Prover) mayBlock(req *provider.Request, logicalID string, row *state.Re
 	})
 }
 
-// replacedConflictRemedy returns the remedy for a collision with the resource that a create replaces, or "".
+// replacedConflictRemedy returns advice for a create that collides with the resource it replaces,
+// or "" if that is not the cause of err.
 func (p *Prover) replacedConflictRemedy(req *provider.Request, err error) string {
 	old := p.Stack.Inventory.Row(req.LogicalID)
 	if p.Stack.Inventory.DeletedFirst(req.LogicalID) != nil || !p.mayBlock(req, req.LogicalID, old, err) {
@@ -62,10 +65,13 @@ func (p *Prover) replacedConflictRemedy(req *provider.Request, err error) string
 	return fmt.Sprintf("the conflict is probably with %s, which it replaces. To delete that resource and any data in it first, %s; this leaves a gap until the new one exists", old.PhysicalID, how)
 }
 
-// removedConflictRemedy returns the remedy for a new resource that collides with one that
-// the run removes, or "". Of several candidates, it names those with the most equal properties.
+// removedConflictRemedy returns advice for a new resource that collides with a resource that this
+// run removes, or "". If several could be the cause, it names those that share the most property
+// values with the new resource.
 func (p *Prover) removedConflictRemedy(req *provider.Request, err error) string {
-	if storedID(p.Stack, req.LogicalID) != "" { // the remedy is a move, which needs a logical ID that is not in state
+	// The advice is to move the old resource to this logical ID, which is impossible if the logical
+	// ID is already in state.
+	if storedID(p.Stack, req.LogicalID) != "" {
 		return ""
 	}
 	to, best := plan.Location{Stack: p.Stack.Target.Name, LogicalID: req.LogicalID}, 0

@@ -5,8 +5,10 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// parent returns the logical ID of the resource that will contain a change's resource, or "". A
-// parent that a policy retains does not count, because it can exist without being in state.
+// parent returns the logical ID of the resource that will contain a change's resource, or "". The
+// create-token ledger stores it, so that a later run can conclude that the child is gone once the
+// parent has left state. A parent with a Retain policy does not count, because it can exist without
+// being in state.
 func (in *Intents) parent(c *plan.Change) string {
 	desired := in.desired.get()
 	r := desired.Resource(c.LogicalID)

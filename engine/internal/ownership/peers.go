@@ -17,8 +17,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Peers is shared by the stacks of one run in one account. Through it they see each
-// other's resources and take turns on a resource that moves between them.
+// Peers holds the data that the stacks of one run in one account share. It lets them see each
+// other's resources, and keeps them from operating at the same time on a resource that moves
+// between them.
 type Peers struct {
 	selected, unselected []*app.Target
 	records              recordCache
@@ -28,9 +29,9 @@ type Peers struct {
 	live     map[state.Ref]member
 	leases   map[resourceKey]*lease
 	turns    map[string]*iosync.Mutex // locks by resource type or security group ID; see Claims.Serialize
-	listings map[string]*listing      // by type
+	listings map[string]*listing      // by resource type
 
-	deletableAt map[resourceKey]time.Time // see Finder.AwaitDeletable
+	deletableAt map[resourceKey]time.Time // the earliest safe time to delete; see Finder.AwaitDeletable
 }
 
 // NewPeers returns the Peers of a run. The arguments are the app's stacks that the run
@@ -52,8 +53,9 @@ func NewPeers(selected, unselected []*app.Target) *Peers {
 // A resourceKey identifies a resource by name or ID.
 type resourceKey struct{ region, typ, name string }
 
-// A member is a stack that the run has reached. It keeps the plan that the stack
-// enrolled with, because the stack may plan again while others read it.
+// A member is a stack that this run has started to work on. plan is its plan at the time of
+// [Prover.Enroll]. It is kept here because the stack may plan again while other stacks read the
+// plan.
 type member struct {
 	prover *Prover
 	plan   *plan.Plan
@@ -69,7 +71,7 @@ func (p *Peers) enroll(m member) {
 	p.live[m.ref()] = m
 }
 
-// members returns the enrolled stacks, sorted by name.
+// members returns the stacks that this run has started to work on, sorted by name.
 func (p *Peers) members() []member {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -84,7 +86,8 @@ func byRef(members []member) map[state.Ref]member {
 	return index
 }
 
-// A lease reserves a name for one stack, which may run several operations on it.
+// A lease reserves a physical name for one stack until all of that stack's operations on the
+// resource have ended.
 type lease struct {
 	owner      state.Ref
 	operations int
@@ -125,10 +128,15 @@ func (p *Peers) turn(key string) *iosync.Mutex {
 	return p.turns[key]
 }
 
-// A listing coordinates the searches among the candidates of one type.
+// A listing coordinates the searches that list all resources of one type to find the result of a
+// create that got no response.
 type listing struct {
-	mu      iosync.Mutex      // shared by creates that are not in state yet, exclusive for a search
-	claimed map[string]string // the stack and logical ID that took each physical ID
+	// mu is read-locked by each create until its resource is in state, and write-locked by a
+	// search, so that a search never sees an unrecorded resource of this run.
+	mu iosync.Mutex
+	// claimed maps each physical ID that a search has chosen to the stack and logical ID that it
+	// was chosen for.
+	claimed map[string]string
 }
 
 func (p *Peers) listing(typ string) *listing {
@@ -140,7 +148,8 @@ func (p *Peers) listing(typ string) *listing {
 	return p.listings[typ]
 }
 
-// inScope reports whether a resource in a region can be the same as one of the stack's.
+// inScope reports whether a resource in the given region could be the same AWS resource as one of
+// the stack's, which requires the same region or a global type.
 func inScope(stack *checkpoint.Stack, region, typ string) bool {
 	return region == stack.Target.Region || restype.IsGlobal(typ)
 }

@@ -16,15 +16,17 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A resource without tags is found by its properties, so the ledger stores two more
-// facts. One is the properties that were sent, because the app may change. The other is
-// the resources that matched beforehand, because few of these types report their age.
+// If a type has no tags, the result of a create that got no response must be found by its
+// properties. For such types the create-token ledger also stores the properties that were sent,
+// because the app may change before the search. It also stores the resources that already matched
+// before the create, because few of these types report a creation time.
 
-// maxLedgerProperty is the size in bytes of the largest stored property, apart from
-// those of the identity.
+// maxLedgerProperty is the size in bytes above which a property's value is left out of the
+// create-token ledger. Properties that identify the resource are stored whatever their size.
 const maxLedgerProperty = 512
 
-// ByProperties returns a change's driver if its result is found by its properties, or nil.
+// ByProperties returns the SDK provider of a change if a search for the created resource has to go
+// by its properties, and otherwise nil.
 func (f *Finder) ByProperties(c *plan.Change) *provider.Driver {
 	if driver := f.cloud.Router().Driver(c.Type); driver != nil && f.desired.provisionedBy(c.LogicalID) == state.BySDK && restype.FoundByProperties(driver) {
 		return driver
@@ -57,8 +59,9 @@ func (f *Finder) Identity(driver *provider.Driver, properties *value.Object) *va
 	return key
 }
 
-// LedgerProperties returns a create's properties with the long and secret ones masked.
-// It returns nil if the identity contains a secret.
+// LedgerProperties returns a create's properties as the create-token ledger stores them, with long
+// and secret values masked. It returns nil if a property that identifies the resource contains a
+// secret.
 func (f *Finder) LedgerProperties(driver *provider.Driver, resolved template.Resolved) *value.Object {
 	stored := resolved.Stored.(*value.Object)
 	properties := f.Identity(driver, stored)
@@ -82,9 +85,10 @@ func (f *Finder) HasSecret(v any) bool {
 	return staterow.Masked(v) || f.stack.Run.Env.PublicName(value.JSON(v)) == ""
 }
 
-// ScrubLedgerProperties returns a ledger entry's properties as JSON, with those that contain a
-// secret masked. clean is stored with its secrets removed, and is modified. The result is "" if an
-// identifying property contains a secret.
+// ScrubLedgerProperties returns the properties of a create-token ledger entry as JSON, masking each
+// property that contains a secret. The argument clean must be a copy of the argument stored with
+// the secrets removed, and is modified. The result is "" if an identifying property contains a
+// secret.
 func (f *Finder) ScrubLedgerProperties(typ string, stored, clean *value.Object) string {
 	driver := f.cloud.Router().Driver(typ)
 	if driver == nil || !value.Equal(f.Identity(driver, stored), f.Identity(driver, clean)) {
@@ -98,7 +102,7 @@ func (f *Finder) ScrubLedgerProperties(typ string, stored, clean *value.Object) 
 	return value.JSON(clean)
 }
 
-// SentProperties returns the properties in a ledger entry, or nil.
+// SentProperties returns the properties in a create-token ledger entry, or nil.
 func SentProperties(entry state.Entry) *value.Object {
 	properties, err := value.ParseObject([]byte(entry.Properties))
 	if err != nil {
@@ -107,7 +111,8 @@ func SentProperties(entry state.Entry) *value.Object {
 	return properties
 }
 
-// unmask replaces each masked property with its current value, or drops it if there is none.
+// unmask returns the properties in sent, with each masked value taken from current instead. A
+// masked property that current lacks is dropped.
 func unmask(sent, current *value.Object) *value.Object {
 	out := &value.Object{}
 	for name, v := range sent.All() {
@@ -120,8 +125,9 @@ func unmask(sent, current *value.Object) *value.Object {
 	return out
 }
 
-// renamedCreate returns an earlier run's create with the same properties, under a
-// logical ID that the app no longer has.
+// renamedCreate looks for an earlier run's unfinished create of the same resource under a logical
+// ID that has since been renamed. The create must have the same type and properties, and a logical
+// ID that the app no longer has.
 func (f *Finder) renamedCreate(typ string, properties *value.Object) (state.Entry, bool) {
 	if properties == nil {
 		return state.Entry{}, false
@@ -135,10 +141,10 @@ func (f *Finder) renamedCreate(typ string, properties *value.Object) (state.Entr
 	return state.Entry{}, false
 }
 
-// preexisting returns the unmanaged resources that could be mistaken for the result of
-// a planned create. planned is what it searched by, without secrets and without the IDs
-// of resources that will be replaced. An identity that is empty or depends on a new
-// resource needs no search.
+// preexisting returns the IDs of existing, unmanaged resources that a later run could mistake for
+// the result of a planned create. planned holds the properties searched for, except secrets and
+// references to resources that will be replaced. No search is made if the resource has no
+// identifying properties, or if they refer to a resource that does not exist yet.
 func (f *Finder) preexisting(ctx context.Context, c *plan.Change) (planned *value.Object, ids []string) {
 	driver := f.ByProperties(c)
 	if driver == nil || restype.ResendReason(c.Type) != "" && driver.Resource().Find == nil {
@@ -166,10 +172,12 @@ func (f *Finder) preexisting(ctx context.Context, c *plan.Change) (planned *valu
 		return nil, nil
 	}
 	ids, err := listMatches(ctx, driver, req)
-	if err != nil { // a precaution must not fail the deploy
+	// The search is only a precaution, so its failure must not fail the deploy.
+	if err != nil {
 		f.stack.Report.Observe(run.Event{Kind: run.Detail, LogicalID: c.LogicalID, Type: c.Type, Text: "look up matching resources: " + err.Error()})
 	}
-	// A managed resource may be deleted first, and its ID may be reused.
+	// Leave out resources that a stack manages. Such a resource may be deleted before the create,
+	// and the new resource may then get the same ID.
 	ids = slices.DeleteFunc(ids, func(id string) bool { return id == "" || f.accountsFor(req, id) })
 	if len(ids) > 0 {
 		managed, _, _ := f.managedRows(ctx)

@@ -72,21 +72,22 @@ type Planner interface {
 	BindTemplate(context.Context) (*template.Scope, error)
 }
 
-// SetPlanner lets searches use the template's computed properties as well as its
-// literal ones. Call it before any step runs.
+// SetPlanner lets the [Finder] evaluate the template when it searches for the result of a create.
+// Without a planner it uses only literal properties. Call SetPlanner before any step runs.
 func (p *Prover) SetPlanner(planner Planner) { p.Finder.planner = planner }
 
-// Enroll shows the stack's resources and its present plan to the other stacks of the run.
+// Enroll makes the stack's resources and current plan visible to the other stacks of the run.
 func (p *Prover) Enroll() { p.peers.enroll(member{p, p.desired.get().Plan}) }
 
-// RowsToDestroy returns the rows that a destroy deletes, by logical ID.
+// RowsToDestroy returns, by logical ID, the state entries of the resources that a destroy deletes.
 func (p *Prover) RowsToDestroy() map[string]*state.Resource {
 	rows := p.Stack.Inventory.Rows()
 	maps.DeleteFunc(rows, func(_ string, row *state.Resource) bool { return plan.Keeps(row.DeletionPolicy) })
 	return rows
 }
 
-// RowsToDelete returns the rows that the planned deploy deletes, by logical ID.
+// RowsToDelete returns, by logical ID, the state entries of the resources that the planned deploy
+// deletes.
 func (p *Prover) RowsToDelete() map[string]*state.Resource {
 	rows := p.RowsToDestroy()
 	for _, c := range p.desired.changes() {
@@ -118,7 +119,8 @@ func (p *currentPlan) mayCreate(c *plan.Change) bool {
 	return creates && !p.get().Decisions[c.LogicalID].Direct
 }
 
-// NoWait makes a request abandon its waits after one read.
+// NoWait makes the provider check once instead of polling, wherever it would wait while handling
+// req.
 func NoWait(req *provider.Request) {
 	closed := make(chan struct{})
 	close(closed)

@@ -15,8 +15,8 @@ import (
 type recordCache struct {
 	mu         iosync.Mutex
 	byStack    map[state.Ref]*state.Record
-	all        []state.Surveyed // nil until the bucket is surveyed
-	incomplete bool             // some stack's state was unreadable and is missing from the survey
+	all        []state.Surveyed // nil until survey has read every stack's state
+	incomplete bool             // some stack's state was unreadable and was skipped
 }
 
 func (c *recordCache) store(ref state.Ref, record *state.Record) {
@@ -25,7 +25,8 @@ func (c *recordCache) store(ref state.Ref, record *state.Record) {
 	c.byStack[ref] = record
 }
 
-// read returns the state of each stack. That of a live stack comes from its inventory.
+// read returns the state of each stack in refs. For the stacks in live, which this run is working
+// on, it returns the in-memory state.
 func (c *recordCache) read(ctx context.Context, store *state.Store, live map[state.Ref]member, refs []state.Ref) ([]*state.Record, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -52,8 +53,8 @@ func (c *recordCache) read(ctx context.Context, store *state.Store, live map[sta
 	return records, nil
 }
 
-// survey returns the readable state of every stack in the bucket. The first caller
-// warns about the rest.
+// survey returns the state of every stack in the state bucket, and caches it. Unreadable state is
+// skipped, with a warning on the first call.
 func (c *recordCache) survey(ctx context.Context, caller *checkpoint.Stack) (_ []state.Surveyed, complete bool, _ error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

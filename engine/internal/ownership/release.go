@@ -8,8 +8,9 @@ import (
 	"github.com/org/cdkd-action/internal/advice"
 )
 
-// Disown removes a resource that may have another owner from state and reports it.
-// event and operation describe the entry in the history.
+// Disown removes a resource from state without deleting it, because it may belong to someone else,
+// and tells the user. doubt is the reason. event and operation are recorded in the deployment
+// history.
 func (p *Prover) Disown(logicalID string, row *state.Resource, doubt, event, operation string) {
 	prevention := "deploy the stack from one place only (another state bucket or tool appears to manage it too)"
 	if p.Names.Declared(logicalID, row) {
@@ -32,12 +33,14 @@ func (p *Prover) Disown(logicalID string, row *state.Resource, doubt, event, ope
 	})
 }
 
-// NoteRetained records that the stack releases a resource which continues to exist.
+// NoteRetained records that the stack stops managing a resource that stays in AWS.
 func (p *Prover) NoteRetained(logicalID string, row *state.Resource) {
 	driver := p.Cloud.Router().Driver(row.ResourceType)
 	generated := !p.Names.Declared(logicalID, row) && !p.Names.Current(logicalID, row).Shared
 	byToken := driver == nil || driver.Resource().Lookup == nil
-	store := byToken && plan.RemovalNeedsConsent(row.ResourceType) // no create can adopt this data store again, so a later plan must tell the user about it
+	// A data store that no create can adopt again goes on the stack's list of retained resources
+	// too, so that a later plan can tell the user about it.
+	store := byToken && plan.RemovalNeedsConsent(row.ResourceType)
 	_, onForeignHost := p.foreignHost(row.ResourceType, row.Properties)
 	p.Stack.Inventory.Apply(inventory.Released{
 		LogicalID: logicalID,

@@ -16,15 +16,18 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// FindEarlier returns the resource that an earlier run's attempt at an admitted create
-// produced, or "" if the create can be sent. misfit reports whether no update can bring
-// a resource to the template.
+// FindEarlier checks whether an earlier run already created the resource that req is about to
+// create. It returns the physical ID, or "" if the create should be sent. Call it after
+// [Intents.Admit]. misfit reports whether a resource differs from the template in a way that no
+// update can fix.
 func (p *Prover) FindEarlier(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, misfit func(physicalID string) bool) (string, error) {
 	driver, entry := p.Cloud.Router().Driver(c.Type), p.Stack.Inventory.EarlierCreate(c.LogicalID)
 	switch {
 	case p.Intents.Resumes(c):
 		return p.findResumed(ctx, c, req, entry)
-	case p.Names.Checked(c.LogicalID): // the create itself adopts a resource with its generated name, unless misfit reports it
+	// The create itself adopts an existing resource with its generated name. The resource is
+	// therefore returned only if no update can make it match the template.
+	case p.Names.Checked(c.LogicalID):
 		if !p.Names.Reclaims(c.LogicalID) || entry.Type() != c.Type || req.OwnerTag == "" {
 			return "", nil
 		}
@@ -47,9 +50,12 @@ func (p *Prover) FindEarlier(ctx context.Context, c *plan.Change, req *provider.
 	return "", nil
 }
 
-// findResumed is FindEarlier for Cloud Control.
+// findResumed searches by ownership tag for the resource that an earlier run's Cloud Control create
+// produced.
 func (p *Prover) findResumed(ctx context.Context, c *plan.Change, req *provider.Request, entry state.Entry) (physicalID string, err error) {
-	if entry.SentOtherwise(p.Intents.Settings(c)) { // Cloud Control rejects a known token with different properties
+	// The properties have changed, so Cloud Control would reject the earlier token. Only the tag
+	// can identify the resource, so wait for running creates.
+	if entry.SentOtherwise(p.Intents.Settings(c)) {
 		var v Verdict
 		v, err = p.Finder.awaitTagged(ctx, req)
 		physicalID = v.PhysicalID
@@ -60,19 +66,22 @@ func (p *Prover) findResumed(ctx context.Context, c *plan.Change, req *provider.
 	case run.Cancelled(err):
 		return "", err
 	case err != nil:
-		return "", nil // resending the create with its token returns the resource anyway
+		// A failed search is harmless, because resending the create with its token also returns the
+		// resource.
+		return "", nil
 	}
 	return physicalID, nil
 }
 
-// findAsSent is FindEarlier with the properties in the ledger. Those of the app may
-// differ even for the same resource: an update can change a route's key.
+// findAsSent searches for the result of an earlier run's create by the properties that it was sent
+// with, which the create-token ledger stores. The app's current properties may not find it, because
+// even a property that is searched by, such as an API route's key, can be updated in place.
 func (p *Prover) findAsSent(ctx context.Context, c *plan.Change, req *provider.Request, resolved template.Resolved, entry state.Entry) (string, error) {
 	f, driver, sent := p.Finder, p.Cloud.Router().Driver(c.Type), SentProperties(entry)
 	asSent := *req
 	asSent.Properties = unmask(sent, req.Properties)
 	if !value.Equal(f.Identity(driver, sent), f.Identity(driver, resolved.Stored.(*value.Object))) {
-		// The earlier create was for a different resource. The cleanup deletes that resource,
+		// The earlier create was for a different resource. The cleanup phase deletes that resource,
 		// unless it has the unique key that this create needs.
 		if !driver.Resource().Idempotent {
 			id, err := driver.Find(ctx, req)
@@ -87,27 +96,33 @@ func (p *Prover) findAsSent(ctx context.Context, c *plan.Change, req *provider.R
 	return f.BeforeResend(ctx, &asSent, entry)
 }
 
-// resultOf searches once for the resource that a ledger entry's create produced. It returns the
-// physical ID, or "".
+// resultOf searches once for the resource that a create-token ledger entry's create produced. It
+// returns the physical ID, or "".
 func (f *Finder) resultOf(ctx context.Context, req *provider.Request, entry state.Entry) (string, error) {
 	driver, resendable := f.cloud.Router().Driver(req.Type), restype.ResendReason(req.Type) != ""
 	if resendable && driver.Resource().Candidates == nil {
 		return "", nil
 	}
 	v, err := f.match(ctx, driver, req, f.entryWindow(ctx, entry))
-	if req.Type == restype.RestDeployment { // an API deployment without a stage is harmless, so it is only reported
+	// An API Gateway deployment that no stage uses is harmless, so the user is warned about it and
+	// a new one is created.
+	if req.Type == restype.RestDeployment {
 		if v.Status == Ours {
 			f.noteUnmatched(req, v.PhysicalID)
 		}
 		return "", nil
 	}
-	if v.Status == Ours && entry.PlannedOtherwise(req.Properties) { // the earlier run listed existing resources by other properties, so this one may predate its create
+	// The earlier run recorded which matching resources already existed, but it searched with
+	// different properties. This match may therefore be older than its create.
+	if v.Status == Ours && entry.PlannedOtherwise(req.Properties) {
 		err = unproven(v.PhysicalID)
 	}
 	sentAt := time.UnixMilli(entry.FirstSentAt)
 	doubt, doubted := errors.AsType[*UnprovenError](err)
 	if err != nil && !run.Cancelled(err) && resendable && (!doubted || time.Since(sentAt) < restype.TokenLifetime) {
-		return "", nil // the token returns the original result, or the name is rejected
+		// Resending is safe despite the failed search. If the first create succeeded, AWS returns
+		// its result for the same token or rejects the duplicate name.
+		return "", nil
 	}
 	if !doubted && !errors.Is(err, provider.ErrUntagged) {
 		return v.PhysicalID, err
@@ -130,8 +145,9 @@ func storedID(stack *checkpoint.Stack, logicalID string) string {
 	return ""
 }
 
-// AfterFailure returns the resource of a create that has just failed ambiguously, or "".
-// Without this search a rollback would leave the resource behind.
+// AfterFailure searches for the resource of a create whose error, such as a timeout, leaves open
+// whether it succeeded. It returns the physical ID, or "". Without this search a rollback would
+// leave the resource behind.
 func (f *Finder) AfterFailure(ctx context.Context, req *provider.Request, op state.OpenOperation, failure error) string {
 	driver := f.cloud.Router().Driver(req.Type)
 	if driver == nil || state.FateOf(failure) != state.FateUnknown || op.ProvisionedBy != state.BySDK || ctx.Err() != nil {
@@ -144,12 +160,15 @@ func (f *Finder) AfterFailure(ctx context.Context, req *provider.Request, op sta
 	return v.PhysicalID
 }
 
-// FindConflicting returns the ID of a resource that an earlier create of the same logical ID left
-// behind and that has the name or key that req needs, or "". The cleanup would delete it too late
-// for the create to succeed, so the create adopts it. req gets the resource's ownership tag.
+// FindConflicting looks for a resource that an earlier create of the same logical ID left behind
+// and that has the name or unique key that req needs. The new create must adopt such a resource,
+// because the cleanup phase would delete it too late. FindConflicting returns its ID, or "", and
+// copies its ownership tag to req.
 func (p *Prover) FindConflicting(ctx context.Context, c *plan.Change, req *provider.Request) string {
 	if p.Names.Checked(c.LogicalID) {
-		return "" // the create itself adopts a resource with its generated name
+		// No search is needed, because the create itself adopts a resource that has its generated
+		// name.
+		return ""
 	}
 	router, entries := p.Cloud.Router(), p.Stack.Inventory.EarlierCreates()
 	for _, key := range append(run.SortedKeys(entries), p.Stack.AsRead().LogicalIDs()...) {
@@ -158,12 +177,16 @@ func (p *Prover) FindConflicting(ctx context.Context, c *plan.Change, req *provi
 		}
 		row, tag, sameKey := p.Stack.Inventory.Row(key), "", false
 		if entry := entries[key]; row == nil && entry.Type() == c.Type {
-			v, _ := p.Finder.Find(ctx, Attempt{Key: key, Entry: entry}) // after an error the create reports any conflict
+			// An error is ignored. If there is a conflict, the create itself will report it.
+			v, _ := p.Finder.Find(ctx, Attempt{Key: key, Entry: entry})
 			row, tag = staterow.New(c.Type, v.PhysicalID, v.Row.Properties), entry.OwnerTag(p.Stack.Ledger.Nonce(ctx), key)
 			row.ProvisionedBy = p.desired.provisionedBy(c.LogicalID)
 			sameKey = v.Exact && staterow.SameKey(router, c.Type, req.Properties, v.Row.Properties) != nil
 		} else if router.Driver(c.Type) == nil {
-			continue // removing its own row would delete the adopted resource; see Inventory.Heir
+			// The resource is in state under another key. If it were adopted, removing that entry
+			// would delete it, because Inventory.Heir detects shared resources only for types with
+			// an SDK provider.
+			continue
 		}
 		if row == nil || row.ResourceType != c.Type || row.PhysicalID == "" {
 			continue
@@ -176,9 +199,10 @@ func (p *Prover) FindConflicting(ctx context.Context, c *plan.Change, req *provi
 	return ""
 }
 
-// FindAttachment returns an attachment of the stack's gateway that an unconfirmed create
-// of the same logical ID produced, or nil. It blocks any other attachment of the gateway.
-// wanted reports whether it is the one that req asks for.
+// FindAttachment looks for a gateway attachment left by a create of the same logical ID that got no
+// response. A gateway can have only one attachment, so that one would block req. The gateway must
+// belong to the stack. row is nil if none is found, and wanted reports whether it has the
+// properties that req asks for.
 func (p *Prover) FindAttachment(ctx context.Context, req *provider.Request) (row *state.Resource, wanted bool) {
 	if !restype.IsExclusiveAttachment(req.Type) {
 		return nil, false
@@ -190,7 +214,8 @@ func (p *Prover) FindAttachment(ctx context.Context, req *provider.Request) (row
 		if state.Subject(key) != req.LogicalID || entry.Type() != req.Type || shared == nil || !p.Finder.ownsParent(req, shared[0]) {
 			continue
 		}
-		if v, _ := p.Finder.Find(ctx, Attempt{Key: key, Entry: entry}); v.Candidate != "" { // otherwise the create reports any conflict
+		// An error is ignored. If there is a conflict, the create itself will report it.
+		if v, _ := p.Finder.Find(ctx, Attempt{Key: key, Entry: entry}); v.Candidate != "" {
 			return v.Row, value.Equal(v.Row.Properties, req.Properties)
 		}
 	}

@@ -13,16 +13,23 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A slot is a place that holds one resource, which a create overwrites: the policy of a
-// bucket, or a role's inline policy of one name.
+// A slot is a place in AWS that holds only one resource, so that a create overwrites any resource
+// already there. Examples are a bucket's policy, and a role's inline policy with a given name.
 type slot struct {
-	typ                string
-	hostProperty, host string        // "" if the slot belongs to the account
-	key                *value.Object // the properties that identify the slot; a list such as Roles is reduced to this host
-	occupant           string        // replaces key for [catalog.Identical]: the ID of the existing resource
+	typ string
+	// host names the resource that the slot is on, such as the bucket of a bucket policy, and
+	// hostProperty is the property that holds that name. Both are "" for an account-level resource.
+	hostProperty, host string
+	// key holds the properties that identify the place. A list of targets, such as a policy's
+	// Roles, is reduced to the one in host.
+	key *value.Object
+	// occupant is the ID of the existing resource. It is used instead of key for types whose create
+	// returns an identical existing resource ([catalog.Identical]).
+	occupant string
 }
 
-// slotsOf returns the slots that properties write to, as far as they are known.
+// slotsOf returns the places that a resource with these properties overwrites, such as one inline
+// policy on each of its roles. Places identified by an unresolved or secret value are omitted.
 func slotsOf(driver *provider.Driver, properties *value.Object) (slots []slot) {
 	res, key := driver.Resource(), &value.Object{}
 	facts := catalog.Of(res.Type).Slot
@@ -30,7 +37,9 @@ func slotsOf(driver *provider.Driver, properties *value.Object) (slots []slot) {
 		if v, ok := properties.Get(name); ok {
 			key.Set(name, v)
 		} else if slices.Contains(facts.ID, name) {
-			return nil // the name will be generated, so no other owner can have it
+			// The template declares no name. It will be generated, so nobody else's resource can
+			// have it.
+			return nil
 		}
 	}
 	if len(res.PutOn) == 0 {
@@ -51,7 +60,7 @@ func slotsOf(driver *provider.Driver, properties *value.Object) (slots []slot) {
 	return slices.DeleteFunc(slots, func(s slot) bool { return plan.Unresolved(s.key) || staterow.HasSecret(s.key) })
 }
 
-// id returns the physical ID under which the slot's content is read.
+// id returns the physical ID with which to read the resource that occupies this place.
 func (s slot) id() string {
 	var parts []string
 	for _, name := range catalog.Of(s.typ).Slot.ID {
@@ -79,8 +88,8 @@ func (s slot) String() string {
 	}
 }
 
-// heldBy reports whether a row, which may be nil, manages the slot's content: as a resource,
-// or as an entry in a list of the host.
+// heldBy reports whether the state entry row, which may be nil, manages the resource in this place.
+// row can be that resource itself, or can declare it inline, as a role does in its Policies list.
 func (s slot) heldBy(row *state.Resource) bool {
 	if row == nil {
 		return false

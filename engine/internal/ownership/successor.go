@@ -15,18 +15,19 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Many IDs are names. After a run that may have deleted a resource, anyone can create a
-// successor with the same ID. So before a delete is resent, or a deposed instance is
-// deleted or restored, the resource's ownership tag and creation time are checked.
+// Many physical IDs are just names, so once a run has deleted a resource, anyone can create another
+// with the same ID. This file checks the ownership tag and creation time before a delete is sent
+// again, and before a resource that an earlier run replaced is deleted or restored.
 
-// Explanations of authorship.Another and authorship.Unsure.
+// Messages that explain the results authorship.Another and authorship.Unsure to the user.
 const (
 	RecreatedElsewhere = "it was deleted, and a resource with the same name was since created outside this stack"
 	TagMissing         = "the resource with this ID lacks the original " + provider.OwnerTagKey + " tag and may have another owner"
 )
 
-// Successor compares the resource that now has a row's ID with the one that existed at
-// lastSeen. The holder is nil if there is none or the type cannot describe it.
+// Successor checks whether the AWS resource that has row's physical ID is still the one that the
+// stack owned at lastSeen, or was recreated by someone else. held describes the resource. It is nil
+// if the resource does not exist or its type cannot be looked up.
 func (p *Prover) Successor(ctx context.Context, req *provider.Request, row *state.Resource, lastSeen time.Time) (held *provider.Holder, _ authorship.Sameness, err error) {
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
 	p.Names.Set(req)
@@ -39,7 +40,9 @@ func (p *Prover) Successor(ctx context.Context, req *provider.Request, row *stat
 	}
 	lookupFailed := func(err error) (*provider.Holder, authorship.Sameness, error) {
 		err = fmt.Errorf("could not verify the identity of %s: %w", row.PhysicalID, err)
-		if provider.AccessDenied(err) && row.OwnerTag == "" { // the lookup might have been inconclusive anyway
+		// State has no ownership tag to compare, so even a permitted lookup might have been
+		// inconclusive. Warn instead of failing.
+		if provider.AccessDenied(err) && row.OwnerTag == "" {
 			p.Stack.Report.Warn("%s (%s) is assumed to belong to this stack: %v", req.LogicalID, row.ResourceType, err)
 			return nil, authorship.Same, nil
 		}
@@ -57,7 +60,9 @@ func (p *Prover) Successor(ctx context.Context, req *provider.Request, row *stat
 	}
 	sameness := authorship.Since(lastSeen, row.OwnerTag, held)
 	if sameness == authorship.Unsure && req.Declared && staterow.IsUpsert(p.Cloud.Router(), row) && held.Tags[provider.OwnerTagKey] != "" {
-		sameness = authorship.Same // its create may have returned a retained resource with an older tag
+		// A different ownership tag does not imply another owner here. The stack's create may have
+		// adopted a retained resource, which keeps its older tag.
+		sameness = authorship.Same
 	}
 	return held, sameness, nil
 }
@@ -78,13 +83,15 @@ func (p *Prover) SinceDelete(ctx context.Context, logicalID string, row *state.R
 	return sameness, err
 }
 
-// BeginDeposedDelete prepares to delete an instance that an earlier run left pending deletion. If a
-// different resource now has its ID, the instance is forgotten and gone is true. Otherwise the
-// delete is recorded before it is sent, because that run's journal lists the instance as
-// restorable.
+// BeginDeposedDelete prepares to delete a replaced resource that an earlier run left for deletion.
+// If a different resource now has its ID, the stack stops tracking it and gone is true. Otherwise
+// the delete is first recorded in pending.json, because the earlier run's rollback journal still
+// says that the resource can be restored.
 func (p *Prover) BeginDeposedDelete(ctx context.Context, logicalID string, row *state.Resource, since time.Time) (gone bool, err error) {
 	if restype.IsCustom(row.ResourceType) {
-		return false, nil // every request to a handler is recorded ahead
+		// Nothing needs recording here, because every request to a custom resource's handler is
+		// recorded before it is sent.
+		return false, nil
 	}
 	switch _, sameness, err := p.Successor(ctx, p.Cloud.Request(logicalID, row.ResourceType), row, since); {
 	case err != nil:

@@ -8,8 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Manager returns where another stack has a matching row, or had one when the run reached
-// it. The location is zero if none does. complete is false if some state is unreadable.
+// Manager returns the stack and logical ID of a matching state entry in another stack, including an
+// entry that this run has since removed. The location is zero if there is none. complete is false
+// if some stack's state is unreadable.
 func (c *Claims) Manager(ctx context.Context, typ string, matches func(*state.Resource) bool) (_ plan.Location, complete bool, _ error) {
 	all, complete, err := c.peers.records.survey(ctx, c.stack)
 	all = slices.Clone(all)
@@ -26,7 +27,8 @@ func (c *Claims) Manager(ctx context.Context, typ string, matches func(*state.Re
 	return plan.Location{}, complete, err
 }
 
-// ExplainTaken adds a remedy to cause, for a create whose name belongs to a resource outside all state.
+// ExplainTaken wraps cause in an *ExistsError with advice for the user. It is for a create whose
+// name belongs to a resource that is in no stack's state.
 func (p *Prover) ExplainTaken(ctx context.Context, logicalID, typ, physicalID string, cause error) error {
 	e := &ExistsError{Stack: p.Stack.Target.Name, LogicalID: logicalID, PhysicalID: physicalID, Err: cause}
 	if row := p.Stack.Inventory.Row(logicalID); row != nil {

@@ -17,9 +17,10 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// An upsert can return a resource that someone else created, even if its name was free
-// when it was looked up. The ledger keeps such a create until its deploy succeeds, and
-// until then the resource is deleted only with proof that the create produced it.
+// An upsert is a create call that succeeds even if the resource already exists. It can return a
+// resource that someone else created, even if the name was free when it was looked up. The
+// create-token ledger keeps such a create until its deploy succeeds. Until then the resource is
+// deleted only with proof that the create produced it.
 
 // An UnseenError reports that ownership could not be looked up. A later run may succeed.
 type UnseenError struct{ Err error }
@@ -30,7 +31,8 @@ func (e *UnseenError) Error() string {
 
 func (e *UnseenError) Unwrap() error { return e.Err }
 
-// UnverifiedCreate returns the upsert that produced a row, if the ledger still has it.
+// UnverifiedCreate returns the create that put row in state, if that create could have adopted
+// someone else's resource and is still in the create-token ledger.
 func (p *Prover) UnverifiedCreate(ctx context.Context, logicalID string, row *state.Resource) (authorship.Create, bool) {
 	if !staterow.IsUpsert(p.Cloud.Router(), row) {
 		return authorship.Create{}, false
@@ -38,8 +40,9 @@ func (p *Prover) UnverifiedCreate(ctx context.Context, logicalID string, row *st
 	return ledgerCreate(ctx, p.Stack, logicalID, row)
 }
 
-// ledgerCreate returns a row's create from the ledger. The entry under its logical ID
-// may belong to an unfinished replacement of the row instead.
+// ledgerCreate returns the time and ownership tag of the create that produced row's resource, from
+// the create-token ledger. The entry under the logical ID may instead be for an unfinished
+// replacement of the resource, in which case its time and tag are not used.
 func ledgerCreate(ctx context.Context, stack *checkpoint.Stack, logicalID string, row *state.Resource) (authorship.Create, bool) {
 	entry, tag := stack.Ledger.Sent(ctx, logicalID)
 	switch {
@@ -55,20 +58,24 @@ func createSentAt(stack *checkpoint.Stack, unixMilli int64, tag string) authorsh
 	return authorship.Create{Sent: time.UnixMilli(unixMilli), Tag: tag, Untagged: stack.Run.Env.Config.NoOwnerTag || tag == ""}
 }
 
-// CreateOf returns what is known of a row's create. Without a ledger entry, it was sent
-// after its run began, and with the row's tag unless tagging was denied.
+// CreateOf returns the time and ownership tag of the create that produced row's resource. If the
+// create-token ledger has no entry, it uses began, the start of the run that sent the create, and
+// the tag in state. The resource may lack that tag if tagging was denied.
 func (p *Prover) CreateOf(ctx context.Context, logicalID string, row *state.Resource, began time.Time) authorship.Create {
 	if create, ok := p.UnverifiedCreate(ctx, logicalID, row); ok {
 		return create
 	}
-	if p.Stack.Ledger.Err(ctx) != nil { // the unreadable entry might contradict the row's tag
+	// The create-token ledger could not be read and might contradict the tag in state, so do not
+	// rely on that tag.
+	if p.Stack.Ledger.Err(ctx) != nil {
 		return authorship.Create{Sent: began}
 	}
 	return authorship.Create{Sent: began, Tag: row.OwnerTag, Untagged: row.OwnerTag != ""}
 }
 
-// Doubt returns why undoing a create must not delete its resource, or "" if it may.
-// began is the start of the run that sent the create.
+// Doubt checks whether a rollback may delete a resource that its deploy created. It returns the
+// reason why the resource may belong to someone else, or "" if deleting is safe. began is the start
+// of the run that sent the create.
 func (p *Prover) Doubt(ctx context.Context, logicalID string, row *state.Resource, began time.Time) (string, error) {
 	if p.Stack.Inventory.IsProven(logicalID, row.PhysicalID) || !staterow.IsUpsert(p.Cloud.Router(), row) {
 		return "", nil
@@ -76,24 +83,27 @@ func (p *Prover) Doubt(ctx context.Context, logicalID string, row *state.Resourc
 	return p.DoubtOf(ctx, logicalID, row, p.CreateOf(ctx, logicalID, row, began))
 }
 
-// Verify returns why a resource that is about to leave state may not be the stack's, or "". Unlike
-// in DoubtOf, a denied lookup counts as such a reason, because no later run can repeat it. A
-// verified create is dropped from the ledger.
+// Verify checks the ownership of a resource that is about to leave state. It returns the reason why
+// the resource may belong to someone else, or "". A denied lookup counts as such a reason instead
+// of an error, because no later run can repeat the check. On success the create is removed from the
+// create-token ledger.
 func (p *Prover) Verify(ctx context.Context, logicalID string, row *state.Resource, create authorship.Create) (string, error) {
 	doubt, err := p.DoubtOf(ctx, logicalID, row, create)
 	if unseen, ok := errors.AsType[*UnseenError](err); ok {
 		return unseen.Error(), nil
 	}
 	if doubt == "" && err == nil {
-		if err := p.Stack.Ledger.Drop(ctx, logicalID); err != nil { // the next run verifies it again
+		// If the create-token ledger entry stays, the next run only repeats this check.
+		if err := p.Stack.Ledger.Drop(ctx, logicalID); err != nil {
 			p.Stack.Report.Observe(run.Event{Kind: run.Detail, LogicalID: logicalID, Type: row.ResourceType, Text: err.Error()})
 		}
 	}
 	return doubt, err
 }
 
-// DoubtOf returns why an upsert may not have created a row's resource, or "" if it did.
-// After an error the question is still open.
+// DoubtOf checks whether a create really produced row's resource instead of adopting someone
+// else's. It returns the reason for doubt, or "" if there is none. An error means that the check
+// could not be made.
 func (p *Prover) DoubtOf(ctx context.Context, logicalID string, row *state.Resource, create authorship.Create) (string, error) {
 	if p.Cloud.Router().Driver(row.ResourceType).Resource().Lookup == nil {
 		return p.doubtOfAttachment(ctx, staterow.WithSentTargets(p.Cloud.Router(), row))
@@ -117,9 +127,10 @@ func (p *Prover) DoubtOf(ctx context.Context, logicalID string, row *state.Resou
 	return doubt, nil
 }
 
-// doubtOfAttachment returns why an attachment, such as a policy, may not be the stack's. It returns
-// "" if the stack owns the attachment's destination or every resource that it is attached to. On
-// any other resource it may have existed before the create.
+// doubtOfAttachment returns why an attachment, such as a policy, may belong to someone else. It
+// returns "" if the stack owns every resource that it is attached to, or owns its destination, such
+// as a subscription's endpoint. In any other case the attachment may have existed before the
+// stack's create.
 func (p *Prover) doubtOfAttachment(ctx context.Context, row *state.Resource) (string, error) {
 	resource := p.Cloud.Router().Driver(row.ResourceType).Resource()
 	for _, property := range resource.Leads {
@@ -149,18 +160,21 @@ func (p *Prover) doubtOfAttachment(ctx context.Context, row *state.Resource) (st
 	return doubt, nil
 }
 
-// ownsHost reports whether a stack of the family owns the resource that an attachment
-// refers to by an ID, ARN or name.
+// ownsHost reports whether the resource that an attachment refers to, such as a policy's role,
+// belongs to the top-level stack or one of its nested stacks. name is that resource's ID, ARN or
+// name.
 func (p *Prover) ownsHost(ctx context.Context, attachment *state.Resource, name string) (bool, error) {
 	if name == "" {
 		return false, nil
 	}
 	router := p.Cloud.Router()
-	// A bare name could also be that of a resource of another type.
+	// Unlike an ARN, a bare name could also match a resource of an unrelated type, so the type must
+	// be checked too.
 	anyType := len(restype.OwnerProperties(router, attachment.ResourceType)) == 0 || strings.Contains(name, ":")
 	hostIn := func(rows map[string]*state.Resource) (string, *state.Resource) {
 		for id, row := range rows {
-			// An attachment with an ID of its own can be a host too, as a listener is for certificates.
+			// An attachment that has its own ID can have attachments itself. For example, a load
+			// balancer's listener has certificates.
 			ownID := staterow.IsUpsert(router, row) && row.ResourceType != attachment.ResourceType && !catalog.Of(row.ResourceType).Slot.Defined()
 			if (p.CanHost(row) || ownID) && staterow.IsNameOf(name, row) && (anyType || staterow.IsAttached(router, attachment, row)) {
 				return id, row
@@ -178,7 +192,8 @@ func (p *Prover) ownsHost(ctx context.Context, attachment *state.Resource, name 
 			}
 		}
 		if _, row := hostIn(at.Stack.Inventory.Withdrawn()); row != nil {
-			return true, nil // a rollback has already verified that the stack owns the host
+			// A rollback has already verified that the stack owns this resource.
+			return true, nil
 		}
 	}
 	if len(p.NestedRows()) == 0 {
@@ -207,8 +222,9 @@ func (p *Prover) Owns(ctx context.Context, logicalID string, row *state.Resource
 	return doubt == "" && err == nil, err
 }
 
-// CanHost reports whether other resources can be attached to a row's resource. An
-// attachment may share its host's ID, and a custom resource's ID is arbitrary.
+// CanHost reports whether other resources can be attached to row's resource, as a policy is to a
+// bucket. Attachments and custom resources are excluded because their IDs could match by mistake: a
+// bucket policy has its bucket's ID, and a handler can return any ID.
 func (p *Prover) CanHost(row *state.Resource) bool {
 	if restype.IsCustom(row.ResourceType) || row.ResourceType == restype.NestedStack {
 		return false
@@ -217,7 +233,8 @@ func (p *Prover) CanHost(row *state.Resource) bool {
 	return driver == nil || driver.Resource().PutOn == nil
 }
 
-// DeletedWith reports whether AWS deletes part together with host.
+// DeletedWith reports whether deleting the resource host also deletes part, as deleting a role
+// deletes its inline policies.
 func (p *Prover) DeletedWith(part, host *state.Resource) bool {
 	router := p.Cloud.Router()
 	return p.CanHost(host) && staterow.IsAttached(router, part, host) && !router.Driver(part.ResourceType).Resource().Outlives

@@ -14,8 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// unattended returns the tagged resources that AWS was still working on when an earlier
-// run ended.
+// unattended returns the resources that have an ownership tag and that AWS was still working on
+// when an earlier run ended.
 func unattended(record *state.Record, pending []state.OpenOperation) (logicalIDs []string) {
 	for _, id := range record.LogicalIDs() {
 		changing := func(op state.OpenOperation) bool { return op.LogicalID == id && op.ChangeType != state.OpDelete }
@@ -26,9 +26,10 @@ func unattended(record *state.Record, pending []state.OpenOperation) (logicalIDs
 	return logicalIDs
 }
 
-// dropRecreated removes resources from state that AWS was still working on when a run stopped and
-// that someone has since recreated, as people do when they clean up. No delete is on record, so a
-// resource counts as recreated only if it has a later creation time and lacks the ownership tag.
+// dropRecreated handles resources that were still being created or updated when a run stopped, and
+// that someone has since deleted and recreated by hand. It removes them from state. The stack
+// itself sent no delete, so strong evidence is required: a later creation time and a missing
+// ownership tag.
 func (r *resolver) dropRecreated(ctx context.Context) error {
 	record, report := r.stack.AsRead(), r.stack.Report
 	concurrently(unattended(record, r.pending.Operations), func(_ int, id string) {
@@ -59,8 +60,9 @@ func (r *resolver) contest(row *state.Resource) {
 	r.contested = append(r.contested, row)
 }
 
-// contestedHosts returns the resources that may now have another owner and whose deletion also
-// deletes row's resource, as a role's deletes its inline policy.
+// contestedHosts returns the resources that row is attached to and that may now belong to someone
+// else. Only resources whose deletion also deletes the attachment count, such as the role of an
+// inline policy.
 func (r *resolver) contestedHosts(row *state.Resource) (hosts []*state.Resource) {
 	for _, host := range r.contested {
 		if r.prover.DeletedWith(row, host) {
@@ -70,9 +72,10 @@ func (r *resolver) contestedHosts(row *state.Resource) (hosts []*state.Resource)
 	return hosts
 }
 
-// spareAttachments cancels the deletes of what is attached to resources that may now have another
-// owner. A policy found there may be the new owner's, and the stack's own policy is deleted with
-// the original resource. It rewrites outcomes and returns the deposed instances to forget.
+// spareAttachments cancels the pending deletes of attachments, such as inline policies, on
+// resources that someone else may have recreated. A policy found there may be the new owner's, and
+// the stack's own policy goes with the original resource anyway. It edits outcomes in place, and
+// returns the replaced attachments that must no longer be deleted.
 func (r *resolver) spareAttachments(outcomes []outcome) (gone []inventory.Instance) {
 	for i, o := range outcomes {
 		op := o.op

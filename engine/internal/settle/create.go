@@ -17,20 +17,25 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A createResult is what a pending create produced.
+// A createResult describes the result of a create that an earlier run left pending.
 type createResult struct {
 	created provider.Created
-	proof   ownership.Proof // why created is known to be the create's result; "" if it is not
-	unknown string          // why the result cannot be determined; created may name a candidate
+	proof   ownership.Proof // the evidence that the create produced this resource, or ""
+	// unknown says why the result cannot be determined. The created field may then hold an unproven
+	// match.
+	unknown string
 
-	// These describe a create without a usable result.
+	// The remaining fields describe a create that produced no usable resource.
 	text    string
 	failed  bool
-	remnant string // what the failed create left
-	resend  bool   // its ledger entry stays, so that it is sent again unchanged
+	remnant string // the ID of a resource that the failed create left behind
+	// resend keeps the create's entry in the create-token ledger, so that the create is sent again
+	// unchanged.
+	resend bool
 }
 
-// resolveCreate resolves a create. row is the current instance of its logical ID, or nil.
+// resolveCreate determines the outcome of a pending create. row is the state entry of its logical
+// ID, or nil.
 func (r *resolver) resolveCreate(ctx context.Context, op state.OpenOperation, row *state.Resource) (outcome, error) {
 	occupied := row != nil && !(op.Replacing && row.Is(op.Previous))
 	if occupied && restype.IsCustom(op.ResourceType) && row.ResourceType == op.ResourceType && value.Equal(row.Properties, op.Properties) {
@@ -42,11 +47,11 @@ func (r *resolver) resolveCreate(ctx context.Context, op state.OpenOperation, ro
 	}
 	switch id := res.created.PhysicalID; {
 	case res.unknown != "" && row == nil && r.repairer.SlotHolder(op.ResourceType, op.Properties, nil) != "":
-		// The ledger entry stays until a new create or the cleanup overwrites whatever this create
-		// wrote.
+		// The outcome does not matter, because a new create or the cleanup phase overwrites
+		// anything that this create wrote. Its entry stays in the create-token ledger until then.
 		return obsolete(op, "its target belongs to this stack and will be overwritten"), nil
 	case res.unknown != "" && r.mode == Cancel && r.destroyedWithParent(staterow.New(op.ResourceType, "", op.Properties)):
-		// The ledger entry stays until the parent resource is deleted.
+		// The create-token ledger entry stays until the parent resource is deleted.
 		return obsolete(op, "if it was created, it will be deleted with its parent resource"), nil
 	case res.unknown != "":
 		o := r.unresolved(op, res.unknown)
@@ -72,7 +77,8 @@ func (r *resolver) resolveCreate(ctx context.Context, op state.OpenOperation, ro
 	return r.adopt(op, res, row), nil
 }
 
-// createResult asks the provider that the create was sent to.
+// createResult determines the result of a pending create through the provider that the create was
+// sent to.
 func (r *resolver) createResult(ctx context.Context, op state.OpenOperation) (createResult, error) {
 	req, err := r.originalRequest(ctx, op)
 	switch {
@@ -97,7 +103,8 @@ func (r *resolver) cloudFormationResult(ctx context.Context, op state.OpenOperat
 		return createResult{}, err
 	case err != nil:
 		return createResult{unknown: "the lookup failed: " + err.Error()}, nil
-	case found.PhysicalID == "": // the ledger keeps the token in case the request arrives late
+	// Keep the token in the create-token ledger, in case the request reaches AWS late.
+	case found.PhysicalID == "":
 		return createResult{text: nothingCreated, resend: true}, nil
 	case found.Failure != nil:
 		return failedCreate(found.Failure, found.PhysicalID), nil
@@ -128,7 +135,8 @@ func fullyStored(op state.OpenOperation) bool {
 
 func age(op state.OpenOperation) time.Duration { return time.Since(time.UnixMilli(op.StartedAt)) }
 
-// attempt returns a pending create as evidence for a search.
+// attempt converts a pending create to the input of [ownership.Finder.Find], which searches for its
+// resource.
 func (r *resolver) attempt(ctx context.Context, op state.OpenOperation, req *provider.Request) ownership.Attempt {
 	ended := op.SealedAt
 	if ended <= 0 {
@@ -152,14 +160,16 @@ func (r *resolver) destroyedWithParent(part *state.Resource) bool {
 		slices.ContainsFunc(doomed, func(host inventory.Instance) bool { return r.prover.DeletedWith(part, host.Row) })
 }
 
-// superseded is the outcome of a create whose logical ID has another instance by now.
+// superseded returns the outcome of a pending create that succeeded, but whose logical ID now has a
+// different resource in state. The created resource is marked for deletion.
 func superseded(op state.OpenOperation, physicalID string) outcome {
 	o := obsolete(op, fmt.Sprintf("created %s, which has since been superseded and will be deleted", physicalID))
 	o.deposed, o.noEffect = unwanted(op, physicalID, state.LeftSuperseded), true
 	return o
 }
 
-// adopt makes the result of a create the current instance, in place of old if not nil.
+// adopt returns the outcome that puts the result of a pending create in state. old is the state
+// entry that it replaces, or nil.
 func (r *resolver) adopt(op state.OpenOperation, res createResult, old *state.Resource) outcome {
 	row := &state.Resource{
 		PhysicalID: res.created.PhysicalID, ResourceType: op.ResourceType, ProvisionedBy: op.ProvisionedBy,
@@ -176,7 +186,8 @@ func (r *resolver) adopt(op state.OpenOperation, res createResult, old *state.Re
 		},
 	}
 	if res.proof != ownership.ByRequest && res.proof != ownership.ByToken {
-		// Only the create's first call is known to have been sent. The plan adds the rest.
+		// A create can take several API calls, and only the first is known to have been sent.
+		// Marking the resource incomplete makes the plan apply the remaining properties.
 		if r.executor.MarkIncomplete(row); row.Unready {
 			o.stage = state.StageSettling
 		}
@@ -186,7 +197,9 @@ func (r *resolver) adopt(op state.OpenOperation, res createResult, old *state.Re
 		o.plaintext = &res.created
 	}
 	edits := []inventory.Transition{inventory.Recorded{LogicalID: op.LogicalID, Row: row}}
-	if !r.prover.Names.Declared(op.LogicalID, row) { // anyone can use a declared name, so only the ownership tag can prove such a resource to be the stack's
+	// A resource with a declared name is not marked as proven, because anyone can use that name.
+	// Only its ownership tag can show that it belongs to the stack.
+	if !r.prover.Names.Declared(op.LogicalID, row) {
 		edits = append(edits, inventory.Proven{LogicalID: op.LogicalID, PhysicalID: row.PhysicalID})
 	}
 	o.edit = transitions(edits...)
@@ -195,7 +208,8 @@ func (r *resolver) adopt(op state.OpenOperation, res createResult, old *state.Re
 		if old.ResourceType != op.ResourceType {
 			o.completed.PreviousType = old.ResourceType
 		}
-		o.deposed = new(inventory.Depose(op.LogicalID, old, op.UpdateReplacePolicy)) // even if retained, so that it can be restored
+		// Track the old resource even if its policy retains it, so that it can still be restored.
+		o.deposed = new(inventory.Depose(op.LogicalID, old, op.UpdateReplacePolicy))
 	}
 	return o
 }

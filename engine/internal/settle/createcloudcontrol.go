@@ -21,8 +21,9 @@ import (
 // clientTokenLifetime is how long Cloud Control remembers a client token.
 const clientTokenLifetime = 36 * time.Hour
 
-// cloudControlResult tries the create's request token, its client token and its
-// ownership tag, in that order.
+// cloudControlResult determines the result of a pending Cloud Control create. It first asks for the
+// request's status, then resends the request with its client token, and finally searches for its
+// ownership tag.
 func (r *resolver) cloudControlResult(ctx context.Context, op state.OpenOperation, req *provider.Request) (res createResult, err error) {
 	step.DecideRemnant(r.stack, req, op.DeletionPolicy)
 	if op.RequestToken != "" {
@@ -41,8 +42,9 @@ func (r *resolver) cloudControlResult(ctx context.Context, op state.OpenOperatio
 			return res, err
 		}
 	}
-	// Only a request that AWS never acknowledged can be presumed lost, and only after
-	// it would have timed out: a running create need not be listed.
+	// Finding no tagged resource does not prove that the create was lost, because AWS may not list
+	// a resource that is still being created. The create is presumed lost only if AWS never
+	// acknowledged it and its timeout has passed.
 	unacknowledged := obstacle != "" && op.ClientToken != "" && op.RequestToken == ""
 	switch v, err := r.prover.Finder.Find(ctx, r.attempt(ctx, op, req)); {
 	case run.Cancelled(err):
@@ -71,7 +73,9 @@ func (r *resolver) followRequest(ctx context.Context, op state.OpenOperation, re
 		if res.unknown != "" {
 			return res, nil
 		}
-		if res.remnant != "" { // delete it now, because its name may be needed
+		// The failed create left a resource behind. Delete it right away, because a new create may
+		// need its name.
+		if res.remnant != "" {
 			if err := r.executor.Apply(ctx, step.Sweep{Request: req, Failure: failure}).Err; err != nil {
 				return createResult{}, err
 			}
@@ -104,7 +108,8 @@ func (r *resolver) replayCloudControl(ctx context.Context, op state.OpenOperatio
 	return r.interpretResponse(ctx, op, req, createResult{created: out.Created, proof: ownership.ByToken}, out.Err)
 }
 
-// interpretResponse returns success if the request succeeded and its resource still exists.
+// interpretResponse converts Cloud Control's response to a createResult. It returns the argument
+// success if err is nil and the resource still exists.
 func (r *resolver) interpretResponse(ctx context.Context, op state.OpenOperation, req *provider.Request, success createResult, err error) (createResult, error) {
 	failure, failed := errors.AsType[*cloudcontrol.FailedError](err)
 	cancellation, cancelled := errors.AsType[*cloudcontrol.CancelledError](err)
@@ -134,8 +139,9 @@ func (r *resolver) interpretResponse(ctx context.Context, op state.OpenOperation
 	return success, nil
 }
 
-// findRemnant checks the resource that an unsuccessful create names. It is deleted only
-// if it has the create's ownership tag. ended says how the create ended.
+// findRemnant checks whether a failed or cancelled create left the resource id behind. The resource
+// is reported for deletion only if it has the create's ownership tag. ended is "failed" or "was
+// cancelled", for messages.
 func (r *resolver) findRemnant(ctx context.Context, op state.OpenOperation, req *provider.Request, id, ended string) createResult {
 	none := createResult{text: "its create " + ended + " and left no resource", failed: true}
 	if id == "" || r.stack.Inventory.Row(op.LogicalID).Is(staterow.New(op.ResourceType, id, op.Properties)) {

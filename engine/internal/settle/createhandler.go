@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// resolveRecordedHandlerCreate resolves the create of a custom resource that is in
-// state. If the handler responded with another ID, another tool created the row.
+// resolveRecordedHandlerCreate determines the outcome of a pending create of a custom resource that
+// is already in state. If the handler responded with a different physical ID, another tool wrote
+// the state entry, and this create's resource is marked for deletion.
 func (r *resolver) resolveRecordedHandlerCreate(ctx context.Context, op state.OpenOperation, row *state.Resource) outcome {
 	if sent := handlerRequest(op); sent != nil {
 		req := r.request(op.LogicalID, op.ResourceType)
@@ -27,8 +28,8 @@ func (r *resolver) resolveRecordedHandlerCreate(ctx context.Context, op state.Op
 
 const noHandlerRequest = "cannot determine whether its handler created anything"
 
-// handlerResult waits for a handler's response. A request that may have reached the
-// handler is never sent again.
+// handlerResult waits for a custom resource's handler to respond to a pending create. A request
+// that may have reached the handler is never sent again.
 func (r *resolver) handlerResult(ctx context.Context, op state.OpenOperation, req *provider.Request) (createResult, error) {
 	sent := handlerRequest(op)
 	if sent == nil {
@@ -56,8 +57,8 @@ func (r *resolver) handlerResult(ctx context.Context, op state.OpenOperation, re
 	return failedCreate(err, ""), nil
 }
 
-// cleanUpHandler asks a handler to delete what its failed create may have left. After
-// an error the create stays pending.
+// cleanUpHandler sends a Delete request to a custom resource's handler, to remove anything that its
+// failed create left. If it returns an error, the create stays pending.
 func (r *resolver) cleanUpHandler(ctx context.Context, req provider.Request, physicalID string) error {
 	if r.mode == Inspect {
 		return ErrPending

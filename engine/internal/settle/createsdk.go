@@ -16,8 +16,9 @@ import (
 
 const unsupportedType = "this version cannot provision its type"
 
-// sdkResult searches for the result of a direct API call, unless it is safe to leave
-// that to the planned create.
+// sdkResult determines the result of a pending create that called the service's own API. It
+// searches AWS for the resource, unless the template still has the resource and the create can
+// safely be sent again.
 func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *provider.Request) (createResult, error) {
 	driver := r.cloud.Router().Driver(op.ResourceType)
 	if driver == nil {
@@ -32,7 +33,9 @@ func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *p
 	}
 	res, wanted := driver.Resource(), r.stillWanted(op)
 	switch reason := restype.ResendReason(op.ResourceType); {
-	case a.Named(driver) && wanted: // the planned create adopts a resource with that name if it is the stack's, and is refused otherwise
+	// No search is needed. If a resource has the name, this deploy's create adopts it if it is the
+	// stack's, and fails if it is not.
+	case a.Named(driver) && wanted:
 		return createResult{text: "its create resumes with the same name", resend: true}, nil
 	case a.Named(driver):
 	case wanted && reason != "" && res.Candidates == nil:
@@ -43,7 +46,8 @@ func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *p
 	case r.mode == Inspect:
 		return createResult{}, ErrPending
 	}
-	// The search may depend on a masked value.
+	// The stored request has its NoEcho values masked, so no search is possible if it may need one
+	// of those values.
 	if staterow.Masked(req.Name) || res.Candidates != nil && !res.Tags.AtCreate && staterow.Masked(req.Properties) {
 		if wanted {
 			return createResult{text: "it will be looked up with this deploy's parameters before its create is retried", resend: true}, nil
@@ -57,11 +61,14 @@ func (r *resolver) sdkResult(ctx context.Context, op state.OpenOperation, req *p
 	return r.search(ctx, driver, a)
 }
 
-// search polls for a create's result until it would have become visible.
+// search polls for a create's resource until it is found, or until enough time has passed to
+// conclude that it does not exist.
 func (r *resolver) search(ctx context.Context, driver *provider.Driver, a ownership.Attempt) (createResult, error) {
 	op, req := *a.Operation, a.Request
 	for first := true; ; first = false {
-		wait := untilVisible(a) // the last search must start after the deadline
+		// Compute the remaining time before searching, so that the last search starts after the
+		// resource must have become visible.
+		wait := untilVisible(a)
 		v, err := r.prover.Finder.Find(ctx, a)
 		switch {
 		case err != nil:
@@ -70,7 +77,8 @@ func (r *resolver) search(ctx context.Context, driver *provider.Driver, a owners
 			req.PhysicalID = v.PhysicalID
 			return createResult{created: provider.Created{PhysicalID: v.PhysicalID, Attributes: driver.Known(req), OwnerTag: driver.Marked(req)}, proof: v.Proof}, nil
 		case r.mode == Inspect:
-			return createResult{}, ErrPending // a deploy may resume it with the same token
+			// Keep the create pending, so that a later deploy can resume it with the same token.
+			return createResult{}, ErrPending
 		case wait <= 0:
 			return createResult{text: nothingCreated, resend: r.stillWanted(op)}, nil
 		}
@@ -83,8 +91,9 @@ func (r *resolver) search(ctx context.Context, driver *provider.Driver, a owners
 	}
 }
 
-// afterInconclusiveSearch replays the create if its service takes a token. If AWS rejects the
-// replay, it remains unknown whether the original create succeeded.
+// afterInconclusiveSearch resends a pending create with its idempotency token, if its service
+// supports that, to learn the original result. If AWS rejects the request, it remains unknown
+// whether the original create succeeded.
 func (r *resolver) afterInconclusiveSearch(ctx context.Context, op state.OpenOperation, req *provider.Request, searchErr error) (createResult, error) {
 	replayable := restype.ResendReason(op.ResourceType) != "" && op.ClientToken != "" && fullyStored(op) && age(op) <= restype.TokenLifetime
 	if replayable && r.stillWanted(op) && !run.Cancelled(searchErr) {

@@ -24,23 +24,23 @@ type deleteStatus int
 const (
 	survived   deleteStatus = iota
 	deleted                 // no resource has the ID any more
-	recreated               // deleted, and another owner's resource has its ID
+	recreated               // someone else has since created a resource with the ID
 	unreadable              // no read could determine whether the resource exists
-	disputed                // the resource with its ID may have another owner
+	disputed                // the resource with the ID may belong to someone else
 )
 
-// A deleteResult is what came of a pending delete.
+// A deleteResult describes the result of a delete that an earlier run left pending.
 type deleteResult struct {
 	status       deleteStatus
 	text         string
-	lookupFailed bool // it is disputed because its tags could not be read
+	lookupFailed bool // ownership is unclear because the tags could not be read
 }
 
 var wasDeleted = deleteResult{status: deleted, text: "it was deleted"}
 
 func (d deleteResult) gone() bool { return d.status == deleted || d.status == recreated }
 
-// resolveDelete resolves a delete of the current instance.
+// resolveDelete determines the outcome of a pending delete of a resource that is in state.
 func (r *resolver) resolveDelete(ctx context.Context, op state.OpenOperation, row *state.Resource) (outcome, error) {
 	res, err := r.deleteResult(ctx, op, row)
 	if err != nil {
@@ -70,13 +70,15 @@ func (r *resolver) resolveDelete(ctx context.Context, op state.OpenOperation, ro
 	}, nil
 }
 
-// removal returns the transitions for a current instance that no longer exists.
+// removal returns the transitions that remove a deleted resource from state and mark its
+// attachments as detached.
 func (r *resolver) removal(logicalID string, row *state.Resource) []inventory.Transition {
 	return append(r.executor.MarkDetached(row), inventory.Removed{LogicalID: logicalID, PhysicalID: row.PhysicalID})
 }
 
-// markDamaged returns the edit for a resource whose unfinished delete may have removed
-// parts of it, or nil if deletes of its type remove nothing first.
+// markDamaged returns a state edit that records that an unfinished delete may have removed parts of
+// a resource, such as a role's policies. It returns nil if the type's delete removes no parts
+// first.
 func (r *resolver) markDamaged(op state.OpenOperation, row *state.Resource, lastSeen time.Time) func() []inventory.Transition {
 	if staterow.DetachedOnDelete(r.cloud.Router(), row) == nil {
 		return nil
@@ -84,8 +86,9 @@ func (r *resolver) markDamaged(op state.OpenOperation, row *state.Resource, last
 	return func() []inventory.Transition { return r.executor.MarkDeleteFailed(op.LogicalID, row, lastSeen, true) }
 }
 
-// resolveDeposedDelete resolves a delete of an instance that is not the current one. It stays
-// deposed unless it is known to be gone.
+// resolveDeposedDelete determines the outcome of a pending delete of a resource that is no longer
+// in state, such as a replaced resource. The resource continues to await deletion unless it is
+// known to be gone.
 func (r *resolver) resolveDeposedDelete(ctx context.Context, op state.OpenOperation) (outcome, error) {
 	for _, in := range inventory.DeposedIn(r.pending) {
 		if in.Malformed != "" || !in.Row.Is(staterow.SubjectOf(op)) {
@@ -101,7 +104,8 @@ func (r *resolver) resolveDeposedDelete(ctx context.Context, op state.OpenOperat
 	return obsolete(op, notInState), nil
 }
 
-// deleteResult returns an error only if the delete is still running.
+// deleteResult determines the result of a pending delete. A delete that failed is a result, not an
+// error. An error means that this run stopped before it could learn the result.
 func (r *resolver) deleteResult(ctx context.Context, op state.OpenOperation, row *state.Resource) (_ deleteResult, err error) {
 	req := r.request(op.LogicalID, op.ResourceType)
 	req.PhysicalID, req.Properties, req.Attributes = row.PhysicalID, row.Properties, row.Attributes
@@ -132,12 +136,15 @@ func (r *resolver) inspectDeleted(ctx context.Context, op state.OpenOperation, r
 	if err != nil {
 		return deleteResult{}, err
 	}
-	// A type without a reader of its own can be missed by the read but found by name.
+	// For a type without its own Read function, the read can miss a resource that a lookup by name
+	// finds. "Not found" is therefore final only if there is no such lookup.
 	if driver := r.cloud.Router().Driver(op.ResourceType); read.gone() && (driver == nil || driver.Resource().Lookup == nil) {
 		return read, nil
 	}
 	lastSeen := op.StartedAt
-	if row.OwnerTag == "" && row.Is(r.stack.Inventory.Row(op.LogicalID)) { // the last writer of state may have recreated it
+	// The run that last wrote state may have recreated the resource, so a creation time before that
+	// write does not indicate another owner.
+	if row.OwnerTag == "" && row.Is(r.stack.Inventory.Row(op.LogicalID)) {
 		lastSeen = max(lastSeen, r.stack.AsRead().LastModified)
 	}
 	held, sameness, err := r.prover.Successor(ctx, req, row, time.UnixMilli(lastSeen))
@@ -172,7 +179,8 @@ func (r *resolver) readAfterDelete(ctx context.Context, op state.OpenOperation, 
 	switch driver := r.cloud.Router().Driver(op.ResourceType); {
 	case op.ProvisionedBy != state.ByCloudControl && driver != nil:
 		running := op.Stage == state.StageAccepted
-		if !running { // the request may have arrived without a response
+		// AWS may have received the delete even though no response was recorded.
+		if !running {
 			if running, err = driver.Deleting(ctx, req); err != nil {
 				return unknown("could not read its deletion status", err)
 			}

@@ -15,9 +15,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// saveRecovered saves the recovered instances with dependencies, so that they are deleted
-// before the resources that they refer to. The ledger has none, so they are inferred
-// from the known properties first, and then from the properties in AWS.
+// saveRecovered saves state after adding dependencies to the resources found from creates that got
+// no response, so that each is deleted before the resources that it refers to. The create-token
+// ledger records no dependencies, so they are inferred, first from the known properties and then
+// from the properties read from AWS.
 func (u *Unconfirmed) saveRecovered(ctx context.Context, deposed []inventory.Instance) {
 	v := u.stack.Inventory
 	recovered := v.Recovered()
@@ -42,7 +43,8 @@ func (u *Unconfirmed) saveRecovered(ctx context.Context, deposed []inventory.Ins
 		}
 	}
 	for _, key := range recovered {
-		// AWS also reports back references, which must not reverse a known order.
+		// Properties read from AWS can also mention a resource's dependents. Skip a reference that
+		// is mutual or that would reverse the known deletion order.
 		waits := inventory.RowDeletionOrder(v.LogicalIDs(), v.Rows())
 		u.addDependencies(key, slices.DeleteFunc(slices.Clone(mentioned[key]), func(id string) bool {
 			return waits.Reaches(key, id) || slices.Contains(mentioned[id], key)
@@ -57,8 +59,9 @@ func (u *Unconfirmed) addDependencies(key string, logicalIDs []string) {
 	}})
 }
 
-// addUniqueKeys completes a recovered row. If its delete does not happen and the app declares
-// the resource again, the plan must see that a replacement would conflict with it.
+// addUniqueKeys copies the properties that must be unique, such as a subnet's CIDR block, from AWS
+// to the state entry of a resource that a killed run created. If the resource is not deleted and
+// the app declares it again, the plan needs them to see that a replacement would conflict with it.
 func (u *Unconfirmed) addUniqueKeys(key string, actual *value.Object) {
 	u.stack.Inventory.Apply(inventory.Amended{LogicalID: key, Edit: func(row *state.Resource) {
 		for _, name := range slices.Concat(restype.UniqueKeys(u.prover.Cloud.Router(), row.ResourceType)...) {
@@ -66,7 +69,8 @@ func (u *Unconfirmed) addUniqueKeys(key string, actual *value.Object) {
 				row.Properties = staterow.Merge(row.Properties, value.NewObject(name, v))
 			}
 		}
-		// A generated name must not look declared, or the same template would require a replacement.
+		// Remove a generated name from the properties. The template does not declare it, so a later
+		// plan would see a changed name and replace the resource.
 		if name := plan.PhysicalName(u.stack.Target.Name, key, row.ResourceType, nil); name.Generated && row.Properties.String(name.Property) == name.Value {
 			row.Properties = row.Properties.Clone()
 			row.Properties.Delete(name.Property)
@@ -74,8 +78,9 @@ func (u *Unconfirmed) addUniqueKeys(key string, actual *value.Object) {
 	}})
 }
 
-// readAll returns each resource's properties in AWS, or the known ones if it cannot be read.
-// A signal does not drop the reads, because the rows are saved anyway and never read again.
+// readAll returns each resource's properties from AWS, or from state if the read fails. The reads
+// continue after a cancellation signal, because the state entries are saved either way and no later
+// run repeats the reads.
 func (u *Unconfirmed) readAll(ctx context.Context, keys []string) []*value.Object {
 	actual := make([]*value.Object, len(keys))
 	concurrently(keys, func(i int, key string) {
@@ -90,8 +95,8 @@ func instancesOf(rows map[string]*state.Resource) []inventory.Instance {
 	return inventory.CurrentsOf(run.SortedKeys(rows), rows)
 }
 
-// likelyDependencies returns the logical IDs of the instances that a row's properties
-// appear to refer to. It considers other types of the same service.
+// likelyDependencies returns the logical IDs of the resources whose ID or ARN appears in row's
+// properties. It considers only other types of the same service, such as the VPC of a subnet.
 func likelyDependencies(row *state.Resource, instances []inventory.Instance) (logicalIDs []string) {
 	for _, in := range instances {
 		if typ := in.Row.ResourceType; typ == row.ResourceType || restype.Service(typ) != restype.Service(row.ResourceType) {

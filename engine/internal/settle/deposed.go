@@ -12,9 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Survives reports whether a deposed instance still exists and belongs to the stack. A
-// run does not write ahead the deletes of instances that it deposed itself, so the
-// instance is examined as if a delete had been sent. An error leaves the question open.
+// Survives reports whether a replaced resource that an earlier run left for deletion still exists
+// and belongs to the stack. That run may have sent the delete without recording it, so the resource
+// is examined as if a delete were pending. An error means that the answer is unknown.
 func (s *Settler) Survives(ctx context.Context, in inventory.Instance) (bool, error) {
 	res, err := newResolver(s.repairer, &state.Pending{}, Resume).deleteResult(ctx, state.OpenOperation{
 		LogicalID: in.LogicalID, ResourceType: in.Row.ResourceType, PhysicalID: in.PhysicalID, ProvisionedBy: in.Row.ProvisionedBy,
@@ -26,7 +26,9 @@ func (s *Settler) Survives(ctx context.Context, in inventory.Instance) (bool, er
 	case res.status == unreadable && s.foundByName(ctx, in):
 	case res.status != survived:
 		if _, err := s.Cloud().Read(ctx, in.LogicalID, in.Row); run.Is[*cloud.NotReadableError](err) {
-			return false, nil // no later attempt could verify it either
+			// The resource cannot be read at all, so retrying would not help. Report false instead
+			// of an error.
+			return false, nil
 		}
 		return false, errors.New(res.text)
 	}
@@ -34,8 +36,8 @@ func (s *Settler) Survives(ctx context.Context, in inventory.Instance) (bool, er
 	return err == nil && s.Prover().Claims.RecordedBy(stacks, in.Row) == "", err
 }
 
-// foundByName verifies an instance with a name lookup, which needs only the permissions
-// of a deploy.
+// foundByName reports whether a lookup by name finds the resource, and it has not been recreated by
+// someone else. Unlike a full read, the lookup needs only the permissions of a deploy.
 func (s *Settler) foundByName(ctx context.Context, in inventory.Instance) bool {
 	if !staterow.IsUpsert(s.Cloud().Router(), in.Row) {
 		return false

@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// amendJournal brings the rollback journal up to date with the outcomes. It returns
-// those that deleted a resource which their own run had created.
+// amendJournal updates the rollback journal with the outcomes of pending operations. It returns the
+// outcomes of deletes that were part of a rollback, which it recognizes because the same run had
+// created the resource.
 func (w recorder) amendJournal(ctx context.Context, outcomes []outcome) (rollbackDeletes []outcome, _ error) {
 	if !w.stack.Presence().Journal {
 		return nil, nil
@@ -42,8 +43,9 @@ func (w recorder) amendJournal(ctx context.Context, outcomes []outcome) (rollbac
 	return rollbackDeletes, w.stack.Journal.Overwrite(ctx, journal)
 }
 
-// amendSegment removes an operation from its run's failures. If it completed, it joins
-// the operations that a rollback undoes.
+// amendSegment updates one run's part of the rollback journal with the outcome of a pending
+// operation. The operation is removed from the failed operations. If it completed, it is added to
+// those that a rollback undoes.
 func amendSegment(segment *state.Segment, o outcome) {
 	segment.Failed = slices.DeleteFunc(segment.Failed, func(op *state.Operation) bool {
 		same := op.LogicalID == o.op.LogicalID && op.ChangeType == o.op.ChangeType
@@ -57,7 +59,7 @@ func amendSegment(segment *state.Segment, o outcome) {
 		return
 	}
 	i := slices.IndexFunc(segment.Operations, func(op *state.Operation) bool { return op.LogicalID == done.LogicalID && op.OldDeletedFirst })
-	if i >= 0 && done.ChangeType == state.OpCreate { // the create completes a replacement that deleted the old instance first
+	if i >= 0 && done.ChangeType == state.OpCreate { // the create completes a replacement that deleted the old resource first
 		replacement := segment.Operations[i]
 		replacement.PhysicalID, replacement.Properties, replacement.ProvisionedBy = done.PhysicalID, done.Properties, done.ProvisionedBy
 		return
@@ -81,7 +83,8 @@ func reverts(op, earlier *state.Operation) bool {
 	return false
 }
 
-// deletesResultOf reports whether an operation deletes a resource that a segment created.
+// deletesResultOf reports whether a pending operation deletes a resource that was created in
+// segment, one run's part of the rollback journal.
 func deletesResultOf(segment *state.Segment, pending state.OpenOperation) bool {
 	return pending.ChangeType == state.OpDelete && slices.ContainsFunc(segment.Operations, func(op *state.Operation) bool {
 		return op.LogicalID == pending.LogicalID && op.PhysicalID == pending.PhysicalID &&

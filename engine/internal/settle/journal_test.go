@@ -30,7 +30,7 @@ func TestOutcomeOfAPendingOperationUpdatesTheRollbackJournal(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			segment := &state.Segment{Operations: tt.journaled, Failed: []*state.Operation{op(tt.change, "")}}
-			for pass := range 2 { // settling twice equals settling once
+			for pass := range 2 { // the second pass must change nothing
 				amendSegment(segment, outcome{op: state.OpenOperation{LogicalID: "Queue", ChangeType: tt.change}, completed: tt.completed})
 				var got []string
 				for _, op := range segment.Operations {

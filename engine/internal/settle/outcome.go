@@ -13,29 +13,30 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An outcome is what became of one pending operation.
+// An outcome describes how a pending operation ended, and what must be saved as a result.
 type outcome struct {
 	op       state.OpenOperation
 	text     string // for the log
 	warn     bool   // text is a warning
-	failed   bool   // the history lists the operation as failed
+	failed   bool   // the deployment history lists the operation as failed
 	noEffect bool
 
-	stage      string               // the operation stays pending at this stage
-	unresolved *run.UnresolvedError // the outcome cannot be determined
+	stage      string               // if set, the operation stays pending at this stage
+	unresolved *run.UnresolvedError // set if the outcome cannot be determined
 
-	// edit returns the changes to state. It is evaluated after those of the preceding
-	// outcomes, which may add attachments that it has to mark.
+	// edit returns the changes to state. It is a function so that it sees the changes of the
+	// preceding outcomes. They may add an attachment, such as a policy, that this edit must mark as
+	// detached.
 	edit      func() []inventory.Transition
-	completed *state.Operation    // for the rollback journal
-	deposed   *inventory.Instance // an instance that is now pending deletion
-	deleted   *inventory.Instance // a deposed instance that no longer exists
+	completed *state.Operation    // the entry to add to the rollback journal
+	deposed   *inventory.Instance // a resource that now awaits deletion
+	deleted   *inventory.Instance // a resource that awaited deletion and is now gone
 
-	response  *customresource.Sent // a handler's response that was consumed
-	plaintext *provider.Created    // the result, if state has only masks of it
+	response  *customresource.Sent // a custom resource request whose response can be deleted
+	plaintext *provider.Created    // the unmasked result, if state masks its attributes
 }
 
-// Texts of operations that need no further work.
+// Log messages for pending operations that need no further work.
 const (
 	alreadyRecorded = "already in state"
 	notInState      = "state no longer refers to it"
@@ -47,7 +48,7 @@ func obsolete(op state.OpenOperation, text string) outcome {
 	return outcome{text: text, response: handlerRequest(op)}
 }
 
-// transitions returns an edit that does not depend on other outcomes.
+// transitions wraps a fixed list of state changes as a function for outcome.edit.
 func transitions(all ...inventory.Transition) func() []inventory.Transition {
 	return func() []inventory.Transition { return all }
 }
@@ -55,7 +56,7 @@ func transitions(all ...inventory.Transition) func() []inventory.Transition {
 // closed reports whether the operation is no longer pending.
 func (o outcome) closed() bool { return o.unresolved == nil && o.stage == "" }
 
-// physicalID returns the ID of the operation's resource afterwards.
+// physicalID returns the ID that the resource has after the operation.
 func (o outcome) physicalID() string {
 	if o.completed != nil {
 		return o.completed.PhysicalID
@@ -63,7 +64,8 @@ func (o outcome) physicalID() string {
 	return o.op.PhysicalID
 }
 
-// facts returns what the rest of the run needs to know of the outcome.
+// facts returns the in-memory inventory changes that tell the rest of the run about the outcome,
+// such as that a resource is still stabilizing.
 func (o outcome) facts() (facts []inventory.Transition) {
 	op := o.op
 	op.PhysicalID = o.physicalID()
@@ -103,7 +105,8 @@ func handlerRequest(op state.OpenOperation) *customresource.Sent {
 	return &customresource.Sent{RequestID: op.RequestID, ResponseKey: op.ResponseKey, AnswerBy: time.UnixMilli(op.AnswerBy)}
 }
 
-// unwanted returns the deposed instance for a result that does not become current.
+// unwanted describes a resource that a pending operation produced, but that must be deleted instead
+// of added to state.
 func unwanted(op state.OpenOperation, physicalID, reason string) *inventory.Instance {
 	row := &state.Resource{PhysicalID: physicalID, ResourceType: op.ResourceType, ProvisionedBy: op.ProvisionedBy, Properties: cmp.Or(op.Properties, &value.Object{})}
 	in := inventory.Depose(op.LogicalID, row, "")
@@ -111,8 +114,8 @@ func unwanted(op state.OpenOperation, physicalID, reason string) *inventory.Inst
 	return &in
 }
 
-// replacedBy returns the deposed instance for a row that an operation replaced, or nil
-// if its policy retains it.
+// replacedBy describes the resource old, which op replaced, as awaiting deletion. It returns nil if
+// the UpdateReplacePolicy retains the resource.
 func replacedBy(op state.OpenOperation, old *state.Resource) *inventory.Instance {
 	if op.UpdateReplacePolicy == "Retain" {
 		return nil

@@ -19,12 +19,13 @@ type recorder struct {
 	pending *state.Pending
 }
 
-// record saves the outcomes, forgets the deposed instances in gone, and returns the
-// events for the history.
+// record saves the outcomes of pending operations and returns their events for the deployment
+// history. The resources in gone are removed from those that await deletion.
 //
-// The order of the writes makes it repeatable. An operation whose result is in state is
-// not examined again, so the journal and the deposed instances are written before state.
-// The pending operations follow, and the handlers' responses are deleted last.
+// The writes are ordered so that an interrupted call can be repeated. Once an operation's result is
+// in state, it is not examined again, so the rollback journal and the replaced resources are
+// written before state. The pending operations are written next, and the responses of custom
+// resource handlers are deleted last.
 func (w recorder) record(outcomes []outcome, gone []inventory.Instance) (history []state.Event, _ error) {
 	var resolutions []checkpoint.Resolution
 	for _, o := range outcomes {
@@ -61,13 +62,16 @@ func (w recorder) record(outcomes []outcome, gone []inventory.Instance) (history
 	return history, nil
 }
 
-// writeAhead makes the writes that precede state. It returns the result of amendJournal.
+// writeAhead saves the rollback journal and the list of replaced resources, which must both be
+// written before state. It passes on the result of amendJournal.
 func (w recorder) writeAhead(outcomes []outcome) (rollbackDeletes []outcome, _ error) {
 	ctx, cancel := w.stack.Run.Env.Config.Window.Cleanup(run.CleanupTimeout)
 	defer cancel()
 	rollbackDeletes, err := w.amendJournal(ctx, outcomes)
 	if err != nil && w.stack.Cause() == checkpoint.Rollback {
-		return nil, err // the rollback would miss these operations and delete the resources that they use
+		// A rollback must not continue with an outdated journal. It would not undo these
+		// operations, but would delete resources that their results depend on.
+		return nil, err
 	} else if err != nil {
 		w.stack.Report.Warn("%v", err)
 	}
@@ -97,7 +101,7 @@ func (w recorder) saveState(outcomes []outcome) error {
 	return w.stack.State.Flush()
 }
 
-// dropTokens removes the finished creates from the ledger.
+// dropTokens removes the finished creates from the create-token ledger.
 func (w recorder) dropTokens(ctx context.Context, outcomes, rollbackDeletes []outcome) {
 	if !w.stack.Presence().Ledger {
 		return
@@ -121,9 +125,9 @@ func (w recorder) dropTokens(ctx context.Context, outcomes, rollbackDeletes []ou
 	}
 }
 
-// deletedResultOfToken reports whether a completed Cloud Control delete, by any command, removed
-// the resource that the ledger's create produced. The ownership tags must match. That create's
-// token must not be sent again.
+// deletedResultOfToken reports whether o is a completed Cloud Control delete, by any command, of a
+// resource whose create is still in the create-token ledger. It matches the two by ownership tag.
+// That create's token must not be sent again.
 func (w recorder) deletedResultOfToken(ctx context.Context, o outcome) bool {
 	if o.op.ChangeType != state.OpDelete || o.completed == nil || o.op.ProvisionedBy != state.ByCloudControl {
 		return false
@@ -132,9 +136,9 @@ func (w recorder) deletedResultOfToken(ctx context.Context, o outcome) bool {
 	return tag != "" && tag == o.completed.Previous.OwnerTag
 }
 
-// tokenSpent reports whether a rollback deleted the result of the ledger's create and
-// was killed before it dropped the entry. Cloud Control would reject the token or
-// return the deleted resource.
+// tokenSpent reports whether a rollback deleted a resource but was killed before it removed the
+// resource's create from the create-token ledger. If that token were sent again, Cloud Control
+// would reject it or return the deleted resource.
 func (w recorder) tokenSpent(ctx context.Context, o outcome) bool {
 	if !o.closed() || o.op.ProvisionedBy != state.ByCloudControl {
 		return false
@@ -143,13 +147,14 @@ func (w recorder) tokenSpent(ctx context.Context, o outcome) bool {
 	return !entry.Undo && entry.FirstSentAt <= o.op.StartedAt && (o.deleted != nil || !w.stack.Inventory.AccountsFor(staterow.SubjectOf(o.op)))
 }
 
-// report logs an outcome and returns its event for the history, if it has one.
+// report logs an outcome and returns its event for the deployment history, if it has one.
 func (w recorder) report(o outcome) (state.Event, bool) {
 	op, report := o.op, w.stack.Report
 	switch {
 	case o.unresolved != nil:
 		report.Warn("%v; %s", o.unresolved, o.unresolved.Remedy())
-		if op.Malformed == "" { // nothing more is known of an invalid entry
+		// A malformed entry has no details to add to the result.
+		if op.Malformed == "" {
 			report.AddPending(checkpoint.PendingResult(w.stack.Target.Name, op))
 		}
 		return state.Event{}, false

@@ -12,9 +12,10 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// RecoverForDeploy adds the proven instances to state, so that the cleanup deletes them
-// like any resource that left the template, and returns their keys. deposed are the
-// replaced instances that the same cleanup deletes. An error means that the run stopped.
+// RecoverForDeploy finds the resources that killed runs created and that this deploy does not want.
+// It adds those proven to be the stack's to state, so that the cleanup phase deletes them like any
+// resource removed from the template, and returns their keys. deposed lists the replaced resources
+// that the same cleanup deletes. An error means that the run was stopped.
 func (u *Unconfirmed) RecoverForDeploy(ctx context.Context, deposed []inventory.Instance) (recovered []string, stopped error) {
 	policy := recoveryPolicy{
 		doomed:  u.prover.RowsToDelete,
@@ -30,9 +31,10 @@ func (u *Unconfirmed) RecoverForDeploy(ctx context.Context, deposed []inventory.
 	return u.stack.Inventory.Recovered(), stopped
 }
 
-// RecoverForDestroy is RecoverForDeploy for a stack that is being destroyed. The ledger
-// is deleted with the stack, so it waits for late arrivals and reports an undecided
-// instance as unaddressed, which keeps the state.
+// RecoverForDestroy finds the resources that killed runs created and adds them to state, so that
+// the destroy deletes them. The create-token ledger is deleted with the stack, so no later run can
+// look again. RecoverForDestroy therefore waits for resources that may still appear, and reports an
+// unknown outcome as a problem that keeps the state from being deleted.
 func (u *Unconfirmed) RecoverForDestroy(ctx context.Context) (recovered []string, stopped error) {
 	ledger, report := u.stack.Ledger, u.stack.Report
 	if !ledger.Tracking() {
@@ -46,7 +48,8 @@ func (u *Unconfirmed) RecoverForDestroy(ctx context.Context) (recovered []string
 		reclaim: func(string, state.Entry) bool { return false },
 		unknown: func(key, typ, problem, remedy string) {
 			switch {
-			case u.stack.Pending.UnansweredCreates()[key]: // reported as a pending operation
+			// The create is also a pending operation, and is reported as such.
+			case u.stack.Pending.UnansweredCreates()[key]:
 			case restype.IsPart(typ):
 				report.Warn("%s: %s", problem, remedy)
 			default:
@@ -69,22 +72,29 @@ func (u *Unconfirmed) RecoverForDestroy(ctx context.Context) (recovered []string
 	return u.stack.Inventory.Recovered(), stopped
 }
 
-// A recoveryPolicy is how a deploy and a destroy differ in recovering instances.
+// A recoveryPolicy holds the differences between a deploy and a destroy in handling resources that
+// a killed run may have created.
 type recoveryPolicy struct {
-	doomed  func() map[string]*state.Resource // the rows to delete, with those recovered so far
-	deposed []inventory.Instance              // the replaced instances that the same cleanup deletes
+	// doomed returns the state entries of the resources that this run deletes, including those that
+	// have just been found.
+	doomed func() map[string]*state.Resource
+	// deposed lists the replaced resources that this run deletes.
+	deposed []inventory.Instance
 
-	// reclaim restores a remaining resource that the create may have overwritten, and
-	// reports whether there is one.
+	// reclaim handles a create that may have overwritten a resource which the stack keeps, such as
+	// a bucket policy. It restores that resource, and returns false if there is none.
 	reclaim func(key string, entry state.Entry) bool
-	// unknown reports an instance that may or may not exist.
+	// unknown tells the user about a create whose outcome cannot be determined.
 	unknown func(key, typ, problem, remedy string)
 }
 
-// recoverAll returns the keys whose resources may still appear.
+// recoverAll searches for the resources of the given create-token ledger entries and adds the
+// stack's own to state. It returns the keys whose resources were not found but may still appear.
 func (u *Unconfirmed) recoverAll(ctx context.Context, keys []string, policy recoveryPolicy) (awaited []string) {
 	entries := u.stack.Ledger.Tracked()
-	for _, parts := range []bool{false, true} { // parents first, because a child may belong to a recovered resource
+	// Handle parent resources first, because a child's ownership may depend on its parent being in
+	// state.
+	for _, parts := range []bool{false, true} {
 		for _, key := range keys {
 			entry := entries[key]
 			if isPart := restype.IsPart(entry.Type()) || entry.Parent != ""; isPart == parts && u.recoverOne(ctx, key, entry, policy) {
@@ -102,7 +112,9 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 		return true
 	}
 	if v.Candidate != "" && likelyDependencies(v.Row, append(instancesOf(policy.doomed()), policy.deposed...)) != nil {
-		v.Status, err = ownership.Ours, nil // ownership needs no further proof, because the candidate's parent is being deleted anyway
+		// The match is unproven, but deleting it is safe because its parent resource is being
+		// deleted anyway.
+		v.Status, err = ownership.Ours, nil
 	}
 	tracked := v.Status == ownership.Ours && u.stack.Inventory.AccountsFor(v.Row)
 	mayHaveOverwritten := v.Status == ownership.Unknown || v.Status == ownership.Foreign || tracked && v.Proof == ownership.ByName
@@ -110,7 +122,9 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 	case err == nil && mayHaveOverwritten && policy.reclaim(key, entry):
 	case v.Status == ownership.Unknown && u.parentGone(ctx, entry, nil):
 		u.stack.Inventory.Apply(inventory.CreateEnded{LogicalID: key, Fate: state.FateOver})
-	case v.Status == ownership.Unknown && u.parentGone(ctx, entry, append(instancesOf(policy.doomed()), policy.deposed...)): // the parent is about to be deleted; the ledger entry stays in case that fails
+	// If the resource exists, it is about to be deleted with its parent. Its create-token ledger
+	// entry stays in case that delete fails.
+	case v.Status == ownership.Unknown && u.parentGone(ctx, entry, append(instancesOf(policy.doomed()), policy.deposed...)):
 	case v.Status == ownership.Unknown:
 		problem := fmt.Sprintf("an earlier run started creating %s (%s) but saved no ID; cannot determine whether it exists", state.Subject(key), v.Description)
 		if err != nil {
@@ -126,17 +140,20 @@ func (u *Unconfirmed) recoverOne(ctx context.Context, key string, entry state.En
 	case tracked, u.stack.Ledger.UntilVisible(ctx, entry) <= 0:
 		u.stack.Inventory.Apply(inventory.CreateEnded{LogicalID: key, Fate: state.FateOver})
 	default:
-		// There is no need to wait for a create that has a pending operation, because that keeps
-		// the ledger from being deleted.
+		// There is no need to wait for a create that is also a pending operation. A pending
+		// operation keeps the create-token ledger from being deleted, so a later run can look
+		// again.
 		return v.Status == ownership.Absent && !restype.IsPart(entry.Type()) && !u.stack.Pending.UnansweredCreates()[key]
 	}
 	return false
 }
 
-// parentGone reports whether every instance of a create's parent resource is gone or in doomed, the
-// instances about to be deleted. Any result of the create is deleted along with its parent.
+// parentGone reports whether the parent of a create's resource no longer exists or is in doomed,
+// the resources about to be deleted. That must be true of every physical resource under the
+// parent's logical ID. Any result of the create is then deleted along with its parent.
 func (u *Unconfirmed) parentGone(ctx context.Context, entry state.Entry, doomed []inventory.Instance, visited ...string) bool {
-	if entry.Parent == "" || slices.Contains(visited, entry.Parent) { // reused logical IDs can form a cycle
+	// The chain of parents can form a cycle if logical IDs were reused.
+	if entry.Parent == "" || slices.Contains(visited, entry.Parent) {
 		return false
 	}
 	v := u.stack.Inventory

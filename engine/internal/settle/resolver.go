@@ -38,7 +38,7 @@ type resolver struct {
 	mode     Mode
 
 	mu        sync.Mutex
-	contested []*state.Resource // rows whose ID may now belong to another owner
+	contested []*state.Resource // resources that someone else may have recreated
 }
 
 func newResolver(repairer *repair.Repairer, pending *state.Pending, mode Mode) *resolver {
@@ -90,7 +90,9 @@ func (r *resolver) resolveAll(ctx context.Context) (decided []outcome, _ error) 
 		switch err := errs[i]; {
 		case err == nil:
 			if o.stage == state.StageSettling && interrupted && cmp.Or(errs...) != nil {
-				r.stack.Pending.Report(o.op) // this run ends before it can wait
+				// The run was interrupted and will not wait for the resource to stabilize, so
+				// report the operation as still pending.
+				r.stack.Pending.Report(o.op)
 			}
 			decided = append(decided, o)
 		case interrupted:
@@ -172,7 +174,8 @@ func (r *resolver) originalRequest(ctx context.Context, op state.OpenOperation) 
 	return req, nil
 }
 
-// awaitCloudControl follows the request that Cloud Control accepted to its end.
+// awaitCloudControl waits for a request that Cloud Control accepted from an earlier run, and
+// returns its result.
 func (r *resolver) awaitCloudControl(ctx context.Context, op state.OpenOperation, req *provider.Request, kind types.Operation) (provider.Created, error) {
 	out := r.executor.Apply(ctx, step.Follow{Request: req, Token: op.RequestToken, Kind: kind, Since: time.UnixMilli(op.StartedAt)})
 	return out.Created, out.Err
@@ -181,7 +184,8 @@ func (r *resolver) awaitCloudControl(ctx context.Context, op state.OpenOperation
 // requestExpired reports whether Cloud Control no longer knows a request.
 func requestExpired(err error) bool { return provider.HasCode(err, "RequestTokenNotFoundException") }
 
-// stillRunning reports whether a wait ended before its operation did.
+// stillRunning reports whether err means that this run stopped waiting while the operation was
+// still in progress.
 func stillRunning(err error) bool {
 	return run.Is[*customresource.OpenError](err) || run.Is[*cloudcontrol.OpenError](err)
 }
@@ -191,7 +195,8 @@ func (r *resolver) isDeleted(ctx context.Context, logicalID string, row *state.R
 	return errors.Is(r.prover.Probe(ctx, r.request(logicalID, row.ResourceType), row), provider.ErrNotFound)
 }
 
-// changedSince reports whether another tool changed a row after an operation was sent.
+// changedSince reports whether another tool changed the properties in a resource's state entry
+// after op was sent.
 func (r *resolver) changedSince(op state.OpenOperation, row *state.Resource) bool {
 	router := r.cloud.Router()
 	return op.Previous != nil && !op.PropertiesOmitted &&

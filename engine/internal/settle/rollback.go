@@ -17,9 +17,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// SetAsideForRollback moves the ledger entry of a deploy's unconfirmed create to a separate key if
-// a rollback may change the resource under its logical ID. The restored resource would otherwise be
-// mistaken for the create's result.
+// SetAsideForRollback handles creates that got no response and whose logical ID the rollback may
+// change. It moves each to a separate key in the create-token ledger. If it stayed under the
+// logical ID, the resource that the rollback restores would be mistaken for its result.
 func (u *Unconfirmed) SetAsideForRollback(ctx context.Context, journal *state.Journal) error {
 	if ledgerKnownEmpty(u.stack.Presence()) {
 		return nil
@@ -40,7 +40,8 @@ func (u *Unconfirmed) SetAsideForRollback(ctx context.Context, journal *state.Jo
 func displacedByRollback(journal *state.Journal, key string, entry state.Entry) bool {
 	for _, segment := range journal.Segments {
 		for _, op := range segment.Operations {
-			// Undoing a create drops its ledger entry, so a later create must not have that key.
+			// Rolling back a create removes the create-token ledger entry under its logical ID. If
+			// that entry is for a later create, it must be moved first, or it would be lost.
 			if op.LogicalID == key && (op.ChangeType != state.OpCreate || entry.Replaces(op.PhysicalID) || entry.FirstSentAt > segment.Timestamp) {
 				return true
 			}
@@ -49,9 +50,10 @@ func displacedByRollback(journal *state.Journal, key string, entry state.Entry) 
 	return false
 }
 
-// ReportUnjournaled names what a killed deploy created after the journal's last segment,
-// whose timestamp is journaled. A rollback deletes none of it, because that run may have
-// pointed unknown other resources at it.
+// ReportUnjournaled tells the user about resources that a killed deploy created after the last run
+// in the rollback journal, whose timestamp is the argument journaled. A rollback does not delete
+// them, because the killed deploy may have updated other resources to use them without leaving a
+// record.
 func (u *Unconfirmed) ReportUnjournaled(ctx context.Context, journaled int64) {
 	if ledgerKnownEmpty(u.stack.Presence()) || u.stack.StopCause() != nil {
 		return
@@ -86,7 +88,8 @@ func (u *Unconfirmed) ReportUnjournaled(ctx context.Context, journaled int64) {
 	}
 }
 
-// CreatedBy returns the rows that undoing the operations deletes, by logical ID.
+// CreatedBy returns, by logical ID, the state entries of the resources that the operations created
+// and that a rollback will delete.
 func (u *Unconfirmed) CreatedBy(completed []*state.Operation) map[string]*state.Resource {
 	rows := map[string]*state.Resource{}
 	deletes := func(in inventory.Instance) bool { return step.Decide(u.stack, in, inventory.OnRollback).Deletes() }
@@ -99,9 +102,9 @@ func (u *Unconfirmed) CreatedBy(completed []*state.Operation) map[string]*state.
 	return rows
 }
 
-// Inside returns the unconfirmed instances that are directly or indirectly inside the
-// containers, such as a subnet in a VPC, and so would block their deletion. Each row
-// depends on what it is in.
+// Inside finds resources whose creates got no response and that are directly or indirectly inside
+// one of the containers, such as a subnet in a VPC. They block the container's deletion. Each
+// returned state entry lists the resources that contain it as dependencies.
 func (u *Unconfirmed) Inside(ctx context.Context, containers map[string]*state.Resource) map[string]*state.Resource {
 	return u.inside(ctx, u.stack.Ledger.Unconfirmed(ctx), containers)
 }
@@ -113,7 +116,8 @@ func (u *Unconfirmed) inside(ctx context.Context, entries map[string]state.Entry
 			return nil
 		}
 		v, err := u.find(ctx, key, entries[key])
-		if err != nil && v.Candidate == "" { // the ledger keeps the entry
+		// Only log the error. The create stays in the create-token ledger for a later run.
+		if err != nil && v.Candidate == "" {
 			u.stack.Report.Observe(run.Event{Kind: run.Detail, LogicalID: key, Type: v.Row.ResourceType, Text: "look up resources from an earlier run: " + err.Error()})
 		}
 		if v.Row.PhysicalID == "" || u.stack.Inventory.AccountsFor(v.Row) {
@@ -134,8 +138,9 @@ func (u *Unconfirmed) inside(ctx context.Context, entries map[string]state.Entry
 	return dependents(rows, containers)
 }
 
-// declaredDependencies returns the dependencies of a new resource that the earlier run
-// was creating too. The resource cannot be inside one that is new in this run.
+// declaredDependencies returns the template's dependencies for a resource that an earlier run
+// created but did not save. Only dependencies that the earlier run was also creating count, because
+// the resource cannot be inside something that did not exist until this run.
 func (u *Unconfirmed) declaredDependencies(key string) []string {
 	v := u.stack.Inventory
 	if v.Row(key) != nil || !u.stack.Ledger.Tracking() {
@@ -144,7 +149,8 @@ func (u *Unconfirmed) declaredDependencies(key string) []string {
 	return slices.DeleteFunc(slices.Clone(u.prover.Desired().Dependencies[key]), func(id string) bool { return !v.HasEarlierCreate(id) })
 }
 
-// dependents returns the rows that depend on a root, directly or through each other.
+// dependents returns the entries of rows that depend on an entry of roots, directly or through
+// other entries of rows.
 func dependents(rows, roots map[string]*state.Resource) map[string]*state.Resource {
 	found := map[string]*state.Resource{}
 	for before := -1; before < len(found); {
@@ -158,9 +164,9 @@ func dependents(rows, roots map[string]*state.Resource) map[string]*state.Resour
 	return found
 }
 
-// ClaimForRollback records the unconfirmed instances inside resources that this deploy
-// recovered as its own creates. Both come from the same killed run, so the rollback
-// deletes them together.
+// ClaimForRollback prepares the rollback of a deploy that adopted resources created by a killed
+// run, such as a VPC. It finds the unsaved resources that the killed run created inside them, such
+// as subnets, and records those as this deploy's creates, so that the rollback deletes them too.
 func (u *Unconfirmed) ClaimForRollback(ctx context.Context) {
 	v := u.stack.Inventory
 	containers := u.CreatedBy(v.Completed())
@@ -173,7 +179,7 @@ func (u *Unconfirmed) ClaimForRollback(ctx context.Context) {
 		delete(entries, op.LogicalID)
 	}
 	found, desired := u.inside(ctx, entries, containers), u.prover.Desired()
-	logicalIDs := map[string]string{} // by ledger key
+	logicalIDs := map[string]string{} // the logical ID to use for each create-token ledger key
 	for _, key := range run.SortedKeys(found) {
 		switch c, row := desired.Plan.Change(key), found[key]; {
 		case !step.Decide(u.stack, inventory.CurrentOf(key, row), inventory.OnUnplanned).Deletes():
@@ -182,7 +188,9 @@ func (u *Unconfirmed) ClaimForRollback(ctx context.Context) {
 			row.DeletionPolicy, row.UpdateReplacePolicy = desired.Policies(key)
 		case v.Row(key) == nil && c == nil:
 			logicalIDs[key] = key
-		case u.stack.Ledger.SetAside(ctx, key) == nil: // a replacement: the old instance has the logical ID
+		// The resource is a replacement and the old resource still has the logical ID, so record it
+		// under a derived key.
+		case u.stack.Ledger.SetAside(ctx, key) == nil:
 			logicalIDs[key] = state.Aside(key, entries[key])
 		}
 	}
@@ -209,6 +217,7 @@ func (u *Unconfirmed) recordAsCreated(logicalID string, row *state.Resource) {
 	u.stack.Report.Done(logicalID, func(n *result.Counts) { n.Created++ })
 }
 
-// ledgerKnownEmpty reports whether the bucket listing shows that there are no unconfirmed creates.
-// It returns false if listing was denied, because only reading the ledger can tell then.
+// ledgerKnownEmpty reports whether the listing of the state bucket shows that no create is missing
+// a response. It returns false if listing was denied, because the create-token ledger must then be
+// read to find out.
 func ledgerKnownEmpty(p state.Presence) bool { return p.Listed && !p.OpenCreates }

@@ -21,15 +21,21 @@ type Mode int
 
 // The modes of Settle.
 const (
-	Resume  Mode = iota // wait for them
-	Cancel              // cancel creates and resend none: the stack is being destroyed
-	Inspect             // look once; wait for nothing, resend nothing and invoke no handler
+	// Resume waits for the operations to finish.
+	Resume Mode = iota
+	// Cancel cancels running creates and resends none. It is used when the stack is being
+	// destroyed.
+	Cancel
+	// Inspect checks each operation once. It does not wait, resend a request or invoke a custom
+	// resource's handler.
+	Inspect
 )
 
-// ErrPending reports an operation that Inspect cannot resolve.
+// ErrPending reports a pending operation whose outcome cannot be determined in [Inspect] mode.
 var ErrPending = errors.New("deploy to reconcile it")
 
-// A Settler resolves what earlier runs left unfinished in one stack.
+// A Settler determines and saves the outcomes of the operations that earlier runs left unfinished
+// in one stack.
 type Settler struct {
 	Unconfirmed *Unconfirmed
 
@@ -37,10 +43,10 @@ type Settler struct {
 	repairer *repair.Repairer
 
 	etagBefore *state.ETag
-	history    []state.Event // held until the run's history starts
+	history    []state.Event // events buffered until EmitHistory
 }
 
-// New returns the Settler of a repairer's stack.
+// New returns a Settler for the stack that repairer works on.
 func New(repairer *repair.Repairer) *Settler {
 	stack := repairer.Stack()
 	return &Settler{
@@ -50,13 +56,14 @@ func New(repairer *repair.Repairer) *Settler {
 	}
 }
 
-// Repairer returns the stack's repairer.
+// Repairer returns the stack's [repair.Repairer], which handles a step's effects on other
+// resources.
 func (s *Settler) Repairer() *repair.Repairer { return s.repairer }
 
-// Executor returns the stack's executor.
+// Executor returns the stack's [step.Executor], which changes resources.
 func (s *Settler) Executor() *step.Executor { return s.repairer.Executor() }
 
-// Prover returns the stack's prover.
+// Prover returns the stack's [ownership.Prover], which checks who owns a resource.
 func (s *Settler) Prover() *ownership.Prover { return s.repairer.Prover() }
 
 // Cloud returns the stack's client.
@@ -65,12 +72,13 @@ func (s *Settler) Cloud() *cloud.Client { return s.repairer.Cloud() }
 // Stack returns the stack.
 func (s *Settler) Stack() *checkpoint.Stack { return s.stack }
 
-// ETagBefore returns the version of the state before it was settled, or nil if there
-// was nothing to settle.
+// ETagBefore returns the ETag that the state file had before [Settler.Settle] saved the outcomes of
+// pending operations, or nil if nothing was pending.
 func (s *Settler) ETagBefore() *state.ETag { return s.etagBefore }
 
-// Settle resolves the pending operations of the locked stack and returns the updated
-// reading. It sends no request if nothing is pending.
+// Settle determines the outcomes of the locked stack's pending operations and saves them. r is the
+// stack's state as it was read, and the result is r brought up to date. Settle sends no request if
+// nothing is pending.
 func (s *Settler) Settle(ctx context.Context, r checkpoint.Reading, mode Mode) (checkpoint.Reading, error) {
 	if !r.Presence.Pending && (mode == Inspect || unattended(r.Record, nil) == nil) {
 		return r, nil
@@ -105,7 +113,8 @@ func (s *Settler) Settle(ctx context.Context, r checkpoint.Reading, mode Mode) (
 	return r, nil
 }
 
-// confirm checks that the reading is current and that the stack owns its name.
+// confirm checks that the state in r is still current, and that the stack registry does not assign
+// the stack's name to another state prefix.
 func (s *Settler) confirm(ctx context.Context, r checkpoint.Reading, mode Mode) (checkpoint.Reading, error) {
 	registry := s.stack.Registry
 	if mode == Inspect { // commands that use Inspect read state after taking the lock, so r is current
@@ -123,7 +132,8 @@ func (s *Settler) confirm(ctx context.Context, r checkpoint.Reading, mode Mode) 
 	return r, registry.Check(ctx)
 }
 
-// settleAll saves the outcomes that were determined even if others were not.
+// settleAll determines and saves the outcomes of all pending operations. If it fails for some
+// operations, it still saves the outcomes of the others.
 func (s *Settler) settleAll(ctx context.Context, pending *state.Pending, mode Mode) error {
 	if n := len(pending.Operations); n > 0 {
 		when := ""
@@ -143,18 +153,21 @@ func (s *Settler) settleAll(ctx context.Context, pending *state.Pending, mode Mo
 	return cmp.Or(err, failure)
 }
 
-// Reload reads the stack again after r turned out to predate the lock. It settles any operations
-// that another run left pending in between.
+// Reload reads the stack's state again, for use when another run changed it after r was read and
+// before the lock was taken. It also determines the outcomes of any operations that the other run
+// left pending.
 func (s *Settler) Reload(ctx context.Context, r checkpoint.Reading, mode Mode) (checkpoint.Reading, error) {
 	r, err := s.stack.Reread(ctx, r)
 	if err != nil || s.stack.Pending.Loaded() {
 		return r, err
 	}
-	s.stack.Ledger.Untrack() // the loaded ledger is as outdated as the earlier reading
+	// The create-token ledger in memory is as outdated as the state that was read with it.
+	s.stack.Ledger.Untrack()
 	return s.Settle(ctx, r, mode)
 }
 
-// EmitHistory adds the settled operations to the run's history, once that has started.
+// EmitHistory adds the outcomes of the pending operations to the deployment history. Call it once
+// this run's history has been started.
 func (s *Settler) EmitHistory() {
 	for _, ev := range s.history {
 		s.stack.Report.Emit(ev)

@@ -13,23 +13,23 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Unconfirmed handles the instances that only the ledger knows: their run was killed
-// before it learned the result, and no create of this run resumes them, because the app
-// has changed or the stack is being destroyed or rolled back.
+// Unconfirmed handles creates that are recorded only in the create-token ledger, because their run
+// was killed before it saved a response. It covers those that this run does not send again, because
+// the app has changed or the stack is being destroyed or rolled back.
 type Unconfirmed struct {
 	stack    *checkpoint.Stack
 	prover   *ownership.Prover
 	repairer *repair.Repairer
 }
 
-// Possible reports, without reading the ledger, whether the locked stack may have unconfirmed
-// creates.
+// Possible reports whether the locked stack may have creates that got no response. It does not read
+// the create-token ledger.
 func (u *Unconfirmed) Possible(r checkpoint.Reading) bool {
 	lock := u.stack.Lock
 	return lock.Taken() && (r.Presence.OpenCreates || lock.TookOver() && r.Presence.Ledger)
 }
 
-// Open loads the unconfirmed creates of a stack that is being destroyed.
+// Open loads the create-token ledger of a stack that is being destroyed.
 func (u *Unconfirmed) Open(ctx context.Context, r checkpoint.Reading) {
 	if r.Presence.Ledger {
 		u.stack.Ledger.Track(r)
@@ -37,8 +37,8 @@ func (u *Unconfirmed) Open(ctx context.Context, r checkpoint.Reading) {
 	}
 }
 
-// Keys returns the sorted ledger keys of the creates that have neither a row nor a
-// planned change, including those that this run has set aside.
+// Keys returns the sorted keys of the create-token ledger that have neither a state entry nor a
+// planned change. They include the keys that [Unconfirmed.SetAside] has added in this run.
 func (u *Unconfirmed) Keys() []string {
 	entries := u.stack.Ledger.Tracked()
 	if len(entries) == 0 {
@@ -50,9 +50,10 @@ func (u *Unconfirmed) Keys() []string {
 	return slices.DeleteFunc(run.SortedKeys(entries), func(key string) bool { return u.stack.Inventory.Row(key) != nil })
 }
 
-// SetAside gives an earlier create a key of its own if its logical ID now stands for
-// something else: another type, another name, or the instance that it was to replace.
-// It first waits for creates that more than one run may have sent.
+// SetAside moves an earlier run's create to a separate key in the create-token ledger if this plan
+// does not repeat it. That happens when the logical ID now has another type or name, or keeps the
+// resource that the create was to replace. SetAside first waits for creates that more than one run
+// may have sent.
 func (u *Unconfirmed) SetAside(ctx context.Context) error {
 	if !u.stack.Ledger.Tracking() {
 		return nil
@@ -64,7 +65,9 @@ func (u *Unconfirmed) SetAside(ctx context.Context) error {
 	var keys []string
 	for key, entry := range u.stack.Inventory.EarlierCreates() {
 		switch c := u.prover.Desired().Plan.Change(key); {
-		case pending[key]: // its pending operation is the better evidence
+		// The create is handled through its pending operation, which records more than the
+		// create-token ledger entry.
+		case pending[key]:
 		case c == nil && u.stack.Inventory.Row(key) == nil:
 		case c != nil && intents.MayCreate(c) && entry.Answers(intents.Describe(c)) && !mayBeOutdated(entry):
 		default:
@@ -86,14 +89,16 @@ func (u *Unconfirmed) awaitRepeated(ctx context.Context) error {
 		repeated = repeated || entries[key].Repeated
 	}
 	if repeated {
-		u.prover.Names.Recheck(ctx) // a late create may have taken a name
+		// An earlier run's create may have taken a name during the wait.
+		u.prover.Names.Recheck(ctx)
 	}
 	return nil
 }
 
-// mayBeOutdated reports whether a create's result must be deleted rather than adopted,
-// because its content may be from another version of the app. An API deployment can be
-// found only if its properties were stored.
+// mayBeOutdated reports whether the result of an earlier run's create must be deleted instead of
+// adopted, because it holds code or an API definition that may be from another version of the app.
+// A REST API deployment counts only if its properties were stored, because it cannot be found
+// without them.
 func mayBeOutdated(entry state.Entry) bool {
 	return restype.HasOpaqueContent(entry.Type()) && (entry.Type() != restype.RestDeployment || entry.Properties != "")
 }

@@ -46,8 +46,9 @@ func (s *Settler) RefuseUnresolved() error {
 	return s.stack.Report.ResourcesError(first)
 }
 
-// disputedHost returns the unresolved delete of a resource that may have another owner
-// and that a change attaches something to, or nil.
+// disputedHost checks whether a change attaches something, such as a policy, to a resource that
+// someone else may have recreated after an interrupted delete. It returns the error that describes
+// that delete, or nil.
 func (s *Settler) disputedHost(c *plan.Change, unresolved map[string]*run.UnresolvedError) *run.UnresolvedError {
 	v := s.stack.Inventory
 	for _, id := range run.SortedKeys(unresolved) {

@@ -16,10 +16,11 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// resolveUpdate resolves an update of the current instance. One with an unknown result
-// stays pending, so that the plan applies its properties again.
+// resolveUpdate determines the outcome of a pending update of a resource in state. If the result is
+// unknown, the update stays pending, so that the plan applies its properties again.
 func (r *resolver) resolveUpdate(ctx context.Context, op state.OpenOperation, row *state.Resource) (outcome, error) {
-	// State does not show an update that changed only masked or referenced values.
+	// If an update changed only masked or referenced values, its stored properties are the same
+	// before and after. Matching state then does not prove that it was applied.
 	invisible := value.Equal(op.Properties, staterow.PreviousProperties(&op)) && (staterow.HasMasks(row) || op.ResponseKey != "" || op.RequestToken != "")
 	if !op.PropertiesOmitted && !invisible && value.Equal(row.Properties, op.Properties) {
 		return obsolete(op, alreadyRecorded), nil

@@ -21,9 +21,10 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Pending entries become void when any tool destroys, orphans or exports the stack. They then no
-// longer prove ownership, so nothing is adopted, deleted, sent or awaited because of them. Their
-// results are only looked up, to report them or to drop an entry that has none.
+// The entries in pending.json become void when any tool destroys or exports the stack, or removes
+// its state. A void entry no longer proves ownership, so nothing is adopted, deleted, sent or
+// awaited because of it. This file only looks up the entry's resource, to report it if it exists
+// and to drop the entry if it does not.
 
 func (r *resolver) resolveVoidCreate(ctx context.Context, op state.OpenOperation, row *state.Resource) outcome {
 	req, err := r.originalRequest(ctx, op)
@@ -47,12 +48,14 @@ func (r *resolver) resolveVoidCreate(ctx context.Context, op state.OpenOperation
 	return o
 }
 
-// voidResult returns the resource that a void create may have produced, or "". An error
-// says why that cannot be determined.
+// voidResult looks up the resource of a create that was sent before the stack's state was removed
+// or exported. It returns the physical ID, or "". An error says why the result cannot be
+// determined.
 func (r *resolver) voidResult(ctx context.Context, op state.OpenOperation, req *provider.Request) (physicalID string, err error) {
 	switch reason := restype.ResendReason(op.ResourceType); {
 	case reason != "" && reason != restype.ByToken && op.ProvisionedBy != state.ByCloudControl:
-		return "", nil // a second create would not produce a second resource
+		// No lookup is needed, because creating this type again cannot produce a duplicate.
+		return "", nil
 	case restype.IsCustom(op.ResourceType) && op.ResponseKey == "":
 		return "", errors.New(noHandlerRequest)
 	case restype.IsCustom(op.ResourceType):
@@ -72,7 +75,8 @@ func (r *resolver) voidResult(ctx context.Context, op state.OpenOperation, req *
 		return "", nil
 	}
 	if created.PhysicalID != "" {
-		req.Draining = r.stack.Run.Env.Config.Window.Draining() // one read cannot prove that it is gone
+		// Allow waiting again, because a single read cannot prove that the resource is gone.
+		req.Draining = r.stack.Run.Env.Config.Window.Draining()
 		if exists, err := r.cloud.CloudControl().Remains(ctx, req, created.PhysicalID, op.ClientToken); err == nil && !exists {
 			return "", nil
 		}
@@ -108,7 +112,8 @@ func (r *resolver) searchVoid(ctx context.Context, op state.OpenOperation, req *
 	return physicalID, nil
 }
 
-// deletedVoidInstances returns the void deposed instances that someone has since deleted.
+// deletedVoidInstances returns the resources that awaited deletion when the stack's state was
+// removed or exported, and that someone has since deleted.
 func (r *resolver) deletedVoidInstances(ctx context.Context) (gone []inventory.Instance) {
 	for _, in := range inventory.DeposedIn(r.pending) {
 		if in.Void && in.Malformed == "" && !restype.IsCustom(in.Row.ResourceType) && r.isDeleted(ctx, in.LogicalID, in.Row) {

@@ -16,9 +16,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// The previous template does not say what an added property was before. Where omitting it
-// again would not undo it, the update first reads the live value, and the rollback sends
-// that. Whatever remains after the rollback is reported.
+// When an update adds a property, the previous template has no value for a rollback to restore, and
+// for some properties omitting it does not undo the change. For those, the update first reads the
+// current value from AWS, and the rollback sends that value. Any added value that is still set
+// after the rollback is reported.
 
 // withOverwritten returns the resource's state before the update. Its Overwritten field holds the
 // current AWS values of added properties that a rollback could not undo by omitting them.
@@ -39,7 +40,9 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resourc
 		} else if live, err := read(); err == nil {
 			overwritten.Set(path, catalog.At(live, path))
 		} else if v := catalog.At(s.Row.Observed, path); v != nil && row.Default != "" {
-			overwritten.Set(path, v) // the drift baseline may be old, but is a better estimate than the default
+			// The read failed. The value saved for drift detection may be old, but is a better
+			// estimate than the default.
+			overwritten.Set(path, v)
 		} else if row.Effect == catalog.Preset && s.Row.Observed == nil {
 			overwritten.Set(path, row.Default.Value())
 		}
@@ -52,8 +55,9 @@ func (s Update) withOverwritten(ctx context.Context, x *Executor) *state.Resourc
 	return row
 }
 
-// restore sends a revert along with the overwritten values. If AWS rejects that, those
-// settings are left alone so that the other properties are still reverted.
+// restore sends a rollback's update, including the earlier AWS values of properties that the deploy
+// added. If AWS rejects it, restore sends it again without those properties, so that the others are
+// still reverted.
 func (s Revert) restore(req *provider.Request, send func(*provider.Request) (provider.Updated, error)) (provider.Updated, error) {
 	full := *req
 	full.Properties = req.Properties.Clone()
@@ -109,7 +113,8 @@ func (s Revert) reportLeftovers(ctx context.Context, x *Executor, req *provider.
 	}
 }
 
-// addedLeaves returns the dotted paths of the scalars and lists that only after has.
+// addedLeaves returns the dotted paths of the scalars and lists that are in after but not in
+// before.
 func addedLeaves(prefix string, before, after *value.Object) (paths []string) {
 	for name, v := range after.All() {
 		if members, ok := v.(*value.Object); ok {
@@ -121,7 +126,8 @@ func addedLeaves(prefix string, before, after *value.Object) (paths []string) {
 	return paths
 }
 
-// valueBefore returns what AWS had at a path before an update of the row.
+// valueBefore returns the value that a property had in AWS before an update. row is the state entry
+// from before that update.
 func valueBefore(row *state.Resource, path string) (v any, known bool) {
 	for outer, v := range row.Overwritten.All() {
 		if outer == path {
@@ -135,7 +141,8 @@ func valueBefore(row *state.Resource, path string) (v any, known bool) {
 	return catalog.At(row.Observed, path), row.Observed != nil
 }
 
-// includes reports whether a live value has all that was sent. AWS adds members and reorders lists.
+// includes reports whether a value read from AWS contains everything that was sent. It does not
+// test for equality, because AWS adds fields and reorders lists.
 func includes(live, sent any) bool {
 	switch sent := sent.(type) {
 	case *value.Object:

@@ -18,26 +18,33 @@ import (
 type Adopt struct {
 	Create
 	Found   provider.Created
-	Row     *state.Resource // recorded before the update
+	Row     *state.Resource // the state entry to save before the update
 	Earlier bool            // another run sent the create
-	Surplus *value.Object   // undeclared properties for the update to remove
+	// Surplus holds properties that the resource has but the template does not declare. The update
+	// removes them.
+	Surplus *value.Object
 }
 
 // PrepareAdopt returns the step that adopts a resource as the result of a create.
 func (x *Executor) PrepareAdopt(s Create, physicalID string, earlier bool) Adopt {
-	found := provider.Created{PhysicalID: physicalID, OwnerTag: s.Request.OwnerTag} // providers other than the SDK find resources by this tag, so the resource has it
+	// Providers other than the SDK provider find a resource by its ownership tag, so a resource
+	// that they found has the request's tag.
+	found := provider.Created{PhysicalID: physicalID, OwnerTag: s.Request.OwnerTag}
 	if s.ProvisionedBy() == state.BySDK {
 		driver := x.router.Driver(s.Change.Type)
 		found.Attributes, found.OwnerTag = driver.Known(s.Request), driver.Marked(s.Request)
 	}
 	if earlier {
-		s.Existing = nil // what already exists is the result of the earlier run's create
+		// The existing resource is the result of the earlier run's create, so it must not be
+		// recorded as having existed before.
+		s.Existing = nil
 	}
 	return Adopt{Create: s, Found: found, Row: x.IncompleteRow(s.Definition, found), Earlier: earlier}
 }
 
-// ErrImmutable reports that an earlier run created the resource of an Adopt with properties
-// that its provider cannot update. The resource is in state, but the create has not ended.
+// ErrImmutable reports that an [Adopt] step found a resource which an earlier run created with
+// different values for properties that cannot be updated. The resource is in state, but its create
+// is not marked as finished.
 var ErrImmutable = errors.New("an earlier run created it with other immutable properties")
 
 func (s Adopt) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
@@ -77,7 +84,8 @@ func (s Adopt) update(ctx context.Context, x *Executor) (provider.Created, error
 	}, err
 }
 
-// stabilizeFound waits for a found resource as its create would have, and refreshes req.Attributes.
+// stabilizeFound waits for a resource from an interrupted create to stabilize, and refreshes
+// req.Attributes.
 func (x *Executor) stabilizeFound(ctx context.Context, call permit, decision provider.Decision, req *provider.Request, found provider.Created) (provider.Created, error) {
 	if decision.Route.ProvisionedBy != state.BySDK {
 		return found, nil // Cloud Control responds only when the resource is stable

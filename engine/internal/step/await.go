@@ -32,7 +32,10 @@ func (s Await) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
 	if row.Unready {
 		deferred = driver.PutApart(restype.FixedProperties(x.router, row.ResourceType, row.Properties))
 	}
-	if deferred != nil { // state may have masked values; the template has the same ones unmasked, or this would be a replacement
+	// Take the properties from the template, because state may mask their values. The deferred
+	// properties are immutable, so if the template had changed them, the plan would replace the
+	// resource instead.
+	if deferred != nil {
 		resolved, err := x.cloud.Scope().ResolvedProperties(ctx, id)
 		if err != nil {
 			return outcome(row.PhysicalID, err)

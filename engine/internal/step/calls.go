@@ -21,14 +21,15 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A permit is the right to change resources. Its methods are all of the engine's
-// mutating provider calls.
+// A permit shows that the run has just verified its lock on the stack. Every provider call that
+// changes a resource is a method of permit, so none can be made without that check.
 type permit struct {
 	cloud  *cloud.Client
 	prover *ownership.Prover
 }
 
-// checkLock returns a permit if the stack is still this run's to change.
+// checkLock verifies that this run still holds the stack's lock, and returns the permit that is
+// needed to change resources.
 func (x *Executor) checkLock(ctx context.Context) (permit, error) {
 	if err := x.stack.CheckLock(ctx); err != nil {
 		return permit{}, err
@@ -39,7 +40,8 @@ func (x *Executor) checkLock(ctx context.Context) (permit, error) {
 func (c permit) create(ctx context.Context, p provider.Provider, req *provider.Request) (provider.Created, error) {
 	if req.Declared {
 		req.Owns = func(ctx context.Context, held *provider.Holder) bool {
-			ours, _ := c.prover.MayAdopt(ctx, req, held) // without proof, the provider reports the conflict
+			// After an error, ours is false and the provider reports the name conflict.
+			ours, _ := c.prover.MayAdopt(ctx, req, held)
 			return ours
 		}
 	}
@@ -54,17 +56,20 @@ func (permit) delete(ctx context.Context, p provider.Provider, req *provider.Req
 	return p.Delete(ctx, req)
 }
 
-// resume sends the calls of a create that follow the one that produced the resource.
+// resume finishes a create whose resource already exists, by sending the API calls that follow the
+// first.
 func (c permit) resume(ctx context.Context, req *provider.Request, physicalID string) (provider.Created, error) {
 	return c.cloud.Router().Driver(req.Type).Resume(ctx, req, provider.Created{PhysicalID: physicalID})
 }
 
-// stabilize waits for a new resource and then applies the deferred properties.
+// stabilize waits for a new resource to stabilize. It then applies the properties in deferred,
+// which are set by separate API calls.
 func (c permit) stabilize(ctx context.Context, req *provider.Request, deferred []string) (provider.Created, error) {
 	return c.cloud.Router().Driver(req.Type).Settle(ctx, req, deferred)
 }
 
-// unprotect disables deletion protection, if possible through the layer that created the resource.
+// unprotect disables deletion protection, if possible through the provider that created the
+// resource.
 func (c permit) unprotect(ctx context.Context, req *provider.Request, provisionedBy string) error {
 	if driver := c.cloud.Router().Driver(req.Type); driver != nil && (provisionedBy != state.ByCloudControl || !cloudcontrol.Protects(req.Type)) {
 		return driver.Unprotect(ctx, req)
@@ -100,7 +105,7 @@ func (c permit) exposeAttributes(ctx context.Context, req *provider.Request) (*v
 	return c.cloud.Fallback().ExposeAttributes(ctx, req)
 }
 
-// provider returns the decision's provider with a retry policy.
+// provider returns the provider that was chosen for a resource, wrapped with a retry policy.
 func (x *Executor) provider(decision provider.Decision, policy retry.Policy) provider.Provider {
 	if _, nested := decision.Provider.(restype.NestedPlaceholder); nested && x.nested != nil {
 		return x.nested
@@ -120,7 +125,8 @@ func (x *Executor) provider(decision provider.Decision, policy retry.Policy) pro
 	})
 }
 
-// creator returns the provider for a create. AWS may go on refusing a name that was just freed.
+// creator returns the provider for a create. If nameFreed is set, it also retries name conflicts,
+// because AWS may reject the name of a deleted resource for a while.
 func (x *Executor) creator(decision provider.Decision, nameFreed bool) provider.Provider {
 	if nameFreed {
 		return x.provider(decision, retry.ForRecreate(retry.Classifier{}))
@@ -133,8 +139,9 @@ func (x *Executor) updater(decision provider.Decision) provider.Provider {
 	return x.provider(decision, retry.ForCreate(retry.Classifier{}))
 }
 
-// dependsOnNewRole reports whether this run created or changed an IAM resource that a resource,
-// or a stack that contains it, depends on, or a policy that is attached to one.
+// dependsOnNewRole reports whether a resource depends on an IAM resource, such as a role, that this
+// run created or changed. A change to a policy attached to that role counts too, and so do the
+// dependencies of the enclosing nested stacks.
 func dependsOnNewRole(p *ownership.Prover, logicalID string) bool {
 	if p.Parent != nil && dependsOnNewRole(p.Parent, p.Stack.Target.ParentLogicalID) {
 		return true

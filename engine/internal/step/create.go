@@ -26,12 +26,13 @@ import (
 type Create struct {
 	Definition
 	Request   *provider.Request
-	Replaces  *state.Resource // nil for a new resource
-	NameFreed bool            // an instance with its name was just deleted
+	Replaces  *state.Resource // the resource being replaced, or nil
+	NameFreed bool            // a resource with the same name was just deleted
 }
 
-// PrepareCreate reserves the resource's name among the stacks of the run and writes the
-// create ahead. Call release after the step, when other stacks can see the new row.
+// PrepareCreate reserves the resource's name against the other stacks of the run, and records the
+// create in the create-token ledger. Call release after the step, when other stacks can see the new
+// state entry.
 func (x *Executor) PrepareCreate(ctx context.Context, d Definition, replaces *state.Resource) (s Create, release func(), err error) {
 	req := x.cloud.Request(d.Change.LogicalID, d.Change.Type)
 	req.Properties, req.Masked, req.Fresh, req.Foreign = d.plaintext(), d.Resolved.Masked, x.stack.Fresh, d.Foreign
@@ -59,8 +60,9 @@ func (x *Executor) PrepareCreate(ctx context.Context, d Definition, replaces *st
 	return s, release, nil
 }
 
-// IsNew reports whether a search found something other than the replaced instance,
-// which may have the same key.
+// IsNew reports whether physicalID, the result of a search for this create's resource, is a new
+// resource. The search can also find the resource being replaced, if that has the same identifying
+// properties.
 func (s Create) IsNew(physicalID string) bool {
 	return physicalID != "" && !staterow.SameInstance(s.Replaces, staterow.New(s.Change.Type, physicalID, s.stored()))
 }
@@ -117,8 +119,8 @@ func (s Create) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	return s.finish(ctx, x, created, earlier, err)
 }
 
-// mayFallBack reports whether Cloud Control rejected a create for its type, which has no
-// effect, and the CloudFormation provider may send it instead.
+// mayFallBack reports whether a create can be sent again through the CloudFormation provider
+// because Cloud Control does not support its type. Such a rejected request has created nothing.
 func (s Create) mayFallBack(x *Executor, err error) bool {
 	rejection, ok := errors.AsType[*cloudcontrol.UnsupportedTypeError](err)
 	if !ok || !provider.HasCode(rejection.Err, "UnsupportedActionException") {
@@ -128,8 +130,8 @@ func (s Create) mayFallBack(x *Executor, err error) bool {
 	return allowed && (s.Replaces == nil || s.Replaces.ResourceType != s.Change.Type)
 }
 
-// fallBack routes the create to the CloudFormation provider, and records that in the ledger before
-// it is sent.
+// fallBack routes the create to the CloudFormation provider, and records that in the create-token
+// ledger before it is sent.
 func (s *Create) fallBack(ctx context.Context, x *Executor, pending *checkpoint.Operation) error {
 	c := s.Change
 	if err := x.prover.Intents.UseOwnStack(ctx, c, s.Request); err != nil {
@@ -141,7 +143,8 @@ func (s *Create) fallBack(ctx context.Context, x *Executor, pending *checkpoint.
 	return nil
 }
 
-// orPartial returns the result of a create, which may be in its error.
+// orPartial returns created, or the partly created resource that err describes if created has no
+// physical ID.
 func orPartial(created provider.Created, err error) provider.Created {
 	if partial, ok := errors.AsType[*provider.PartialError](err); ok && created.PhysicalID == "" {
 		return partial.Made
@@ -161,10 +164,13 @@ func (s Create) pendingCreate(x *Executor) state.OpenOperation {
 	return op
 }
 
-// findAfterFailure looks for the result of a create that failed without a clear
-// response. A rollback would otherwise leave it behind.
+// findAfterFailure searches for the resource of a create that failed without a clear response, and
+// returns the step that adopts it, or nil. Without this search a rollback would leave the resource
+// behind.
 func (s Create) findAfterFailure(ctx context.Context, x *Executor, pending *checkpoint.Operation, created provider.Created, err error) *Adopt {
-	if run.Is[*run.UnresolvedError](err) && x.prover.Intents.Resumes(s.Change) { // the earlier run's create may still have been in progress during the first search
+	// Search by ownership tag again. The earlier run's create may still have been in progress
+	// during the search that preceded this step.
+	if run.Is[*run.UnresolvedError](err) && x.prover.Intents.Resumes(s.Change) {
 		if id, _, _ := x.prover.Finder.Tagged(ctx, s.Request); s.IsNew(id) {
 			return new(x.PrepareAdopt(s, id, true))
 		}
@@ -177,7 +183,7 @@ func (s Create) findAfterFailure(ctx context.Context, x *Executor, pending *chec
 	return nil
 }
 
-// record makes row the current instance.
+// record puts the created resource's entry in state and starts to save it.
 func (s Create) record(x *Executor, row *state.Resource) {
 	x.stack.Commit(inventory.Created{LogicalID: s.Change.LogicalID, Row: row, Replaces: s.Replaces})
 	if x.reusesDeposedID(s.Change.LogicalID, row) {
@@ -185,8 +191,9 @@ func (s Create) record(x *Executor, row *state.Resource) {
 	}
 }
 
-// reusesDeposedID reports whether a new resource merely has the ID of a deposed
-// instance, which an earlier run must then have deleted without recording it.
+// reusesDeposedID reports whether a newly created resource has the same ID as a different, older
+// resource that awaits deletion. An earlier run must then have deleted the older resource without
+// recording that.
 func (x *Executor) reusesDeposedID(logicalID string, row *state.Resource) bool {
 	deposed := x.inventory.InheritedRow(logicalID, row, time.Time{})
 	if deposed == nil || row.OwnerTag == "" || row.OwnerTag == deposed.OwnerTag {
@@ -197,8 +204,10 @@ func (x *Executor) reusesDeposedID(logicalID string, row *state.Resource) bool {
 	return !mayReturnExisting
 }
 
-// stabilizingRow returns the row of a resource whose wait was abandoned. It omits the
-// deferred properties, so that the next deploy applies them; [Await] applies the immutable ones.
+// stabilizingRow returns the state entry for a new resource when the run stops waiting for it to
+// stabilize. deferred lists the properties that were to be set after the wait. The mutable ones are
+// omitted from the entry, so that the next deploy's update applies them. [Await] applies the
+// immutable ones.
 func (s Create) stabilizingRow(x *Executor, created provider.Created, deferred []string) *state.Resource {
 	deferred = slices.DeleteFunc(deferred, restype.FixedProperties(x.router, s.Change.Type, s.Change.Desired).Has)
 	s.Resolved = cloud.WithoutDropped(s.Resolved, provider.Decision{Dropped: deferred})
@@ -240,8 +249,8 @@ func (s Create) finish(ctx context.Context, x *Executor, created provider.Create
 	return outcome(op.PhysicalID, err)
 }
 
-// endStaleOperations ends the pending operations of a deleted instance whose ID a create has
-// reused. The next run would otherwise resume them on the new instance and report a change.
+// endStaleOperations discards the pending operations of a deleted resource whose ID a create has
+// reused. If they stayed, the next run would resume them on the new resource and report a change.
 func (x *Executor) endStaleOperations(logicalID, physicalID string) {
 	for _, op := range []*state.OpenOperation{x.inventory.Stabilizing(logicalID), x.inventory.InDoubt(logicalID)} {
 		if op != nil && op.PhysicalID == physicalID && op.ResourceType != restype.NestedStack {
@@ -263,7 +272,9 @@ func (s Create) journalFailure(x *Executor, op *state.Operation, err error) {
 	if id := staterow.FailedCreateID(op.LogicalID, err); op.ResourceType != restype.NestedStack && id != "" {
 		op.PhysicalID, op.IDFromError = id, true
 	}
-	if restype.IsCustom(op.ResourceType) || op.PhysicalID == "" { // what a failed Cloud Control create leaves behind is journaled without a DeletionPolicy
+	// The DeletionPolicy is journaled in every case except a resource left behind by a failed Cloud
+	// Control create.
+	if restype.IsCustom(op.ResourceType) || op.PhysicalID == "" {
 		op.DeletionPolicy = s.DeletionPolicy
 	}
 	if old := s.Replaces; old != nil {

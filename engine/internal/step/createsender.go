@@ -17,18 +17,19 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// TokenConflict is Cloud Control's error code for a known token with different properties.
+// TokenConflict is Cloud Control's error code for a client token that is sent again with different
+// properties.
 const TokenConflict = "ClientTokenConflictException"
 
-// A createSender sends the request of a Create, and sends it again where another token
-// or a free name can help.
+// A createSender sends the request of a [Create]. After some failures it tries again with a new
+// token, with another name, or after deleting the resource being replaced.
 type createSender struct {
 	x        *Executor
 	step     Create
 	call     permit
 	provider provider.Provider
 	pending  *checkpoint.Operation
-	early    *provider.Created // what the provider has reported so far
+	early    *provider.Created // the resource as reported before the create finished
 }
 
 func (s createSender) send(ctx context.Context, effects SideEffects) (created provider.Created, err error) {
@@ -62,8 +63,9 @@ func (s createSender) send(ctx context.Context, effects SideEffects) (created pr
 	return created, err
 }
 
-// leftNothing reports whether a create that failed without a successful write has no result.
-// An attachment, such as a policy, has its ID before its first request.
+// leftNothing reports whether a failed create, none of whose write calls succeeded, left no
+// resource even though it reported a physical ID. That happens for an attachment such as a policy,
+// whose ID is known before the first request.
 func (s createSender) leftNothing(err error) bool {
 	c := s.step.Change
 	driver := s.x.router.Driver(c.Type)
@@ -71,16 +73,20 @@ func (s createSender) leftNothing(err error) bool {
 		!run.Cancelled(err) && !provider.Ambiguous(err) && !s.x.inventory.HasEarlierCreate(c.LogicalID)
 }
 
-// resend repeats an earlier run's Cloud Control create with its token, which returns the
-// original result. If that is a failure or a resource that has since been deleted, the
-// create starts over. If the properties have changed, the original may have produced a
-// resource that no tag identifies, so the create starts over only if the original failed.
+// resend repeats an earlier run's Cloud Control create with the same token, which returns the
+// original result. If the original failed or its resource has since been deleted, resend creates
+// the resource with a new token.
+//
+// Cloud Control rejects the token if the properties have changed. A new token is then used only if
+// the original is known to have failed, because it may have produced a resource that no tag
+// identifies.
 func (s createSender) resend(ctx context.Context) (provider.Created, error) {
 	req, control := s.step.Request, s.x.cloud.CloudControl()
 	var early provider.Created
 	again := *req
 	again.Resent = true
-	again.Made = func(resource provider.Created) { early = resource } // the resource is recorded only after checking that it still exists
+	// Do not add the resource to state until a read has shown that it still exists.
+	again.Made = func(resource provider.Created) { early = resource }
 	created, err := s.call.create(ctx, s.provider, &again)
 
 	if failure, ok := errors.AsType[*cloudcontrol.FailedError](err); ok && failure.Remnant == "" && !run.Cancelled(err) && ctx.Err() == nil {
@@ -93,7 +99,9 @@ func (s createSender) resend(ctx context.Context) (provider.Created, error) {
 	}
 	if provider.HasCode(err, TokenConflict) {
 		switch failed, err := control.FailedSince(ctx, req, s.firstSent()); {
-		case run.Cancelled(err): // the token in that error may be another request's
+		// Do not return err itself, because the request token in it may belong to a different
+		// request.
+		case run.Cancelled(err):
 			return provider.Created{}, errors.Join(run.ErrNotStarted, provider.ErrDraining)
 		case failed:
 			return s.withNewToken(ctx)
@@ -142,8 +150,9 @@ func (s createSender) withNewToken(ctx context.Context) (provider.Created, error
 	return s.call.create(ctx, s.provider, req)
 }
 
-// withNextName retries a bucket whose generated name another account owns. Only
-// CreateBucket can tell: HeadBucket also returns 403 for a missing permission.
+// withNextName creates a bucket under the next generated name, because another account owns the
+// first. The lookup before the create cannot detect that, because HeadBucket returns 403 both for
+// another account's bucket and for a missing permission.
 func (s createSender) withNextName(ctx context.Context, collision error) (provider.Created, error) {
 	req := s.step.Request
 	if err := s.x.prover.Intents.UseNextName(ctx, s.step.Change, req); err != nil {
@@ -153,8 +162,9 @@ func (s createSender) withNextName(ctx context.Context, collision error) (provid
 	return s.call.create(ctx, s.provider, req)
 }
 
-// mayDeleteFirst reports whether the replaced instance may be deleted to free a name,
-// and can be what holds it. If someone else holds the name, it would be deleted in vain.
+// mayDeleteFirst reports whether a name conflict should be resolved by deleting the resource being
+// replaced. Deleting first must be allowed, and that resource must be a possible cause of the
+// conflict, so that it is not deleted for nothing.
 func (s createSender) mayDeleteFirst() bool {
 	x, req, old := s.x, s.step.Request, s.step.Replaces
 	if old == nil || !x.stack.Target.MayDeleteFirst(x.router, s.step.Change) || x.inventory.DeletedFirst(req.LogicalID) != nil {
@@ -163,8 +173,8 @@ func (s createSender) mayDeleteFirst() bool {
 	return x.prover.Names.MayCollide(req, req.LogicalID, old)
 }
 
-// afterDeletingOld deletes the replaced instance and sends a new create, which replaces
-// nothing. The first one's token would only return its failure.
+// afterDeletingOld deletes the resource being replaced and sends the create again, no longer as a
+// replacement. It uses a new token, because the first token would only return the same failure.
 func (s createSender) afterDeletingOld(ctx context.Context, effects SideEffects) (provider.Created, error) {
 	if err := effects.DeleteFirst(ctx, s.step.Change, s.step.Replaces); err != nil {
 		return provider.Created{}, err
@@ -177,9 +187,10 @@ func (s createSender) afterDeletingOld(ctx context.Context, effects SideEffects)
 	return s.call.create(ctx, s.x.creator(s.step.Decision, true), &req)
 }
 
-// reclaimDeposed completes an upsert that returned an instance which an earlier run
-// deposed. It removes the properties that the app no longer has, and drops the ledger
-// entry because ownership needs no further proof.
+// reclaimDeposed handles a create that returned an existing resource which an earlier run had
+// replaced but not deleted. It updates the resource to remove the properties that the app no longer
+// has. It also drops the create-token ledger entry, because the resource is already known to be the
+// stack's.
 func (s createSender) reclaimDeposed(ctx context.Context, created *provider.Created) error {
 	req := *s.step.Request
 	row := staterow.New(req.Type, created.PhysicalID, req.Properties)

@@ -28,7 +28,7 @@ func (x *Executor) Define(c *plan.Change, resolved template.Resolved) Definition
 	return d
 }
 
-// ProvisionedBy returns the layer that provisions the resource.
+// ProvisionedBy returns the kind of provider that provisions the resource, such as state.BySDK.
 func (d Definition) ProvisionedBy() string { return d.Decision.Route.ProvisionedBy }
 
 func (d Definition) stored() *value.Object    { return d.Resolved.Stored.(*value.Object) }

@@ -23,32 +23,33 @@ import (
 
 // The causes of a Delete.
 const (
-	Deploy   = checkpoint.Deploy   // it was replaced or removed from the template
-	Destroy  = checkpoint.Destroy  // its stack is being deleted
-	Rollback = checkpoint.Rollback // its create is being undone
-	Repair   = checkpoint.Repair   // it failed to stabilize and is created again
+	Deploy   = checkpoint.Deploy   // the resource was replaced or left the template
+	Destroy  = checkpoint.Destroy  // the stack is being deleted
+	Rollback = checkpoint.Rollback // the resource's create is being rolled back
+	Repair   = checkpoint.Repair   // the resource failed to stabilize and is recreated
 )
 
-// A Cause is why a step is applied.
+// A Cause is the reason why a step is applied.
 type Cause = checkpoint.Cause
 
-// A Role is an instance's place in the inventory. It selects the transition after a delete.
+// A Role says where the resource of a [Delete] is recorded, and thus where a successful delete
+// removes it from.
 type Role int
 
 const (
-	Current   Role = iota // the delete removes the instance from state
-	Deposed               // the delete removes the instance from those pending deletion
+	Current   Role = iota // the delete removes the resource from state
+	Deposed               // the delete removes the resource from those pending deletion
 	Untracked             // the caller records the result of the delete
 )
 
-// Delete deletes an instance through the layer that created it. It fails with an
-// [ownership.ElsewhereError], and changes nothing, if another stack now manages it.
+// Delete deletes a resource through the provider that created it. If another stack now manages the
+// resource, it changes nothing and fails with an [ownership.ElsewhereError].
 type Delete struct {
 	Cause     Cause
 	Instance  Role
 	LogicalID string
 	Row       *state.Resource
-	Verdict   inventory.Verdict // must permit the deletion of this instance
+	Verdict   inventory.Verdict // must permit the deletion of this resource
 }
 
 func (s Delete) apply(ctx context.Context, x *Executor, effects SideEffects) Outcome {
@@ -81,7 +82,8 @@ func (s Delete) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	return out
 }
 
-// JournalFailedDelete journals the failed delete of a current instance, unless it was never sent.
+// JournalFailedDelete adds the failed delete of a resource in state to the rollback journal, unless
+// the delete was never sent.
 func (x *Executor) JournalFailedDelete(logicalID string, row *state.Resource, err error) {
 	if !run.Is[*SnapshotError](err) && !run.Is[*ownership.ElsewhereError](err) {
 		x.failed(deleteEntry(logicalID, row), err)
@@ -184,8 +186,8 @@ func (s Delete) request(ctx context.Context, x *Executor, effects SideEffects, p
 	return req, nil
 }
 
-// awaitIdle waits for work that an earlier run may have left in progress. It also
-// precedes a final snapshot, which cannot be taken of a busy resource.
+// awaitIdle waits, before a delete, for any operation that an earlier run may have left in progress
+// on the resource. It also waits before a final snapshot, which cannot be taken of a busy resource.
 func (s Delete) awaitIdle(ctx context.Context, x *Executor, req *provider.Request) error {
 	id, row := s.LogicalID, s.Row
 	driver := x.router.Driver(row.ResourceType)
@@ -265,21 +267,24 @@ func (s Delete) send(ctx context.Context, x *Executor, effects SideEffects, deci
 	return skipped, x.withDeleteRemedy(row, err)
 }
 
-// losesData reports whether a type is a data store, or a CDK handler that empties one.
+// losesData reports whether deleting a resource of this type destroys data. That is true of data
+// stores and of the CDK's custom resources that empty them.
 func losesData(typ string) bool {
 	target, _ := restype.ClearedBy(typ)
 	return plan.HoldsData(typ) || target != "" && typ != restype.BucketNotifications
 }
 
-// trackPartialDelete keeps the failed delete of a current instance pending if AWS may
-// have accepted it, as when the check for completion is denied. The next run then looks
-// whether the resource is gone. A deposed instance is already stored as pending.
+// trackPartialDelete keeps a failed delete as a pending operation if AWS may have accepted it, as
+// when only the check for completion was denied. The next run then checks whether the resource is
+// gone. A replaced resource does not need this, because pending.json already lists it.
 func (x *Executor) trackPartialDelete(op state.OpenOperation, hadEffect bool, err error) {
 	row := x.inventory.Row(op.LogicalID)
 	current := row.Is(staterow.SubjectOf(op))
 	switch {
 	case err == nil:
-		if row == nil || row.DeleteSent == 0 || current { // otherwise the current instance's own delete is still in doubt
+		// Keep the pending operation if this delete was of a replaced resource, and the resource in
+		// state has its own delete with an unknown outcome.
+		if row == nil || row.DeleteSent == 0 || current {
 			x.inventory.Apply(inventory.PartialResolved{LogicalID: op.LogicalID})
 		}
 	case current && !tracksItself(op.ResourceType) && (hadEffect || provider.Ambiguous(err)) && !x.abandoned(err):
@@ -288,8 +293,8 @@ func (x *Executor) trackPartialDelete(op state.OpenOperation, hadEffect bool, er
 	}
 }
 
-// Retain releases an instance that stays in AWS. It calls no provider, and the caller
-// decides what becomes of the row.
+// Retain stops managing a resource and leaves it in AWS. It calls no provider, and does not remove
+// the state entry, which is up to the caller.
 type Retain struct {
 	LogicalID string
 	Row       *state.Resource

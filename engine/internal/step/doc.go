@@ -1,8 +1,8 @@
 // Package step applies every change that the engine makes to a resource.
 //
-// A [Step] describes one operation on one instance. Callers decide which steps to
-// apply and in which order; [Executor.Apply] checks the lock, writes ahead, calls the
-// provider, commits the transition and reports progress.
+// A [Step] describes one operation on one resource. Callers decide which steps to apply and in
+// which order; [Executor.Apply] checks the stack's lock, records the operation in the state bucket,
+// calls the provider, updates state and reports progress.
 //
 // These rules hold throughout:
 //

@@ -10,16 +10,19 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A rollback deletes only the data stores that its own deploy created. One from an earlier
-// run may have been in service since, so it is recorded as if that run had saved it.
+// A rollback deletes only the data stores that its own deploy created. A store that an interrupted
+// earlier run created may have been in use since. A deploy that adopts such a store therefore saves
+// it to state without adding it to the rollback journal.
 
-// journalCreate makes a create undoable, unless it recovered a data store. If the instance
-// that it replaces is already deleted, a rollback needs the entry to recreate that one.
+// journalCreate adds a create to the rollback journal, unless it returned a resource from an
+// earlier run that may be in use, such as a data store. If the resource being replaced is already
+// deleted, the create is always journaled, because a rollback needs the entry to recreate that
+// resource.
 func (x *Executor) journalCreate(op *state.Operation, earlier bool) {
 	row := x.inventory.Row(op.LogicalID)
 	recorded := row != nil && row.PhysicalID == op.PhysicalID
-	// When a create is repeated, a resource that already exists may be the result of the first
-	// attempt, or older than both attempts.
+	// The second condition covers a create that repeats an earlier run's and finds an existing
+	// resource. That resource may be older than both runs, so a rollback must not delete it.
 	mayBeInService := earlier && plan.HoldsData(op.ResourceType) || staterow.Existing(op) != nil && x.inventory.HasEarlierCreate(op.LogicalID)
 	if mayBeInService && recorded && x.inventory.DeletedFirst(op.LogicalID) == nil {
 		x.inventory.Apply(inventory.Confirmed{LogicalID: op.LogicalID, Row: row})
@@ -38,12 +41,15 @@ func (s Create) mayReturnEarlierStore(ctx context.Context, x *Executor) bool {
 	switch driver := x.router.Driver(typ); {
 	case x.prover.Names.Checked(id):
 		return x.prover.Names.Reclaims(id)
-	case driver == nil || s.ProvisionedBy() != state.BySDK: // the create reuses the earlier run's idempotency token
+	// The create reuses the earlier run's idempotency token, so it returns that run's result.
+	case driver == nil || s.ProvisionedBy() != state.BySDK:
 		return true
 	case driver.Resource().Lookup != nil:
 		held, err := driver.Lookup(ctx, s.Request)
 		return err != nil || held != nil
 	default:
-		return restype.ResendReason(typ) != "" && driver.Resource().Candidates == nil // such a create is resent without first searching for the earlier result
+		// If the type is safe to resend, no search precedes the create, so the create itself may
+		// return the earlier store.
+		return restype.ResendReason(typ) != "" && driver.Resource().Candidates == nil
 	}
 }

@@ -19,20 +19,21 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Step is one operation on one instance.
+// A Step is one operation on one physical resource.
 type Step interface {
 	apply(context.Context, *Executor, SideEffects) Outcome
 }
 
 // An Outcome is the result of a step.
 type Outcome struct {
-	provider.Created // the instance, as far as it is known; also after a failure
-	Err              error
+	// Created describes the resource as far as it is known. It can be set even if the step failed.
+	provider.Created
+	Err error
 
-	// Skipped says why a provider chose not to delete the instance.
+	// Skipped says why a provider chose not to delete the resource.
 	Skipped string
-	// Recorded reports that a Revert or Recreate was sent and its result is in state.
-	// A recreated instance that is still stabilizing is recorded despite Err.
+	// Recorded reports that a Revert or Recreate was sent and its result is in state. A recreated
+	// resource that is still stabilizing is recorded despite Err.
 	Recorded bool
 	// Unreverted describes the changes that a Revert could not undo.
 	Unreverted []string
@@ -64,13 +65,13 @@ type Executor struct {
 	nested    provider.Provider
 
 	mu            sync.Mutex               // guards the maps, which are keyed by logical ID
-	snapshots     map[string]string        // the first final snapshot of this run
+	snapshots     map[string]string        // the name of each resource's first final snapshot in this run
 	secretOutputs map[string]*value.Object // see SetSecretOutputs
 	dependencies  map[string][]string      // see KeepDependencies
 }
 
-// New returns the executor of the prover's stack. nested provisions its nested stacks;
-// it may be nil if no step targets one.
+// New returns the executor of the prover's stack. nested is the provider for nested stacks, and may
+// be nil if no step operates on a nested stack.
 func New(prover *ownership.Prover, nested provider.Provider) *Executor {
 	stack := prover.Stack
 	return &Executor{
@@ -80,7 +81,7 @@ func New(prover *ownership.Prover, nested provider.Provider) *Executor {
 	}
 }
 
-// Prover returns the stack's prover.
+// Prover returns the stack's [ownership.Prover], which checks who owns a resource.
 func (x *Executor) Prover() *ownership.Prover { return x.prover }
 
 // Cloud returns the stack's read-only client.
@@ -89,7 +90,7 @@ func (x *Executor) Cloud() *cloud.Client { return x.cloud }
 // Stack returns the stack.
 func (x *Executor) Stack() *checkpoint.Stack { return x.stack }
 
-// Apply applies a step without regard to other resources.
+// Apply applies a step without repairing its [SideEffects] on other resources.
 func (x *Executor) Apply(ctx context.Context, s Step) Outcome {
 	return x.ApplyWith(ctx, s, noSideEffects{})
 }
@@ -99,8 +100,8 @@ func (x *Executor) ApplyWith(ctx context.Context, s Step, effects SideEffects) O
 	return s.apply(ctx, x, effects)
 }
 
-// perform checks the lock and runs send under a timeout. It reports the start, a
-// heartbeat and the result to the observer and the history.
+// perform checks the stack's lock and runs send with a timeout. It reports the operation's start,
+// progress and result to the user, and records its start and result in the deployment history.
 func (x *Executor) perform(ctx context.Context, ev run.Event, timeout time.Duration, send func(context.Context, permit) (physicalID string, err error)) error {
 	call, err := x.checkLock(ctx)
 	if err != nil {

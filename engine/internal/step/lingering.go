@@ -16,7 +16,7 @@ import (
 var ErrLingering = errors.New("AWS has not released it yet")
 
 // lingering wraps err in ErrLingering if AWS refused a deploy's delete because it has not released
-// the resource yet. For other commands the refusal stays a failure and gets a remedy.
+// the resource yet. For other commands the refusal stays a failure and the user is advised to wait.
 func (s Delete) lingering(err error) error {
 	text := catalog.Of(s.Row.ResourceType).LingersWith
 	refusal, ok := errors.AsType[smithy.APIError](err)

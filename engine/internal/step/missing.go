@@ -28,14 +28,15 @@ func (e *GoneError) Remedy() string {
 	return "remove it from state, then deploy to recreate it: " + advice.Command("state orphan", e.Stack, "--resource", e.LogicalID, "--yes")
 }
 
-// A deletionDetector fails the update of a deleted resource at once. AWS returns the same
-// errors for a resource that is not visible yet, and those are retried for a long time,
-// so a read confirms the deletion.
+// A deletionDetector wraps a provider so that the update of a deleted resource fails at once. "Not
+// found" errors are normally retried for a long time, because AWS also returns them for a resource
+// that is not visible yet. The detector stops the retries if a read confirms that the resource is
+// gone.
 type deletionDetector struct {
 	provider.Provider
 	call     permit
-	notFound []string // error codes
-	exists   bool     // a read succeeded
+	notFound []string // the error codes that mean "not found"
+	exists   bool     // a read has shown that the resource exists
 }
 
 func (d *deletionDetector) Update(ctx context.Context, req *provider.Request) (provider.Updated, error) {
@@ -50,8 +51,8 @@ func (d *deletionDetector) Update(ctx context.Context, req *provider.Request) (p
 	return updated, retry.Terminal(&GoneError{Stack: req.Stack.Name, LogicalID: req.LogicalID, Type: req.Type, PhysicalID: req.PhysicalID, Err: err})
 }
 
-// detectingDeletion returns the update's decision with a deletionDetector, unless this
-// run created the resource.
+// detectingDeletion wraps the update's provider in a [deletionDetector]. A resource that this run
+// created is exempt, because it may not be visible yet.
 func (s Update) detectingDeletion(x *Executor, call permit) provider.Decision {
 	decision, before := s.Decision, x.stack.AsRead().Row(s.Change.LogicalID)
 	if decision.Direct || before == nil || before.PhysicalID != s.Row.PhysicalID {

@@ -14,11 +14,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// State has only a mask for a NoEcho password, so the plan counts it as changed whenever
-// it is passed. Sending it again would undo a rotation. A stored hash lets the update omit
-// it. The hash is deleted before a password is sent, and written after that has succeeded.
+// State stores only a mask for a NoEcho password, so the plan counts the password as changed
+// whenever it is passed. Sending an unchanged password again would undo any rotation, so the update
+// compares it with a stored hash and omits it if it matches. The hash is deleted before a password
+// is sent, and written again after the request succeeds.
 
-// password returns the masked credentials of a definition as one text, or "".
+// password returns the plaintext of the resource's NoEcho credentials, joined into one string for
+// hashing, or "".
 func (d Definition) password() (text string) {
 	if d.Decision.Direct || d.Decision.Route.ProvisionedBy == state.ByCloudFormation {
 		return ""
@@ -35,7 +37,8 @@ func (d Definition) changesCredential(p plan.PropertyChange) bool {
 	return catalog.Of(d.Change.Type).IsCredential(p.Path)
 }
 
-// comparePassword returns the update without an unchanged password.
+// comparePassword removes the password from the update if it matches the stored hash. If the
+// password will be sent, it deletes that hash.
 func (s Update) comparePassword(ctx context.Context, x *Executor) (Update, error) {
 	c := *s.Change
 	changed := slices.IndexFunc(c.Properties, s.changesCredential)

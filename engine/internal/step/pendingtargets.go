@@ -9,9 +9,10 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// withPendingTargets returns the row of a policy or membership, with the targets that an
-// unanswered update may have added. It adds only the stack's own resources, and none that
-// another row covers: the update may never have been sent.
+// withPendingTargets returns the state entry of a policy or group membership, extended by the
+// targets, such as roles, that an interrupted update may have added. That update may never have
+// been sent, so a target is added only if it is the stack's own resource and no other state entry
+// attaches the same thing to it.
 func (s Delete) withPendingTargets(x *Executor) *state.Resource {
 	op := x.inventory.InDoubt(s.LogicalID)
 	spread, spreads := restype.SpreadOf(s.Row.ResourceType)

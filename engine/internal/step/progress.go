@@ -55,7 +55,8 @@ func (x *Executor) reportStart(ev run.Event) {
 }
 
 func (x *Executor) reportEnd(ev run.Event, start time.Time, err error) {
-	if errors.Is(err, run.ErrKept) || errors.Is(err, ErrLingering) { // the caller reports the reason
+	// The resource was not deleted, but that is not a failure. The caller reports the reason.
+	if errors.Is(err, run.ErrKept) || errors.Is(err, ErrLingering) {
 		x.report.Took(ev, start, nil)
 		x.report.Observe(run.Event{Kind: run.ResourceOver, LogicalID: ev.LogicalID, Type: ev.Type})
 		return
@@ -88,7 +89,7 @@ func (x *Executor) notice(logicalID, typ, physicalID, text string) {
 	x.report.Observe(run.Event{Kind: run.Notice, LogicalID: logicalID, Type: typ, PhysicalID: physicalID, Text: text})
 }
 
-// succeeded journals an operation and counts it in the result.
+// succeeded adds a completed operation to the rollback journal and counts it in the stack's result.
 func (x *Executor) succeeded(op *state.Operation, count func(*result.Counts)) {
 	x.inventory.Apply(inventory.Completed{Op: op})
 	x.report.Done(op.LogicalID, count)
@@ -96,7 +97,8 @@ func (x *Executor) succeeded(op *state.Operation, count func(*result.Counts)) {
 
 func countUpdate(n *result.Counts) { n.Updated++ }
 
-// failed journals an operation that may have been applied in part.
+// failed adds a failed operation to the rollback journal, because it may have been partly applied.
+// An operation that was never sent is left out.
 func (x *Executor) failed(op *state.Operation, err error) {
 	if !errors.Is(err, run.ErrNotStarted) {
 		x.inventory.Apply(inventory.Failed{Op: op})

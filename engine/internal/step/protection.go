@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// removeProtection disables deletion protection and reports whether it did. If that
-// fails, the delete is sent anyway and explains the refusal.
+// removeProtection disables deletion protection and reports whether it did. A failure causes only a
+// warning, because the delete is sent anyway and its error explains any refusal.
 func (x *Executor) removeProtection(ctx context.Context, call permit, decision provider.Decision, req *provider.Request) bool {
 	if err := call.unprotect(ctx, req, decision.Route.ProvisionedBy); err != nil {
 		x.report.Warn("%s (%s): disable deletion protection: %v", req.LogicalID, req.Type, err)
@@ -27,7 +27,7 @@ func canUnprotect(router *provider.Router, typ string) bool {
 	return cloudcontrol.Protects(typ) || driver != nil && driver.Resource().Unprotect != nil
 }
 
-// deleteRemedies are the remedies for refused deletes, by error code.
+// deleteRemedies maps the error codes of rejected deletes to advice for the user.
 var deleteRemedies = []struct {
 	codes  []string
 	remedy string
@@ -39,8 +39,9 @@ var deleteRemedies = []struct {
 		"remove the dependent resource outside this stack"},
 }
 
-// withDeleteRemedy adds a remedy to a failed delete that has none. Every service reports
-// deletion protection differently, so that is recognized from the stored properties.
+// withDeleteRemedy adds advice for the user to the error of a failed delete, unless it has some.
+// Deletion protection is recognized from the properties in state, because every service reports it
+// with a different error.
 func (x *Executor) withDeleteRemedy(row *state.Resource, err error) error {
 	if err == nil || run.Remedy(err) != "" || x.abandoned(err) {
 		return err

@@ -14,7 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Reapply sends a resource the properties that state already has. It records nothing.
+// Reapply updates a resource with the properties that state already has for it. It does not change
+// state.
 type Reapply struct {
 	Request  *provider.Request
 	Decision provider.Decision
@@ -33,10 +34,10 @@ func (s Reapply) apply(ctx context.Context, x *Executor, effects SideEffects) Ou
 	return out
 }
 
-// Reattach attaches a resource to its host again, such as a policy to a recreated role, and records
-// that it is no longer detached.
+// Reattach attaches the resource Row to the resource Host again, such as a policy to a recreated
+// role, and records that it is no longer detached.
 type Reattach struct {
-	Request   *provider.Request // with the resolved properties of Row
+	Request   *provider.Request // must carry the resolved properties of Row
 	Decision  provider.Decision
 	Row, Host *state.Resource
 }
@@ -51,7 +52,9 @@ func (s Reattach) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 		return out
 	}
 	id, attributes := s.Request.LogicalID, x.cloud.Redact(out.Attributes)
-	x.stack.Commit(inventory.Amended{LogicalID: id, Edit: func(row *state.Resource) { // remove only this host: the resource may be reattached to others concurrently
+	// Remove only Host from the list of detached targets, because other steps may be reattaching
+	// the resource to other targets concurrently.
+	x.stack.Commit(inventory.Amended{LogicalID: id, Edit: func(row *state.Resource) {
 		if row.Off = slices.DeleteFunc(slices.Clone(row.Off), func(name string) bool { return staterow.IsNameOf(name, s.Host) }); len(row.Off) == 0 {
 			row.Off = nil
 		}
@@ -59,7 +62,9 @@ func (s Reattach) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 	}})
 	now := x.inventory.Row(id)
 	if newID := now.PhysicalID != s.Row.PhysicalID; !x.rollingBack() && (newID || !value.Equal(now.Attributes, s.Row.Attributes)) {
-		// A function URL or a subscription's ID has changed. A rollback needs the value that its readers had.
+		// Recreating the attachment changed its ID or attributes, as happens with a subscription or
+		// a function URL. Journal the change, because a rollback needs the old value that other
+		// resources referred to.
 		op := updateEntry(id, s.Row, s.Row)
 		op.PhysicalID, op.OldDeletedFirst = now.PhysicalID, newID
 		x.inventory.Apply(inventory.Completed{Op: op})
@@ -67,7 +72,8 @@ func (s Reattach) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 	return out
 }
 
-// update reattaches a resource that outlives its hosts.
+// update reattaches a resource that continues to exist when its target is deleted, such as a
+// managed policy.
 func (s Reattach) update(ctx context.Context, x *Executor) Outcome {
 	req := s.Request
 	req.PhysicalID, req.Previous, req.Unsure = s.Row.PhysicalID, req.Properties.Clone(), true
@@ -80,7 +86,8 @@ func (s Reattach) update(ctx context.Context, x *Executor) Outcome {
 	return outcome(s.Row.PhysicalID, x.Apply(ctx, Reapply{Request: req, Decision: s.Decision}).Err)
 }
 
-// create reattaches a resource that was deleted with its host.
+// create reattaches a resource that was deleted along with its target, such as an inline policy, by
+// creating it again.
 func (s Reattach) create(ctx context.Context, x *Executor) (out Outcome) {
 	req := s.Request
 	x.prover.Names.Set(req)
@@ -97,15 +104,17 @@ func (s Reattach) create(ctx context.Context, x *Executor) (out Outcome) {
 	return out
 }
 
-// Rewrite sends the create of an overwritten resource with its previous content. It records nothing.
+// Rewrite restores the previous content of an overwritten resource, such as a bucket policy, by
+// sending its create again. It does not change state.
 type Rewrite Reattach
 
 func (s Rewrite) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
 	return Reattach(s).create(ctx, x)
 }
 
-// Reset removes settings from the result of an earlier run's create, once that is stable.
-// It is part of the create that takes the resource over, so it reports no progress.
+// Reset removes unwanted settings from a resource that an earlier run's interrupted create
+// produced, after waiting for it to stabilize. It reports no progress, because it is part of the
+// create that adopts the resource.
 type Reset struct {
 	Request  *provider.Request
 	Decision provider.Decision
@@ -117,7 +126,8 @@ func (s Reset) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
 		_, err = x.stabilizeFound(ctx, call, s.Decision, s.Request, provider.Created{PhysicalID: s.Request.PhysicalID})
 	}
 	if err == nil {
-		call, err = x.checkLock(ctx) // the wait may have been long
+		// Check the lock again, because the wait may have been long.
+		call, err = x.checkLock(ctx)
 	}
 	if err == nil {
 		_, err = call.update(ctx, x.updater(s.Decision), s.Request)

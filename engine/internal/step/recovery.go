@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// These steps are a lock check and one call without retries. Their callers interpret,
-// record and report the result.
+// Each step in this file checks the stack's lock and makes one provider call, without retries. The
+// caller interprets, records and reports the result.
 
 // Replay repeats an earlier run's create with its token, which returns the original result.
 type Replay struct {
@@ -65,7 +65,8 @@ func (s Cancel) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {
 	return Outcome{Err: err}
 }
 
-// Sweep deletes what a failed Cloud Control create left. If that fails, it sets Failure.Remnant.
+// Sweep deletes the resource that a failed Cloud Control create left behind. If the delete fails,
+// it sets Failure.Remnant to the resource's ID.
 type Sweep struct {
 	Request *provider.Request
 	Failure *cloudcontrol.FailedError
@@ -91,7 +92,8 @@ func (s CleanUpHandler) apply(ctx context.Context, x *Executor, _ SideEffects) O
 	return Outcome{Skipped: deleted.Skipped, Err: err}
 }
 
-// DestroyOrphanedStack destroys a nested stack that its parent lists only as an orphan.
+// DestroyOrphanedStack destroys a nested stack that its parent's state lists only as an orphan, a
+// resource that was left in AWS.
 type DestroyOrphanedStack struct{ LogicalID string }
 
 func (s DestroyOrphanedStack) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {

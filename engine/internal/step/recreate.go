@@ -17,16 +17,18 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Recreate creates the instance that a journaled replacement deleted, and deposes the
-// current one if there is any. Get one from [Executor.PrepareRecreate].
+// Recreate rolls back a replacement whose old resource was already deleted, by creating that
+// resource again. The replacement, if it exists, is marked for deletion. Get a Recreate from
+// [Executor.PrepareRecreate].
 type Recreate struct {
 	Operation *state.Operation
 	Request   *provider.Request
 	Decision  provider.Decision
-	NameFreed bool // an instance with its name was just deleted
+	NameFreed bool // a resource with the same name was just deleted
 }
 
-// PrepareRecreate resolves the properties that the resource had before op.
+// PrepareRecreate returns the step that creates a resource again with the properties that it had
+// before op.
 func (x *Executor) PrepareRecreate(ctx context.Context, op *state.Operation) (Recreate, error) {
 	req, decision, err := x.rollbackRequest(ctx, op, op.Previous)
 	if err != nil {
@@ -67,20 +69,24 @@ func (s Recreate) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 	if ledger := x.stack.Ledger; ledger.Tracking() {
 		ledger.End(id, req.Type, created.PhysicalID, err)
 	} else if _, earlier := ledger.Open(ctx)[id]; !earlier && created.PhysicalID == "" && state.FateOf(err) == state.FateNothing {
-		_ = ledger.Drop(ctx, id) // a leftover ledger entry only costs the next run a search
+		// An error is ignored. If the create-token ledger entry stays, the next run only makes a
+		// needless search for the resource.
+		_ = ledger.Drop(ctx, id)
 	}
 	return s.finish(ctx, x, current, Outcome{Created: created, Err: err})
 }
 
-// writeAhead enters the create in the ledger. It returns the ID of the resource that an
-// earlier rollback produced with the same create, or "".
+// writeAhead records the create in the create-token ledger. If an earlier, interrupted rollback
+// already created the resource, it returns the physical ID, and otherwise "".
 func (s Recreate) writeAhead(ctx context.Context, x *Executor, current *state.Resource) (found string, err error) {
 	req, ledger := s.Request, x.stack.Ledger
 	if s.Decision.Direct {
 		req.Token = run.NewToken()
 		return "", nil
 	}
-	if ledger.ReplacementUnconfirmed(ctx, req.LogicalID) { // keep the ledger entry of the replacement's create, which got no response
+	// The replacement's create got no response. Move its create-token ledger entry to a separate
+	// key, so that this create does not overwrite it.
+	if ledger.ReplacementUnconfirmed(ctx, req.LogicalID) {
 		if err := ledger.SetAside(ctx, req.LogicalID); err != nil {
 			return "", err
 		}
@@ -93,7 +99,9 @@ func (s Recreate) writeAhead(ctx context.Context, x *Executor, current *state.Re
 	bySDK := driver != nil && s.Decision.Route.ProvisionedBy == state.BySDK
 	if bySDK && restype.FoundByProperties(driver) {
 		if sent := x.prover.Finder.LedgerProperties(driver, template.Resolved{Stored: s.Operation.Previous.Properties}); sent != nil {
-			intent.Properties = value.JSON(sent) // the next deploy cannot take these earlier properties from its template
+			// Store the properties, because a later run may have to search by them and its template
+			// may not have these older values.
+			intent.Properties = value.JSON(sent)
 		}
 	}
 	earlier, err := ledger.IntendUnplanned(ctx, req, intent)
@@ -101,7 +109,9 @@ func (s Recreate) writeAhead(ctx context.Context, x *Executor, current *state.Re
 		return attachment.PhysicalID, err
 	}
 	if err != nil || earlier == nil || !bySDK {
-		return "", err // Cloud Control recognizes the token
+		// Only an SDK create needs a search for an earlier result. Cloud Control returns that
+		// result when it gets the same token.
+		return "", err
 	}
 	if found, err = x.prover.Finder.BeforeResend(ctx, req, *earlier); err != nil {
 		return "", fmt.Errorf("look up resources from an earlier rollback: %w", err)

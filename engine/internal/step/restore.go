@@ -8,14 +8,15 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Restore completes a replacement with an instance that an earlier run deposed, and
-// deposes the current one. It calls no provider.
+// Restore carries out a replacement by reusing the original resource, which an earlier run replaced
+// but did not delete. The resource that is in state is marked for deletion. Restore calls no
+// provider.
 //
-// It is not journaled. A rollback, also one by the cdkd CLI, would undo it like any other
-// replacement and delete the original resource.
+// It is not added to the rollback journal. If it were, a rollback by this tool or the cdkd CLI
+// would undo it like any other replacement, and so delete the original resource.
 type Restore struct {
 	Definition
-	Row      *state.Resource // of the deposed instance
+	Row      *state.Resource // the state entry of the resource to restore
 	Replaces *state.Resource
 	Policy   string // the UpdateReplacePolicy for Replaces
 }
@@ -37,7 +38,9 @@ func (s Restore) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome 
 				"delete it in the AWS console or CLI when it is no longer needed", id, row.ResourceType, row.PhysicalID, s.Replaces.PhysicalID)
 		}
 		x.report.Done(id, Create{Replaces: s.Replaces}.count)
-		// The next run discards a pending update of an instance that is not in state.
+		// Save state before the restored resource can be updated. If this run were killed during
+		// that update, the next run would discard the pending update of a resource that is not in
+		// state.
 		return "", x.stack.State.FlushContext(ctx)
 	})
 	return outcome(row.PhysicalID, err)

@@ -16,17 +16,21 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Revert updates a resource back to its row before a journaled operation.
+// Revert rolls back an update from the rollback journal, by updating the resource to its previous
+// properties.
 type Revert struct {
 	Operation *state.Operation
-	Row       *state.Resource            // the resource as the operation left it
-	Unsure    bool                       // the operation failed, so AWS may have either set of properties
-	Leaving   map[string]*state.Resource // the rows that the rollback is removing
+	Row       *state.Resource // the resource as the operation left it
+	// Unsure means that the operation failed, so AWS may have the old or the new properties.
+	Unsure  bool
+	Leaving map[string]*state.Resource // the resources that the rollback is removing
 }
 
-// rollbackRequest returns the request that takes row back to its state before op.
+// rollbackRequest returns the request that gives row's resource the properties that it had before
+// op.
 func (x *Executor) rollbackRequest(ctx context.Context, op *state.Operation, row *state.Resource) (*provider.Request, provider.Decision, error) {
-	// The row of an unfinished create has too few properties to create it again.
+	// The state entry of an unfinished create has only the immutable properties, which are too few
+	// to create the resource again. Use the properties that the create requested.
 	previous := op.Previous.Clone()
 	if previous.Properties = cmp.Or(staterow.Begun(x.router, previous), previous.Properties); staterow.HasMasks(previous) {
 		return nil, provider.Decision{}, run.ErrNoEcho
@@ -51,11 +55,15 @@ func (s Revert) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	out := outcome(row.PhysicalID, nil)
 	switch {
 	case !staterow.HasMasks(op.Previous) && value.Equal(row.Properties, op.Previous.Properties):
-		restored := staterow.Previous(op, row.PhysicalID, row.OwnerTag) // only policies differ, or an earlier rollback got this far
+		// The properties already match, so only state needs restoring. Either the update changed
+		// only the deletion policies, or an earlier rollback already reverted it.
+		restored := staterow.Previous(op, row.PhysicalID, row.OwnerTag)
 		restored.Attributes, restored.NoEchoAttributes, restored.Off = row.Attributes, row.NoEchoAttributes, row.Off
 		x.stack.Commit(inventory.Recorded{LogicalID: id, Row: restored})
 		return out
-	case staterow.Begun(x.router, op.Previous) != nil: // the previous properties may be why its create failed
+	// The update completed an unfinished create. Do not go back to that create's properties,
+	// because they may be why it failed.
+	case staterow.Begun(x.router, op.Previous) != nil:
 		x.notice(id, op.ResourceType, row.PhysicalID, "left unchanged: the deploy resumed a create that an earlier run started")
 		return out
 	}
@@ -99,7 +107,9 @@ func (s Revert) send(ctx context.Context, x *Executor, effects SideEffects, deci
 		ChangeType: state.OpUpdate, PhysicalID: row.PhysicalID, Previous: row, Properties: previous.Properties,
 		ProvisionedBy: decision.Route.ProvisionedBy, UpdateReplacePolicy: row.UpdateReplacePolicy, Dependencies: previous.Dependencies,
 	}
-	if s.Unsure { // if the revert is interrupted, the failed update is recorded as the pending operation
+	// Describe the original failed update in the pending operation, so that its values are not lost
+	// if this revert is interrupted.
+	if s.Unsure {
 		entry.Previous, entry.Properties, entry.Sent = previous, row.Properties, previous.Properties
 	}
 	pending := x.stack.Pending.Begin(req, entry)
@@ -125,12 +135,13 @@ func (s Revert) send(ctx context.Context, x *Executor, effects SideEffects, deci
 	return updated, err
 }
 
-// RevertDrift updates a drifted resource back to its row.
+// RevertDrift updates a drifted resource back to the properties in its state entry.
 type RevertDrift struct {
 	Request  *provider.Request
 	Decision provider.Decision
 	Row      *state.Resource
-	Drifted  *state.Resource // the row with the values found in AWS, which a rollback restores
+	// Drifted is the state entry with the values found in AWS. A rollback restores those values.
+	Drifted *state.Resource
 }
 
 func (s RevertDrift) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {

@@ -16,7 +16,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// IncompleteRow returns the row of a resource that exists but whose create has not finished.
+// IncompleteRow returns the state entry of a resource that exists but whose create has not
+// finished.
 func (x *Executor) IncompleteRow(d Definition, created provider.Created) *state.Resource {
 	row := &state.Resource{PhysicalID: created.PhysicalID, OwnerTag: created.OwnerTag, Attributes: x.cloud.Redact(created.Attributes)}
 	d.describe(row)
@@ -25,8 +26,8 @@ func (x *Executor) IncompleteRow(d Definition, created provider.Created) *state.
 	return row
 }
 
-// MarkIncomplete reduces a row to its immutable properties. If the create never
-// finishes, the next deploy finds the others missing and applies them.
+// MarkIncomplete reduces a state entry to its immutable properties. If the create never finishes,
+// the next deploy finds the others missing and applies them.
 func (x *Executor) MarkIncomplete(row *state.Resource) {
 	all := row.Properties
 	row.Properties = restype.FixedProperties(x.router, row.ResourceType, all)
@@ -36,8 +37,8 @@ func (x *Executor) MarkIncomplete(row *state.Resource) {
 	row.Unready = restype.Stabilizes(x.router, row.ResourceType, row.ProvisionedBy)
 }
 
-// finalRow returns the row after a create, or after an update of previous. If the row
-// has masks, their values are kept in memory for the resources that read them in this run.
+// finalRow returns the state entry after a create, or after an update of previous. If the entry
+// masks secrets, their values are kept in memory for the resources that refer to them in this run.
 func (x *Executor) finalRow(d Definition, previous *state.Resource, created provider.Created) *state.Resource {
 	id := d.Change.LogicalID
 	row := &state.Resource{OwnerTag: created.OwnerTag}
@@ -73,16 +74,17 @@ func (x *Executor) finalRow(d Definition, previous *state.Resource, created prov
 	return row
 }
 
-// SetSecretOutputs gives the step in progress on a nested stack the values of that
-// stack's masked outputs. They are never stored.
+// SetSecretOutputs supplies the plaintext of a nested stack's masked outputs to the step that is
+// deploying that nested stack. The values are never saved.
 func (x *Executor) SetSecretOutputs(logicalID string, attributes *value.Object) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.secretOutputs[logicalID] = attributes
 }
 
-// KeepDependencies has the step in progress on a nested stack record its former
-// dependencies too. Resources that await deletion in that stack may still use them.
+// KeepDependencies keeps a nested stack's former dependencies in the state entry that its running
+// step will write. Resources that await deletion in the nested stack may still use those
+// dependencies.
 func (x *Executor) KeepDependencies(logicalID string, dependencies []string) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -101,8 +103,9 @@ func RecordedPath(path secret.Path) []any {
 	return out
 }
 
-// maskEchoes masks attributes that repeat a NoEcho value sent to the same resource,
-// however short. In other resources a short match is probably a coincidence.
+// maskEchoes masks attributes that repeat a NoEcho value sent to the same resource, however short
+// the value is. Short values are not masked in other resources, where a match is probably a
+// coincidence.
 func maskEchoes(attributes *value.Object, resolved template.Resolved) *value.Object {
 	if attributes == nil {
 		return nil
@@ -117,8 +120,8 @@ func maskEchoes(attributes *value.Object, resolved template.Resolved) *value.Obj
 	return v.(*value.Object)
 }
 
-// MarkDetached returns the transitions that mark everything attached to host as
-// detached from it. Package repair reattaches marked resources.
+// MarkDetached returns the transitions that mark everything attached to host, such as a role's
+// policies, as detached from it. Package repair reattaches marked resources.
 func (x *Executor) MarkDetached(host *state.Resource) (marks []inventory.Transition) {
 	if !x.prover.CanHost(host) {
 		return nil
@@ -133,7 +136,7 @@ func (x *Executor) MarkDetached(host *state.Resource) (marks []inventory.Transit
 	return marks
 }
 
-// RecordDetached records in state that everything attached to a deleted host, such as a role's
+// RecordDetached records in state that everything attached to a deleted resource, such as a role's
 // policies, is now detached.
 func (x *Executor) RecordDetached(host *state.Resource) {
 	if marks := x.MarkDetached(host); marks != nil {
@@ -141,8 +144,8 @@ func (x *Executor) RecordDetached(host *state.Resource) {
 	}
 }
 
-// MarkDeleteFailed returns the transitions for a current instance whose delete did not
-// succeed. lastSeen is when it was last known to belong to the stack.
+// MarkDeleteFailed returns the transitions that record in state that a resource's delete was sent
+// but did not succeed. lastSeen is when the resource was last known to belong to the stack.
 func (x *Executor) MarkDeleteFailed(logicalID string, row *state.Resource, lastSeen time.Time, hadEffect bool) (marks []inventory.Transition) {
 	if !x.inventory.Row(logicalID).Is(row) || tracksItself(row.ResourceType) {
 		return nil

@@ -12,25 +12,28 @@ import (
 // SideEffects is the work on other resources that must happen in the middle of a step.
 // Package repair implements it.
 type SideEffects interface {
-	// DeleteFirst deletes the instance that holds the name of its replacement.
+	// DeleteFirst deletes the resource being replaced, because its replacement needs the same name.
 	DeleteFirst(ctx context.Context, c *plan.Change, old *state.Resource) error
-	// AfterCreate follows a successful create, before its final row is recorded.
+	// AfterCreate is called after a successful create, before the final state entry is saved.
 	AfterCreate(ctx context.Context, s Create, created provider.Created)
 
-	// BeforeUpdate and BeforeRevert narrow req.Previous to what the update may remove.
+	// BeforeUpdate and BeforeRevert edit req.Previous so that the update does not remove anything
+	// that another resource still declares, such as the same policy on the same role.
 	BeforeUpdate(ctx context.Context, req *provider.Request, row *state.Resource) error
 	BeforeRevert(ctx context.Context, req *provider.Request, leaving map[string]*state.Resource) error
 	// AfterUpdate is the last part of an update. If it fails, the update counts as partly applied.
 	AfterUpdate(ctx context.Context, req *provider.Request) error
 
-	// WithholdDelete returns the reason to forget a resource without deleting it, or "".
+	// WithholdDelete returns a reason to remove a resource from state without deleting it, or "".
 	WithholdDelete(ctx context.Context, logicalID string, row *state.Resource) (string, error)
-	// NarrowDelete returns the part of a row that may be deleted, or nil.
+	// NarrowDelete returns the part of a resource that may be deleted, such as a policy on only
+	// some of its roles, or nil.
 	NarrowDelete(ctx context.Context, logicalID string, row *state.Resource) (*state.Resource, error)
-	// Heir returns the delete's [provider.Request.Heir].
+	// Heir returns the resource that takes over from the deleted one, such as the previous
+	// deployment of an API stage, or nil. See [provider.Request.Heir].
 	Heir(ctx context.Context, row *state.Resource) (*provider.Request, error)
-	// BeforeDelete comes directly before the call. done is told whether the delete may
-	// have removed what is attached to the resource.
+	// BeforeDelete is called just before the provider's Delete. done is called afterwards, with
+	// true if the delete may have removed the resource's attachments.
 	BeforeDelete(ctx context.Context, row *state.Resource) (done func(detached bool), err error)
 }
 

@@ -17,7 +17,7 @@ import (
 // snapshot that its policy requires.
 type SnapshotError struct {
 	LogicalID, Type string
-	Err             error // nil: none can be taken
+	Err             error // nil if no snapshot can be taken at all
 }
 
 func (e *SnapshotError) Error() string {
@@ -39,8 +39,9 @@ func (e *SnapshotError) Remedy() string {
 
 func (s Delete) needsSnapshot() bool { return s.Verdict.Action() == inventory.Snapshot }
 
-// takeSnapshot takes the final snapshot of a resource whose delete takes none. If the run
-// is cancelled, no delete is pending: the next run finds the snapshot and waits for it.
+// takeSnapshot takes a final snapshot for a type whose delete API does not take one itself. If the
+// run is cancelled meanwhile, no pending delete is recorded. The next run finds the snapshot and
+// waits for it.
 func (x *Executor) takeSnapshot(ctx context.Context, req *provider.Request) error {
 	call, err := x.checkLock(ctx)
 	if err != nil {
@@ -66,8 +67,9 @@ func (x *Executor) takeSnapshot(ctx context.Context, req *provider.Request) erro
 	return nil
 }
 
-// reportSnapshot names a final snapshot, unless the name derives from a secret: no mask
-// would match that spelling.
+// reportSnapshot records the name of a final snapshot and tells the user. It does neither if the
+// resource's ID contains a secret, because the name is derived from the ID in a form that redaction
+// would not recognize.
 func (x *Executor) reportSnapshot(req *provider.Request, name string) {
 	if x.env.PublicName(req.PhysicalID) == "" {
 		return

@@ -12,12 +12,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An update without a response may have taken effect. Its properties are applied again
-// even if the template now matches state: the commit may have been reverted, and AWS
-// must not keep its values.
+// An update that got no response may have taken effect, so the next deploy applies the affected
+// properties again even if its template matches state. For example, if the commit was reverted in
+// between, AWS must not keep the reverted commit's values.
 
-// coverUncertain extends req.Previous to every value that AWS may have. begun holds the properties
-// of an unfinished create, and earlier is an update that got no response. Either may be nil.
+// coverUncertain edits req.Previous so that the update is correct whichever values an interrupted
+// operation left in AWS. begun holds the properties of an unfinished create, and earlier is an
+// update that got no response. Either may be nil.
 func (s Update) coverUncertain(req *provider.Request, begun *value.Object, earlier *state.OpenOperation) {
 	mayHave := func(sent *value.Object, names []string) {
 		req.Unsure, req.Previous = true, req.Previous.Clone()
@@ -30,13 +31,16 @@ func (s Update) coverUncertain(req *provider.Request, begun *value.Object, earli
 	}
 	if earlier != nil && req.Type != restype.NestedStack {
 		mayHave(earlier.Properties, s.Uncertain)
-	} else if s.Uncertain != nil && begun == nil { // a resource that a rollback retained and this deploy adopts again
+	} else if s.Uncertain != nil && begun == nil {
+		// There is no interrupted operation. The values are unknown because a rollback retained the
+		// resource and this deploy adopts it again.
 		mayHave(nil, s.Uncertain)
 	}
 }
 
-// pendingUpdate returns the update's pending operation. If that supersedes an earlier
-// one, it covers the earlier values too, which AWS may have until the update finishes.
+// pendingUpdate returns the pending operation to store for this update. If it overwrites the
+// pending operation of an earlier update, it includes that update's values too, because AWS may
+// have them until this update finishes.
 func (s Update) pendingUpdate(earlier *state.OpenOperation) state.OpenOperation {
 	op := s.pendingEntry(state.OpUpdate, s.Row)
 	op.PhysicalID = s.Row.PhysicalID
@@ -54,13 +58,15 @@ func (s Update) pendingUpdate(earlier *state.OpenOperation) state.OpenOperation 
 	return op
 }
 
-// onlyReapplies reports whether the template matches state, and the update only follows up a pending one.
+// onlyReapplies reports whether the template matches state, so that the update is sent only because
+// an earlier update may have left other values in AWS.
 func (s Update) onlyReapplies() bool {
 	return s.Uncertain != nil && value.Equal(s.Row.Properties, s.stored())
 }
 
-// explainReapplied adds a remedy when AWS rejects an update that only restores the values in state
-// after an unfinished one. That rejection would otherwise fail every deploy.
+// explainReapplied adds advice to the error if AWS rejects an update that only restores the values
+// in state after an interrupted update. Every later deploy would fail in the same way until the
+// user discards the pending operation.
 func (s Update) explainReapplied(x *Executor, err error) error {
 	id := s.Change.LogicalID
 	if !s.onlyReapplies() || x.inventory.InDoubt(id) == nil || s.Change.Type == restype.NestedStack ||
@@ -71,9 +77,12 @@ func (s Update) explainReapplied(x *Executor, err error) error {
 		" after an earlier one that did not finish. If it keeps failing, check those values in AWS and discard the pending operation: " + run.DiscardCommand(x.stack.Target.Name, id)}
 }
 
-// either returns a previous value from which an update reaches want, whether AWS has a,
-// b or parts of both; nil means absent. It has the unwanted members of either, so that
-// they are removed, and only the wanted members of both, so that the others are added.
+// either computes the "previous" value for an update to want, when AWS may have the value a, the
+// value b or a mix of both. nil means absent.
+//
+// Providers apply the difference between the previous and the wanted value. The result therefore
+// has each unwanted element that is in a or b, so that it is removed. It has a wanted element only
+// if both a and b have it, so that the rest are added.
 func either(a, b, want any) any {
 	switch {
 	case value.Equal(a, want):
@@ -106,7 +115,9 @@ func either(a, b, want any) any {
 			}
 		}
 		return out
-	case b != nil: // a provider may be able to derive the recorded value from the ID
+	// Only one scalar can be returned. Prefer b, because a provider may be able to derive a, the
+	// recorded value, from the physical ID.
+	case b != nil:
 		return b
 	}
 	return a

@@ -8,10 +8,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// The function either returns a previous value from which an update reaches the wanted one,
-// whichever part of an earlier update took effect.
+// An interrupted update may have applied any subset of its changes. For every such subset, an
+// update from the previous value that [either] computes must end at the wanted value.
 func TestUpdateConvergesAfterAnyPartialUpdate(t *testing.T) {
-	names := []string{"x", "y", "z"} // sets of names are bit masks
+	names := []string{"x", "y", "z"} // each set of names below is a bit mask over this list
 	for form, of := range map[string]func(members []any) any{
 		"list": func(members []any) any { return members },
 		"list in an object": func(members []any) any {

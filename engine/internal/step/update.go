@@ -24,12 +24,12 @@ import (
 // Update changes a resource in place. Get one from [Executor.PrepareUpdate].
 type Update struct {
 	Definition
-	Row       *state.Resource // the current row, with the UpdatePolicy to follow
+	Row       *state.Resource // the current state entry, with the UpdatePolicy to follow
 	Uncertain []string        // properties whose values in AWS are unknown
 }
 
-// PrepareUpdate resolves the UpdatePolicy of an update. It is put on the previous row,
-// from which a rollback reads it too.
+// PrepareUpdate returns the step for an in-place update. It resolves the resource's UpdatePolicy
+// and puts it in the previous state entry, so that a rollback follows the same policy.
 func (x *Executor) PrepareUpdate(ctx context.Context, d Definition, row *state.Resource) (Update, error) {
 	desired := x.prover.Desired()
 	s := Update{Definition: d, Row: row, Uncertain: desired.Uncertain[d.Change.LogicalID]}
@@ -99,8 +99,9 @@ func (s Update) apply(ctx context.Context, x *Executor, effects SideEffects) Out
 	return outcome(row.PhysicalID, err)
 }
 
-// recordNestedDependencies adds a nested stack's new dependencies to its row before its
-// resources can refer to them. The nested stack waits for the save.
+// recordNestedDependencies adds a nested stack's new dependencies to its state entry in the parent,
+// before resources inside it can start to use them. The nested stack's deploy waits until that
+// entry is saved.
 func (s Update) recordNestedDependencies(x *Executor) {
 	both := run.AppendUnique(slices.Clone(s.Row.Dependencies), s.Dependencies...)
 	if s.Change.Type == restype.NestedStack && len(both) > len(s.Row.Dependencies) {
@@ -119,9 +120,10 @@ func (s Update) request(x *Executor) *provider.Request {
 	return req
 }
 
-// send calls the provider. If an update that completes a create is refused, it is sent
-// once more without removing that create's properties: AWS may refuse to remove the very
-// value for which it refused the create.
+// send calls the provider's Update. An update that completes an unfinished create also removes the
+// properties that the create requested and the app has since dropped. If AWS rejects the update,
+// send retries without those removals, because the value that made the create fail may be rejected
+// in a removal too.
 func (s Update) send(ctx context.Context, x *Executor, call permit, req *provider.Request) (provider.Updated, error) {
 	p := rollout.Wrap(x.updater(s.detectingDeletion(x, call)), s.Row.UpdatePolicy)
 	updated, refusal := call.update(ctx, p, req)
@@ -154,12 +156,16 @@ func (s Update) finish(ctx context.Context, x *Executor, updated provider.Update
 	x.stack.Commit(
 		inventory.Updated{LogicalID: id, Row: x.finalRow(s.Definition, old, now)},
 		inventory.Finished{LogicalID: id, ChangeType: state.OpUpdate},
-		inventory.Finished{LogicalID: id, ChangeType: state.OpCreate}, // an update resumes a nested stack's create
-		inventory.Finished{LogicalID: id, ChangeType: state.OpDelete}, // a pending delete had no effect, because the update succeeded
+		// A nested stack's unfinished create is completed by an update.
+		inventory.Finished{LogicalID: id, ChangeType: state.OpCreate},
+		// The update succeeded, so any pending delete cannot have taken effect.
+		inventory.Finished{LogicalID: id, ChangeType: state.OpDelete},
 	)
 	if replaced {
 		x.inventory.Apply(inventory.Replaced{Op: op, Old: old, Policy: s.UpdateReplacePolicy})
-		op.WasReplaced = new(false) // as in CloudFormation, the rollback is another update
+		// As in CloudFormation, this is rolled back by another update, not by switching back to the
+		// old ID.
+		op.WasReplaced = new(false)
 	}
 	if slices.ContainsFunc(s.Change.Properties, s.changesCredential) {
 		x.savePassword(ctx, s.Definition)
@@ -176,7 +182,8 @@ func (s Update) finish(ctx context.Context, x *Executor, updated provider.Update
 	return Outcome{Created: now}
 }
 
-// updateTimeout is the timeout of an update, including its rollout.
+// updateTimeout returns the timeout of an update, including any gradual rollout under its
+// UpdatePolicy.
 func (x *Executor) updateTimeout(row *state.Resource) time.Duration {
 	timeout := x.cloud.Timeout(row.ResourceType)
 	if _, exact := x.stack.Run.Options.TypeTimeouts[row.ResourceType]; row.UpdatePolicy != nil && !exact {
@@ -196,7 +203,8 @@ func (x *Executor) keepPartialUpdate(op state.OpenOperation, hadEffect bool, err
 
 func mayHaveUpdated(op state.OpenOperation, hadEffect bool, err error) bool {
 	switch {
-	case op.ResourceType == restype.NestedStack, run.Is[*customresource.OpenError](err): // these record their own pending operations
+	// Nested stacks and unanswered custom resource requests record their own pending operations.
+	case op.ResourceType == restype.NestedStack, run.Is[*customresource.OpenError](err):
 		return false
 	case restype.IsCustom(op.ResourceType): // a handler that was invoked may have done anything
 		return staterow.FailedCreateID(op.LogicalID, err) != "" || provider.Ambiguous(err)
@@ -218,7 +226,7 @@ func (s UpdatePolicies) apply(_ context.Context, x *Executor, _ SideEffects) Out
 	return outcome(next.PhysicalID, nil)
 }
 
-// updateEntry is the journal entry of an update from one row to another.
+// updateEntry returns the rollback journal entry for an update from one state entry to another.
 func updateEntry(logicalID string, from, to *state.Resource) *state.Operation {
 	return &state.Operation{
 		LogicalID: logicalID, ResourceType: to.ResourceType, ChangeType: state.OpUpdate, PhysicalID: to.PhysicalID,

@@ -13,10 +13,11 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Vacate deletes resources so that CloudFormation can create them during an export. It
-// records nothing: the export's progress blocks deploys, and the rows stay for Reinstate.
+// Vacate deletes resources during an export to CloudFormation, so that CloudFormation can create
+// them again. It does not change state, because [Reinstate] needs the entries, and deploys are
+// blocked while an export is in progress.
 type Vacate struct {
-	Copied      map[string]*state.Resource // inline policies, which are copied first
+	Copied      map[string]*state.Resource // inline policies, which are copied before they are deleted
 	Interrupted map[string]*state.Resource
 }
 
@@ -47,8 +48,9 @@ func (x *Executor) vacate(ctx context.Context, logicalID string, row *state.Reso
 	return err
 }
 
-// Reinstate follows a Vacate that ended at any point. It restores the resources that
-// CloudFormation has not created, and deletes the copies.
+// Reinstate cleans up after a [Vacate] step, whether or not that step finished. It recreates the
+// deleted resources that CloudFormation has not created, and deletes the temporary copies of inline
+// policies.
 type Reinstate Vacate
 
 func (s Reinstate) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome {

@@ -8,11 +8,13 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Decide is inventory.Disposition with the consent that the stack's run was given.
+// Decide determines whether a resource is deleted or kept. It calls [inventory.Disposition] with
+// the approvals for loss of data that the user gave for this run.
 func Decide(s *checkpoint.Stack, in inventory.Instance, cause inventory.Cause) inventory.Verdict {
 	t, id := s.Target, state.Subject(in.LogicalID)
-	// An extra resource from a create that got no response is tracked under a derived key. Deleting
-	// it is not a removal from the app if the template still has its logical ID.
+	// A create that got no response can leave an extra resource, which is tracked under a key
+	// derived from its logical ID. If the template still has that logical ID, deleting the extra
+	// resource does not need the approval that a removal from the app needs.
 	surplus := id != in.LogicalID && t.Template != nil && t.Template.Resource(id) != nil
 	return inventory.Disposition(in, cause, inventory.Consent{
 		Required: t.Replacements.ProtectData, LoseData: t.MayLoseData(id), Delete: surplus || t.ListedForDeletion(id),
@@ -20,8 +22,9 @@ func Decide(s *checkpoint.Stack, in inventory.Instance, cause inventory.Cause) i
 	})
 }
 
-// DecideLeaving decides about an instance whose logical ID leaves the stack. A nested stack
-// is destroyed for the same cause for which its parent removes it.
+// DecideLeaving determines whether a resource is deleted or kept when its logical ID leaves the
+// stack. In a nested stack that is being deleted, the rules are those of the parent's operation: a
+// deploy, a destroy or a rollback.
 func DecideLeaving(s *checkpoint.Stack, in inventory.Instance) inventory.Verdict {
 	switch s.Cause() {
 	case Destroy:
@@ -32,7 +35,7 @@ func DecideLeaving(s *checkpoint.Stack, in inventory.Instance) inventory.Verdict
 	return Decide(s, in, inventory.OnRemoval)
 }
 
-// DecideRollback decides about an instance that the deploy being rolled back has created.
+// DecideRollback determines whether a rollback deletes or keeps a resource that its deploy created.
 func DecideRollback(s *checkpoint.Stack, in inventory.Instance) inventory.Verdict {
 	if s.Journal.Live() {
 		return Decide(s, in, inventory.OnLiveRollback)
@@ -40,7 +43,8 @@ func DecideRollback(s *checkpoint.Stack, in inventory.Instance) inventory.Verdic
 	return Decide(s, in, inventory.OnRollback)
 }
 
-// DecideDeposed decides about a deposed instance in the cleanup of a plan.
+// DecideDeposed determines whether the cleanup phase of plan p deletes or keeps a replaced
+// resource.
 func DecideDeposed(s *checkpoint.Stack, p *plan.Plan, in inventory.Instance) inventory.Verdict {
 	in = in.WithLaterPolicies(s.Target, s.Inventory.Row(in.LogicalID))
 	if c := p.Change(in.LogicalID); c == nil || c.Gone() {
@@ -49,7 +53,8 @@ func DecideDeposed(s *checkpoint.Stack, p *plan.Plan, in inventory.Instance) inv
 	return Decide(s, in, inventory.OnCleanup)
 }
 
-// DecideRemnant tells the provider of a create whether it may delete what a failure leaves behind.
+// DecideRemnant sets req.KeepRemnant, which tells the provider whether to keep or delete a resource
+// that a failed create leaves behind.
 func DecideRemnant(s *checkpoint.Stack, req *provider.Request, deletionPolicy string) {
 	row := &state.Resource{ResourceType: req.Type, Properties: req.Properties, DeletionPolicy: deletionPolicy}
 	req.KeepRemnant = !Decide(s, inventory.CurrentOf(req.LogicalID, row), inventory.OnFailedCreate).Deletes()

@@ -18,40 +18,43 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// What is in the bucket before each step's call, so that the run after a kill can find
-// its effect:
+// A run can be killed during any provider call. So that the next run can find the call's effect,
+// the following is in the state bucket before each step makes its call:
 //
-//	Create, Adopt,    the ledger entry, and for a Create the instance that it deposes
-//	Recreate, Replay
+//	Create, Adopt,    the create-token ledger entry, and for a Create the resource that
+//	Recreate, Replay  it replaces
 //	Update            a pending operation; the first one is written together with those of
 //	                  all planned updates whose values are known
 //	Delete, Revert    a pending operation, which the caller writes for a whole phase at
-//	                  once; or the deposed instance, the journal or a destroy's lock
-//	Await, Reset,     the row, ledger entry or pending operation that caused the step,
-//	Follow, Cancel,   which stays until the step is done
+//	                  once; or else the replaced resource's entry in pending.json, the
+//	                  rollback journal or a destroy's lock
+//	Await, Reset,     the state entry, ledger entry or pending operation that caused the
+//	Follow, Cancel,   step, which stays until the step is done
 //	Sweep
-//	Rewrite           the journal
+//	Rewrite           the rollback journal
 //	custom resources  a pending operation, written as the handler is invoked
-//	nested stacks     the row in the parent; the stack writes ahead for itself
+//	nested stacks     the state entry in the parent; the nested stack records its own steps
 //
 // The exceptions:
 //
-//	Create            its entry is written with the plan; the properties that identify an
-//	                  untagged result are added while the call is in progress
-//	RevertDrift       written only when the run is cancelled; it sends what state has
-//	Reapply, Reattach not written; they send what state has
-//	ExposeAttributes  not written; it only adds outputs to a CloudFormation stack
+//	Create            its ledger entry is written with the plan; the properties that identify
+//	                  an untagged resource are added while the call is in progress
+//	RevertDrift       recorded only if the run is cancelled; it sends the values in state
+//	Reapply, Reattach not recorded; they send the values in state
+//	ExposeAttributes  not recorded; it only adds outputs to a CloudFormation stack
 
 // tracksItself reports whether the provider of a type records its own operations in the bucket
 // before it sends them.
 func tracksItself(typ string) bool { return typ == restype.NestedStack || restype.IsCustom(typ) }
 
-// writeAheadCreate returns when a planned create may be sent, and sets its token.
+// writeAheadCreate waits until a create, and any resource that it replaces, is recorded in the
+// state bucket. It also sets the create's idempotency token.
 func (x *Executor) writeAheadCreate(ctx context.Context, s Create) error {
 	var wg routine.Group
 	var deposeErr error
 	if id := s.Change.LogicalID; s.Replaces != nil && x.inventory.DeletedFirst(id) == nil {
-		// Even an instance that will be retained is stored, so that a reverted app can restore it.
+		// Record the old resource even if its policy retains it, so that it can be restored if the
+		// app is reverted.
 		wg.Go(func() {
 			deposeErr = x.stack.Pending.Depose(ctx, inventory.Depose(id, s.Replaces, s.UpdateReplacePolicy))
 		})
@@ -61,9 +64,10 @@ func (x *Executor) writeAheadCreate(ctx context.Context, s Create) error {
 	return cmp.Or(err, deposeErr)
 }
 
-// dropDeletedNamesakes removes deposed instances that have the name of a create and are
-// already deleted. After a kill, such an entry would be taken for the new resource, and
-// the different ownership tag would keep every run from deleting it.
+// dropDeletedNamesakes removes entries from pending.json for replaced resources that are already
+// deleted and had the name that req will use. If such an entry stayed and this run were killed,
+// later runs would match it to the new resource, see a different ownership tag, and never complete
+// the deletion.
 func (x *Executor) dropDeletedNamesakes(ctx context.Context, req *provider.Request) {
 	for _, in := range x.inventory.Inherited() {
 		row := in.Row
@@ -71,7 +75,8 @@ func (x *Executor) dropDeletedNamesakes(ctx context.Context, req *provider.Reque
 			req.Name == "" || x.prover.Names.Current(in.LogicalID, row).Value != req.Name {
 			continue
 		}
-		// Both checks are needed: each cannot see the resources of some types.
+		// Check with both Successor and Exists, because each of them cannot see the resources of
+		// some types.
 		if holder, _, err := x.prover.Successor(ctx, x.cloud.Request(in.LogicalID, req.Type), row, in.Since); holder != nil || err != nil {
 			continue
 		}
@@ -85,8 +90,8 @@ func (x *Executor) dropDeletedNamesakes(ctx context.Context, req *provider.Reque
 	}
 }
 
-// depose stores an instance as pending deletion, unless its policy retains it. That must
-// precede the save of the row that displaces it.
+// depose lists a resource in pending.json as awaiting deletion, unless its UpdateReplacePolicy
+// retains it. Call it before saving the state entry that takes the resource's place.
 func (x *Executor) depose(ctx context.Context, instance inventory.Instance) error {
 	if instance.Row.UpdateReplacePolicy == "Retain" {
 		return nil
@@ -94,15 +99,17 @@ func (x *Executor) depose(ctx context.Context, instance inventory.Instance) erro
 	return x.stack.Pending.Depose(ctx, instance)
 }
 
-// deposeAfterCall is depose for an instance that a call has already displaced.
+// deposeAfterCall lists a resource as awaiting deletion after the provider call that made it
+// obsolete. That call has already taken effect, so an error causes only a warning.
 func (x *Executor) deposeAfterCall(ctx context.Context, instance inventory.Instance) {
 	if err := x.depose(ctx, instance); err != nil {
 		x.report.Warn("%v", err)
 	}
 }
 
-// writeAheadUpdate stores an update as pending, so that it is applied again after a kill
-// even if the app has been reverted. After an error the update must not be sent.
+// writeAheadUpdate stores an update as a pending operation before it is sent. If the run is killed,
+// the next deploy then updates those properties even if the app has been reverted. After an error
+// the update must not be sent.
 func (x *Executor) writeAheadUpdate(ctx context.Context, op *checkpoint.Operation) error {
 	if tracksItself(op.Request().Type) {
 		return nil
@@ -113,7 +120,8 @@ func (x *Executor) writeAheadUpdate(ctx context.Context, op *checkpoint.Operatio
 	return x.stack.CheckLock(ctx)
 }
 
-// plannedUpdates returns the pending operations of the updates that the plan knows in full.
+// plannedUpdates returns a pending operation for each planned update whose property values are all
+// known already, so that they can be stored in one write.
 func (x *Executor) plannedUpdates() (ops []state.OpenOperation) {
 	provisional := func(p plan.PropertyChange) bool { return p.Propagated || p.Carried || p.Stale || p.Secret || p.NoEcho }
 	for _, c := range x.prover.Desired().Plan.Changes {

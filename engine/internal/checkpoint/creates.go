@@ -149,7 +149,7 @@ func (l *Ledger) Settle(ctx context.Context) {
 	if l.Tracking() {
 		l.warnIf(l.file(ctx).Settle(ctx, l.settlement(l.stack.Succeeded())))
 	}
-	l.warnIf(l.renew(ctx))
+	l.warnIf(l.renewNonce(ctx))
 }
 
 // SettleAtEnd calls [Ledger.Settle] with a context that survives the run's cancellation.
@@ -219,13 +219,13 @@ func (l *Ledger) settleAhead(saves <-chan struct{}) (wait func()) {
 	}
 }
 
-// renew changes the ledger's nonce, and with it future idempotency tokens, after resources were
+// renewNonce changes the ledger's nonce, and with it future idempotency tokens, after resources were
 // removed from state but left in AWS. A later create with the old token would return one of those
 // resources.
 //
 // The pending file has a copy of the nonce, which must be updated to match. A cancelled run may not
 // have time for both writes, so it keeps the old nonce.
-func (l *Ledger) renew(ctx context.Context) error {
+func (l *Ledger) renewNonce(ctx context.Context) error {
 	ids := l.stack.Inventory.SpentTokens()
 	l.stack.Inventory.Apply(inventory.TokensRenewed{})
 	if ids == nil || !l.mayExist() || l.interrupted() {

@@ -56,7 +56,7 @@ func (j *Journal) segment(reason state.Reason) *state.Segment {
 func (j *Journal) Append(reason state.Reason) (written bool) {
 	j.appending.Lock()
 	defer j.appending.Unlock()
-	if j.state.takeover() != nil {
+	if j.state.takeoverErr() != nil {
 		return false
 	}
 	ctx, cancel := j.cleanup()

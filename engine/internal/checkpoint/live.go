@@ -24,7 +24,7 @@ func (j *Journal) RecordLive() error {
 	ctx, cancel := j.cleanup()
 	defer cancel()
 	journal, err := j.objects.ReadJournal(ctx)
-	if err = cmp.Or(j.state.takeover(), err); err != nil {
+	if err = cmp.Or(j.state.takeoverErr(), err); err != nil {
 		return err
 	}
 	journal = cmp.Or(journal, &state.Journal{})

@@ -107,9 +107,9 @@ func (op *Operation) End(err error) {
 		p.suspended = append(p.suspended, storable(*entry))
 	case op.written:
 		op.inDoubt = inDoubt
-		p.closing = append(p.closing, op)
+		p.writtenAhead = append(p.writtenAhead, op)
 	case entry.ChangeType == state.OpUpdate:
-		for _, ahead := range p.closing {
+		for _, ahead := range p.writtenAhead {
 			// An operation without a request was stored in advance, together with other planned
 			// operations.
 			if ahead.request == nil && keyOf(ahead.entry) == keyOf(*entry) {

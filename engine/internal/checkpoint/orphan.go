@@ -42,7 +42,7 @@ func (s *Stack) Orphan(etag state.ETag, force bool) error {
 		}
 	}
 	for _, region := range regions {
-		relinquish(ctx, s.Run.Env, store, store.Stack(place.Name, region))
+		unregisterStack(ctx, s.Run.Env, store, store.Stack(place.Name, region))
 	}
 	s.LogCommand()
 	if place.Top() == place.Name && place.Region != "" {
@@ -51,9 +51,9 @@ func (s *Stack) Orphan(etag state.ETag, force bool) error {
 	return nil
 }
 
-// relinquish removes the exports and registry entry of a stack whose resources are no
+// unregisterStack removes the exports and registry entry of a stack whose resources are no
 // longer managed.
-func relinquish(ctx context.Context, env *run.Env, store *state.Store, place *state.Stack) {
+func unregisterStack(ctx context.Context, env *run.Env, store *state.Store, place *state.Stack) {
 	if err := store.Exports(place.Region).Update(ctx, place.Name, nil); err != nil {
 		env.WarnStack(place, err.Error())
 	}

@@ -35,10 +35,10 @@ type Pending struct {
 	running map[operationKey]*Operation
 	// suspended holds the operations that ended with an unknown outcome. Seal stores them.
 	suspended []state.OpenOperation
-	// closing holds operations that were stored before they were sent. Seal removes them from the
+	// writtenAhead holds operations that were stored before they were sent. Seal removes them from the
 	// file once their outcome is in the saved state.
-	closing []*Operation
-	nested  map[string]bool // nested stacks with pending operations
+	writtenAhead []*Operation
+	nested       map[string]bool // nested stacks with pending operations
 	// unstored holds the replaced resources that Depose failed to write. The next write includes
 	// them.
 	unstored []inventory.Instance
@@ -155,7 +155,7 @@ func (p *Pending) Any() bool {
 	v := p.stack.Inventory
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.suspended)+len(p.closing)+len(v.AllUnresolved())+len(v.Unsealed().Partial) > 0 ||
+	return len(p.suspended)+len(p.writtenAhead)+len(v.AllUnresolved())+len(v.Unsealed().Partial) > 0 ||
 		p.stack.Presence().Pending && !p.Loaded() || !p.stored().Empty()
 }
 

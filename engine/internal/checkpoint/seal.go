@@ -15,8 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A seal holds the changes that [Pending.Seal] makes to the pending file at the end of a run.
-type seal struct {
+// pendingChanges holds the changes that [Pending.Seal] makes to the pending file at the end of a run.
+type pendingChanges struct {
 	inventory.Writes
 	suspended []state.OpenOperation
 	saved     []*Operation                   // operations that have ended and whose outcome is in the saved state
@@ -50,19 +50,19 @@ func (p *Pending) Seal() {
 	p.stack.Inventory.Apply(inventory.Sealed{})
 	p.mu.Lock()
 	p.dirty, p.suspended = false, nil
-	p.closing = slices.DeleteFunc(p.closing, func(op *Operation) bool { return slices.Contains(s.saved, op) })
+	p.writtenAhead = slices.DeleteFunc(p.writtenAhead, func(op *Operation) bool { return slices.Contains(s.saved, op) })
 	p.mu.Unlock()
 	p.discardResponses(ctx, s.saved)
 }
 
-func (p *Pending) prepareSeal() (s seal, needed bool) {
+func (p *Pending) prepareSeal() (s pendingChanges, needed bool) {
 	v := p.stack.Inventory
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s = seal{Writes: v.Unsealed(), suspended: p.suspended, unsaved: map[operationKey]unsavedChange{}}
-	if len(p.closing) > 0 {
+	s = pendingChanges{Writes: v.Unsealed(), suspended: p.suspended, unsaved: map[operationKey]unsavedChange{}}
+	if len(p.writtenAhead) > 0 {
 		changes := p.stack.State.unsaved()
-		for _, op := range p.closing {
+		for _, op := range p.writtenAhead {
 			if change, ok := changes[op.entry.LogicalID]; ok {
 				s.unsaved[keyOf(op.entry)] = change
 			} else {
@@ -80,12 +80,12 @@ func (p *Pending) prepareSeal() (s seal, needed bool) {
 	// most common deploy.
 	if file := p.file.Load(); file != nil {
 		file.KeepVersions(!p.stack.Presence().Pending && !p.dirty && len(v.Failed()) == 0 &&
-			!slices.ContainsFunc(p.closing, func(op *Operation) bool { return op.entry.ChangeType != state.OpUpdate }))
+			!slices.ContainsFunc(p.writtenAhead, func(op *Operation) bool { return op.entry.ChangeType != state.OpUpdate }))
 	}
 	return s, obsolete || p.dirty || !s.Empty() || len(s.suspended)+len(s.saved) > 0 || p.Loaded() && len(v.Inherited()) > 0
 }
 
-func (s seal) removeEnded(doc *state.Pending) {
+func (s pendingChanges) removeEnded(doc *state.Pending) {
 	ended := map[operationKey]bool{}
 	for _, f := range s.Finished {
 		// Until a new physical ID is in the saved state, the pending operation is the only way to
@@ -105,7 +105,7 @@ func (s seal) removeEnded(doc *state.Pending) {
 	})
 }
 
-func (s seal) addUnfinished(doc *state.Pending) {
+func (s pendingChanges) addUnfinished(doc *state.Pending) {
 	covered := map[string]bool{}
 	for _, op := range s.suspended {
 		op.SealedAt = time.Now().UnixMilli()
@@ -126,7 +126,7 @@ func (s seal) addUnfinished(doc *state.Pending) {
 // removeUntracked removes the pending operations on resources that are neither in state nor
 // awaiting deletion. It keeps the operations that this run stored before sending them, because the
 // saved state may not reflect them yet.
-func (s seal) removeUntracked(doc *state.Pending, v *inventory.Inventory) {
+func (s pendingChanges) removeUntracked(doc *state.Pending, v *inventory.Inventory) {
 	doc.Operations = slices.DeleteFunc(doc.Operations, func(op state.OpenOperation) bool {
 		if op.Malformed != "" || op.ChangeType == state.OpCreate && op.Stage != state.StageSettling {
 			return false
@@ -145,7 +145,7 @@ func (s seal) removeUntracked(doc *state.Pending, v *inventory.Inventory) {
 // DiscardResponses deletes a destroyed stack's remaining custom resource responses from S3.
 func (p *Pending) DiscardResponses(ctx context.Context) {
 	p.mu.Lock()
-	closing := slices.Clone(p.closing)
+	closing := slices.Clone(p.writtenAhead)
 	p.mu.Unlock()
 	p.discardResponses(ctx, closing)
 }

@@ -14,16 +14,16 @@ func TestOperationStaysPendingUntilStateHasItsOutcome(t *testing.T) {
 	finished := inventory.Writes{Finished: []inventory.Finished{{LogicalID: "R", ChangeType: state.OpUpdate}}}
 	newID := map[operationKey]unsavedChange{keyOf(update): {changeType: state.OpCreate}}
 	for name, tc := range map[string]struct {
-		seal    seal
+		seal    pendingChanges
 		current string
 		want    []string // response keys of the remaining entries
 	}{
-		"untouched":                  {seal{}, "old", []string{"key"}},
-		"finished":                   {seal{Writes: finished}, "old", nil},
-		"saved":                      {seal{saved: []*Operation{{entry: update}}}, "old", nil},
-		"new ID not saved yet":       {seal{Writes: finished, unsaved: newID}, "new", []string{"key"}},
-		"failed while in doubt":      {seal{saved: []*Operation{{entry: update, inDoubt: true}}}, "old", []string{""}},
-		"resource no longer tracked": {seal{}, "new", nil},
+		"untouched":            {pendingChanges{}, "old", []string{"key"}},
+		"finished":             {pendingChanges{Writes: finished}, "old", nil},
+		"saved":                {pendingChanges{saved: []*Operation{{entry: update}}}, "old", nil},
+		"new ID not saved yet": {pendingChanges{Writes: finished, unsaved: newID}, "new", []string{"key"}},
+		"failed after an earlier update with unknown outcome": {pendingChanges{saved: []*Operation{{entry: update, inDoubt: true}}}, "old", []string{""}},
+		"resource no longer tracked":                          {pendingChanges{}, "new", nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := inventory.New("Stack", "us-east-1")

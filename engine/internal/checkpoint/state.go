@@ -164,8 +164,8 @@ func (st *State) conflictErr() error {
 	return st.FlushContext(context.Background()) // after a conflict, this returns its error without blocking
 }
 
-// takeover returns an error if another run has written the state file or taken the lock.
-func (st *State) takeover() error {
+// takeoverErr returns an error if another run has written the state file or taken the lock.
+func (st *State) takeoverErr() error {
 	if err := st.conflictErr(); err != nil || !run.IsClosed(st.lock.lost()) {
 		return err
 	}
@@ -227,7 +227,7 @@ func (st *State) unsaved() map[string]unsavedChange {
 
 // ReportUnsaved reports each change that a failed save left out of the state file.
 func (st *State) ReportUnsaved() {
-	changes, takenOver := st.unsaved(), st.takeover() != nil
+	changes, takenOver := st.unsaved(), st.takeoverErr() != nil
 	for _, id := range run.SortedKeys(changes) {
 		c := changes[id]
 		reason, remedy := c.describe(takenOver)

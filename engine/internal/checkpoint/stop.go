@@ -123,7 +123,7 @@ func (s *Stack) VerifyLock(ctx context.Context) error {
 // Ousted returns an error if another run has taken over the stack or the inventory is inconsistent.
 // Unlike StopCause it ignores cancellation, which no longer matters once all operations have
 // started.
-func (s *Stack) Ousted() error { return cmp.Or(s.State.takeover(), s.verify()) }
+func (s *Stack) Ousted() error { return cmp.Or(s.State.takeoverErr(), s.verify()) }
 
 // StopCause returns why work has stopped, or nil.
 func (s *Stack) StopCause() error {
@@ -134,7 +134,7 @@ func (s *Stack) StopCause() error {
 }
 
 // TakenOver reports whether another run has written the state file or taken the lock.
-func (s *Stack) TakenOver() bool { return s.State.takeover() != nil }
+func (s *Stack) TakenOver() bool { return s.State.takeoverErr() != nil }
 
 var crashOnViolation atomic.Bool
 

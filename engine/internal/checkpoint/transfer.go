@@ -79,7 +79,7 @@ func (s *Stack) ForgetExported(etag state.ETag) error {
 	if err := s.Objects.Forget(ctx, etag); err != nil {
 		return err
 	}
-	relinquish(ctx, s.Run.Env, s.Run.Store, s.Objects)
+	unregisterStack(ctx, s.Run.Env, s.Run.Store, s.Objects)
 	s.LogCommand()
 	return nil
 }

@@ -34,7 +34,7 @@ func (p *Pending) WriteAhead(ctx context.Context, ops ...state.OpenOperation) {
 		return
 	}
 	p.mu.Lock()
-	p.closing = append(p.closing, ahead...)
+	p.writtenAhead = append(p.writtenAhead, ahead...)
 	p.mu.Unlock()
 	err := p.change(ctx, func(doc *state.Pending) {
 		for _, op := range ahead {
@@ -104,7 +104,7 @@ func (p *Pending) writePlanned(ctx context.Context, first state.OpenOperation, p
 	p.mu.Lock()
 	for _, op := range others {
 		if op = p.startedNow(op); !earlier[op.LogicalID] && op.LogicalID != first.LogicalID {
-			entries, p.closing = append(entries, op), append(p.closing, &Operation{pending: p, entry: op, written: true})
+			entries, p.writtenAhead = append(entries, op), append(p.writtenAhead, &Operation{pending: p, entry: op, written: true})
 		}
 	}
 	p.mu.Unlock()
@@ -136,7 +136,7 @@ func (p *Pending) Sending(ctx context.Context, r *provider.Request, requestType 
 		op = &Operation{pending: p, request: r, entry: p.startedNow(state.OpenOperation{
 			LogicalID: r.LogicalID, ResourceType: r.Type, ChangeType: changeType, PhysicalID: r.PhysicalID, ProvisionedBy: state.BySDK,
 		})}
-		p.closing = append(p.closing, op)
+		p.writtenAhead = append(p.writtenAhead, op)
 	}
 	op.entry.RequestID, op.entry.ResponseKey, op.entry.AnswerBy = sent.RequestID, sent.ResponseKey, sent.AnswerBy.UnixMilli()
 	op.invocations, op.written, p.dirty = append(op.invocations, sent), true, true

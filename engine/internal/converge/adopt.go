@@ -33,7 +33,7 @@ func (g *Template) adopt(ctx context.Context, s step.Adopt) error {
 			if s.Row, mismatch = g.compareImmutable(ctx, s.Definition, s.Row, live); mismatch {
 				return g.replaceRecovered(ctx, s)
 			}
-			s.Surplus = g.surplus(s.Change, s.Row, live)
+			s.Surplus = g.undeclaredProperties(s.Change, s.Row, live)
 		} else if run.Cancelled(err) {
 			return g.report.Fail(s.Change, "", err)
 		}
@@ -45,10 +45,10 @@ func (g *Template) adopt(ctx context.Context, s step.Adopt) error {
 	return g.created(ctx, s.Change, out)
 }
 
-// surplus returns the updatable properties that an adopted resource has in AWS but not in the
+// undeclaredProperties returns the updatable properties that an adopted resource has in AWS but not in the
 // template, so that the update removes them. It applies only to a resource that was found by
 // comparing properties, because that search can also match a similar resource with more settings.
-func (g *Template) surplus(c *plan.Change, row *state.Resource, live *value.Object) *value.Object {
+func (g *Template) undeclaredProperties(c *plan.Change, row *state.Resource, live *value.Object) *value.Object {
 	surplus := &value.Object{}
 	driver := g.loop.prover.Finder.ByProperties(c)
 	if driver == nil || driver.Resource().Candidates == nil || driver.Resource().Parent == "" {
@@ -63,13 +63,13 @@ func (g *Template) surplus(c *plan.Change, row *state.Resource, live *value.Obje
 	return surplus
 }
 
-// obsolete reports whether to create a new resource instead of adopting physicalID, which an
+// shouldCreateInstead reports whether to create a new resource instead of adopting physicalID, which an
 // earlier run created. All of these must be true of the earlier resource:
 //   - No update can make it match the template.
 //   - It can coexist with the new resource.
 //   - It holds no data.
 //   - The deploy's cleanup phase will be able to find and delete it.
-func (g *Template) obsolete(ctx context.Context, s step.Create, physicalID string) bool {
+func (g *Template) shouldCreateInstead(ctx context.Context, s step.Create, physicalID string) bool {
 	c, prover := s.Change, g.loop.prover
 	entry := g.inv.EarlierCreate(c.LogicalID)
 	in := inventory.Depose(c.LogicalID, staterow.New(c.Type, physicalID, nil), s.UpdateReplacePolicy)

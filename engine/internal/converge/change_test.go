@@ -6,7 +6,7 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-func TestActionDependsOnPlannedChangeAndResourceStability(t *testing.T) {
+func TestNextActionFollowsPlanUnlessResourceIsUnstableOrDeleted(t *testing.T) {
 	policiesOnly := plan.Change{Action: plan.Update, Attributes: []plan.AttributeChange{{}}}
 	for _, tt := range []struct {
 		name   string
@@ -23,7 +23,7 @@ func TestActionDependsOnPlannedChangeAndResourceStability(t *testing.T) {
 		{"a replacement does not wait", plan.Change{Action: plan.Replace}, stabilizing, replace},
 		{"an update waits", plan.Change{Action: plan.Update}, stabilizing, await},
 		{"an update that may repair the resource comes first", plan.Change{Action: plan.Update}, repairable, updateThenAwait},
-		{"policies repair nothing", policiesOnly, repairable, await},
+		{"a policy-only change waits for the resource", policiesOnly, repairable, await},
 	} {
 		if got := nextAction(&tt.change, tt.is); got != tt.want {
 			t.Errorf("%s: action %d, want %d", tt.name, got, tt.want)

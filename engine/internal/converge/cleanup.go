@@ -155,7 +155,7 @@ func (c *cleanup) removedBatch(ctx context.Context, tied []inventory.Instance) (
 				panicked = cmp.Or(panicked, r.Err)
 			}
 		}
-		stopped := c.forgetHeld(ctx, held, leaving)
+		stopped := c.dropRenamedEntries(ctx, held, leaving)
 		l.prover.Claims.CompleteTransfers()
 		return cmp.Or(panicked, stopped)
 	}}, nil
@@ -194,10 +194,10 @@ func (c *cleanup) undeclared(recovered []string) []inventory.Instance {
 	return without(inventory.CurrentsOf(ids, c.loop.inv.Rows()), c.postponed)
 }
 
-// forgetHeld removes the state entries of old logical IDs whose AWS resources another logical ID
+// dropRenamedEntries removes the state entries of old logical IDs whose AWS resources another logical ID
 // now manages. It runs last in the cleanup, so that a rollback before this point still sees the old
 // entries and does not delete the resources.
-func (c *cleanup) forgetHeld(ctx context.Context, held []inventory.Held, leaving map[string]*state.Resource) error {
+func (c *cleanup) dropRenamedEntries(ctx context.Context, held []inventory.Held, leaving map[string]*state.Resource) error {
 	l := c.loop
 	for _, h := range held {
 		if err := l.repairer.RestoreSharers(ctx, h.LogicalID, leaving); err != nil {

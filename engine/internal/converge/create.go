@@ -89,7 +89,7 @@ func (g *Template) created(ctx context.Context, c *plan.Change, out step.Outcome
 func (g *Template) findEarlier(ctx context.Context, s step.Create) (string, error) {
 	prover := g.loop.prover
 	id, err := prover.FindEarlier(ctx, s.Change, s.Request, s.Resolved, func(id string) bool { return g.mismatchedRow(ctx, s.Definition, id) != nil })
-	if s.IsNew(id) && (prover.Finder.DeletedSince(ctx, s.Request, id) || g.obsolete(ctx, s, id)) {
+	if s.IsNew(id) && (prover.Finder.DeletedSince(ctx, s.Request, id) || g.shouldCreateInstead(ctx, s, id)) {
 		id, err = "", prover.Intents.Restart(ctx, s.Change, s.Request)
 	}
 	if err != nil || s.IsNew(id) {

@@ -48,7 +48,7 @@ func (p currentPolicy) Decide(ctx context.Context, in inventory.Instance) (Decis
 	case action == inventory.Retain:
 		return Decision{Disposal: Retain}, nil
 	}
-	if failed := l.remnants.needing(id); failed != "" {
+	if failed := l.remnants.failedCreateNeeding(id); failed != "" {
 		l.unaddressed(in, "not deleted: it is needed to clean up the failed create of "+failed, afterDependents)
 		return Decision{}, run.ErrKept
 	}

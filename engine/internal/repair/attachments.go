@@ -35,7 +35,7 @@ func (r *Repairer) ReattachCreated(ctx context.Context, logicalID string) (first
 	// If the new resource is itself an attachment, such as a policy, its create has already
 	// attached it to all its targets. Record that, so that it is not attached again.
 	for _, m := range r.marksOn(r.inventory.Row(logicalID)) {
-		r.reattached.Add(link{r.stack.Target.Name, logicalID, m})
+		r.reattached.Add(attachmentTarget{r.stack.Target.Name, logicalID, m})
 	}
 	r.Reattach(ctx, logicalID, func(id string, row *state.Resource, err error) {
 		c := &plan.Change{LogicalID: id, Type: row.ResourceType, Action: plan.Update, PhysicalID: row.PhysicalID}

@@ -24,11 +24,11 @@ func TestAttachmentDropsTargetsThatNoLongerExist(t *testing.T) {
 		want       string
 		exists     bool
 	}{
-		"one of two hosts":       {`{"Roles":["lost","b"]}`, false, `{"Roles":["b"]}`, true},
-		"the last host":          {`{"Roles":["lost"]}`, false, `{"Roles":[]}`, false},
-		"outlives its last host": {`{"Roles":["lost"]}`, true, `{"Roles":[]}`, true},
-		"its only possible host": {`{"Group":"lost"}`, true, `{"Group":"lost"}`, false},
-		"another kind remains":   {`{"Roles":["lost"],"Group":"g"}`, false, `{"Roles":[],"Group":"g"}`, true},
+		"one of two roles is deleted":             {`{"Roles":["lost","b"]}`, false, `{"Roles":["b"]}`, true},
+		"the last role is deleted":                {`{"Roles":["lost"]}`, false, `{"Roles":[]}`, false},
+		"the resource can exist without a role":   {`{"Roles":["lost"]}`, true, `{"Roles":[]}`, true},
+		"its single target is deleted":            {`{"Group":"lost"}`, true, `{"Group":"lost"}`, false},
+		"the role is deleted but a group remains": {`{"Roles":["lost"],"Group":"g"}`, false, `{"Roles":[],"Group":"g"}`, true},
 	} {
 		row := rowOf(t, "", "", tt.properties)
 		part, exists := withoutHosts(row, []string{"Roles", "Group"}, []string{"lost"}, tt.outlives)

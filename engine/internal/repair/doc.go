@@ -9,7 +9,7 @@
 //   - A failed delete may have removed parts of the resource (damage.go).
 //   - A create that also succeeds on an existing resource (an upsert) may overwrite the resource of
 //     another logical ID (overwrite.go, slots.go), or keep the settings of an earlier attempt
-//     (withdrawn.go).
+//     (stalesettings.go).
 //   - One AWS resource may be declared both inline and standalone (inline.go).
 //   - Some of the CDK's custom resources empty a bucket when deleted (cdkhelpers.go).
 //

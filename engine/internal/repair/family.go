@@ -25,9 +25,9 @@ import (
 // goes in the top-level stack's state, in the Off field of a nested stack's entry. The attachments
 // are restored once all creates and updates are finished or rolled back.
 
-// A link pairs an attachment, such as a policy, with a target that may have been deleted by another
+// An attachmentTarget pairs an attachment, such as a policy, with a target that may have been deleted by another
 // stack under the same top-level stack. mark identifies the target as "TYPE NAME".
-type link struct{ stack, logicalID, mark string }
+type attachmentTarget struct{ stack, logicalID, mark string }
 
 func markedHost(mark string) *state.Resource {
 	typ, name, _ := strings.Cut(mark, " ")
@@ -81,7 +81,7 @@ func (r *Repairer) markFamily(ctx context.Context, host *state.Resource) (done f
 	if err != nil {
 		return nil, err
 	}
-	var atRisk []link
+	var atRisk []attachmentTarget
 	// added holds the new "TYPE NAME" marks, keyed by the logical ID of the nested stack whose
 	// state entry stores them.
 	added := map[string][]string{}
@@ -97,7 +97,7 @@ func (r *Repairer) markFamily(ctx context.Context, host *state.Resource) (done f
 		for id, row := range relative.Record.Resources {
 			for _, name := range staterow.OwnerNames(r.router, row, host) {
 				mark := host.ResourceType + " " + name
-				if atRisk = append(atRisk, link{relative.Name, id, mark}); !slices.Contains(rows[carrier].Off, mark) {
+				if atRisk = append(atRisk, attachmentTarget{relative.Name, id, mark}); !slices.Contains(rows[carrier].Off, mark) {
 					added[carrier] = run.AppendUnique(added[carrier], mark)
 				}
 			}
@@ -176,14 +176,14 @@ func (r *Repairer) lostFamilyHosts(ctx context.Context, row *state.Resource) (na
 	return names, err
 }
 
-// hostsAwaiting returns the resources in other stacks to which an attachment still has to be
+// hostsToReattach returns the resources in other stacks to which an attachment still has to be
 // reattached, keyed by "TYPE NAME".
-func (r *Repairer) hostsAwaiting(f family, stack, logicalID string, row *state.Resource) map[string]*state.Resource {
+func (r *Repairer) hostsToReattach(f family, stack, logicalID string, row *state.Resource) map[string]*state.Resource {
 	hosts := map[string]*state.Resource{}
 	for _, mark := range r.marksOn(row) {
 		// Skip a target that an unfinished delete has damaged (Stripped). Either it is still being
 		// deleted, or its own stack has already reported that the repair failed.
-		if host, in, owned := f.host(mark); owned && in != stack && !host.Stripped && !r.reattached.Has(link{stack, logicalID, mark}) {
+		if host, in, owned := f.host(mark); owned && in != stack && !host.Stripped && !r.reattached.Has(attachmentTarget{stack, logicalID, mark}) {
 			hosts[mark] = host
 		}
 	}
@@ -191,12 +191,12 @@ func (r *Repairer) hostsAwaiting(f family, stack, logicalID string, row *state.R
 }
 
 func (r *Repairer) attachToFamily(ctx context.Context, f family, logicalID string) error {
-	hosts := r.hostsAwaiting(f, r.stack.Target.Name, logicalID, r.inventory.Row(logicalID))
+	hosts := r.hostsToReattach(f, r.stack.Target.Name, logicalID, r.inventory.Row(logicalID))
 	for _, mark := range run.SortedKeys(hosts) {
 		if err := r.attach(ctx, logicalID, r.inventory.Row(logicalID), hosts[mark], RemovedBy+markedHost(mark).PhysicalID); err != nil {
 			return err
 		}
-		r.reattached.Add(link{r.stack.Target.Name, logicalID, mark})
+		r.reattached.Add(attachmentTarget{r.stack.Target.Name, logicalID, mark})
 	}
 	return nil
 }
@@ -232,7 +232,7 @@ func (r *Repairer) RepairFamily(ctx context.Context, onFailure OnFailure) {
 	}
 	for _, s := range f.stacks {
 		ids := slices.DeleteFunc(slices.Clone(s.Record.LogicalIDs()), func(id string) bool {
-			return !r.rollingBack() && s.Removes(id) || len(r.hostsAwaiting(f, s.Name, id, s.Record.Row(id))) == 0
+			return !r.rollingBack() && s.Removes(id) || len(r.hostsToReattach(f, s.Name, id, s.Record.Row(id))) == 0
 		})
 		if len(ids) == 0 {
 			continue
@@ -308,7 +308,7 @@ func (r *Repairer) ClearFamilyMarks(ctx context.Context) {
 	unrepaired := map[string]bool{}
 	for _, s := range f.stacks {
 		for id, row := range s.Record.Resources {
-			for mark := range r.hostsAwaiting(f, s.Name, id, row) {
+			for mark := range r.hostsToReattach(f, s.Name, id, row) {
 				unrepaired[mark] = true
 			}
 		}

@@ -66,7 +66,7 @@ func (r *Repairer) spareInline(ctx context.Context, logicalID string, row *state
 				inline.Properties = entry.Clone()
 				inline.Properties.Set(form.HostProperty, target)
 				staterow.SetOrDelete(inline.Properties, "Region", row.Properties.Value("Region"))
-				if err := r.restoreClaim(ctx, logicalID, row, ownership.Claim{Stack: r.stack.Target.Name, LogicalID: hostID, Row: inline}); err != nil {
+				if err := r.restoreSharedResource(ctx, logicalID, row, ownership.Claim{Stack: r.stack.Target.Name, LogicalID: hostID, Row: inline}); err != nil {
 					return nil, err
 				}
 			}

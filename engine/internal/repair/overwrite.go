@@ -72,7 +72,7 @@ func (r *Repairer) RestoreSharers(ctx context.Context, logicalID string, leaving
 		if r.inventory.WasCreated(id) && !upsertMerges(r.router, row) || !r.mayHaveOverwritten(ctx, logicalID, row) {
 			continue
 		}
-		if err := r.restoreClaim(ctx, logicalID, row, claimOf(r.stack, id)); err != nil {
+		if err := r.restoreSharedResource(ctx, logicalID, row, claimOf(r.stack, id)); err != nil {
 			return err
 		}
 	}
@@ -102,11 +102,11 @@ func (r *Repairer) RestoreOtherStacks(ctx context.Context, logicalID string, row
 	for _, c := range claims {
 		switch {
 		case inFamily(r.stack, c.Stack):
-			err = r.restoreClaim(ctx, logicalID, row, c)
+			err = r.restoreSharedResource(ctx, logicalID, row, c)
 		case r.rollingBack():
 			// The resource of an unrelated stack is restored only in a rollback. By the time a later
 			// deploy removes this logical ID, that stack may have been deployed again.
-			err = r.restoreForeignClaim(ctx, logicalID, row, c)
+			err = r.restoreInUnrelatedStack(ctx, logicalID, row, c)
 		}
 		if err != nil {
 			return err
@@ -153,9 +153,9 @@ func (r *Repairer) spareSharedTargets(ctx context.Context, update *provider.Requ
 		claims = append(claims, claimOf(r.stack, id))
 	}
 	for _, c := range claims {
-		restore := r.restoreForeignClaim
+		restore := r.restoreInUnrelatedStack
 		if inFamily(r.stack, c.Stack) || !r.rollingBack() && r.prover.Claims.InRun(c.Stack) {
-			restore = r.restoreClaim
+			restore = r.restoreSharedResource
 		}
 		if err := restore(ctx, update.LogicalID, dropped, c); err != nil {
 			return err
@@ -175,20 +175,20 @@ func (r *Repairer) spareSharedTargets(ctx context.Context, update *provider.Requ
 	return nil
 }
 
-// restoreForeignClaim is like restoreClaim, for a resource that is shared with an unrelated stack.
+// restoreInUnrelatedStack is like restoreSharedResource, for a resource that is shared with an unrelated stack.
 // It first reads that stack's state again, because the stack may have been deployed in the
 // meantime.
-func (r *Repairer) restoreForeignClaim(ctx context.Context, logicalID string, removed *state.Resource, c ownership.Claim) (err error) {
-	if c.Row, err = rereadClaim(ctx, r.stack.Run.Store, c); err != nil {
+func (r *Repairer) restoreInUnrelatedStack(ctx context.Context, logicalID string, removed *state.Resource, c ownership.Claim) (err error) {
+	if c.Row, err = rereadSharedEntry(ctx, r.stack.Run.Store, c); err != nil {
 		reportOverwrite(r.report, logicalID, removed, c, err)
 		return nil
 	}
-	return r.restoreClaim(ctx, logicalID, removed, c)
+	return r.restoreSharedResource(ctx, logicalID, removed, c)
 }
 
-// rereadClaim reads the state of the other stack that c names and returns its entry for the shared
+// rereadSharedEntry reads the state of the other stack that c names and returns its entry for the shared
 // resource, or nil if it no longer has one. It fails if that stack is locked.
-func rereadClaim(ctx context.Context, store *state.Store, c ownership.Claim) (*state.Resource, error) {
+func rereadSharedEntry(ctx context.Context, store *state.Store, c ownership.Claim) (*state.Resource, error) {
 	stack := store.Stack(c.Stack, c.Region)
 	if lock, err := stack.Peek(ctx); err != nil {
 		return nil, err
@@ -202,10 +202,10 @@ func rereadClaim(ctx context.Context, store *state.Store, c ownership.Claim) (*s
 	return record.Row(c.LogicalID), err
 }
 
-// restoreClaim handles an AWS resource that two logical IDs share, when one of them is removed. It
+// restoreSharedResource handles an AWS resource that two logical IDs share, when one of them is removed. It
 // updates the resource from the properties in removed to those of the remaining owner, c. An error
 // that a retry cannot fix is reported instead of returned.
-func (r *Repairer) restoreClaim(ctx context.Context, logicalID string, removed *state.Resource, c ownership.Claim) error {
+func (r *Repairer) restoreSharedResource(ctx context.Context, logicalID string, removed *state.Resource, c ownership.Claim) error {
 	removed, exists, err := r.attachedPart(ctx, logicalID, removed)
 	if !exists || c.Row == nil {
 		return err

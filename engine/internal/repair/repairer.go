@@ -31,7 +31,7 @@ type Repairer struct {
 
 	// reattached holds the attachments that have been restored since their target was last deleted.
 	// Nested stacks share it.
-	reattached *run.Set[link]
+	reattached *run.Set[attachmentTarget]
 	reported   run.Set[foreignRow] // the resources that ReportOtherStacks has already reported
 }
 
@@ -43,7 +43,7 @@ type OnFailure = func(path string, row *state.Resource, err error)
 func New(x *step.Executor, parent *Repairer) *Repairer {
 	r := &Repairer{
 		executor: x, prover: x.Prover(), cloud: x.Cloud(), router: x.Cloud().Router(),
-		stack: x.Stack(), inventory: x.Stack().Inventory, report: x.Stack().Report, reattached: &run.Set[link]{},
+		stack: x.Stack(), inventory: x.Stack().Inventory, report: x.Stack().Report, reattached: &run.Set[attachmentTarget]{},
 	}
 	if parent != nil {
 		r.reattached = parent.reattached
@@ -67,7 +67,7 @@ func (r *Repairer) Stack() *checkpoint.Stack { return r.stack }
 // other resources.
 func (r *Repairer) Apply(ctx context.Context, s step.Step) step.Outcome {
 	if adopt, ok := s.(step.Adopt); ok && adopt.Earlier {
-		if err := withdrawalOf(r, adopt.Create).reset(ctx, adopt.Found); err != nil {
+		if err := staleSettingsOf(r, adopt.Create).reset(ctx, adopt.Found); err != nil {
 			return step.Outcome{Err: err}
 		}
 	}

@@ -19,7 +19,7 @@ func (e sideEffects) DeleteFirst(ctx context.Context, c *plan.Change, old *state
 }
 
 func (e sideEffects) AfterCreate(ctx context.Context, s step.Create, created provider.Created) {
-	withdrawalOf(e.r, s).resetAttachment(ctx, created)
+	staleSettingsOf(e.r, s).resetAttachment(ctx, created)
 }
 
 func (e sideEffects) BeforeUpdate(ctx context.Context, req *provider.Request, row *state.Resource) error {
@@ -70,7 +70,7 @@ func (e sideEffects) NarrowDelete(ctx context.Context, logicalID string, row *st
 }
 
 func (e sideEffects) Heir(ctx context.Context, row *state.Resource) (*provider.Request, error) {
-	return e.r.stageHeir(ctx, row)
+	return e.r.nextStageOwner(ctx, row)
 }
 
 func (e sideEffects) BeforeDelete(ctx context.Context, row *state.Resource) (func(bool), error) {

@@ -54,10 +54,10 @@ func (r *Repairer) RestoreContent(ctx context.Context, logicalID string, existin
 	return r.executor.Apply(ctx, step.Rewrite{Request: req, Decision: decision, Row: row}).Err
 }
 
-// stageHeir is called when a REST API deployment is deleted. It returns a request for the resource
+// nextStageOwner is called when a REST API deployment is deleted. It returns a request for the resource
 // that takes over the deployment's stage: the newest remaining deployment or stage with the same
 // API and stage name. It returns nil if there is none.
-func (r *Repairer) stageHeir(ctx context.Context, row *state.Resource) (*provider.Request, error) {
+func (r *Repairer) nextStageOwner(ctx context.Context, row *state.Resource) (*provider.Request, error) {
 	if row.ResourceType != restype.RestDeployment || r.inventory.Emptying() {
 		return nil, nil
 	}
@@ -131,10 +131,10 @@ func (r *Repairer) ReclaimSlot(ctx context.Context, key string, entry state.Entr
 	if c := r.planned(holder); sent == nil { // the properties that were sent are unknown, so every mutable one is reapplied
 		sent = restype.FixedProperties(r.router, row.ResourceType, row.Properties)
 		if settings := needingReset(entry.Withdrawn(r.prover.Intents.Settings(c)), row.Properties); len(settings) > 0 {
-			warnOfWithdrawn(r.report, c, settings)
+			warnOfStaleSettings(r.report, c, settings)
 		}
 	}
-	if err := r.restoreClaim(ctx, state.Subject(key), staterow.New(row.ResourceType, row.PhysicalID, sent), claimOf(r.stack, holder)); err != nil {
+	if err := r.restoreSharedResource(ctx, state.Subject(key), staterow.New(row.ResourceType, row.PhysicalID, sent), claimOf(r.stack, holder)); err != nil {
 		r.report.Unaddressed(key, row.ResourceType, row.PhysicalID, err.Error(), run.RetryDeleteRemedy)
 		return true
 	}

@@ -67,7 +67,7 @@ func (s *Stack) Command(ctx context.Context, opt Options) error {
 		return err
 	}
 
-	s.adoptLive(journal)
+	s.loadLiveFlag(journal)
 	in := scope{orphan: opt.Orphan, revertFailed: opt.RevertFailed}
 	p, err := s.plan(reads, record, journal, in, nil)
 	s.prover.SetDesired(&app.Desired{Plan: p})

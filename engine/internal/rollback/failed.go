@@ -23,9 +23,9 @@ func (g *goal) deleteRemnants(ctx context.Context) {
 		if g.progress.isStuck(op.LogicalID) {
 			// This is a nested stack whose own rollback was incomplete. It may still use the resources
 			// named in its new parameters, which its state entry does not show.
-			g.progress.keepEffect(op, false)
+			g.progress.keepResourcesUsedBy(op, false)
 		} else if g.stack.Pending.AwaitsHandler(op.LogicalID) {
-			g.progress.keepEffect(op, false)
+			g.progress.keepResourcesUsedBy(op, false)
 			g.progress.report(op, &run.RemedyError{Next: "deploy again to collect the response; or wait for the handler", Err: errors.New("its handler may still be running")})
 		}
 		if !staterow.IsPartialCreate(op) {
@@ -39,7 +39,7 @@ func (g *goal) deleteRemnants(ctx context.Context) {
 		case err == nil:
 			g.inv.Apply(inventory.FailureUndone{Op: op})
 		case restype.IsCustom(op.ResourceType):
-			g.progress.keepEffect(op, false) // keep its handler, so that the Delete request can be retried
+			g.progress.keepResourcesUsedBy(op, false) // keep its handler, so that the Delete request can be retried
 			g.report.Unaddressed(op.LogicalID, op.ResourceType, op.PhysicalID, "could not clean up its failed create: "+err.Error(),
 				"the next deploy retries the cleanup; or manually delete the resources that its handler created")
 		default:
@@ -64,7 +64,7 @@ func (g *goal) revertPartialUpdates(ctx context.Context, ofType func(string) boo
 			continue
 		}
 		g.progress.reportFailed(op, err)
-		g.progress.keepEffect(op, isSkip(err))
+		g.progress.keepResourcesUsedBy(op, isSkip(err))
 		if !isSkip(err) {
 			g.progress.stuck = append(g.progress.stuck, op.LogicalID)
 		}
@@ -90,7 +90,7 @@ func (g *goal) undoFailures(ctx context.Context, segment *state.Segment) (remain
 					Reason: "the rollback ran without revert-failed and removed it from the rollback journal",
 					Next:   "deploy the intended version of the app to reapply its properties",
 				})
-				g.progress.keepEffect(op, true)
+				g.progress.keepResourcesUsedBy(op, true)
 			}
 			remaining = append(remaining, op)
 			continue
@@ -108,12 +108,12 @@ func (g *goal) undoFailures(ctx context.Context, segment *state.Segment) (remain
 		case err != nil && !isSkip(err):
 			remaining = append(remaining, op)
 			if update || restype.IsCustom(op.ResourceType) {
-				g.progress.keepEffect(op, false)
+				g.progress.keepResourcesUsedBy(op, false)
 			}
 		case update && (err != nil || g.progress.isPermanent(id)):
 			// isPermanent covers a nested stack, which returns no error even if some of its resources
 			// can never be restored.
-			g.progress.keepEffect(op, true)
+			g.progress.keepResourcesUsedBy(op, true)
 		case err != nil && op.PhysicalID != "":
 			g.progress.markPermanent(id)
 		case update && !nested:

@@ -72,8 +72,8 @@ type goal struct {
 	// cascaded holds the resources that AWS deleted along with a parent, and that have no journaled
 	// operation whose undo would recreate them.
 	cascaded map[string]*state.Resource
-	// occupied holds the new resources that must stay because they may be in use, with the reason.
-	occupied map[string]*run.SkipError
+	// inUse holds the new resources that must stay because they may be in use, with the reason.
+	inUse map[string]*run.SkipError
 }
 
 func (s *Stack) newGoal(in scope, parent *goal) *goal {
@@ -83,7 +83,7 @@ func (s *Stack) newGoal(in scope, parent *goal) *goal {
 		progress: &progress{owner: s},
 		restored: &restored{inv: s.inv, finder: s.prover.Finder, rows: map[string]*state.Resource{}},
 		cascaded: map[string]*state.Resource{},
-		occupied: map[string]*run.SkipError{},
+		inUse:    map[string]*run.SkipError{},
 	}
 }
 
@@ -101,7 +101,7 @@ func (g *goal) undo(ctx context.Context, operations []*state.Operation) (remaini
 func (*goal) FailFast() bool { return false }
 
 func (g *goal) Apply(ctx context.Context) error {
-	g.findOccupied(ctx)
+	g.findInUse(ctx)
 	g.writeAhead(ctx, g.operations...)
 	g.unwanted = map[string]*unwanted{}
 	for _, op := range g.operations {

@@ -152,7 +152,7 @@ func (s *Stack) dropLedgerEntries(ctx context.Context, operations []*state.Opera
 		// The ledger entry may belong to a later run's unfinished replacement of this resource,
 		// which is not undone here.
 		ofReplacement := pending[id] && entry.Replaces(op.PhysicalID)
-		if ofReplacement || unanswered && row == nil && op.ChangeType == state.OpCreate && s.unsaved(ctx, op) {
+		if ofReplacement || unanswered && row == nil && op.ChangeType == state.OpCreate && s.mayExistOutsideState(ctx, op) {
 			continue // keep the ledger entry, which is the only way to find the resource
 		}
 		deleted := row == nil && (op.ChangeType == state.OpCreate || op.OldDeletedFirst && !unanswered && !entry.Undo)
@@ -169,10 +169,10 @@ func (s *Stack) dropLedgerEntries(ctx context.Context, operations []*state.Opera
 	}
 }
 
-// unsaved reports whether a created resource that is in the journal but not in state may still
+// mayExistOutsideState reports whether a created resource that is in the journal but not in state may still
 // exist. It asks AWS, because there are two possible causes: the deploy could not save its state,
 // or a rollback deleted the resource and was then killed.
-func (s *Stack) unsaved(ctx context.Context, op *state.Operation) bool {
+func (s *Stack) mayExistOutsideState(ctx context.Context, op *state.Operation) bool {
 	row := converge.RemnantRow(op)
 	if s.inv.AccountsFor(row) {
 		return false

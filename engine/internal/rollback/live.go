@@ -15,9 +15,9 @@ import (
 
 const becauseLive = "because it may hold data written while the release was live"
 
-// adoptLive treats every run in the journal as having served traffic if any one has, because a
+// loadLiveFlag treats every run in the journal as having served traffic if any one has, because a
 // single plan rolls them all back.
-func (s *Stack) adoptLive(journal *state.Journal) {
+func (s *Stack) loadLiveFlag(journal *state.Journal) {
 	if slices.ContainsFunc(journal.Segments, func(segment *state.Segment) bool { return segment.Live }) {
 		s.stack.Journal.SetLive()
 	}
@@ -33,7 +33,7 @@ func (g *goal) keepLiveStores() (ids []string) {
 	for _, op := range g.operations {
 		if row := g.inv.Row(op.LogicalID); op.ChangeType == state.OpCreate && row != nil && g.owner.holdsLiveData(op.LogicalID, row) {
 			ids = append(ids, op.LogicalID)
-			g.occupied[op.LogicalID] = &run.SkipError{
+			g.inUse[op.LogicalID] = &run.SkipError{
 				Reason: "it stays in the stack, " + becauseLive,
 				Next:   "keep it in the app when you deploy a fix; a deploy without it removes it, and deletes its data unless its policy retains it",
 			}
@@ -45,7 +45,7 @@ func (g *goal) keepLiveStores() (ids []string) {
 // retainLiveReplacement handles a replacement data store that is left in AWS because it has served
 // traffic. It keeps the store's dependencies, and returns a run.SkipError that tells the user.
 func (g *goal) retainLiveReplacement(op *state.Operation, row *state.Resource) error {
-	g.progress.keepEffect(op, true, row.Dependencies...)
+	g.progress.keepResourcesUsedBy(op, true, row.Dependencies...)
 	return &run.SkipError{
 		Reason:   fmt.Sprintf("the original resource is back in state; its replacement %s was retained, %s", row.PhysicalID, becauseLive),
 		Next:     "copy the data that you need, then delete the replacement manually: it is no longer in state and may conflict with the next deploy",

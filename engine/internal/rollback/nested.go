@@ -40,7 +40,7 @@ func (g *goal) revertNested(ctx context.Context, op *state.Operation) error {
 	row, previous := g.inv.Row(id), op.Previous.Clone()
 	if used := g.usedBy(child, row.Dependencies, previous.Dependencies); used != nil {
 		previous.Dependencies = run.AppendUnique(previous.Dependencies, used...)
-		g.progress.keepEffect(op, true, used...)
+		g.progress.keepResourcesUsedBy(op, true, used...)
 	}
 	if !found && !(value.Equal(row.Properties, previous.Properties) && !value.Equal(row.Properties, op.Properties)) {
 		return skip("nested stack %s~%s has no rollback journal entries for this run: "+

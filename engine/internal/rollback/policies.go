@@ -95,10 +95,10 @@ func (p createdPolicy) mustStay(in inventory.Instance) error {
 	if err := g.owner.neededForSecret(id); err != nil || g.scope.excludes(id) {
 		return err
 	}
-	if err := g.stillNeeded(id); err != nil || g.occupied[id] == nil {
+	if err := g.stillNeeded(id); err != nil || g.inUse[id] == nil {
 		return err
 	}
-	return g.occupied[id]
+	return g.inUse[id]
 }
 
 // restoreOverwritten restores the properties of the resources in logicalIDs. The deploy overwrote
@@ -178,7 +178,7 @@ func (g *goal) emptiesKeptStore(row *state.Resource) bool {
 		return false
 	}
 	id := g.inv.Heir(g.router, "", staterow.New(typ, row.Properties.String(property), nil), nil)
-	return id != "" && (!g.wasCreated(id) || g.scope.excludes(id) || g.occupied[id] != nil || g.stillNeeded(id) != nil)
+	return id != "" && (!g.wasCreated(id) || g.scope.excludes(id) || g.inUse[id] != nil || g.stillNeeded(id) != nil)
 }
 
 func (p createdPolicy) Deleted(in inventory.Instance, out step.Outcome) error {
@@ -257,7 +257,7 @@ type deposedPolicy struct {
 }
 
 func (p deposedPolicy) Decide(_ context.Context, in inventory.Instance) (converge.Decision, error) {
-	if why := p.goal.occupied[in.LogicalID]; why != nil {
+	if why := p.goal.inUse[in.LogicalID]; why != nil {
 		return leave, p.leftBehind(in, why, why.Next)
 	}
 	if why := p.goal.stillNeeded(in.LogicalID); why != nil {
@@ -284,7 +284,7 @@ func (p deposedPolicy) Ended(_ inventory.Instance, err error) error {
 // leftBehind returns the error for a replacement that the rollback could not delete. It also keeps
 // the replacement's dependencies, until a later deploy or destroy deletes them all.
 func (p deposedPolicy) leftBehind(in inventory.Instance, why error, remedy string) error {
-	p.goal.progress.keepEffect(p.op, true, in.Row.Dependencies...)
+	p.goal.progress.keepResourcesUsedBy(p.op, true, in.Row.Dependencies...)
 	return &run.SkipError{Reason: fmt.Sprintf("its replacement %s was left behind: %v", in.Row.PhysicalID, why), Next: remedy, Restored: true}
 }
 
@@ -297,7 +297,7 @@ type conflictPolicy struct {
 
 func (p conflictPolicy) Decide(ctx context.Context, in inventory.Instance) (converge.Decision, error) {
 	g := p.goal
-	if p.kind == contained {
+	if p.kind == conflictingDependent {
 		// Store the pending delete now. goal.writeAhead may have skipped it, because it expected this
 		// replacement to be kept.
 		g.stack.Pending.WriteAhead(ctx, checkpoint.DeleteOf(in.LogicalID, in.Row))

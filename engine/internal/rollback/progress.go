@@ -42,9 +42,9 @@ type progress struct {
 	// disowned lists the resources that may belong to someone else. They are removed from the
 	// journal, so that no later rollback deletes them.
 	disowned []string
-	// effects lists failed operations and undeleted replacements. They may still use new resources,
+	// unrecordedUsers lists failed operations and undeleted replacements. They may still use new resources,
 	// although state does not show that.
-	effects []user
+	unrecordedUsers []user
 }
 
 func (p *progress) clean() bool { return p.failed == 0 && p.skipped == 0 }
@@ -73,24 +73,24 @@ func (p *progress) markDisowned(logicalID string) {
 	p.disowned = append(p.disowned, logicalID)
 }
 
-// keepEffect records that an operation's changes may remain in AWS although state does not show
+// keepResourcesUsedBy records that an operation's changes may remain in AWS although state does not show
 // them, so that the rollback keeps the resources they use.
-func (p *progress) keepEffect(op *state.Operation, permanent bool, dependencies ...string) {
+func (p *progress) keepResourcesUsedBy(op *state.Operation, permanent bool, dependencies ...string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.effects = append(p.effects, user{logicalID: op.LogicalID, permanent: permanent, properties: op.Properties, dependencies: dependencies})
+	p.unrecordedUsers = append(p.unrecordedUsers, user{logicalID: op.LogicalID, permanent: permanent, properties: op.Properties, dependencies: dependencies})
 }
 
-func (p *progress) keptEffects() []user {
+func (p *progress) copyUnrecordedUsers() []user {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.Clone(p.effects)
+	return slices.Clone(p.unrecordedUsers)
 }
 
 // hasUsers reports whether a nested stack has resources that were not rolled back, and so may still
 // use new resources of its parent.
 func (p *progress) hasUsers() bool {
-	return len(p.keptEffects()) > 0 || slices.ContainsFunc(p.permanentIDs(), func(id string) bool { return p.owner.inv.Row(id) != nil })
+	return len(p.copyUnrecordedUsers()) > 0 || slices.ContainsFunc(p.permanentIDs(), func(id string) bool { return p.owner.inv.Row(id) != nil })
 }
 
 // inherit applies when several runs are rolled back in turn. It copies the resources that could not
@@ -113,7 +113,7 @@ func (p *progress) inherit(journal *state.Journal, segment *state.Segment) {
 		})
 	}
 	p.permanent = slices.DeleteFunc(later.permanentIDs(), decidedAgain)
-	p.effects = slices.DeleteFunc(later.keptEffects(), func(u user) bool { return decidedAgain(u.logicalID) })
+	p.unrecordedUsers = slices.DeleteFunc(later.copyUnrecordedUsers(), func(u user) bool { return decidedAgain(u.logicalID) })
 }
 
 // merge adds the progress of a nested stack whose rollback ended with err. It returns an error if

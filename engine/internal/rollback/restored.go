@@ -74,7 +74,7 @@ func (r *restored) rewrite(values *value.Object, logicalIDs []string) (_ *value.
 	// ID was replaced.
 	longestFirst := func(a, b string) int { return len(b) - len(a) }
 	for _, id := range logicalIDs {
-		if next := renumber(values, r.original(id), r.inv.Row(id)); next != values {
+		if next := substituteShortAttributes(values, r.original(id), r.inv.Row(id)); next != values {
 			values, changed = next, "an attribute of "+id+" that changed during the rollback"
 		}
 		current, _ := r.substitutions(id)

@@ -91,7 +91,7 @@ func (s *Stack) checkReversible(ctx context.Context, p *plan.Plan, record *state
 // added it was killed before saving.
 func (s *Stack) mayUseUnjournaled(logicalID string, op *state.Operation, record *state.Record, journal *state.Journal) bool {
 	row := s.inv.WithPendingUses(logicalID, record.Row(logicalID))
-	if !slices.Contains(row.Dependencies, op.LogicalID) || lists(journal, logicalID) {
+	if !slices.Contains(row.Dependencies, op.LogicalID) || journalLists(journal, logicalID) {
 		return false
 	}
 	// A nested stack's dependencies are saved before its deploy, but its parameters only
@@ -102,7 +102,7 @@ func (s *Stack) mayUseUnjournaled(logicalID string, op *state.Operation, record 
 	return refersToResult(row.Begun, op, record)
 }
 
-func lists(journal *state.Journal, logicalID string) bool {
+func journalLists(journal *state.Journal, logicalID string) bool {
 	concerns := func(op *state.Operation) bool { return op.LogicalID == logicalID }
 	return slices.ContainsFunc(journal.Segments, func(segment *state.Segment) bool {
 		return slices.ContainsFunc(segment.Operations, concerns) || slices.ContainsFunc(segment.Failed, concerns)
@@ -118,7 +118,7 @@ func (s *Stack) unjournaledUpdates(ctx context.Context, record *state.Record, jo
 		if in.excludes(id) {
 			continue
 		}
-		if op := s.inv.InDoubt(id); op != nil && !lists(journal, id) {
+		if op := s.inv.InDoubt(id); op != nil && !journalLists(journal, id) {
 			users = append(users, user{logicalID: id, properties: op.Properties, dependencies: row.Dependencies})
 		}
 		if row.ResourceType != restype.NestedStack || !descend(id) {

@@ -25,10 +25,10 @@ type unwanted struct {
 type kind int
 
 const (
-	created     kind = iota // a resource that the deploy added
-	deposed                 // a replacement whose original is back in state
-	conflicting             // a replacement that must be deleted before its original is recreated
-	contained               // like conflicting, but deleted early because one of its dependencies must be deleted
+	created              kind = iota // a resource that the deploy added
+	deposed                          // a replacement whose original is back in state
+	conflicting                      // a replacement that must be deleted before its original is recreated
+	conflictingDependent             // like conflicting, but deleted early because one of its dependencies must be deleted
 )
 
 func (u *unwanted) removal(g *goal) converge.Removal {
@@ -81,7 +81,7 @@ func (g *goal) batch(ctx context.Context, instances map[string]*unwanted) conver
 	return converge.Batch{Removals: removals, Finish: func(results []converge.Result) error {
 		for _, r := range results {
 			switch u := instances[r.Removal.LogicalID]; {
-			case u.kind == contained: // a failure is reported later, when the replacement itself is undone
+			case u.kind == conflictingDependent: // a failure is reported later, when the replacement itself is undone
 			case r.Status == graph.NotStarted:
 				g.progress.report(u.op, errStopped)
 			case r.Status == graph.Skipped:
@@ -105,7 +105,7 @@ func (g *goal) removeEarly(ctx context.Context, logicalID string) {
 		}
 		expendable := step.Decide(g.stack, inventory.DeposeUndone(id, row), inventory.OnUnplanned).Deletes()
 		if expendable && !staterow.HasMasks(op.Previous) && !restype.IsCustom(row.ResourceType) && !g.scope.excludes(id) {
-			g.unwanted[id] = &unwanted{contained, op, row}
+			g.unwanted[id] = &unwanted{conflictingDependent, op, row}
 		}
 	}
 	early := takeDependents(g.unwanted, logicalID)
@@ -113,7 +113,7 @@ func (g *goal) removeEarly(ctx context.Context, logicalID string) {
 		early[logicalID] = u
 		delete(g.unwanted, logicalID)
 	}
-	maps.DeleteFunc(g.unwanted, func(_ string, u *unwanted) bool { return u.kind == contained })
+	maps.DeleteFunc(g.unwanted, func(_ string, u *unwanted) bool { return u.kind == conflictingDependent })
 	batch := g.batch(ctx, early)
 	_ = batch.Finish(g.owner.loop.RemoveAll(ctx, batch.Removals)) // Finish reports failures and always returns nil
 }

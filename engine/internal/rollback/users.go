@@ -49,7 +49,7 @@ func (s *Stack) addOrphan(logicalID string, row *state.Resource) {
 // it is used by a resource that can never be rolled back.
 func (g *goal) keepDependencies(op *state.Operation, replacement *state.Resource) {
 	if isSkip(g.stillNeeded(op.LogicalID)) {
-		g.progress.keepEffect(op, true, replacement.Dependencies...)
+		g.progress.keepResourcesUsedBy(op, true, replacement.Dependencies...)
 	}
 }
 
@@ -59,7 +59,7 @@ func (g *goal) users() (users []user) {
 	for at, child := g, ""; at != nil; at, child = at.parent, at.stack.Target.ParentLogicalID {
 		// planned is empty in the rollback command, which has no template.
 		planned := at.prover.Desired().Dependencies
-		for _, u := range at.progress.keptEffects() {
+		for _, u := range at.progress.copyUnrecordedUsers() {
 			if u.dependencies = slices.Concat(u.dependencies, planned[u.logicalID]); at != g {
 				u.dependencies = nil
 			}
@@ -141,20 +141,20 @@ func (g *goal) warnOfMismatches() {
 	}
 }
 
-// findOccupied fills g.occupied with the new resources that must not be deleted, and their
+// findInUse fills g.inUse with the new resources that must not be deleted, and their
 // dependencies. These include resources that an earlier run's unfinished update may refer to, and
 // networks that contain a resource from a create whose response was never received.
 //
 // Only networks, such as VPCs, are searched for such contents. Deleting other types either deletes
 // their contents too or fails at once.
-func (g *goal) findOccupied(ctx context.Context) {
+func (g *goal) findInUse(ctx context.Context) {
 	unconfirmed := g.owner.settler.Unconfirmed
 	rows := unconfirmed.CreatedBy(g.operations)
 	var keep func(ids []string, why *run.SkipError)
 	keep = func(ids []string, why *run.SkipError) {
 		for _, id := range ids {
-			if rows[id] != nil && g.occupied[id] == nil {
-				g.occupied[id] = why
+			if rows[id] != nil && g.inUse[id] == nil {
+				g.inUse[id] = why
 				keep(rows[id].Dependencies, why)
 			}
 		}

@@ -27,16 +27,16 @@ import (
 
 const manualReset = "check the resource and remove them manually"
 
-// A withdrawal lists the settings that an earlier run's unfinished create may have applied, but
+// staleSettings lists the settings that an earlier run's unfinished create may have applied, but
 // that the app no longer declares.
-type withdrawal struct {
+type staleSettings struct {
 	r        *Repairer
 	create   step.Create
 	settings []string // property names; a list property's name ends in ownership.ListMark
 	dropped  ownership.DroppedMembers
 }
 
-func withdrawalOf(r *Repairer, s step.Create) withdrawal {
+func staleSettingsOf(r *Repairer, s step.Create) staleSettings {
 	earlier := resumedCreate(r.prover, s.Change)
 	settings := needingReset(earlier.Withdrawn(r.prover.Intents.Settings(s.Change)), s.Request.Properties)
 	dropped := ownership.DroppedSince(earlier, s.Request.Properties)
@@ -46,7 +46,7 @@ func withdrawalOf(r *Repairer, s step.Create) withdrawal {
 			settings = run.AppendUnique(settings, name+ownership.ListMark)
 		}
 	}
-	return withdrawal{r, s, settings, dropped}
+	return staleSettings{r, s, settings, dropped}
 }
 
 // resumedCreate returns the create-token ledger entry of the earlier run's create that c resumes,
@@ -85,7 +85,7 @@ func (r *Repairer) WithdrawnImmutable(c *plan.Change) (properties []string) {
 // earlier run's attempt created that resource, ResetHolder removes the settings that the app no
 // longer declares. If the resource may belong to someone else, it only warns.
 func (r *Repairer) ResetHolder(ctx context.Context, s step.Create) error {
-	w, id := withdrawalOf(r, s), s.Change.LogicalID
+	w, id := staleSettingsOf(r, s), s.Change.LogicalID
 	create, upsert := r.prover.UnverifiedCreate(ctx, id, w.row(provider.Created{}))
 	if len(w.settings) == 0 || !upsert {
 		return nil
@@ -102,20 +102,20 @@ func (r *Repairer) ResetHolder(ctx context.Context, s step.Create) error {
 		authorship.Doubt(create, holder) == "" && !holder.Created.After(r.stack.Ledger.EndOf(ctx, r.inventory.EarlierCreate(id)).Add(state.Skew)):
 		return w.reset(ctx, provider.Created{PhysicalID: holder.PhysicalID, Attributes: driver.Known(s.Request)})
 	}
-	warnOfWithdrawn(r.report, s.Change, w.settings)
+	warnOfStaleSettings(r.report, s.Change, w.settings)
 	return nil
 }
 
 // row returns a state entry that identifies the created resource. The entry has no properties, so
 // that a read returns all of the resource's properties.
-func (w withdrawal) row(resource provider.Created) *state.Resource {
+func (w staleSettings) row(resource provider.Created) *state.Resource {
 	return &state.Resource{ResourceType: w.create.Change.Type, PhysicalID: resource.PhysicalID, Attributes: resource.Attributes, ProvisionedBy: w.create.ProvisionedBy()}
 }
 
 // resetAttachment removes the settings that the app no longer declares from an attachment, such as
 // a subscription. This can happen only after the create has succeeded and returned the ID. No later
 // run resumes the create after that, so a failure is reported for the user to fix.
-func (w withdrawal) resetAttachment(ctx context.Context, created provider.Created) {
+func (w staleSettings) resetAttachment(ctx context.Context, created provider.Created) {
 	r, c, row := w.r, w.create.Change, w.row(created)
 	if len(w.settings) == 0 || !staterow.IsUpsert(r.router, row) || upsertMerges(r.router, row) {
 		return
@@ -125,7 +125,7 @@ func (w withdrawal) resetAttachment(ctx context.Context, created provider.Create
 		if err != nil {
 			r.report.Warn("%s (%s): %v", c.LogicalID, c.Type, err)
 		}
-		warnOfWithdrawn(r.report, c, w.settings)
+		warnOfStaleSettings(r.report, c, w.settings)
 	} else if err := w.reset(ctx, created); err != nil {
 		r.report.Unaddressed(c.LogicalID, c.Type, created.PhysicalID, err.Error(), manualReset)
 	}
@@ -135,7 +135,7 @@ func (w withdrawal) resetAttachment(ctx context.Context, created provider.Create
 // the resource is saved in state, so if it returns an error, the next run resumes the create and
 // tries again. If AWS rejects the update itself, a retry would not help, so that error is reported
 // instead of returned.
-func (w withdrawal) reset(ctx context.Context, resource provider.Created) error {
+func (w staleSettings) reset(ctx context.Context, resource provider.Created) error {
 	if len(w.settings) == 0 {
 		return nil
 	}
@@ -156,7 +156,7 @@ func (w withdrawal) reset(ctx context.Context, resource provider.Created) error 
 	req.Previous, req.Token, req.Unsure, req.Rollback = req.Properties.Clone(), run.NewToken(), true, true
 	removed, kept := w.addTo(req.Previous, live)
 	if kept != nil {
-		warnOfWithdrawn(r.report, c, kept)
+		warnOfStaleSettings(r.report, c, kept)
 	}
 	if removed == nil {
 		return nil
@@ -178,7 +178,7 @@ func (w withdrawal) reset(ctx context.Context, resource provider.Created) error 
 //
 // Someone else may have added tags, or added to a list of a resource with a known name. Such lists
 // lose only the members that the create-token ledger attributes to the earlier create.
-func (w withdrawal) addTo(previous, live *value.Object) (removed, kept []string) {
+func (w staleSettings) addTo(previous, live *value.Object) (removed, kept []string) {
 	named := restype.IDHoldsName(w.r.router, w.create.Change.Type, w.create.Request.NameProperty)
 	for _, setting := range w.settings {
 		name, isList := strings.CutSuffix(setting, ownership.ListMark)
@@ -202,7 +202,7 @@ func (w withdrawal) addTo(previous, live *value.Object) (removed, kept []string)
 	return removed, kept
 }
 
-func warnOfWithdrawn(report *run.Reporter, c *plan.Change, settings []string) {
+func warnOfStaleSettings(report *run.Reporter, c *plan.Change, settings []string) {
 	report.Warn("%s (%s): an earlier create may have applied entries of %s that are no longer in the app; %s",
 		c.LogicalID, c.Type, strings.ReplaceAll(strings.Join(settings, " and "), ownership.ListMark, ""), manualReset)
 }

@@ -125,9 +125,9 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 		}
 		return v
 	case cause == OnEmptySuccessor:
-		return in.exchange(OnRemoval, plan.ConsentToDelete, consent)
+		return in.decideSwitchToEmptyStore(OnRemoval, plan.ConsentToDelete, consent)
 	case cause == OnEmptyReplacement:
-		return in.exchange(OnReplace, plan.ConsentToReplace, consent)
+		return in.decideSwitchToEmptyStore(OnReplace, plan.ConsentToReplace, consent)
 	case cause == OnFailedCreate && (v.Policy != "Retain" || !in.holdsData()):
 		// If the failed resource stayed, it would block the next attempt to create it. No snapshot
 		// can be taken of it.
@@ -158,10 +158,10 @@ func Disposition(in Instance, cause Cause, consent Consent) Verdict {
 	return v
 }
 
-// exchange decides what happens to a data store when the app switches to a new, empty store. Even
+// decideSwitchToEmptyStore decides what happens to a data store when the app switches to a new, empty store. Even
 // if a policy preserves the old data, the app no longer sees that data, so the switch may need the
 // user's approval.
-func (in Instance) exchange(cause Cause, needs plan.Consent, consent Consent) Verdict {
+func (in Instance) decideSwitchToEmptyStore(cause Cause, needs plan.Consent, consent Consent) Verdict {
 	v := Disposition(in, cause, consent)
 	v.Exchange = (v.action == Retain || v.action == Snapshot) && in.holdsData() && plan.RemovalNeedsConsent(in.Row.ResourceType)
 	if given := consent.LoseData || needs == plan.ConsentToDelete && consent.Delete; v.Exchange && !given {

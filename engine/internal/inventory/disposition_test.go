@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestPoliciesAndConsentDecideWhetherAResourceIsDeleted(t *testing.T) {
+func TestPoliciesAndUserApprovalDecideWhetherAResourceIsDeleted(t *testing.T) {
 	const table, queue, database, topic = "AWS::DynamoDB::Table", "AWS::SQS::Queue", "AWS::RDS::DBCluster", "AWS::SNS::Topic"
 	current := func(typ, deletion string) Instance {
 		return CurrentOf("R", &state.Resource{ResourceType: typ, PhysicalID: "r", DeletionPolicy: deletion})
@@ -70,7 +70,7 @@ func TestPoliciesAndConsentDecideWhetherAResourceIsDeleted(t *testing.T) {
 	}
 }
 
-func TestSwitchToAnEmptyDataStoreNeedsConsentForEveryType(t *testing.T) {
+func TestSwitchToAnEmptyDataStoreNeedsApprovalForEveryType(t *testing.T) {
 	exempt := []string{"AWS::Logs::LogGroup", "AWS::SSM::Parameter", "AWS::CloudFront::Distribution"}
 	for typ := range catalog.All() {
 		row := &state.Resource{ResourceType: typ, DeletionPolicy: "Retain"}
@@ -94,7 +94,7 @@ func TestSwitchToAnEmptyDataStoreNeedsConsentForEveryType(t *testing.T) {
 	}
 }
 
-func TestClusterMembersNeedNoConsent(t *testing.T) {
+func TestDBInstanceInAClusterIsDeletedWithoutDataLossApproval(t *testing.T) {
 	for _, service := range []string{"RDS", "DocDB", "Neptune"} {
 		row := &state.Resource{ResourceType: "AWS::" + service + "::DBInstance", Properties: value.NewObject("DBClusterIdentifier", "c")}
 		for _, cause := range []Cause{OnRemoval, OnReplace, OnRecreate, OnFailure, OnEmptySuccessor} {

@@ -18,17 +18,17 @@ func withVPC(transitions ...Transition) *Inventory {
 	return v
 }
 
-func TestDisplacingOrRemovingTheWrongInstanceIsDetected(t *testing.T) {
+func TestOverwritingOrRemovingTheWrongStateEntryIsDetected(t *testing.T) {
 	for name, tc := range map[string]struct {
 		transition Transition
 		valid      bool
 		current    string
 	}{
-		"create displaces an instance":  {Created{"Vpc", vpc("vpc-2"), nil}, false, "vpc-2"},
-		"removal by key":                {Removed{"Vpc", "vpc-1"}, true, ""},
-		"removal of an absent row":      {Removed{"Other", "vpc-1"}, true, "vpc-1"},
-		"removal of another instance":   {Removed{"Vpc", "vpc-2"}, false, "vpc-1"},
-		"orphaning of another instance": {Orphaned{LogicalID: "Vpc", Row: vpc("vpc-2")}, false, "vpc-1"},
+		"create overwrites another resource": {Created{"Vpc", vpc("vpc-2"), nil}, false, "vpc-2"},
+		"removal by key":                     {Removed{"Vpc", "vpc-1"}, true, ""},
+		"removal of an absent state entry":   {Removed{"Other", "vpc-1"}, true, "vpc-1"},
+		"removal of another resource":        {Removed{"Vpc", "vpc-2"}, false, "vpc-1"},
+		"orphaning of another resource":      {Orphaned{LogicalID: "Vpc", Row: vpc("vpc-2")}, false, "vpc-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := withVPC(tc.transition)
@@ -45,7 +45,7 @@ func TestDisplacingOrRemovingTheWrongInstanceIsDetected(t *testing.T) {
 	}
 }
 
-func TestReplacedInstanceMustStayRecordedUntilDeletedOrRestored(t *testing.T) {
+func TestReplacedResourceMustStayRecordedUntilDeletedOrRestored(t *testing.T) {
 	old, other := vpc("vpc-1"), vpc("vpc-2")
 	olds, others := []Instance{Depose("Vpc", old, "")}, []Instance{Depose("Vpc", other, "")}
 	stored, created, restored := DeposedStored{olds}, Created{"Vpc", other, old}, Restored{LogicalID: "Vpc", Row: other}
@@ -72,7 +72,7 @@ func TestReplacedInstanceMustStayRecordedUntilDeletedOrRestored(t *testing.T) {
 	}
 }
 
-func TestOldAndNewInstancesAreTrackedThroughAReplacement(t *testing.T) {
+func TestOldAndNewResourcesAreTrackedThroughAReplacement(t *testing.T) {
 	v, old := withVPC(), vpc("vpc-1")
 	op := &state.Operation{LogicalID: "Vpc", ResourceType: old.ResourceType, PhysicalID: "vpc-2"}
 	for _, stage := range []struct {

@@ -139,7 +139,7 @@ func (p *Prover) AdmitAdoption(ctx context.Context, c *plan.Change, req *provide
 	// The CDK declares a named log group for each Lambda function. If the function is the stack's
 	// own, the name is not looked up in advance, because the create itself reports an existing
 	// group.
-	if !p.checksAdoption() || p.hasFunction(defaultLogWriter(req)) {
+	if !p.checksAdoption() || p.hasFunction(functionOfLogGroup(req)) {
 		return nil
 	}
 	err := p.CheckAdoption(ctx, c, req.Properties)
@@ -184,7 +184,7 @@ func (p *Prover) MayAdopt(ctx context.Context, req *provider.Request, held *prov
 		return false, err
 	case manager != plan.Location{}:
 		return p.Claims.checkWanted(ctx, wanted) == nil, nil
-	case retained || p.ownsFunction(ctx, defaultLogWriter(req)):
+	case retained || p.ownsFunction(ctx, functionOfLogGroup(req)):
 		// A CloudFormation stack may have imported or created the resource in the meantime. An
 		// error is ignored, because the permission to ask CloudFormation is optional.
 		owner, _ := p.cloudFormationOwner(ctx, req.LogicalID, req.Type, held.PhysicalID)
@@ -203,16 +203,16 @@ func (p *Prover) deposedInRun(typ string, matches func(*state.Resource) bool) bo
 		deposed = append(deposed, at.Stack.Inventory.Inherited()...)
 	}
 	for _, m := range p.peers.members() {
-		if p.Claims.competes(m.ref(), typ) {
+		if p.Claims.isOtherStackInScope(m.ref(), typ) {
 			deposed = append(deposed, m.inventory().Inherited()...)
 		}
 	}
 	return slices.ContainsFunc(deposed, func(in inventory.Instance) bool { return matches(in.Row) })
 }
 
-// defaultLogWriter returns NAME if req is for the log group /aws/lambda/NAME, which Lambda creates
+// functionOfLogGroup returns NAME if req is for the log group /aws/lambda/NAME, which Lambda creates
 // by default for the function NAME. For any other request it returns "".
-func defaultLogWriter(req *provider.Request) string {
+func functionOfLogGroup(req *provider.Request) string {
 	if function, ok := strings.CutPrefix(req.Name, "/aws/lambda/"); ok && req.Type == "AWS::Logs::LogGroup" {
 		return function
 	}

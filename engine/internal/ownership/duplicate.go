@@ -59,7 +59,7 @@ func (p slotCheck) checkDuplicate(ctx context.Context, c *plan.Change, s slot, p
 	if o.add(row); !p.checksAdoption() || p.Stack.Inventory.HasEarlierCreate(c.LogicalID) || snapshot && !rejects {
 		return o, nil
 	}
-	switch err := p.contest(ctx, c, s, false, true); {
+	switch err := p.checkOverwrite(ctx, c, s, false, true); {
 	case !run.Is[*OccupiedError](err), rejects && !snapshot:
 		return o, err
 	case snapshot:

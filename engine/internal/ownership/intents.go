@@ -160,7 +160,7 @@ func (in *Intents) Describe(c *plan.Change) state.Intent {
 func (in *Intents) intent(ctx context.Context, c *plan.Change) state.Intent {
 	i := in.Describe(c)
 	i.Settings, i.Members, i.Parent = in.Settings(c), in.members(c), in.parent(c)
-	i.Repeated = in.finder.repeats(ctx, c)
+	i.Repeated = in.finder.repeatsEarlierCreate(ctx, c)
 	if i.Name != "" {
 		// Keep an earlier run's create-token ledger entry if its create has taken the name or still
 		// may. The entry may be the only proof that the stack owns that resource.
@@ -302,7 +302,7 @@ func (in *Intents) Rewrite(ctx context.Context, c *plan.Change) error {
 // UseNextName switches a create to the next generated name, because its current name belongs to
 // another account.
 func (in *Intents) UseNextName(ctx context.Context, c *plan.Change, req *provider.Request) error {
-	if err := in.names.advance(ctx, req); err != nil {
+	if err := in.names.chooseNextName(ctx, req); err != nil {
 		return err
 	}
 	if err := in.readmit(ctx, c, req, in.intent(ctx, c)); err != nil {

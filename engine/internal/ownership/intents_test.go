@@ -8,7 +8,7 @@ import (
 
 // Resource types whose name lookups finish close together share the first write of the create-token
 // ledger. A type with slow lookups does not delay that write.
-func TestCreatesThatAreReadyTogetherShareOneLedgerWrite(t *testing.T) {
+func TestCreatesThatAreReadyTogetherSaveTheirTokensInOneWrite(t *testing.T) {
 	const ms = time.Millisecond
 	for name, tt := range map[string]struct {
 		fast, slow []time.Duration // when each type is ready

@@ -74,9 +74,9 @@ func (f *Finder) BeforeResend(ctx context.Context, req *provider.Request, entry 
 	}
 }
 
-// overlap returns how much longer an earlier run's request may still create the uniquely named
+// lateCreateWindow returns how much longer an earlier run's request may still create the uniquely named
 // resource that this run also creates. It returns 0 if there is no such request.
-func (f *Finder) overlap(ctx context.Context, logicalID, typ string) time.Duration {
+func (f *Finder) lateCreateWindow(ctx context.Context, logicalID, typ string) time.Duration {
 	entry, driver := f.stack.Inventory.EarlierCreate(logicalID), f.cloud.Router().Driver(typ)
 	if entry.Type() != typ || driver == nil || !hasUniqueName(driver) ||
 		f.desired.provisionedBy(logicalID) != state.BySDK || f.names.Reclaims(logicalID) {
@@ -85,20 +85,20 @@ func (f *Finder) overlap(ctx context.Context, logicalID, typ string) time.Durati
 	return f.untilArrival(ctx, entry)
 }
 
-// repeats reports whether a planned create is a second request for a resource that an earlier
+// repeatsEarlierCreate reports whether a planned create is a second request for a resource that an earlier
 // request has produced or may still produce. That includes a create that adopts an existing
 // resource, because it is sent even though the resource exists.
-func (f *Finder) repeats(ctx context.Context, c *plan.Change) bool {
+func (f *Finder) repeatsEarlierCreate(ctx context.Context, c *plan.Change) bool {
 	id := c.LogicalID
 	resentUpsert := f.stack.Inventory.EarlierCreate(id).Type() == c.Type && f.names.checkable(c) && !f.names.isFree(id)
-	return resentUpsert || f.names.Reclaims(id) || f.overlap(ctx, id, c.Type) > 0
+	return resentUpsert || f.names.Reclaims(id) || f.lateCreateWindow(ctx, id, c.Type) > 0
 }
 
 // NoteCreated records the earliest time at which a resource that was just created may be deleted.
 // Until then, an earlier run's request for the same name could arrive and create it again; see
 // [Finder.AwaitDeletable].
 func (f *Finder) NoteCreated(ctx context.Context, req *provider.Request, physicalID string) {
-	if wait := f.overlap(ctx, req.LogicalID, req.Type); wait > 0 && physicalID != "" {
+	if wait := f.lateCreateWindow(ctx, req.LogicalID, req.Type); wait > 0 && physicalID != "" {
 		f.peers.mu.Lock()
 		defer f.peers.mu.Unlock()
 		f.peers.deletableAt[resourceKey{f.stack.Target.Region, req.Type, physicalID}] = time.Now().Add(wait)

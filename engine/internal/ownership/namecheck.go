@@ -268,8 +268,8 @@ func (n *Names) awaitDeletion(ctx context.Context, req *provider.Request, holder
 	return false
 }
 
-// advance chooses and checks the next generated name for a create.
-func (n *Names) advance(ctx context.Context, req *provider.Request) error {
+// chooseNextName chooses and checks the next generated name for a create.
+func (n *Names) chooseNextName(ctx context.Context, req *provider.Request) error {
 	r, check := n.Namer(req.LogicalID, req.Type, req.Properties), n.checks.byID[req.LogicalID]
 	n.mu.Lock()
 	n.suffixes[req.LogicalID] = r.Next(n.suffixes[req.LogicalID])

@@ -154,7 +154,7 @@ func (c *Claims) checkWanted(ctx context.Context, wanted wantedName) error {
 	typ, name := wanted.typ, wanted.name
 	members := c.peers.members()
 	for _, m := range members {
-		if !c.competes(m.ref(), typ) || name.Generated && !generateSameNames(m.ref().Stack, c.stack.Target.Name) {
+		if !c.isOtherStackInScope(m.ref(), typ) || name.Generated && !generateSameNames(m.ref().Stack, c.stack.Target.Name) {
 			continue
 		}
 		for id, row := range m.inventory().All() {
@@ -173,7 +173,7 @@ func (c *Claims) checkWanted(ctx context.Context, wanted wantedName) error {
 	return c.checkStoredNames(ctx, wanted, byRef(members))
 }
 
-func (c *Claims) competes(other state.Ref, typ string) bool {
+func (c *Claims) isOtherStackInScope(other state.Ref, typ string) bool {
 	return other != c.stack.Ref() && inScope(c.stack, other.Region, typ)
 }
 
@@ -198,7 +198,7 @@ func (c *Claims) checkStoredNames(ctx context.Context, wanted wantedName, live m
 	if err != nil {
 		return fmt.Errorf("check whether another stack uses the name: %w", err)
 	}
-	unchecked := func(ref state.Ref) bool { return live[ref].prover == nil && c.competes(ref, wanted.typ) }
+	unchecked := func(ref state.Ref) bool { return live[ref].prover == nil && c.isOtherStackInScope(ref, wanted.typ) }
 	handsOver := map[state.Ref]bool{}
 	for _, s := range stacks {
 		if handsOver[s.ref] = c.mayHandOver(s.ref); !unchecked(s.ref) {

@@ -121,7 +121,7 @@ func (p slotCheck) run(ctx context.Context, c *plan.Change, properties *value.Ob
 			row.Observed = p.Cloud.Redact(found)
 		}
 		if !own && (differs || shared && !p.Stack.Inventory.HasEarlierCreate(c.LogicalID)) {
-			if err := p.contest(ctx, c, s, differs, shared || !plan.Unresolved(properties) && !staterow.HasSecret(properties)); err != nil {
+			if err := p.checkOverwrite(ctx, c, s, differs, shared || !plan.Unresolved(properties) && !staterow.HasSecret(properties)); err != nil {
 				return o, err
 			}
 		}
@@ -198,10 +198,10 @@ func sameContent(driver *provider.Driver, wanted, found *value.Object) bool {
 	return !plan.Unresolved(wanted) && covers(wanted, found) && covers(found, wanted)
 }
 
-// contest decides whether a change may overwrite content that is not in the stack's state, and
+// checkOverwrite decides whether a change may overwrite content that is not in the stack's state, and
 // returns an error if not. certain is false if the outcome depends on values that a plan does not
 // know.
-func (p slotCheck) contest(ctx context.Context, c *plan.Change, s slot, differs, certain bool) error {
+func (p slotCheck) checkOverwrite(ctx context.Context, c *plan.Change, s slot, differs, certain bool) error {
 	retained, _ := p.Stack.Objects.RetainedResources(ctx) // if the list is unreadable, no resource counts as retained
 	if slices.ContainsFunc(retained, func(k state.Kept) bool { return k.ResourceType == s.typ && k.PhysicalID == s.id() }) {
 		return nil
@@ -246,14 +246,16 @@ func (p slotCheck) contest(ctx context.Context, c *plan.Change, s slot, differs,
 // bucket's policy, at any time during this run.
 func (p *Prover) heldElsewhere(ctx context.Context, s slot) bool {
 	for _, m := range p.peers.members() {
-		if p.Claims.competes(m.ref(), s.typ) && m.prover.holdsSlot(s) {
+		if p.Claims.isOtherStackInScope(m.ref(), s.typ) && m.prover.holdsSlot(s) {
 			return true
 		}
 	}
 	// The error can be ignored, because checkWanted has already read and cached every stack's
 	// state.
 	all, _, _ := p.peers.records.survey(ctx, p.Stack)
-	return slices.ContainsFunc(all, func(other state.Surveyed) bool { return p.Claims.competes(other.Ref, s.typ) && s.heldIn(other.Record) })
+	return slices.ContainsFunc(all, func(other state.Surveyed) bool {
+		return p.Claims.isOtherStackInScope(other.Ref, s.typ) && s.heldIn(other.Record)
+	})
 }
 
 // hasUnconfirmedCreates reports whether an earlier run may have sent creates that got no response.

@@ -19,7 +19,7 @@ func (c *Claims) Manager(ctx context.Context, typ string, matches func(*state.Re
 	}
 	for _, s := range all {
 		for _, id := range s.Record.LogicalIDs() {
-			if c.competes(s.Ref, typ) && matches(s.Record.Row(id)) {
+			if c.isOtherStackInScope(s.Ref, typ) && matches(s.Record.Row(id)) {
 				return plan.Location{Stack: s.Stack, LogicalID: id}, complete, nil
 			}
 		}

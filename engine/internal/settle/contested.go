@@ -14,9 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// unattended returns the resources that have an ownership tag and that AWS was still working on
+// leftInProgress returns the resources that have an ownership tag and that AWS was still working on
 // when an earlier run ended.
-func unattended(record *state.Record, pending []state.OpenOperation) (logicalIDs []string) {
+func leftInProgress(record *state.Record, pending []state.OpenOperation) (logicalIDs []string) {
 	for _, id := range record.LogicalIDs() {
 		changing := func(op state.OpenOperation) bool { return op.LogicalID == id && op.ChangeType != state.OpDelete }
 		if row := record.Row(id); row.OwnerTag != "" && (row.Unready || slices.ContainsFunc(pending, changing)) {
@@ -32,7 +32,7 @@ func unattended(record *state.Record, pending []state.OpenOperation) (logicalIDs
 // ownership tag.
 func (r *resolver) dropRecreated(ctx context.Context) error {
 	record, report := r.stack.AsRead(), r.stack.Report
-	concurrently(unattended(record, r.pending.Operations), func(_ int, id string) {
+	concurrently(leftInProgress(record, r.pending.Operations), func(_ int, id string) {
 		row := record.Row(id)
 		held, sameness, err := r.prover.Successor(ctx, r.request(id, row.ResourceType), row, time.UnixMilli(record.LastModified))
 		if err != nil && !run.Cancelled(err) {
@@ -43,7 +43,7 @@ func (r *resolver) dropRecreated(ctx context.Context) error {
 		}
 		report.Warn("%s (%s) %s: %s; the new resource was left unchanged", id, row.ResourceType, row.PhysicalID, ownership.RecreatedElsewhere)
 		r.stack.Commit(r.removal(id, row)...)
-		r.contest(row)
+		r.markContested(row)
 		if err := r.stack.Ledger.Drop(ctx, id); err != nil {
 			report.Warn("%v", err)
 		}
@@ -54,7 +54,7 @@ func (r *resolver) dropRecreated(ctx context.Context) error {
 	return r.stack.State.Flush()
 }
 
-func (r *resolver) contest(row *state.Resource) {
+func (r *resolver) markContested(row *state.Resource) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.contested = append(r.contested, row)
@@ -72,11 +72,11 @@ func (r *resolver) contestedHosts(row *state.Resource) (hosts []*state.Resource)
 	return hosts
 }
 
-// spareAttachments cancels the pending deletes of attachments, such as inline policies, on
+// cancelAttachmentDeletes cancels the pending deletes of attachments, such as inline policies, on
 // resources that someone else may have recreated. A policy found there may be the new owner's, and
 // the stack's own policy goes with the original resource anyway. It edits outcomes in place, and
 // returns the replaced attachments that must no longer be deleted.
-func (r *resolver) spareAttachments(outcomes []outcome) (gone []inventory.Instance) {
+func (r *resolver) cancelAttachmentDeletes(outcomes []outcome) (gone []inventory.Instance) {
 	for i, o := range outcomes {
 		op := o.op
 		row := r.stack.Inventory.Row(op.LogicalID)

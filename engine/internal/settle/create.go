@@ -61,7 +61,7 @@ func (r *resolver) resolveCreate(ctx context.Context, op state.OpenOperation, ro
 		o := obsolete(op, res.text)
 		o.failed, o.noEffect = res.failed, !res.resend
 		if res.remnant != "" {
-			o.deposed = unwanted(op, res.remnant, state.LeftRemnant)
+			o.deposed = resultToDelete(op, res.remnant, state.LeftRemnant)
 		}
 		return o, nil
 	case occupied && (staterow.SameInstance(row, staterow.New(op.ResourceType, id, op.Properties)) || res.proof == ownership.ByName):
@@ -164,7 +164,7 @@ func (r *resolver) destroyedWithParent(part *state.Resource) bool {
 // different resource in state. The created resource is marked for deletion.
 func superseded(op state.OpenOperation, physicalID string) outcome {
 	o := obsolete(op, fmt.Sprintf("created %s, which has since been superseded and will be deleted", physicalID))
-	o.deposed, o.noEffect = unwanted(op, physicalID, state.LeftSuperseded), true
+	o.deposed, o.noEffect = resultToDelete(op, physicalID, state.LeftSuperseded), true
 	return o
 }
 

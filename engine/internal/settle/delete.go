@@ -155,10 +155,10 @@ func (r *resolver) inspectDeleted(ctx context.Context, op state.OpenOperation, r
 			return deleteResult{status: unreadable, text: err.Error()}, nil
 		}
 	case sameness == authorship.Another:
-		r.contest(row)
+		r.markContested(row)
 		return deleteResult{status: recreated, text: ownership.RecreatedElsewhere}, nil
 	case sameness == authorship.Unsure:
-		r.contest(row)
+		r.markContested(row)
 		if err != nil {
 			return deleteResult{status: disputed, text: err.Error(), lookupFailed: true}, nil
 		}

@@ -29,7 +29,7 @@ type recorder struct {
 func (w recorder) record(outcomes []outcome, gone []inventory.Instance) (history []state.Event, _ error) {
 	var resolutions []checkpoint.Resolution
 	for _, o := range outcomes {
-		w.stack.Inventory.Apply(o.facts()...)
+		w.stack.Inventory.Apply(o.inventoryChanges()...)
 		resolutions = append(resolutions, o.resolution())
 	}
 	rollbackDeletes, err := w.writeAhead(outcomes)

@@ -80,7 +80,7 @@ func (s *Settler) ETagBefore() *state.ETag { return s.etagBefore }
 // stack's state as it was read, and the result is r brought up to date. Settle sends no request if
 // nothing is pending.
 func (s *Settler) Settle(ctx context.Context, r checkpoint.Reading, mode Mode) (checkpoint.Reading, error) {
-	if !r.Presence.Pending && (mode == Inspect || unattended(r.Record, nil) == nil) {
+	if !r.Presence.Pending && (mode == Inspect || leftInProgress(r.Record, nil) == nil) {
 		return r, nil
 	}
 	r, err := s.confirm(ctx, r, mode)
@@ -147,7 +147,7 @@ func (s *Settler) settleAll(ctx context.Context, pending *state.Pending, mode Mo
 		return err
 	}
 	outcomes, failure := r.resolveAll(ctx)
-	gone := append(r.spareAttachments(outcomes), r.deletedVoidInstances(ctx)...)
+	gone := append(r.cancelAttachmentDeletes(outcomes), r.deletedVoidInstances(ctx)...)
 	history, err := recorder{s.stack, s.Cloud(), pending}.record(outcomes, gone)
 	s.history = append(s.history, history...)
 	return cmp.Or(err, failure)

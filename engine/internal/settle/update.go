@@ -61,7 +61,7 @@ func (r *resolver) resolveUpdate(ctx context.Context, op state.OpenOperation, ro
 			o.stage = state.StageSent
 		}
 		if updated.PhysicalID != row.PhysicalID {
-			o.deposed = unwanted(op, updated.PhysicalID, state.LeftSuperseded)
+			o.deposed = resultToDelete(op, updated.PhysicalID, state.LeftSuperseded)
 		}
 		return o, nil
 	}

@@ -69,7 +69,7 @@ func (s Create) IsNew(physicalID string) bool {
 
 func (s Create) apply(ctx context.Context, x *Executor, effects SideEffects) Outcome {
 	c, req := s.Change, s.Request
-	x.dropDeletedNamesakes(ctx, req)
+	x.dropDeletedWithSameName(ctx, req)
 	earlier := s.mayReturnEarlierStore(ctx, x)
 	answered := x.stack.State.Expect()
 	defer answered()

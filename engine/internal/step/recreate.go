@@ -46,7 +46,7 @@ func (s Recreate) apply(ctx context.Context, x *Executor, _ SideEffects) Outcome
 	if err != nil {
 		return Outcome{Err: err}
 	}
-	x.dropDeletedNamesakes(ctx, req)
+	x.dropDeletedWithSameName(ctx, req)
 	defer x.prover.Finder.SuspendListing(req.Type)()
 	pending := x.stack.Pending.Begin(req, state.OpenOperation{
 		ChangeType: state.OpCreate, ProvisionedBy: previous.ProvisionedBy, Replacing: current != nil, Previous: current,

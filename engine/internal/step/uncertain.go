@@ -16,14 +16,14 @@ import (
 // properties again even if its template matches state. For example, if the commit was reverted in
 // between, AWS must not keep the reverted commit's values.
 
-// coverUncertain edits req.Previous so that the update is correct whichever values an interrupted
+// allowForUnknownValues edits req.Previous so that the update is correct whichever values an interrupted
 // operation left in AWS. begun holds the properties of an unfinished create, and earlier is an
 // update that got no response. Either may be nil.
-func (s Update) coverUncertain(req *provider.Request, begun *value.Object, earlier *state.OpenOperation) {
+func (s Update) allowForUnknownValues(req *provider.Request, begun *value.Object, earlier *state.OpenOperation) {
 	mayHave := func(sent *value.Object, names []string) {
 		req.Unsure, req.Previous = true, req.Previous.Clone()
 		for _, name := range names {
-			staterow.SetOrDelete(req.Previous, name, either(req.Previous.Value(name), sent.Value(name), req.Properties.Value(name)))
+			staterow.SetOrDelete(req.Previous, name, mergePrevious(req.Previous.Value(name), sent.Value(name), req.Properties.Value(name)))
 		}
 	}
 	if begun != nil {
@@ -50,7 +50,7 @@ func (s Update) pendingUpdate(earlier *state.OpenOperation) state.OpenOperation 
 	sent := s.stored()
 	op.Properties = sent.Clone()
 	for _, name := range s.Uncertain {
-		staterow.SetOrDelete(op.Properties, name, either(earlier.Properties.Value(name), sent.Value(name), s.Row.Properties.Value(name)))
+		staterow.SetOrDelete(op.Properties, name, mergePrevious(earlier.Properties.Value(name), sent.Value(name), s.Row.Properties.Value(name)))
 	}
 	if !value.Equal(op.Properties, sent) {
 		op.Sent = sent
@@ -77,13 +77,13 @@ func (s Update) explainReapplied(x *Executor, err error) error {
 		" after an earlier one that did not finish. If it keeps failing, check those values in AWS and discard the pending operation: " + run.DiscardCommand(x.stack.Target.Name, id)}
 }
 
-// either computes the "previous" value for an update to want, when AWS may have the value a, the
+// mergePrevious computes the "previous" value for an update to want, when AWS may have the value a, the
 // value b or a mix of both. nil means absent.
 //
 // Providers apply the difference between the previous and the wanted value. The result therefore
 // has each unwanted element that is in a or b, so that it is removed. It has a wanted element only
 // if both a and b have it, so that the rest are added.
-func either(a, b, want any) any {
+func mergePrevious(a, b, want any) any {
 	switch {
 	case value.Equal(a, want):
 		return b
@@ -99,11 +99,11 @@ func either(a, b, want any) any {
 		wanted, _ := want.(*value.Object)
 		out := &value.Object{}
 		for _, name := range run.AppendUnique(slices.Clone(objectA.Keys()), objectB.Keys()...) {
-			staterow.SetOrDelete(out, name, either(objectA.Value(name), objectB.Value(name), wanted.Value(name)))
+			staterow.SetOrDelete(out, name, mergePrevious(objectA.Value(name), objectB.Value(name), wanted.Value(name)))
 		}
 		return out
 	case len(listA)+len(listB) > 0 && isTagList(listA) && isTagList(listB):
-		return fromTags(either(toTags(listA), toTags(listB), toTags(listOf(want))).(*value.Object))
+		return fromTags(mergePrevious(toTags(listA), toTags(listB), toTags(listOf(want))).(*value.Object))
 	case isListA || isListB:
 		has := func(list []any, v any) bool {
 			return slices.ContainsFunc(list, func(w any) bool { return value.Equal(v, w) })

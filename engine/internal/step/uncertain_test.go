@@ -9,7 +9,7 @@ import (
 )
 
 // An interrupted update may have applied any subset of its changes. For every such subset, an
-// update from the previous value that [either] computes must end at the wanted value.
+// update from the previous value that [mergePrevious] computes must end at the wanted value.
 func TestUpdateConvergesAfterAnyPartialUpdate(t *testing.T) {
 	names := []string{"x", "y", "z"} // each set of names below is a bit mask over this list
 	for form, of := range map[string]func(members []any) any{
@@ -54,7 +54,7 @@ func TestUpdateConvergesAfterAnyPartialUpdate(t *testing.T) {
 		}
 		for n := range 8 * 8 * 8 * 8 {
 			recorded, sent, want, took := n&7, n>>3&7, n>>6&7, n>>9
-			previous := read(either(write(recorded), write(sent), write(want)))
+			previous := read(mergePrevious(write(recorded), write(sent), write(want)))
 			there := recorded&^took | sent&took
 			if got := there&^(previous&^want) | want&^previous; got != want {
 				t.Fatalf("%s: recorded %03b, sent %03b, and AWS has %03b: an update from %03b to %03b ends at %03b", form, recorded, sent, there, previous, want, got)
@@ -63,7 +63,7 @@ func TestUpdateConvergesAfterAnyPartialUpdate(t *testing.T) {
 	}
 }
 
-func TestPendingUpdateCoversEarlierValues(t *testing.T) {
+func TestPendingUpdateKeepsTheValuesOfAnEarlierInterruptedUpdate(t *testing.T) {
 	timeout := func(v string) *value.Object { return value.NewObject("Timeout", v) }
 	for name, tt := range map[string]struct {
 		earlier          *state.OpenOperation

@@ -115,7 +115,7 @@ func (s Update) request(x *Executor) *provider.Request {
 	req.Properties, req.Masked = s.plaintext(), s.Resolved.Masked
 	req.Previous = x.cloud.PreviousProperties(s.Row, s.Resolved, s.Change.Properties)
 	x.prover.Names.Set(req)
-	s.coverUncertain(req, staterow.Begun(x.router, s.Row), x.inventory.InDoubt(req.LogicalID))
+	s.allowForUnknownValues(req, staterow.Begun(x.router, s.Row), x.inventory.InDoubt(req.LogicalID))
 	req.Previous = provider.Without(req.Previous, cloud.OmittedCredentials(s.Resolved))
 	return req
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-func TestFailedUpdateMayHaveAnEffect(t *testing.T) {
+func TestFailedUpdateCountsAsPartialOnlyIfItMayHaveChangedTheResource(t *testing.T) {
 	const queue, custom = "AWS::SQS::Queue", "Custom::Thing"
 	refused := errors.New("invalid value")
 	for name, tt := range map[string]struct {

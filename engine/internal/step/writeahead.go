@@ -64,11 +64,11 @@ func (x *Executor) writeAheadCreate(ctx context.Context, s Create) error {
 	return cmp.Or(err, deposeErr)
 }
 
-// dropDeletedNamesakes removes entries from pending.json for replaced resources that are already
+// dropDeletedWithSameName removes entries from pending.json for replaced resources that are already
 // deleted and had the name that req will use. If such an entry stayed and this run were killed,
 // later runs would match it to the new resource, see a different ownership tag, and never complete
 // the deletion.
-func (x *Executor) dropDeletedNamesakes(ctx context.Context, req *provider.Request) {
+func (x *Executor) dropDeletedWithSameName(ctx context.Context, req *provider.Request) {
 	for _, in := range x.inventory.Inherited() {
 		row := in.Row
 		if row.ResourceType != req.Type || row.OwnerTag == "" ||

@@ -21,7 +21,8 @@ func WriteApp(t *testing.T, dir string, stacks map[string]string) {
 	t.Helper()
 	var artifacts []string
 	files := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(stacks)) { // the manifest determines the order of stacks
+	// Sort the names, because the order in the manifest determines the order of the stacks.
+	for _, name := range slices.Sorted(maps.Keys(stacks)) {
 		artifacts = append(artifacts, fmt.Sprintf(`%q: {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": %q}}`, name, name+".json"))
 		files[name+".json"] = `{"Resources": {` + stacks[name] + `}}`
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine"
 )
 
-// consenting holds the tests that allow data loss, and versions those that use an older behavior
-// version. Both are keyed by the name of the top-level test.
+// consenting is the set of tests that allow data loss. versions maps a test to the older behavior
+// version that it uses. Both are keyed by the name of the top-level test.
 var consenting, versions sync.Map
 
 // ConsentToDataLoss sets force-stateful-recreation for a top-level test and its subtests.
@@ -19,13 +19,13 @@ func ConsentToDataLoss(t *testing.T) { consenting.Store(t.Name(), true) }
 // UseVersion1 gives a top-level test and its subtests the options of behavior version 1.
 func UseVersion1(t *testing.T) { versions.Store(t.Name(), 1) }
 
-// AllowAdoption gives a top-level test and its subtests behavior version 3, under which a
-// create takes any resource that has its declared name.
+// AllowAdoption gives a top-level test and its subtests behavior version 3, under which a create
+// adopts any existing resource with the name that the template declares.
 func AllowAdoption(t *testing.T) { versions.Store(t.Name(), 3) }
 
-// withBehavior adds the checks and features of the newest behavior version. Generated
-// names stay without the account's hash, so that tests can spell them. Each test chooses
-// how it selects stacks, omits parameters and waits.
+// withBehavior applies the test's behavior version, by default the newest, to opt. Four options
+// keep the values that the test gave them: UniqueNames, so that generated names have no account
+// hash and tests can spell them out, and ByPath, OmittedParameters and Wait.
 func withBehavior(t testing.TB, opt engine.DeployOptions) engine.DeployOptions {
 	top, _, _ := strings.Cut(t.Name(), "/")
 	version := engine.LatestBehaviorVersion

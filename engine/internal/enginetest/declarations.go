@@ -47,8 +47,8 @@ const (
 	LastQueue = `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "Inner"}`
 )
 
-// FailingResource declares an SSM parameter that depends on the resource after. Its create fails in
-// the sandbox of a MultiStack.
+// FailingResource declares an SSM parameter that depends on the given logical ID. The parameter's
+// value is BOOM, which the sandbox of a [MultiStack] rejects.
 func FailingResource(after string) string {
 	return fmt.Sprintf(`, "Bad": {"Type": "AWS::SSM::Parameter", "DependsOn": [%q], "Properties": {"Type": "String", "Name": "/van/bad", "Value": "BOOM"}}`, after)
 }
@@ -68,7 +68,8 @@ func NestedStack(id, file string) string {
 	return `"` + id + `": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "` + file + `"}, "Properties": {"TemplateURL": "https://example.com/1"}}`
 }
 
-// UserOf declares a resource that uses a value.
+// UserOf declares an SSM parameter with the logical ID User and the value v, such as a Ref to
+// another resource.
 func UserOf(v string) string {
 	return `"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": ` + v + `}}`
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// CancelAfter deploys, and sends a signal once all the actions have been requested.
+// CancelAfter starts a deploy and sends it SIGINT once it has called each of the given AWS actions.
 func (s *Stack) CancelAfter(actions ...string) *result.Stack {
 	s.T.Helper()
 	r := s.processWithoutDeadline()
@@ -31,8 +31,8 @@ func (s *Stack) CancelAfter(actions ...string) *result.Stack {
 	return st
 }
 
-// wantSealed fails unless the pending operations were saved and the lock then released.
-// internal/measure checks the timing, in virtual time.
+// wantSealed fails the test unless the cancelled run saved its pending operations before it
+// released the lock. How long that takes is tested in internal/measure.
 func (s *Stack) wantSealed() {
 	s.T.Helper()
 	var sealed, free time.Time
@@ -49,7 +49,8 @@ func (s *Stack) wantSealed() {
 	}
 }
 
-// CancelAt sends a signal during a call that takes effect but gets no response.
+// CancelAt calls run and sends SIGINT during its call of the given AWS action. That call takes
+// effect but gets no response.
 func (s *Stack) CancelAt(action string, run func(*Process) *result.Stack) {
 	s.ClearLog()
 	defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: action, After: true, Hold: true}))
@@ -60,7 +61,8 @@ func (s *Stack) CancelAt(action string, run func(*Process) *result.Stack) {
 	s.Want(<-done, result.Cancelled)
 }
 
-// CancelWhileWaiting cancels a deploy when it reports the given wait.
+// CancelWhileWaiting starts a deploy and sends it SIGINT when it reports that it is waiting for a
+// resource, in a message that contains the given text.
 func (s *Stack) CancelWhileWaiting(what string) *result.Stack {
 	s.T.Helper()
 	r := s.processWithoutDeadline()
@@ -76,8 +78,8 @@ func (s *Stack) CancelWhileWaiting(what string) *result.Stack {
 	return st
 }
 
-// KillAfter kills a run once a call has taken effect and the ledger contains
-// the written texts, then frees the lock.
+// KillAfter calls run and simulates a kill once the given AWS action has taken effect and the
+// create-token ledger contains every string in written. It then removes the lock that the run left.
 func (s *Stack) KillAfter(action string, run func() *result.Stack, written ...string) {
 	held := s.AddFault(sandbox.Fault{Action: action, Count: 1, After: true, Hold: true, Drop: true})
 	var killed routine.Group
@@ -95,9 +97,9 @@ func (s *Stack) KillAfter(action string, run func() *result.Stack, written ...st
 	Must(s.Process().Engine.ForceUnlock(s.T.Context(), []string{"Slow"}, "us-east-1"))
 }
 
-// KillAt simulates a kill: from the nth matching request on, none gets a response.
-// That request takes effect if after is set. revive ends the outage and reports
-// whether the request was reached.
+// KillAt simulates a kill by failing all requests, starting with the nth one that matches the
+// predicate. If after is set, that request still takes effect. The returned function lets requests
+// through again, removes the lock, and reports whether the kill happened.
 func (s *Stack) KillAt(nth int, after bool, of func(*http.Request) bool) (revive func() (reached bool)) {
 	count, dead := 0, false
 	s.Intercept = func(r *http.Request) *http.Response {

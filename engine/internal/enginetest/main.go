@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-// stock starts moto once per test process and gives each test a copy.
+// stock starts the moto emulator once per test binary and gives each test its own copy of it.
 var stock sandbox.Stock
 
 type withStock struct{ *testing.M }
@@ -22,10 +22,12 @@ func (m withStock) Run() int {
 	return m.M.Run()
 }
 
-// Main runs a package's tests and fails if a command leaks a goroutine. It ignores
-// the emulator's own goroutines and the regexp clock, which stops a second late.
+// Main runs a package's tests and fails if they leak a goroutine. It ignores goroutines that are
+// already running, such as the emulator's, and the timer of the regexp2 package, which runs for a
+// second after its last use.
 func Main(m *testing.M) {
-	debug.SetGCPercent(400) // each collection scans the SDK's static schemas
+	// Collect garbage less often, because every collection scans the AWS SDK's static schemas.
+	debug.SetGCPercent(400)
 	checkpoint.CrashOnViolation()
 	timescale.LateArrivalFactor = 120
 	tier.DefaultParallel(8)

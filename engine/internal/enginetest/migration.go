@@ -24,7 +24,7 @@ const MigrationTemplate = `{"Parameters": {"Word": {"Type": "String", "Default":
 			"Metadata": {"aws:asset:path": "inner.json"}}},
 		"Outputs": {"Arn": {"Value": {"Ref": "Topic"}, "Export": {"Name": "formed-topic"}}, "Name": {"Value": {"Fn::GetAtt": ["Inner", "Outputs.Q"]}}}}`
 
-// InnerTemplate is the nested stack's template.
+// InnerTemplate is the template of the nested stack in [MigrationTemplate].
 const InnerTemplate = `{"Parameters": {"Of": {"Type": "String"}}, "Resources": {
 		"Queue": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Delete", "Properties": {"QueueName": "inner", "Tags": [{"Key": "of", "Value": {"Ref": "Of"}}]}}},
 		"Outputs": {"Q": {"Value": {"Fn::GetAtt": ["Queue", "QueueName"]}}}}`
@@ -155,7 +155,8 @@ func (f *Migration) Describe(stack string) string {
 	return text
 }
 
-// Existing returns the named test resources that exist in AWS.
+// Existing looks in AWS for a topic, queue, role, secret and table with the given name. The result
+// has a key, such as "Queue", for each one that exists.
 func (f *Migration) Existing(name string) map[string]string {
 	f.T.Helper()
 	config, found := f.AWS.Config(), map[string]string{}

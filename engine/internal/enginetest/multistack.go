@@ -26,7 +26,8 @@ type MultiStack struct {
 	Waiting chan struct{} // if set, closes when a stack waits for another
 }
 
-// Stacks holds resources by stack: "Name", "Name~Nested" or, with a dependency, "Name<Other".
+// Stacks maps each stack to its resource declarations. A key is "Name" for a top-level stack,
+// "Name~Nested" for a nested stack, or "Name<Other" for a stack that depends on stack Other.
 type Stacks map[string]string
 
 // NewMultiStack returns a MultiStack in a new sandbox.

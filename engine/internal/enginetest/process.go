@@ -14,7 +14,8 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// A Process is one process that works on a Stack.
+// A Process simulates one execution of the CLI on a [Stack], with its own engine and signal
+// channel.
 type Process struct {
 	s       *Stack
 	Signals chan os.Signal
@@ -25,8 +26,8 @@ type Process struct {
 // Process starts a new process.
 func (s *Stack) Process() *Process { return s.process(true) }
 
-// processWithoutDeadline starts a process outside GitHub Actions, whose cleanup after a
-// signal may take as long as a busy machine needs.
+// processWithoutDeadline starts a process that behaves as it would outside GitHub Actions. Its
+// cleanup after a signal then has no deadline that a busy test machine could miss.
 func (s *Stack) processWithoutDeadline() *Process { return s.process(false) }
 
 func (s *Stack) process(actions bool) *Process {
@@ -50,7 +51,7 @@ func (s *Stack) process(actions bool) *Process {
 	return r
 }
 
-// Deploy deploys the stack.
+// Deploy deploys the stack with rollback disabled.
 func (r *Process) Deploy() *result.Stack {
 	r.s.T.Helper()
 	return r.DeployWith(engine.DeployOptions{NoRollback: true})
@@ -123,7 +124,8 @@ func (s *Stack) RollbackOrphaning(ids ...string) *result.Stack {
 	return Must(s.Process().Engine.Rollback(s.T.Context(), engine.RollbackOptions{Stack: "Slow", Orphan: ids, ResourceTimeout: time.Hour})).Stacks[0]
 }
 
-// FailDeploy deploys without rollback while queue creation fails.
+// FailDeploy runs a deploy with rollback disabled, and makes it fail by rejecting CreateQueue. The
+// template must add a queue.
 func (s *Stack) FailDeploy() {
 	s.T.Helper()
 	defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"}))
@@ -137,7 +139,8 @@ func (s *Stack) FailAndRollBack() {
 	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Failed)
 }
 
-// Refresh refreshes the baselines and returns each resource's outcome.
+// Refresh reads the stack's resources from AWS to update their drift baselines, and returns the
+// outcome by logical ID.
 func (s *Stack) Refresh() map[string]engine.Refresh {
 	s.T.Helper()
 	all, err := s.Process().Engine.RefreshObserved(s.T.Context(), engine.RefreshOptions{RecordSelection: engine.RecordSelection{Stacks: []string{"Slow"}}})

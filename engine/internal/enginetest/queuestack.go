@@ -19,20 +19,22 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A QueueStack is a stack of queues, for runs that are killed between a call's effect and the save.
+// A QueueStack is a stack of SQS queues, for tests that kill a run after an AWS call has taken
+// effect but before state is saved.
 type QueueStack struct {
 	T   *testing.T
 	AWS *sandbox.Sandbox
 	Dir string
 
-	Slow bool // KillAfter waits until the run has saved the last call as pending
+	// Slow makes KillAfter delay the kill until the run has recorded the call in pending.json.
+	Slow bool
 }
 
 // Engine returns a new engine.
 func (f *QueueStack) Engine() *engine.Engine { return engine.New(ConfigOn(f.T, f.AWS)) }
 
-// Deploy deploys the resources and checks the outcome. If a failure is wanted,
-// the parameter Breaks causes it.
+// Deploy deploys the resources and checks the outcome. If want is [result.Failed], PutParameter is
+// rejected, so the resources must include an SSM parameter such as [BreakingParameter].
 func (f *QueueStack) Deploy(want result.Outcome, resources ...string) *result.Stack {
 	f.T.Helper()
 	run, err := f.TryDeploy(want == result.Failed, false, resources...)
@@ -42,7 +44,8 @@ func (f *QueueStack) Deploy(want result.Outcome, resources ...string) *result.St
 	return run.Stacks[0]
 }
 
-// TryDeploy deploys the resources without checking the outcome.
+// TryDeploy deploys the resources without checking the outcome. If fails is set, PutParameter is
+// rejected. If keep is set, rollback is disabled.
 func (f *QueueStack) TryDeploy(fails, keep bool, resources ...string) (*result.Run, error) {
 	WriteApp(f.T, f.Dir, map[string]string{"Shop": strings.Join(resources, ",")})
 	if fails {
@@ -58,8 +61,9 @@ func (f *QueueStack) Destroy(e *engine.Engine) (*result.Run, error) {
 	return e.Destroy(f.T.Context(), engine.DestroyOptions{Selection: DeployAll(f.T, f.Dir).Selection, ResourceTimeout: time.Minute})
 }
 
-// KillAfter simulates a kill of work after the nth SQS call of the action has taken effect. From
-// then on, the fault dead answers the requests that it matches.
+// KillAfter calls work and simulates a kill after the nth call of an SQS action has taken effect.
+// It does so by injecting the given fault until work returns. KillAfter then removes any lock that
+// is left.
 func (f *QueueStack) KillAfter(action string, nth int, dead sandbox.Fault, work func()) {
 	f.T.Helper()
 	f.AWS.ClearLog()
@@ -91,7 +95,7 @@ func (f *QueueStack) KillAfter(action string, nth int, dead sandbox.Fault, work 
 	}
 }
 
-// Lock reads the remaining lock.
+// Lock returns the contents of the stack's lock file, which must exist.
 func (f *QueueStack) Lock() (lock map[string]any) {
 	f.T.Helper()
 	o, ok := f.AWS.S3.Object(Bucket, ShopLock)

@@ -60,7 +60,7 @@ func NamesOf(log []sandbox.Request, action string) (names []string) {
 	return names
 }
 
-// AllowedActions returns the resources of each action in the policies.
+// AllowedActions maps each IAM action in the policies to the resources on which it is allowed.
 func AllowedActions(p *engine.Permissions) map[string][]string {
 	all := map[string][]string{}
 	for _, d := range p.Documents {
@@ -82,7 +82,8 @@ func WantAllowed(t *testing.T, aws *sandbox.Sandbox, policy map[string][]string,
 	prefix := map[string]string{"monitoring": "cloudwatch", "cloudcontrolapi": "cloudformation", "tagging": "tag"}
 	for _, r := range aws.Log() {
 		if r.Service == "s3" || r.Service == "sts" || r.Service == "" || strings.Contains(r.Action, " /") {
-			continue // their logged names differ from their IAM actions
+			// The sandbox logs these requests under names that differ from their IAM actions.
+			continue
 		}
 		name := cmp.Or(prefix[r.Service], r.Service) + ":" + r.Action
 		if name == "lambda:Invoke" {

@@ -15,7 +15,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// ReusedNames lists resources named "old", and how another owner recreates each.
+// ReusedNames holds test cases in which someone else reuses the name of a stack's resource. Each
+// declares a resource named "old", and its Recreate function deletes that resource and creates
+// another of the same name.
 var ReusedNames = map[string]struct {
 	Declared, Delete string
 	Timed            bool // the service reports a creation time
@@ -52,14 +54,16 @@ var ReusedNames = map[string]struct {
 
 func plantIn(typ string, model map[string]any) func(*Stack) {
 	return func(s *Stack) {
-		s.WorkGroups() // listing resources makes the fake complete the requested operation
+		// Listing the resources makes the fake Cloud Control complete the requested operation.
+		s.WorkGroups()
 		s.CloudControl.Remove("us-east-1", typ, "old")
 		Must(s.CloudControl.Put("us-east-1", typ, model))
 	}
 }
 
-// NeedsMoto reports whether a declaration needs the emulator that keeps tags. It starts
-// slowly, so behavior common to all types is tested with the other types.
+// NeedsMoto reports whether a declaration from [ReusedNames] needs the moto emulator to store its
+// tags. Because moto starts slowly, behavior that all types share is tested with the types that do
+// not need it.
 func NeedsMoto(declared string) bool { return !strings.Contains(declared, "Athena") }
 
 // StartReusedName deploys a resource and then changes its tags, which must not affect its ownership.

@@ -27,7 +27,7 @@ const ShopKey = "cdkd/Shop/us-east-1/"
 // ShopLock is the key of Shop's lock.
 const ShopLock = "cdkd/Shop/us-east-1/lock.json"
 
-// ExportsKey is the end of the exports index's key.
+// ExportsKey is the suffix of the S3 key of the exports index.
 const ExportsKey = "/_index/us-east-1/exports.json"
 
 // WithMoto backs a sandbox with moto, which requires the integration tier.
@@ -110,7 +110,8 @@ func RecordOf(t *testing.T, cloud *sandbox.Sandbox, key string) *state.Record {
 	return r
 }
 
-// RemainingObjects lists a destroyed stack's objects, except its history and retained list.
+// RemainingObjects lists the keys in the state bucket, except those that are meant to survive a
+// destroy: the deployment history, retained.json and the indexes.
 func RemainingObjects(cloud *sandbox.Sandbox) (keys []string) {
 	for _, o := range cloud.S3.Objects(Bucket) {
 		if !strings.Contains(o.Key, "/deployments/") && !strings.HasSuffix(o.Key, "/retained.json") && !strings.Contains(o.Key, "/_index/") {

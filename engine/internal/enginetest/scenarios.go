@@ -59,8 +59,9 @@ const partialUpdateTemplate = `{"Resources": {
 		"Runtime": "nodejs22.x", "Handler": "index.handler", "Code": {"ZipFile": "exports.handler = async () => {}"}}},
 	"Thing": {"Type": "Custom::Thing", "Properties": {"ServiceToken": {"Fn::GetAtt": ["Handler", "Arn"]}, "Setting": "first"}}}}`
 
-// StartPartialUpdate deploys one resource for each way in which an update can partly fail.
-// set is the last value that the handler received.
+// StartPartialUpdate deploys three resources whose updates can fail halfway: a queue, a Cloud
+// Control resource and a custom resource. set points to the last Setting property that the custom
+// resource's handler received.
 func StartPartialUpdate(t *testing.T) (s *Stack, set *string) {
 	s, set = StartStack(t, partialUpdateTemplate), new(string)
 	s.CloudControl.SetDelay(0)
@@ -121,7 +122,8 @@ func StartReplacement(t *testing.T) *Stack {
 	return s
 }
 
-// StartNested declares resources two stacks deep, and a queue that is created after them.
+// StartNested returns an undeployed Stack that has the resources in the doubly nested stack
+// Inner/Deep, and a top-level queue that is created after them.
 func StartNested(t *testing.T, resources string) *Stack {
 	s := StartStack(t, `{"Resources": {`+NestedStack("Inner", "inner.json")+`, `+LastQueue+`}}`)
 	s.Write("inner.json", `{"Resources": {`+NestedStack("Deep", "deep.json")+`}}`)

@@ -38,12 +38,14 @@ type Stack struct {
 	Dir string
 
 	TableReady atomic.Bool
-	Intercept  func(*http.Request) *http.Response // if set, a non-nil response replaces the sandbox's
-	Mu         sync.Mutex
-	Events     []map[string]any // handler requests without a response
-	Things     map[string]bool  // created by the handler, by stack and id
-	Output     bytes.Buffer
-	OnEvent    func(engine.Event) // if set, receives the engine's events
+	// Intercept, if set, sees every request first. If it returns a response, the sandbox is not
+	// called.
+	Intercept func(*http.Request) *http.Response
+	Mu        sync.Mutex
+	Events    []map[string]any // custom resource requests that await a response
+	Things    map[string]bool  // existing custom resources, keyed by "stack physicalID"
+	Output    bytes.Buffer
+	OnEvent   func(engine.Event) // if set, receives the engine's events
 }
 
 // StartStack returns an undeployed Stack with the template.
@@ -69,7 +71,7 @@ func StartStackOn(t *testing.T, options sandbox.Options, template string) *Stack
 		s.Mu.Lock()
 		defer s.Mu.Unlock()
 		s.Events = append(s.Events, event)
-		return nil, nil // Respond sends the response
+		return nil, nil // the test responds later, with [Stack.Respond]
 	})
 	s.Write("manifest.json", `{"version": "48.0.0", "artifacts": {"Slow": {"type": "aws:cloudformation:stack",
 		"environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "Slow.template.json"}}}}`)
@@ -77,7 +79,8 @@ func StartStackOn(t *testing.T, options sandbox.Options, template string) *Stack
 	return s
 }
 
-// Do forwards a request to the sandbox, and shows tables as creating until they are set ready.
+// Do forwards a request to the sandbox. It reports DynamoDB tables as CREATING until TableReady is
+// set.
 func (s *Stack) Do(r *http.Request) (*http.Response, error) {
 	if s.Intercept != nil {
 		if out := s.Intercept(r); out != nil {
@@ -104,7 +107,7 @@ func (s *Stack) Write(name, text string) {
 	}
 }
 
-// Declare replaces the template with one of the given resources.
+// Declare writes a new template that has the given resources.
 func (s *Stack) Declare(resources ...string) {
 	s.Write("Slow.template.json", `{"Resources": {`+strings.Join(resources, ",")+`}}`)
 }
@@ -173,7 +176,8 @@ func (s *Stack) Finish() {
 	s.TableReady.Store(true)
 }
 
-// FinishWhenListed completes Cloud Control's operations only after the run has listed them.
+// FinishWhenListed calls run, and keeps Cloud Control's operations in progress until run has called
+// ListResourceRequests.
 func (s *Stack) FinishWhenListed(run func() *result.Stack) *result.Stack {
 	s.T.Helper()
 	s.ClearLog()

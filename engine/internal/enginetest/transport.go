@@ -12,19 +12,23 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/s3"
 )
 
-// A Turn is one AWS request that a test schedules. It waits twice: before the request takes effect,
-// and before its response is delivered.
+// A Turn is an AWS request whose timing a test controls. The request waits for the test twice:
+// before it takes effect, and before its response is delivered.
 type Turn struct {
 	Owner     string // the sending engine
-	Call      string // "s3:PutObject", "cloudcontrolapi:CreateResource"
+	Call      string // service and action, such as "s3:PutObject"
 	Resource  string // bucket and key, or type and id
 	Request   *http.Request
 	Body      []byte
-	Response  *http.Response // nil before the effect
+	Response  *http.Response // nil until the request has taken effect
 	Forbidden string         // if set, why the request must not succeed
 
-	Arrival int       // the number of turns that were granted before this one arrived
-	Proceed chan bool // false: the connection breaks instead
+	// Arrival is the number of steps that the test's scheduler had taken when this request began to
+	// wait.
+	Arrival int
+	// Proceed receives true to let the request continue, or false to fail it with a connection
+	// error.
+	Proceed chan bool
 }
 
 // NewTurn reads a request of the named engine.
@@ -63,7 +67,8 @@ func (t *Turn) describe() {
 	}
 	_, action, _ := strings.Cut(t.Request.Header.Get("X-Amz-Target"), ".")
 	var what struct{ TypeName, Identifier string }
-	_ = json.Unmarshal(t.Body, &what) // a request that is not JSON names no resource
+	// The error is ignored, because Resource can stay empty if the body is not JSON.
+	_ = json.Unmarshal(t.Body, &what)
 	t.Call, t.Resource = service+":"+action, strings.TrimSpace(what.TypeName+" "+what.Identifier)
 }
 

@@ -1,3 +1,4 @@
-// Package layering tests the engine's architecture: the import order of its packages, one executor
-// for changes to resources, and one writer of a stack's objects in the state bucket.
+// Package layering tests three rules of the engine's architecture: packages import only lower
+// layers, only package step changes resources, and only package checkpoint writes a stack's objects
+// in the state bucket.
 package layering

@@ -21,7 +21,8 @@ const (
 var layers = strings.Fields(`restype staterow move run alarm app inventory checkpoint cloud ownership step repair settle
 	planner precheck drifts converge rollback deploy records account transfer`)
 
-// libraries are below all layers, like the engine's public subpackages.
+// libraries lists the internal packages that every layer may import and that must not import any
+// layer. The same rule applies to the engine's public subpackages.
 var libraries = strings.Fields(`catalog iosync layering naming probe refgraph rollout sim sse stacktags`)
 
 // rank returns a package's position in the import order; -1 for a library.
@@ -95,14 +96,18 @@ func TestOnlyCheckpointWritesAStack(t *testing.T) {
 	}.check(t)
 }
 
-// A boundary reserves the writing functions of a lower package for one owner.
-// A function that takes a context counts as writing until it is listed in reads,
-// so new functions are covered by default.
+// A boundary is a rule that only certain files may call the functions of a lower package that write
+// to AWS. Every function that takes a context is assumed to write unless it is listed in reads, so
+// the rule covers new functions by default.
 type boundary struct {
-	guarded    func(callee string) bool // callee is like "state.Stack.Lock"
-	owner      string                   // pattern of package/file
-	reads      string                   // function names
-	exceptions map[string]string        // reasons by "package callee"
+	// guarded reports whether the rule applies to a function, such as "state.Stack.Lock".
+	guarded func(callee string) bool
+	// owner matches the files that may call guarded functions, such as "checkpoint/*".
+	owner string
+	// reads lists the names of functions that only read, separated by white space.
+	reads string
+	// exceptions maps other allowed calls, written as "package callee", to the reason for each.
+	exceptions map[string]string
 }
 
 func (b boundary) check(t *testing.T) {

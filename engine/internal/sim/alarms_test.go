@@ -14,15 +14,19 @@ import (
 
 const (
 	describeAlarms = "DescribeAlarms"
-	// alarmGoesOff puts the rollback trigger into ALARM for the rest of the command.
+	// alarmGoesOff puts the CloudWatch alarm that triggers rollbacks into the ALARM state for the
+	// rest of the command.
 	alarmGoesOff faultKind = "alarm"
 )
 
-// alarm is the rollback trigger of all deploys of a monitored scenario.
+// alarm is the CloudWatch alarm that every deploy of a [monitored] scenario uses as its rollback
+// trigger.
 type alarm struct {
 	triggers engine.RollbackTriggers
-	served   map[*resource]bool // data stores that were in use during a monitoring period or an alarm
-	firedIn  *process
+	// served holds the data stores that were in state while a deploy monitored the alarm or the
+	// alarm went off. They are assumed to have received production data.
+	served  map[*resource]bool
+	firedIn *process
 }
 
 // monitored is a scenario whose deploys have a rollback trigger.
@@ -42,7 +46,8 @@ func (m monitored) simpler() (candidates []scenario) {
 	return candidates
 }
 
-// TestAlarms plays sequences in which alarms go off, and monitoring is cancelled or killed.
+// TestAlarms plays sequences in which a deploy's rollback alarm goes off, or the deploy is
+// cancelled or killed while it monitors the alarm.
 func TestAlarms(t *testing.T) {
 	explore(t, max(*sequenceCount/4, 1), func(seed int) scenario {
 		s, r := sequences.Example(seed), rand.New(rand.NewPCG(uint64(seed), 1))
@@ -80,7 +85,8 @@ func (w *world) describeAlarm(p *process) *cloudwatch.DescribeAlarmsOutput {
 	return &cloudwatch.DescribeAlarmsOutput{MetricAlarms: []types.MetricAlarm{{StateValue: state}}}
 }
 
-// checkServed fails if a rollback deletes a data store that has served traffic.
+// checkServed records a violation if a rollback deletes a data store that may have received
+// production data while the deploy was monitoring its alarm.
 func (w *world) checkServed(e effect, r *resource) {
 	p := w.lastWriter
 	if e == deleted && w.alarm.served[r] && (p.command == "rollback" || p == w.alarm.firedIn && !(slices.Contains(p.older, r) && p.recreate != nil)) {
@@ -88,8 +94,9 @@ func (w *world) checkServed(e effect, r *resource) {
 	}
 }
 
-// undoesUnfinishedDeploy reports whether an alarm lets p delete r, as the rollback command
-// could: r is not a store, and no deploy has succeeded since its create.
+// undoesUnfinishedDeploy reports whether p may delete r because an alarm went off during p. Like
+// the rollback command, the alarm's rollback also undoes earlier unfinished deploys, so it may
+// delete r if r is not a data store and no deploy has succeeded since r was created.
 func (w *world) undoesUnfinishedDeploy(p *process, r *resource) bool {
 	i := slices.Index(w.processes, r.creator)
 	return p == w.alarm.firedIn && i >= 0 && storeOfType[r.typ] == "" &&

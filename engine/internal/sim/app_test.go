@@ -12,29 +12,39 @@ import (
 	"strings"
 )
 
-// One resource type for each behavior that matters to the lifecycle.
+// The simulation uses one resource type for each AWS behavior that affects how resources are
+// created, replaced and deleted.
 const (
-	vpcType       = "AWS::EC2::VPC"                      // generated ID; cannot be deleted while in use
-	subnetType    = "AWS::EC2::Subnet"                   // unique key; created in two calls
-	queueType     = "AWS::SQS::Queue"                    // create returns an existing resource
-	policyType    = "AWS::SQS::QueuePolicy"              // attachment
-	streamType    = "AWS::Kinesis::Stream"               // slow and stateful
-	parameterType = "AWS::SSM::Parameter"                // refers to others, and AWS does not enforce it
-	strategyType  = "AWS::AppConfig::DeploymentStrategy" // Cloud Control
-	customType    = "Custom::Thing"
-	stackType     = "AWS::CloudFormation::Stack"
+	// A VPC gets its ID from AWS, and cannot be deleted while it has subnets.
+	vpcType = "AWS::EC2::VPC"
+	// A subnet's CIDR must be unique in its VPC, and creating a subnet can take two calls.
+	subnetType = "AWS::EC2::Subnet"
+	// CreateQueue returns an existing queue of the same name and settings instead of failing.
+	queueType = "AWS::SQS::Queue"
+	// A queue policy exists only as an attribute of another resource.
+	policyType = "AWS::SQS::QueuePolicy"
+	// A stream holds data, and each change to it takes time to complete.
+	streamType = "AWS::Kinesis::Stream"
+	// A parameter's value can name other resources, but AWS does not keep them from being deleted.
+	parameterType = "AWS::SSM::Parameter"
+	// A deployment strategy is managed through Cloud Control.
+	strategyType = "AWS::AppConfig::DeploymentStrategy"
+	customType   = "Custom::Thing"
+	stackType    = "AWS::CloudFormation::Stack"
 )
 
 // logicalIDs are the resources that an app may have, each after its dependencies.
 // Those that start with nestedID are in the nested stack.
 var logicalIDs = []string{"Vpc", "Subnet", "Queue", "Policy", "Stream", "Strategy", "Custom", "Parameter", "InnerSubnet", "InnerQueue", "InnerParameter"}
 
-// requires names the resource without which another cannot be declared.
+// requires maps a logical ID to another resource that the app must declare with it.
 var requires = map[string]string{"Subnet": "Vpc", "InnerSubnet": "Vpc", "Policy": "Queue"}
 
 const (
 	nestedID = "Inner"
-	brokenID = "Broken" // depends on all other resources, and AWS rejects it
+	// brokenID is a resource that makes a deploy fail at the end. It depends on all other
+	// resources, and AWS rejects its create.
+	brokenID = "Broken"
 )
 
 // A variant such as "b1" selects a resource's properties. A change of the letter
@@ -63,7 +73,8 @@ func stackOf(id string) string {
 	return stackName
 }
 
-// properties hold references as ${LogicalID}.
+// properties are a resource's properties. A reference to another resource is written as
+// ${LogicalID}.
 type properties map[string]string
 
 func (a app) declaration(id string) (typ string, props properties) {
@@ -73,7 +84,7 @@ func (a app) declaration(id string) (typ string, props properties) {
 	case "Vpc":
 		typ, props = vpcType, properties{"CidrBlock": v.identity("10.0.0.0/16", "10.0.0.0/17", "10.0.0.0/18")}
 	case "Subnet":
-		// Variants a and c have the same unique key, so one must be deleted before the other is created.
+		// Variants a and c have the same CIDR, so one must be deleted before the other is created.
 		typ, props = subnetType, properties{
 			"VpcId":               "${Vpc}",
 			"CidrBlock":           fmt.Sprintf("10.0.%d.%s/25", slices.Index(logicalIDs, id), v.identity("0", "128", "0")),

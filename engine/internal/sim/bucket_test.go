@@ -12,7 +12,9 @@ import (
 
 const (
 	nestedStackName = stackName + "~" + nestedID
-	otherStackName  = "Data" // only in histories and tests of moves
+	// otherStackName is a second top-level stack, which only a [history] and the tests of moves
+	// use.
+	otherStackName = "Data"
 
 	stateFile   = "state.json"
 	lockFile    = "lock.json"
@@ -23,20 +25,21 @@ const (
 
 var stackNames = []string{stackName, nestedStackName, otherStackName}
 
-// A document has the members of the bucket's objects that the invariants need. It is
-// decoded here, not by the engine, so that a fault in the engine's readers cannot hide.
+// A document holds the fields that the invariants need from any one JSON file in the state bucket.
+// The test decodes these files itself, so that a bug in the engine's parsers cannot hide a
+// violation.
 type document struct {
 	Owner, Operation string // from lock.json
 
 	Resources map[string]entry // from state.json
 	Orphans   []struct{ State entry }
 
-	Nonce string // create-token ledger
+	Nonce string // from create-tokens.json
 	Sent  map[string]state.Entry
 
-	Operations, Leftovers []entry // pending operations
+	Operations, Leftovers []entry // from pending.json
 
-	Segments []struct{ FailedOperations []entry } // rollback journal
+	Segments []struct{ FailedOperations []entry } // from rollback-journal.json
 }
 
 type entry struct {
@@ -46,14 +49,15 @@ type entry struct {
 	}
 }
 
-// moving reports whether an incomplete move keeps the stack from deleting the resource.
+// moving reports whether the resource is partway through a move to another stack. Its old stack
+// then has it with DeletionPolicy Retain, and so cannot delete it.
 func (e entry) moving() bool { return e.Metadata.MovingTo != "" && e.DeletionPolicy == "Retain" }
 
 func (e entry) names(r *resource) bool {
 	return e.ResourceType == r.typ && (e.PhysicalID == r.id || e.RequestID != "" && e.RequestID == r.requestID)
 }
 
-// A bucketView holds the current documents by stack and file.
+// A bucketView is the decoded content of the state bucket, keyed by stack name and file name.
 type bucketView map[[2]string]document
 
 func (b bucketView) get(stack, file string) document { return b[[2]string{stack, file}] }
@@ -122,7 +126,7 @@ func (b bucketView) deletable(r *resource) bool {
 	return false
 }
 
-// hasDeposed reports whether a replaced instance of a resource still awaits deletion.
+// hasDeposed reports whether a logical ID has a replaced resource that still awaits deletion.
 func (b bucketView) hasDeposed(id string) bool {
 	return slices.ContainsFunc(b.get(stackOf(id), pendingFile).Leftovers, func(e entry) bool { return e.LogicalID == id })
 }
@@ -156,7 +160,8 @@ func (b bucketView) tracks(r *resource) bool {
 	return slices.ContainsFunc(reachable, func(d document) bool { return d.creates(r) != nil })
 }
 
-// creates returns the logical IDs of the ledger entries that lead to a resource.
+// creates returns the logical IDs of the create-token ledger entries that identify r, by its name
+// or its ownership tag.
 func (d document) creates(r *resource) (ids []string) {
 	for id, e := range d.Sent {
 		if e.Type() == r.typ && (e.Token == path.Base(r.id) && e.ByName() || e.OwnerTag(d.Nonce, id) == r.tags[provider.OwnerTagKey]) {

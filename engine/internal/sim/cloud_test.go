@@ -25,19 +25,22 @@ const (
 	handlerARN = "arn:aws:lambda:" + region + ":" + accountID + ":function:handler"
 )
 
-// A resource is what really exists, whatever the state says.
+// A resource is a resource that exists in the simulated account, whether or not it is in state.
 type resource struct {
-	typ, id    string
-	props      properties
-	tags       map[string]string
-	requestID  string // of the event that created a custom resource
-	created    time.Time
-	busyUntil  time.Time
-	status     string // the status that AWS reports until busyUntil
-	foreign    bool   // the stack did not create it
-	retained   bool   // it left its stack with its data
-	creator    *process
-	intendedAs []string // the logical IDs under which its create was written ahead
+	typ, id   string
+	props     properties
+	tags      map[string]string
+	requestID string // for a custom resource, the ID of the request that created it
+	created   time.Time
+	busyUntil time.Time
+	status    string // the status that AWS reports until busyUntil
+	foreign   bool   // the stack did not create it
+	// retained is set if the resource was removed from state on purpose and left in the account.
+	retained bool
+	creator  *process
+	// intendedAs lists the logical IDs under which the engine had recorded the create in the state
+	// bucket when the resource was created.
+	intendedAs []string
 }
 
 func (r *resource) uses(other *resource) bool {
@@ -116,7 +119,8 @@ func (c *cloud) remove(r *resource) {
 	c.control.Remove(region, r.typ, r.id)
 }
 
-// syncCloudControl copies the results of completed Cloud Control operations.
+// syncCloudControl brings c.resources up to date with the operations that the fake Cloud Control
+// has completed.
 func (c *cloud) syncCloudControl() {
 	exists := map[string]bool{}
 	for _, found := range c.control.Resources() {

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// storeIDs are the data stores of a history. Each has a type of its own, so the checks know which
-// store a resource belongs to without asking the engine.
+// storeIDs names the data stores that a [history] can declare. Each has a different resource type,
+// so the checks can tell from a resource's type which store it is, without relying on the engine.
 var storeIDs = []string{"Stream", "Queue"}
 
 var storeOfType = map[string]string{streamType: "Stream", queueType: "Queue"}
 
-// A store is the declaration of a data store.
+// A store is the declaration of a resource that holds data: a stream or a queue.
 type store struct {
 	location                            string // Stack.LogicalID
 	variant                             variant
@@ -20,7 +20,8 @@ type store struct {
 	read                                bool // an SSM parameter in stack App refers to the store
 }
 
-// A commit is an app with its mapping file.
+// A commit is one version of the simulated repository: the app, and the mapping file that lists its
+// moved and deleted resources.
 type commit struct {
 	stores  map[string]store
 	moves   map[string]string
@@ -64,7 +65,8 @@ func (c *commit) edit(a action) {
 	c.stores[id] = s
 }
 
-// route returns a location and those to which the mapping file leads from there.
+// route follows the mapping file's moves from a Stack.LogicalID location. If the file moves A to B
+// and B to C, route(A) returns A, B and C.
 func (c commit) route(location string) (route []string) {
 	for ; location != "" && !slices.Contains(route, location); location = c.moves[location] {
 		route = append(route, location)
@@ -80,8 +82,9 @@ func (c commit) mappingFile() []byte {
 	return toJSON(object{"environments": []object{environment}})
 }
 
-// templates returns the resources and outputs by stack. A stack without a store is not in
-// the app, except App. The broken stack fails after all of its other changes.
+// templates returns the resources and outputs of each stack. Stack App always has resources, and
+// the others are normally empty unless they have a data store. The stack named by broken gets a
+// resource that fails after all of that stack's other changes.
 func (c commit) templates(broken string) (resources, outputs map[string]object) {
 	resources = map[string]object{stackName: {}, otherStackName: {}, nestedStackName: {}}
 	outputs = map[string]object{otherStackName: {}, nestedStackName: {}}

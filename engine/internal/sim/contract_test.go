@@ -29,7 +29,8 @@ func TestFakesMatchMoto(t *testing.T) {
 	}
 	defer moto.Close()
 	account := newCloud(func(effect, *resource) {})
-	account.streamDelay = 0 // moto has no transitional states
+	// In moto, a stream is never CREATING or UPDATING, so the fake must change it instantly too.
+	account.streamDelay = 0
 	fakes := transport(func(_ context.Context, c call) (any, error) { return c.apply(account) })
 	for name, contract := range map[string]func(context.Context, aws.Config, *transcript){
 		"EC2": networkContract, "SQS": queueContract, "SSM": parameterContract, "Kinesis": streamContract,
@@ -102,7 +103,8 @@ func queueContract(ctx context.Context, config aws.Config, tr *transcript) {
 	tr.outcome(c.TagQueue(ctx, &sqs.TagQueueInput{QueueUrl: url, Tags: properties{"team": "x"}}))
 	tr.values(must(c.ListQueueTags(ctx, &sqs.ListQueueTagsInput{QueueUrl: url})).Tags)
 	get := &sqs.GetQueueAttributesInput{QueueUrl: url, AttributeNames: []sqstypes.QueueAttributeName{"All"}}
-	// Unlike SQS, moto removes the policy when another attribute is set, so that order is not compared.
+	// Unlike SQS, moto removes the policy when another attribute is set, so the test sets no other
+	// attribute while the queue has a policy.
 	for _, set := range []properties{{"Policy": `{"Statement": [{"Effect": "Deny"}]}`}, {"Policy": ""}, {"VisibilityTimeout": "50"}} {
 		tr.outcome(c.SetQueueAttributes(ctx, &sqs.SetQueueAttributesInput{QueueUrl: url, Attributes: set}))
 		a := must(c.GetQueueAttributes(ctx, get)).Attributes
@@ -122,7 +124,9 @@ func parameterContract(ctx context.Context, config aws.Config, tr *transcript) {
 		tr.outcome(c.PutParameter(ctx, &ssm.PutParameterInput{Name: name, Type: "String", Value: new("1"), Tags: []ssmtypes.Tag{{Key: new("owner"), Value: &owner}}}))
 	}
 	list := &ssm.ListTagsForResourceInput{ResourceId: name, ResourceType: "Parameter"}
-	for range 2 { // an overwrite keeps the tags, and creates a parameter that is missing
+	// The first overwrite must keep the tags. The second follows a delete, and must create the
+	// parameter.
+	for range 2 {
 		tr.outcome(c.PutParameter(ctx, &ssm.PutParameterInput{Name: name, Type: "String", Value: new("2"), Overwrite: new(true)}))
 		for _, tag := range must(c.ListTagsForResource(ctx, list)).TagList {
 			tr.values(*tag.Key, *tag.Value)

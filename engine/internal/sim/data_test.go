@@ -6,21 +6,35 @@ import (
 	"strings"
 )
 
-// contents are the data of a store, and what the team has allowed to happen to it. A deploy
-// that does not succeed may or may not have applied its policies, so it only adds permissions.
+// contents tracks the data in a stream or queue, and whether the user has allowed the engine to
+// delete or retain it. A deploy that does not succeed may or may not have saved its deletion
+// policies, so both the old and the new policies count as allowed until a deploy succeeds.
 type contents struct {
-	items       int
-	name        byte     // the letter of the variant that created it
-	locations   []string // every Stack.LogicalID that the store has had, the present one last
-	moved       bool     // the mapping file moved it; a named queue can also be adopted at a new location
-	replacement bool     // it was created while another store had its location
-	inService   bool     // a successful deploy included it
+	items int
+	// name is the letter of the [variant] that the resource was created with, which determines its
+	// name.
+	name byte
+	// locations lists every Stack.LogicalID that the resource has had, ending with the current one.
+	locations []string
+	// moved is set if the mapping file moved the resource. It is not set if a queue changed its
+	// location because it was adopted by name.
+	moved bool
+	// replacement is set if the resource was created to replace another.
+	replacement bool
+	// inService is set if the resource was part of a successful deploy.
+	inService bool
 
-	deletable, replaceable bool // DeletionPolicy and UpdateReplacePolicy, respectively, allow its deletion
-	deletableIfNew         bool // the rollback of its create may delete it
-	retainable             bool // one of the two policies allows retaining it
-	superseded             bool // a deploy that could succeed has replaced it
-	consented              bool
+	// deletable is set if DeletionPolicy allows deleting the resource, and replaceable if
+	// UpdateReplacePolicy does.
+	deletable, replaceable bool
+	// deletableIfNew is set if a rollback of the deploy that created the resource may delete it.
+	deletableIfNew bool
+	// retainable is set if DeletionPolicy or UpdateReplacePolicy allows retaining the resource.
+	retainable bool
+	// superseded is set if a deploy has tried to replace the resource, unless the test had made
+	// that deploy's stack fail.
+	superseded bool
+	consented  bool
 }
 
 func (c *contents) location() string { return c.locations[len(c.locations)-1] }
@@ -50,7 +64,9 @@ func (m *team) observe(e effect, r *resource) {
 	}
 }
 
-// declaration returns what the working tree declares in the place of a resource.
+// declaration returns the app's current declaration of the data store of r's type. It also reports
+// whether that declaration applies to r: it must be at r's location, or at one to which the mapping
+// file moves r.
 func (m *team) declaration(r *resource) (store, bool) {
 	s := m.tree.stores[storeOfType[r.typ]]
 	return s, slices.Contains(m.tree.route(m.contents[r].location()), s.location)
@@ -62,8 +78,8 @@ func (m *team) consents(c *contents) bool {
 	})
 }
 
-// noteIntent records, before a deploy, what the app's policies and the user's consent allow to
-// happen to each data store.
+// noteIntent runs before a deploy. It records whether the app's deletion policies allow each data
+// store to be deleted or retained, and whether the user has approved the loss of its data.
 func (m *team) noteIntent(a action) {
 	for r, c := range m.contents {
 		c.consented = c.consented || m.consents(c)
@@ -71,14 +87,17 @@ func (m *team) noteIntent(a action) {
 			c.allow(s)
 			c.superseded = c.superseded || s.variant[0] != c.name && a.option("broken") != topStack(s.location)
 		} else if m.followsName(r) && s.variant != "" && s.variant[0] == c.name {
-			c.retainable = c.retainable || s.deletionPolicy != "Delete" // its new location may adopt it
+			// The queue's new logical ID may adopt it by name, and the policy declared there then
+			// applies.
+			c.retainable = c.retainable || s.deletionPolicy != "Delete"
 		}
 	}
 }
 
 func topStack(location string) string { return location[:strings.IndexAny(location, "~.")] }
 
-// writeItems runs after every command: the application writes to each store that exists.
+// writeItems runs after every command. It simulates the application writing one item to each data
+// store, and updates each store's location from state.
 func (m *team) writeItems(p *process) {
 	for r, c := range m.contents {
 		c.items++
@@ -109,8 +128,9 @@ func (p *process) deployed(stack string) bool {
 	return false
 }
 
-// checkLoss checks that the deletion of a data store with items was allowed. checkListed checks
-// that the plan showed the deletion.
+// checkLoss records a violation if a data store that held items was deleted against its policies or
+// without a required approval. Whether the diff showed the deletion is checked separately, by
+// checkListed.
 func (m *team) checkLoss(r *resource, c *contents, p *process) {
 	if c.items == 0 {
 		return

@@ -30,8 +30,8 @@ func (h history) simpler() (candidates []scenario) {
 	return candidates
 }
 
-// TestHistoryRegressions replays histories that once violated an invariant, in every behavior
-// version from the one that they name.
+// TestHistoryRegressions replays histories that once violated an invariant, each under the behavior
+// version in its file and under all later versions.
 func TestHistoryRegressions(t *testing.T) {
 	files, err := filepath.Glob("testdata/histories/*.txt")
 	if err != nil || len(files) == 0 {

@@ -8,10 +8,11 @@ import (
 	"strings"
 )
 
-// A history is a test case about data: a team edits an app of several stacks, returns to
-// earlier commits, and gives or withholds consent. Any subset of its actions is a history too.
+// A history is a test case that looks for data loss. A simulated team edits and deploys an app of
+// several stacks, returns to earlier commits, and approves or declines the deletion of data. Any
+// subset of the actions is a valid history too, so a failing one can be minimized.
 type history struct {
-	version int // behavior-version
+	version int // the behavior version of every deploy
 	timing  int
 	actions []action
 }
@@ -146,7 +147,9 @@ func generateHistory(seed int) history {
 		case 1, 2:
 			deploy.arguments = append(deploy.arguments, "broken="+stack)
 		case 3:
-			if h.version >= 3 && slices.Contains(stacks, otherStackName) { // earlier versions do not wait for App
+			// Deploy Data alone only from behavior version 3. Earlier versions do not postpone
+			// deleting a resource that App still uses.
+			if h.version >= 3 && slices.Contains(stacks, otherStackName) {
 				deploy.arguments = append(deploy.arguments, "only="+otherStackName)
 			}
 			continue

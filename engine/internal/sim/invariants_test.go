@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A check is one way to break an invariant. The numbers are those of docs/simulation.md.
+// A check identifies a kind of violation. It begins with the number of the violated invariant in
+// docs/simulation.md.
 type check string
 
 const (
@@ -40,9 +41,9 @@ const (
 
 type violation struct {
 	check     check
-	resource  resource // zero if the check concerns none
+	resource  resource // the affected resource, or the zero value if there is none
 	detail    string
-	processes []*process // up to the violation
+	processes []*process // the commands that had started by then
 	bucket    bucketView
 }
 
@@ -96,7 +97,9 @@ func (w *world) checkEffect(e effect, r *resource) {
 			w.checkListed(w.lastWriter, r)
 		}
 		if w.recreated(r) || w.lastWriter.warned("("+r.id+")", "deleted before stack") {
-			return // delete-first replacement and its rollback are exempt
+			// A replacement that deletes the old resource first, and its rollback, may delete a
+			// resource that is still in use.
+			return
 		}
 		if user := w.cloud.first(func(o *resource) bool { return o.uses(r) && w.bucket.current(o) != nil }); user != nil {
 			w.violate(deletedInUse, user, "%s was deleted while %s refers to it", r.id, user.id)
@@ -104,8 +107,8 @@ func (w *world) checkEffect(e effect, r *resource) {
 	}
 }
 
-// recreated reports whether a resource has the type of one that --recreate has named since
-// the last successful deploy.
+// recreated reports whether --recreate has named a resource of r's type since the last successful
+// deploy.
 func (w *world) recreated(r *resource) bool {
 	for _, p := range slices.Backward(w.processes) {
 		if p.deployed(stackName) {
@@ -120,14 +123,16 @@ func (w *world) recreated(r *resource) bool {
 	return false
 }
 
-// followsName reports whether r is a queue with a declared name in a history. It survives a
-// move without a mapping: the new location adopts and updates it before the old one drops it.
+// followsName reports whether a [history] is running and r is a queue with an explicit QueueName.
+// Such a queue survives a move that is not in the mapping file: its new logical ID adopts and
+// updates it by name, so it is in state twice until the old logical ID is removed.
 func (w *world) followsName(r *resource) bool {
 	return w.team != nil && strings.HasPrefix(r.props["QueueName"], "Queue-")
 }
 
-// checkBucket runs after every write. Whether an untracked resource was released on
-// purpose is known only when the command ends.
+// checkBucket runs after every write to the state bucket. It rejects duplicate state entries, and
+// collects the resources that the bucket no longer tracks. checkCommand judges those resources
+// later, because only the command's output shows whether they were left behind on purpose.
 func (w *world) checkBucket() {
 	for _, r := range w.cloud.resources {
 		if ids := w.bucket.current(r); len(ids) > 1 && !w.followsName(r) && w.bucket.deletable(r) {
@@ -163,7 +168,7 @@ func (w *world) checkCommand(p *process) {
 	w.untracked = nil
 }
 
-// warned reports whether one warning has all the parts.
+// warned reports whether the process printed a warning that contains all of the given strings.
 func (p *process) warned(parts ...string) bool {
 	return slices.ContainsFunc(p.warnings, func(text string) bool {
 		return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })

@@ -6,14 +6,15 @@ import (
 	"strings"
 )
 
-// served is the data store that currently holds the application's data.
+// served is the stream or queue that currently holds the application's data.
 type served struct {
 	resource *resource
 	contents *contents
 }
 
-// checkItems runs after every deploy. The app may switch from the store of its last successful
-// deploy to another only with consent or, before behavior version 3, with a warning.
+// checkItems runs after every deploy, and checks that the app still uses the resources that hold
+// its data. It may switch to a new, empty resource only if the user approved that or, before
+// behavior version 3, if the deploy warned.
 func (m *team) checkItems(a action, p *process) {
 	for _, id := range storeIDs {
 		s, declared := m.tree.stores[id]
@@ -22,7 +23,8 @@ func (m *team) checkItems(a action, p *process) {
 			delete(m.serving, id)
 			ok = false
 		}
-		// An unchanged stack succeeds even in a refused run, in which the app switches to nothing.
+		// Skip runs that failed before they changed anything. An unchanged stack counts as deployed
+		// even in such a run, but the app has not switched to another resource.
 		if !declared || !p.deployed(topStack(s.location)) || p.result.Outcome.ExitCode() == 1 && !p.result.Changed() {
 			continue
 		}
@@ -31,7 +33,8 @@ func (m *team) checkItems(a action, p *process) {
 			m.violate(missing, nil, "%s does not exist after a successful deploy", s.location)
 			return
 		}
-		// A revert may return to a store that has the app's earlier items.
+		// Switching back to a resource that the app used before, as after a reverted commit, is
+		// allowed because that resource has the app's earlier data.
 		if m.counts["stores checked for their items"]++; ok && r != old.resource && !m.contents[r].inService && !m.wasRetained(r) {
 			m.violate(itemsLost, r, "%s is now %s, but the app's items were in %s", s.location, r.id, old.resource.id)
 		}
@@ -43,8 +46,9 @@ func (m *team) wasRetained(r *resource) bool {
 	return slices.ContainsFunc(m.processes, func(p *process) bool { return slices.Contains(p.retained, r.id) })
 }
 
-// forgetUnreferenced stops following the stores in Data once that stack is not in the assembly,
-// except those that App reads and those that the mapping file moves. Nothing points to the others.
+// forgetUnreferenced stops checking the data stores of stack Data once the app no longer has that
+// stack, because the engine then has no reason to look at them. A store is still checked if stack
+// App refers to it or the mapping file moves it.
 func (m *team) forgetUnreferenced() {
 	if resources, _ := m.tree.templates(""); len(resources[otherStackName]) > 0 {
 		return
@@ -58,7 +62,9 @@ func (m *team) forgetUnreferenced() {
 
 func (m *team) mayExchange(c *contents, s store, a action, p *process) bool {
 	stack := topStack(c.location())
-	if m.consents(c) || a.option("only") != "" && stack != topStack(s.location) { // separate runs cannot pair a removal with a create
+	// If a store changes stacks and the stacks are deployed separately, no run sees both the
+	// removal and the create, so the engine cannot detect the move.
+	if m.consents(c) || a.option("only") != "" && stack != topStack(s.location) {
 		return true
 	}
 	return m.version < 3 && (p.warned("stack "+stack, "stops using the data") || slices.ContainsFunc(m.tree.route(c.location()), func(location string) bool {

@@ -8,9 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// knownFailures are accepted limits. Each has a minimized scenario that explains it in
-// testdata/known. A condition names the cause as narrowly as the simulation can see it,
-// so that it hides no other bug. Remove entries as they are fixed.
+// knownFailures lists the invariant violations that are accepted as limits of the engine. Each is
+// explained by a minimized scenario in testdata/known. Keep each matches function as narrow as
+// possible, so that it hides no other bug, and remove an entry once it is fixed.
 var knownFailures = []struct {
 	name    string
 	matches func(*violation) bool
@@ -28,7 +28,8 @@ var knownFailures = []struct {
 	}},
 }
 
-// ceiling is how many seeds in 10,000 may end in a tolerable violation.
+// ceiling is the number of seeds in 10,000 that may end in a violation without failing the test,
+// provided that [violation.tolerable] accepts it.
 const ceiling = 3
 
 // harmful reports whether a violation touches another owner's resource, or loses a resource or data.
@@ -36,7 +37,8 @@ func (v *violation) harmful() bool {
 	return v.is(foreignTouched, createdTwice, deletedInUse, dataLost, unlistedDelete, itemsLost)
 }
 
-// tolerable reports whether a violation is harmless and took several faults.
+// tolerable reports whether a violation is not [violation.harmful] and occurred only after two or
+// more injected faults.
 func (v *violation) tolerable() bool {
 	faults := slices.DeleteFunc(slices.Clone(v.processes), func(p *process) bool { return p.struck == nil })
 	return !v.harmful() && len(faults) > 1
@@ -54,8 +56,9 @@ func knownFailure(v *violation) string {
 
 func (v *violation) is(checks ...check) bool { return slices.Contains(checks, v.check) }
 
-// TestKnownFailures keeps fixed bugs off the list. It tries several timings, so that
-// an unrelated change in the order of requests does not look like a fix.
+// TestKnownFailures fails if an entry of knownFailures can no longer be reproduced. It tries
+// several request timings, so that an unrelated change in the order of requests does not look like
+// a fix.
 func TestKnownFailures(t *testing.T) {
 	for _, known := range knownFailures {
 		t.Run(known.name, func(t *testing.T) {

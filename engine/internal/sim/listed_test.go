@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// diffAndDeploy runs an undisturbed diff, if there is anything to delete, and then the deploy.
+// diffAndDeploy runs a deploy. If any resources exist, it first runs a diff without faults, so that
+// checkListed can compare the deploy's deletes with that diff.
 func (w *world) diffAndDeploy(s step, o engine.DeployOptions) *process {
 	o.RollbackTriggers = w.alarm.triggers
 	if len(w.cloud.resources) > 0 {
@@ -28,7 +29,7 @@ func (w *world) diffAndDeploy(s step, o engine.DeployOptions) *process {
 		s.older = w.cloud.resources
 	}
 	return w.conclude(w.execute(s, func(ctx context.Context, e *engine.Engine) *result.Run {
-		run, _ := e.Deploy(ctx, o) // the result includes the error
+		run, _ := e.Deploy(ctx, o) // the result.Run reports any error too
 		return run
 	}))
 }
@@ -66,11 +67,13 @@ func (w *world) checkListed(p *process, r *resource) {
 		removes := c.Action == plan.Delete || (c.Action == plan.Replace || c.Action == plan.MayReplace) && c.UpdateReplacePolicy != "Retain"
 		switch {
 		case c.OldType() != r.typ || c.Refused != "":
-		case removes && (c.PhysicalID == r.id || c.PhysicalID == ""): // a create without a response has no ID
+		// The diff has no physical ID for a resource whose create response was never received.
+		case removes && (c.PhysicalID == r.id || c.PhysicalID == ""):
 			return
 		case !inState && slices.Contains(r.intendedAs, state.Subject(c.LogicalID)) && strings.HasSuffix(c.Pending, "its result may be deleted"):
 			return
-		case r.typ == customType && c.Action == plan.Update && c.PhysicalID == r.id: // only the handler knows whether it replaces
+		// Any update of a custom resource may replace it, because its handler decides that.
+		case r.typ == customType && c.Action == plan.Update && c.PhysicalID == r.id:
 			return
 		}
 	}

@@ -18,8 +18,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// A layout places resources of logicalIDs at locations of the form Stack.LogicalID.
-// The suffix "Again" declares a second resource of a kind.
+// A layout maps resources from [logicalIDs] to the Stack.LogicalID at which the app declares them.
+// A key with the suffix "Again", such as "QueueAgain", declares a second resource of that type.
 type layout map[string]string
 
 var refactorings = map[string]struct{ before, after layout }{
@@ -111,7 +111,9 @@ func simulateMoves(t *testing.T, timing int, play func(*world)) {
 	}
 }
 
-// disturbMove moves resources under a fault and recovers. No resource may be created or deleted.
+// disturbMove injects the fault f into a deploy that moves resources from one layout to another,
+// and then completes the move. No resource may be created or deleted by that. It reports whether
+// the deploy reached the call that f targets.
 func (w *world) disturbMove(before, after layout, f fault, withoutFile bool) (struck bool) {
 	w.synthesize(before, "a0")
 	w.mustRun("deploy", nil)
@@ -145,7 +147,8 @@ func (w *world) disturbMove(before, after layout, f fault, withoutFile bool) (st
 	return struck
 }
 
-// sweepMoves disturbs each refactoring at every call that matches a target.
+// sweepMoves runs each of the refactorings repeatedly, injecting each kind of fault at each call
+// that matches target in turn. See [fault] for the forms of target.
 func sweepMoves(t *testing.T, target string, kinds ...faultKind) {
 	for name, r := range refactorings {
 		t.Run(target+"/"+name, func(t *testing.T) {
@@ -173,7 +176,8 @@ func TestMoveDisturbedAtEachRequest(t *testing.T) {
 	sweepMoves(t, string(read), killBefore, deny)
 }
 
-// A failed deploy keeps its moves, and rolling back a new stack does not delete what moved into it.
+// A deploy moves a stream into a new stack and then fails. The rollback must neither undo the move
+// nor delete the stream, and a later deploy can move the stream back.
 func TestMoveSurvivesRollbackAndRevert(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		before := layout{"Stream": "App.Stream", "Parameter": "App.Stays"}
@@ -269,11 +273,13 @@ func TestMoveWaitsForUnfinishedWork(t *testing.T) {
 	})
 }
 
-// CreateQueue returns an existing queue, and the moved queue has the name that the new one would get.
+// A moved queue keeps its generated name, which a new queue under the old logical ID would get too.
+// CreateQueue would then return the moved queue, so the new one needs another name.
 func TestReusedLogicalIDDoesNotAdoptMovedResource(t *testing.T) {
 	for _, to := range []string{"App.Jobs", "Data.Jobs"} {
 		simulateMoves(t, 0, func(w *world) {
-			// Earlier versions of a stack's state count as evidence that it retained a resource.
+			// Enable versioning, because the engine reads earlier versions of state to recognize
+			// resources that the stack retained. It must not take the moved queue for one of them.
 			direct := transport(func(_ context.Context, c call) (any, error) { return c.apply(w.cloud) })
 			if _, err := s3.NewFromConfig(direct.config()).PutBucketVersioning(w.t.Context(), &s3.PutBucketVersioningInput{
 				Bucket: new(bucketName), VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusEnabled},

@@ -21,8 +21,9 @@ import (
 const (
 	// betweenRuns is the least time from the end of one command to the start of the next.
 	betweenRuns = 15 * time.Second
-	// A late create may overlap the next command. Other late calls arrive before it:
-	// no client can defend against an old update that overtakes a newer one.
+	// lateCreate and lateCall are the delays of a request that takes effect after its process has
+	// ended. A create may arrive during the next command. Other calls arrive before that command
+	// starts, because no client can defend against an old update that overwrites a newer one.
 	lateCreate = 30 * time.Second
 	lateCall   = 11 * time.Second
 )
@@ -39,9 +40,9 @@ type process struct {
 
 	sent     map[string]int // the number of attempts of each call
 	matching int            // calls that matched the fault's target
-	struck   *call          // nil if the fault did not strike
+	struck   *call          // the call at which the fault was injected, or nil
 	dead     bool
-	live     bool // it has announced its monitoring period
+	live     bool // the deploy has made its changes and is monitoring alarms
 	changes  int
 	deleted  []*resource
 	warnings []string
@@ -101,8 +102,9 @@ type answer struct {
 	err    error
 }
 
-// send delivers a call after its latency, even if the caller has given up by then.
-// A dead process runs on until it returns, but none of its calls has an effect.
+// send delivers a call after its simulated latency, even if the caller has given up by then. The
+// goroutines of a killed process keep running until its command returns, so send rejects their
+// calls.
 func (p *process) send(ctx context.Context, c call) (any, error) {
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
@@ -132,8 +134,9 @@ func (p *process) send(ctx context.Context, c call) (any, error) {
 	}
 }
 
-// latency is a hash of the call, so the order in which concurrent calls arrive does not
-// depend on the Go scheduler. One call in eight is slow enough to be overtaken by several.
+// latency derives a call's delay from a hash of the call, so that the order in which concurrent
+// calls arrive does not depend on the Go scheduler. One call in eight is slow enough to be
+// overtaken by several others.
 func (p *process) latency(c call) time.Duration {
 	name := c.String()
 	p.sent[name]++
@@ -147,11 +150,14 @@ func (p *process) latency(c call) time.Duration {
 	return 5*time.Millisecond + time.Duration(random.Int64N(int64(spread)))
 }
 
-// arrive applies a call and the fault, if it is due. It returns nil if no answer is sent.
+// arrive applies a call to the account, and injects the process's fault if this is the call that it
+// targets. It returns nil if the caller gets no response.
 func (p *process) arrive(c call) *answer {
 	w, f := p.world, p.fault
 	if p.killed() && w.timing%2 == 1 {
-		return nil // in half of the sequences, calls in flight are lost with a killed process
+		// With an odd timing seed, calls that are in flight when the process is killed never
+		// arrive.
+		return nil
 	}
 	if p.dead || !f.targets(c) {
 		return w.apply(p, c)
@@ -205,6 +211,7 @@ func (p *process) kill() {
 	if !p.dead {
 		p.dead = true
 		p.abort()
-		p.signals <- syscall.SIGTERM // ends the waits that ignore the context
+		// Some waits in the engine ignore the cancelled context and end only on a signal.
+		p.signals <- syscall.SIGTERM
 	}
 }

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// TestRevertRestoresDeposedInstances stops a replacement at each of its changes and then
-// deploys the original app, which must succeed at once and keep every surviving resource.
+// TestRevertRestoresDeposedInstances interrupts a deploy that replaces resources, at each of its
+// changes in turn, and then deploys the original app. That deploy must succeed at the first attempt
+// and reuse every original resource that still exists.
 func TestRevertRestoresDeposedInstances(t *testing.T) {
 	for name, tt := range map[string]struct{ original, changed app }{
 		"generated name": {app{"Queue": "a0", "Policy": "a0", "Parameter": "a0"}, app{"Queue": "b1", "Policy": "a1", "Parameter": "a0"}},
@@ -47,7 +48,9 @@ func TestRollbackOfRestoreKeepsOriginalInstances(t *testing.T) {
 	}
 }
 
-// Both instances stay tracked whichever write of the restoring deploy fails.
+// After a failed replacement, a deploy of the original app puts the original stream back into
+// state. Whichever of its writes to the state bucket fails, the engine must not lose track of
+// either stream.
 func TestRestoreSurvivesFailedWrites(t *testing.T) {
 	original := app{"Stream": "b0", "Parameter": "a0"}
 	for _, kind := range []faultKind{deny, cancelLate, killAfter} {
@@ -72,13 +75,14 @@ func TestRestoreProceedsAsSoonAsALateCreateArrives(t *testing.T) {
 		w.run(step{command: "deploy", app: app{"Vpc": "b0"}, fault: fault{cancelLate, "CreateVpc", 0}})
 		start := time.Now()
 		w.mustRestore(step{command: "deploy", app: original}, original, originals)
-		if waited := time.Since(start); waited > 2*lateCreate { // virtual time
+		if waited := time.Since(start); waited > 2*lateCreate {
 			w.violate(deployStuck, nil, "the deploy took %s", waited)
 		}
 	})
 }
 
-// mustRestore checks that one command reaches the app and deletes none of the originals.
+// mustRestore runs one command, and checks that the account then matches the app a and still has
+// all of the original resources.
 func (w *world) mustRestore(s step, a app, originals []*resource) {
 	if p := w.run(s); p.result.Outcome.ExitCode() != 0 {
 		w.violate(deployStuck, nil, "%s ended with %s", s.command, p.result.Outcome)

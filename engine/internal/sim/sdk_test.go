@@ -83,8 +83,8 @@ func (send transport) config() aws.Config {
 
 type callKey struct{}
 
-// growStack enlarges the goroutine's stack in one go. The SDK's middleware would otherwise
-// have it copied several times per call.
+// growStack enlarges the goroutine's stack in one step. Without it, the runtime would grow and copy
+// the stack several times per call as the SDK's middleware nests.
 //
 //go:noinline
 func growStack(i int) byte {
@@ -92,14 +92,16 @@ func growStack(i int) byte {
 	return frame[i]
 }
 
-// intercept removes signing and endpoint resolution, which would take most of the CPU time.
-// Input validation, retries and the engine's own middleware remain. S3 and Cloud Control
-// continue to Do; the other services are answered without serialization.
+// intercept routes an SDK call to the simulation. It removes signing and endpoint resolution, which
+// would take most of the CPU time, and keeps input validation, retries and the engine's own
+// middleware. S3 and Cloud Control calls are serialized and go to [transport.Do]. Calls to other
+// services go to the fakes as Go values.
 func (send transport) intercept(stack *middleware.Stack) error {
 	growStack(0)
 	return stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Simulation",
 		func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (middleware.InitializeOutput, middleware.Metadata, error) {
-			if _, sent := stack.Finalize.Get("Retry"); !sent { // a presigned URL
+			// A call without retry middleware only presigns a URL and sends nothing.
+			if _, sent := stack.Finalize.Get("Retry"); !sent {
 				return next.HandleInitialize(ctx, in)
 			}
 			c := newCall(ctx, in.Parameters)

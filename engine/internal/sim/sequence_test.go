@@ -13,10 +13,11 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A sequence is one test case. The simulation appends an undisturbed deploy of the
-// final app, if there is one, and an undisturbed destroy.
+// A sequence is a test case that runs commands on one stack and injects faults into them. After the
+// steps, the simulation deploys the final app, if there is one, and destroys the stack, both
+// without faults.
 type sequence struct {
-	newest bool // the newest behavior version, instead of the default
+	newest bool // use the newest behavior version instead of the default
 	timing int  // seeds the latency of each call
 	steps  []step
 	final  app
@@ -26,7 +27,7 @@ type step struct {
 	command    string // deploy, rollback or destroy
 	app        app    // the app to deploy
 	noRollback bool
-	recreate   []string // logical IDs to replace delete-first
+	recreate   []string // logical IDs for --recreate
 	fault      fault
 	unlock     string // one of unlockMethods; used if the command leaves a lock
 
@@ -38,8 +39,9 @@ type step struct {
 
 var unlockMethods = []string{"post-step", "force-unlock", "expiry"}
 
-// A fault strikes the nth call, from 0, that matches the target: a callClass, an
-// operation name, or the name of a file in the bucket that the call writes.
+// A fault is injected at the nth call, counting from 0, that matches its target. The target is a
+// [callClass], an operation name such as CreateVpc, or a file that the call writes, such as
+// state.json.
 type fault struct {
 	kind   faultKind
 	target string
@@ -68,8 +70,8 @@ const (
 func (k faultKind) kills() bool   { return strings.HasPrefix(string(k), "kill") }
 func (k faultKind) cancels() bool { return strings.HasPrefix(string(k), "cancel") }
 
-// sequences edit a few resources many times, because most lifecycle bugs need
-// several commands that concern one resource.
+// sequences generates random test cases. Each edits only a few resources but does so many times,
+// because most lifecycle bugs need several commands that affect the same resource.
 var sequences = rapid.Custom(func(t *rapid.T) sequence {
 	edited := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) string { return pick(t, logicalIDs...) }), 1, 3).Draw(t, "resources")
 	if pick(t, false, true) {
@@ -80,7 +82,7 @@ var sequences = rapid.Custom(func(t *rapid.T) sequence {
 	history := []app{current}
 	next := func() app {
 		if pick(t, false, false, true) {
-			current = pick(t, history...) // a reverted commit
+			current = pick(t, history...) // return to an earlier version of the app
 		} else {
 			current = edit(t, current, edited)
 		}
@@ -148,7 +150,8 @@ func edit(t *rapid.T, a app, ids []string) app {
 }
 
 func drawFault(t *rapid.T) fault {
-	if uniform(t, 5) == 4 { // the hardest case: a change that the state cannot know about
+	// Favor the hardest fault: a kill after a change has taken effect but before state records it.
+	if uniform(t, 5) == 4 {
 		return fault{killAfter, string(change), pick(t, 0, 0, 1, 1, 2)}
 	}
 	kind := pick(t, "", "", deny, deny, serverError, loseAnswer, cancel, cancelUnanswered, cancelLate,
@@ -161,7 +164,8 @@ func drawFault(t *rapid.T) fault {
 	return fault{kind, string(class), uniform(t, calls*pick(t, 1, 1, 2, 4)/2)}
 }
 
-// uniform draws from 0 to n-1. The integer generators of rapid favor small values.
+// uniform draws a number from 0 to n-1 with about equal probability. The rapid package's own
+// integer generators favor small values.
 func uniform(t *rapid.T, n int) int {
 	fraction := 0
 	for _, bit := range eightBits.Draw(t, "bits") {

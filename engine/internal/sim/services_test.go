@@ -27,7 +27,7 @@ import (
 
 var errNoFake = errors.New("services_test.go has no fake of this operation")
 
-// serve maps the input of an SDK operation to its output.
+// serve executes an SDK operation on the fake services, and returns its output struct.
 func (c *cloud) serve(input any) (any, error) {
 	switch in := input.(type) {
 	case *sts.GetCallerIdentityInput:
@@ -197,7 +197,8 @@ func (c *cloud) serveQueues(input any) (any, error) {
 				return nil, badRequest("QueueAlreadyExists", "A queue already exists with the same name and a different value for attribute %s", name)
 			}
 		}
-		// Not in the API reference; see https://github.com/Bogdanp/dramatiq_sqs/pull/13.
+		// SQS also rejects the create if the existing queue has different tags. The API reference
+		// does not say so; see https://github.com/Bogdanp/dramatiq_sqs/pull/13.
 		if len(in.Tags) > 0 && !maps.Equal(in.Tags, r.tags) {
 			return nil, badRequest("QueueAlreadyExists", "A queue already exists with the same name and different tags")
 		}

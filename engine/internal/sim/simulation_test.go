@@ -26,7 +26,8 @@ var (
 	traceCalls    = flag.Bool("calls", false, "include reads and bucket writes in traces")
 )
 
-// A scenario is a sequence or a history.
+// A scenario is a test case of the simulation: a [sequence] of commands with faults, or a [history]
+// of commits.
 type scenario interface {
 	fmt.Stringer
 	play(*world)
@@ -34,7 +35,9 @@ type scenario interface {
 }
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(800) // the heap is small and nearly all garbage
+	// Collect garbage less often, because the live heap is small and nearly all allocations are
+	// short-lived.
+	debug.SetGCPercent(800)
 	m.Run()
 }
 
@@ -65,7 +68,9 @@ func explore(t *testing.T, count int, generate func(seed int) scenario) {
 			}
 		case knownFailure(w.violation) != "":
 			verdict = "known failure " + knownFailure(w.violation)
-		case *shrink: // only a minimized case shows how many faults it needs
+		// Minimize before deciding whether the violation is tolerable, because that depends on how
+		// many of the faults are needed to cause it.
+		case *shrink:
 			s, w = minimize(t, dir, s, w)
 		}
 		mu.Lock()
@@ -159,7 +164,9 @@ func (s sequence) simpler() (candidates []scenario) {
 	}
 	return slices.DeleteFunc(candidates, func(c scenario) bool {
 		steps := c.(sequence).steps
-		return len(steps) == 0 || steps[0].command != "deploy" // other commands need an assembly
+		// The first step must be a deploy, because it writes the cloud assembly that other commands
+		// need.
+		return len(steps) == 0 || steps[0].command != "deploy"
 	})
 }
 

@@ -15,16 +15,19 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A team plays a history.
+// A team simulates the developers who carry out a [history]. They edit the app, run commands, and
+// follow the advice in error messages.
 type team struct {
 	*world
-	version  int
-	tree     commit
-	commits  []commit // the working tree of each deploy so far
-	force    []string // force-stateful-recreation of the current command
-	advised  []string // the source locations of the mapping entries that were added on an error's advice
+	version int
+	tree    commit
+	commits []commit // the working tree of each deploy so far
+	force   []string // force-stateful-recreation of the current command
+	// advised lists the sources of the moves that were added to the mapping file because the engine
+	// suggested them.
+	advised  []string
 	contents map[*resource]*contents
-	serving  map[string]served // by store ID
+	serving  map[string]served // the resource that holds each store's data, by store ID
 }
 
 func (h history) play(w *world) {
@@ -58,7 +61,8 @@ func (h history) play(w *world) {
 			clear(m.serving)
 			m.writeItems(w.runWithMoves(a.step, nil))
 		default:
-			if m.tree.edit(a); a.command == "remove" { // a store that is added later is another one
+			// If the store is added again later, it is not expected to have the old data.
+			if m.tree.edit(a); a.command == "remove" {
 				delete(m.serving, a.arguments[0])
 			}
 		}
@@ -82,7 +86,9 @@ func (m *team) deploy(a action) *process {
 		}
 	}
 	if resources, _ := m.tree.templates(""); len(resources[otherStackName]) == 0 && m.bucket.get(stackName, stateFile).Resources == nil {
-		clear(m.serving) // no stack of the app has state, so it looks like a new app
+		// None of the app's stacks has state, so the engine sees a new app and cannot know about
+		// the earlier data.
+		clear(m.serving)
 	}
 	m.forgetUnreferenced()
 	m.noteIntent(a)
@@ -92,8 +98,10 @@ func (m *team) deploy(a action) *process {
 	return p
 }
 
-// followRemedies does what the errors say until the deploy succeeds. A remedy may uncover
-// another refusal, such as a replacement after a move, but must not lead to its own again.
+// followRemedies follows the advice in a failed deploy's errors and deploys again, until a deploy
+// succeeds. Fixing one error may reveal another, such as a replacement that needs approval after a
+// move, but the same errors must not come back. If keep is set, it prefers advice that keeps the
+// data.
 func (m *team) followRemedies(p *process, keep bool) {
 	for followed := map[string]bool{}; m.violation == nil && p.result.Outcome.ExitCode() != 0; p = m.deploy(action{step: step{command: "deploy"}}) {
 		f := p.failure()
@@ -106,12 +114,15 @@ func (m *team) followRemedies(p *process, keep bool) {
 	}
 }
 
-// follow applies the remedies of one run. It consents only for resources that the errors
-// name, so that checkLoss finds any other loss.
+// follow does what the errors of one run advise, and reports whether it could. It approves data
+// loss only for the resources that the errors name, so that checkLoss detects the loss of any
+// other.
 func (m *team) follow(p *process, keep bool) bool {
 	f := p.failure()
 	entry := rejectedEntry.FindStringSubmatch(f.Message)
-	if entry == nil { // if an entry is rejected, the plan ignores the mapping file
+	// Act on the plan only if no entry of the mapping file was rejected, because a rejected entry
+	// makes the plan ignore the whole file.
+	if entry == nil {
 		var moved []string
 		if keep {
 			moved = m.addSuggestedMoves(p)
@@ -175,7 +186,8 @@ func (m *team) follow(p *process, keep bool) bool {
 	return true
 }
 
-// importsAnother reports whether a remedy imports a resource that no entry moves into place.
+// importsAnother reports whether an error advises importing a resource under a logical ID that is
+// not the destination of any of the moves.
 func importsAnother(remedy string, moves map[string]string) bool {
 	advised := advisedImport.FindStringSubmatch(remedy)
 	return advised != nil && !slices.Contains(slices.Collect(maps.Values(moves)), advised[1]+"."+advised[2])
@@ -231,7 +243,9 @@ func (m *team) editState(command string, edit func(context.Context, *engine.Engi
 
 func (m *team) deployWithoutMove(from, to string) {
 	after, force := m.tree.clone(), m.force
-	m.force = nil // the consent may name the move's destination, which this deploy lacks
+	// Clear force-stateful-recreation, because it may name the move's destination, which is not in
+	// this version of the app.
+	m.force = nil
 	m.sleep(10 * lateCreate)
 	for _, location := range after.route(from) {
 		delete(m.tree.moves, location)
@@ -257,7 +271,8 @@ func (m *team) addSuggestedMoves(p *process) (sources []string) {
 	return sources
 }
 
-// consent gives the consent that the errors ask for.
+// consent approves the data loss that the errors of p name, in the mapping file's delete list or
+// with force-stateful-recreation. It reports whether it approved anything.
 func (m *team) consent(p *process) (given bool) {
 	printed := p.printed()
 	for stack, c := range changesOf(p.result) {
@@ -266,14 +281,16 @@ func (m *team) consent(p *process) (given bool) {
 		case strings.Contains(printed, `add "`+location+`" to "delete"`) && !slices.Contains(m.tree.deletes, location):
 			m.tree.deletes, given = append(m.tree.deletes, location), true
 		case !strings.Contains(printed, "force-stateful-recreation"):
-		case c.Needs == plan.ConsentToReplace, c.Restores != "" && strings.Contains(printed, c.LogicalID+" ("): // the original turned out to be gone
+		// A change that was planned to restore a replaced resource needs approval too if that
+		// resource turned out to be gone.
+		case c.Needs == plan.ConsentToReplace, c.Restores != "" && strings.Contains(printed, c.LogicalID+" ("):
 			m.force, given = append(m.force, stack+":"+c.LogicalID), true
 		}
 	}
 	return given
 }
 
-// printed returns the errors and remedies of a run.
+// printed returns the text of a run's errors, with their advice on how to fix them.
 func (p *process) printed() string {
 	lines := []string{string(p.result.Outcome), p.result.Message, p.result.Remedy}
 	for _, s := range p.result.Stacks {

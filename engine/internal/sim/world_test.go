@@ -25,32 +25,35 @@ import (
 
 const (
 	resourceTimeout = 30 * time.Minute
-	hangTimeout     = time.Minute // real time; a thousand times what a sequence takes
+	// hangTimeout limits a scenario in real time. It is about a thousand times the normal duration.
+	hangTimeout = time.Minute
 )
 
-// A world is the account and the user of one sequence.
+// A world is the environment of one test case: the simulated AWS account, the commands that have
+// run in it, and the first violation of an invariant.
 type world struct {
 	newest bool // the sequence uses the newest behavior version
 	t      *testing.T
 	dir    string // the directory of the cloud assembly
 	timing int
 
-	// The user's goroutine holds mu, except while it sleeps or an engine runs.
+	// mu guards the fields below. The test's goroutine holds it, except while it sleeps or runs an
+	// engine command.
 	mu         sync.Mutex
 	cloud      *cloud
 	bucket     bucketView
-	app        app // as last written
+	app        app // the app that was last written to dir
 	processes  []*process
-	lastWriter *process    // sent the latest change
+	lastWriter *process    // the process that last changed a resource
 	untracked  []*resource // resources that the state bucket did not track at some point during the current command
 	violation  *violation
 	alarm      alarm
 	trace      []string
 	team       *team          // nil unless a history is played
-	counts     map[string]int // for the summary
+	counts     map[string]int // statistics that are logged after all seeds have run
 }
 
-// simulate runs a scenario up to its first violation.
+// simulate runs a scenario until it ends or violates an invariant.
 func simulate(t *testing.T, dir string, s scenario) *world {
 	w := &world{dir: dir, counts: map[string]int{}, bucket: bucketView{}}
 	watchdog := time.AfterFunc(hangTimeout, func() {
@@ -63,7 +66,9 @@ func simulate(t *testing.T, dir string, s scenario) *world {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		s.play(w)
-		w.sleep(time.Hour) // synctest fails the test if a goroutine outlives this
+		// Let background work finish. synctest fails the test if a goroutine is still blocked
+		// afterwards.
+		w.sleep(time.Hour)
 	})
 	return w
 }
@@ -94,7 +99,9 @@ func (s sequence) play(w *world) {
 	}
 }
 
-// complete repeats an undisturbed command for as long as its errors have a remedy.
+// complete runs a command without faults until it succeeds, and fixes the error after each attempt
+// as a user would. It records a violation of the given check if an error has no fix or six attempts
+// fail.
 func (w *world) complete(s step, stuck check) bool {
 	for attempt := 1; w.violation == nil; attempt++ {
 		p := w.run(s)
@@ -110,7 +117,8 @@ func (w *world) complete(s step, stuck check) bool {
 
 var advisedUntrack = regexp.MustCompile(`stop tracking it: cdkd-action state orphan '?([\w~]+)'? .*--pending (\w+)`)
 
-// remedy does what a user would do about a kind of error, and reports whether there was anything.
+// remedy does what a user would do to fix a failure, such as adding --recreate to retry. It returns
+// false if it knows no fix.
 func (w *world) remedy(retry *step, f result.Failure) bool {
 	id := path.Base(f.LogicalID)
 	foreign := w.cloud.first(func(r *resource) bool { return r.foreign && r.typ == f.Type })
@@ -122,7 +130,9 @@ func (w *world) remedy(retry *step, f result.Failure) bool {
 	case kind == guide.ReplacementRefused && f.LogicalID != "" && !slices.Contains(retry.recreate, id):
 		retry.recreate = append(retry.recreate, id)
 	case foreign != nil && w.bucket.current(foreign) == nil && strings.Contains(f.Message, foreign.id+": the resource with this ID lacks") && advisedUntrack.MatchString(f.Remedy):
-		advised := advisedUntrack.FindStringSubmatch(f.Remedy) // it has the name of a deleted instance that is still listed
+		// Someone else's resource has taken the name of a deleted resource that the stack still
+		// tracks. Discard the stack's entry, as the error advises.
+		advised := advisedUntrack.FindStringSubmatch(f.Remedy)
 		var err error
 		w.execute(step{command: "orphan"}, func(ctx context.Context, e *engine.Engine) *result.Run {
 			_, err = e.StateOrphan(ctx, engine.OrphanOptions{Stacks: advised[1:2], Region: region, Pending: advised[2:]})
@@ -133,7 +143,9 @@ func (w *world) remedy(retry *step, f result.Failure) bool {
 		w.violate(foreignTouched, foreign, "%s was adopted", foreign.id)
 	case kind == guide.LeftOver:
 		w.sleep(5 * time.Minute)
-	case retry.app[id] != "" && w.bucket.hasDeposed(id): // the replaced instance keeps the name until a deploy succeeds
+	// A replaced resource that awaits deletion occupies the name until a deploy succeeds, so first
+	// deploy the app without that logical ID.
+	case retry.app[id] != "" && w.bucket.hasDeposed(id):
 		cleanUp := step{command: "deploy", app: retry.app.without(w.bucket.hasDeposed)}
 		retry.recreate = nil
 		return cleanUp.app[id] == "" && w.complete(cleanUp, deployStuck)
@@ -192,7 +204,7 @@ func (w *world) run(s step) *process {
 		return w.diffAndDeploy(s, options)
 	}
 	p := w.execute(s, func(ctx context.Context, e *engine.Engine) (run *result.Run) {
-		// The result includes the error.
+		// The returned errors are ignored because the result.Run reports them too.
 		switch s.command {
 		case "rollback":
 			run, _ = e.Rollback(ctx, engine.RollbackOptions{Stack: stackName, Region: region, ResourceTimeout: resourceTimeout})
@@ -277,8 +289,9 @@ func (w *world) apply(p *process, c call) *answer {
 	return &answer{out, err}
 }
 
-// createForeign takes the first name of the app that is free. It leaves out two cases in which
-// adoption is by design: a declared queue name, and the name of a resource that is in state.
+// createForeign simulates someone else creating a resource with a name that the app needs. It uses
+// the first such name that is free. It never uses an explicit QueueName or the name of a resource
+// in state, because the engine adopts such resources by design.
 func (w *world) createForeign() {
 	for _, id := range logicalIDs {
 		if w.app[id] == "" {

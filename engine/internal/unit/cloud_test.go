@@ -54,14 +54,14 @@ func TestTimeoutByResourceType(t *testing.T) {
 	c := offlineClient(run.Options{ResourceTimeout: 30 * time.Minute, TypeTimeouts: map[string]time.Duration{"AWS::RDS::DBCluster": 5 * time.Minute, "AWS::SQS::Queue": 2 * time.Hour}})
 	for typ, want := range map[string]time.Duration{
 		"AWS::SNS::Topic":                     30 * time.Minute,
-		"AWS::SQS::Queue":                     2 * time.Hour,   // longer than the general limit
-		"AWS::RDS::DBCluster":                 5 * time.Minute, // a type's own limit applies even if it is shorter
-		"AWS::RDS::DBInstance":                time.Hour,       // known to be slow
+		"AWS::SQS::Queue":                     2 * time.Hour,   // TypeTimeouts overrides ResourceTimeout
+		"AWS::RDS::DBCluster":                 5 * time.Minute, // TypeTimeouts applies even if it is shorter
+		"AWS::RDS::DBInstance":                time.Hour,       // types that are known to be slow get an hour
 		"AWS::ElastiCache::CacheCluster":      time.Hour,
 		"AWS::Elasticsearch::Domain":          time.Hour,
-		"AWS::OpenSearchService::Domain":      36 * time.Hour, // from the schema
+		"AWS::OpenSearchService::Domain":      36 * time.Hour, // the timeout in the type's schema
 		"AWS::AppConfig::Deployment":          1445 * time.Minute,
-		"AWS::Backup::RestoreTestingPlan":     30 * time.Minute, // its schema allows less
+		"AWS::Backup::RestoreTestingPlan":     30 * time.Minute, // a shorter timeout in the schema is ignored
 		"Custom::Thing":                       time.Hour,
 		"AWS::CloudFormation::CustomResource": time.Hour,
 	} {

@@ -19,8 +19,10 @@ func TestRollbackRestoresOrReportsAddedProperties(t *testing.T) {
 	t.Parallel()
 	const database = `"Engine": "postgres", "DBInstanceClass": "db.t3.micro", "AllocatedStorage": "20", "MasterUsername": "u", "MasterUserPassword": "password1"`
 	for name, c := range map[string]struct {
-		typ, base  string
-		kept       string // deployed and removed again before the failing deploy
+		typ, base string
+		// kept is a property that is deployed and then removed from the template before the failing
+		// deploy. AWS keeps its value.
+		kept       string
 		added      string
 		path, want string
 		outcome    result.Outcome
@@ -67,8 +69,8 @@ func TestRollbackRestoresOrReportsAddedProperties(t *testing.T) {
 	}
 }
 
-// mergingStage plays an HTTP API stage, which moto cannot update. As in AWS, it keeps a
-// throttle that a later update omits.
+// mergingStage fakes an HTTP API stage, because moto cannot update stages. As in AWS, the stage
+// keeps its throttling limit when a later update omits the limit.
 func mergingStage() func(*http.Request) *http.Response {
 	var updated atomic.Bool
 	return func(r *http.Request) *http.Response {

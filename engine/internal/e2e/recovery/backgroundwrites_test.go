@@ -20,7 +20,8 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// The current lock is never purged. A denied purge is silent, because it would warn on every
+// In a versioned bucket, a deploy deletes the versions of lock.json that earlier runs left, but not
+// its own. If it lacks the permission, it does not warn, because the warning would appear on every
 // deploy.
 func TestDeployPurgesOldLockVersions(t *testing.T) {
 	t.Parallel()
@@ -56,9 +57,9 @@ func TestDeployPurgesOldLockVersions(t *testing.T) {
 	}
 }
 
-// A writeOrderClient is an HTTP client that forces an order of requests. A new bucket's settings
-// wait until state lists the bucket, and the final state save waits until the create-token ledger
-// is cleared.
+// A writeOrderClient is an HTTP client that forces an order on two requests that the test has
+// blocked. Once state has been saved, it unblocks the request that configures the new bucket. Once
+// the create-token ledger is empty, it unblocks the final state save.
 type writeOrderClient struct{ cloud *sandbox.Sandbox }
 
 func (p writeOrderClient) Do(r *http.Request) (*http.Response, error) {
@@ -102,7 +103,9 @@ func TestLedgerIsClearedDuringFinalSave(t *testing.T) {
 			writes++
 		}
 	}
-	if writes > 3 { // before the create, once state exists, and to clear the entry
+	// The create-token ledger is written before the create, again once the state file exists, and
+	// finally to remove the create's entry.
+	if writes > 3 {
 		t.Errorf("the ledger was written %d times; want at most 3", writes)
 	}
 }
@@ -117,7 +120,8 @@ func TestExportIndexDoesNotWaitForLedger(t *testing.T) {
 	go func() {
 		done <- enginetest.DeployOne(t, engine.New(enginetest.ConfigOn(t, cloud)), opt.Assembly, "Shop")
 	}()
-	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second) // shorter than the write's timeout
+	// Stop waiting before the blocked write of the create-token ledger can time out.
+	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Second)
 	defer cancel()
 	if _, err := cloud.Await(ctx, 1, func(r sandbox.Request) bool {
 		return r.Action == "PutObject" && strings.HasSuffix(r.Resource, "/exports.json")

@@ -18,7 +18,9 @@ const (
 	queueAfterVPC = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Vpc"}`
 )
 
-// killBeforeSave kills a deploy that has created the resources but saved no state.
+// killBeforeSave deploys the resources while state writes are blocked, and then kills the deploy.
+// Before the kill, it waits until the resources named in dependsOn exist and the create-token
+// ledger contains every string in inLedger.
 func killBeforeSave(s *enginetest.Stack, after string, noted []string, resources ...string) {
 	s.Declare(append(resources, `"End": {"Type": "AWS::SSM::Parameter", "DependsOn": `+after+`, "Properties": {"Type": "String", "Value": "v"}}`)...)
 	s.ClearLog()
@@ -29,7 +31,8 @@ func killBeforeSave(s *enginetest.Stack, after string, noted []string, resources
 	}, noted...)
 }
 
-// Deleting a killed run's VPC also deletes the unrecorded resources in it.
+// A killed deploy created a VPC with a subnet and routes, but saved none of them in state. Any
+// command that later deletes the VPC must delete the resources in it too.
 func TestKilledRunsNetworkIsDeletedCompletely(t *testing.T) {
 	t.Parallel()
 	for name, then := range map[string]func(*enginetest.Stack){
@@ -80,7 +83,8 @@ func TestUnrecordedSubnetIsDeletedBeforeItsVPC(t *testing.T) {
 	t.Run("replaced VPC", func(t *testing.T) {
 		s := start(t, enginetest.VPC, strings.Replace(enginetest.Subnet, "10.7.1.", "10.7.2.", 1))
 		s.Declare(enginetest.VPC, enginetest.Subnet, queueAfterVPC)
-		s.FailAndRollBack() // leaves the create unconfirmed
+		// After this deploy, the subnet that the killed run created is still missing from state.
+		s.FailAndRollBack()
 		s.Declare(otherVPC, enginetest.Subnet)
 		s.Want(s.Process().Deploy(), result.Success)
 		s.WantVPCs(1)
@@ -108,7 +112,8 @@ func TestNestedSubnetIsDeletedBeforeReplacedVPC(t *testing.T) {
 	s.WantVPCs(1)
 }
 
-// The killed run created the role with a Path that the app has since dropped.
+// A deploy is killed after it creates a role with a Path, and the app then drops the Path. The next
+// deploy finds the role and must replace it, because a role's path cannot be updated.
 func TestRecoveredRoleWithDroppedPathIsReplaced(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.RoleTemplate)
@@ -122,10 +127,12 @@ func TestRecoveredRoleWithDroppedPathIsReplaced(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-// A killed or failed run associated the subnet with another route table.
+// A killed or failed deploy associates the subnet with another route table. A rollback, or a deploy
+// of the old app, must associate it with the original table again.
 func TestRouteTableAssociationIsRestored(t *testing.T) {
 	t.Parallel()
-	enginetest.UseVersion1(t) // version 3 deletes the old association first
+	// From behavior version 3, the old association is deleted before the new one is created.
+	enginetest.UseVersion1(t)
 	const (
 		table       = `"Routes": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}}}`
 		other       = `"Other": {"Type": "AWS::EC2::RouteTable", "Properties": {"VpcId": {"Ref": "Vpc"}, "Tags": [{"Key": "k", "Value": "v"}]}}`

@@ -50,8 +50,8 @@ func hasChecksum(h http.Header) bool {
 	return false
 }
 
-// Deploy, rollback and destroy work with every bucket configuration. Undeletable versions produce
-// at most one warning per run.
+// Deploy, rollback and destroy work with every configuration of the state bucket. If Object Lock
+// prevents the deletion of old object versions, a run warns at most once.
 func TestStateBucketsOfEveryKind(t *testing.T) {
 	t.Parallel()
 	on := func(status types.BucketVersioningStatus) func(*testing.T, *sandbox.Sandbox) {
@@ -91,7 +91,8 @@ func TestStateBucketsOfEveryKind(t *testing.T) {
 				config := enginetest.ConfigOn(t, cloud)
 				if tt.locked {
 					config.AWS.HTTPClient = lock
-					config.AWS.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenSupported // the default of a loaded configuration
+					// This is the SDK's default when a configuration comes from LoadDefaultConfig.
+					config.AWS.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenSupported
 				}
 				var mu sync.Mutex
 				var warnings []string

@@ -131,7 +131,8 @@ func TestRevertUndoesUpdateWithUnknownOutcome(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-// Cloud Control answers a repeated token with the first request's resource.
+// Resending creates no duplicate, because Cloud Control answers a repeated client token with the
+// resource that the first request created.
 func TestUnconfirmedCreateIsResentWithItsToken(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
@@ -139,7 +140,9 @@ func TestUnconfirmedCreateIsResentWithItsToken(t *testing.T) {
 	fault := s.AddFault(sandbox.Fault{Action: "CreateResource", Hold: true, After: true})
 	s.Want(s.CancelAfter("CreateResource"), result.Cancelled)
 	s.RemoveFault(fault)
-	s.Edit(`"one"`, `"two"`) // the resent create must use the stored input, which is the only one that its token matches
+	// Although the template changes, the create must be resent with its original properties,
+	// because a client token is valid only with the same input.
+	s.Edit(`"one"`, `"two"`)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.WantSettled()
 	if got := s.WorkGroups(); len(got) != 1 {

@@ -19,14 +19,20 @@ import (
 
 const bucketType = "AWS::S3::Bucket"
 
-// A requestOracle tracks the two engines' requests to check invariants.
+// A requestOracle records what two concurrent engines have sent and received, so that the test can
+// tell which requests they must not send. Times are counted in turns, which are the steps of a
+// [schedule].
 type requestOracle struct {
 	holding map[string]bool     // engines that believe they hold the lock
 	wrote   map[string][][]byte // state files written by each engine
-	beaten  map[string]int      // the turn at which each learned that it lost the stack
-	looked  map[string]int      // the turn of each bucket lookup, keyed like "A shop-data"
-	made    map[string]string   // each bucket's creator
-	when    map[string]int      // the turn of each bucket's creation
+	// beaten holds the time at which each engine first read a lock or state file that showed that
+	// it had lost the lock.
+	beaten map[string]int
+	// looked holds the time of the latest HeadBucket call by engine and bucket, such as "A
+	// shop-data".
+	looked map[string]int
+	made   map[string]string // the engine that created each bucket
+	when   map[string]int    // the time at which each bucket was created
 }
 
 // mutatingCalls lists the calls that start an operation on a resource.
@@ -69,8 +75,9 @@ func (a *interleaving) beforeEffect(t *enginetest.Turn) {
 	}
 }
 
-// updateInProgress reports whether a request belongs to an update that started before its run
-// knew of the other. An update that follows a killed one reads the resource first.
+// updateInProgress reports whether a request belongs to an update that its engine started before it
+// learned that it had lost the lock. UpdateResource can come well after that start, because the
+// engine reads the resource first if a killed run was updating it.
 func (a *interleaving) updateInProgress(t *enginetest.Turn) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -149,7 +156,7 @@ func (a *interleaving) record(bucket string) map[string]row {
 	return record.Resources
 }
 
-// stateCoversLedger reports whether state lists every resource in the ledger.
+// stateCoversLedger reports whether state lists every resource in the create-token ledger.
 func (a *interleaving) stateCoversLedger(bucket string) bool {
 	var ledger struct{ Sent map[string]any }
 	if err := json.Unmarshal(a.object(bucket, ledgerKey), &ledger); err != nil {
@@ -178,7 +185,8 @@ func (a *interleaving) physicalIDs() map[string][]string {
 	return ids
 }
 
-// checkOneBucket checks the results of two deploys in one bucket, and that a third converges.
+// checkOneBucket checks the results of two deploys that shared a state bucket. It then deploys
+// again and checks that state matches AWS and that no lock or unfinished work remains.
 func (a *interleaving) checkOneBucket(ends []*result.Stack) {
 	bucket := a.duel.buckets[0]
 	if !a.duel.takeover && !slices.ContainsFunc(ends, done) {
@@ -216,7 +224,9 @@ func (a *interleaving) checkAccounted(buckets ...string) {
 			slices.Sort(ids)
 		}
 	}
-	if len(buckets) > 1 { // both may have found the name free before either created it
+	// Both state files may list the same S3 bucket, because both deploys may have found its name
+	// free before either created it.
+	if len(buckets) > 1 {
 		named[bucketType] = slices.Compact(named[bucketType])
 	}
 	if diff := cmp.Diff(named, there, cmpopts.EquateEmpty()); diff != "" {

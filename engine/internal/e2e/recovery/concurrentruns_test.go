@@ -33,8 +33,8 @@ var (
 // A deployPair is two concurrent deploys of one stack.
 type deployPair struct {
 	name    string
-	buckets []string // one per deploy
-	apps    []string // one per deploy
+	buckets []string // the state bucket of each deploy
+	apps    []string // the app version of each deploy
 	before  string   // the app that is deployed beforehand, if any
 	// takeover disconnects the first deploy until its lock expires. The second starts when the
 	// first reconnects.
@@ -49,8 +49,8 @@ var deployPairs = []deployPair{
 	{"first deploys in two buckets", []string{"state", "other"}, []string{"v1", "v1"}, "", false},
 }
 
-// versions are the versions of the app. The bucket has a generated name; the other resources have
-// none.
+// versions holds the resources of each version of the app. The S3 buckets are identified by names
+// that the engine generates, and the identity pools by IDs that AWS assigns.
 var versions = map[string]string{
 	"v1": `
 		"Data": {"Type": "AWS::S3::Bucket", "Properties": {}},
@@ -69,8 +69,8 @@ var versions = map[string]string{
 		"Newer": {"Type": "AWS::Cognito::IdentityPool", "Properties": {"AllowUnauthenticatedIdentities": false, "IdentityPoolName": "newer"}}`,
 }
 
-// In every interleaving of two deploys, one of two conflicting state writes is rejected and each
-// resource exists once.
+// Two deploys of one stack run with their requests in many random orders. In every order, state is
+// written only conditionally, and no resource ends up duplicated or missing from state.
 func TestConcurrentDeploys(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
@@ -213,7 +213,7 @@ func (a *interleaving) play() string {
 		select {
 		case <-begun:
 			<-ended[1]
-		default: // the first finished before the second started
+		default: // the first deploy ended before the second could start
 		}
 	}()
 	a.run(done)

@@ -23,20 +23,23 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-// pairedTypes need no other resources, and moto stores their settings.
+// pairedTypes are the resource types whose updates are tested with pairs of property sets. They can
+// be deployed without other resources, and moto stores their settings.
 var pairedTypes = strings.Fields(`ApiGateway::RestApi ApiGatewayV2::Api CloudWatch::Alarm Cognito::UserPool DynamoDB::Table ECR::Repository
 	ECS::Cluster Events::Rule IAM::Role Kinesis::Stream KMS::Key Logs::LogGroup S3::Bucket SNS::Topic SQS::Queue SSM::Parameter`)
 
 // misread are the properties that moto reports wrongly after an update.
 var misread = map[string]string{
-	"AWS::Cognito::UserPool": "UsernameAttributes",   // dropped, although no update can change it
-	"AWS::DynamoDB::Table":   "AttributeDefinitions", // those of a deleted index remain
+	"AWS::Cognito::UserPool": "UsernameAttributes",   // moto drops it, although it is immutable
+	"AWS::DynamoDB::Table":   "AttributeDefinitions", // moto keeps the attributes of a deleted index
 }
 
 const pairsPerType = 4
 
-// Deploying A and then B equals deploying B, and A followed by a rolled-back B equals A,
-// except for what the catalog keeps and what the rollback reports.
+// For two property sets A and B of one type, updating a resource from A to B must give the same
+// settings as creating it with B, except for removed properties that the catalog says are not
+// reset. Rolling that update back must restore A, except for properties that the rollback reports
+// as not restored.
 func TestUpdateAndRollbackMatchAFreshDeploy(t *testing.T) {
 	tier.Require(t, tier.Full)
 	sets := corpusPropertySets(t)
@@ -58,7 +61,9 @@ func TestUpdateAndRollbackMatchAFreshDeploy(t *testing.T) {
 	}
 }
 
-// corpusPropertySets returns one set for each combination of literal properties, without names.
+// corpusPropertySets collects resource properties by type from the templates in CDKD_CORPUS. It
+// leaves out physical names, tags and values with intrinsic functions, and keeps one set for each
+// combination of property names.
 func corpusPropertySets(t *testing.T) map[string][]*value.Object {
 	files, _ := filepath.Glob(filepath.Join(os.Getenv("CDKD_CORPUS"), "*", "*.template.json"))
 	if files == nil {
@@ -100,7 +105,8 @@ func updatesInPlace(typ string, a, b *value.Object) bool {
 	})
 }
 
-// checkPair reports false if the emulator cannot create both, or cannot make the update.
+// checkPair tests the update of a resource from properties a to b, and its rollback. It returns
+// false if the pair had to be skipped because the emulator rejected a create or the update.
 func checkPair(s *enginetest.Stack, typ string, a, b *value.Object) bool {
 	ctx, options := timescale.Faster(s.T.Context(), 100), enginetest.DeployAll(s.T, s.Dir)
 	options.NoRollback = true
@@ -117,7 +123,9 @@ func checkPair(s *enginetest.Stack, typ string, a, b *value.Object) bool {
 	compare := func(when string, want *value.Object, excused func(path string) bool) {
 		for _, d := range drift.Compare(&state.Resource{ResourceType: typ, Observed: want}, live("It")).Differences {
 			property := d.Path.Property()
-			// A new resource may omit a setting that a reset leaves at its default, such as suspended versioning.
+			// After a removed property is reset, a read may return its default value, whereas a
+			// read of a new resource omits it. For example, bucket versioning reads as Suspended.
+			// Treat the two as equal.
 			atDefault := d.Expected == nil && plan.Equal(nil, d.Actual, catalog.Of(typ).Removals[d.Path.String()].Default.Value())
 			if (a.Has(property) || b.Has(property)) && !atDefault && property != misread[typ] && !excused(d.Path.String()) {
 				s.T.Errorf("%s, %s is %s, want %s\nA: %s\nB: %s", when, d.Path, value.JSON(d.Actual), value.JSON(d.Expected), value.JSON(a), value.JSON(b))

@@ -13,15 +13,16 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// As in CloudFormation, the handler gets an Update of the new ID to the old properties, then a
-// Delete of the ID that its response replaces.
+// A custom resource handler returns a new physical ID, and the deploy then fails. As in
+// CloudFormation, the rollback sends an Update with the new ID and the old properties. If the
+// handler responds with a different ID, the rollback also sends a Delete for the ID in that Update.
 func TestRollbackOfCustomResourceReplacement(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		ids        []string // physical IDs returned for creates and updates
 		noRollback bool     // use the rollback command
-		want       string   // the rollback's requests
-		next       string   // requests of the next deploy with changes
+		want       string   // handler requests that the rollback sends
+		next       string   // handler requests that the next deploy sends
 	}{
 		"returns the original ID":            {[]string{"one", "two", "one"}, false, "Update two to first from second, Delete two of second", ""},
 		"returns the current ID":             {[]string{"one", "two", "two"}, false, "Update two to first from second", "Delete one of first"},

@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// Every command keeps the handler until its failed create is deleted, or dropped as the remedy
-// advises.
+// A custom resource fails both its Create and its Delete. No command may delete the handler's
+// function and role until the user gives up on the resource with rollback --drop-failed, as the
+// output advises.
 func TestHandlerIsKeptUntilFailedCustomResourceIsDeleted(t *testing.T) {
 	t.Parallel()
 	destroy := func(s *enginetest.Stack) *result.Stack { return s.Process().Destroy() }
@@ -100,8 +101,9 @@ func TestRollbackKeepsUsedResourceOfEarlierRun(t *testing.T) {
 	}
 }
 
-// A new role that stays in use keeps its policy. An existing role's policy is restored, with a
-// warning about its users.
+// The rollback fails to restore a resource that uses a role. If the role is new, the rollback keeps
+// the role's policy. If the role existed before, the rollback restores the old policy and warns
+// that the resource may not work with it.
 func TestPolicyOfARoleThatIsStillUsed(t *testing.T) {
 	t.Parallel()
 	role := func(action string) string {

@@ -41,7 +41,9 @@ func TestDeployWaitsForAKilledDeleteOfCloudControl(t *testing.T) {
 	s.ClearLog()
 	s.Write("Slow.template.json", `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
 	s.Want(s.CancelAfter("DeleteResource", "GetResourceRequestStatus"), result.Cancelled)
-	killed := strings.NewReplacer(`"requestToken"`, `"runId"`, `"accepted"`, `"sent"`) // the pending operation as it was saved before the request
+	// Simulate a kill: rewrite the pending delete as it was saved before Cloud Control returned a
+	// request token.
+	killed := strings.NewReplacer(`"requestToken"`, `"runId"`, `"accepted"`, `"sent"`)
 	s.S3.PutObject(enginetest.Bucket, enginetest.SlowPending, []byte(killed.Replace(s.Object(enginetest.SlowPending))))
 
 	s.Write("Slow.template.json", enginetest.Only("Group"))
@@ -102,7 +104,8 @@ func TestRecoveredResourceIsReplacedAfterRename(t *testing.T) {
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
 	killDuringCreate(s, "CreateResource")
-	s.WorkGroups() // reading completes the create
+	// Listing the resources makes the fake Cloud Control complete the create.
+	s.WorkGroups()
 	s.Edit(`"group"`, `"another"`)
 	s.Want(s.Process().Deploy(), result.Success)
 	if got := s.WorkGroups(); len(got) != 1 || got[0] != "another" {
@@ -118,7 +121,8 @@ func TestRecoveredResourceWithCreateOnlyPropertyIsKept(t *testing.T) {
 	s.WantOnce("CreateKey")
 }
 
-// Only the nested stack's lock shows that it was being destroyed.
+// A run was killed after it deleted a nested stack's resource, which is still in state. The only
+// sign of this is the expired lock of the nested stack, whose operation is a destroy.
 func TestKilledTeardownOfANestedStack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
@@ -148,7 +152,8 @@ func TestRecoveredUserPoolAddsNoAttributes(t *testing.T) {
 	}
 }
 
-// A read does not show an update that is still in progress.
+// Reading a resource does not show a Cloud Control update that is still in progress. A deploy of
+// the previous template must therefore wait for that update and then undo it.
 func TestRevertWaitsForAKilledUpdateOfCloudControl(t *testing.T) {
 	t.Parallel()
 	s := startReverted(t)
@@ -164,7 +169,8 @@ func TestRevertIsPartialIfListingUpdatesIsDenied(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Partial)
 }
 
-// startReverted leaves an update in progress with an unknown token, and reverts the app.
+// startReverted cancels a deploy before Cloud Control responds to its update, so the update is in
+// progress but its request token is unknown. It then restores the previous template.
 func startReverted(t *testing.T) *enginetest.Stack {
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()

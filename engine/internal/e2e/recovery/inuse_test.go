@@ -20,7 +20,8 @@ const (
 	queueAfter = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": ["User", "It"]}`
 )
 
-// A resource that could not be restored keeps its dependencies until a later rollback.
+// If a resource cannot be rolled back, the new resources that it uses are not deleted until a later
+// rollback restores it.
 func TestRollbackKeepsResourcesInUse(t *testing.T) {
 	t.Parallel()
 	for name, before := range map[string][]string{
@@ -71,7 +72,8 @@ func TestRollbackKeepsOnlyUsedNestedResources(t *testing.T) {
 	}
 }
 
-// The rollback is killed after deleting a replacement that has the old resource's ID.
+// A role was replaced under the same name. The rollback is killed after it deletes the new role and
+// before it recreates the old one. The next deploy must create the role and its policies again.
 func TestRollbackKilledBetweenDeleteAndRecreate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartRole(t)
@@ -99,8 +101,8 @@ func TestRollbackWarnsThatRecreatedQueueIsEmpty(t *testing.T) {
 	}
 }
 
-// The confirmation lists replaced resources that still await deletion, and the app's policy can
-// still retain them.
+// The confirmation prompt of destroy counts replaced resources that still await deletion. If the
+// app has since set UpdateReplacePolicy to Retain, they are neither counted nor deleted.
 func TestDestroyPromptListsReplacedResources(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
@@ -137,8 +139,9 @@ func TestDestroyPromptListsReplacedResources(t *testing.T) {
 	}
 }
 
-// The first rollback keeps a renamed policy for its dependent. The second restores the dependent
-// and deletes it.
+// A failed deploy renames an IAM policy. The first rollback cannot restore an SSM parameter that
+// depends on the policy, so it keeps the new policy. The second rollback restores the parameter and
+// deletes the new policy.
 func TestSecondRollbackOfARenamedPolicy(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -213,7 +216,9 @@ func TestUndeletedReplacementKeepsItsDependencies(t *testing.T) {
 			s.Want(s.Process().Deploy(), result.Success)
 			s.Declare(fmt.Sprintf(network, 2), added)
 			s.AddFault(sandbox.Fault{Action: "DeleteSubnet", Status: 403, Code: "UnauthorizedOperation"})
-			s.AddFault(sandbox.Fault{Action: "DeleteVpc", Status: 403, Code: "UnauthorizedOperation"}) // a blocked delete would wait
+			// If the rollback wrongly calls DeleteVpc, make it fail at once instead of waiting for
+			// the subnet to go away.
+			s.AddFault(sandbox.Fault{Action: "DeleteVpc", Status: 403, Code: "UnauthorizedOperation"})
 			s.FailAndRollBack()
 			if s.CountRequests("DeleteVpc") > 0 {
 				t.Fatalf("the rollback tried to delete a VPC that still has a subnet:\n%s", &s.Output)

@@ -14,8 +14,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// The same run finds the new resource by its ownership tag, or the next run does if the lookup is
-// denied. No duplicate is created.
+// The response to the create of a replacement subnet is lost. The same run finds the subnet by its
+// ownership tag or, if DescribeTags is denied, the next run does. No duplicate is created.
 func TestReplacementWithLostResponseIsFoundByTag(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)

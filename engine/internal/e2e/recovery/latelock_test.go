@@ -13,8 +13,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A run reads state while it requests the lock. Another run can leave pending operations between
-// the two.
+// A run reads state concurrently with its request for the lock. If another run is cancelled after
+// that read and before the lock is granted, its pending operations must still be resumed.
 func TestOperationLeftJustBeforeLockIsResumed(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -33,7 +33,9 @@ func TestOperationLeftJustBeforeLockIsResumed(t *testing.T) {
 			s := enginetest.StartStack(t, enginetest.Only("Group"))
 			s.CloudControl.SetDelay(0)
 			s.Want(s.Process().Deploy(), result.Success)
-			if strings.HasPrefix(name, "a rollback") { // a rollback takes the lock only if there is a journal
+			// A rollback takes the lock only if there is a rollback journal, so fail a deploy
+			// first.
+			if strings.HasPrefix(name, "a rollback") {
 				s.Edit(`"Group":`, `"First": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "1"}},
 					"Queue": {"Type": "AWS::SQS::Queue", "DependsOn": "First"}, "Group":`)
 				s.AddFault(sandbox.Fault{Action: "CreateQueue", Count: 1, Code: "ValidationException"})

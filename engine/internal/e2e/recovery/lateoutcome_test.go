@@ -17,14 +17,16 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// expireRequest expires the Cloud Control request that is polled next.
+// expireRequest makes Cloud Control report the next request token that is polled as unknown, as if
+// it had expired.
 func expireRequest(s *enginetest.Stack) {
 	s.Finish()
 	s.AgePending(8 * 24 * time.Hour)
 	s.AddFault(sandbox.Fault{Action: "GetResourceRequestStatus", Status: 400, Code: "RequestTokenNotFoundException", Count: 1})
 }
 
-// By the time a pending create is reconciled, another resource may have its name.
+// By the time a later run determines the outcome of a cancelled create, someone else's resource may
+// have the same name. A destroy must not delete that resource.
 func TestReconcilingCreateSparesForeignResource(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -68,7 +70,8 @@ func TestReconciledCreateIsReadBeforeDelete(t *testing.T) {
 	denied := s.AddFault(sandbox.Fault{Action: "GetResource", Status: 403, Code: "AccessDeniedException"})
 	s.Want(s.Process().Destroy(), result.Partial)
 	s.RemoveFault(denied)
-	s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException", Count: 2}) // eventual consistency
+	// Simulate eventual consistency: the first two reads do not find the new resource.
+	s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException", Count: 2})
 	s.Want(s.Process().Destroy(), result.Success)
 	if s.WorkGroups() != nil {
 		t.Errorf("got %v; want no groups", s.WorkGroups())
@@ -79,7 +82,8 @@ func TestSignalDuringStaleReadKeepsCreatePending(t *testing.T) {
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
 	s.Finish()
-	s.ClearLog() // the first deploy read the resource to check its name
+	// Forget the GetResource call with which the first deploy checked that the name was free.
+	s.ClearLog()
 	lag := s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException"})
 	s.Want(s.CancelAfter("GetResource"), result.Cancelled)
 	s.RemoveFault(lag)
@@ -105,7 +109,9 @@ func TestUpdateWithExpiredRequestIsResent(t *testing.T) {
 	}
 }
 
-// A repeated token returns its original failure, although the name now has another owner.
+// When a create is resent with its client token, Cloud Control repeats the original failure. By
+// then someone else's resource has the name, and it must not be deleted as a leftover of the failed
+// create.
 func TestReplayedFailureSparesForeignResource(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
@@ -113,7 +119,8 @@ func TestReplayedFailureSparesForeignResource(t *testing.T) {
 	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "NotStabilized", Remnant: true})
 	s.AddFault(sandbox.Fault{Action: "CreateResource", After: true, Hold: true, Count: 1})
 	s.Want(s.CancelAfter("CreateResource"), result.Cancelled)
-	s.WorkGroups() // reading completes the request
+	// Listing the resources makes the fake Cloud Control complete the request.
+	s.WorkGroups()
 	s.CloudControl.Put("us-east-1", enginetest.WorkGroupType, map[string]any{"Name": "group", "Description": "theirs"})
 	s.Want(s.Process().Deploy(), result.Failed)
 	if got := groupDescriptions(s); got != "group theirs\n" {
@@ -134,8 +141,10 @@ func TestStaleOutcomeDoesNotOverwriteNewerState(t *testing.T) {
 		s.Write("Slow.template.json", cancelled)
 		s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
 		s.Finish()
-		s.WorkGroups() // reading completes the request
-		// A creation time after the last state write would mark it as recreated by someone else.
+		// Listing the resources makes the fake Cloud Control complete the request.
+		s.WorkGroups()
+		// Give the work group an old creation time. If it were later than the last state write, the
+		// engine would conclude that someone else had recreated the work group.
 		s.CloudControl.Put("us-east-1", enginetest.WorkGroupType, map[string]any{"Name": "group", "Description": "three", "CreationTime": "2020-01-01T00:00:00Z"})
 		s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"state.json", []byte(strings.ReplaceAll(s.Object(enginetest.SlowKey+"state.json"), `"one"`, `"three"`)))
 		s.Write("Slow.template.json", two)
@@ -146,7 +155,8 @@ func TestStaleOutcomeDoesNotOverwriteNewerState(t *testing.T) {
 	}
 }
 
-// A pending delete that succeeded turns a resource approved as unchanged into a create.
+// The approved plan shows a resource as unchanged, but a cancelled run's delete of it turns out to
+// have succeeded. Creating the resource again was not approved, so the deploy stops.
 func TestRecreateAfterPendingDeleteNeedsNewApproval(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -167,7 +177,8 @@ func TestCreateThatNeverReachedCloudControl(t *testing.T) {
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.AddFault(sandbox.Fault{Action: "CreateResource", Hold: true, Drop: true})
 	s.Want(s.CancelAfter("CreateResource"), result.Cancelled)
-	s.Want(s.Process().Destroy(), result.Partial) // the create may still arrive
+	// The destroy is partial because the unanswered create may still reach Cloud Control.
+	s.Want(s.Process().Destroy(), result.Partial)
 	s.AgePending(time.Hour)
 	s.Want(s.Process().Destroy(), result.Success)
 }
@@ -185,8 +196,9 @@ func TestRollbackAfterTwoCancels(t *testing.T) {
 	}
 }
 
-// The reconciling run loses access at each request in turn. The next run still tracks the custom
-// resource's old and new instance.
+// A deploy is cancelled while it replaces a custom resource. The run that resumes it is denied all
+// access from its nth request on, for each n in turn. A later destroy or rollback must still know
+// both the old and the new physical resource.
 func TestReconciliationCutOffAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
@@ -240,7 +252,8 @@ func TestReconciliationCutOffAtAnyRequest(t *testing.T) {
 	}
 }
 
-// killDuringCreate leaves the state of a run that died before its create got a response.
+// killDuringCreate runs a deploy and leaves the state bucket as if it had been killed after its
+// create took effect but before the response arrived.
 func killDuringCreate(s *enginetest.Stack, create string) {
 	s.T.Helper()
 	s.AddFault(sandbox.Fault{Action: create, After: true, Hold: true, Count: 1})
@@ -253,7 +266,8 @@ func TestRecoveredCreateToleratesStaleRead(t *testing.T) {
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
 	killDuringCreate(s, "CreateResource")
-	s.WorkGroups() // reading completes the create
+	// Listing the resources makes the fake Cloud Control complete the create.
+	s.WorkGroups()
 	s.OnEvent = func(ev engine.Event) {
 		if strings.HasPrefix(ev.Text, "recovered: an earlier create succeeded") {
 			s.AddFault(sandbox.Fault{Action: "GetResource", Status: 400, Code: "ResourceNotFoundException", Count: 1})

@@ -8,8 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// Client tokens are derived from the nonce, so a new nonce keeps later creates from returning the
-// retained resource. Pending operations stay valid.
+// Client tokens are derived from a nonce in the create-token ledger. Retaining a resource must
+// change the nonce, or a later create would reuse the token and get the retained resource back.
+// pending.json must get the new nonce too, so that its entries stay valid.
 func TestRetainingAResourceRenewsClientTokens(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {

@@ -26,8 +26,8 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// A lockWatch is an HTTP client that records each lock's operation and all other writes to the
-// state bucket.
+// A lockWatch is an HTTP client that records all writes to the state bucket, and the operation that
+// each written lock names.
 type lockWatch struct {
 	mu         sync.Mutex
 	operations []string
@@ -59,8 +59,8 @@ func (w *lockWatch) Do(r *http.Request) (*http.Response, error) {
 	return http.DefaultClient.Do(r)
 }
 
-// A command that changes a stack names its operation in the lock and releases it. Other commands
-// write nothing.
+// A command that changes a stack takes the lock, with the name of its operation, and releases the
+// lock afterwards. Other commands write nothing to the state bucket.
 func TestOnlyMutatingCommandsLock(t *testing.T) {
 	t.Parallel()
 	cloud, err := enginetest.StartSandbox(t, sandbox.Options{})
@@ -98,7 +98,7 @@ func TestOnlyMutatingCommandsLock(t *testing.T) {
 	}
 	const url = "http://localhost:4566/123456789012/q"
 	delay := 10
-	elsewhere := func() { // causes drift
+	elsewhere := func() { // changes the queue outside the engine, to cause drift
 		delay++
 		_, err := sqs.NewFromConfig(cloud.Config()).SetQueueAttributes(t.Context(), &sqs.SetQueueAttributesInput{
 			QueueUrl: aws.String(url), Attributes: map[string]string{"DelaySeconds": strconv.Itoa(delay)}})

@@ -13,8 +13,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A run learns that it lost its lock only at its next request to the bucket. It must not write
-// objects that only the lock guards.
+// A run can lose its lock, for example to force-unlock, and does not notice until it next accesses
+// the state bucket. These tests check that such a run leaves the rollback journal and the
+// create-token ledger alone, because another run may be using them.
 
 const displacedTemplate = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
 	"Name": {"Type": "AWS::SSM::Parameter", "DependsOn": "Topic", "Properties": {"Type": "String", "Value": "v"}}}}`

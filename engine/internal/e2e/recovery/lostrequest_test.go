@@ -34,8 +34,8 @@ func captureBody(s *enginetest.Stack, action string, body *string) func(*http.Re
 	}
 }
 
-// A create may arrive up to two minutes after its run ended. Only then is it resent, with the same
-// token.
+// A create request without a response may still reach AWS up to two minutes after its run ended.
+// The next deploy waits out that time, and then resends the create with the same token.
 func TestLostCreateIsResentAfterWaiting(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Table"))
@@ -63,7 +63,8 @@ func TestLostCreateIsResentAfterWaiting(t *testing.T) {
 		t.Fatalf("the create is no longer pending:\n%s", body)
 	}
 
-	// The second cancel must not restart the two minutes.
+	// Let the two-minute wait for a late create run out. It must count from the first run, although
+	// the second cancelled run has rewritten pending.json since.
 	s.AgePending(3 * time.Minute)
 	s.S3.PutObject(enginetest.Bucket, enginetest.SlowPending, regexp.MustCompile(`"writtenAt": \d+`).ReplaceAll([]byte(s.Object(enginetest.SlowPending)), fmt.Appendf(nil, `"writtenAt": %d`, time.Now().UnixMilli())))
 	s.OnEvent = func(ev engine.Event) {
@@ -80,7 +81,9 @@ func TestLostCreateIsResentAfterWaiting(t *testing.T) {
 	s.WantSettled()
 }
 
-// A newer resource of the same name proves that the unconfirmed delete succeeded.
+// A delete gets no response, and someone then creates a queue of the same name. That queue is newer
+// than the request, which shows that the delete succeeded, so the next deploy must not send it
+// again.
 func TestUnconfirmedDeleteSparesNewerResource(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)

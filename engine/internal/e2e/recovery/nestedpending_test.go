@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// The nested stack resumes although its unchanged parent was killed before recording anything as
-// pending.
+// After a kill, the nested stack has a pending operation but its parent has none. The next deploy
+// must resume that operation, even though the parent's template is unchanged.
 func TestNestedStackResumesAfterAKill(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},

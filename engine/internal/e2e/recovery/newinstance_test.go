@@ -36,11 +36,13 @@ func TestRollbackDeletesReplacementAfterItsDependents(t *testing.T) {
 func TestKilledRollbackKeepsTrackOfReplacement(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReplacement(t)
-	s.AddFault(sandbox.Fault{Action: "DeleteParameter", Delay: 2 * time.Second}) // time to save state
+	// Delay the delete, so that the rollback has time to save state before it is killed.
+	s.AddFault(sandbox.Fault{Action: "DeleteParameter", Delay: 2 * time.Second})
 	revive := s.KillAt(1, true, func(r *http.Request) bool { return strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".DeleteParameter") })
 	s.Process().DeployWith(engine.DeployOptions{})
 	revive()
-	ended := fmt.Sprintf(`{"abandonedAt": %d,`, time.Now().UnixMilli()) // as the post step records it
+	// Record in the create-token ledger when the killed run ended, as the Action's post step does.
+	ended := fmt.Sprintf(`{"abandonedAt": %d,`, time.Now().UnixMilli())
 	s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"create-tokens.json", []byte(strings.Replace(s.Object(enginetest.SlowKey+"create-tokens.json"), "{", ended, 1)))
 	s.AgePending(time.Hour)
 	s.Want(s.Process().Destroy(), result.Success)
@@ -90,7 +92,8 @@ func TestRollbackRetriesDeleteOfReplacement(t *testing.T) {
 	s.WantSettled()
 }
 
-// Renaming back returns the original instance, which a rollback must not treat as newly created.
+// One failed deploy renames a topic, and a second renames it back, which puts the original topic
+// into state again. A rollback must not delete that topic as if the second deploy had created it.
 func TestRollbackKeepsRestoredOriginal(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReplacement(t)
@@ -107,9 +110,9 @@ func TestRollbackKeepsRestoredOriginal(t *testing.T) {
 	}
 }
 
-// A replacement needs the name of an instance that awaits deletion. If a rollback left that
-// instance, it is deleted and created again. If it is the original, it may be in service, so it is
-// restored.
+// A replacement needs a name that belongs to a resource that awaits deletion. If that resource is
+// one that a rollback failed to delete, it is deleted and created again. If it is the original from
+// before a rename, it may still be in use, so it is put back into state instead.
 func TestReplacementReusesNameOfResourceAwaitingDeletion(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -168,8 +171,9 @@ func TestReplacementReusesNameOfResourceAwaitingDeletion(t *testing.T) {
 	}
 }
 
-// A create can return a replaced instance that still awaits deletion. That instance loses its old
-// settings and still belongs to the stack.
+// A log group is renamed and then renamed back before the original has been deleted, so the stack
+// gets the original again. The retention period that the template no longer sets must be removed
+// from it, and a destroy must delete both log groups.
 func TestCreateTakesBackReplacedResourceAwaitingDeletion(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::Logs::LogGroup", "UpdateReplacePolicy": "Delete", "Properties": {"LogGroupName": "old", "RetentionInDays": 1}},
@@ -217,7 +221,8 @@ func TestKilledRecreateIsFinishedBySameCommand(t *testing.T) {
 	}
 }
 
-// The handler returns the original physical ID again.
+// Failed deploys change a custom resource's physical ID from a to b and back to a. No rollback may
+// send a Delete for a, which is the original.
 func TestRollbackKeepsRestoredCustomResource(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
@@ -262,8 +267,8 @@ func TestReplacedNestedResourceIsDeletedAfterDependentInParent(t *testing.T) {
 	}
 }
 
-// A nested resource that awaits deletion keeps its dependencies in the parent, across any number of
-// runs.
+// While a resource of a nested stack cannot be deleted, the resources that it uses in the parent
+// stack are kept too, however many deploys that takes.
 func TestPendingNestedDeleteKeepsDependencies(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
@@ -304,8 +309,8 @@ func TestBothReplacedInstancesAreDeletedAfterDependent(t *testing.T) {
 	}
 }
 
-// A dependent that still uses the replaced instance is deleted first, whatever the next app
-// declares.
+// A deploy replaces a topic but fails to update the SSM parameter that refers to it. When the next
+// deploy removes the parameter, it must delete the parameter before the old topic.
 func TestReplacedResourceIsDeletedAfterDependentThatStillUsesIt(t *testing.T) {
 	t.Parallel()
 	topic := func(name string) string { return strings.Replace(enginetest.OldTopic, "old", name, 1) }
@@ -334,7 +339,8 @@ func TestReplacedResourceIsDeletedAfterDependentThatStillUsesIt(t *testing.T) {
 	}
 }
 
-// A rollback of a later run reports that a killed run's replacement stays.
+// A killed run replaces a topic and writes no rollback journal. The rollback of a later deploy
+// cannot undo that replacement, and must say so.
 func TestRollbackReportsUnjournaledReplacement(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")

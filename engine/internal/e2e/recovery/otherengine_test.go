@@ -24,14 +24,15 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A stage is a point at which an operation is cancelled. It gets one stack per entry of
-// cdkdActions; then lists each stack's next outcome and resources.
+// A stage is a point in an operation at which the test cancels a deploy. Each stage is tested with
+// one stack for each entry of cdkdActions. The want field lists, in the same order, the expected
+// outcome of the next deploy and the resources in AWS after it.
 type stage struct {
 	name   string
 	before string // the resource deployed beforehand, if any; STACK stands for the stack's name
-	now    string // the resource of the cancelled run and the next one
-	hold   string // the action that gets no response, if any
-	began  string // the action that shows that the stage is reached
+	now    string // the resource that the cancelled and the next run deploy
+	hold   string // the AWS call that gets no response, if any
+	began  string // the AWS call after which the deploy is cancelled
 	then   []string
 }
 
@@ -45,8 +46,9 @@ func changed(resource string) string {
 	return strings.NewReplacer(`192.0.2.1`, `192.0.2.2`, `"one"`, `"two"`, `STACK-one`, `STACK-two`).Replace(resource)
 }
 
-// cdkdActions lists the cdkd CLI's possible actions between the two runs. It rolls back a first
-// deploy by deleting the resources in state, then the state.
+// cdkdActions lists the things that the cdkd CLI may do to a stack between the cancelled run and
+// the next one. That CLI rolls back a first deploy by deleting the resources in state and then the
+// state file.
 var cdkdActions = []string{"Nothing", "Deployed", "RolledBack", "Destroyed", "Orphaned"}
 
 var stages = []stage{
@@ -84,7 +86,8 @@ type stageRun struct {
 
 func (m *stageRun) key(stack, name string) string { return "cdkd/" + stack + "/us-east-1/" + name }
 
-// apps writes an app with one stack of the resource per entry of cdkdActions.
+// apps writes an app with one stack for each entry of cdkdActions. Every stack declares the given
+// resource.
 func (m *stageRun) apps(resource string) {
 	resources := map[string]string{}
 	for _, happens := range cdkdActions {
@@ -192,14 +195,15 @@ func (m *stageRun) delete(stack string, row *state.Resource) {
 	}
 }
 
-// make makes the resource of a template in AWS, and returns its state entry.
+// make creates the stage's resource in AWS as the cdkd CLI would, and returns its state entry.
 func (m *stageRun) make(stack string) *state.Resource {
 	m.T.Helper()
 	o := enginetest.ParseObject(m.T, strings.ReplaceAll("{"+m.now+"}", "STACK", stack)).Object("X")
 	row := &state.Resource{ResourceType: o.String("Type"), Properties: o.Object("Properties"), ProvisionedBy: state.BySDK}
 	switch row.ResourceType {
 	case "AWS::DynamoDB::Table":
-		row.PhysicalID = stack + "-X" // the name identifies the existing table
+		// The cancelled run has already created the table under this name.
+		row.PhysicalID = stack + "-X"
 	case "AWS::SQS::Queue":
 		m.T.Fatal("no stage should need to create a queue")
 	case "Custom::Thing":
@@ -233,7 +237,7 @@ func (m *stageRun) runCdkd(what string) {
 		m.edit(stack, func(r *state.Record) {
 			old := r.Row("X")
 			switch {
-			case m.hold == "DeleteQueue", m.name == "SettlingTable": // done already
+			case m.hold == "DeleteQueue", m.name == "SettlingTable": // state already matches the template
 			case m.now == enginetest.NoResource:
 				if m.hold == "" {
 					m.delete(stack, old)
@@ -258,7 +262,7 @@ func (m *stageRun) runCdkd(what string) {
 				m.delete(stack, r.Row("X"))
 				r.Set("X", p.Leftovers[0].Previous)
 			})
-		case m.before == "": // a first deploy
+		case m.before == "": // the cancelled run was the stack's first deploy
 			m.destroy(stack)
 			gone()
 			return
@@ -329,16 +333,19 @@ func (m *stageRun) describeResources(stack string) string {
 	return strings.Join(all, ", ")
 }
 
-// The cdkd CLI ignores pending operations. They stay valid if it saves state, because it keeps the
-// create-token ledger, and become invalid if it removes state. Either way, no resource is
-// duplicated, or adopted or deleted without proof of ownership.
+// The cdkd CLI is a separate tool that shares the state format but ignores pending.json. If it
+// saves state, the pending operations stay valid, because it keeps the create-token ledger that
+// they are tied to. If it removes state, they become invalid. Either way, the next deploy must not
+// duplicate a resource, or adopt or delete one without proof that the stack created it.
 func TestCdkdCLIRunsBetweenCancelAndResume(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	var all sync.WaitGroup
 	defer all.Wait()
 	atOnce := make(chan struct{}, 4)
-	for _, g := range stages { // concurrently, as half of the stages only wait for a deadline; too many at once would miss it
+	// Run the stages concurrently, because half of them mostly wait for the deadline that follows a
+	// cancel. Limit their number, because an overloaded machine would miss that deadline.
+	for _, g := range stages {
 		all.Go(func() {
 			atOnce <- struct{}{}
 			defer func() { <-atOnce }()
@@ -392,7 +399,8 @@ func TestCdkdCLIRunsBetweenCancelAndResume(t *testing.T) {
 	}
 }
 
-// unconfirmedID extracts the physical ID from an error about an unconfirmed create.
+// unconfirmedID extracts the physical ID from an error which says that an earlier run may have
+// created a resource.
 func unconfirmedID(message string) (id string, found bool) {
 	_, rest, found := strings.Cut(message, "may have created ")
 	id, _, _ = strings.Cut(rest, ",")

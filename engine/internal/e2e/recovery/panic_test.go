@@ -66,7 +66,7 @@ func expired(t *enginetest.Turn, _ *sandbox.Sandbox) *http.Response {
 }
 
 // A panic in any goroutine, or a rejected request, fails the deploy without crashing. The lock is
-// released and the next deploy converges.
+// released and the next deploy succeeds.
 func TestPanicOrErrorAtAnyRequestReleasesTheLock(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()

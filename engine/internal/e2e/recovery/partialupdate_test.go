@@ -18,7 +18,7 @@ func TestRollbackRevertsPartialUpdate(t *testing.T) {
 		old, new string
 		fault    sandbox.Fault
 		fail     cloudcontrol.Failure
-		sent     string // the call that reverts it
+		sent     string // the AWS call that reverts the update
 	}{
 		"one of two calls was refused": {old: `300, "Tags": [{"Key": "is", "Value": "first"`, new: `5, "Tags": [{"Key": "is", "Value": "second"`,
 			fault: sandbox.Fault{Action: "TagQueue", Mentions: "second", Code: "AccessDenied", Status: 403}, sent: "SetQueueAttributes"},
@@ -54,12 +54,14 @@ func TestRollbackRevertsPartialUpdate(t *testing.T) {
 	}
 }
 
-// The update had no effect, and reverting it would be rejected too.
+// An update that AWS denied had no effect, so the rollback must not try to revert it. That attempt
+// would be denied too.
 func TestRejectedUpdateIsNotReverted(t *testing.T) {
 	t.Parallel()
 	for action, edit := range map[string][2]string{
 		"SetQueueAttributes": {"300", "5"},
-		"UpdateResource":     {`"Description": "first"`, `"Description": "second"`}, // rejected by its handler
+		// Cloud Control accepts this request, and reports the denial later in its status.
+		"UpdateResource": {`"Description": "first"`, `"Description": "second"`},
 	} {
 		t.Run(action, func(t *testing.T) {
 			s, set := enginetest.StartPartialUpdate(t)
@@ -77,8 +79,8 @@ func TestRejectedUpdateIsNotReverted(t *testing.T) {
 	}
 }
 
-// A partly applied update that was not rolled back is reported. A deploy of the old app, or a
-// rollback with revert-failed, reverts it.
+// An update fails after some of its calls took effect, and is not rolled back. A later deploy of
+// the old app, or rollback --revert-failed, must restore the old settings.
 func TestUnrevertedPartialUpdateStaysPending(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -123,7 +125,9 @@ func TestUnrevertedPartialUpdateStaysPending(t *testing.T) {
 	}
 }
 
-// State has the new settings, while AWS has half of the old ones.
+// A rollback restores a queue's timeout but fails to restore its tag, so the queue matches neither
+// template. If a deploy follows, it must apply both new settings. If a rollback follows, it must
+// restore both old ones.
 func TestNextRunRepairsPartialRollback(t *testing.T) {
 	t.Parallel()
 	for want, then := range map[string]func(*enginetest.Stack){

@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// The deploy does not wait for the nested stack's lock, and the parent's operation stays pending
-// too.
+// If someone else has locked a nested stack, the deploy stops without waiting. The pending
+// operations of the nested stack and of its parent are kept for a later run.
 func TestLockedNestedStackStaysPending(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
@@ -42,8 +42,9 @@ func TestLockedNestedStackStaysPending(t *testing.T) {
 	s.WantSettled()
 }
 
-// The entries stay although state lists no resource. force-unlock reports the pending create and
-// leaves it intact.
+// A first deploy is cancelled during its only create. Although state lists no resource, the entries
+// in the create-token ledger and the stack registry must stay. force-unlock reports the pending
+// create and leaves it intact.
 func TestPendingCreateKeepsLedgerAndRegistryEntries(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))

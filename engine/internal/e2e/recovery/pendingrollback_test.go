@@ -22,8 +22,8 @@ func groupDescriptions(s *enginetest.Stack) (all string) {
 	return all
 }
 
-// The journal lists a cancelled operation as failed. If it succeeded after all, it is undone with
-// the rest of its run.
+// The rollback journal lists an operation that was in progress at a cancel as failed. If the
+// operation has succeeded since, the rollback must undo it like the run's other changes.
 func TestRollbackUndoesOperationFinishedAfterCancel(t *testing.T) {
 	t.Parallel()
 	const journal = enginetest.SlowKey + "rollback-journal.json"

@@ -16,8 +16,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// deployWithResponses deploys with the given handler responses. With cancel, it interrupts the run
-// at the following invocation.
+// deployWithResponses deploys and responds to each invocation of the custom resource handler with
+// the next element of answers. If cancel is set, it sends SIGINT at the first invocation for which
+// no answer is left.
 func deployWithResponses(s *enginetest.Stack, opt engine.DeployOptions, cancel bool, answers ...string) *result.Stack {
 	s.T.Helper()
 	s.ClearLog()
@@ -34,7 +35,9 @@ func deployWithResponses(s *enginetest.Stack, opt engine.DeployOptions, cancel b
 	return <-done
 }
 
-// The handler's response is used even if the update's properties equal those in state.
+// A custom resource's Update can have the same properties as state, for example when only a NoEcho
+// value changed. If the run is cancelled, the next deploy must still read the handler's response,
+// which here has a new physical ID.
 func TestPendingUpdateWithEqualPropertiesResumes(t *testing.T) {
 	t.Parallel()
 	failed := strings.Replace(enginetest.Succeeded, "SUCCESS", "FAILED", 1)
@@ -66,7 +69,9 @@ func TestPendingUpdateWithEqualPropertiesResumes(t *testing.T) {
 			tt.cancel(s)
 			s.Respond(strings.Replace(enginetest.Succeeded, "thing-1", "thing-2", 1))
 			s.DeclareNoEcho(app)
-			s.Want(deployWithResponses(s, engine.DeployOptions{}, false, enginetest.Succeeded), result.Success) // answers the old instance's Delete
+			// The handler's single response here answers the Delete of the replaced resource,
+			// thing-1.
+			s.Want(deployWithResponses(s, engine.DeployOptions{}, false, enginetest.Succeeded), result.Success)
 			if s.WantSettled(); *s.IDOf("X") != "thing-2" {
 				t.Errorf("want physical ID thing-2\n%s", &s.Output)
 			}
@@ -101,7 +106,8 @@ func TestKilledUpdateMergesWithPendingOne(t *testing.T) {
 
 	s.Declare(fmt.Sprintf(enginetest.Role, ""))
 	refused := s.AddFault(sandbox.Fault{Action: "DeleteRolePolicy", Delay: 3 * time.Second, Code: "ValidationError"})
-	s.Want(s.Process().Deploy(), result.Failed) // now either policy may exist in AWS
+	// After this failure, the role may still have the policy of either interrupted update.
+	s.Want(s.Process().Deploy(), result.Failed)
 	s.RemoveFault(refused)
 	s.Want(s.Process().Deploy(), result.Success)
 	if names := enginetest.Must(iam.NewFromConfig(s.Config()).ListRolePolicies(t.Context(), &iam.ListRolePoliciesInput{RoleName: s.IDOf("Role")})).PolicyNames; len(names) > 0 {

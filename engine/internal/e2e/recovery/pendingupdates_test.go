@@ -9,7 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A failed deploy adds a topic, and a killed one points a parameter at it.
+// A failed deploy adds a topic, and a killed deploy then updates an SSM parameter to refer to it.
+// The rollback must refuse to delete the topic, even if the topic or the parameter is in a nested
+// stack.
 func TestRollbackRefusesPendingUpdatesAcrossNestedStacks(t *testing.T) {
 	t.Parallel()
 	const topic = `"Topic": {"Type": "AWS::SNS::Topic"}`

@@ -16,7 +16,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// The resource stays in state until it can be read, and the deploy warns.
+// A run is killed while it deletes a queue, and the next deploy is not allowed to read the queue to
+// find out whether it still exists. That deploy warns. Unless it deletes or updates the queue
+// anyway, the delete stays pending until a later deploy can read the queue.
 func TestUnverifiableDeleteStaysPending(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -41,7 +43,8 @@ func TestUnverifiableDeleteStaysPending(t *testing.T) {
 			url := enginetest.Must(c.GetQueueUrl(t.Context(), &sqs.GetQueueUrlInput{QueueName: aws.String("b")})).QueueUrl
 			tags := enginetest.Must(c.ListQueueTags(t.Context(), &sqs.ListQueueTagsInput{QueueUrl: url})).Tags
 			f.KillAfter("DeleteQueue", 1, sandbox.Fault{Status: 400, Code: "Gone", Message: "killed"}, func() { _, _ = f.TryDeploy(false, false, enginetest.QueueA) })
-			if !tt.gone { // as if the delete had not arrived
+			// Recreate the queue with its tags, as if the delete had never reached SQS.
+			if !tt.gone {
 				enginetest.Must(c.CreateQueue(t.Context(), &sqs.CreateQueueInput{QueueName: aws.String("b"), Tags: tags}))
 			}
 			denied := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "GetQueueAttributes", Status: 403, Code: "AccessDenied", Message: "no"})
@@ -65,8 +68,8 @@ func TestUnverifiableDeleteStaysPending(t *testing.T) {
 	}
 }
 
-// A resource that is not ready and cannot be read stays pending, even if the deploy that fails to
-// read it is rolled back.
+// A deploy is cancelled while it waits for a new table. If later deploys cannot read the table, it
+// must stay in state and its create must stay pending, whether or not those deploys roll back.
 func TestUnreadableUnreadyResourceStaysPending(t *testing.T) {
 	t.Parallel()
 	for _, keep := range []bool{true, false} {

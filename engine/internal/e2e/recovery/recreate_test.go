@@ -29,7 +29,9 @@ func gateways(s *enginetest.Stack) (all []string) {
 	return all
 }
 
-// In a delete-first replacement, the create is recorded before it is sent, like any other create.
+// A replacement that deletes the old resource first must record its create before sending it, like
+// any other create. After a kill, the next deploy then finds the new resource instead of creating
+// another.
 func TestKilledDeleteFirstCreatesNoDuplicate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{"+`"Resources": {`+strings.ReplaceAll(enginetest.Gateway, "STACK", "Slow")+"}}")
@@ -49,7 +51,9 @@ func TestKilledDeleteFirstCreatesNoDuplicate(t *testing.T) {
 	s.WantSettled()
 }
 
-// The next rollback or deploy finishes the work without duplicates.
+// A rollback that has to recreate deleted resources is killed at one request after another. Each
+// time, a second rollback and a deploy of the old app must finish the work without creating
+// duplicates.
 func TestRecreatingRollbackKilledAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()

@@ -13,7 +13,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// If the drift baseline kept the old ID, reverting drift would restore an ID that no longer exists.
+// A rollback gives a table's stream a new ARN, and updates the SSM parameter that refers to it. The
+// parameter's drift baseline must change too, or drift --revert would restore an ARN that no longer
+// exists.
 func TestRollbackUpdatesIDsInBaseline(t *testing.T) {
 	t.Parallel()
 	const table = `"It": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST", "StreamSpecification": {"StreamViewType": %q},
@@ -33,8 +35,9 @@ func TestRollbackUpdatesIDsInBaseline(t *testing.T) {
 	}
 }
 
-// A handler's attribute that could be unrelated text is not substituted; its possible consumers are
-// reported.
+// After a rollback, a custom resource's attribute is us-west-2 instead of us-east-1. A dependent
+// SSM parameter contains us-east-1, but that may be a coincidence, so the rollback reports the
+// parameter instead of rewriting it.
 func TestRollbackDoesNotSubstituteAmbiguousAttribute(t *testing.T) {
 	t.Parallel()
 	const it = `"It": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler", "N": %d}}`
@@ -62,7 +65,8 @@ func TestRollbackDoesNotSubstituteAmbiguousAttribute(t *testing.T) {
 	}
 }
 
-// The attachment still belongs to the stack after the old role is back in state.
+// A failed deploy replaces a role and attaches a new policy to the new role. The rollback must
+// still detach that policy after it has put the old role back into state.
 func TestRollbackDetachesPolicyFromReplacement(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -77,7 +81,9 @@ func TestRollbackDetachesPolicyFromReplacement(t *testing.T) {
 	}
 }
 
-// An ID is substituted inside Base64 and JSON, but only reported inside a longer name.
+// A rollback recreates a security group, which gets a new ID. In dependent resources, the old ID is
+// replaced even inside Base64 or after a JSON escape. If it is part of a longer name, such as
+// logs-ID, the resource is only reported.
 func TestRollbackSubstitutesIDInText(t *testing.T) {
 	t.Parallel()
 	const group = `"Net": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.0.0.0/16"}},

@@ -16,8 +16,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
 )
 
-// removeStateLikeCdkd deletes the objects that the cdkd CLI removes with a stack. That makes its
-// pending operations void.
+// removeStateLikeCdkd deletes the objects that the cdkd CLI deletes when it removes a stack. That
+// CLI leaves pending.json behind, and the engine then no longer trusts its entries as proof that
+// the stack owns a resource.
 func removeStateLikeCdkd(s *enginetest.Stack) {
 	s.DeleteObjects("create-tokens.json", "state.json", "rollback-journal.json")
 }
@@ -28,7 +29,8 @@ func TestFailedCreateOfRemovedStackDoesNotBlockDeploy(t *testing.T) {
 	s.CloudControl.Fail(cloudcontrol.Failure{TypeName: "AWS::Athena::WorkGroup", Operation: "CREATE", Code: "InternalFailure"})
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
 	removeStateLikeCdkd(s)
-	s.Want(s.Process().Deploy(), result.Failed) // the create is still in progress
+	// This deploy fails because the cancelled run's create is still in progress.
+	s.Want(s.Process().Deploy(), result.Failed)
 	s.Finish()
 	s.Want(s.Process().Deploy(), result.Success)
 	s.WantSettled()
@@ -80,7 +82,8 @@ func TestNewPendingOperationStaysValidAfterStateRemoval(t *testing.T) {
 	s.Write("Slow.template.json", `{"Resources": {"Other": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "other"}}}}`)
 	s.ClearLog()
 	s.Want(s.CancelAfter("CreateResource"), result.Cancelled)
-	s.Refresh() // polls once and rewrites the pending operations
+	// A refresh checks each pending operation once and rewrites pending.json.
+	s.Refresh()
 	if n := strings.Count(s.Object(enginetest.SlowPending), `"void": true`); n != 1 {
 		t.Errorf("%d entries are void, want the first run's\n%s", n, s.Object(enginetest.SlowPending))
 	}
@@ -91,7 +94,8 @@ func TestNewPendingOperationStaysValidAfterStateRemoval(t *testing.T) {
 	}
 }
 
-// A recovered resource is awaited until it is ready, even if only the ledger records its create.
+// When a deploy finds the table that an interrupted run created, it must wait until the table is
+// ready. This holds even after a kill, when the create is recorded only in the create-token ledger.
 func TestResourceOfInterruptedCreateIsAwaitedUntilReady(t *testing.T) {
 	t.Parallel()
 	for name, killed := range map[string]bool{"cancelled": false, "killed": true} {
@@ -120,8 +124,9 @@ func TestResourceOfInterruptedCreateIsAwaitedUntilReady(t *testing.T) {
 	}
 }
 
-// A destroy that cancels a create deletes the result if it has that create's tag, and reports it
-// otherwise.
+// A destroy cancels a Cloud Control create, but a resource with the requested name exists
+// afterwards. The destroy deletes that resource if it has the create's ownership tag, and only
+// reports it if not.
 func TestDestroyCleansUpPartialCreate(t *testing.T) {
 	t.Parallel()
 	for name, mine := range map[string]bool{"ours": true, "somebody's": false} {

@@ -13,8 +13,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// The journal lists a replaced resource until a deploy succeeds, even if it is gone. A rollback
-// must never lose both instances.
+// The rollback journal lists a replaced resource until a deploy succeeds, even if the resource has
+// been deleted since. A rollback must check that the old resource exists before it deletes the new
+// one, or the stack could lose both.
 func TestRollbackVerifiesReplacedResourceFirst(t *testing.T) {
 	t.Parallel()
 	const (
@@ -22,7 +23,8 @@ func TestRollbackVerifiesReplacedResourceFirst(t *testing.T) {
 		table = `{"Type": "AWS::DynamoDB::Table", "Properties": {"TableName": "NAME", "BillingMode": "PAY_PER_REQUEST",
 			"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
 	)
-	resumed := func(s *enginetest.Stack) { // the deploy is resumed, then cancelled after it deletes the old instance
+	// resumed runs the deploy again and cancels it after it has deleted the old topic.
+	resumed := func(s *enginetest.Stack) {
 		s.CloudControl.SetDelay(10 * time.Minute)
 		s.Want(s.CancelAfter("DeleteTopic", "DeleteResource"), result.Cancelled)
 		s.Finish()
@@ -130,17 +132,22 @@ func TestRollbackRefusesToDeleteNeededResource(t *testing.T) {
 			s.Want(s.Process().Deploy(), result.Success)
 			write(s, topic("two"), jobs)
 			s.FailDeploy()
-			s.DeleteObjects("pending.json") // so that a create returns the topic instead of a restore
+			// Without pending.json, the next deploy does not know that the first topic awaits
+			// deletion. It calls CreateTopic, which returns that topic as if it were new.
+			s.DeleteObjects("pending.json")
 			write(s, topic("one"), jobs)
 			s.FailDeploy()
 		},
 		"User would still use it": func(s *enginetest.Stack) {
-			write(s, topic("one"), strings.Replace(jobs, "Jobs", "User", 1)) // journaled as failed
+			// The rollback journal will list the create of User as failed.
+			write(s, topic("one"), strings.Replace(jobs, "Jobs", "User", 1))
 			s.FailDeploy()
 			journal := s.Object(enginetest.SlowKey + "rollback-journal.json")
 			write(s, topic("one"), `"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "It"}}}`, strings.Replace(jobs, "It", "User", 1))
 			s.FailDeploy()
-			s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"rollback-journal.json", []byte(journal)) // as if killed before writing the journal
+			// Restore the earlier journal, as if the second deploy had been killed before writing
+			// its own.
+			s.S3.PutObject(enginetest.Bucket, enginetest.SlowKey+"rollback-journal.json", []byte(journal))
 		},
 	} {
 		t.Run(want, func(t *testing.T) {

@@ -14,25 +14,26 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A schedule applies the requests of several engines and delivers their responses one at a time, in
-// a seeded order. It runs in a synctest bubble and picks the next turn only when every goroutine is
-// blocked.
+// A schedule serializes the requests of several engines in a seeded random order. Each step, called
+// a turn, either lets one request take effect or delivers one response. The schedule runs in a
+// synctest bubble and picks the next turn only when every goroutine is blocked.
 //
-// A seed reproduces a run only approximately, because the runtime orders the goroutines within an
-// engine. A failure therefore logs the whole trace.
+// A seed reproduces a run only approximately, because the Go runtime orders the goroutines within
+// an engine. A failing test therefore logs every request.
 type schedule struct {
 	aws    *sandbox.Sandbox
 	random *rand.Rand
-	// Called before and after each effect, and before its response is delivered.
+	// These hooks are called before a request takes effect, after it has taken effect, and just
+	// before its response is delivered.
 	before, after, heard func(*enginetest.Turn)
 
 	mu      sync.Mutex
 	waiting []*enginetest.Turn
-	arrived chan struct{} // holds a token when something arrived
+	arrived chan struct{} // signals that a request was added to waiting
 	granted int           // turns so far
 	moment  int           // the turn after which doThen runs
 	doThen  func()
-	broken  map[string]bool // calls that do not get through
+	broken  map[string]bool // SDK invocation IDs of the calls that cutOff has failed
 }
 
 func newSchedule(aws *sandbox.Sandbox, seed uint64) *schedule {
@@ -65,7 +66,8 @@ func (c connection) RoundTrip(r *http.Request) (*http.Response, error) {
 
 var errBroken = errors.New("connection reset by peer")
 
-// wait blocks until t is granted, broken or cancelled.
+// wait blocks until the schedule lets t proceed. It returns an error if the engine is disconnected
+// or the request is cancelled first.
 func (s *schedule) wait(t *enginetest.Turn) error {
 	t.Proceed = make(chan bool, 1)
 	s.mu.Lock()
@@ -94,10 +96,10 @@ func (s *schedule) wait(t *enginetest.Turn) error {
 	}
 }
 
-// at schedules do after the given number of turns.
+// at arranges for the function do to be called after the given number of turns.
 func (s *schedule) at(moment int, do func()) { s.moment, s.doThen = moment, do }
 
-// run grants turns until all is done.
+// run lets waiting requests proceed, one at a time, until done is closed.
 func (s *schedule) run(done <-chan struct{}) {
 	for {
 		synctest.Wait()
@@ -118,21 +120,23 @@ func (s *schedule) run(done <-chan struct{}) {
 		if s.grant() {
 			continue
 		}
-		select { // let virtual time advance
+		// No request is waiting. Blocking here lets virtual time advance.
+		select {
 		case <-s.arrived:
 		case <-done:
 		}
 	}
 }
 
-// grant releases a random waiting turn and reports whether there was one.
+// grant lets one random waiting request proceed. It returns false if none is waiting.
 func (s *schedule) grant() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if len(s.waiting) == 0 {
 		return false
 	}
-	// Arrival order is nondeterministic.
+	// Requests arrive in a nondeterministic order, so sort them to make the choice depend only on
+	// the seed.
 	slices.SortStableFunc(s.waiting, func(a, b *enginetest.Turn) int {
 		return cmp.Or(cmp.Compare(a.String(), b.String()), cmp.Compare(a.Arrival, b.Arrival))
 	})
@@ -144,9 +148,9 @@ func (s *schedule) grant() bool {
 	return true
 }
 
-// cutOff disconnects an engine for d. Earlier requests may have taken effect, later ones do not,
-// and none gets a response. The SDK's retries of them fail too, since they are indistinguishable
-// from long-delayed requests.
+// cutOff disconnects an engine for d. Requests that were in flight may have taken effect, those
+// sent during d do not, and none gets a response. The SDK's retries of these requests fail even
+// after d, because they would act like requests that were delayed for the whole outage.
 func (s *schedule) cutOff(who string, d time.Duration) {
 	s.breakAll(who)
 	time.Sleep(d)

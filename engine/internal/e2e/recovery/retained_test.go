@@ -37,14 +37,16 @@ func TestRetainedResourceOfNewNestedStackIsReadopted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, `"Kept": {"Type": "AWS::Logs::QueryDefinition", "DeletionPolicy": "Retain", "Properties": {"Name": "q", "QueryString": "fields a"}}`)
 	fault := s.AddFault(sandbox.Fault{Action: "CreateQueue", Status: 400, Code: "InvalidAttributeName"})
-	for range 2 { // the second deploy readopts and retains it again
+	// The second deploy adopts the retained resource, and its rollback retains it again.
+	for range 2 {
 		if st := s.Process().DeployWith(engine.DeployOptions{}); !st.RolledBack {
 			t.Fatalf("want a complete rollback\n%s", s.Output.String())
 		}
 	}
 	s.RemoveFault(fault)
 	app := string(enginetest.Must(os.ReadFile(filepath.Join(s.Dir, "Slow.template.json"))))
-	s.Write("Slow.template.json", enginetest.TopicTemplate) // another version in between
+	// Deploy a template without the nested stack before returning to the original.
+	s.Write("Slow.template.json", enginetest.TopicTemplate)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Write("Slow.template.json", app)
 	s.Want(s.Process().Deploy(), result.Success)
@@ -68,7 +70,8 @@ func TestRollbackOfNewNestedStackResumes(t *testing.T) {
 	}
 }
 
-// The first rollback was killed just before its last journal write.
+// A rollback is killed after it has restored a nested stack but before it updates the parent's
+// rollback journal. Running the rollback again must succeed.
 func TestRepeatedNestedRollbackReportsNothing(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, keptGroup)
@@ -132,7 +135,8 @@ func TestCancelDuringReconciliationKeepsOperation(t *testing.T) {
 	}
 }
 
-// The function is kept so that the next destroy can invoke it again.
+// If a custom resource's handler fails the Delete request, its Lambda function and role are kept,
+// so that the next destroy can invoke it again.
 func TestRefusedDeleteKeepsItsHandler(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
@@ -159,7 +163,8 @@ func TestRefusedDeleteKeepsItsHandler(t *testing.T) {
 	}
 }
 
-// The nested stack's own rollback fails to delete the resource, but the parent's succeeds.
+// A nested stack's own rollback fails to delete a resource, but the parent's rollback then deletes
+// it. The result must not list the resource as left behind.
 func TestResourceDeletedByParentRollbackIsNotReported(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, keptGroup+`, "Bad": {"Type": "AWS::SQS::Queue", "DependsOn": "Group"}`)
@@ -191,8 +196,8 @@ func TestRollbackReportsUnrevertedPartialUpdate(t *testing.T) {
 	s.Want(s.Process().Rollback(), result.Partial)
 }
 
-// The old instance of a replaced resource is deleted after its removed dependents and before its
-// removed dependencies.
+// One deploy replaces a topic, and removes both an SSM parameter that uses the topic and a queue
+// that the topic depends on. It must delete the parameter, then the old topic, then the queue.
 func TestReplacedAndRemovedResourcesAreDeletedInDependencyOrder(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -213,7 +218,8 @@ func TestReplacedAndRemovedResourcesAreDeletedInDependencyOrder(t *testing.T) {
 	s.WantSettled()
 }
 
-// A topic always has a policy, and the default one must not be mistaken for the stack's.
+// Deleting a TopicPolicy leaves the topic with its default policy. After a killed destroy, the next
+// deploy must not mistake that default for the stack's policy.
 func TestTopicPolicyIsRecreatedAfterKilledDestroy(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "Policy": {"Type": "AWS::SNS::TopicPolicy",

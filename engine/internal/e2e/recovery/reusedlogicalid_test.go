@@ -19,8 +19,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A killed create's result is deleted if it is found. Otherwise it stays in the ledger until the
-// user discards it.
+// A run is killed while it creates X, and the app then declares a different resource as X. The
+// killed run's resource is deleted if it can be found. If not, its entry stays in the create-token
+// ledger until the user runs state orphan --pending.
 func TestReusedLogicalIDKeepsTrackOfKilledCreate(t *testing.T) {
 	t.Parallel()
 	const (
@@ -30,7 +31,7 @@ func TestReusedLogicalIDKeepsTrackOfKilledCreate(t *testing.T) {
 		generated = `"X": {"Type": "AWS::SQS::Queue"}`
 	)
 	for name, tt := range map[string]struct {
-		base, token string // of the killed create
+		base, token string // the killed create's entry in the create-token ledger
 		first       string // the app that is deployed beforehand, if any
 		now         string // the new declaration of X; "" to destroy
 		left        string // the remaining ledger entry, if any

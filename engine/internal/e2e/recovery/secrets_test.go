@@ -19,8 +19,9 @@ const (
 	hiddenUser = `"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Description": {"Ref": "Hidden"}, "Value": %s}}`
 )
 
-// A custom resource's Delete request has a secret property only if the same run sent that secret
-// before. Other runs omit the property with a warning.
+// State stores a mask in place of a NoEcho value. A custom resource's Delete request has the real
+// value if the same run has already sent it. Any other run omits the property and warns, instead of
+// sending the mask.
 func TestHandlerDeleteNeverReceivesMask(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -57,8 +58,9 @@ func TestHandlerDeleteNeverReceivesMask(t *testing.T) {
 	}
 }
 
-// A resource with masked properties cannot be restored, so its transitive dependencies stay until
-// the next deploy.
+// A rollback cannot restore a resource that uses a NoEcho value, because state has only a mask of
+// that value. The new resources that it depends on, directly or indirectly, must be kept until the
+// next deploy.
 func TestRollbackKeepsDependenciesOfMaskedResource(t *testing.T) {
 	t.Parallel()
 	newTopic := strings.NewReplacer("old", "new", `"Type"`, `"DependsOn": "Base", "Type"`).Replace(enginetest.OldTopic) + `, "Base": {"Type": "AWS::SNS::Topic"}`
@@ -121,7 +123,8 @@ func TestRollbackOfTwoRunsReportsResourceOnce(t *testing.T) {
 	}
 }
 
-// Dependencies in a sibling nested stack are kept, with their attachments.
+// An SSM parameter in one nested stack cannot be rolled back, because state masks its NoEcho value.
+// It uses a new role from another nested stack, so the rollback must keep that role and its policy.
 func TestRollbackKeepsSiblingDependenciesOfMaskedResource(t *testing.T) {
 	t.Parallel()
 	t.Run("the parent fails", func(t *testing.T) { keepsWhatASiblingMade(t, false) })
@@ -153,8 +156,9 @@ func keepsWhatASiblingMade(t *testing.T, failsWithin bool) {
 	}
 }
 
-// The original returns to state although its replacement must stay. Otherwise the old app would
-// create a third, empty instance.
+// A rollback cannot delete a replacement file system, because an SSM parameter still uses it and,
+// having a NoEcho value, cannot be rolled back. The original must be put back into state anyway, or
+// a deploy of the old app would create a third, empty file system.
 func TestRollbackRestoresOriginalDespiteMaskedDependent(t *testing.T) {
 	t.Parallel()
 	for policy, left := range map[string]int{"Retain": 2, "Delete": 1} {
@@ -182,7 +186,8 @@ func TestRollbackRestoresOriginalDespiteMaskedDependent(t *testing.T) {
 	}
 }
 
-// After a partial update, state has the old values while AWS may use the new ones.
+// After an update fails halfway, state has the SSM parameter's old value, but in AWS it may already
+// refer to the nested stack's new topic. The rollback must keep that topic.
 func TestRollbackKeepsNestedDependencyOfPartialUpdate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")

@@ -14,10 +14,10 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// These are regression tests for bugs that need several failed or killed runs in a row. TestWalk of
-// internal/cli found them.
+// These tests cover situations that arise only after several failed or killed runs in a row.
 
-// startNetwork deploys a subnet, a queue, and last a parameter that cannot be set to FAIL.
+// startNetwork deploys a VPC, a subnet, a queue and, after them, an SSM parameter. A test makes a
+// later deploy fail by setting the parameter's value to FAIL.
 func startNetwork(t *testing.T) *enginetest.Stack {
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.7.0.0/16"}},
 		"Subnet": {"Type": "AWS::EC2::Subnet", "Properties": {"VpcId": {"Ref": "Vpc"}, "CidrBlock": "10.7.1.0/24"}},
@@ -29,7 +29,9 @@ func startNetwork(t *testing.T) *enginetest.Stack {
 	return s
 }
 
-// The rollback reports the killed deploy's subnet, and a later deploy with its CIDR adopts it.
+// A failed deploy and then a killed one each replace a subnet. The rollback restores the original
+// and reports the killed deploy's subnet as left behind. A later deploy with that CIDR adopts the
+// subnet.
 func TestRollbackAfterAFailedAndAKilledDeploy(t *testing.T) {
 	t.Parallel()
 	for name, opt := range map[string]engine.DeployOptions{
@@ -67,7 +69,8 @@ func TestRollbackReportsUnjournaledChanges(t *testing.T) {
 	s.Edit(`"Queue": {`, `"Added": {"Type": "AWS::SNS::Topic"}, "Queue": {"DependsOn": "Added", `)
 	s.Edit(`"DelaySeconds": 2`, `"DelaySeconds": 3`)
 	s.ClearLog()
-	s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Count: 1, Delay: 2 * time.Second}) // until the topic is saved
+	// Delay the queue's update, so that the new topic is saved in state before the kill.
+	s.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Count: 1, Delay: 2 * time.Second})
 	s.Edit("FAIL", "fine again")
 	s.KillAfter("PutParameter", s.Process().Deploy)
 	st := s.Process().Rollback()
@@ -76,7 +79,8 @@ func TestRollbackReportsUnjournaledChanges(t *testing.T) {
 	}
 }
 
-// EC2 still lists the tag of the subnet that the killed rollback deleted.
+// A rollback deletes a new subnet and is killed. EC2 still lists the subnet's ownership tag, but
+// the next deploy must not conclude that the subnet exists.
 func TestDeletedSubnetIsNotRecoveredByTag(t *testing.T) {
 	t.Parallel()
 	s := startNetwork(t)
@@ -120,7 +124,8 @@ func TestResourcesReplacedBySeveralRunsAreDeletedInDependencyOrder(t *testing.T)
 	s.WantSubnets("10.7.1.0/24")
 }
 
-// KMS lists a deleted key until its waiting period ends.
+// KMS lists a deleted key until its waiting period ends. A deploy that looks for the key of a
+// killed create must ignore such a key and create a new one.
 func TestKeyPendingDeletionIsNotRecovered(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Key": {"Type": "AWS::KMS::Key", "DeletionPolicy": "Delete"}}}`)
@@ -151,8 +156,11 @@ func TestRecoveredResourceIsNotSavedWithNewProperties(t *testing.T) {
 	s.KillAfter("CreateVpc", s.Process().Deploy)
 	s.Edit("10.7.0.0", "10.8.0.0")
 	s.ClearLog()
-	s.AddFault(sandbox.Fault{Action: "DescribeVpcs", Delay: 300 * time.Millisecond}) // time for a save
-	s.AddFault(sandbox.Fault{Action: "CreateVpc", Code: "VpcLimitExceeded"})         // so that no VPC has the new CIDR
+	// Slow down reads, so that the engine has time to save state after it finds the killed run's
+	// VPC.
+	s.AddFault(sandbox.Fault{Action: "DescribeVpcs", Delay: 300 * time.Millisecond})
+	// Make the replacement fail, so that no VPC ever has the new CIDR.
+	s.AddFault(sandbox.Fault{Action: "CreateVpc", Code: "VpcLimitExceeded"})
 	s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "10.8.0.0", Code: "Unwanted"})
 	s.Want(s.Process().Deploy(), result.Failed)
 	if slices.ContainsFunc(s.Log(), func(r sandbox.Request) bool { return r.Fault != "" && strings.HasSuffix(r.Resource, "/state.json") }) {

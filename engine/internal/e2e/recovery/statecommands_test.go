@@ -15,7 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// State commands record the pending operations that have finished, and leave the others pending.
+// Commands that edit state, such as state refresh-observed, do not wait for pending operations.
+// They record the results of those that have finished, and leave the others pending.
 func TestStateCommandsPollPendingOperationsOnce(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, strings.Replace(enginetest.Only("Group"), `"AWS::Athena::WorkGroup",`, `"AWS::Athena::WorkGroup", "Metadata": {"aws:cdk:path": "Slow/Group"},`, 1))
@@ -60,7 +61,8 @@ func TestStateCommandsPollPendingOperationsOnce(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-// Cleaning up the failed create is left to a deploy.
+// A custom resource's Create fails after its run was cancelled. A refresh must leave it to the next
+// deploy to send the Delete that cleans up.
 func TestRefreshInvokesNoHandler(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
@@ -85,7 +87,8 @@ func TestRefreshInvokesNoHandler(t *testing.T) {
 	s.WantSettled()
 }
 
-// After an export, no run would reconcile the stack's pending operations.
+// Once a stack has been exported to CloudFormation, no later run can resume its pending operations,
+// so the export must wait for them.
 func TestExportWaitsForPendingOperations(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))

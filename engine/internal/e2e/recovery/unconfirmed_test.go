@@ -31,8 +31,9 @@ func TestDestroyDeletesKilledDeploysUnrecordedResource(t *testing.T) {
 	for name, tt := range map[string]struct {
 		record []byte
 		sent   time.Duration // the start of the create, relative to now
-		gone   bool          // the queue has that create's tag and is deleted
-		want   result.Outcome
+		// If gone is set, the queue has the killed create's ownership tag and must be deleted.
+		gone bool
+		want result.Outcome
 	}{
 		"with state":                    {enginetest.ShopRecord("P"), 0, true, result.Success},
 		"without state":                 {nil, 0, true, result.Success},
@@ -85,8 +86,9 @@ func TestDestroyDeletesKilledDeploysUnrecordedResource(t *testing.T) {
 	}
 }
 
-// A name in the ledger does not justify a delete: a topic has no creation time, and another
-// create's tag proves that it is foreign.
+// A topic has the name that the create-token ledger records, but must not be deleted. Without an
+// ownership tag, nothing shows who created it, because SNS reports no creation time. With a
+// different ownership tag, it belongs to someone else.
 func TestDestroySparesResourceMatchedOnlyByName(t *testing.T) {
 	t.Parallel()
 	for name, tag := range map[string]string{"it has no tag": "", "it has another tag": "another"} {
@@ -152,7 +154,8 @@ func TestRetainedResourceIsNotTreatedAsUnconfirmed(t *testing.T) {
 	}
 }
 
-// The resource is looked up by its declared or generated name, and verified by its tag.
+// A destroy looks up the resource of a killed create by its declared or generated name, and deletes
+// it only if its ownership tag matches the create-token ledger.
 func TestDestroyDeletesKilledCreateWithMatchingTag(t *testing.T) {
 	t.Parallel()
 	const token = "0123456789abcdef0123456789abcdef"
@@ -222,8 +225,9 @@ func TestDestroyReportsUntaggedResourceWithoutDeleting(t *testing.T) {
 	}
 }
 
-// The state and ledger stay until the user discards the create, unless it was part of another
-// resource.
+// If a destroy cannot tell whether a killed create took effect, it keeps state and the create-token
+// ledger until the user runs state orphan --pending. This does not apply to a resource that exists
+// only as part of another, such as a Lambda permission.
 func TestDestroyKeepsUnresolvedCreate(t *testing.T) {
 	t.Parallel()
 	for typ, kept := range map[string]bool{
@@ -271,7 +275,8 @@ func TestDestroyKeepsUnresolvedCreate(t *testing.T) {
 	}
 }
 
-// The resources are deleted, but the ledger and an empty state remain.
+// If the create-token ledger is corrupt, a destroy deletes the resources in state, but keeps the
+// ledger and an empty state file.
 func TestDestroyKeepsALedgerThatCannotBeRead(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)

@@ -18,8 +18,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A failed revert is retried after its dependency is restored, and so is the delete of the
-// replacement that it used.
+// An SSM parameter cannot be rolled back until the role that it depends on has been restored. The
+// rollback must then retry the parameter, and delete the new topic that the parameter was using.
 func TestRollbackRetriesAfterRestoringDependency(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -40,7 +40,8 @@ func TestRollbackRetriesAfterRestoringDependency(t *testing.T) {
 	}
 }
 
-// Dependents are updated to the new ID, or reported if that needs a replacement.
+// A resource that a rollback recreates gets a new physical ID. Its dependents are updated to that
+// ID, or only reported if the update would replace them.
 func TestRollbackPropagatesNewPhysicalID(t *testing.T) {
 	t.Parallel()
 	const gateway = `"It": {"Type": "AWS::EC2::InternetGateway"}`
@@ -67,7 +68,9 @@ func TestRollbackPropagatesNewPhysicalID(t *testing.T) {
 	}
 }
 
-// A re-enabled stream has a new ARN, which its consumers keep through a second rollback.
+// Restoring a table's stream settings creates a stream with a new ARN. The first rollback, which is
+// incomplete, updates an SSM parameter to that ARN. The second must not change the parameter back
+// to the old ARN.
 func TestRollbackPropagatesNewStreamARN(t *testing.T) {
 	t.Parallel()
 	const table = `"It": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST", "StreamSpecification": {"StreamViewType": %q},
@@ -95,7 +98,8 @@ func oldTopicAs(logicalID, name string) string {
 	return strings.NewReplacer("It", logicalID, `"old"`, name).Replace(enginetest.OldTopic)
 }
 
-// A regenerated secret has a new value.
+// Restoring GenerateSecretString generates a new value, not the original one, so the rollback is
+// only partial.
 func TestRollbackOfGeneratedSecretIsPartial(t *testing.T) {
 	t.Parallel()
 	const secret = `"It": {"Type": "AWS::SecretsManager::Secret", "Properties": {"GenerateSecretString": {"PasswordLength": %d}}}`
@@ -107,8 +111,9 @@ func TestRollbackOfGeneratedSecretIsPartial(t *testing.T) {
 	s.Want(s.Process().Rollback(), result.Partial)
 }
 
-// AWS keeps this property when it is omitted. The rollback reports it instead of sending a possibly
-// stale value.
+// A failed deploy adds StorageType to a database, and RDS keeps that setting when it is omitted
+// again. The rollback reports this instead of sending the value in the drift baseline, which may be
+// out of date.
 func TestRollbackOfAnAddedProperty(t *testing.T) {
 	t.Parallel()
 	const database = `"It": {"Type": "AWS::RDS::DBInstance", "Properties": {%s"Engine": "postgres", "DBInstanceClass": "db.t3.micro",
@@ -129,7 +134,8 @@ func TestRollbackOfAnAddedProperty(t *testing.T) {
 	}
 }
 
-// The attribute cannot be removed, but both versions of the app still deploy.
+// Cognito cannot remove a custom attribute from a user pool, so the rollback leaves it. The app
+// must afterwards deploy both with and without the attribute.
 func TestRollbackReportsAddedUserPoolAttribute(t *testing.T) {
 	t.Parallel()
 	const pool, a, b = `"It": {"Type": "AWS::Cognito::UserPool", "Properties": {"Schema": [%s]}}`, `{"Name": "a", "AttributeDataType": "String"}`, `, {"Name": "b", "AttributeDataType": "String"}`
@@ -189,8 +195,8 @@ func TestRollbackRecreatesChildrenOfDeletedParent(t *testing.T) {
 	}
 }
 
-// The recreated database is empty. The warning must name the snapshot with its data, which is not
-// the latest.
+// A replacement deletes a database, and the rollback recreates it empty. Each of the two deletes
+// takes a final snapshot. The warning must name the older snapshot, which has the data.
 func TestRollbackNamesTheSnapshot(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -199,7 +205,9 @@ func TestRollbackNamesTheSnapshot(t *testing.T) {
 	s.Declare(database)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Declare(strings.Replace(database, `"Engine"`, `"StorageEncrypted": true, "Engine"`, 1), enginetest.UserOf(`"v"`), queueAfter)
-	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName", Delay: time.Second}) // snapshot names have a resolution of one second
+	// Snapshot names contain the time in seconds. The delay gives the two snapshots different
+	// names.
+	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName", Delay: time.Second})
 	st := s.Process().DeployWith(engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}})
 	var names []string
 	for _, snapshot := range enginetest.Must(rds.NewFromConfig(s.Config()).DescribeDBSnapshots(t.Context(), &rds.DescribeDBSnapshotsInput{SnapshotType: new("manual")})).DBSnapshots {

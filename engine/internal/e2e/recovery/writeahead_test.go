@@ -11,8 +11,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// State is stale if a run dies or fails to save after a delete or revert. The next deploy checks
-// AWS, whichever app it deploys.
+// If a run is killed or cannot save state just after it deletes or updates a queue, state no longer
+// matches AWS. The next deploy must still bring AWS in line with its template, whether that is the
+// old or the new one.
 func TestRecoveryFromKillBetweenEffectAndSave(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -23,7 +24,7 @@ func TestRecoveryFromKillBetweenEffectAndSave(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		before []string // deployed without a fault
-		action string   // the last action that takes effect
+		action string   // the last AWS call that takes effect before the kill
 		dead   sandbox.Fault
 		dies   func(*enginetest.QueueStack)
 		next   []string
@@ -62,7 +63,7 @@ func TestRecoveryFromKillBetweenEffectAndSave(t *testing.T) {
 			}
 			nth := 1
 			if c.action == "SetQueueAttributes" && !f.Slow {
-				nth = 2 // the first one is the deploy's own
+				nth = 2 // the first call is the deploy's, the second the rollback's
 			}
 			f.KillAfter(c.action, nth, c.dead, func() { c.dies(f) })
 			run, err := f.TryDeploy(false, false, c.next...)

@@ -27,8 +27,8 @@ const (
 	journalKey = enginetest.ShopKey + "rollback-journal.json"
 )
 
-// The lock is taken first and released last. State is saved before write-ahead entries are removed.
-// A failed deploy saves state and journal both before and after its rollback.
+// The lock is taken first and released last. State is saved before the rollback journal is deleted.
+// A failed deploy saves state and the journal both before and after its rollback.
 func TestLockStateAndJournalAreWrittenInSafeOrder(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
@@ -88,8 +88,9 @@ func TestLockStateAndJournalAreWrittenInSafeOrder(t *testing.T) {
 	tr.InOrder(tr.Last("SetTopicAttributes", ""), undone, tr.Last("PutObject", enginetest.ShopKey+"state.json"), tr.First("DeleteObject", journalKey), tr.First("DeleteObject", enginetest.ShopKey+"lock.json"))
 }
 
-// If the stack registry names another prefix, the rollback reports its resources, keeps them, and
-// keeps the journal.
+// If the stack registry says that the stack is deployed under another state prefix, its resources
+// may belong to that deployment. The rollback then skips its deletes, reports them, and keeps the
+// rollback journal.
 func TestRollbackChecksStackRegistryBeforeDeleting(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
@@ -157,7 +158,8 @@ func TestStoredRegionIsLowercase(t *testing.T) {
 	}
 }
 
-// AWS gets the secret's value, while state keeps the reference.
+// When a rollback restores a property that contains {{resolve:secretsmanager:...}}, AWS gets the
+// secret's value, while state keeps the reference.
 func TestRollbackResolvesDynamicReferences(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
@@ -229,8 +231,8 @@ func TestOldImportsStayUntilDeploySucceeds(t *testing.T) {
 	}
 }
 
-// Deploy and import record direct references (Ref, Fn::GetAtt, Fn::Sub, DependsOn), but no
-// parameters.
+// Deploy and import record the resources that each resource refers to directly, by Ref, Fn::GetAtt,
+// Fn::Sub or DependsOn. Template parameters are not recorded as dependencies.
 func TestStateRecordsDirectDependencies(t *testing.T) {
 	t.Parallel()
 	topic := func(id, more string) string {

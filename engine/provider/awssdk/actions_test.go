@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/authorize"
 )
 
-// demanded returns the IAM actions used since the previous call.
+// demanded returns the IAM actions that the recorded requests require, and clears that list.
 func (rec *recorder) demanded() []string {
 	rec.mu.Lock()
 	defer rec.mu.Unlock()
@@ -36,7 +36,8 @@ func asked(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) A
 		t.Fatalf("create: %v", err)
 	}
 	request.PhysicalID, request.Attributes = made.PhysicalID, made.Attributes
-	// Ignore the results: the generated responses may be meaningless.
+	// Only the requests matter here. The results are ignored, because the recorder's generated
+	// responses may be meaningless.
 	if find := d.Resource().Find; find != nil {
 		_, _ = find(t.Context(), request)
 	}
@@ -55,7 +56,9 @@ func asked(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) A
 	}
 	a.Plan = rec.demanded()
 	rec.take()
-	_, _ = d.Holder(t.Context(), request) // the engine makes this lookup before it repeats a delete
+	// Before the engine repeats a delete, it looks up which resource has the name, so a destroy
+	// needs those permissions too.
+	_, _ = d.Holder(t.Context(), request)
 	if r.Unprotect != nil {
 		_ = r.Unprotect(t.Context(), request)
 	}

@@ -44,7 +44,8 @@ func TestRestAPI(t *testing.T) {
 	}.run(t, s)
 }
 
-// The root resource ID comes from the create response, and is read for a recovered API.
+// The root resource ID normally comes from the CreateRestApi response. A resumed create does not
+// have that response, so it must read the ID from AWS.
 func TestRestAPIRootResourceIDIsReturned(t *testing.T) {
 	s := emulated(t)
 	d := provider.Drive(describe(t, "AWS::ApiGateway::RestApi"), nil)
@@ -63,7 +64,8 @@ func TestRestAPIRootResourceIDIsReturned(t *testing.T) {
 	}
 }
 
-// An OpenAPI definition creates resources and methods. Properties override it.
+// An OpenAPI definition creates the API's resources and methods. A property such as Name takes
+// precedence over the definition.
 func TestRestAPIDefinition(t *testing.T) {
 	s := emulated(t)
 	c := apigateway.NewFromConfig(s.Config)
@@ -107,7 +109,8 @@ func TestRestAPIDefinition(t *testing.T) {
 	}
 }
 
-// Covers patches that the emulator does not report or handles differently from AWS.
+// Checks the generated patch operations directly, because the emulator either does not report their
+// effect or applies them differently from AWS.
 func TestAPIGatewayPatchOperations(t *testing.T) {
 	show := func(p patch) (out []string) {
 		for _, o := range p {
@@ -212,7 +215,8 @@ func TestRestResource(t *testing.T) {
 	}.run(t, s)
 }
 
-// A method's physical ID contains every identifier that its calls need.
+// A method's physical ID is "apiID|resourceID|HTTPMethod", because API Gateway needs all three to
+// identify it.
 func TestRestMethod(t *testing.T) {
 	s := emulated(t)
 	c := apigateway.NewFromConfig(s.Config)
@@ -264,7 +268,6 @@ func TestRestMethod(t *testing.T) {
 	}.run(t, s)
 }
 
-// A partly completed create can be resumed.
 func TestRestMethodResumed(t *testing.T) {
 	s := emulated(t)
 	api, root := anAPI(t, apigateway.NewFromConfig(s.Config))
@@ -340,7 +343,8 @@ func TestRestDeploymentAndStage(t *testing.T) {
 				"AccessLogSetting": {"DestinationArn": "arn:aws:logs:eu-west-1:123456789012:log-group:l", "Format": "g"},
 				"MethodSettings": [{"ResourcePath": "/*", "HttpMethod": "*", "LoggingLevel": "ERROR"}]}`,
 				seen, []any{ids[1], "e", false, "2", "2", aws.String("ERROR"), "g"}},
-			// The emulator keeps settings that an operation removes.
+			// This step keeps an empty MethodSettings entry, because the emulator ignores the patch
+			// operation that removes an entry.
 			{"remove", base + ids[1] + `", "MethodSettings": [{"ResourcePath": "/*", "HttpMethod": "*"}]}`,
 				seen, []any{ids[1], "", false, "", "", aws.String("OFF")}},
 		},
@@ -386,7 +390,8 @@ func TestRestAuthorizerAndAccount(t *testing.T) {
 			{name: "change", props: `{"CloudWatchRoleArn": "arn:aws:iam::123456789012:role/b"}`},
 		},
 	}.run(t, s)
-	// Other stacks use the settings too: a delete leaves them.
+	// The account settings are shared with other stacks, so deleting the resource must not reset
+	// them.
 	out, err := c.GetAccount(t.Context(), &apigateway.GetAccountInput{})
 	if err != nil || aws.ToString(out.CloudwatchRoleArn) != "arn:aws:iam::123456789012:role/b" {
 		t.Errorf("after the delete the role is %v, %v; want role/b kept", out, err)

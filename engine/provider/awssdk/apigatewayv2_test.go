@@ -157,7 +157,7 @@ func TestHTTPIntegrationAndRoute(t *testing.T) {
 	}.run(t, s)
 }
 
-// The emulator does not list authorizers.
+// The test sets noFind because the emulator cannot list authorizers.
 func TestHTTPAuthorizer(t *testing.T) {
 	s := emulated(t)
 	c := apigatewayv2.NewFromConfig(s.Config)
@@ -184,7 +184,8 @@ func TestHTTPAuthorizer(t *testing.T) {
 	}.run(t, s)
 }
 
-// The emulator has no UpdateStage.
+// The emulator does not implement UpdateStage, so the test checks the update's SDK input instead of
+// sending it.
 func TestHTTPStage(t *testing.T) {
 	s := emulated(t)
 	c := apigatewayv2.NewFromConfig(s.Config)

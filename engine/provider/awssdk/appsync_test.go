@@ -9,7 +9,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// An API's child resources use the cdkd CLI's ID format, and also accept CloudFormation's ARN.
+// Data sources, resolvers and API keys get the same physical IDs as in the cdkd CLI, such as
+// "apiID|name". Imports and deletes also accept the ARN, which is the physical ID in
+// CloudFormation.
 func TestAppSyncChildIDs(t *testing.T) {
 	const api = "arn:aws:appsync:eu-west-1:123456789012:apis/a"
 	rec := startRecorder(t)

@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// An update keeps a scaled group's sizes, except those that the template changes.
+// The group is scaled outside the stack. An update must not undo that, so it changes a size only if
+// the template changes that size.
 func TestAutoScalingUpdateKeepsScaledCapacity(t *testing.T) {
 	s := emulated(t)
 	vpc := made(t, s, "AWS::EC2::VPC", "", `{"CidrBlock": "10.7.0.0/16"}`)

@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Attributes computed before the create must match those after it.
+// Some attributes, such as a queue's ARN, can be computed before the resource exists. They must
+// match the values that AWS assigns.
 func TestAttributesKnownBeforeCreate(t *testing.T) {
 	for name, test := range map[string]struct {
 		typ, name, props string
@@ -37,7 +38,8 @@ func TestAttributesKnownBeforeCreate(t *testing.T) {
 	}
 }
 
-// An imported role may be in a path that its template does not name.
+// An imported role may have an IAM path that its template does not declare. An ARN computed from
+// the template would then be wrong.
 func TestRoleARNInStateOverridesComputedARN(t *testing.T) {
 	r := &provider.Request{Stack: stack, PhysicalID: "r", Properties: object(t, `{}`), Attributes: object(t, `{"Arn": "arn:aws:iam::123456789012:role/x/r"}`)}
 	if got := knownARN("role")(r).String("Arn"); got != "arn:aws:iam::123456789012:role/x/r" {

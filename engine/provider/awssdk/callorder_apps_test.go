@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// A case's name starts with its source: a file in internal/service of hashicorp/terraform-provider-aws.
+// Each case's name starts with the source of the expected behavior: a file in internal/service of
+// hashicorp/terraform-provider-aws.
 func TestOrderOfAPIGatewayCalls(t *testing.T) {
 	const (
 		private     = `{"Body": {"v": %d}, "Policy": "deny", "EndpointConfiguration": {"Types": ["PRIVATE"]%s}}`
@@ -79,7 +80,8 @@ func TestOrderOfApplicationServiceAPICalls(t *testing.T) {
 	)
 	f := fmt.Sprintf
 	runExchanges(t, map[string]exchange{
-		// UpdateUserPool rejects the change to ON: aws-cloudformation/cloudformation-coverage-roadmap#1176.
+		// UpdateUserPool rejects a change of MfaConfiguration to ON. See
+		// aws-cloudformation/cloudformation-coverage-roadmap#1176.
 		"cognitoidp/user_pool.go: MFA becomes required through its own call": {
 			typ: "Cognito::UserPool", before: f(totp, "OPTIONAL"), after: f(totp, "ON"),
 			calls: "UpdateUserPool SetUserPoolMfaConfig", has: []string{`"OPTIONAL"`, `"ON","SoftwareTokenMfaConfiguration"`},
@@ -136,7 +138,9 @@ func TestUnchangedPropertiesAreResentOnlyIfTheAPINeedsThem(t *testing.T) {
 	cases := map[string]exchange{}
 	for _, c := range []struct {
 		typ, id, unchanged, added, text string
-		resent                          bool // the unchanged property is sent, because the API requires it or resets it if omitted
+		// resent means that the update must send the unchanged property, because the API either
+		// requires it or resets it when it is omitted.
+		resent bool
 	}{
 		{"AppSync::ApiKey", "a|k", `"ApiId": "a", "Expires": 7`, description, "expires", false},
 		{"Cognito::UserPoolGroup", "p|g", `"Precedence": 7`, description, "Precedence", false},
@@ -158,35 +162,83 @@ func TestUnchangedPropertiesAreResentOnlyIfTheAPINeedsThem(t *testing.T) {
 	runExchanges(t, cases)
 }
 
-// What Terraform does and we do not, with the reason:
+// The Terraform AWS provider has more workarounds for these services, which we deliberately omit.
+// File names are relative to its internal/service directory.
 //
-//   - Reading back queues, topics, subscriptions, rules, bus policies, permissions, log streams, schedule groups and state machines: serves its refresh.
-//   - Waiting for deleted functions, queues and state machines: a create retries the last two's cooldown, and otherwise fails clearly.
-//   - Creating without declared tags in isolated partitions: fails clearly.
-//   - Ignoring a missing policy or provisioned concurrency on removal: we do so after an interrupted update; otherwise it is drift, and fails clearly.
-//   - apigateway/authorizer.go, patching credentials into a new Cognito authorizer: it invokes nothing with them.
-//   - apigateway/authorizer.go, replacing on a change to or from Cognito: the schema updates Type in place.
-//   - apigateway/authorizer.go, request_validator.go, ignoring a delete conflict: leaks the resource; we change the methods first.
-//   - apigateway/deployment.go, repeating a delete that a canary blocks: nothing changes in between.
-//   - apigateway/integration.go, patching cache keys in a second step: we put the whole integration.
-//   - apigateway/method.go, adding scopes before removing others: one request, and the list may be empty.
-//   - apigateway/stage.go, waiting for the cache: see docs/differences.md.
-//   - apigateway/stage.go, moving the canary with the stage: a template declares the canary's deployment.
-//   - apigateway/usage_plan.go, adding a product code after the create: not a CloudFormation property.
-//   - apigatewayv2/api.go, deleting the CORS settings of a definition: templates declare CORS there.
-//   - apigatewayv2/stage.go, deleting a route's settings before changing them: would briefly lift its throttling.
-//   - codebuild/project.go, changing visibility first: neither call depends on the other.
-//   - codebuild/webhook.go, sending a branch filter without filter groups: not a CloudFormation property.
-//   - cognitoidp/identity_provider.go, dropping ActiveEncryptionCertificate: we never send values that we read.
-//   - cognitoidp/user_pool.go, aligning duplicate trigger and message fields: the same.
-//   - cognitoidp/user_pool.go, setting MFA first: fails if a factor needs new settings (terraform-provider-aws#41049).
-//   - cognitoidp/user_pool.go, retrying without UnusedAccountValidityDays: drops a declared property; the error names the fix.
-//   - cognitoidp/user_pool_domain.go, waiting up to an hour for a custom domain: the create returns the target that DNS records need.
-//   - events/rule.go, sending tags with an update: only for policies that require request tags; fails clearly.
-//   - lambda/event_source_mapping.go, waiting until it is enabled: the next write waits while it is in use.
-//   - lambda/function.go, stopping durable executions for a delete: discards running work.
-//   - lambda/function.go, swapping security groups for a delete: an opt-in; the group's delete waits instead.
-//   - lambda/function_url.go, adding a public permission: a resource of its own in a template.
-//   - logs/group.go, retrying a denied PutRetentionPolicy: a denial of the caller is final.
-//   - logs/group.go, skipping retention for the DELIVERY class: drops a declared property.
-//   - sns/topic_subscription.go, waiting for confirmation: up to the endpoint's owner.
+// For several services:
+//   - Terraform reads back queues, topics, subscriptions, rules, bus policies, permissions, log
+//     streams, schedule groups and state machines after it writes them. We do not, because those
+//     reads only serve Terraform's state refresh.
+//   - Terraform waits until a deleted function, queue or state machine is gone. We do not, because
+//     the create of a queue or state machine is retried until the name is available again, and
+//     other conflicts fail with a clear error.
+//   - In isolated AWS partitions, Terraform repeats a rejected create without the declared tags. We
+//     let the create fail with AWS's error.
+//   - Terraform ignores a not-found error when it removes a policy or provisioned concurrency. We
+//     ignore it only after an interrupted update. At any other time the error indicates drift, and
+//     the update fails with it.
+//
+// For API Gateway:
+//   - Terraform patches credentials into a new Cognito authorizer (apigateway/authorizer.go). We do
+//     not, because such an authorizer invokes nothing with the credentials.
+//   - Terraform replaces an authorizer whose type changes to or from Cognito
+//     (apigateway/authorizer.go). We do not, because CloudFormation's schema says that Type is
+//     updated in place.
+//   - Terraform ignores a conflict when it deletes an authorizer or request validator
+//     (apigateway/authorizer.go, request_validator.go). We do not, because that leaks the resource.
+//     We first update the methods that use it.
+//   - Terraform repeats the delete of a deployment that a canary still uses
+//     (apigateway/deployment.go). We do not, because nothing changes between the two attempts.
+//   - Terraform patches an integration's cache keys in a second step (apigateway/integration.go).
+//     We do not need to, because we send the whole integration with PutIntegration.
+//   - Terraform adds a method's new authorization scopes before it removes the old ones
+//     (apigateway/method.go). We do not, because both changes are in one request and the list of
+//     scopes may be empty.
+//   - Terraform waits for a stage's cache (apigateway/stage.go). We do not, as documented in
+//     docs/differences.md.
+//   - Terraform moves a stage's canary to the stage's new deployment (apigateway/stage.go). We do
+//     not, because a template declares the canary's deployment separately.
+//   - Terraform adds a product code to a usage plan after the create (apigateway/usage_plan.go). We
+//     do not, because CloudFormation has no such property.
+//   - Terraform deletes CORS settings that come from an OpenAPI definition (apigatewayv2/api.go).
+//     We do not, because templates use the definition to declare CORS.
+//   - Terraform deletes a route's settings before it changes them (apigatewayv2/stage.go). We do
+//     not, because that briefly lifts the route's throttling.
+//
+// For CodeBuild and Cognito:
+//   - Terraform changes a project's visibility before its other settings (codebuild/project.go). We
+//     do not, because neither call depends on the other.
+//   - Terraform sends a branch filter for a webhook without filter groups (codebuild/webhook.go).
+//     We do not, because CloudFormation has no such property.
+//   - Terraform removes ActiveEncryptionCertificate from an identity provider's update
+//     (cognitoidp/identity_provider.go), and makes a user pool's duplicate trigger and message
+//     fields agree (cognitoidp/user_pool.go). We need neither, because our updates do not send back
+//     values that were read from Cognito.
+//   - Terraform configures MFA before it updates the rest of a user pool (cognitoidp/user_pool.go).
+//     We do not, because that order fails if an MFA factor needs the pool's new settings
+//     (terraform-provider-aws#41049).
+//   - Terraform repeats a rejected user pool update without UnusedAccountValidityDays
+//     (cognitoidp/user_pool.go). We do not, because that drops a declared property, and Cognito's
+//     error says how to fix the template.
+//   - Terraform waits up to an hour for a custom domain (cognitoidp/user_pool_domain.go). We do
+//     not, because the create already returns the target that DNS records need.
+//
+// For EventBridge, Lambda, CloudWatch Logs and SNS:
+//   - Terraform sends a rule's tags with an update (events/rule.go). We do not, because only IAM
+//     policies that require request tags need that. Under such a policy, our update fails with a
+//     clear error.
+//   - Terraform waits until an event source mapping is enabled (lambda/event_source_mapping.go). We
+//     do not, because our next change to the mapping waits for as long as Lambda reports it as in
+//     use.
+//   - Terraform stops a function's durable executions in order to delete it (lambda/function.go).
+//     We do not, because that discards running work.
+//   - Terraform has an option to swap a function's security groups before it deletes the function
+//     (lambda/function.go). We make the security group's delete wait instead.
+//   - Terraform adds a permission for a public function URL (lambda/function_url.go). We do not,
+//     because a template declares that permission as a separate resource.
+//   - Terraform retries PutRetentionPolicy when access is denied (logs/group.go). We do not,
+//     because we treat a permission that the caller lacks as a permanent error.
+//   - Terraform skips the retention setting for a log group of the DELIVERY class (logs/group.go).
+//     We do not, because that drops a declared property.
+//   - Terraform waits until a subscription is confirmed (sns/topic_subscription.go). We do not,
+//     because confirming is up to the endpoint's owner.

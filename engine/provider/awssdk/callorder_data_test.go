@@ -5,8 +5,9 @@ import (
 	"testing"
 )
 
-// Each case starts with its source: a file in internal/service of hashicorp/terraform-provider-aws,
-// or CloudFormation's handler.
+// In this file, each case's name starts with the source of the expected behavior: a file in
+// internal/service of hashicorp/terraform-provider-aws, or "handler" for CloudFormation's own
+// resource handler.
 
 func TestOrderOfDatabaseCalls(t *testing.T) {
 	const (
@@ -258,35 +259,83 @@ func TestOrderOfSecurityAndAuditCalls(t *testing.T) {
 	})
 }
 
-// Terraform's other workarounds, and why they have no test:
-//   - Waits for TTL, backups, warm throughput, replication, new database roles, keys and policies only read a change back.
-//   - Creates are repeated without declared tags or Firehose fields only in isolated partitions.
-//   - dynamodb/table.go, replicas and imports: Cloud Control manages those tables.
-//   - efs/mount_target.go, one create per zone: guards against a template with two targets in a zone.
-//   - efs/replication_configuration.go, delete in both Regions: we wait until the source reports no replication.
-//   - glue/catalog_table.go, Iceberg schema updates: a change of OpenTableFormatInput is rejected.
-//   - glue/catalog_table.go, a view's storage descriptor: the template declares it.
-//   - iam/policy.go, a pause before the default version changes: it would slow every policy update.
-//   - iam/role.go, GetRole returns an ID as the ARN: we use CreateRole's response.
-//   - iam/user.go, MFA devices and SSH keys: not the stack's; DeleteConflict names them.
-//   - neptune/cluster.go, global cluster retries: Cloud Control manages members.
-//   - neptune/cluster.go, groups sent again after a restore: the restore call accepts them.
-//   - rds, restores from S3 and blue/green updates: CloudFormation has no such properties.
-//   - rds/cluster.go, promotion: removing ReplicationSourceIdentifier is rejected.
-//   - rds/cluster_instance.go, the CA is set by a reboot: CreateDBInstance accepts it now.
-//   - rds/instance.go, Multi-AZ after a SQL Server restore: the restore call accepts the backup retention now.
-//   - rds/instance.go, DBName in a restore and IOPS of small gp3 volumes: sent only if declared.
-//   - s3/bucket.go, emptying repeatedly and bypassing Object Lock: the delete fails with S3's error and can be rerun.
-//   - s3/bucket_*.go, waits for a configuration to appear or disappear: they only read a change back.
-//   - s3/bucket_*.go, directory buckets and requester pays: not part of AWS::S3::Bucket.
-//   - s3/bucket_lifecycle_configuration.go, a transition defaults to day 0: a template must declare the time.
-//   - s3/bucket_metadata_table_configuration.go, deleting the table too: that would delete data.
-//   - s3/bucket_public_access_block.go, sending all four settings: omitted ones are false, and none at all fails with S3's error.
-//   - s3/bucket_versioning.go, Object Lock prevents suspension: S3's error says so.
-//   - secretsmanager/secret_version.go, the order of staging labels: a template has none, and UpdateSecret moves AWSCURRENT.
-//   - ssm/document.go, unsharing before a delete: sharing is not a property; the delete fails.
-//   - ssm/document.go, schema 1.x cannot be updated: the update fails with that message.
+// The Terraform AWS provider has more workarounds for these services. We omit them, so they have no
+// test. File names are relative to its internal/service directory.
 //
-// Known gaps: the asynchronous validation of an aws:ec2:image parameter (ssm/parameter.go; it needs
-// ssm:GetParameter) and of a multi-dialect view (glue/catalog_table.go) is not awaited. Nor is the
-// creation of a bucket's metadata tables (s3/bucket_metadata_configuration.go), which can fail later.
+// For several services:
+//   - Terraform waits after changes to TTL, backups, warm throughput, replication, database roles,
+//     keys and policies. We do not, because those waits only read the change back.
+//   - Terraform repeats a rejected create without the declared tags, or without some Firehose
+//     fields. We do not, because only isolated AWS partitions need that.
+//
+// For DynamoDB, EFS and Glue:
+//   - Terraform has extra steps for tables with replicas or imported data (dynamodb/table.go). We
+//     do not need them, because we manage those tables through Cloud Control.
+//   - Terraform creates one mount target at a time in each Availability Zone (efs/mount_target.go).
+//     We do not, because that only guards against a template with two mount targets in one zone.
+//   - Terraform deletes a replication configuration in both Regions
+//     (efs/replication_configuration.go). We instead wait until the source file system reports no
+//     replication.
+//   - Terraform updates the schema of an Iceberg table (glue/catalog_table.go). We reject any
+//     change to OpenTableFormatInput instead.
+//   - Terraform treats a view's storage descriptor specially (glue/catalog_table.go). We do not,
+//     because the template declares the descriptor.
+//
+// For IAM:
+//   - Terraform can pause before it makes a new policy version the default (iam/policy.go). We do
+//     not, because a pause would slow every policy update.
+//   - Terraform works around GetRole returning a role's ID in place of its ARN (iam/role.go). We do
+//     not need to, because we take the ARN from CreateRole's response.
+//   - Terraform can remove a user's MFA devices and SSH keys before it deletes the user
+//     (iam/user.go). We do not, because they do not belong to the stack. IAM's DeleteConflict error
+//     names them.
+//
+// For Neptune and RDS:
+//   - Terraform retries calls on members of a Neptune global cluster (neptune/cluster.go). We do
+//     not need to, because we manage those members through Cloud Control.
+//   - Terraform sends a Neptune cluster's groups again after a restore (neptune/cluster.go). We do
+//     not, because the restore call accepts them.
+//   - Terraform supports restores from S3 and blue/green updates (package rds). We do not, because
+//     CloudFormation has no such properties.
+//   - Terraform promotes a replica cluster when ReplicationSourceIdentifier is removed
+//     (rds/cluster.go). We reject that change instead.
+//   - Terraform reboots a new cluster instance to set its certificate authority
+//     (rds/cluster_instance.go). We do not, because CreateDBInstance accepts that setting.
+//   - Terraform enables Multi-AZ in a separate call after a SQL Server restore (rds/instance.go).
+//     We do not, because the restore call accepts the backup retention period that Multi-AZ
+//     requires.
+//   - Terraform omits DBName from some restores, and IOPS for small gp3 volumes (rds/instance.go).
+//     We do not need to, because we send them only if the template declares them.
+//
+// For S3:
+//   - Terraform empties a bucket repeatedly and bypasses Object Lock in order to delete it
+//     (s3/bucket.go). Our delete fails with S3's error instead, and can be rerun.
+//   - Terraform waits for a bucket configuration to appear or disappear (s3/bucket_*.go). We do
+//     not, because those waits only read the change back.
+//   - Terraform handles directory buckets and Requester Pays (s3/bucket_*.go). We do not, because
+//     neither is part of AWS::S3::Bucket.
+//   - Terraform defaults a lifecycle transition to day 0 (s3/bucket_lifecycle_configuration.go). We
+//     do not, because a template must declare when a transition happens.
+//   - Terraform deletes a metadata table along with its configuration
+//     (s3/bucket_metadata_table_configuration.go). We do not, because that deletes data.
+//   - Terraform always sends all four public access block settings
+//     (s3/bucket_public_access_block.go). We do not, because S3 treats an omitted setting as false.
+//     A configuration without any setting fails with S3's error.
+//   - Terraform ignores the error when Object Lock prevents it from suspending versioning
+//     (s3/bucket_versioning.go). We fail with S3's error, which explains the cause.
+//
+// For Secrets Manager and Systems Manager:
+//   - Terraform moves a secret's staging labels in a specific order
+//     (secretsmanager/secret_version.go). We do not need to, because a template has no staging
+//     labels and UpdateSecret moves AWSCURRENT itself.
+//   - Terraform stops sharing a document before it deletes it (ssm/document.go). We do not, because
+//     sharing is not a CloudFormation property. Our delete of a shared document fails.
+//   - Terraform skips some updates of documents with schema version 1.x, which cannot be updated
+//     (ssm/document.go). Our update fails with an error that says so.
+//
+// These are known gaps. We do not wait for the following asynchronous operations, so they can fail
+// after the deploy has succeeded:
+//   - Systems Manager validates an aws:ec2:image parameter (ssm/parameter.go). Waiting for that
+//     would need the ssm:GetParameter permission.
+//   - Glue validates a multi-dialect view (glue/catalog_table.go).
+//   - S3 creates a bucket's metadata tables (s3/bucket_metadata_configuration.go).

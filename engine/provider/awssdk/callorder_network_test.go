@@ -9,7 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// A case that starts with a file name has its source in internal/service of hashicorp/terraform-provider-aws.
+// If a case's name starts with a file name, the expected behavior comes from that file in
+// internal/service of hashicorp/terraform-provider-aws.
 
 func TestVPCCallOrder(t *testing.T) {
 	const (
@@ -220,7 +221,8 @@ func TestDNSAndEdgeCallOrder(t *testing.T) {
 	}
 }
 
-// Source: wafv2/web_acl.go.
+// AWS Shield adds a mitigation rule of its own to a web ACL, and an update must keep that rule. The
+// Terraform AWS provider does the same in wafv2/web_acl.go.
 func TestWebACLUpdateKeepsShieldMitigationRule(t *testing.T) {
 	const (
 		name       = "ShieldMitigationRuleGroup_123456789012_a_b"
@@ -247,35 +249,81 @@ func TestWebACLUpdateKeepsShieldMitigationRule(t *testing.T) {
 	}
 }
 
-// What Terraform does for these services and we do not:
+// The Terraform AWS provider has more workarounds for these services, which we deliberately omit.
 //
-//   - Reads changes back, and waits for Route 53's INSYNC: that serves its state refresh.
-//   - Tags after the create in ISO partitions: the create fails there with AWS's error.
-//   - Waits for IPAM to release a deleted VPC's or address's range: only deleting the pool needs that.
-//   - Waits for a deleted load balancer's interfaces or a VPC's block: dependent deletes are retried instead.
-//   - Removes GuardDuty endpoints, and foreign rules, associations, records and Cloud Map instances: they are not ours.
-//   - Locks a security group per rule: we send single changes and never rewrite the list.
-//   - Revokes inline rules before it authorizes new ones: that interrupts traffic.
-//   - Sets Route 53's Region for each partition: the SDK's endpoint rules do that.
-//   - Ignores "remote-ipv6-range" when revoking default egress: where EC2 rejects IPv6 ranges, the create fails with that error.
-//   - Replaces a subnet whose IPv6 block is in use: the update fails and rolls back instead.
-//   - Special-cases local routes: a template cannot create one.
-//   - Looks for an identical network ACL entry, which EC2 accepts twice: the catalog deletes the stack's old entry first.
-//   - Disassociates an Elastic IP before moving it: AllowReassociation needs one call.
-//   - Trims ":*" from a flow log's destination: CloudFormation's handler does not.
-//   - Always sends an endpoint's PrivateDnsEnabled: the AWS CLI's example shows that it defaults to false.
-//   - Replaces a non-interface endpoint to change private DNS: the update fails with EC2's error.
-//   - Sets an instance's groups on its primary interface: only several interfaces need that, and EC2's error says so.
-//   - Drops metadata options, credits, DNS options or ELB attributes that do not apply: we send what is declared, and fail.
-//   - Disables termination protection in every delete: we need the user's consent.
-//   - Cancels an instance's Spot request: AWS::EC2::Instance has no market options of its own.
-//   - Moves a launch template's default version: CloudFormation does not.
-//   - Sends load balancer attributes 20 at a time: we send only changed ones; more fail with ELB's error.
-//   - Sends all log or stickiness attributes if one changes: ELB keeps omitted attributes.
-//   - Retries PriorityInUse: only when it chooses the priority, which a template must declare.
-//   - Waits for an ECS cluster to be ACTIVE: the calls that depend on it are retried.
-//   - Scales an ECS service or Auto Scaling group to zero first: we force the delete.
-//   - Creates an empty group, adds hooks, then scales: our create includes the hooks.
-//   - Attaches ten target groups at a time and waits: we attach one per call.
-//   - Ignores InvalidChangeBatch when deleting a record: that would hide a record that stays.
-//   - Disables DNSSEC, a warm pool or a continuous deployment policy before a delete: each is a resource of its own.
+// For several services:
+//   - Terraform reads changes back, and waits until a Route 53 change is INSYNC. We do not, because
+//     that only serves Terraform's state refresh.
+//   - In isolated (ISO) partitions, Terraform adds tags after the create. We do not, so our create
+//     fails there with AWS's error.
+//   - Terraform waits until a deleted load balancer's network interfaces, or a VPC's removed CIDR
+//     block, are gone. We instead retry the deletes that they block.
+//   - To unblock a delete, Terraform removes GuardDuty's VPC endpoints, as well as rules,
+//     associations, DNS records and Cloud Map instances that others created. We do not, because
+//     they do not belong to the stack.
+//   - Terraform drops metadata options, CPU credits, DNS options and load balancer attributes that
+//     do not apply to the resource. We send everything that the template declares, and fail if AWS
+//     rejects it.
+//   - Terraform disables DNSSEC, a warm pool or a continuous deployment policy before it deletes
+//     the resource that has it. We do not, because each of those is a separate resource in a
+//     template.
+//
+// For VPCs:
+//   - Terraform waits for IPAM to release the range of a deleted VPC or Elastic IP. We do not,
+//     because only a delete of the IPAM pool needs that.
+//   - Terraform locks a security group while it changes a rule. We do not need to, because we send
+//     individual changes and never rewrite the list of rules.
+//   - Terraform revokes a security group's old inline rules before it authorizes the new ones. We
+//     do not, because that interrupts traffic.
+//   - Terraform ignores a "remote-ipv6-range" error when it revokes the default egress rule. We do
+//     not, so our create fails with that error where EC2 rejects IPv6 ranges.
+//   - Terraform replaces a subnet to change an IPv6 block that is in use. Our update fails and
+//     rolls back instead.
+//   - Terraform treats a route table's local routes specially. We do not, because a template cannot
+//     create a local route.
+//   - Terraform looks for an identical network ACL entry before a create, because EC2 accepts the
+//     same entry twice. We do not, because package catalog makes a deploy delete the stack's old
+//     entry first.
+//   - Terraform disassociates an Elastic IP before it moves the address. We do not, because
+//     AllowReassociation moves it in one call.
+//   - Terraform trims ":*" from a flow log's destination. We do not, because CloudFormation's
+//     resource handler does not.
+//   - Terraform always sends a VPC endpoint's PrivateDnsEnabled. We do not, because the AWS CLI's
+//     example shows that it defaults to false.
+//   - Terraform replaces a VPC endpoint to change private DNS, unless it is an interface endpoint.
+//     Our update fails with EC2's error instead.
+//
+// For EC2 instances:
+//   - Terraform sets an instance's security groups on its primary network interface. We do not,
+//     because only instances with several interfaces need that. Their update fails with an EC2
+//     error that explains the cause.
+//   - Terraform disables termination protection in every delete. We do that only if the user allows
+//     it.
+//   - Terraform cancels an instance's Spot request. We do not, because AWS::EC2::Instance has no
+//     market options of its own.
+//   - Terraform can make a launch template's new version the default. We do not, because
+//     CloudFormation does not.
+//
+// For load balancers:
+//   - Terraform sends load balancer attributes 20 at a time. We send only the changed attributes,
+//     in one call, so more than 20 changes fail with ELB's error.
+//   - Terraform sends all logging or stickiness attributes if one of them changes. We do not,
+//     because ELB keeps the attributes that a request omits.
+//   - Terraform retries PriorityInUse if it chose the listener rule's priority itself. We do not,
+//     because a template must declare the priority.
+//
+// For ECS and Auto Scaling:
+//   - Terraform waits for an ECS cluster to be ACTIVE. We instead retry the calls that depend on
+//     the cluster.
+//   - Terraform scales an ECS service or Auto Scaling group to zero before it deletes it. We force
+//     the delete instead.
+//   - Terraform creates an empty Auto Scaling group, adds its lifecycle hooks, and then scales it.
+//     We do not need to, because our create request includes the hooks.
+//   - Terraform attaches ten target groups at a time to an Auto Scaling group, and waits for each
+//     batch. We attach one target group per call instead.
+//
+// For Route 53:
+//   - Terraform sets Route 53's Region for each partition. We do not, because the SDK's endpoint
+//     rules do that.
+//   - Terraform ignores InvalidChangeBatch when it deletes a record. We do not, because the delete
+//     would then report success for a record that still exists.

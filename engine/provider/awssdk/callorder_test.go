@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// Each case starts with its source: a file in internal/service of hashicorp/terraform-provider-aws.
+// Each case's name starts with the source of the expected behavior: a file in internal/service of
+// hashicorp/terraform-provider-aws.
 func TestDependentAPICallsAreSentInOrder(t *testing.T) {
 	const (
 		method = `{"RestApiId": "a", "ResourceId": "r", "HttpMethod": "GET", "RequestParameters": {"method.request.querystring.user": %t},

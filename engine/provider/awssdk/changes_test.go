@@ -12,7 +12,6 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// Covers updates that use different calls than the create.
 func TestUpdatesThatUseDifferentAPICallsThanCreate(t *testing.T) {
 	rec := startRecorder(t)
 	for name, test := range map[string]struct {
@@ -84,8 +83,9 @@ func TestDatabaseDeleteTakesFinalSnapshotOnlyOnRequest(t *testing.T) {
 	}
 }
 
-// Changes apply immediately by default. An instance's major upgrade needs AllowMajorVersionUpgrade,
-// which clusters lack.
+// Changes apply immediately by default. A DB instance allows a major version upgrade only if its
+// template sets AllowMajorVersionUpgrade. A DB cluster has no such property, so its version changes
+// always allow a major upgrade.
 func TestDatabaseChangesApplyImmediately(t *testing.T) {
 	rec := startRecorder(t)
 	for name, test := range map[string]struct {
@@ -98,7 +98,8 @@ func TestDatabaseChangesApplyImmediately(t *testing.T) {
 	} {
 		for _, typ := range []string{"AWS::RDS::DBInstance", "AWS::RDS::DBCluster"} {
 			if typ == "AWS::RDS::DBCluster" && (strings.Contains(test.after, "Apply") || test.major) {
-				continue // clusters have neither property
+				// A DB cluster has neither ApplyImmediately nor AllowMajorVersionUpgrade.
+				continue
 			}
 			t.Run(typ+" "+name, func(t *testing.T) {
 				rec.take()
@@ -119,7 +120,8 @@ func TestDatabaseChangesApplyImmediately(t *testing.T) {
 	}
 }
 
-// Covers values that must be sent explicitly, because AWS would otherwise keep or omit them.
+// In each case, a request must contain a value that AWS does not infer. For example, DynamoDB keeps
+// an index's removed throughput limit unless the update sends -1.
 func TestValuesThatAWSWouldKeepOrOmitAreSentExplicitly(t *testing.T) {
 	rec := startRecorder(t)
 	const index = `{"BillingMode": "PAY_PER_REQUEST", "GlobalSecondaryIndexes": [{"IndexName": "by"%s}]}`

@@ -32,8 +32,8 @@ func TestDistribution(t *testing.T) {
 		for _, o := range config.Origins.Items {
 			got["origins"] += *o.DomainName + " "
 		}
-		// The emulator keeps a create's tags under an ARN that CloudFront does not
-		// have.
+		// The emulator stores the tags of the create call under an ARN whose format differs from
+		// CloudFront's, so read the tags of both ARNs.
 		for kind, id := range map[string]string{"made:": *out.Distribution.ARN, "tag:": "arn:aws:cloudfront::123456789012:distribution/" + id} {
 			tags, err := c.ListTagsForResource(ctx, &cloudfront.ListTagsForResourceInput{Resource: &id})
 			if err != nil {
@@ -68,8 +68,9 @@ func TestDistribution(t *testing.T) {
 	}.run(t, s)
 }
 
-// An already-exists error leads to the distribution if its caller reference matches. The emulator
-// would create a duplicate, so the test supplies the error.
+// CloudFront rejects a repeated create with DistributionAlreadyExists and names the existing
+// distribution. The provider uses that distribution if its caller reference is this create's token.
+// The emulator creates a duplicate instead of failing, so the test supplies the error.
 func TestDistributionIsRecoveredByCallerReference(t *testing.T) {
 	s := emulated(t)
 	d := provider.Drive(describe(t, "AWS::CloudFront::Distribution"), nil)

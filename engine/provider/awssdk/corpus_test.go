@@ -18,9 +18,9 @@ import (
 	"github.com/org/cdkd-action/internal/outside"
 )
 
-// Every resource in the sample apps (the corpus) whose type has an SDK provider is handled without
-// Cloud Control, unless the type's Recast cannot represent it. All its values convert to SDK
-// inputs, and its create request has every required field, even if no emulator supports it.
+// Checks every resource in the sample CDK apps whose type has an SDK provider, even if no emulator
+// supports the type. The provider must handle all of the resource's properties, every value must
+// convert to an SDK input, and the create request must have all required fields.
 func TestSampleAppResourcesProduceValidSDKRequests(t *testing.T) {
 	corpus := outside.Corpus(t)
 	rec := startRecorder(t)
@@ -41,7 +41,8 @@ func TestSampleAppResourcesProduceValidSDKRequests(t *testing.T) {
 			}
 			template, err := value.ParseObject(text)
 			if err != nil {
-				return nil // not all of the corpus is well formed
+				// Some JSON files in the sample apps are malformed.
+				return nil
 			}
 			for id, v := range template.Object("Resources").All() {
 				declared, _ := v.(*value.Object)
@@ -75,7 +76,9 @@ func checkBinds(t *testing.T, s *provider.Session, path, id string, r provider.R
 	if recast := r.Recast; recast != nil {
 		lost := func(path string) bool { return reaches(props, strings.Split(path, ".")) }
 		if slices.ContainsFunc(recast.Lost, lost) || recast.Beyond != nil && len(recast.Beyond(props)) > 0 {
-			return // routed to Cloud Control
+			// The SDK provider cannot represent this resource, such as a global table in several
+			// Regions, so a deploy uses Cloud Control for it.
+			return
 		}
 	}
 	for _, u := range r.Coverage(typ).Unhandled {
@@ -97,7 +100,8 @@ func checkBinds(t *testing.T, s *provider.Session, path, id string, r provider.R
 		}
 	}
 	ended := make(chan struct{})
-	close(ended) // skip all waits
+	// A closed Draining channel makes the provider skip all waits.
+	close(ended)
 	request.Session, request.PhysicalID, request.Token, request.Wait, request.Draining = s, "", "token", provider.WaitNone, ended
 	if _, err := provider.Drive(r, nil).Create(t.Context(), request); errors.As(err, new(smithy.InvalidParamsError)) {
 		t.Errorf("%s: %s: %v", path, id, err)

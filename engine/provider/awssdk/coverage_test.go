@@ -27,7 +27,8 @@ func TestTypeDefinitionsAreUniqueAndComplete(t *testing.T) {
 	}
 }
 
-// A type needs a name lookup if its create would silently adopt an existing resource.
+// The create of these types can succeed although a resource with the name already exists. Without a
+// lookup by name beforehand, a deploy could silently take over someone else's resource.
 func TestTypesWhoseCreateReusesExistingResourcesHaveNameLookup(t *testing.T) {
 	for _, typ := range []string{
 		"AWS::SQS::Queue", "AWS::SNS::Topic", "AWS::Logs::LogGroup", "AWS::CloudWatch::Alarm", "AWS::Events::Rule", "AWS::S3::Bucket",
@@ -39,7 +40,8 @@ func TestTypesWhoseCreateReusesExistingResourcesHaveNameLookup(t *testing.T) {
 	}
 }
 
-// After a lost response, a create must be findable or safe to repeat.
+// The response to a create can be lost. Each type must then either be able to find the resource
+// that was created, or have a create call that is safe to repeat.
 func TestEveryCreateIsRecoverable(t *testing.T) {
 	repeatable := map[string]string{
 		"AWS::ElasticLoadBalancingV2::ListenerCertificate": "a certificate is added once",

@@ -91,7 +91,8 @@ func TestTable(t *testing.T) {
 	}.run(t, s)
 }
 
-// The ownership tag distinguishes a create's table from another with the same name.
+// Find must return a table only if it has this create's ownership tag, because someone else may
+// have created a table with the same name.
 func TestTableIsFoundByOwnershipTag(t *testing.T) {
 	s := emulated(t)
 	d := provider.Drive(describe(t, "AWS::DynamoDB::Table"), nil)
@@ -155,7 +156,8 @@ func TestTableUpdateIsSplitIntoOrderedCalls(t *testing.T) {
 			for _, in := range steps {
 				got = append(got, stepSeen(in))
 			}
-			slices.Sort(got[:countPrefix(got, "delete")]) // deletions in any order
+			// The index deletions may come in any order.
+			slices.Sort(got[:countPrefix(got, "delete")])
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Errorf("calls (-want +got):\n%s", diff)
 			}

@@ -159,7 +159,7 @@ func TestVPCAttributesIncludeDefaultSecurityGroupAndACL(t *testing.T) {
 	}
 }
 
-// Tenancy can be updated in place only to default.
+// EC2 can change a VPC's InstanceTenancy only to "default".
 func TestVPCTenancyChangesInPlaceOnlyToDefault(t *testing.T) {
 	d := provider.Drive(describe(t, "AWS::EC2::VPC"), nil)
 	_, err := d.Update(t.Context(), &provider.Request{LogicalID: "V", Type: "AWS::EC2::VPC", PhysicalID: "vpc-1",
@@ -243,7 +243,8 @@ func TestDeleteRemovesLambdaInterfaces(t *testing.T) {
 	if err != nil || len(out.NetworkInterfaces) != 1 || *out.NetworkInterfaces[0].Description != "somebody's" {
 		t.Errorf("%+v, %v, want somebody's interface alone", out, err)
 	}
-	// Without Lambda interfaces, the error is left to the retry loop.
+	// Once no Lambda interfaces are left, the delete is attempted only once, and its error is
+	// returned for the caller to retry.
 	attempts = 0
 	if err := deleteAfterLambdaENIs(t.Context(), r, "subnet-id", remove); !errors.Is(err, refusal) || attempts != 1 {
 		t.Errorf("%v after %d attempts, want the refusal after 1", err, attempts)

@@ -32,7 +32,7 @@ func TestInternetGateway(t *testing.T) {
 	}.run(t, s)
 }
 
-// Physical IDs keep the format of existing state.
+// The physical ID must keep the format "gateway|vpc", because existing state files use it.
 func TestGatewayAttachment(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.4.0.0/16")
@@ -101,7 +101,8 @@ func TestElasticIP(t *testing.T) {
 	}.run(t, s)
 }
 
-// Without waits, the instance may not be running yet.
+// If waits are disabled, the EC2 instance may not be running yet, so the address cannot be
+// associated with it. The create returns the AWS CLI command that associates it later.
 func TestElasticIPWithoutWaits(t *testing.T) {
 	s := emulated(t)
 	d := provider.Drive(describe(t, "AWS::EC2::EIP"), nil)

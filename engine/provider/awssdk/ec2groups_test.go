@@ -16,7 +16,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// rulesSeen lists a group's rules as texts.
+// rulesSeen returns a security group's rules as sorted strings, such as "in tcp 443 0.0.0.0/0 web".
 func (n network) rulesSeen(ctx context.Context, id string) (any, error) {
 	out, err := n.DescribeSecurityGroupRules(ctx, &ec2.DescribeSecurityGroupRulesInput{Filters: []types.Filter{ec2Filter("group-id", id)}})
 	if err != nil {
@@ -73,7 +73,8 @@ func TestSecurityGroup(t *testing.T) {
 	}.run(t, s)
 }
 
-// A generated group name differs from that of its replacement.
+// A generated security group name ends with part of the create's idempotency token, so a
+// replacement does not collide with the group that it replaces.
 func TestReplacementSecurityGroupGetsDifferentName(t *testing.T) {
 	r := &provider.Request{Stack: provider.Stack{Name: "Shop~Child"}, LogicalID: strings.Repeat("G", 300), Token: "0123456789abcdef"}
 	name := uniqueName(r, 255)
@@ -143,7 +144,8 @@ func TestSecurityGroupPortsAcceptEveryNumberNotation(t *testing.T) {
 	}
 }
 
-// A group's inline rules exclude those of standalone rule resources.
+// Reading a security group returns only the rules that it declares inline. The other rules may
+// belong to separate resources, such as an AWS::EC2::SecurityGroupIngress.
 func TestSecurityGroupReadOmitsStandaloneRules(t *testing.T) {
 	live := []any{object(t, `{"IpProtocol": "tcp", "FromPort": 1, "ToPort": 1, "CidrIp": "10.0.0.0/8", "Description": "new"}`), object(t, `{"IpProtocol": "tcp", "FromPort": 2, "ToPort": 2, "CidrIp": "10.0.0.0/8"}`)}
 	own := ingress.inlineRules(object(t, `{"SecurityGroupIngress": [{"IpProtocol": "6", "FromPort": "1", "ToPort": "1", "CidrIp": "10.0.0.0/8", "Description": "old"}]}`), live)
@@ -184,7 +186,8 @@ func TestSecurityGroupIngress(t *testing.T) {
 	}.run(t, s)
 }
 
-// An ingress rule without a rule ID in state is deleted by its content.
+// If state has no rule ID for an ingress rule, the delete identifies the rule by its protocol,
+// ports and source.
 func TestIngressDeleteWithoutRuleID(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.15.0.0/16")
@@ -228,7 +231,9 @@ func TestSecurityGroupEgress(t *testing.T) {
 	}.run(t, s)
 }
 
-// A group with a standalone egress rule allows all outbound traffic only if it declares that.
+// If a security group has a separate AWS::EC2::SecurityGroupEgress rule, a rollback must not
+// restore EC2's default rule, which allows all outbound traffic, unless the group declares that
+// rule inline.
 func TestInlineEgressWithStandaloneRule(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.116.0.0/16")

@@ -124,7 +124,8 @@ func TestLaunchTemplate(t *testing.T) {
 	}.run(t, s)
 }
 
-// Dependents must receive the version that an update creates.
+// An update creates a new launch template version and must return its number, so that resources
+// that refer to LatestVersionNumber get the new version.
 func TestLaunchTemplateUpdateReturnsVersion(t *testing.T) {
 	s := emulated(t)
 	d := provider.Drive(describe(t, "AWS::EC2::LaunchTemplate"), nil)
@@ -181,7 +182,9 @@ func TestInstance(t *testing.T) {
 	script := base64.StdEncoding.EncodeToString([]byte("#!/bin/sh"))
 	fixed := `"ImageId": "` + anImage + `", "SubnetId": "` + subnet + `"`
 	life{
-		typ: "AWS::EC2::Instance", noWalk: true, owner: t.Name(), noRead: true, // the emulator always reports the first profile
+		// noRead is set because the emulator keeps reporting the original instance profile after it
+		// changes.
+		typ: "AWS::EC2::Instance", noWalk: true, owner: t.Name(), noRead: true,
 		steps: []step{
 			{"create", `{` + fixed + `, "InstanceType": "t3.micro", "SecurityGroupIds": ["` + first + `"], "IamInstanceProfile": "Shop-ProfileA", "SourceDestCheck": false,
 				"UserData": "` + script + `", "Tags": [{"Key": "Name", "Value": "a"}]}`, seen,
@@ -202,7 +205,6 @@ func TestInstance(t *testing.T) {
 	}.run(t, s)
 }
 
-// Volumes inherit the instance's tags, but not its ownership tag.
 func TestVolumesInheritInstanceTagsExceptOwnershipTag(t *testing.T) {
 	in, err := runInstanceInput.Input(&provider.Request{Token: "t", Properties: object(t, `{"Tags": [{"Key": "a", "Value": "1"}, {"Key": "cdkd-action:create", "Value": "x"}],
 		"PropagateTagsToVolumeOnCreation": true, "Tenancy": "dedicated", "AvailabilityZone": "eu-west-1a", "Monitoring": "true", "IamInstanceProfile": "p",
@@ -218,7 +220,8 @@ func TestVolumesInheritInstanceTagsExceptOwnershipTag(t *testing.T) {
 	}
 }
 
-// The SDK encodes user data, which the template has encoded already.
+// User data in a template is already base64-encoded, and the SDK encodes it again in an update, so
+// the provider must decode it first.
 func TestUpdatedUserDataIsNotEncodedTwice(t *testing.T) {
 	in, err := userData(&provider.Request{LogicalID: "I", Properties: object(t, `{"UserData": "IyEvYmluL3No"}`)})
 	if err != nil || string(in.UserData.Value) != "#!/bin/sh" {

@@ -80,8 +80,9 @@ func TestRouteTableAssociation(t *testing.T) {
 	}.run(t, s)
 }
 
-// A subnet cannot have two associations. The replacement overwrites the old one, whose delete then
-// finds nothing.
+// A subnet can have only one route table association, so creating the replacement overwrites the
+// old association. The later delete of the old association must succeed and leave the new one in
+// place.
 func TestRouteTableAssociationIsReplaced(t *testing.T) {
 	s := emulated(t)
 	n := newNetwork(t, s, "10.11.0.0/16")

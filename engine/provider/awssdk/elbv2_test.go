@@ -88,7 +88,7 @@ func TestLoadBalancer(t *testing.T) {
 	}.run(t, s)
 }
 
-// Covers name lookup, resumed creates and disabling deletion protection.
+// Also checks that a resumed create returns the same attributes as the original create.
 func TestLoadBalancerLookupAndUnprotect(t *testing.T) {
 	s := emulated(t)
 	_, subnets, _ := aNetwork(t, s)

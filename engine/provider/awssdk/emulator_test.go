@@ -28,7 +28,8 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-// moto is the sandbox that all tests in the package share. Tests must use distinct resource names.
+// moto is the emulated AWS account that all tests in the package share, so tests must use distinct
+// resource names.
 var moto struct {
 	once sync.Once
 	*sandbox.Sandbox
@@ -36,11 +37,14 @@ var moto struct {
 }
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(400) // each collection scans the SDK's static schemas
+	// Collect garbage less often, because each collection scans the AWS SDK's static schemas.
+	debug.SetGCPercent(400)
 	code := m.Run()
 	if moto.Sandbox != nil {
 		moto.Close()
-		whole := flag.Lookup("test.run").Value.String() == "" // no -run filter; CI skips some tests, but none that check drift
+		// Only a run without a -run filter can verify that every type was checked for drift. CI
+		// skips some tests, but none of those checks drift.
+		whole := flag.Lookup("test.run").Value.String() == ""
 		if left := uncompared(); code == 0 && whole && len(left) > 0 {
 			fmt.Println("drift is looked for, against notCompared, or not looked for in:", left)
 			code = 1
@@ -54,9 +58,9 @@ var stack = provider.Stack{
 	Region: "eu-west-1", AccountID: "123456789012", Partition: "aws",
 }
 
-// emulated returns a session in the emulator's account that bypasses the sandbox's strict layer,
-// which enforces AWS rules that the emulator lacks. life.run sends its creates, updates and deletes
-// through that layer.
+// emulated returns a session for the shared emulator. Its requests bypass the sandbox's strict
+// mode, which enforces AWS rules that the emulator lacks. Use [strictly] to apply those rules to an
+// operation.
 func emulated(t *testing.T) *provider.Session {
 	t.Helper()
 	tier.Require(t, tier.Integration)
@@ -69,8 +73,8 @@ func emulated(t *testing.T) *provider.Session {
 	return &provider.Session{Config: moto.LenientConfig()}
 }
 
-// strictly runs one operation of a provider through the sandbox's strict layer, which enforces AWS
-// rules that the emulator lacks.
+// strictly runs one provider operation in the sandbox's strict mode, which enforces AWS rules that
+// the emulator lacks.
 func strictly[T any](ctx context.Context, operation func(context.Context, *provider.Request) (T, error), r *provider.Request) (T, error) {
 	lenient, config := r.Session, r.Session.Config.Copy()
 	config.Credentials = moto.Config().Credentials
@@ -88,27 +92,33 @@ type step struct {
 	want  any
 }
 
-// A life is a resource lifecycle test. The first step creates the resource, the others update it,
-// and it is then deleted twice.
+// A life tests one resource against the emulator. The first step creates the resource and the other
+// steps update it. The resource is then deleted twice, because a repeated delete must succeed.
 type life struct {
 	typ        string
-	physical   string // name to create under
+	physical   string // the name that the resource is created with
 	id         string // wanted physical ID; "" when the service chooses
 	attributes map[string]string
 	steps      []step
-	// owner is the ownership tag, if the shared default is unsuitable.
+	// owner is the value of the ownership tag. Set it if Find could match another test's resource,
+	// which has the same default value.
 	owner string
-	// gone reads the resource after its delete, and must fail.
+	// gone reads the resource after it was deleted, and must return an error.
 	gone func(ctx context.Context, id string) error
-	// noRead is set for types that are read through Cloud Control.
+	// noRead skips the comparison of each step's properties with the result of the provider's Read,
+	// for example because the type is read through Cloud Control.
 	noRead bool
-	// refused maps step names to the emulator's errors for steps that AWS accepts.
+	// refused lists the steps that AWS accepts but the emulator rejects. It maps each step's name
+	// to part of the emulator's error.
 	refused map[string]string
-	// unread are properties that the emulator does not give back.
+	// unread lists the properties that are not compared after a read, because the emulator does not
+	// return them as declared.
 	unread []string
-	// Emulator limits: Find does not work, or a second delete does not report not-found.
+	// noFind skips the checks of Find, for types where the emulator cannot support it. deletedOnce
+	// skips the second delete, for types where the emulator does not answer it with a not-found
+	// error.
 	noFind, deletedOnce bool
-	// noWalk skips the per-property updates, for tests that keep using the resource.
+	// noWalk skips [life.walk], which updates each property in turn to a generated value.
 	noWalk bool
 	// undeleted, if set, is the reason that the emulator cannot delete the resource.
 	undeleted string
@@ -135,7 +145,8 @@ func object(t *testing.T, text string) *value.Object {
 	return o
 }
 
-// notAgain lists the types and properties whose updates are not repeated, with the reason.
+// notAgain lists the updates that [again] skips, with the reason. A key is a resource type,
+// optionally followed by a property.
 var notAgain = map[string]string{
 	"AWS::EC2::LaunchTemplate":                         "it makes one more version, which the steps count",
 	"AWS::IAM::ManagedPolicy PolicyDocument":           "it makes one more version, which the steps count",
@@ -152,7 +163,8 @@ var notAgain = map[string]string{
 	"AWS::CloudTrail::Trail InsightSelectors":          "the emulator keeps a selector twice",
 }
 
-// again repeats a successful update, as a run does after a lost response.
+// again sends a successful update a second time, as a deploy does if the first response was lost,
+// and checks that it still succeeds.
 func again(ctx context.Context, t *testing.T, sent *provider.Request) {
 	t.Helper()
 	changed := provider.Compare(sent.Previous, sent.Properties)
@@ -170,7 +182,8 @@ func again(ctx context.Context, t *testing.T, sent *provider.Request) {
 
 func (l life) run(t *testing.T, s *provider.Session) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(timescale.Faster(t.Context(), 100), 10*time.Minute) // generous, for a busy machine
+	// The timeout is generous, because the machine may be busy.
+	ctx, cancel := context.WithTimeout(timescale.Faster(t.Context(), 100), 10*time.Minute)
 	defer cancel()
 	d := provider.Drive(describe(t, l.typ), nil)
 	retrying := provider.Retrying(d, provider.Policies{Delete: retry.ForDelete(retry.Classifier{})})
@@ -179,7 +192,8 @@ func (l life) run(t *testing.T, s *provider.Session) {
 	}
 
 	var id, owner string
-	var attributes, recorded, before *value.Object // before is the latest read
+	// before holds the properties that were read from the emulator after the previous step.
+	var attributes, recorded, before *value.Object
 	for i, st := range l.steps {
 		r := request()
 		r.Properties = object(t, st.props)
@@ -228,7 +242,9 @@ func (l life) run(t *testing.T, s *provider.Session) {
 				attributes = updated.Attributes
 			}
 		}
-		if owner != "" && !l.noFind { // an update must preserve the proof of ownership
+		// The resource must keep its ownership tag through every update, because the tag proves
+		// that the stack created it.
+		if owner != "" && !l.noFind {
 			held, err := d.Holder(ctx, r)
 			if err != nil || held == nil || !strings.EqualFold(held.PhysicalID, id) || authorship.Since(time.Now().Add(time.Hour), owner, held) != authorship.Same {
 				t.Errorf("%s: its name is held by %+v, %v; want %s with the tag %s", st.name, held, err, id, owner)
@@ -301,8 +317,9 @@ func (l life) run(t *testing.T, s *provider.Session) {
 	}
 }
 
-// drifted checks that, against the state from before a step, exactly the properties that the step
-// changed have drifted.
+// drifted tests drift detection by treating a step as a change made outside the stack. It compares
+// the state entry from before the step with the properties read after it. Exactly the properties
+// that the step changed must be reported as drifted.
 func (l life) drifted(t *testing.T, step string, row *state.Resource, now, read *value.Object) {
 	t.Helper()
 	found, silent := drift.Compare(row, read).Properties(), l.unread

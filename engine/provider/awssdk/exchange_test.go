@@ -16,21 +16,30 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// An exchange is one provider operation against scripted responses, in virtual time. before and
-// after are the properties: an empty before means a create, and an empty after a delete.
+// An exchange is a test case that runs one create, update or delete against scripted AWS responses,
+// on a fake clock. The fields before and after hold the resource's properties as JSON. The
+// operation is a create if before is empty, and a delete if after is empty.
 type exchange struct {
 	typ, id, before, after string
 	rollback, unsure       bool
-	corrected              bool // sets Request.CorrectedRemovals
-	wait                   provider.WaitMode
-	responses              responses // SDK output structs as JSON, which spares writing XML
+	// corrected sets [provider.Request.CorrectedRemovals], which resets more of the removed
+	// properties, as CloudFormation does.
+	corrected bool
+	wait      provider.WaitMode
+	// responses holds the SDK's output structs as JSON, even for services whose protocol is XML.
+	responses responses
 
-	calls      string   // the operations, in order
-	has, lacks []string // text in the requests, notices and rollback reports
-	err        string   // part of the error
+	// calls lists the expected API operations in order, separated by spaces.
+	calls string
+	// has and lacks list text that must, or must not, occur in the requests or in the provider's
+	// messages to the user.
+	has, lacks []string
+	// err is a substring of the expected error, or "" if the operation must succeed.
+	err string
 }
 
-// emptyXML has the empty responses of the operations that expect an XML document.
+// emptyXML returns an empty XML document for each operation whose response the SDK must parse as
+// XML.
 func emptyXML() responses {
 	return responses{
 		"ChangeResourceRecordSets": {"<R/>"}, "ListResourceRecordSets": {"<R/>"},
@@ -69,7 +78,8 @@ func (e exchange) run(f *fakeAWS) {
 	if (err == nil) != (e.err == "") || err != nil && !strings.Contains(err.Error(), e.err) {
 		t.Fatalf("got error %v, want %q", err, e.err)
 	}
-	// Reads that only refresh attributes may follow.
+	// Compare only a prefix, because the expected calls may be followed by reads that refresh the
+	// resource's attributes.
 	if got := strings.Join(f.operations(), " "); !strings.HasPrefix(got, e.calls) {
 		t.Errorf("calls: %s\nwant:  %s", got, e.calls)
 	}

@@ -35,7 +35,7 @@ type fakeAWS struct {
 	sent        []sentRequest
 	notices     []string
 	writing     int
-	overlapping int // writes that started during another write
+	overlapping int // number of writes that started during another write
 }
 
 func withFakeAWS(t *testing.T, script responses, test func(*fakeAWS)) {
@@ -86,7 +86,8 @@ func (f *fakeAWS) Do(req *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// apply creates (no old properties), deletes (no new ones) or updates a resource.
+// apply runs one operation on a resource: a create if old is empty, a delete if new is empty, and
+// otherwise an update.
 func (f *fakeAWS) apply(typ, id, old, new string) (err error) {
 	p := provider.Retrying(provider.Drive(describe(f.t, typ), nil), provider.Policies{Delete: retry.ForDestroy(retry.Classifier{})})
 	r := &provider.Request{
@@ -146,7 +147,7 @@ func (c apiCase) run(f *fakeAWS) {
 	}
 }
 
-// failing returns an error n times, and then a body.
+// failing returns a response script of n errors, followed by the given final response.
 func failing(n int, failure, then string) []string {
 	return append(slices.Repeat([]string{"!" + failure}, n), then)
 }

@@ -61,8 +61,9 @@ func (s *snapshots) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// Types whose delete call takes no snapshot are snapshotted first. An earlier attempt's snapshot is
-// reused unless it is complete and old, because it would lack later writes.
+// The delete of these types does not take a final snapshot, so a separate call takes it first. A
+// snapshot from an earlier attempt is reused if it is recent or still in progress. An old,
+// completed snapshot is not reused, because it lacks the data written since.
 func TestSnapshotBeforeADelete(t *testing.T) {
 	now := time.Now().UTC()
 	recent, old := now.Add(-time.Minute), now.Add(-25*time.Hour)
@@ -92,8 +93,10 @@ func TestSnapshotBeforeADelete(t *testing.T) {
 	} {
 		taken := []string{how.list, how.take, how.list}
 		for _, test := range []struct {
-			name         string
-			there, after string // the existing snapshots, and the one that a create adds
+			name string
+			// there is the XML of the existing snapshots, and after is the XML of the snapshot that
+			// the create call adds.
+			there, after string
 			refuse       string
 			want         []string
 			err          string

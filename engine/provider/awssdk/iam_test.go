@@ -117,7 +117,8 @@ func TestRoleDeleteTakesItOutOfInstanceProfiles(t *testing.T) {
 	}
 }
 
-// A role's Policies exclude those of a separate AWS::IAM::Policy.
+// Reading a role must not report an inline policy that belongs to a separate AWS::IAM::Policy
+// resource.
 func TestReadRoleLeavesOutOthersPolicies(t *testing.T) {
 	s := emulated(t)
 	aRole(t, s, "Shop-Shared")

@@ -68,7 +68,8 @@ func TestAccessKeySecretIsNoEcho(t *testing.T) {
 	}
 }
 
-// IAM cannot retrieve thumbprints again after creation.
+// IAM fetches an OIDC provider's thumbprint itself only during the create. If ThumbprintList is
+// removed later, the old thumbprints stay, and the update must report that.
 func TestRemovingThumbprintsIsPartialUpdate(t *testing.T) {
 	s := emulated(t)
 	const typ = "AWS::IAM::OIDCProvider"

@@ -15,7 +15,6 @@ func livesOf(t *testing.T, s *provider.Session, lives map[string]life) {
 	}
 }
 
-// Covers types with composite IDs.
 func TestLifecycleOfTypesWithCompositeIDs(t *testing.T) {
 	s := emulated(t)
 	pool := made(t, s, "AWS::Cognito::UserPool", "keyed-pool", `{}`)

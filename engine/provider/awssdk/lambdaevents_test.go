@@ -46,7 +46,7 @@ func TestPermission(t *testing.T) {
 	if id, err := d.Find(t.Context(), r); id != made.PhysicalID || err != nil {
 		t.Errorf("found %q, %v, want what an unanswered create made: %q", id, err, made.PhysicalID)
 	}
-	// The ID format of resources created through Cloud Control.
+	// The delete must also accept Cloud Control's ID format, which starts with the function's ARN.
 	r.PhysicalID = "arn:aws:lambda:eu-west-1:123456789012:function:Shop-Permitted|" + made.PhysicalID
 	if _, err := d.Delete(t.Context(), r); err != nil {
 		t.Error(err)

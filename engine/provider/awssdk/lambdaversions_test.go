@@ -60,7 +60,8 @@ func TestVersionAliasAndInvokeConfig(t *testing.T) {
 		typ: "AWS::Lambda::EventInvokeConfig", id: "Shop-Versioned|$LATEST",
 		steps: []step{
 			{"create", `{"FunctionName": "Shop-Versioned", "Qualifier": "$LATEST", "MaximumRetryAttempts": "1"}`, config, int32(1)},
-			// The emulator keeps the first of two puts.
+			// The result is not checked, because the emulator ignores a second
+			// PutFunctionEventInvokeConfig.
 			{name: "change", props: `{"FunctionName": "Shop-Versioned", "Qualifier": "$LATEST", "MaximumRetryAttempts": 2}`},
 		},
 		gone:   func(ctx context.Context, _ string) error { _, err := config(ctx, ""); return err },

@@ -26,8 +26,8 @@ func made(t *testing.T, s *provider.Session, typ, name, props string) string {
 	return created.PhysicalID
 }
 
-// These types are created, read back, changed, read back again and deleted twice. Emulator limits
-// are noted at each step, with the emulator's error.
+// Each resource is created, read back, updated, read back again and deleted twice. Fields such as
+// refused and undeleted record where the emulator falls short of AWS.
 func TestLives(t *testing.T) {
 	s := emulated(t)
 	pool := made(t, s, "AWS::Cognito::UserPool", "lives-pool", `{}`)
@@ -130,7 +130,8 @@ func TestLives(t *testing.T) {
 		"user pool domain": {typ: "AWS::Cognito::UserPoolDomain", id: pool + "|shop-domain", steps: []step{
 			{name: "create", props: fmt.Sprintf(`{"UserPoolId": %q, "Domain": "shop-domain"}`, pool)},
 		}},
-		// The emulator ignores the tags of a create.
+		// The emulator ignores the tags in CreateStream, so the stream cannot be found by its
+		// ownership tag.
 		"stream": {typ: "AWS::Kinesis::Stream", noFind: true, unread: []string{"DesiredShardLevelMetrics", "Tags"}, physical: "stream", id: "stream", attributes: map[string]string{"Arn": "arn:aws:kinesis:eu-west-1:123456789012:stream/stream"}, steps: []step{
 			{name: "one shard", props: `{"Name": "stream", "ShardCount": 1, "RetentionPeriodHours": 48, "Tags": [{"Key": "a", "Value": "1"}]}`},
 			{name: "two shards and encryption", props: `{"Name": "stream", "ShardCount": 2, "RetentionPeriodHours": 24, "StreamEncryption": {"EncryptionType": "KMS", "KeyId": "alias/aws/kinesis"}, "DesiredShardLevelMetrics": ["IncomingBytes"], "Tags": [{"Key": "a", "Value": "2"}]}`},
@@ -203,7 +204,7 @@ func TestLives(t *testing.T) {
 				"Rules": [{"Name": "word", "Priority": 0, "Action": {"Block": {}}, "VisibilityConfig": {"CloudWatchMetricsEnabled": true, "MetricName": "w", "SampledRequestsEnabled": true},
 					"Statement": {"ByteMatchStatement": {"SearchString": "badbot", "FieldToMatch": {"SingleHeader": {"Name": "user-agent"}}, "PositionalConstraint": "CONTAINS", "TextTransformations": [{"Priority": 0, "Type": "NONE"}]}}}], "Tags": [{"Key": "a", "Value": "2"}]}`},
 		}},
-		// The emulator issues certificates after a minute.
+		// Do not wait for the certificate, because the emulator takes a minute to issue it.
 		"certificate": {typ: "AWS::CertificateManager::Certificate", wait: provider.WaitNone, steps: []step{
 			{name: "DNS validation", seen: func(ctx context.Context, id string) (any, error) { return unproved(ctx, s, zone, id) }, want: []string(nil), props: fmt.Sprintf(`{"DomainName": "lives.example", "SubjectAlternativeNames": ["*.lives.example"], "ValidationMethod": "DNS", "DomainValidationOptions": [{"DomainName": "lives.example", "HostedZoneId": %[1]q}, {"DomainName": "*.lives.example", "HostedZoneId": %[1]q}], "Tags": [{"Key": "a", "Value": "1"}]}`, zone)},
 			{name: "tagged otherwise", props: fmt.Sprintf(`{"DomainName": "lives.example", "SubjectAlternativeNames": ["*.lives.example"], "ValidationMethod": "DNS", "DomainValidationOptions": [{"DomainName": "lives.example", "HostedZoneId": %[1]q}, {"DomainName": "*.lives.example", "HostedZoneId": %[1]q}], "Tags": [{"Key": "a", "Value": "2"}]}`, zone)},

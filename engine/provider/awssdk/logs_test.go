@@ -40,7 +40,7 @@ func TestLogGroup(t *testing.T) {
 		steps: []step{
 			{"create", `{"RetentionInDays": 7, "Tags": [{"Key": "a", "Value": "1"}], "KmsKeyId": "` + key + `"}`, seen, "7 map[a:1] " + key},
 			{"change", `{"RetentionInDays": "14", "Tags": [{"Key": "b", "Value": "2"}], "KmsKeyId": "` + key + `"}`, seen, "14 map[b:2] " + key},
-			// The emulator cannot disassociate a key.
+			// KmsKeyId is kept in this step, because the emulator cannot disassociate a key.
 			{"remove", `{"KmsKeyId": "` + key + `"}`, seen, "0 map[] " + key},
 		},
 		gone:   func(ctx context.Context, name string) error { _, err := seen(ctx, name); return err },
@@ -48,7 +48,8 @@ func TestLogGroup(t *testing.T) {
 	}.run(t, s)
 }
 
-// The name lookup before the create decides whether an existing group may be reused.
+// The create reuses an existing log group and applies the template's settings to it. The engine
+// decides beforehand, with a lookup by name, whether the stack may use that log group.
 func TestExistingLogGroupIsReused(t *testing.T) {
 	s := emulated(t)
 	c := logs.NewFromConfig(s.Config)
@@ -70,7 +71,8 @@ func TestExistingLogGroupIsReused(t *testing.T) {
 	if h, err = d.Lookup(t.Context(), r); err != nil || h.Tags["a"] != "1" {
 		t.Errorf("holder is %+v, %v, want it with the template's tags", h, err)
 	}
-	r.Name = "/aws/lambda/Shop-Tak" // a prefix of other groups' names
+	// This name is only a prefix of the existing log groups' names, so it must not match them.
+	r.Name = "/aws/lambda/Shop-Tak"
 	if h, err := d.Lookup(t.Context(), r); h != nil || err != nil {
 		t.Errorf("lookup of an unused name returned %+v, %v; want nil", h, err)
 	}
@@ -97,7 +99,8 @@ func TestLogFilters(t *testing.T) {
 		typ: "AWS::Logs::MetricFilter", noWalk: true, id: "/shop/filtered|Shop-Res",
 		steps: []step{
 			{"create", props("a"), metrics, []string{"Shop-Res", "a", "m"}},
-			{name: "change", props: props("b")}, // the emulator keeps the first of two puts
+			// The result is not checked, because the emulator ignores a second PutMetricFilter.
+			{name: "change", props: props("b")},
 		},
 		gone:   func(ctx context.Context, _ string) error { _, err := metrics(ctx, ""); return err },
 		noRead: true,

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// Each type's name lookup requires the listed permission. Its other permissions are for creation
-// times and tags.
+// Plans and deploys look up these types by name, so both need the listed IAM action. A lookup may
+// need further actions to read creation times and tags, which are not checked here.
 func TestNameLookupPermissions(t *testing.T) {
 	for typ, action := range map[string]string{
 		"AWS::SQS::Queue":                           "sqs:GetQueueUrl",

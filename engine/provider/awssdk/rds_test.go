@@ -5,7 +5,8 @@ import (
 	"testing"
 )
 
-// instanceReads are successive reads of an available instance with these fields.
+// instanceReads returns one DescribeDBInstances response for each argument. Each response describes
+// an available DB instance with the argument's JSON fields added.
 func instanceReads(fields ...string) responses {
 	var script []string
 	for _, f := range fields {

@@ -17,8 +17,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/authorize"
 )
 
-// A reach statically finds the SDK operations that a type can call, by following identifiers from
-// its definition. It includes untested branches, so that the permissions are complete.
+// A reach finds the SDK operations that each resource type can call, by parsing this package and
+// following identifiers from the type's definition. Unlike a recording of requests, this covers
+// branches that no test runs, so the resulting IAM permissions are complete.
 type reach struct {
 	decls    map[string][]ast.Node           // functions, methods and variables by name
 	services map[*ast.File]map[string]string // imported SDK packages by local name, per file
@@ -74,7 +75,8 @@ func newReach(t *testing.T) *reach {
 	return r
 }
 
-// from adds the actions that are reached from a node of a file.
+// from adds to found the IAM actions of every SDK operation that is reachable from node n. local
+// maps the enclosing function's variables to the expressions assigned to them.
 func (r *reach) from(file *ast.File, n ast.Node, local map[string][]ast.Node, seen map[ast.Node]bool, found map[string]bool) {
 	if seen[n] {
 		return
@@ -99,11 +101,13 @@ func (r *reach) from(file *ast.File, n ast.Node, local map[string][]ast.Node, se
 			})
 			r.from(file, n.Body, inner, seen, found)
 			return false
-		case *ast.KeyValueExpr: // the key is a member's name
+		// Follow only the value, because the key is a field name.
+		case *ast.KeyValueExpr:
 			r.from(file, n.Value, local, seen, found)
 			return false
 		case *ast.SelectorExpr:
-			if pkg := client(n.X); r.services[file][pkg] != "" { // (*sqs.Client).CreateQueue
+			// This is a method expression such as (*sqs.Client).CreateQueue.
+			if pkg := client(n.X); r.services[file][pkg] != "" {
 				r.operation(r.services[file][pkg], n.Sel.Name, found)
 			}
 			pkg, ok := n.X.(*ast.Ident)
@@ -134,8 +138,9 @@ func (r *reach) from(file *ast.File, n ast.Node, local map[string][]ast.Node, se
 	})
 }
 
-// akin reports whether two files share an SDK service, or either has none. It limits false matches,
-// because methods are followed by name only.
+// akin reports whether two files import the same SDK service, or one of them imports none. Method
+// calls are resolved by name only, so this condition keeps a call from matching another service's
+// method of the same name.
 func (r *reach) akin(a, b *ast.File) bool {
 	for name := range r.services[a] {
 		if r.services[b][name] != "" {
@@ -145,7 +150,8 @@ func (r *reach) akin(a, b *ast.File) bool {
 	return len(r.services[a]) == 0 || len(r.services[b]) == 0
 }
 
-// client returns the package of a method expression's client, "" when it is none.
+// client returns the package name in a receiver expression such as (*sqs.Client), or "" if n has
+// another form.
 func client(n ast.Expr) string {
 	paren, ok := n.(*ast.ParenExpr)
 	if !ok {
@@ -177,8 +183,8 @@ func (r *reach) operation(service, name string, found map[string]bool) {
 	}
 }
 
-// describes reports whether a function returns resource definitions. These are roots and are never
-// followed.
+// describes reports whether a function returns [provider.Resource] definitions. The analysis starts
+// at such functions and never follows a call into one.
 func describes(f *ast.FuncDecl) bool { return strings.Contains(returns(f), "Resource") }
 
 func returns(f *ast.FuncDecl) string {
@@ -198,14 +204,15 @@ func returns(f *ast.FuncDecl) string {
 
 var readOnly = regexp.MustCompile(`:(GET|Get|List|Describe|BatchGet)`)
 
-// types returns the reachable actions of each resource definition.
+// types returns the IAM actions that each resource type can need, keyed by type name.
 func (r *reach) types() map[string]Actions {
 	all := map[string]Actions{}
 	for _, decls := range r.decls {
 		for _, d := range decls {
 			file := r.fileOf[d]
 			local := map[string][]ast.Node{}
-			assigned := map[string][]ast.Node{} // assignments to fields
+			// assigned holds the values of assignments such as res.Delete = f, keyed by field name.
+			assigned := map[string][]ast.Node{}
 			ast.Inspect(d, func(n ast.Node) bool {
 				if _, inner := n.(*ast.FuncLit); inner {
 					return false
@@ -226,8 +233,12 @@ func (r *reach) types() map[string]Actions {
 				}
 				return true
 			})
-			found := map[string]map[string][]ast.Node{}    // type → member → values
-			for name, arguments := range r.parameters(d) { // a definition shared by several types
+			// found maps each type name to the fields of its provider.Resource, and each field to
+			// its expressions.
+			found := map[string]map[string][]ast.Node{}
+			// If one function builds the definitions of several types, the arguments of each call
+			// count for the type that the call names.
+			for name, arguments := range r.parameters(d) {
 				found[name] = map[string][]ast.Node{"": arguments}
 			}
 			ast.Inspect(d, func(n ast.Node) bool {
@@ -236,7 +247,9 @@ func (r *reach) types() map[string]Actions {
 					return true
 				}
 				members := map[string][]ast.Node{}
-				var names []ast.Node // a literal, or a variable's possible values
+				// names holds the value of the Type field or, if that is a variable, each value
+				// that it can have.
+				var names []ast.Node
 				for _, e := range lit.Elts {
 					kv, ok := e.(*ast.KeyValueExpr)
 					if !ok {
@@ -284,7 +297,9 @@ func (r *reach) types() map[string]Actions {
 					if slices.Contains([]string{"Delete", "DeleteWait", "Unprotect", "Lookup", "Holder"}, member) {
 						a.Destroy = append(a.Destroy, actions...)
 					}
-					if slices.Contains([]string{"Find", "Candidates", "Wait", "Attributes", "Read"}, member) { // a destroy makes these reads to recover from an interrupted run
+					// A destroy calls these functions to recover from an interrupted run, and needs
+					// only their read-only actions.
+					if slices.Contains([]string{"Find", "Candidates", "Wait", "Attributes", "Read"}, member) {
 						a.Destroy = append(a.Destroy, slices.DeleteFunc(actions, func(action string) bool { return !readOnly.MatchString(action) })...)
 					}
 				}
@@ -295,8 +310,8 @@ func (r *reach) types() map[string]Actions {
 	return all
 }
 
-// parameters finds the calls in a node that pass a type name to a shared definition, and returns
-// their arguments by type.
+// parameters finds the calls in n of the form f("AWS::Service::Type", ...), where f builds a
+// resource definition. It returns each call's remaining arguments, keyed by type name.
 func (r *reach) parameters(n ast.Node) map[string][]ast.Node {
 	found := map[string][]ast.Node{}
 	ast.Inspect(n, func(n ast.Node) bool {
@@ -319,7 +334,8 @@ func (r *reach) parameters(n ast.Node) map[string][]ast.Node {
 	return found
 }
 
-// callers returns the type names that a shared definition is called with.
+// callers returns the first argument of every call to the named function. For a function that
+// builds the definitions of several types, those are the type names.
 func (r *reach) callers(function string) (names []ast.Node) {
 	for _, decls := range r.decls {
 		for _, d := range decls {
@@ -334,7 +350,7 @@ func (r *reach) callers(function string) (names []ast.Node) {
 	return names
 }
 
-// actions.tsv must list the actions that the code can reach.
+// actions.tsv must list the IAM actions of all SDK operations that each type's code can call.
 func TestActionTableMatchesCode(t *testing.T) {
 	all := newReach(t).types()
 	var table strings.Builder
@@ -370,7 +386,8 @@ func inTable(t *testing.T, typ string, seen Actions) {
 	}
 }
 
-// Permission to write IAM policies allows privilege escalation.
+// A role that may write IAM policies can escalate its own privileges, so only AWS::IAM types may
+// require that permission.
 func TestOnlyIAMTypesWritePolicies(t *testing.T) {
 	writes := regexp.MustCompile(`iam:(Attach|Put)\w+`)
 	for typ, actions := range newReach(t).types() {

@@ -27,8 +27,9 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// A recorder is a fake AWS that accepts and records every call. Responses are empty on the wire and
-// filled in by reflection, so that for any service the resource exists and is ready.
+// A recorder is a fake AWS endpoint that accepts and records every request. It sends empty
+// responses, and an SDK middleware then fills each output struct by reflection, so that every
+// resource appears to exist and be ready.
 type recorder struct {
 	server *httptest.Server
 	mu     sync.Mutex
@@ -154,7 +155,8 @@ func unescaped(s string) string {
 	return s
 }
 
-// form formats a form without entry numbers, because map entries have no fixed order.
+// form returns a form-encoded body as sorted lines. It replaces indexes, such as the 1 in
+// Attributes.entry.1.key, with N, because map entries have no fixed order.
 func form(body string) string {
 	var lines []string
 	for pair := range strings.SplitSeq(body, "&") {
@@ -175,7 +177,7 @@ func sortedJSON(body []byte) string {
 	return string(text)
 }
 
-// plain renders CBOR as text.
+// plain converts a CBOR value to ordinary maps and slices that can be printed.
 func plain(v cbor.Value) any {
 	switch v := v.(type) {
 	case cbor.Map:
@@ -184,7 +186,7 @@ func plain(v cbor.Value) any {
 			m[k] = plain(e)
 		}
 		return m
-	case *cbor.Tag: // a time
+	case *cbor.Tag: // CBOR encodes a timestamp as a tagged value
 		return plain(v.Value)
 	case cbor.List:
 		l := make([]any, len(v))
@@ -256,10 +258,11 @@ func fill(v reflect.Value, operation, name string, depth int) {
 	}
 }
 
-// ends matches pagination and failure fields.
+// ends matches the response fields that signal another page or a partial failure. [fill] leaves
+// them empty.
 var ends = regexp.MustCompile(`(?i)(next|continuation|pagination).*|^marker$|^position$|truncated|hasmore|^(failed|un(successful|processed)).*|^(errors?|failures?)$`)
 
-var endMatches sync.Map // member name → bool
+var endMatches sync.Map // caches the result of isEnd by field name
 
 func isEnd(name string) bool {
 	matches, ok := endMatches.Load(name)
@@ -270,21 +273,22 @@ func isEnd(name string) bool {
 	return matches.(bool)
 }
 
-// none lists the fields to leave empty, because a create would treat them as conflicts. yes lists
-// those that must be true.
+// none lists the response fields that [fill] leaves empty, because a provider would take a value
+// for a conflict or a pending change. yes lists the boolean fields that fill sets to true.
 var (
 	none = []string{"ECS DescribeClusters.CapacityProviders", "ECS DescribeClusters.DefaultCapacityProviderStrategy",
 		"RDS DescribeDBInstances.PendingModifiedValues", "RDS DescribeDBClusters.PendingModifiedValues", "ElastiCache DescribeCacheClusters.PendingModifiedValues"}
 	yes = []string{"EC2 DescribeNetworkAcls.IsDefault"}
 )
 
-// well lists the states of a ready resource.
+// well lists the status values that AWS services use for a resource that is ready.
 var well = []string{
 	"ACTIVE", "Active", "active", "AVAILABLE", "available", "Available", "running", "Successful", "InService", "Deployed", "deployed",
 	"ENABLED", "Enabled", "enabled", "COMPLETE", "SUCCESS", "SUCCEEDED", "ISSUED", "CREATED", "READY", "associated", "attached", "succeeded",
 }
 
-// answers holds the response strings that providers inspect, by field and optionally by operation.
+// answers holds the values of response fields that providers inspect, where a placeholder is not
+// enough. A key is either a field name or "Service Operation.Field".
 var answers = map[string]string{
 	"AssumeRolePolicyDocument": "%7B%7D", "PolicyDocument": "%7B%7D", "Policy": "{}",
 	"EC2 DescribeInternetGateways.State":               "available",

@@ -73,7 +73,9 @@ func TestDryRunRejectsTheSameValuesAsDeploy(t *testing.T) {
 			return // the error comes from an AWS response, which a dry run cannot predict
 		}
 		if rehearsed == nil && errors.As(sent, new(*smithy.OperationError)) {
-			return // the SDK validates a later call only when it is made
+			// A dry run stops at a function's first API call, so it cannot see the SDK reject the
+			// input of a later call.
+			return
 		}
 		if requests++; sent != nil {
 			rejections++

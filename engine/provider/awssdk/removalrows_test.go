@@ -48,8 +48,8 @@ func TestEveryRemovalHasARow(t *testing.T) {
 	t.Logf("%d of %d removals have a source", sourced, total)
 }
 
-// The plan takes the effect of removing a property from package catalog, so each provider's
-// requests must have that same effect.
+// A plan says whether removing a property resets it or leaves it unchanged, based on package
+// catalog. The requests that each provider sends must have that same effect.
 func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 	rec := startRecorder(t)
 	session := rec.session()
@@ -74,7 +74,8 @@ func TestRemovingAPropertyHasTheEffectThatThePlanShows(t *testing.T) {
 			t.Fatalf("%s: %v", r.Type, err)
 		}
 		for _, name := range removable(r, typ) {
-			// writes returns the requests that change the property; nil stands for its absence.
+			// writes updates the property from one value to another and returns the mutating
+			// requests that were sent. A nil value means that the property is not declared.
 			writes := func(from, to any, rollback bool) (string, error) {
 				with := func(v any) *value.Object {
 					properties := provider.Without(base.Properties, []string{name})
@@ -164,7 +165,8 @@ func TestRemovedSettingsAreResetAsInCloudFormation(t *testing.T) {
 		{"RDS::DBInstance", `"Domain": "d", "DomainIAMRoleName": "r"`, "DisableDomain=true"},
 		{"AppSync::GraphQLApi", `"AdditionalAuthenticationProviders": [{"AuthenticationType": "AWS_IAM"}]`, `"additionalAuthenticationProviders":[]`},
 	} {
-		const required = `{"Name": "n", "AuthenticationType": "API_KEY"` // required by the AppSync API; the other types ignore them
+		// AppSync requires these properties, and the other types ignore them.
+		const required = `{"Name": "n", "AuthenticationType": "API_KEY"`
 		runExchanges(t, map[string]exchange{c[0]: {
 			typ: c[0], before: required + "," + c[1] + "}", after: required + "}", corrected: true, wait: provider.WaitNone, has: []string{c[2]},
 			responses: reads[c[2]],

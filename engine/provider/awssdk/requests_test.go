@@ -14,13 +14,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// costs lists the operations of a successful create, update and delete.
+// costs lists the API calls that a resource type makes for a successful create, update and delete.
 type costs struct {
 	create, remove []string
-	update         map[string][]string // by the property that changes
+	update         map[string][]string // keyed by the name of the changed property
 }
 
-// most is the property whose change takes the most requests.
+// most returns the property whose update takes the most requests.
 func (c costs) most() (property string) {
 	for _, p := range slices.Sorted(maps.Keys(c.update)) {
 		if len(c.update[p]) > len(c.update[property]) {
@@ -30,8 +30,9 @@ func (c costs) most() (property string) {
 	return property
 }
 
-// requestCount formats the number of requests, and in parentheses the number of mutating ones if
-// that is lower. AWS has no call that combines two of the mutating requests.
+// requestCount formats the number of requests. If some are reads, the number of writes follows in
+// parentheses, as in "3 (1)". That number is a minimum, because AWS has no call that combines two
+// of the writes.
 func requestCount(operations []string) string {
 	changing := 0
 	for _, o := range operations {

@@ -10,7 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// resent returns the updatable properties that are sent, although unchanged, when all the others change.
+// resent finds the properties that an update sends even though they did not change. It tests each
+// updatable property by changing all the others, and also returns the list of updatable properties.
 func resent(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) (names, updatable []string) {
 	special, d := peculiarities[r.Type], provider.Drive(r, nil)
 	full := func() sample { return samples(r, typ, special)[0].sample() }
@@ -57,7 +58,7 @@ func resent(t *testing.T, rec *recorder, r provider.Resource, typ *schema.Type) 
 	return names, updatable
 }
 
-// resentCell is a type's entry in the column "Resent" of the generated page.
+// resentCell formats a type's cell in the "Resent" column of docs/resource-types.md.
 func resentCell(names, updatable []string) string {
 	switch others := difference(updatable, names); {
 	case len(names) <= len(others)+2:
@@ -71,7 +72,9 @@ func resentCell(names, updatable []string) string {
 
 func TestUpdatesLeaveUnchangedPropertiesAlone(t *testing.T) {
 	cases := map[string]exchange{}
-	for _, c := range [][4]string{ // type, unchanged properties, text that must not be sent, changed property
+	// Each row has a resource type, its unchanged properties, text that must not be sent, and the
+	// property that changes.
+	for _, c := range [][4]string{
 		{"Lambda::Function", `"VpcConfig": {"SubnetIds": ["old"]}, "Environment": {"Variables": {"A": "old"}}`, "old", "Timeout"},
 		{"Lambda::EventSourceMapping", `"Enabled": true`, "Enabled", "BatchSize"},
 		{"Lambda::EventSourceMapping", `"BatchSize": 5`, "BatchSize", "MaximumRetryAttempts"},

@@ -41,9 +41,12 @@ change, which [overwrites drift](drift.md#deploying-over-drift).
 
 `
 
-// A property that is not sent would be silently dropped.
+// If a provider accepted a property without sending it to AWS, the user's setting would be silently
+// ignored. This test also generates docs/resource-types.md.
 func TestEveryPropertyIsSent(t *testing.T) {
-	lately := 0 // properties of the most used types that are newer than their providers
+	// lately counts the unsupported properties of the most used types that AWS added after their
+	// providers were written.
+	lately := 0
 	rec := startRecorder(t)
 	all := Resources()
 	slices.SortFunc(all, func(a, b provider.Resource) int { return strings.Compare(a.Type, b.Type) })

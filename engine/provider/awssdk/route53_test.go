@@ -134,7 +134,9 @@ func TestRecordSet(t *testing.T) {
 			}
 			return provider.ErrNotFound
 		},
-		noRead: true, // the comment belongs to the change batch and cannot be read
+		// Comment belongs to the Route 53 change batch rather than the record, so it cannot be read
+		// back.
+		noRead: true,
 	}.run(t, s)
 }
 

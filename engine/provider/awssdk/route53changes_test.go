@@ -11,7 +11,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Changes that arrive during a request are sent as one batch.
+// Record changes that arrive while a request for the zone is in flight are sent together in the
+// next request.
 func TestRecordChangesAreBatched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gate := make(chan struct{})
@@ -100,7 +101,8 @@ func TestCancelledRecordChangeIsNotSent(t *testing.T) {
 	})
 }
 
-// A batch request is cancelled only when all its callers are.
+// A request that carries several callers' changes is cancelled only after every one of those
+// callers has cancelled.
 func TestRecordBatchIsCancelledWithLastCaller(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		q := &recordChanges{send: func(ctx context.Context, _ string, _ []types.Change) error {

@@ -15,7 +15,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// bucketSeen describes a bucket's configurations in a line each.
+// bucketSeen returns a function that reads a bucket's configurations and summarizes each in one
+// line.
 func bucketSeen(c *s3.Client) func(context.Context, string) (any, error) {
 	return func(ctx context.Context, name string) (any, error) {
 		got := map[string]string{}

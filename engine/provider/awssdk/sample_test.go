@@ -11,44 +11,48 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A sample sets every writable property of a type to a unique value.
+// A sample is a set of generated properties for a resource type. Every writable property has a
+// unique value, so that a test can recognize it in the requests.
 type sample struct {
 	props  *value.Object
 	leaves []leaf
 }
 
-// A leaf is one scalar of a sample.
+// A leaf is one scalar value in the generated properties of a [sample].
 type leaf struct {
 	path string // dotted property path, without list indexes
-	// mark is the text to find in the requests. It is "" for a scalar with too few possible values,
-	// which is verified by flipping it instead.
+	// mark is the text whose presence in a request shows that the value was sent. It is "" if the
+	// value is not distinctive, such as a boolean. The test then calls flip and checks that the
+	// requests change.
 	mark string
 	flip func() // gives the scalar another value
 }
 
-// A fixed is a hand-picked sample value, for a property that the provider branches on. The test
-// verifies that it is sent by finding mark in the requests, or by substituting the alternative
-// value.
+// A fixed replaces a generated property value where the provider needs a meaningful one, such as
+// "tcp" for a protocol. To verify that the value is sent, the test looks for mark in the requests.
+// If mark is "", it switches to the alternative value and checks that the requests change.
 type fixed struct {
 	is, or any
 	mark   string
 }
 
-// exactly returns a value that must be sent verbatim.
+// exactly returns a sample value that must appear verbatim in a request.
 func exactly(text string) fixed { return fixed{is: text, mark: text} }
 
-// marked returns a value that is verified by finding mark in the requests.
+// marked returns a sample value that counts as sent if a request contains mark.
 func marked(is any, mark string) fixed { return fixed{is: is, mark: mark} }
 
-// either returns a sample value that is verified by substituting the second argument for it.
+// either returns a sample value that counts as sent if the requests change when the first argument
+// is replaced with the second.
 func either(is, or string) fixed { return fixed{is: is, or: or} }
 
-// A sampler makes samples of one type.
+// A sampler generates test properties (a [sample]) from a resource type's schema.
 type sampler struct {
-	typ     *schema.Type
-	fixed   map[string]fixed // required values, by path
-	leave   map[string]bool  // paths left out
-	handled []string         // recently added paths to include
+	typ   *schema.Type
+	fixed map[string]fixed // values to use instead of generated ones, by path
+	leave map[string]bool  // property paths to omit
+	// Properties that AWS added recently are omitted unless handled lists their paths.
+	handled []string
 	n       int
 	out     []leaf
 }
@@ -131,7 +135,8 @@ func (s *sampler) value(path string, shape *schema.Property, above []*schema.Pro
 		text := fmt.Sprint(10000 + s.n)
 		s.out = append(s.out, leaf{path: path, mark: text})
 		return json.Number(text)
-	case shape.Type == "boolean": // a list element
+	// Only a boolean in a list or map gets here, because member handles boolean properties.
+	case shape.Type == "boolean":
 		return true
 	}
 	return s.text(path)
@@ -139,13 +144,14 @@ func (s *sampler) value(path string, shape *schema.Property, above []*schema.Pro
 
 func (s *sampler) text(path string) string {
 	s.n++
-	text := fmt.Sprintf("sent%dxxx", 10000+s.n) // also valid base64
+	// The text has 12 characters, so it is also valid for properties that must be base64.
+	text := fmt.Sprintf("sent%dxxx", 10000+s.n)
 	s.out = append(s.out, leaf{path: path, mark: text})
 	return text
 }
 
-// samples are the full samples of a type: more than one where some properties
-// exclude each other.
+// samples returns samplers that together set every property of a type. There are several if some
+// properties are mutually exclusive.
 func samples(r provider.Resource, t *schema.Type, special peculiar) []*sampler {
 	lists := [][]string{nil}
 	if len(special.without) > 0 {

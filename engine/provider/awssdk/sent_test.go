@@ -14,15 +14,22 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// peculiar holds the sampling rules that a type needs beyond its schema.
+// peculiar holds the rules for generating a type's test properties that its schema does not
+// express.
 type peculiar struct {
-	fixed   map[string]fixed // by path
-	needs   []string         // properties that the create must have beside the required ones
-	stays   []string         // properties that are immutable although the schema allows updates
-	without [][]string       // one sample per entry, which lists the paths that the sample omits
+	// fixed holds the values to use instead of generated ones, keyed by property path.
+	fixed map[string]fixed
+	// needs lists the properties that a create needs although the schema does not require them.
+	needs []string
+	// stays lists the properties that cannot be updated although the schema allows it.
+	stays []string
+	// without separates mutually exclusive properties. Each element produces one set of test
+	// properties, which omits the listed paths.
+	without [][]string
 }
 
-// live takes a sample through its create and delete, and returns what was sent.
+// live creates and then deletes a resource with the given properties, and returns the recorded
+// requests.
 func live(t *testing.T, rec *recorder, r provider.Resource, props *value.Object) ([]sentRequest, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)

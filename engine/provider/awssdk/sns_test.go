@@ -179,7 +179,8 @@ func TestSubscriptionAndTopicPolicy(t *testing.T) {
 	}
 }
 
-// A retained topic is reused. The emulator ignores tag conflicts, so the test supplies SNS's error.
+// A create reuses a topic that an earlier deploy retained. SNS rejects CreateTopic if the existing
+// topic has different tags. The emulator does not, so the test supplies that error.
 func TestRetainedTopicIsReused(t *testing.T) {
 	s := emulated(t)
 	c := sns.NewFromConfig(s.Config)

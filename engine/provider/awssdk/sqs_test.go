@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// attributesSeen reads some attributes of a queue, and its tags under "tag:".
+// attributesSeen returns a function that reads the named attributes of a queue, and its tags. Tag
+// keys get the prefix "tag:".
 func attributesSeen(c *sqs.Client, names ...string) func(context.Context, string) (any, error) {
 	return func(ctx context.Context, url string) (any, error) {
 		out, err := c.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: &url, AttributeNames: []types.QueueAttributeName{"All"}})
@@ -62,7 +63,9 @@ func TestQueue(t *testing.T) {
 			_, err := c.GetQueueAttributes(ctx, &sqs.GetQueueAttributesInput{QueueUrl: &id})
 			return err
 		},
-		noRead: true, // "5" is read back as 5; TestReadQueue compares
+		// The string "5" is read back as the number 5, which fails the comparison. TestReadQueue
+		// covers reads.
+		noRead: true,
 	}.run(t, s)
 }
 
@@ -75,7 +78,6 @@ func TestReadQueue(t *testing.T) {
 	}.run(t, s)
 }
 
-// A lookup returns the queue's ID, creation time and ownership tag.
 func TestLookupQueue(t *testing.T) {
 	s := emulated(t)
 	d := provider.Drive(describe(t, "AWS::SQS::Queue"), nil)
@@ -120,7 +122,8 @@ func TestQueueEncryption(t *testing.T) {
 	}
 }
 
-// moto does not store this attribute. The CreateQueue reference defines it as JSON in a string.
+// The test checks the SDK input, because the emulator does not store RedriveAllowPolicy. The
+// CreateQueue API reference defines the attribute as a string that contains JSON.
 func TestCreateQueueSendsRedriveAllowPolicy(t *testing.T) {
 	const policy = `{"redrivePermission":"byQueue","sourceQueueArns":["arn:aws:sqs:eu-west-1:123456789012:Orders"]}`
 	in, err := createQueueInput.Input(&provider.Request{Properties: object(t, `{"QueueName": "Failed", "RedriveAllowPolicy": `+policy+`}`)})
@@ -171,7 +174,8 @@ func TestQueuePolicy(t *testing.T) {
 	}.run(t, s)
 }
 
-// A retained queue is reused, whatever its settings were.
+// A create reuses a queue that an earlier deploy retained, even if the queue's settings differ from
+// the template's.
 func TestRetainedQueueIsReused(t *testing.T) {
 	s := emulated(t)
 	c := sqs.NewFromConfig(s.Config)

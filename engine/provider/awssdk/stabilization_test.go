@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// statusReads are successive responses of one operation that differ in one value.
+// statusReads scripts successive responses to one operation, by inserting each value into format.
 func statusReads(operation, format string, values ...string) responses {
 	var script []string
 	for _, v := range values {

@@ -79,8 +79,8 @@ func TestStateMachineInput(t *testing.T) {
 	}
 }
 
-// A retained state machine is reused. The emulator's error differs from AWS's, so the test supplies
-// it.
+// A create reuses a state machine that an earlier deploy retained. The test supplies AWS's
+// already-exists error, because the emulator returns a different one.
 func TestRetainedStateMachineIsReused(t *testing.T) {
 	s := emulated(t)
 	c := sfn.NewFromConfig(s.Config)

@@ -11,8 +11,8 @@ import (
 
 const someTime = "2031-02-03T04:05:06Z"
 
-// peculiarities holds sample values that a provider branches on, and requirements that the schema
-// lacks.
+// peculiarities holds, for each resource type, the exceptions that apply when test properties are
+// generated from its schema.
 var peculiarities = map[string]peculiar{
 	"AWS::ApiGateway::Method": {fixed: map[string]fixed{
 		"RequestParameters":                  marked(value.NewObject("method.request.header.sent", true), "method.request.header.sent"),
@@ -174,7 +174,8 @@ func searches() map[string]fixed {
 		text := fmt.Sprintf("search%d", 100000+i)
 		values[path] = marked(text, base64.StdEncoding.EncodeToString([]byte(text)))
 	}
-	// These are empty objects; only their presence is sent.
+	// These properties are empty objects that act as flags, so the test can only check that
+	// removing one changes the request.
 	for _, end := range strings.Fields(".OverrideAction.Count .OverrideAction.None .AllQueryArguments .MatchPattern.All .FieldToMatch.Method .FieldToMatch.QueryString .FieldToMatch.UriPath .CustomKeys.ASN .CustomKeys.ForwardedIP .CustomKeys.HTTPMethod .CustomKeys.IP") {
 		for _, path := range pathsEnding("AWS::WAFv2::WebACL", end) {
 			values[path] = fixed{is: &value.Object{}}
@@ -183,16 +184,20 @@ func searches() map[string]fixed {
 	return values
 }
 
-// A cluster is created empty, from a snapshot, or by point-in-time restore.
+// relatedSamples lists the properties to omit for each way of creating a DocumentDB or Neptune
+// cluster: empty, from a snapshot, or by point-in-time restore.
 var relatedSamples = [][]string{
 	{"SnapshotIdentifier", "SourceDBClusterIdentifier", "RestoreToTime", "RestoreType", "UseLatestRestorableTime"},
 	{"SourceDBClusterIdentifier"}, {"SnapshotIdentifier"},
 }
 
-// A rule's deprecated property is overridden by its newer equivalent.
+// s3Samples tests a bucket both with and without a lifecycle rule's deprecated
+// NoncurrentVersionExpirationInDays, because it sets the same API field as
+// NoncurrentVersionExpiration.
 var s3Samples = [][]string{nil, {"LifecycleConfiguration.Rules.NoncurrentVersionExpirationInDays"}}
 
-// leftOut lists the properties that no SDK provider sends. They route a resource to Cloud Control.
+// leftOut lists the properties that the SDK providers do not support, with the reason. A resource
+// that declares one is deployed through Cloud Control instead.
 var leftOut = map[string]string{
 	"AWS::CloudFront::Distribution DistributionConfig.CNAMEs":                                      "legacy property: use Aliases",
 	"AWS::CloudFront::Distribution DistributionConfig.CustomOrigin":                                "legacy property: use Origins",
@@ -221,7 +226,8 @@ var leftOut = map[string]string{
 	"AWS::S3::Bucket BucketNamePrefix":                                                             "Cloud Control generates the rest of the name",
 }
 
-// elsewhere lists the properties that are used, but do not appear in a plain create or delete.
+// elsewhere lists the supported properties whose values appear in no create or delete request, with
+// the reason.
 var elsewhere = map[string]string{
 	"AWS::EC2::Instance BlockDeviceMappings.NoDevice":                                       "its presence is what is sent",
 	"AWS::EC2::NatGateway MaxDrainDurationSeconds":                                          "for updates that take addresses away",

@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An Unsure update reaches the desired properties even if AWS differs from Previous.
+// If an earlier update's outcome is unknown (Request.Unsure), AWS may not match the previous
+// properties in state. The next update must still reach the desired properties.
 func TestUpdateAfterUnknownOutcomeConverges(t *testing.T) {
 	s := emulated(t)
 	const document = `"PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}`

@@ -7,8 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// Without an ownership tag, a tag-based Find must return ErrUntagged instead of reporting that
-// nothing exists.
+// These types are found by their ownership tag. If the request has no such tag, Find cannot tell
+// whether the resource exists, so it must return ErrUntagged instead of an empty result.
 func TestFindWithoutOwnerTagReturnsErrUntagged(t *testing.T) {
 	for _, typ := range []string{
 		"AWS::ApiGateway::ApiKey", "AWS::ApiGateway::RestApi", "AWS::ApiGateway::UsagePlan", "AWS::ApiGatewayV2::Api", "AWS::AppSync::GraphQLApi",

@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Only these types depend on the wait mode, and each provides a status command for a skipped wait.
+// The user's wait mode decides whether a deploy waits for these types, and for no others. Each type
+// must provide an AWS CLI command that the user can run if the wait was skipped.
 func TestOnlyListedTypesDependOnWaitMode(t *testing.T) {
 	got := map[string]provider.WaitMode{}
 	for _, res := range Resources() {
@@ -51,14 +52,15 @@ func TestOnlyListedTypesDependOnWaitMode(t *testing.T) {
 	}
 }
 
-// No wait mode waits for a function's network interface.
+// A deploy never waits for a Lambda function's VPC network interface, whatever the wait mode.
 func TestFunctionCreateDoesNotWait(t *testing.T) {
 	if w := describe(t, "AWS::Lambda::Function").Wait; w != nil {
 		t.Errorf("a function is waited for: %s; want no waiter", w.What)
 	}
 }
 
-// A delete that blocks other deletes is awaited in every mode.
+// A NAT gateway blocks the deletion of its subnet and Elastic IP until it is gone, so its delete is
+// awaited even if waits are disabled.
 func TestDeletesAreWaitedFor(t *testing.T) {
 	if w := describe(t, "AWS::EC2::NatGateway").DeleteWait; !w.Applies(provider.WaitNone) || w.Timeout != 15*time.Minute {
 		t.Errorf("a NAT gateway is waited for: %t, for %s; want true, for 15m", w.Applies(provider.WaitNone), w.Timeout)

@@ -24,10 +24,12 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// walk updates each mutable property of a resource to a generated value and reads it back. Against
-// the earlier state, exactly that property must drift, and a revert must restore it. The property
-// is then removed again. Emulator errors and side effects are recorded in a golden file in
-// testdata/lives.
+// walk tests each property that can be updated in place. It sets the property to a generated value
+// and reads it back, checks that drift detection reports only that property and can revert it, and
+// then restores the original properties.
+//
+// The emulator rejects or mishandles some of these updates. Such deviations are compared with a
+// golden file in testdata/lives, which is named after the type and the test.
 func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) {
 	t.Helper()
 	typ, ok := schema.Lookup(l.typ)
@@ -35,10 +37,12 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 		return
 	}
 	cfg := s.Config.Copy()
-	cfg.Retryer = func() aws.Retryer { return aws.NopRetryer{} } // emulator errors are permanent
+	// Disable retries, because a request that the emulator fails once fails every time.
+	cfg.Retryer = func() aws.Retryer { return aws.NopRetryer{} }
 	session := &provider.Session{Config: cfg}
 	res := describe(t, l.typ)
-	d := provider.Drive(res, cloudcontrol.New(cloudcontrol.Options{})) // for types without their own Read
+	// Cloud Control reads the types that have no Read function of their own.
+	d := provider.Drive(res, cloudcontrol.New(cloudcontrol.Options{}))
 	base := living.Properties
 	var undoing bool
 	request := func(previous, wanted *value.Object) *provider.Request {
@@ -52,7 +56,7 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 		defer cancel()
 		return work(ctx)
 	}
-	var gone bool // the read failed
+	var gone bool // whether the latest read failed
 	read := func(r *provider.Request) (got *value.Object) {
 		gone = do(time.Minute, func(ctx context.Context) (err error) { got, err = d.Read(ctx, r); return err }) != nil
 		if gone {
@@ -61,7 +65,8 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 		return got
 	}
 	change := func(previous, wanted *value.Object) error {
-		// An update that never stabilizes uses the whole timeout.
+		// The timeout is short, because an update that never stabilizes in the emulator waits for
+		// all of it.
 		return do(15*time.Second, func(ctx context.Context) error {
 			_, err := d.Update(ctx, request(previous, wanted))
 			if err == nil {
@@ -73,11 +78,14 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 	var lines []string
 	remark := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
 	walked := 0
-	recorded := &state.Resource{ResourceType: l.typ, Properties: base} // the baseline is the latest read
+	// Drift is detected against recorded.Observed, which observe refreshes from the emulator.
+	recorded := &state.Resource{ResourceType: l.typ, Properties: base}
 	observe := func() { recorded.Observed = read(request(nil, base)) }
 	observe()
 	readable := !gone
-	if readable && res.Read == nil { // the steps already compared types with their own Read
+	// Compare the declared and actual properties of a type that is read through Cloud Control.
+	// [life.run] has already done so for types with their own Read.
+	if readable && res.Read == nil {
 		for _, d := range drift.Compare(&state.Resource{ResourceType: l.typ, Properties: base}, recorded.Observed).Differences {
 			remark("%s is declared as %.60s and read as %.60s", d.Path, chosen.ReplaceAllString(value.JSON(d.Expected), "…"), chosen.ReplaceAllString(value.JSON(d.Actual), "…"))
 		}
@@ -122,7 +130,8 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 			}
 		}
 		drifts := readable && !slices.Contains(typ.WriteOnly, name)
-		if drifts { // state still has the old value
+		// The state entry still has the old value, so the update must show up as drift.
+		if drifts {
 			found := read(request(nil, base))
 			c := drift.Compare(recorded, found)
 			seen := c.Properties()
@@ -148,7 +157,9 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 				}
 			}
 		}
-		undoing = catalog.Of(l.typ).Removals.For(name).Effect == catalog.Keep // AWS keeps this property's value on removal; only a rollback resets it
+		// Some properties keep their value in AWS when they are removed from the template. Only a
+		// rollback resets those, so send the update as a rollback.
+		undoing = catalog.Of(l.typ).Removals.For(name).Effect == catalog.Keep
 		err = change(with, base)
 		if undoing = false; err != nil {
 			remark("%s cannot be taken away: %s", name, emulatorsWords(err))
@@ -167,7 +178,9 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 		recorded.Observed = got
 	}
 	if res.Recast != nil {
-		_ = d.Unprotect(t.Context(), request(nil, base)) // a failed update of a restructured (Recast) property may have left deletion protection on
+		// A failed update above may have left a global table's deletion protection enabled, which
+		// would block its delete. The global table is the only type with a Recast.
+		_ = d.Unprotect(t.Context(), request(nil, base))
 	}
 	if readable {
 		compared[l.typ] = true
@@ -192,11 +205,12 @@ func (l life) walk(t *testing.T, s *provider.Session, living *provider.Request) 
 	golden(t, file, strings.Join(lines, "\n")+"\n")
 }
 
-// walks counts the calls of life.walk by type and test. compared holds the types that were checked
-// for drift.
+// walks counts the calls of [life.walk] by type and test, so that each call gets its own golden
+// file. compared holds the types that were checked for drift.
 var walks, compared = map[string]int{}, map[string]bool{}
 
-// notCompared lists the types that the emulator cannot create or update, with its error.
+// notCompared lists the types that are not checked for drift because the emulator cannot create or
+// update them, with the emulator's error.
 var notCompared = map[string]string{
 	"AWS::AppSync::DataSource":                        "status 404",
 	"AWS::AppSync::FunctionConfiguration":             "status 404",
@@ -212,7 +226,8 @@ var notCompared = map[string]string{
 	"AWS::Logs::MetricFilter":                         "the emulator keeps the first of two puts",
 }
 
-// uncompared returns the types that have no drift check and no entry in notCompared, or both.
+// uncompared returns the types for which [notCompared] is wrong: those that were not checked for
+// drift and are not listed, and those that were checked but are listed.
 func uncompared() (left []string) {
 	for _, r := range Resources() {
 		if compared[r.Type] == (notCompared[r.Type] != "") {

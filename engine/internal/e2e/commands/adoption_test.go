@@ -93,8 +93,9 @@ func TestRejectedPolicyLeavesNothing(t *testing.T) {
 	}
 }
 
-// Each case attaches a resource to H, a resource of the same stack: first when the attachment is
-// new, then when it already exists outside state.
+// Each case attaches a resource P, such as a bucket policy, to a resource H of the same stack, in a
+// deploy that then fails. The rollback must delete P if the deploy created it, and keep P if it
+// already existed in AWS without being in state.
 func TestRollbackDeletesOnlyNewAttachments(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	tier.Require(t, tier.Integration)
@@ -176,8 +177,9 @@ func TestRollbackDeletesOnlyNewAttachments(t *testing.T) {
 	}
 }
 
-// beyondMoto adds what the API references describe and moto lacks: an anomaly detector, and that
-// repeating CreateListener or PublishVersion returns the existing resource.
+// beyondMoto returns SDK middleware for two behaviors that AWS's API references describe and moto
+// lacks. It emulates a CloudWatch anomaly detector, and it makes a repeated CreateListener or
+// PublishVersion return the existing resource.
 func beyondMoto() func(*middleware.Stack) error {
 	var account sharedAccount
 	var created middleware.InitializeOutput

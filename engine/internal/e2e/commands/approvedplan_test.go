@@ -13,8 +13,10 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// If a nested stack cannot be planned, the approval shows its certain and possible deletes and
-// covers its template.
+// The nested stack cannot be fully planned, because its condition depends on a value that is known
+// only during the deploy. The plan offered for approval must still show the queue that will be
+// deleted (Dropped) and the queue that may be (Maybe), and its digest must depend on the nested
+// template.
 func TestApprovalCoversUnplannableNestedStack(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -95,7 +97,8 @@ func TestSSMParameterChangedAfterApprovalIsRejected(t *testing.T) {
 	}
 }
 
-// A nested stack reads its SSM parameters only when it starts, long after the approval.
+// A nested stack reads its SSM parameters only when its own deploy starts, which can be long after
+// the plan was approved. If a value has changed by then, the deploy must fail and roll back.
 func TestApprovalCoversNestedStackSSMParameters(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")

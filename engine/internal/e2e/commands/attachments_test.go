@@ -10,7 +10,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// Adding or removing resources that attach to a user or group causes no drift on it.
+// Group memberships, managed policies and ingress rules are resources of their own here. Adding or
+// removing them must not show up as drift of the user, group or security group that they attach to.
 func TestAttachmentsAreNotDrift(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
@@ -40,7 +41,8 @@ func TestAttachmentsAreNotDrift(t *testing.T) {
 		e.CaptureBaselines(t.Context())
 		inSync()
 	}
-	// Another stack's unreadable state does not matter if this stack explains every attachment.
+	// Shop's own state accounts for every attachment, so drift detection must succeed even if
+	// another stack's state cannot be read.
 	enginetest.WriteApp(t, dir, map[string]string{"Other": `"Jobs": {"Type": "AWS::SQS::Queue"}`})
 	if _, err := engine.New(enginetest.ConfigOn(t, cloud)).Deploy(t.Context(), enginetest.DeployAll(t, dir)); err != nil {
 		t.Fatal(err)

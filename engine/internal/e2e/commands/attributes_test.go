@@ -35,7 +35,8 @@ type lateAttributeStack struct {
 
 const lateKey = "cdkd/Late/us-east-1/state.json"
 
-// startLateAttributeStack creates the stack, with outputs as its stored outputs.
+// startLateAttributeStack writes the stack's template and state file, as if it had been deployed.
+// The outputs argument is the JSON object of outputs to put in the state file.
 func startLateAttributeStack(t *testing.T, typ, id, properties, attribute, outputs string) *lateAttributeStack {
 	t.Helper()
 	s, err := enginetest.StartSandbox(t, sandbox.Options{})
@@ -140,16 +141,17 @@ func denied() (int, string, string) {
 	return http.StatusForbidden, "text/xml", `<Response><Errors><Error><Code>UnauthorizedOperation</Code><Message>encoded at great length</Message></Error></Errors></Response>`
 }
 
-// An output of an address that is not assigned yet is skipped with a warning. A later deploy fills
-// it in, even one without changes.
+// An output that reads an EC2 instance's public IP address is skipped with a warning while the
+// instance has no address yet. A later deploy fills the output in, even if nothing else has
+// changed.
 func TestOutputWaitsForInstanceAddress(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name    string
 		answer  func() (int, string, string)
 		strict  bool
-		want    any    // the output; nil: left out
-		learned any    // the recorded attribute
+		want    any    // the expected value of the output, or nil if it is omitted
+		learned any    // the PublicIp attribute expected in state
 		says    string // a warning, or the message of a failure
 	}{
 		{name: "pending", answer: instanceResponse("pending", ""), says: "output Out was skipped: Outputs.Out.Value.Fn::GetAtt: R.PublicIp: R (AWS::EC2::Instance) has no attribute PublicIp"},
@@ -186,7 +188,8 @@ func TestOutputWaitsForInstanceAddress(t *testing.T) {
 			_, record = l.deploy(t, false)
 			want := "192.0.2.8"
 			if c.learned != nil {
-				want = "192.0.2.7" // stored, so not read again
+				// The first address was saved in state, so the instance is not read again.
+				want = "192.0.2.7"
 			}
 			if got := record.Outputs.Value("Out"); got != want {
 				t.Errorf("after the next deploy the output is %v, want %s", got, want)
@@ -195,8 +198,8 @@ func TestOutputWaitsForInstanceAddress(t *testing.T) {
 	}
 }
 
-// Until a database has an endpoint, its identifier is used with a warning, unless strict-getatt is
-// set.
+// While a database has no endpoint, Fn::GetAtt of Endpoint.Address returns its identifier, with a
+// warning. With strict-getatt, the deploy fails instead.
 func TestMissingDatabaseEndpointFallsBackToIdentifier(t *testing.T) {
 	t.Parallel()
 	described := func(endpoint string) func() (int, string, string) {
@@ -239,8 +242,8 @@ func TestMissingDatabaseEndpointFallsBackToIdentifier(t *testing.T) {
 	}
 }
 
-// A deploy without changes resolves outputs again. An unresolvable one keeps its value and export
-// name, with a warning; the others are saved.
+// A deploy without changes still resolves the outputs again. An output that cannot be resolved
+// keeps its stored value and export name, with a warning. The other outputs are saved as usual.
 func TestUnresolvableOutputKeepsStoredValue(t *testing.T) {
 	t.Parallel()
 	l := startLateAttributeStack(t, "AWS::EC2::Instance", "i-1", `{"ImageId": "ami-1"}`, "PublicIp", `{"Out": "192.0.2.1", "late-out": "192.0.2.1", "Fixed": "old", "Gone": "x"}`)

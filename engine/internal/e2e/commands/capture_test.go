@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// Baselines are read while other resources are created, and saved with the final state without a
-// second lock.
+// A drift baseline is a resource's properties as read back from AWS after a deploy. Each baseline
+// is read while other resources are still being created, and is saved with the final state, so the
+// stack need not be locked again.
 func TestBaselinesAreReadDuringDeploy(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
@@ -37,7 +38,8 @@ func TestBaselinesAreReadDuringDeploy(t *testing.T) {
 	for _, read := range []string{"ListQueueTags", "GetQueueAttributes"} {
 		enginetest.Must(aws.Await(t.Context(), 1, finished(read)))
 	}
-	aws.AddFault(sandbox.Fault{Action: "PutParameter", Delay: time.Second}) // gives the reads time to finish; the deploy does not wait for them
+	// The deploy does not wait for slow baseline reads, so delay a later create to let them finish.
+	aws.AddFault(sandbox.Fault{Action: "PutParameter", Delay: time.Second})
 	aws.Release(making)
 	if err := <-deployed; err != nil {
 		t.Fatal(err)
@@ -54,7 +56,8 @@ func TestBaselinesAreReadDuringDeploy(t *testing.T) {
 	}
 }
 
-// A slow read delays the final save only for the grace period.
+// If reading a resource's drift baseline is slow, the deploy waits only briefly, then saves state
+// and unlocks without it. CaptureBaselines saves the baseline afterwards.
 func TestSlowBaselineIsSavedLater(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
@@ -79,7 +82,8 @@ func TestSlowBaselineIsSavedLater(t *testing.T) {
 	}
 }
 
-// A standalone policy appears in its role, so the role must be read after it.
+// An AWS::IAM::Policy shows up among its role's inline policies, so the role's drift baseline must
+// be read after the policy is attached.
 func TestBaselineIsReadAfterAttachments(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)

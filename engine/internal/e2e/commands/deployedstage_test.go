@@ -71,7 +71,9 @@ func TestDeploymentDeletesOnlyItsOwnStage(t *testing.T) {
 	rollBackLater := func(s *tenant) {
 		s.want(enginetest.Must(engine.New(s.config).Rollback(s.context(), engine.RollbackOptions{Stack: s.name, ResourceTimeout: time.Minute})), result.Success)
 	}
-	replace := func(s *tenant) { // first with a new logical ID, as the CDK does, then under the same one
+	// replace replaces the deployment twice: first by changing its logical ID, as the CDK does,
+	// then by recreating it under the same logical ID.
+	replace := func(s *tenant) {
 		s.want(s.deploy(deployment(s, "B")), result.Success)
 		s.options.Recreate = []string{"B"}
 		s.want(s.deploy(deployment(s, "B")), result.Success)
@@ -130,8 +132,9 @@ func TestDeploymentDeletesOnlyItsOwnStage(t *testing.T) {
 		t.Run(name, func(t *testing.T) { history(account.stack(t, name)) })
 	}
 
-	// On the stack's own API, a stage is deleted even if state does not record who created it. A
-	// stage that existed before the deployment is kept.
+	// If the stack also owns the REST API, removing the deployment deletes its stage even when
+	// state does not record who created the stage. A stage that is known to predate the deployment
+	// is still kept.
 	owner.want(owner.deploy(ownAPI+","+deployment(owner, "A")), result.Success)
 	asEarlierRelease(owner)
 	owner.want(owner.deploy(ownAPI+","+deployment(owner, "B")), result.Success)

@@ -15,8 +15,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
 )
 
-// Retained resources are listed in retained.json, and missing ones count as deleted. A resource
-// whose final snapshot cannot be taken stays in state. State that predates policies means Delete.
+// A destroy lists retained resources in retained.json, and treats a resource that is already gone
+// as deleted. A resource whose final snapshot cannot be taken stays in state. If the state file's
+// version is too old to record a DeletionPolicy, the resource is deleted.
 func TestDestroyFollowsDeletionPolicy(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// An overlapClient is an HTTP client that delays one stack's registry release until the next stack
-// is locked.
+// An overlapClient is an HTTP client that releases the sandbox's held request once stack Made is
+// locked. The held request is the delete of stack Used's entry in the stack registry, so the test
+// passes only if the two destroys overlap.
 type overlapClient struct{ cloud *sandbox.Sandbox }
 
 func (m overlapClient) Do(r *http.Request) (*http.Response, error) {
@@ -26,8 +27,9 @@ func (m overlapClient) Do(r *http.Request) (*http.Response, error) {
 	return answer, err
 }
 
-// A destroyed stack's last writes (retained list, registry, exports) overlap the next stack's
-// destroy. They stay in stack order, each under its own lock.
+// After deleting a stack's resources, a destroy still updates retained.json, the stack registry and
+// the export index. The next stack's destroy starts without waiting for those writes. Each stack
+// makes them before it unlocks, and after the previous stack has made its own.
 func TestFinalWritesOverlapNextDestroy(t *testing.T) {
 	t.Parallel()
 	cloud, err := enginetest.StartSandbox(t, sandbox.Options{})

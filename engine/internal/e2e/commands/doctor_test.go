@@ -16,7 +16,8 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// A skewedClient shifts the time of responses.
+// A skewedClient is an HTTP client that shifts the Date header of each response, to simulate a
+// wrong local clock.
 type skewedClient struct {
 	aws.HTTPClient
 	by time.Duration
@@ -30,7 +31,8 @@ func (s skewedClient) Do(r *http.Request) (*http.Response, error) {
 	return resp, err
 }
 
-// Lock expiry depends on the clock, so doctor compares it with AWS's.
+// Lock expiry depends on the local clock, so the doctor command compares that clock with the time
+// that AWS reports.
 func TestDoctorDetectsClockSkew(t *testing.T) {
 	t.Parallel()
 	sandboxed, err := enginetest.StartSandbox(t, sandbox.Options{})
@@ -83,7 +85,7 @@ func TestDoctorChecksCloudFormationAccess(t *testing.T) {
 	for name, tt := range map[string]struct {
 		template string
 		before   func(*enginetest.Migration)
-		verdict  result.Verdict // "" for no finding
+		verdict  result.Verdict // the expected severity, or "" if doctor should report nothing
 		subject  string
 		remedy   string
 	}{

@@ -36,8 +36,9 @@ func TestCreateThatMatchesAnotherOwnersRouteOrVersion(t *testing.T) {
 			for _, action := range []string{"DescribeRouteTables", "ListVersionsByFunction"} {
 				defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: action, Status: 403, Code: "AccessDenied"}))
 			}
-			// Deny only the lookups of the plan and of the check before the create. The create of
-			// capacity providers itself needs DescribeClusters.
+			// Deny only the first two calls, which check for an existing resource during the plan
+			// and just before the create. Later calls must succeed, because creating the capacity
+			// provider associations also needs DescribeClusters.
 			defer s.RemoveFault(s.AddFault(sandbox.Fault{Action: "DescribeClusters", Count: 2, Status: 403, Code: "AccessDenied"}))
 			run := s.deploy(resource)
 			if s.want(run, result.Success); !strings.Contains(fmt.Sprint(run.Stacks[0].Warnings), "could not check whether it already exists") {

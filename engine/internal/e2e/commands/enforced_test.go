@@ -18,7 +18,8 @@ func printedPolicy(s *enginetest.Stack, purpose permission.Purpose) *engine.Perm
 	return enginetest.Must(s.Process().Engine.Permissions(s.T.Context(), engine.PermissionsOptions{Selection: engine.Selection{Assembly: s.Dir}, For: purpose}))
 }
 
-// A restrictedStack runs each command under the policy printed just before it.
+// A restrictedStack runs each command with only the IAM policy that the permissions command prints
+// for it. The policy is generated again before every command.
 type restrictedStack struct{ *enginetest.Stack }
 
 func (s restrictedStack) engine(purpose permission.Purpose) *engine.Engine {

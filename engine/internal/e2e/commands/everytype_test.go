@@ -18,15 +18,25 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A typeCase is an entry of testdata/everytype.json. Unless it is Separate or the docs list
-// its type, a second copy must fail.
+// A typeCase is an entry of testdata/everytype.json and describes one resource of a type. Creating
+// the same resource from a second stack must fail, unless Separate is set or
+// docs/existing-resources.md lists the type under "Types that overwrite".
 type typeCase struct {
-	Properties  json.RawMessage // they refer to other cases by logical ID, which is the type without "AWS" and colons
-	Changes     json.RawMessage // other content for a type that overwrites; it contains 777 or OtherTable
-	DependsOn   []string
-	Separate    bool              // a second create produces another resource
-	Rejections  map[string]string // AWS's error code for a second create, by operation, where moto has none
-	NotEmulated bool              // moto cannot create it, so only Rejections shows that it exists
+	// Properties may refer to other cases by logical ID, which is the type name without "AWS" and
+	// colons, such as EC2VPC.
+	Properties json.RawMessage
+	// Changes holds the property values with which the second stack overwrites the resource. They
+	// contain 777 or OtherTable, so that the test can recognize them in requests.
+	Changes   json.RawMessage
+	DependsOn []string
+	// Separate means that a second create with the same properties produces another resource.
+	Separate bool
+	// Rejections maps an API operation to the error code with which AWS rejects a duplicate create.
+	// It is needed where moto does not reject the duplicate.
+	Rejections map[string]string
+	// NotEmulated means that moto cannot create the type, so the existing resource is simulated by
+	// Rejections alone.
+	NotEmulated bool
 }
 
 func (c typeCase) declare(logicalID, typ string) string {
@@ -40,8 +50,8 @@ func typeCases() (cases map[string]typeCase) {
 	return *enginetest.Must(&cases, json.Unmarshal(enginetest.Must(os.ReadFile("testdata/everytype.json")), &cases))
 }
 
-// An overwriting is what the docs say a rollback and a destroy do for a type whose create
-// overwrites an existing resource.
+// An overwriting is a row of the table "Types that overwrite" in docs/existing-resources.md. It
+// says how a rollback and a destroy treat an existing resource that a create overwrote.
 type overwriting struct{ rollback, destroy string }
 
 func overwritingTypes() map[string]overwriting {
@@ -53,8 +63,9 @@ func overwritingTypes() map[string]overwriting {
 	return types
 }
 
-// One stack has a resource of every SDK type. For each, a stack in another state bucket declares
-// the same properties, and is rolled back, deployed and destroyed.
+// The stack Owner has one resource of every type that the SDK provider supports. For each type, a
+// second stack with its own state bucket declares an identical resource. The test checks how that
+// stack's rollback, deploy and destroy affect Owner's resource.
 func TestCreateOfExistingResourceBehavesAsDocumentedForEveryType(t *testing.T) {
 	t.Parallel()
 	cases, listed := typeCases(), overwritingTypes()
@@ -77,13 +88,15 @@ func TestCreateOfExistingResourceBehavesAsDocumentedForEveryType(t *testing.T) {
 		t.Errorf("the docs list %d types, but only these are SDK types: %v", len(listed), last)
 	}
 	slices.Sort(last)
-	slices.Reverse(last) // test a listener's certificate before the listener, whose test deletes it
+	// Reverse order puts ListenerCertificate before Listener, whose subtest deletes the listener.
+	slices.Reverse(last)
 	account := newSharedAccount(t)
 	account.S3.AddBucket("code", "us-east-1", "")
 	emptyZip := strings.NewReader("PK\x05\x06" + strings.Repeat("\x00", 18))
 	enginetest.Must(s3.NewFromConfig(account.Config()).PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("code"), Key: new("layer.zip"), Body: emptyZip}))
 	owner := account.stack(t, "Owner")
-	owner.options.NoRollback = true // moto never finishes some deletes
+	// A rollback could hang, because moto never finishes some deletes.
+	owner.options.NoRollback = true
 	resources = append(resources, cases["AWS::EC2::RouteTable"].declare("OtherTable", "AWS::EC2::RouteTable"))
 	owner.want(owner.deploy(strings.Join(resources, ",")), result.Success)
 	record := owner.record()
@@ -113,9 +126,9 @@ func TestCreateOfExistingResourceBehavesAsDocumentedForEveryType(t *testing.T) {
 var conflictText = regexp.MustCompile(`(?i)already|exists|conflict|duplicate|in ?use`)
 
 func (s *tenant) wantRefusal(resource string) {
-	// Deploy twice, because a refused attempt must not make the stack the resource's owner. The
-	// second attempt skips the lookup of names that AWS itself rejects, so that it reaches the
-	// create.
+	// Deploy twice, to check that a failed attempt does not make the stack the resource's owner.
+	// The second attempt skips the early lookup for types whose duplicate names AWS itself rejects,
+	// so that their creates are sent.
 	for _, lookUp := range []bool{true, false} {
 		s.options.Features.RejectTakenNames = lookUp
 		if run := s.deploy(resource); run.Outcome != result.Failed || !conflictText.MatchString(enginetest.Failures(run)) {
@@ -126,7 +139,8 @@ func (s *tenant) wantRefusal(resource string) {
 		s.destroy()
 	}
 	for _, write := range s.writes {
-		if !strings.HasPrefix(write, "PublishVersion ") { // it only returned the existing version
+		// PublishVersion is harmless here, because it only returned the existing version.
+		if !strings.HasPrefix(write, "PublishVersion ") {
 			s.t.Errorf("a refused create sent %s", write)
 		}
 	}
@@ -139,7 +153,8 @@ func (s *tenant) wantSeparate(resource string, theirs *state.Resource) {
 		s.t.Errorf("it adopted %s", theirs.PhysicalID)
 	}
 	s.destroy()
-	id := theirs.PhysicalID[strings.LastIndex(theirs.PhysicalID, "|")+1:] // without its parent
+	// Drop the parent's part of a compound ID, because both resources have the same parent.
+	id := theirs.PhysicalID[strings.LastIndex(theirs.PhysicalID, "|")+1:]
 	for _, write := range s.writes {
 		if strings.Contains(write, id) {
 			s.t.Errorf("it wrote to the existing resource: %s", write)
@@ -162,7 +177,8 @@ func (s *tenant) wantRestore(c typeCase, theirs *state.Resource, otherTable stri
 	}
 }
 
-// removal matches the requests that delete or clear a listed type. A topic's policy is reset to the default.
+// removal matches the requests that delete or clear a resource of a type that overwrites. Deleting
+// an SNS topic policy resets it to the default policy, whose ID is __default_policy_ID.
 var removal = regexp.MustCompile(`^(Delete|Remove|Disassociate|Unsubscribe)|"Policy":""|__default_policy_ID`)
 
 func (s *tenant) wantOverwrite(resource string, theirs *state.Resource, deletes bool) {

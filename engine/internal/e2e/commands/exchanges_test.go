@@ -39,8 +39,10 @@ func TestSwappingARetainedTableForAnEmptyOneNeedsConsent(t *testing.T) {
 	for name, c := range map[string]struct {
 		before, after revision
 		from, to      string
-		destructive   int // the number of destructive changes when consent is not required
-		warning       string
+		// destructive is the number of destructive changes that the plan reports when
+		// RefuseExchanges is off.
+		destructive int
+		warning     string
 	}{
 		"rename":                        {revision{"A": old}, revision{"A": next}, "A.T", "A.T2", 1, "is exchanged"},
 		"guess":                         {revision{"A": old}, revision{"A": strings.Replace(next, `"BillingMode"`, `"Tags": [{"Key": "k", "Value": "v"}], "BillingMode"`, 1)}, "A.T", "A.T2", 0, "if this is a rename"},

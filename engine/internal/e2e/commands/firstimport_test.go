@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// An export is protected from destroys and deploys as soon as its first consumer starts. A consumer
-// that ends up creating nothing leaves no state.
+// As soon as the first stack that imports an export starts to deploy, no other run may destroy the
+// exporting stack or change the export's value. If the importing stack ends up creating nothing, it
+// leaves no state file.
 func TestExportIsProtectedDuringFirstImport(t *testing.T) {
 	t.Parallel()
 	const producer = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "q"}}}, "Outputs": {"Q": {"Value": "VALUE", "Export": {"Name": "q"}}`
@@ -77,7 +78,7 @@ func TestExportIsProtectedDuringFirstImport(t *testing.T) {
 	t.Run("the ledger write fails before any create", func(t *testing.T) {
 		enginetest.WriteApp(t, one, map[string]string{"Consumer": `"P": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "p", "Tags": [{"Key": "q", "Value": {"Fn::ImportValue": "q"}}]}}`})
 		held := cloud.AddFault(sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: "create-tokens.json", Hold: true, Status: 403, Code: "AccessDenied"})
-		// A denied write is repeated with encryption headers.
+		// The engine retries a denied write with encryption headers, so deny the retry too.
 		cloud.AddFault(sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: "create-tokens.json", Status: 403, Code: "AccessDenied"})
 		cloud.ClearLog()
 		done := make(chan *result.Stack, 1)

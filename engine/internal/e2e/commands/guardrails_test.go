@@ -59,8 +59,9 @@ func addFileAsset(s *enginetest.Stack) {
 "properties": {"templateFile": "Slow.template.json"}, "dependencies": ["Slow.assets"]}}}`)
 }
 
-// A guardedAccount starts empty. Its organization denies some of the engine's requests, but
-// not those of the test, which stand for the company's own tools.
+// A guardedAccount is an account that has not been bootstrapped, and whose service control policy
+// denies some of the engine's requests. Requests that the test sends directly are always allowed,
+// because they represent the company's own provisioning tools.
 type guardedAccount struct{ *enginetest.Stack }
 
 func startGuarded(t *testing.T, denies func(action string, r *http.Request) bool) guardedAccount {
@@ -85,7 +86,8 @@ func denying(actions ...string) func(string, *http.Request) bool {
 	return func(action string, _ *http.Request) bool { return slices.Contains(actions, action) }
 }
 
-// bootstrap expects a failure with the advice, or success if there is none.
+// bootstrap runs the bootstrap command. If advice is given, the command must fail and its suggested
+// fix must contain each of those strings. Without advice, the command must succeed.
 func (a guardedAccount) bootstrap(opt engine.BootstrapOptions, advice ...string) {
 	a.T.Helper()
 	_, err := a.Process().Engine.Bootstrap(a.T.Context(), opt)
@@ -115,7 +117,8 @@ func TestBootstrapWhereBucketDefaultsAreLocked(t *testing.T) {
 	a.bootstrap(engine.BootstrapOptions{Force: true})
 	a.wantUsable()
 
-	// A bucket that is not private is never accepted silently.
+	// If a bucket does not block public access and bootstrap is not allowed to fix that, bootstrap
+	// must fail.
 	enginetest.Must(bucketsOf(a.Stack).DeletePublicAccessBlock(t.Context(), &s3.DeletePublicAccessBlockInput{Bucket: new(bootstrapBucket)}))
 	a.bootstrap(engine.BootstrapOptions{Force: true}, "allow the action")
 	a.Intercept = nil
@@ -126,7 +129,8 @@ func TestBootstrapWhereBucketDefaultsAreLocked(t *testing.T) {
 func TestBootstrapWhereBucketPoliciesAreDenied(t *testing.T) {
 	t.Parallel()
 	a := startGuarded(t, denying("PutBucketPolicy"))
-	for range 2 { // once for each bucket
+	// Bootstrap fails once for the state bucket and once for the asset bucket.
+	for range 2 {
 		a.bootstrap(engine.BootstrapOptions{}, "rerun bootstrap without --force")
 	}
 	a.bootstrap(engine.BootstrapOptions{})

@@ -51,7 +51,9 @@ func TestProducerKeepsWhatConsumersUse(t *testing.T) {
 	}
 	replaced := stacks{"Data": sharedQueue("Q", "new")}
 	for name, tt := range map[string]struct {
-		before, edit stacks // on top of sharing("old")
+		// The app starts with a queue named old in Data, which Web reads. The stacks in before
+		// override it for the first deploy, and those in edit for later deploys.
+		before, edit stacks
 		left         string
 		deleted      int
 	}{
@@ -151,7 +153,8 @@ func TestDeferredCleanupIsSkippedAfterANewerDeploy(t *testing.T) {
 	v.Write(sharing("new"))
 	config := enginetest.ConfigOn(t, v.AWS)
 	config.Observe = func(ev engine.Event) {
-		if ev.Kind == engine.StackStarted && ev.Stack == "Web" { // Data is unlocked by now
+		// Data is unlocked by the time Web starts, so a second run can deploy it.
+		if ev.Kind == engine.StackStarted && ev.Stack == "Web" {
 			v.Deploy(enginetest.Stacks{"Data": `"Later": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "later"}}, ` + sharedQueue("Q", "new")})
 		}
 	}
@@ -268,7 +271,8 @@ func TestMoveOfAnExportedResourceFollowsTheRemedy(t *testing.T) {
 	wantQueues(t, v.AWS, "old")
 }
 
-// deployData deploys the producer and the given stacks, under behavior version 3 or an earlier one.
+// deployData deploys only stack Data and the stacks named in with. If version3 is set, Data keeps
+// an old resource even for consumers outside the run, as it does from behavior version 3 on.
 func deployData(v *enginetest.MultiStack, app enginetest.Stacks, version3 bool, with ...string) *result.Run {
 	v.Write(app)
 	opt := enginetest.DeployAll(v.T, v.Dir)

@@ -14,7 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Data has a queue whose name, prod, is also the value of a tag in Web.
+// In these tests, stack Data has a queue named prod. By coincidence, prod is also the value of a
+// tag in stack Web.
 const (
 	prodQueue   = `"Prod": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "prod"}}, `
 	taggedTopic = `"Tagged": {"Type": "AWS::SNS::Topic", "Properties": {"Tags": [{"Key": "env", "Value": "prod"}]}}, `
@@ -98,7 +99,8 @@ func TestOldResourceIsKeptWhileConsumerCanRollBackToIt(t *testing.T) {
 func TestDeployWithoutChangesRecordsTheValuesRead(t *testing.T) {
 	web := revision{"Web": enginetest.NestedStack("N", "Web~N.json"), "Web~N": taggedTopic + enginetest.UserOf(readURL)}
 	r, after := newRefactoring(t, withData(web, prodQueue+sharedQueue("Q", "old"))), withData(web, sharedQueue("Q", "old"))
-	// Simulate a save by another tool, which keeps the recorded values but advances lastModified.
+	// Simulate a save by another tool, which keeps valuesRead in the state file but changes
+	// lastModified. The engine then ignores valuesRead until Web is deployed again.
 	const key, stamp = "cdkd/Web/us-east-1/", "\n    \"lastModified\": "
 	record := enginetest.RecordOf(t, r.AWS, key)
 	stored, _ := r.AWS.S3.Object(enginetest.Bucket, key+"state.json")

@@ -24,7 +24,9 @@ func TestImportIntoANestedStackThatIsNotDeployed(t *testing.T) {
 			selection := r.options(app(""), nil).Selection
 			selection.All, selection.Patterns = false, []string{top + "~N~M"}
 			opt := engine.ImportOptions{Selection: selection, Resources: map[string]string{"T": "orders"}}
-			if top == "A" { // the last write fails, and the user follows the advice
+			// Fail the import's last write, to the parent's state, and then retry with --force as
+			// the error advises.
+			if top == "A" {
 				denied := r.AWS.AddFault(sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: "/A/us-east-1/state.json", Status: 403, Code: "AccessDenied"})
 				if _, err := r.Engine().Import(t.Context(), opt); !strings.Contains(engine.Remedy(err), "--force") {
 					t.Fatalf("got %v %v; want advice to use --force", err, engine.Remedy(err))

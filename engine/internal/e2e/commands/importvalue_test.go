@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// If another run has already checked an export's consumers and is removing it, a new consumer waits
-// for that run and checks the export again.
+// One run has found that an export has no consumers and is removing it. A stack that starts to
+// import the export at that moment must wait for that run, and then check whether the export still
+// exists.
 func TestNewImportWaitsForRunThatRemovesExport(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -33,8 +34,10 @@ func TestNewImportWaitsForRunThatRemovesExport(t *testing.T) {
 		return run.Stacks[0]
 	}
 	for _, tt := range []struct {
-		name     string
-		producer string // what the other run deploys; "" destroys
+		name string
+		// producer is the template that the other run deploys to Producer, or "" if that run
+		// destroys the stack.
+		producer string
 		fails    bool   // the other run fails and rolls back
 		want     string // part of the consumer's error; "" for success
 	}{
@@ -158,7 +161,8 @@ func TestCrossingImportsDoNotDeadlock(t *testing.T) {
 	cloud.Release(held)
 	for range 2 {
 		st := <-ends
-		// The message depends on which check runs first.
+		// Either message is valid. Which one a deploy reports depends on the timing of the two
+		// runs.
 		if st.Outcome != result.Failed || st.RollbackIncomplete ||
 			!strings.Contains(st.Message, "while this stack also changes exports") && !strings.Contains(st.Message, "cannot remove or change exports that are in use") {
 			t.Errorf("got %+v; want a failure about exports and a complete rollback", st)

@@ -49,7 +49,8 @@ func TestInfrastructureIsEditedInPlace(t *testing.T) {
 	}
 	deploy(app, provider.WaitNone)
 
-	// The renamed resource must not take the certificate off the listener.
+	// The edit changes the ListenerCertificate's logical ID. Cleaning up the old logical ID must
+	// not remove the certificate from the listener, so make that call fail.
 	fault := cloud.AddFault(sandbox.Fault{Action: "RemoveListenerCertificates", Status: 400, Code: "OperationNotPermitted"})
 	edited := strings.NewReplacer("old.", "new.", `"Sni"`, `"Renamed"`, `"AvailabilityZone": "us-east-1a"`, `"MultiAZ": true`, "t3.micro", "t3.large").Replace(app)
 	if got := deploy(edited, provider.WaitDefault); got.Updated != 2 || got.Replaced != 0 {

@@ -20,8 +20,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// killDestroy kills a destroy before or after its nth delete takes effect. meanwhile runs while
-// that delete is held.
+// killDestroy runs a destroy and simulates killing it at its nth DeleteQueue request. If after is
+// set, that request still takes effect. The function meanwhile is called just before the kill,
+// while the sandbox blocks the request.
 func killDestroy(f *enginetest.QueueStack, nth int, after bool, meanwhile func(*engine.Engine)) {
 	f.T.Helper()
 	f.AWS.ClearLog()
@@ -53,8 +54,9 @@ func wantNothingPending(f *enginetest.QueueStack) {
 	}
 }
 
-// A killed destroy leaves its lock, and state that may list deleted resources. However the lock is
-// released, a deploy recreates them and a destroy finishes.
+// A killed destroy leaves its lock behind, and its state may still list resources that it deleted.
+// No matter how the lock is released, the next deploy recreates those resources and the next
+// destroy finishes the job.
 func TestRecoveryAfterKilledDestroy(t *testing.T) {
 	t.Parallel()
 	unlocks := map[string]func(*enginetest.QueueStack){
@@ -152,8 +154,8 @@ func TestDeployRecreatesAfterUnsavedDestroy(t *testing.T) {
 	f.Deploy(result.NoChange, enginetest.QueueA, enginetest.QueueB)
 }
 
-// AWS accepts a delete, but polling is denied. The resource is reported as undeleted, and the next
-// run checks it.
+// AWS accepts a table's delete but denies the calls that poll for its completion. The destroy
+// reports the table as not deleted, and the next run checks whether it still exists.
 func TestNextRunVerifiesUnconfirmedDelete(t *testing.T) {
 	t.Parallel()
 	for _, next := range []string{"deploy", "destroy", "orphan"} {
@@ -186,7 +188,8 @@ func TestNextRunVerifiesUnconfirmedDelete(t *testing.T) {
 					t.Errorf("got %v %s: %+v; want success", err, run.Outcome, run.Stacks)
 				}
 				wantNothingPending(f)
-			case "orphan": // as the destroy advised
+			// The failed destroy advises removing the table from state with this command.
+			case "orphan":
 				done, err := e.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Shop"}, Region: "us-east-1", Resources: []string{"Table"}})
 				if err != nil || len(done) != 1 || !slices.Equal(done[0].Resources, []string{"Table"}) {
 					t.Errorf("got %v %+v; want only Table orphaned", err, done)
@@ -204,7 +207,8 @@ func TestDeployWaitsForDeleteOfKilledDestroy(t *testing.T) {
 	f := &enginetest.QueueStack{T: t, AWS: cloud, Dir: t.TempDir()}
 	const table = `"Table": {"Type": "AWS::DynamoDB::Table", "Properties": {"TableName": "goes", "BillingMode": "PAY_PER_REQUEST",
 		"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
-	const first = `"First": {"Type": "AWS::SQS::Queue", "DependsOn": "Table", "Properties": {}}` // deleted first
+	// The queue depends on the table, so the queue is deleted first.
+	const first = `"First": {"Type": "AWS::SQS::Queue", "DependsOn": "Table", "Properties": {}}`
 	f.Deploy(result.Success, first, table)
 	killDestroy(f, 1, true, func(*engine.Engine) {})
 	if _, err := f.Engine().ForceUnlock(t.Context(), []string{"Shop"}, "us-east-1"); err != nil {

@@ -15,9 +15,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A NoEcho value is not stored and may differ from its Default. If it is omitted, changes that
-// depend on it are rejected, in the plan too. Other changes proceed, and a first deploy uses the
-// Default.
+// A NoEcho parameter's deployed value is not stored and may differ from its Default. If a later run
+// omits the parameter, both the plan and the deploy reject changes that depend on it. Other changes
+// proceed, and a first deploy uses the Default.
 func TestOmittedNoEchoParameterBlocksDependentChanges(t *testing.T) {
 	t.Parallel()
 	const (
@@ -40,7 +40,7 @@ func TestOmittedNoEchoParameterBlocksDependentChanges(t *testing.T) {
 	for name, tt := range map[string]struct {
 		before, after string
 		given         string // value of Pw; "" to omit it
-		refused       string // logical ID
+		refused       string // logical ID of the resource whose change is rejected
 		want          string // final value of /s
 	}{
 		"another property changes":                         {before: before, after: after, refused: "S", want: "deployed"},

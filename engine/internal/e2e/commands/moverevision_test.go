@@ -39,7 +39,9 @@ func TestAliasServesEachReleaseOfAMovedFunction(t *testing.T) {
 	r.deploy(release, mapping{"A." + version("a"): "A." + version("b")}, 0)
 	wantLive("index.two", 1)
 
-	// A move can change the hash alone. Lambda then returns the existing version, which must stay.
+	// Moving a function to another stack can change the hash in its version's logical ID although
+	// the function is unchanged. PublishVersion then returns the existing version, which neither a
+	// rollback nor the cleanup may delete.
 	moved, moves := revision{"A": "", "B<A": app("c", "index.two")}, mapping{"A.Role": "B.Role", "A.Fn": "B.Fn", "A.Alias": "B.Alias"}
 	r.wantSuggested(r.diff(moved, nil), moves)
 	cloud.AddFault(sandbox.Fault{Service: "ssm", Mentions: "BOOM", Code: "ValidationException"})

@@ -21,8 +21,8 @@ type (
 	mapping  map[string]string
 )
 
-// declare returns resources whose type depends on the first letter of their logical ID:
-// table, queue, or otherwise topic.
+// declare returns a resource for each logical ID. An ID that starts with T is a table, one that
+// starts with Q is a queue, and any other is a topic.
 func declare(ids ...string) string {
 	var all []string
 	for _, id := range ids {
@@ -39,7 +39,8 @@ func declare(ids ...string) string {
 	return strings.Join(all, ",")
 }
 
-// rekeyed declares table T with another key, so that its replacement is refused.
+// rekeyed declares table T with a different partition key. That requires a replacement, which a
+// deploy refuses because it would lose the table's data.
 var rekeyed = strings.ReplaceAll(declare("T"), `"id"`, `"other"`)
 
 // A refactoring deploys successive revisions of an app.
@@ -88,7 +89,8 @@ func (r *refactoring) sent(actions ...string) (n int) {
 	return n
 }
 
-// freeze returns a check that no resource has been created or deleted since.
+// freeze returns a function that fails the test if a table, queue or topic was created or deleted
+// in the meantime.
 func (r *refactoring) freeze() func() {
 	actions := strings.Fields("CreateTable DeleteTable CreateQueue DeleteQueue CreateTopic DeleteTopic")
 	before := r.sent(actions...)
@@ -219,7 +221,9 @@ func TestMappingFileDeleteListAppliesOnlyToRemovedResources(t *testing.T) {
 	r.deletions = []string{"*.Q"}
 	r.wantSaid(r.deploy(revision{"A": declare("Q")}, nil, 1), "A.Q, which the app still declares")
 	r.deletions = []string{"A.Q2"}
-	r.deploy(revision{"A": ""}, mapping{"A.Q": "A.Q2"}, 0) // the rename from Q to Q2 was never deployed here
+	// State still has the queue as Q, because the rename to Q2 was never deployed. The "delete"
+	// entry for Q2 must apply to it anyway.
+	r.deploy(revision{"A": ""}, mapping{"A.Q": "A.Q2"}, 0)
 }
 
 func TestRejectedMappingShowsThePlanAndAllEntries(t *testing.T) {
@@ -265,7 +269,8 @@ func TestDataLossConsentAcceptsStackDotLogicalID(t *testing.T) {
 	wantRun(t, run, result.Success)
 }
 
-// The topics stand for resources whose logical IDs the CDK derives from the stack's name.
+// The topics SData and SStorage represent a resource whose logical ID changes with the rename,
+// because the CDK derives that ID from the stack's name.
 func TestRenameOfAnOnlyStack(t *testing.T) {
 	nested := func(stack string) revision {
 		return revision{stack: enginetest.NestedStack("N", stack+"~N.json"), stack + "~N": declare("Q", "T")}
@@ -289,7 +294,8 @@ func TestRenameOfAnOnlyStack(t *testing.T) {
 			r.wantSuggested(r.diff(c.after, c.first), c.rest)
 			maps.Copy(c.rest, c.first)
 			r.wantEmptyStores(r.deploy(c.after, c.rest, 0), 0)
-			r.deploy(c.before, nil, 1) // a revert is refused
+			// Going back to the old stack name without a mapping must fail.
+			r.deploy(c.before, nil, 1)
 		})
 	}
 }
@@ -304,7 +310,8 @@ func TestRemovedStackIsKept(t *testing.T) {
 	r.wantSaid(run, "state destroy")
 }
 
-// Without the mapping, the old stack would delete the queue before the new one takes it over.
+// Stack B declares a queue name that stack A owns. The error must advise a mapping entry, because
+// if the user only removed the queue from A, then A would delete it before B is deployed.
 func TestRemedyOfATakenNameKeepsTheResource(t *testing.T) {
 	const queue = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "orders"}}`
 	r := newRefactoring(t, revision{"A": queue})

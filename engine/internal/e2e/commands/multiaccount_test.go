@@ -30,8 +30,8 @@ type organization struct {
 	events []engine.Event
 }
 
-// newOrganization returns an engine with credentials for both accounts. Those listed in without get
-// no state bucket.
+// newOrganization returns an engine with credentials for both accounts. The accounts listed in the
+// argument without get no state bucket.
 func newOrganization(t *testing.T, without ...string) (*engine.Engine, *organization) {
 	t.Helper()
 	o := &organization{}
@@ -62,7 +62,8 @@ func (o *organization) config(t *testing.T) engine.Config {
 	return config
 }
 
-// order returns the stacks of all events of a kind, in order, and clears the events.
+// order returns the stack name of each recorded event of the given kind, in order. It then discards
+// all recorded events.
 func (o *organization) order(kind engine.EventKind) (stacks []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -77,7 +78,7 @@ func (o *organization) order(kind engine.EventKind) (stacks []string) {
 
 // An accountStack describes a stack and its target account.
 type accountStack struct {
-	id, name, account string // "": any
+	id, name, account string // account is "" for an environment-agnostic stack
 	after             string // id of the stack that it depends on
 	resources         string
 }
@@ -260,7 +261,8 @@ func TestFailureInOneAccountStopsOnlyDependents(t *testing.T) {
 	}
 }
 
-// A named bucket belongs to one account. The run fails before any request to the other.
+// An explicitly configured state bucket serves only one account. If the app also has a stack in
+// another account, the run fails before it sends that account any request.
 func TestNamedStateBucketRejectsSeveralAccounts(t *testing.T) {
 	t.Parallel()
 	_, o := newOrganization(t)

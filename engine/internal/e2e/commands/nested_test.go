@@ -11,9 +11,12 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A nested stack has its own state, a lock held within its parent's, and no registry entry. Its
-// entry in the parent's state matches the cdkd CLI's. Pending deletes make a deploy visit it even
-// without changes. Removing it destroys it, which fails at once if it is locked.
+// This test follows a nested stack from creation to removal, and checks that:
+//   - it has its own state file and no entry in the stack registry
+//   - it is locked only while its parent is locked
+//   - its entry in the parent's state has the format that the cdkd CLI writes
+//   - a deploy without changes still processes it if it has pending deletes
+//   - removing it from the template destroys it, or fails at once if another run has locked it
 func TestNestedStackLifecycle(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)

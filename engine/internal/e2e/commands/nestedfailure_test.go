@@ -14,8 +14,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A failure stops new work in all nested stacks of the same parent. They roll back without being
-// reported as failed.
+// When a resource fails, the other nested stacks under the same top-level stack start no further
+// operations. They are rolled back, but are not themselves reported as failed.
 func TestFailureStopsNestedStacks(t *testing.T) {
 	t.Parallel()
 	const failing, steady = `"Jobs": {"Type": "AWS::SQS::Queue"}`, `"Logs": {"Type": "AWS::Logs::LogGroup"}`
@@ -94,7 +94,8 @@ func TestTypeChangeIsReportedAsDataLoss(t *testing.T) {
 func TestCancelUnlocksChildrenBeforeParents(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, `"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group"}}`)
-	s.CloudControl.SetDelay(10 * time.Minute) // so that it cannot finish before the signal
+	// The delay keeps the create from finishing before the cancellation signal arrives.
+	s.CloudControl.SetDelay(10 * time.Minute)
 	s.Want(s.CancelAfter("CreateResource"), result.Cancelled)
 	var depths []int
 	for _, r := range s.Log() {
@@ -107,7 +108,9 @@ func TestCancelUnlocksChildrenBeforeParents(t *testing.T) {
 	}
 }
 
-// New resources that a failed nested stack still uses are kept until it can be rolled back.
+// The nested stack's rollback fails, so it still refers to a topic that the failed deploy created
+// in the parent. The parent's rollback must keep the topic until the nested stack has been rolled
+// back.
 func TestRollbackKeepsWhatAFailedNestedStackUses(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")

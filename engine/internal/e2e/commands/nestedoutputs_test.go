@@ -13,8 +13,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A nested stack's NoEcho output is usable during the run that produced it, and is never stored. A
-// later run that needs it fails. A nested stack that receives it masks it, even without NoEcho.
+// A nested stack's output that derives from a NoEcho parameter can be used during the run that
+// produced it, but is never stored, so a later run that needs the value fails. Another nested stack
+// that receives the value must mask it too, even if its own parameter is not NoEcho.
 func TestNestedNoEchoOutputIsNeverStored(t *testing.T) {
 	t.Parallel()
 	for _, value := range []string{"first-secret-value", "ab"} { // a short secret must be protected too

@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// twoAccounts is an app with a stack of the sandbox's account and one of another.
+// twoAccounts writes an app with one stack in the sandbox's account and one in another account.
 func twoAccounts(t *testing.T) (dir string) {
 	t.Helper()
 	return appOf(t,
@@ -21,7 +21,7 @@ func twoAccounts(t *testing.T) (dir string) {
 	)
 }
 
-// Missing credentials for one account reject the whole run before any write.
+// If the credentials for one account are missing, the whole run fails before any write.
 func TestStacksOfAnotherAccountAreRefused(t *testing.T) {
 	t.Parallel()
 	dir := twoAccounts(t)

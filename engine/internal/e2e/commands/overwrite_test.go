@@ -44,7 +44,9 @@ func TestForeignBucketPolicyIsRefusedUntilImported(t *testing.T) {
 	t.Parallel()
 	v, app := enginetest.NewMultiStack(t), enginetest.Stacks{"Web": policyOnX("P", "Ours")}
 	putPolicyOnX(v, strings.Replace(policyDocument("Ours"), `"Effect"`, `"Condition": {"Bool": {"Theirs": "true"}}, "Effect"`, 1))
-	for range 2 { // the first, refused attempt must not make the stack the policy's owner
+	// Deploy twice, to check that the first failed attempt does not make the stack the policy's
+	// owner.
+	for range 2 {
 		run := v.Deploy(app)
 		if wantRun(t, run, result.Failed); !strings.Contains(fmt.Sprint(run.Stacks[0].Failures), "import Web --resource P=x") {
 			t.Errorf("got %v; want advice to import P", run.Stacks[0].Failures)
@@ -88,7 +90,9 @@ func TestBucketPoliciesThatMayBeOverwritten(t *testing.T) {
 			v.Deploy(stacks{"Web": policyOnX("P", "Earlier") + "," + enginetest.UserOf(`{"Fn::Sub": "BOOM ${P}"}`)})
 		},
 		"unreadable": func(v *enginetest.MultiStack) {
-			v.AWS.AddFault(sandbox.Fault{Action: "GetBucketPolicy", Status: 403, Code: "AccessDenied", Count: 2}) // for the plan and the create
+			// Deny the two lookups of the existing policy: one during the plan and one before the
+			// create.
+			v.AWS.AddFault(sandbox.Fault{Action: "GetBucketPolicy", Status: 403, Code: "AccessDenied", Count: 2})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

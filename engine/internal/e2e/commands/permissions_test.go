@@ -108,7 +108,8 @@ func TestFirstDeployPolicyAllowsDescribeStacks(t *testing.T) {
 	}
 }
 
-// The export and import policies allow their requests, but no changes to resources.
+// The IAM policies generated for the export and import commands allow every request that those
+// commands send, but no action that changes a resource.
 func TestMigrationPoliciesAllowEveryRequest(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, enginetest.MigrationTemplate)
@@ -146,8 +147,8 @@ func TestMigrationPoliciesAllowEveryRequest(t *testing.T) {
 	}
 }
 
-// Missing actions are listed with their resources. A denied policy simulation does not count as a
-// pass.
+// The check lists each missing action with the resource that it is needed on. If
+// SimulatePrincipalPolicy itself is denied, the check returns an error.
 func TestPermissionsAreChecked(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)

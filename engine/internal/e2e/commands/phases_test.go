@@ -89,7 +89,8 @@ func TestOperationFailsAtResourceTimeout(t *testing.T) {
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": `"Later": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "later"}}`})
 	held := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true})
 	opt := enginetest.DeployAll(t, dir)
-	opt.TypeTimeouts = map[string]time.Duration{"AWS::SQS::Queue": 100 * time.Millisecond} // only the held call can exceed this
+	// The short timeout applies only to the queue, whose create the sandbox blocks.
+	opt.TypeTimeouts = map[string]time.Duration{"AWS::SQS::Queue": 100 * time.Millisecond}
 	run, err := e.Deploy(t.Context(), opt)
 	cloud.Release(held)
 	if err != nil || run.Outcome != result.Failed || len(run.Stacks[0].Failures) != 1 {
@@ -100,8 +101,8 @@ func TestOperationFailsAtResourceTimeout(t *testing.T) {
 	}
 }
 
-// Direct and indirect dependents do not start. Other stacks continue, and the result lists them
-// all.
+// Stacks that depend on the failed stack, directly or indirectly, do not start. Unrelated stacks
+// continue, and the result lists every stack.
 func TestFailedStackBlocksOnlyDependents(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
@@ -171,8 +172,9 @@ func TestDryRunWritesNothing(t *testing.T) {
 	}
 }
 
-// A propagated change is planned again once its values are known. If they are unchanged, AWS is not
-// called, and a new DeletionPolicy only updates state.
+// P refers to a queue that is replaced, so the plan shows a change for P too. The deploy compares P
+// again once the new queue's values are known. If P's properties turn out to be equal, AWS is not
+// called, and a new DeletionPolicy is only written to state.
 func TestPropagatedChangeWithEqualValuesIsSkipped(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -265,7 +267,8 @@ func TestDeletesAndRollbacksAreRetried(t *testing.T) {
 		}
 		return run.Stacks[0]
 	}
-	// An IAM propagation error is retried after 250 ms.
+	// failOnce fails the next call of action with an IAM propagation error, which the engine
+	// retries after 250 ms.
 	spreads := func(service, action string) {
 		cloud.AddFault(sandbox.Fault{Service: service, Action: action, Count: 1, Status: 400, Code: "InvalidParameterValue", Message: "the role is not authorized to perform: x"})
 	}

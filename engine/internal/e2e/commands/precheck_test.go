@@ -15,7 +15,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A checkedApp plans and deploys one stack.
+// A checkedApp is an app of one stack, for tests of the checks with which a plan predicts that AWS
+// will reject a change.
 type checkedApp struct {
 	t     *testing.T
 	aws   *sandbox.Sandbox
@@ -60,7 +61,8 @@ func (a *checkedApp) deploy(want result.Outcome, resources ...string) *result.St
 	return a.deployAs(a.config(), want)
 }
 
-// createOutside creates resources that the app's state does not have, and returns their IDs by logical ID.
+// createOutside creates resources in AWS that the app does not manage, by deploying them under
+// another state prefix. It returns their physical IDs, keyed by logical ID.
 func (a *checkedApp) createOutside(resources ...string) map[string]string {
 	a.t.Helper()
 	other, config := checkedAppOn(a.t, a.aws, "Outside"+a.stack), a.config()
@@ -83,7 +85,8 @@ func (a *checkedApp) diffAs(config engine.Config) *result.Stack {
 	return run.Stacks[0]
 }
 
-// expect compares a plan's refusals, risks and failed checks, one a line, with a pattern.
+// expect lists the plan's refused changes, predicted failures and checks that could not run, one
+// per line. The whole list must match the regular expression pattern.
 func (a *checkedApp) expect(s *result.Stack, pattern string) *result.Stack {
 	a.t.Helper()
 	var lines []string

@@ -25,13 +25,18 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// A failureReason is an app in which § stands for a value that fails, and then for a valid one.
+// A failureReason is a test case for one kind of failure that a plan predicts. The template in app
+// contains the placeholder §. With bad in its place, the plan's findings must match want. With
+// valid, the plan must report nothing.
 type failureReason struct {
 	name, app  string
 	bad, valid string
-	deployed   string // the value with which the app is deployed first
-	taken      bool   // a copy with the bad value exists outside the app
-	want       string
+	// deployed, if set, is the value of § with which the app is deployed before it is planned.
+	deployed string
+	// taken means that the resource with the bad value already exists, and the app does not manage
+	// it.
+	taken bool
+	want  string
 }
 
 func takenName(typ, properties string) failureReason {
@@ -54,7 +59,9 @@ const (
 	fixedResponse  = `[{"Type": "fixed-response", "FixedResponseConfig": {"StatusCode": "200", "ContentType": "text/plain"}}]`
 )
 
-// sharedResources exist outside the apps, which refer to them as <LogicalID>.
+// sharedResources are created once, outside the apps under test. In an app's template, a
+// placeholder such as <VPC> is replaced with the physical ID of the shared resource that has that
+// logical ID.
 var sharedResources = []string{
 	declareAWS("Role", "IAM::Role", `"RoleName": "shared", `+trustLambda),
 	declareAWS("Function", "Lambda::Function", inlineFunction+`, "Description": {"Ref": "Role"}`),
@@ -128,7 +135,8 @@ var failureReasons = []failureReason{
 		bad: strings.Repeat("x", 4089), valid: strings.Repeat("x", 4088), want: "likely-to-fail: the environment variables have at least 4097 bytes.*"},
 }
 
-// Each plan runs with only the permissions that are printed for it.
+// Each plan runs with only the IAM policy that the permissions command generates for it, so the
+// test also checks that the policy allows the plan's lookups.
 func TestPlanPredictsFailures(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	_, box := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
@@ -138,7 +146,8 @@ func TestPlanPredictsFailures(t *testing.T) {
 		pairs = append(pairs, "<"+logicalID+">", id)
 	}
 	enginetest.Must(secretsmanager.NewFromConfig(box.Config()).DeleteSecret(t.Context(), &secretsmanager.DeleteSecretInput{SecretId: aws.String("doomed")}))
-	box.AddFault(sandbox.Fault{Action: "ListDistributions", Replace: [2]string{"</DistributionSummary>", // moto omits the aliases
+	// moto's ListDistributions omits a distribution's aliases, so add them to the response.
+	box.AddFault(sandbox.Fault{Action: "ListDistributions", Replace: [2]string{"</DistributionSummary>",
 		"<Aliases><Quantity>1</Quantity><Items><CNAME>www.example.com</CNAME></Items></Aliases></DistributionSummary>"}})
 	for i, reason := range failureReasons {
 		t.Run(reason.name, func(t *testing.T) {
@@ -167,7 +176,8 @@ func TestPlanPredictsFailures(t *testing.T) {
 	}
 }
 
-// wantFreeNames looks up the name of every SDK type that needs no parent.
+// wantFreeNames checks that looking up an unused name finds nothing and returns no error. It does
+// so for every type of the SDK provider whose names are not scoped to a parent resource.
 func wantFreeNames(t *testing.T, box *sandbox.Sandbox) {
 	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, awssdk.Resources())
 	r := provider.Request{Session: &provider.Session{Config: box.Config()}, Stack: provider.Stack{Region: "us-east-1", AccountID: "123456789012", Partition: "aws"}}

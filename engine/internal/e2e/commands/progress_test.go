@@ -11,8 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// Progress displays wait for ResourceOver, so it is sent even if a planned change turns out to be
-// unnecessary.
+// Progress displays wait for a ResourceOver event for every planned change, so the event must be
+// sent even if the change turns out to need no AWS call.
 func TestEveryPlannedChangeEndsWithResourceOver(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)

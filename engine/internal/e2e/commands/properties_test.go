@@ -91,7 +91,9 @@ func testDriftOfType(t *testing.T, e *engine.Engine, aws *sandbox.Sandbox, numbe
 				}
 			}
 			deployed(strings.Join(append(rest, fmt.Sprintf("%q: %s", c.property, c.value)), ", "))
-			aws.S3.PutObject(enginetest.Bucket, key, record.Body) // hide the change from state
+			// Restore the earlier state file, so that the change looks like one made outside the
+			// stack.
+			aws.S3.PutObject(enginetest.Bucket, key, record.Body)
 			look := func(mode result.DriftMode, want []string) {
 				t.Helper()
 				run := e.Drift(t.Context(), engine.DriftOptions{Recorded: engine.RecordSelection{Stacks: []string{stack}}, Mode: mode})
@@ -115,7 +117,7 @@ func testDriftOfType(t *testing.T, e *engine.Engine, aws *sandbox.Sandbox, numbe
 	}
 }
 
-// splitMembers splits the members of an object.
+// splitMembers splits the body of a JSON object at its top-level commas.
 func splitMembers(members string) (all []string) {
 	depth, from := 0, 0
 	for i, r := range members {

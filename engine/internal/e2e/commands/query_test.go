@@ -21,7 +21,8 @@ func TestUnchangedStateFileIsDownloadedOnce(t *testing.T) {
 				t.Fatalf("got %q, want %s", record.LogicalIDs(), id)
 			}
 			if !shared {
-				record.Remove(id) // must not affect other callers
+				// This result is a private copy, so editing it must not affect later queries.
+				record.Remove(id)
 			}
 		}
 		var actions []string

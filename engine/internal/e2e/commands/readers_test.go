@@ -23,7 +23,8 @@ func sharedQueue(logicalID, name string) string {
 	return fmt.Sprintf(`%[1]q: {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": %[2]q}}}, "Outputs": {"Url": {"Value": {"Ref": %[1]q}}`, logicalID, name)
 }
 
-// readURLOf reads the output as the CDK does across accounts.
+// readURLOf returns the expression that the CDK generates to read the output Url of a stack in
+// another account.
 func readURLOf(account, stack string) string {
 	return `{"Fn::GetStackOutput": {"StackName": "` + stack + `", "OutputName": "Url", "Region": "us-east-1",
 		"RoleArn": {"Fn::Join": ["", ["arn:", {"Ref": "AWS::Partition"}, ":iam::` + account + `:role/generated"]]}}}`
@@ -57,7 +58,9 @@ func TestCrossAccountReferenceUsesTheRunsCredentials(t *testing.T) {
 			accountStack{id: "Api", name: "Api", account: consumer, resources: enginetest.UserOf(readURLOf(producer, "Data"))},
 			accountStack{id: "Data", name: "Data", account: producer, resources: sharedQueue("Q", "jobs")},
 		))
-		opt.StackConcurrency = 1 // without an order, Api would start first
+		// With one stack at a time, Api would be deployed first and fail, unless the engine orders
+		// it after Data.
+		opt.StackConcurrency = 1
 		wantRun(t, enginetest.Must(e.Deploy(t.Context(), opt)), result.Success)
 		wantRun(t, enginetest.Must(e.Deploy(t.Context(), opt)), result.NoChange)
 

@@ -24,7 +24,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/authorize"
 )
 
-// wantOnlyReads fails if a policy allows a write, a secret value, or data on every resource.
+// wantOnlyReads fails the test if the allowed actions include a write, reading a secret's value, or
+// reading data (such as S3 objects or SSM parameters) on the resource "*".
 func wantOnlyReads(t *testing.T, reference *authorize.Reference, allowed map[string][]string) {
 	t.Helper()
 	for action, resources := range allowed {
@@ -49,9 +50,12 @@ func TestPlanAndDriftPoliciesAreReadOnlyForEveryType(t *testing.T) {
 		all = append(all, r.Type)
 	}
 	slices.Sort(all)
-	all = slices.DeleteFunc(slices.Compact(all), func(typ string) bool { return typ == "AWS::CloudFormation::Stack" }) // a nested stack itself is never read, only its resources
+	// Skip the nested stack type, because only the resources inside a nested stack are read.
+	all = slices.DeleteFunc(slices.Compact(all), func(typ string) bool { return typ == "AWS::CloudFormation::Stack" })
 	for types := range slices.Chunk(all, 100) {
-		// The template covers each type's default provider, and state covers Cloud Control.
+		// Each type appears twice, so that the policies are checked for both providers: in the
+		// template, where it gets its default provider, and in state, as a resource provisioned by
+		// Cloud Control.
 		var declared []string
 		record := state.NewRecord("Slow", "us-east-1")
 		for i, typ := range types {
@@ -73,7 +77,9 @@ func TestPlanAndDriftPoliciesAreReadOnlyForEveryType(t *testing.T) {
 		for _, typ := range types {
 			_, hasSDK := awssdk.ActionsOf(typ)
 			if shape, known := schema.Lookup(typ); !slices.Contains(described, typ) && (hasSDK || known && !shape.Provisionable || strings.Contains(fmt.Sprint(drift.Unknown), typ)) {
-				continue // never read through Cloud Control
+				// Drift detection never reads this type through Cloud Control, so its read
+				// handler's actions are not needed.
+				continue
 			}
 			for _, action := range reference.Handlers[typ]["read"] {
 				named := func(note string) bool { return strings.Contains(note, action+",") && strings.Contains(note, typ+";") }

@@ -16,8 +16,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// registry serves types without an embedded schema: a new AWS type, a third-party type, and one
-// that Cloud Control cannot provision.
+// registry emulates the CloudFormation registry. It adds three types whose schemas are not built
+// into the engine: a new AWS type, a third-party type, and a type that Cloud Control cannot
+// provision.
 func registry(name string) (*schema.Type, bool) {
 	text := &schema.Property{Type: "string"}
 	t := &schema.Type{
@@ -119,7 +120,8 @@ func TestUnknownTypesAreRejectedBeforeChanges(t *testing.T) {
 	}
 }
 
-// An AWS type is attempted with a warning; a third-party type is rejected.
+// If DescribeType is denied, the engine cannot fetch the schema of a type that it does not know. It
+// still tries to deploy an AWS type, with a warning, but rejects a third-party type.
 func TestDeniedDescribeTypeAllowsOnlyAWSTypes(t *testing.T) {
 	t.Parallel()
 	for typ, want := range map[string]string{

@@ -50,7 +50,9 @@ func TestStageStopsServingARemovedMethod(t *testing.T) {
 	}
 	want("GET")
 
-	// A method in a nested stack is deleted after the parent's deployment.
+	// A method in a nested stack is deleted only after the parent stack has created its new API
+	// deployment, so the stage still serves the method. The deploy must warn about that, and one
+	// more API deployment fixes it.
 	release := func(deployment, methods string) *result.Run {
 		parent := strings.NewReplacer(`"D1"`, deployment, `"DependsOn": [`, `"DependsOn": ["N", `).Replace(app("GET"))
 		return r.deploy(revision{"A": parent + "," + enginetest.NestedStack("N", "A~N.json"), "A~N": declare("S") + methods}, nil, 0)

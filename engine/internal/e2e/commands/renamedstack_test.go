@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// tableReferences are the ways to refer to the table of a stack, whose name is the argument.
+// tableReferences holds the two expressions with which a stack can read the name of another stack's
+// table. Each is a format string that takes the other stack's name.
 var tableReferences = map[string]string{
 	"import":      `{"Fn::ImportValue": %q}`,
 	"output read": `{"Fn::GetStackOutput": {"StackName": %q, "OutputName": "O"}}`,
@@ -41,7 +42,8 @@ func (r *refactoring) wantEmptyStores(run *result.Run, want int) {
 	}
 }
 
-// wantUnmentioned plans and deploys an app, which must succeed without naming a stack.
+// wantUnmentioned plans and then deploys app. Both runs must succeed, suggest no moves, list
+// emptyStores data stores that start empty, and not mention the given stack in any message.
 func (r *refactoring) wantUnmentioned(stack string, app revision, emptyStores int, edits ...func(*engine.DeployOptions)) {
 	r.T.Helper()
 	for _, run := range []*result.Run{r.deployNewest(app, nil, 0, append(edits, onlyPlan)...), r.deployNewest(app, nil, 0, edits...)} {

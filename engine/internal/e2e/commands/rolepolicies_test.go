@@ -23,7 +23,9 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-// roleWith prints policies once, and returns a function that starts a command under them.
+// roleWith generates the IAM policies for the given purposes from the app as it is now. It returns
+// a function that creates an engine restricted to those policies, which do not follow later changes
+// to the app.
 func (s restrictedStack) roleWith(purposes ...permission.Purpose) func() *engine.Engine {
 	var documents []*value.Object
 	for _, purpose := range purposes {
@@ -62,7 +64,8 @@ func TestEarlierPolicyDeploysMoreOfTheSameTypes(t *testing.T) {
 	}
 }
 
-// The roles have the policies that docs/permissions.md gives for the workflows of init.
+// The GitHub workflows that the init command generates use one role to plan and another to deploy.
+// This test gives both roles the policies that docs/permissions.md recommends for them.
 func TestDocumentedPoliciesCoverTheGeneratedWorkflows(t *testing.T) {
 	t.Parallel()
 	s := restrictedStack{enginetest.StartStack(t, "{}")}

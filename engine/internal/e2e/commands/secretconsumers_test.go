@@ -52,7 +52,9 @@ func TestReplacedAccessKeyIsKeptWhileSecretIsUsed(t *testing.T) {
 			write("2", `, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Holder"}`)
 			s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
 			step(s.Process().Deploy(), result.Failed, 0)
-			step(s.Process().Deploy(), result.Failed, 0) // the new key's secret is lost
+			// A retry fails too, because the new access key's secret was known only to the run that
+			// created the key.
+			step(s.Process().Deploy(), result.Failed, 0)
 			step(s.Process().Rollback(), result.Success, 1)
 			s.FailDeploy()
 			step(s.Process().Rollback(), result.Partial, 1)
@@ -62,7 +64,9 @@ func TestReplacedAccessKeyIsKeptWhileSecretIsUsed(t *testing.T) {
 				s.Write("inner.json", strings.NewReplacer("SERIAL", "2", `"Key":`, `"Other": {"Type": "AWS::SNS::Topic"}, "Key":`).Replace(tt.inner))
 				step(s.Process().Deploy(), result.Success, 2)
 				s.Write("inner.json", strings.NewReplacer("SERIAL", "2", secret, `{"Fn::Sub": "host:${Key.SecretAccessKey}"}`).Replace(tt.inner))
-				step(s.Process().Deploy(), result.Failed, 2) // the text around the secret changed
+				// The output's text around the secret has changed. Updating Holder would need the
+				// secret, which is not stored.
+				step(s.Process().Deploy(), result.Failed, 2)
 			}
 		})
 	}
@@ -75,7 +79,9 @@ func TestUndeliveredHandlerSecretIsNeverStored(t *testing.T) {
 	s.Handle("handler", func(_ context.Context, event map[string]any) (any, error) {
 		return map[string]any{"Status": "SUCCESS", "PhysicalResourceId": "thing", "NoEcho": true, "Data": map[string]any{"Word": fmt.Sprint("word-", event["RequestId"])}}, nil
 	})
-	s.OnEvent = func(ev engine.Event) { // give the run time to save the resource, which it does once it has a physical ID
+	// The run saves Thing in the background as soon as it has a physical ID. Wait for that save
+	// before checking state for the secret.
+	s.OnEvent = func(ev engine.Event) {
 		for range 200 {
 			if ev.Kind != engine.ResourceSucceeded || ev.LogicalID != "Thing" || strings.Contains(s.Object(enginetest.SlowKey+"state.json"), "Custom::Thing") {
 				break
@@ -95,7 +101,7 @@ func TestUndeliveredHandlerSecretIsNeverStored(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Want(s.Process().Deploy(), result.NoChange)
 
-	// The response to a rollback is secret too.
+	// The rollback invokes the handler again, and that NoEcho response must not be stored either.
 	s.Edit(`"Size":5`, `"Size":6`)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Status: 400, Code: "ValidationException", Count: 1})
 	s.Want(s.Process().Deploy(), result.Failed)
@@ -121,5 +127,6 @@ func TestParameterChangeNeedsNestedSecret(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 	s.Edit("host-1", "host-2")
 	s.Want(s.Process().Deploy(), result.Failed)
-	s.Want(s.Process().Deploy(), result.Failed) // the consumer still has the old host
+	// A second deploy must fail too, because Holder still has the old host in its value.
+	s.Want(s.Process().Deploy(), result.Failed)
 }

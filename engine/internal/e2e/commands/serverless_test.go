@@ -52,7 +52,8 @@ func TestNewFunctionIsVerified(t *testing.T) {
 	if st := s.Process().Deploy(); len(st.Failures) != 1 || !strings.Contains(st.Failures[0].Message, "no image") || strings.Contains(s.Object("state.json"), `"F"`) {
 		t.Errorf("a failed function must be reported and rolled back: %+v", st)
 	}
-	for range 2 { // the second deploy must not report "no changes"
+	// Deploy twice, because the second deploy must also fail rather than report no changes.
+	for range 2 {
 		s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
 	}
 }

@@ -57,8 +57,11 @@ type tenant struct {
 	name, bucket string
 	config       engine.Config
 	options      engine.DeployOptions
-	rejections   map[string]string // error codes by operation
-	writes       []string          // successful writes outside the state bucket, as the operation and its input
+	// rejections maps an API operation to the error code with which every call of it fails.
+	rejections map[string]string
+	// writes lists each successful write request outside the state bucket, as the operation's name
+	// followed by its input.
+	writes []string
 }
 
 func (a *sharedAccount) stack(t *testing.T, name string) *tenant {
@@ -84,7 +87,8 @@ func (s *tenant) deploy(resources string) *result.Run {
 	return run
 }
 
-// rollBack runs a deploy that fails after the resource P.
+// rollBack deploys resources together with an extra resource that fails after P is done, and checks
+// that the deploy rolls back completely.
 func (s *tenant) rollBack(resources string) {
 	s.t.Helper()
 	if st := s.deploy(resources + failsAfterP).Stacks[0]; !st.RolledBack || st.Unaddressed != nil || st.Failures[0].LogicalID != "Fails" {
@@ -144,8 +148,10 @@ func (s *tenant) handle(ctx context.Context, in middleware.InitializeInput, next
 	return out, m, err
 }
 
-// idempotencyKey is "" unless AWS accepts an identical create that moto rejects. See the API reference
-// of CreateListener, and https://github.com/hashicorp/terraform-provider-aws/issues/36324 for EC2.
+// idempotencyKey returns a key that identifies a create which AWS lets callers repeat but moto
+// rejects as a duplicate, so that the first result can be replayed. It returns "" for other
+// requests. See the API reference of CreateListener, and
+// https://github.com/hashicorp/terraform-provider-aws/issues/36324 for EC2.
 func idempotencyKey(input any, request string) string {
 	switch in := input.(type) {
 	case *ec2.CreateRouteInput, *ec2.CreateNetworkAclEntryInput:
@@ -156,7 +162,8 @@ func idempotencyKey(input any, request string) string {
 	return ""
 }
 
-// emulate returns the result of a request that moto lacks, or nil.
+// emulate answers the requests that moto does not implement, and replays the result of an earlier
+// create with the same idempotency key. It returns nil if the request should go to moto.
 func (a *sharedAccount) emulate(input any, key string) any {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -170,7 +177,8 @@ func (a *sharedAccount) emulate(input any, key string) any {
 		return &appsync.ListFunctionsOutput{}
 	case *appsync.DeleteFunctionInput:
 		return &appsync.DeleteFunctionOutput{}
-	case *cloudfront.CreateCloudFrontOriginAccessIdentityInput: // the same reference returns the same identity
+	// As in AWS, repeating a CallerReference returns the same identity.
+	case *cloudfront.CreateCloudFrontOriginAccessIdentityInput:
 		identity := &cdntypes.CloudFrontOriginAccessIdentity{Id: in.CloudFrontOriginAccessIdentityConfig.CallerReference}
 		return &cloudfront.CreateCloudFrontOriginAccessIdentityOutput{CloudFrontOriginAccessIdentity: identity}
 	case *cloudfront.GetCloudFrontOriginAccessIdentityInput:

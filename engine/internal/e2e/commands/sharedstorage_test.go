@@ -15,7 +15,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// All state buckets of an account share one asset storage per region.
+// By default, all state buckets of an account share one asset bucket and one image repository per
+// region. Cleaning up from one state bucket must not delete assets that stacks in another still
+// use.
 func TestSharedAssetStorageProtectsOtherStateBuckets(t *testing.T) {
 	t.Parallel()
 	const (
@@ -65,8 +67,10 @@ func TestSharedAssetStorageProtectsOtherStateBuckets(t *testing.T) {
 	nothing := []byte(`{"version": 11, "stackName": "A", "region": "us-east-1", "resources": {}, "lastModified": 1}`)
 
 	for rule, c := range map[string]struct {
-		before  func(*sandbox.Sandbox)
-		trusted bool // the value of the SharedByNone option
+		before func(*sandbox.Sandbox)
+		// trusted sets SharedByNone, which assumes that buckets that cannot be read do not share
+		// the asset storage.
+		trusted bool
 		left    []string
 		by      []string
 		err     string

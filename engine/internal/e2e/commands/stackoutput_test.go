@@ -20,9 +20,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// The output is read from the other account's bucket without a lock, through a role that is assumed
-// once. The read is stored separately from the cdkd CLI's outputReads. Secrets cannot cross
-// accounts.
+// Fn::GetStackOutput reads the other account's state file without locking it, through a role that
+// is assumed only once. State records the read in crossAccountReads, not in the outputReads field
+// that the cdkd CLI uses. An output that is a secret cannot be read from another account.
 func TestStackOutputOfAnotherAccount(t *testing.T) {
 	t.Parallel()
 	const theirs = "cdkd-state-222222222222"
@@ -56,7 +56,8 @@ func TestStackOutputOfAnotherAccount(t *testing.T) {
 			Selection:       engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}},
 			ResourceTimeout: time.Minute, Concurrency: 10, StackConcurrency: 1,
 		})
-		if len(run.Stacks) == 0 { // rejected before any stack started
+		// The run was rejected before any stack started.
+		if len(run.Stacks) == 0 {
 			return &result.Stack{Outcome: run.Outcome, Message: run.Message}
 		}
 		return run.Stacks[0]
@@ -92,7 +93,8 @@ func TestStackOutputOfAnotherAccount(t *testing.T) {
 	}
 }
 
-// The consumer stores only the dynamic reference.
+// The output is a Secrets Manager dynamic reference. The consuming stack stores that reference in
+// its state, never the secret's value.
 func TestSecretOutputIsResolvedInProducerRegion(t *testing.T) {
 	t.Parallel()
 	const expression = "{{resolve:secretsmanager:db}}"

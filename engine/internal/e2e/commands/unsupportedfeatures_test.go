@@ -65,7 +65,8 @@ func TestIgnoredPoliciesWarn(t *testing.T) {
 	}
 }
 
-// A failed rule reports its description before anything changes.
+// If an assertion in the template's Rules section fails, its AssertDescription is reported before
+// anything changes.
 func TestRulesRefuseThePlanAndTheDeploy(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)

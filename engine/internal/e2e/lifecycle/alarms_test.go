@@ -17,8 +17,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// watch adds a composite alarm as a trigger with ten minutes of monitoring. state returns
-// "" if the alarm does not exist.
+// watch makes a composite alarm the deploy's rollback trigger, with a monitoring period of ten
+// minutes. The function state supplies the alarm's current state, or "" if the alarm does not
+// exist.
 func (s *scripted) watch(state func() types.StateValue) {
 	s.options.RollbackTriggers = engine.RollbackTriggers{AlarmARNs: []string{"arn:aws:cloudwatch:us-east-1:123456789012:alarm:Shop: errors"}, MonitoringTime: 10 * time.Minute}
 	s.answers = slices.Insert(s.answers, 0, func(input any) any {
@@ -100,7 +101,8 @@ func TestRollbackOfALiveReleaseKeepsItsData(t *testing.T) {
 				s.wantText(fmt.Sprint(rollBack(s).Unaddressed), "stays in the stack", "replacement files-2 was retained")
 				s.wantRelease("one files-1 [Base Code Files Old Orders]")
 
-				// The fix deploys although the alarm is still on.
+				// A release that fixes the problem must deploy even though the alarm is still in
+				// the ALARM state.
 				s.watch(s.byMinute("ALARM"))
 				s.deploy(result.Success, strings.Replace(secondRelease, "files-2", "files-1", 1))
 				s.wantText(s.log(time.Minute), "already in ALARM")

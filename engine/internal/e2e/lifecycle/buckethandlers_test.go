@@ -11,8 +11,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// No handler may empty a bucket that stays, or clear notifications that another resource
-// configured.
+// When the CDK's custom resources S3AutoDeleteObjects and S3BucketNotifications are deleted, their
+// handlers empty the bucket and clear its notifications. They must get no Delete event if the
+// bucket survives, for example under a new logical ID.
 func TestBucketHandlersSpareSurvivingBucket(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)

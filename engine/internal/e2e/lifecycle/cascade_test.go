@@ -24,8 +24,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// releasedFunction declares a function as the CDK does: a version per code, an alias for it, and a
-// permission on the alias.
+// releasedFunction declares a Lambda function as the CDK does. It has a version whose logical ID
+// changes with the code, an alias for that version, and a permission on the alias.
 func releasedFunction(code int, more ...string) []string {
 	return append(more, fmt.Sprintf(enginetest.Role, ""), enginetest.UserOf(fmt.Sprintf(`{"Ref": "V%d"}`, code)), fmt.Sprintf(`
 	"Fn": {"Type": "AWS::Lambda::Function", "Properties": {"FunctionName": "fn", "Runtime": "python3.13", "Handler": "index.handler", "Description": "code %[1]d",
@@ -37,8 +37,8 @@ func releasedFunction(code int, more ...string) []string {
 
 const afterRelease = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": ["User", "Allowed"]}`
 
-// startReleased deploys two releases, so that the version number differs from that of a recreated
-// function.
+// startReleased deploys two releases of the function, so that its current version number differs
+// from the number that a recreated function gets.
 func startReleased(t *testing.T) *enginetest.Stack {
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	for code := range 2 {
@@ -65,8 +65,8 @@ func wantReleased(s *enginetest.Stack, code int) {
 	}
 }
 
-// AWS deletes dependents along with a resource. After a delete-first replacement, the deploy or its
-// rollback recreates them.
+// Deleting a Lambda function also deletes its versions, aliases and permissions. If a replacement
+// deletes the function first, the deploy or its rollback must recreate all of them.
 func TestCascadedDeletesAreRecreated(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -108,8 +108,9 @@ func TestCascadedDeletesAreRecreated(t *testing.T) {
 	}
 }
 
-// After a kill at any request of the deploy or its rollback, the next deploy restores every
-// dependent.
+// A deploy recreates a Lambda function, which deletes its version, alias and permission too.
+// Whichever request of that deploy or its rollback the run is killed at, the next deploy must
+// restore all three.
 func TestCascadeKilledAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
@@ -165,8 +166,9 @@ func TestCascadeRolledBackFromAnyRequest(t *testing.T) {
 	}
 }
 
-// rollBackDisturbed cancels or fails the rollback's nth Lambda request, and reports whether there
-// was one.
+// rollBackDisturbed runs a failing deploy of app, and cancels or fails its rollback at the nth
+// Lambda request. It checks that a second rollback restores the function, and reports whether the
+// first rollback sent as many as n requests.
 func rollBackDisturbed(t *testing.T, app string, n int, later, cancelled bool) (reached bool) {
 	s := startReleased(t)
 	defer s.Close()
@@ -221,8 +223,9 @@ func TestRollbackSkipsChildOfUnrestoredParent(t *testing.T) {
 	}
 }
 
-// The deploy is cancelled before it learns which dependents were deleted. Its rollback recreates
-// the database.
+// A deploy deletes a Glue database in order to recreate it, and is cancelled before it finds out
+// that the database's table was deleted too. The rollback recreates the database. Either the
+// rollback or the next deploy must then recreate the table.
 func TestCascadedDeleteOfCancelledDeployIsRepaired(t *testing.T) {
 	t.Parallel()
 	for name, rollBack := range map[string]func(*enginetest.Stack){
@@ -266,7 +269,8 @@ func TestCancelRemovesUnsentCreateFromLedger(t *testing.T) {
 	s := startReleased(t)
 	s.Declare(releasedFunction(2, `"Next": {"Type": "AWS::Lambda::Alias", "Properties": {"FunctionName": "fn", "Name": "next", "FunctionVersion": "2"}}`)...)
 	s.ClearLog()
-	s.AddFault(sandbox.Fault{Action: "GetAlias", Nth: 2, Hold: true}) // the first GetAlias only checks that the name is free
+	// Block the second GetAlias, because the first one only checks that the name is free.
+	s.AddFault(sandbox.Fault{Action: "GetAlias", Nth: 2, Hold: true})
 	r := s.Process()
 	go func() { s.AwaitRequests(2, "GetAlias"); r.Signals <- os.Interrupt }()
 	s.Want(r.Deploy(), result.Cancelled)
@@ -275,8 +279,8 @@ func TestCancelRemovesUnsentCreateFromLedger(t *testing.T) {
 	}
 }
 
-// The access key has its user's name as a literal, not a Ref, so the plan shows no change for the
-// key.
+// Recreating the IAM user deletes its access key. The key names the user with a literal, not a Ref,
+// so the plan shows no change for the key, but the deploy must still recreate it.
 func TestCascadeRecreatesUnplannedDependent(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -290,7 +294,8 @@ func TestCascadeRecreatesUnplannedDependent(t *testing.T) {
 	}
 }
 
-// The parent never stabilized and is gone, while the plan has no changes.
+// State says that the stream never became ready, and the stream has since been deleted together
+// with its consumer. The template is unchanged, but the deploy must recreate both.
 func TestDependentsOfVanishedUnreadyResourceAreRecreated(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -311,8 +316,9 @@ const (
 	itsTable  = `"Table": {"Type": "AWS::Glue::Table", "Properties": {"CatalogId": "123456789012", "DatabaseName": {"Ref": "It"}, "TableInput": {"Name": "t"}}}`
 )
 
-// A rollback's delete cascades too. If it does not recreate the table, state must not claim that
-// the table exists.
+// To undo the recreation of a Glue database, the rollback deletes the new database, which deletes
+// its table too. If the rollback does not recreate the table, state must record that the table is
+// gone, so that the next deploy creates it.
 func TestRollbackRecordsDependentsDeletedWithTheirParent(t *testing.T) {
 	t.Parallel()
 	for name, rollBack := range map[string]func(*enginetest.Stack){
@@ -377,8 +383,9 @@ func TestUnreadableDependentIsReported(t *testing.T) {
 	}
 }
 
-// Whichever run finishes the delete reports the nested stack's lost resource, with a remedy that
-// works.
+// Recreating a Glue database deletes a table that belongs to a nested stack. The run that completes
+// the database's delete must report the lost table, and the recreate option that it suggests must
+// restore the table.
 func TestCascadedDeleteInNestedStackIsReported(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(*enginetest.Stack) *result.Stack{
@@ -427,7 +434,9 @@ func TestSameGroupNameInAnotherUserPoolIsNoConflict(t *testing.T) {
 	}
 }
 
-// A version retained by a rollback has the failed deploy's code, whatever its logical ID.
+// A Lambda version that a rollback retained contains the failed deploy's code. The next deploy must
+// publish a new version instead of adopting the retained one, even though the logical ID is the
+// same.
 func TestRetainedVersionIsNotReadopted(t *testing.T) {
 	t.Parallel()
 	s := startReleased(t)

@@ -29,8 +29,9 @@ func webService(revision int) string {
 	return fmt.Sprintf(`"Web": {"Type": "AWS::ECS::Service", "Properties": {"Cluster": "main", "TaskDefinition": "web:%d"}}`, revision)
 }
 
-// runService deploys revision 1, which is steady at once. rollout edits the service while
-// revision 2 is rolling out, and returns its stopped tasks. It returns the current revision.
+// runService fakes an ECS service and deploys it with the task definition web:1, which is stable at
+// once. While web:2 is rolling out, the function rollout may edit the service's description, and
+// returns the stopped tasks. The result points to the service's current task definition.
 func (s *scripted) runService(rollout func(*types.Service) []types.Task) (running *string) {
 	running = new("")
 	describe := func() (*types.Service, []types.Task) {
@@ -89,7 +90,9 @@ func crashedTask(at time.Time) []types.Task {
 
 func TestCrashingContainerIsExplained(t *testing.T) {
 	for name, c := range map[string]struct {
-		lines    int // the number of container log lines expected; only a private log has any
+		// lines is the number of container log lines expected in the run's log. They are printed
+		// only if that log is private.
+		lines    int
 		timeouts map[string]time.Duration
 	}{
 		"private log":           {lines: 1},
@@ -100,7 +103,9 @@ func TestCrashingContainerIsExplained(t *testing.T) {
 			withScripted(t, func(s *scripted) {
 				s.privateLogs, s.options.TypeTimeouts = c.lines > 0, c.timeouts
 				s.runService(func(service *types.Service) []types.Task {
-					service.Deployments[0].RunningCount = 1 // with a running task, FailedTasks stays 0
+					// One task is running and FailedTasks stays 0, so only the stopped tasks reveal
+					// the crash.
+					service.Deployments[0].RunningCount = 1
 					return crashedTask(time.Now())
 				})
 				st := s.deploy(result.Failed, webService(2))
@@ -149,7 +154,8 @@ func TestHealthyRolloutOutlastsTheTimeout(t *testing.T) {
 					if edit(service); s.elapsed() > 54*time.Minute {
 						service.Deployments[0].RolloutState = "COMPLETED"
 					}
-					return crashedTask(s.started) // a single failure, at the start
+					// Only one task crashes, at the start of the rollout.
+					return crashedTask(s.started)
 				})
 				s.deploy(result.Success, webService(2))
 			})

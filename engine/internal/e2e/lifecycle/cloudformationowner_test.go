@@ -15,8 +15,10 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// Importing a resource that CloudFormation manages would give it two owners, so the error names its
-// stack instead. A first deploy of that same stack fails before any create.
+// A name conflict normally advises importing the existing resource. If CloudFormation manages that
+// resource, an import would give it two owners, so the error names the CloudFormation stack
+// instead. If that stack has the same name as the stack being deployed, the first deploy fails
+// before any create.
 func TestNameConflictIdentifiesCloudFormationOwner(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
@@ -33,7 +35,7 @@ func TestNameConflictIdentifiesCloudFormationOwner(t *testing.T) {
 		return sandbox.Fault{Service: "cloudformation", Action: action, Status: 403, Code: "AccessDenied", Message: "no", Count: count}
 	}
 	for name, tt := range map[string]struct {
-		stack, resource string // managed by CloudFormation
+		stack, resource string // the CloudFormation stack's name and its only resource
 		before          func(*enginetest.Migration)
 		sent            bool
 		message         string
@@ -112,7 +114,8 @@ func TestNameConflictIdentifiesCloudFormationOwner(t *testing.T) {
 	}
 }
 
-// A first deploy without conflicts asks CloudFormation once, whether or not it declares names.
+// A first deploy without name conflicts sends one request to CloudFormation, whether or not the
+// template gives its resources explicit names.
 func TestFirstDeployAsksCloudFormationOnce(t *testing.T) {
 	t.Parallel()
 	for template, want := range map[string]int{

@@ -11,8 +11,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// If CloudFormation has a stack of the same name, a first deploy could otherwise adopt that stack's
-// resources.
+// A first deploy fails if CloudFormation has a stack of the same name, because the deploy could
+// adopt resources that CloudFormation still manages.
 func TestFirstDeployRejectsCloudFormationStack(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
@@ -75,8 +75,9 @@ func TestFirstDeployRejectsCloudFormationStack(t *testing.T) {
 	}
 }
 
-// An import warns that CloudFormation still owns the resources. A migration warns about parameters
-// that a deploy would reset.
+// A plain import warns that CloudFormation still manages the resources. An import that migrates the
+// stack from CloudFormation warns about parameters that the next deploy would reset to their
+// defaults.
 func TestImportWarnsAboutOwnersAndParameters(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, `{"Parameters": {"Stage": {"Type": "String", "Default": "test"}}, "Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`)

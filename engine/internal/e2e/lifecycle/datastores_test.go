@@ -26,7 +26,8 @@ var (
 	forced    = engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{ProtectData: true, LoseData: []string{"true"}}}
 )
 
-// startStores returns a stack in which no topic can be created.
+// startStores returns an empty stack in which every CreateTopic call fails, so that a test can make
+// a deploy fail by declaring failingTopic.
 func startStores(t *testing.T, options sandbox.Options) *enginetest.Stack {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, options, "{}")
@@ -67,7 +68,8 @@ func wantRequests(s *enginetest.Stack, action string, want int) {
 	}
 }
 
-// withPrintedConsent returns options with the mapping file that the plan's comment offers last.
+// withPrintedConsent renders the plan as a pull request comment, whose last JSON block is a mapping
+// file that confirms the deletes. It returns deploy options that use that mapping file.
 func withPrintedConsent(s *enginetest.Stack) engine.DeployOptions {
 	s.T.Helper()
 	comment := report.Markdown(&result.Run{Command: "diff", Stacks: []*result.Stack{dryRun(s, protected)}})
@@ -172,7 +174,8 @@ func TestRevertRestoresOriginalInsteadOfUpdatingReplacement(t *testing.T) {
 		t.Errorf("got %v; want R restored, User updated and no cleanup", report.PlanText(p))
 	}
 	s.Want(s.Process().Deploy(), result.Failed)
-	// A further update must not bring back the displaced pool.
+	// The failed deploy above switched R back to the original user pool. A later update must apply
+	// to that pool, and not switch back to its replacement.
 	s.Declare(strings.Replace(userPool, `"Schema"`, `"UserPoolTags": {"a": "b"}, "Schema"`, 1), user)
 	s.Want(s.Process().Deploy(), result.Success)
 	if *s.IDOf("R") != original || s.Parameter("User") != original {

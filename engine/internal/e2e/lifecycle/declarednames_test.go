@@ -66,7 +66,8 @@ func (u *tenant) destroy() {
 
 var readAction = regexp.MustCompile(`^(Get|List|Describe|Head|Validate)`)
 
-// wantNoWrites checks the requests since the last deploy began.
+// wantNoWrites fails the test if anything outside the state bucket was written since the last
+// deploy began.
 func (u *tenant) wantNoWrites() {
 	u.T.Helper()
 	for _, r := range u.AWS.Log() {
@@ -103,7 +104,8 @@ func TestForeignDeclaredNamesStopTheRun(t *testing.T) {
 		preview.wantNoWrites()
 	}
 
-	// What another stack retained is refused too, until the advised import.
+	// The resources are not adopted even after their stack is destroyed and retains them. The
+	// deploy succeeds only once they are imported, as its errors advise.
 	production.destroy()
 	app, advised := enginetest.Stacks{"Shop": named}, map[string]string{}
 	for _, f := range preview.deploy(1, app).Stacks[0].Failures {
@@ -122,7 +124,9 @@ func TestRetainedDeclaredNamesAreTakenBack(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, enginetest.WithMoto)
 	var named []string
-	for _, id := range []string{"Queue", "Topic", "Log", "Alarm", "Board", "Rule", "Bucket", "Cluster", "Machine"} { // moto rejects a repeated create of the rest
+	// Only some entries of upserts are used, because moto rejects a repeated create of the
+	// remaining types.
+	for _, id := range []string{"Queue", "Topic", "Log", "Alarm", "Board", "Rule", "Bucket", "Cluster", "Machine"} {
 		named = append(named, retainAll(declareUpsert(id)))
 	}
 	app := enginetest.Stacks{"Shop": strings.Join(named, ",")}
@@ -133,7 +137,9 @@ func TestRetainedDeclaredNamesAreTakenBack(t *testing.T) {
 		u.deploy(0, app, planOnly)
 		u.deploy(0, app)
 
-		// Earlier releases recorded a retained resource with a declared name only in the history.
+		// Earlier releases recorded a retained resource with an explicit name only in the
+		// deployment history, not in retained.json. Empty that file to check that such resources
+		// are still adopted again.
 		u.destroy()
 		u.AWS.S3.PutObject(enginetest.Bucket, enginetest.ShopKey+"retained.json", []byte("{\n  \"retainedVersion\": 1,\n  \"resources\": []\n}"))
 		u.deploy(0, app)
@@ -283,8 +289,8 @@ func TestTakenNameStopsEarlierStacks(t *testing.T) {
 		preview.deploy(1, enginetest.Stacks{"A": declareUpsert("Topic"), "B<A": group}, func(opt *engine.DeployOptions) { opt.Approve = approve })
 		preview.wantNoWrites()
 	}
-	// If a stack under the same state prefix has the name, only that create fails, and its error
-	// names the stack.
+	// If the resource with that name belongs to a stack under the same state prefix, only the
+	// conflicting create fails, and its error names that stack.
 	f := production.deploy(1, enginetest.Stacks{"Dev": group}).Stacks[0].Failures[0]
 	if !strings.Contains(f.Message, "stack Prod") || strings.Contains(f.Remedy, "import") {
 		t.Errorf("got %q and %q, want the owner and no advice to import", f.Message, f.Remedy)

@@ -19,8 +19,9 @@ var deleteFirstOptions = engine.DeployOptions{Replacements: engine.Replacements{
 const twoACLs = `"A": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}}, "B": {"Type": "AWS::EC2::NetworkAcl", "Properties": {"VpcId": {"Ref": "Vpc"}}},
 	"On": {"Type": "AWS::EC2::SubnetNetworkAclAssociation", "Properties": {"SubnetId": {"Ref": "Subnet"}, "NetworkAclId": {"Ref": "A"}}}`
 
-// A replacement that needs a unique key of the old resource fails, and succeeds once the remedy is
-// followed.
+// In each case the replacement cannot be created while the old resource exists, because both need
+// the same unique value, such as a subnet's CidrBlock. The deploy fails and names an option that
+// deletes the old resource first. With that option it succeeds.
 func TestConflictingReplacementAdvisesDeleteFirst(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
@@ -66,7 +67,8 @@ func TestConflictingReplacementAdvisesDeleteFirst(t *testing.T) {
 	}
 }
 
-// Deleting the old resource would not free a name that another resource has.
+// The new name belongs to an unrelated IAM user, so the replacement cannot be created. The deploy
+// must fail before it deletes the old user.
 func TestDeleteFirstChecksNewNameBeforeDeleting(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -89,7 +91,8 @@ func TestSubnetKeepsCIDRInReplacedVPC(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.Success)
 }
 
-// The next deploy succeeds whether or not the app was reverted.
+// A deploy that replaces the VPC is stopped before it gets the response to AttachInternetGateway.
+// The next deploy must succeed, whether or not the app has been reverted to the old VPC.
 func TestUnconfirmedGatewayAttachmentDoesNotBlockDeploy(t *testing.T) {
 	t.Parallel()
 	const attach = "AttachInternetGateway"
@@ -105,8 +108,9 @@ func TestUnconfirmedGatewayAttachmentDoesNotBlockDeploy(t *testing.T) {
 				t.Parallel()
 				s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 				s.Declare(enginetest.VPC, enginetest.Subnet, enginetest.Routing)
-				// Otherwise the association may be created unrecorded. In moto it then outlives its
-				// subnet and blocks the route table's delete.
+				// Create the route table association after the gateway attachment, so that the
+				// stopped run cannot create it without recording it. In moto, such an association
+				// would survive its subnet and block the route table's delete.
 				s.Edit(`"Association": {`, `"Association": {"DependsOn": "Attachment",`)
 				s.Want(s.Process().Deploy(), result.Success)
 				s.Edit("/16", "/17")
@@ -126,7 +130,9 @@ func TestUnconfirmedGatewayAttachmentDoesNotBlockDeploy(t *testing.T) {
 	}
 }
 
-// A deploy of a third version after an unfinished replacement explains how to keep the network in service.
+// A replacement of the VPC fails halfway and is not rolled back, so the first VPC is still in use.
+// When the app changes the VPC again, the advice for the next failure must name the first VPC, and
+// a rollback must return to that VPC.
 func TestConflictRemedyNamesReplacedResource(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
@@ -148,7 +154,10 @@ func TestConflictRemedyNamesReplacedResource(t *testing.T) {
 	}
 }
 
-// The plan has the IDs of the replaced resources, but the create was sent with the new ones.
+// A deploy that replaces the network is killed right after AssociateRouteTable. Its plan had the
+// IDs of the old subnet and route table, but the request used the new IDs, and the test blocks the
+// write that records them. The next deploy must still find the association instead of creating
+// another.
 func TestUnrecordedCreateUnderReplacedParentIsRecovered(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")

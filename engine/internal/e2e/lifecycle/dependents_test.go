@@ -18,7 +18,8 @@ func wantProperty(s *enginetest.Stack, logicalID, property, want string) {
 	}
 }
 
-// modelAfter has Cloud Control return a model once an action was called.
+// modelAfter makes Cloud Control's GetResource return the given resource model once a request for
+// action has been sent.
 func modelAfter(s *enginetest.Stack, action, typ string, model map[string]any) {
 	s.Intercept = func(r *http.Request) *http.Response {
 		if strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".GetResource") && s.CountRequests(action) > 0 {

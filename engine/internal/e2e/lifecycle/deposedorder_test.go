@@ -13,8 +13,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// declareChain declares topics a, b, …, each referring to the previous one and named with the
-// version as suffix. An n in places puts that topic in its own nested stack.
+// declareChain declares one topic for each character of places. The topics are named a, b, …
+// followed by version, and each refers to the previous topic. If its character is 'n', a topic is
+// declared in a nested stack of its own.
 func declareChain(s *enginetest.Stack, places string, version int) {
 	var resources []string
 	uses := `"none"`
@@ -35,7 +36,8 @@ func declareChain(s *enginetest.Stack, places string, version int) {
 	s.Declare(append(resources, fmt.Sprintf(`"Last%d": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [{"Key": "uses", "Value": %s}]}}`, version, uses))...)
 }
 
-// However many instances unfinished replacements left, each is deleted only after its dependent.
+// Two failed deploys leave three generations of each topic in AWS. In every generation, a topic
+// must be deleted only after the topic that refers to it.
 func TestReplacedResourcesAreDeletedAfterTheirDependents(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -65,7 +67,7 @@ func TestReplacedResourcesAreDeletedAfterTheirDependents(t *testing.T) {
 				s.Want(run(), result.Success)
 				s.WantSettled()
 
-				deletes := map[string]sandbox.Request{} // each topic's last request
+				deletes := map[string]sandbox.Request{} // the last DeleteTopic request for each topic
 				for _, r := range slices.DeleteFunc(s.Log(), func(r sandbox.Request) bool { return r.Action != "DeleteTopic" }) {
 					deletes[r.Resource[len(r.Resource)-2:]] = r
 				}
@@ -82,8 +84,9 @@ func TestReplacedResourcesAreDeletedAfterTheirDependents(t *testing.T) {
 	}
 }
 
-// Two replaced instances of one resource await deletion. Starting the second delete would overwrite
-// the first one's pending operation.
+// Two replaced work groups with the same logical ID await deletion, and the run is cancelled during
+// the first delete. The second delete must not start, because it would overwrite the record of the
+// first in the pending operations.
 func TestQueuedDeleteOfReplacedResourceDoesNotStartAfterSignal(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")

@@ -74,7 +74,8 @@ func TestPoliciesAreRestoredAfterFailedRoleDelete(t *testing.T) {
 	}
 }
 
-// The next run finds the new instance and treats it as the second half of the replacement.
+// A replacement deletes a role and is cancelled while it creates the new role. The next run must
+// find the new role and recognize it as the result of that replacement.
 func TestDeleteFirstCancelledDuringCreateResumes(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
@@ -87,7 +88,8 @@ func TestDeleteFirstCancelledDuringCreateResumes(t *testing.T) {
 		s.WantPolicies(2)
 	}
 
-	// Nothing is detached from a role that someone else creates under the deleted one's name.
+	// If someone else creates a role with the deleted role's name, a destroy must not remove that
+	// role's policies.
 	c := iam.NewFromConfig(s.Config())
 	plant := func() {
 		enginetest.Must(c.CreateRole(t.Context(), &iam.CreateRoleInput{RoleName: new("r"), AssumeRolePolicyDocument: new(enginetest.TrustPolicy)}))
@@ -102,7 +104,8 @@ func TestDeleteFirstCancelledDuringCreateResumes(t *testing.T) {
 	s.WantPolicies(1)
 }
 
-// After a failed delete, another resource may take the name before the next attempt.
+// After a failed delete, someone else may delete the resource and create another with the same
+// name. The next destroy must not delete the new resource.
 func TestRetriedDeleteSparesNewHolderOfName(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["Cloud Control, timed"]
@@ -116,8 +119,9 @@ func TestRetriedDeleteSparesNewHolderOfName(t *testing.T) {
 	}
 }
 
-// Attachments are restored whichever side declares them, as are parts that an unfinished delete
-// removed.
+// Recreating an IAM policy, group or user must restore its attachments and memberships, whichever
+// of the two attached resources declares them. If a delete fails halfway, the rollback must restore
+// the parts that it had already removed, such as a rule's targets.
 func TestAttachmentsAreRestored(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
@@ -156,7 +160,9 @@ func TestAttachmentsAreRestored(t *testing.T) {
 	}
 }
 
-// An attachment's host type is inferred from the name of the property that refers to it.
+// The engine infers which type a resource is attached to from the name of the property that refers
+// to it. For example, Roles in an AWS::IAM::Policy means AWS::IAM::Role. Every such property must
+// therefore contain the name of a type of the same service.
 func TestAttachmentPropertiesAreNamedAfterTheirTargetType(t *testing.T) {
 	t.Parallel()
 	all := awssdk.Resources()
@@ -173,7 +179,8 @@ func TestAttachmentPropertiesAreNamedAfterTheirTargetType(t *testing.T) {
 	}
 }
 
-// State has only a mask, so the attachment cannot be restored from it.
+// The role's failed delete has removed its inline policy, which contains a NoEcho value. State has
+// only a masked copy of the policy, so the rollback cannot restore it and must report it instead.
 func TestLostAttachmentWithNoEchoIsReported(t *testing.T) {
 	t.Parallel()
 	const hidden = "arn:aws:s3:::hunter2-hunter2"

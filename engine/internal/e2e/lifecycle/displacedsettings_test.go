@@ -17,7 +17,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// revertMethods each run a deploy that fails at its last resource, then return to the previous app.
+// revertMethods are the ways to undo a failed deploy. Each runs a deploy that fails at its last
+// resource, and then returns the stack to the resources in before.
 var revertMethods = map[string]func(s *enginetest.Stack, before []string){
 	"automatic rollback": func(s *enginetest.Stack, _ []string) { s.FailAndRollBack() },
 	"the command": func(s *enginetest.Stack, _ []string) {
@@ -26,7 +27,8 @@ var revertMethods = map[string]func(s *enginetest.Stack, before []string){
 	},
 	"the old app": func(s *enginetest.Stack, before []string) {
 		s.FailDeploy()
-		s.DeleteObjects("pending.json") // as after a kill
+		// Drop the pending operations, as if the run had been killed before it could save them.
+		s.DeleteObjects("pending.json")
 		s.Declare(before...)
 		s.Process().Deploy()
 	},
@@ -34,7 +36,8 @@ var revertMethods = map[string]func(s *enginetest.Stack, before []string){
 
 func TestQueuePoliciesCanMergeSplitAndMove(t *testing.T) {
 	t.Parallel()
-	app := func(policies string) (resources []string) { // a letter for the policy of each queue
+	// policies has one character per queue: the logical ID of the queue's policy, or '-' for none.
+	app := func(policies string) (resources []string) {
 		on := map[rune][]string{}
 		for i, p := range policies {
 			resources = append(resources, fmt.Sprintf(`"Q%d": {"Type": "AWS::SQS::Queue"}`, i))
@@ -101,7 +104,8 @@ func TestRollbackRestoresStageDeployment(t *testing.T) {
 	s.WantOnce("DeleteStage")
 }
 
-// The allow-all rule is restored only on a group that had it.
+// Creating an egress rule removes a security group's default allow-all rule. A rollback must
+// restore that default rule, but only if the group had it before the deploy.
 func TestDefaultEgressIsRestored(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -139,7 +143,8 @@ func TestDefaultEgressIsRestored(t *testing.T) {
 	want("having been closed", "")
 }
 
-// A rejected retry does not prove that the first attempt, whose response was lost, had no effect.
+// The first request takes effect but its response is lost, and AWS rejects the retry. That
+// rejection does not prove that nothing changed, so the first request must still be undone.
 func TestRejectedRetryAfterLostResponseIsUndone(t *testing.T) {
 	t.Parallel()
 	lose := func(s *enginetest.Stack, action string) {
@@ -181,8 +186,8 @@ func TestRollbackReportsChangesOfEarlierRuns(t *testing.T) {
 	}
 }
 
-// A cancelled rollback leaves a new instance that blocks the deploy. Finishing the rollback, as
-// advised, removes it.
+// A rollback is cancelled before it deletes the replacement work group, whose name then blocks the
+// next deploy. That deploy must advise finishing the rollback, which deletes the work group.
 func TestDeployAdvisesFinishingCancelledRollback(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{}, "{}")
@@ -201,7 +206,9 @@ func TestDeployAdvisesFinishingCancelledRollback(t *testing.T) {
 	s.WantSettled()
 }
 
-// The role that the policy names was recreated since the rollback retained the key.
+// A rollback retains the KMS key but deletes the role that the key's policy names. The next deploy
+// creates a new role and adopts the key again, so it must put the policy again although its text is
+// unchanged.
 func TestReadoptedKeyGetsPolicyAgain(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")

@@ -59,7 +59,9 @@ func TestPolicyRemovedFromAppAfterKilledCreateIsDetached(t *testing.T) {
 	s.Declare(fmt.Sprintf(enginetest.Role, `"RoleName": "role", `+policies))
 	s.ClearLog()
 	s.KillAfter("CreateRole", s.Process().Deploy)
-	for name, arn := range arns { // adding policy p simulates the calls that the killed create had left
+	// Add the policy "p", as the killed create would have done next, and the policy "foreign",
+	// which represents someone else's change.
+	for name, arn := range arns {
 		enginetest.Must(c.PutRolePolicy(t.Context(), &iam.PutRolePolicyInput{RoleName: role, PolicyName: &name, PolicyDocument: document}))
 		enginetest.Must(c.AttachRolePolicy(t.Context(), &iam.AttachRolePolicyInput{RoleName: role, PolicyArn: arn}))
 	}

@@ -16,10 +16,11 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A fakeECS has one service. Each task definition is a deployment, with the same ID.
+// A fakeECS emulates one ECS service. The ID of each ECS deployment is the name of its task
+// definition.
 type fakeECS struct {
 	*enginetest.Stack
-	running     string            // task definition; "" without a service
+	running     string            // the current task definition, or "" if the service does not exist
 	rollouts    map[string]string // rollout state by task definition
 	tasksDenied bool
 }

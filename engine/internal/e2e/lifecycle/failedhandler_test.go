@@ -14,8 +14,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// After a failed Create, the handler gets a Delete from the rollback or before the next Create, but
-// never after a new resource exists.
+// After a custom resource's Create fails, its handler gets a Delete event, either from the rollback
+// or before the next deploy's Create. It must never get that Delete after a later Create has
+// succeeded.
 func TestFailedCustomResourceCreateIsDeleted(t *testing.T) {
 	t.Parallel()
 	failed := map[string]any{"Status": "FAILED", "Reason": "no", "PhysicalResourceId": "half"}
@@ -24,9 +25,9 @@ func TestFailedCustomResourceCreateIsDeleted(t *testing.T) {
 		create     any // the response to the first Create
 		delete     any
 		noRollback bool
-		first      string // requests of the failing deploy
-		left       bool   // state or a journal remains after it
-		second     string // requests of the next deploy
+		first      string // the handler's events during the failing deploy
+		left       bool   // whether the failing deploy leaves state or a rollback journal
+		second     string // the handler's events during the next deploy
 	}{
 		"deleted by the rollback":                     {failed, deleted, false, "Create <nil>, Delete half", false, "Create <nil>"},
 		"no delete without a physical ID":             {map[string]any{"Status": "FAILED", "Reason": "no"}, deleted, false, "Create <nil>", false, "Create <nil>"},
@@ -142,7 +143,8 @@ func TestHandlerGetsSameStackIDInEveryEvent(t *testing.T) {
 	}
 }
 
-// The handler's function is kept so that the Delete can be retried.
+// The handler fails both the Create and the rollback's Delete. The rollback must keep the handler's
+// function and role, so that the Delete can be retried.
 func TestHandlerIsKeptIfCleanupOfFailedCreateFails(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
@@ -172,8 +174,9 @@ func TestHandlerIsKeptIfRollbackDeleteFails(t *testing.T) {
 	}
 }
 
-// An unreadable response is not a handler failure: its dependencies are kept, and the next run
-// reads it.
+// If the handler's response cannot be read from S3, the handler may still have succeeded. The
+// rollback keeps the custom resource's dependencies, and the next run reads the response instead of
+// invoking the handler again.
 func TestUnreadableHandlerResponseIsResumed(t *testing.T) {
 	t.Parallel()
 	for _, request := range []string{"Create", "Update"} {

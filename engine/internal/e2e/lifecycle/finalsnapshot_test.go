@@ -21,9 +21,9 @@ import (
 // Cloud Control.
 type volumeSnapshots struct {
 	mu       sync.Mutex
-	state    string // "": there is none
+	state    string // the snapshot's status, or "" if there is no snapshot
 	refuse   bool
-	at       string // the state of a new snapshot
+	at       string // the status in which a new snapshot starts
 	begun    time.Time
 	asked    []string
 	awaiting chan struct{} // closed when an incomplete snapshot is read
@@ -65,8 +65,9 @@ func (v *volumeSnapshots) answer(r *http.Request) *http.Response {
 	return res
 }
 
-// If the snapshot is rejected, the volume is kept. After a cancel nothing is pending, and the next
-// run waits for the same snapshot.
+// If EC2 rejects CreateSnapshot, the volume is kept. If the destroy is cancelled while it waits for
+// the snapshot, no delete is recorded as pending, and the next destroy uses the same snapshot
+// instead of taking another.
 func TestVolumeIsDeletedAfterFinalSnapshot(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "DeletionPolicy": "Snapshot",
@@ -101,7 +102,8 @@ func TestVolumeIsDeletedAfterFinalSnapshot(t *testing.T) {
 
 	v.state = "completed"
 	s.Want(s.Process().Destroy(), result.Success)
-	if n := strings.Count(strings.Join(v.asked, " "), "CreateSnapshot"); n != 2 { // one rejected, one accepted
+	// The first CreateSnapshot was rejected, and the second was accepted.
+	if n := strings.Count(strings.Join(v.asked, " "), "CreateSnapshot"); n != 2 {
 		t.Errorf("calls = %s, want CreateSnapshot twice", v.asked)
 	}
 	if s.CountRequests("DeleteResource") != 1 || len(s.WorkGroups()) != 0 || s.Object(enginetest.SlowKey+"state.json") != "" {
@@ -109,7 +111,8 @@ func TestVolumeIsDeletedAfterFinalSnapshot(t *testing.T) {
 	}
 }
 
-// A snapshot from before the last deploy lacks later writes.
+// A snapshot that was started before the last deploy may lack data written since, so it cannot
+// serve as the final snapshot.
 func TestStaleSnapshotIsNotReused(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Disk": {"Type": "AWS::EC2::Volume", "DeletionPolicy": "Snapshot",
@@ -124,7 +127,8 @@ func TestStaleSnapshotIsNotReused(t *testing.T) {
 	}
 }
 
-// If the required snapshot cannot be taken, the replacement fails before any change.
+// With UpdateReplacePolicy Snapshot, a replaced volume gets a final snapshot before it is deleted.
+// If the engine cannot take a snapshot of a resource, the replacement fails before any change.
 func TestReplacedVolumeLeavesASnapshot(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -144,7 +148,7 @@ func TestReplacedVolumeLeavesASnapshot(t *testing.T) {
 	}
 
 	s = enginetest.StartStack(t, `{"Resources": {"Shared": {"Type": "AWS::RDS::DBInstance", "UpdateReplacePolicy": "Snapshot",
-		"Properties": {"DBInstanceIdentifier": "group", "Engine": "mysql", "AutomaticBackupReplicationRegion": "us-west-2"}}}}`) // routed to Cloud Control
+		"Properties": {"DBInstanceIdentifier": "group", "Engine": "mysql", "AutomaticBackupReplicationRegion": "us-west-2"}}}}`) // the last property forces the use of Cloud Control
 	s.CloudControl.SetDelay(0)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.ClearLog()

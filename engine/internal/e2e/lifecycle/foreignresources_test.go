@@ -23,8 +23,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// upserts are resources whose create returns an existing one of the same name, with their create
-// and delete actions. The format arguments are subnets and a VPC.
+// upserts lists resources whose create takes over an existing resource of the same name instead of
+// failing, each with the API actions that create and delete it. In the templates, %[1]s stands for
+// subnet IDs and %[2]q for a VPC ID.
 var upserts = map[string]struct{ resource, creates, deletes string }{
 	"Queue":    {`"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "theirs"}`, "CreateQueue", "DeleteQueue"},
 	"Topic":    {`"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "theirs"}`, "CreateTopic", "DeleteTopic"},
@@ -84,7 +85,8 @@ var undoCommands = map[string]func(context.Context, *engine.Engine, string) (*re
 	},
 }
 
-// Undoing a create with a declared name deletes the resource only if that create made it.
+// A create with an explicit name may have returned a resource that already existed. After a failed
+// deploy, a rollback or destroy deletes the resource only if the deploy really created it.
 func TestUndoSparesPreexistingResources(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
@@ -94,7 +96,9 @@ func TestUndoSparesPreexistingResources(t *testing.T) {
 	template := allUpserts(t, cloud)
 	dir, other := t.TempDir(), t.TempDir()
 	enginetest.WriteApp(t, other, map[string]string{"Other": template})
-	template = strings.Replace(template, `"QueueName": "theirs"`, `"QueueName": "ours"`, 1) // SQS rejects the other queue's name for its tags
+	// The queue needs its own name, because SQS rejects a create of an existing queue with
+	// different tags.
+	template = strings.Replace(template, `"QueueName": "theirs"`, `"QueueName": "ours"`, 1)
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": template + fmt.Sprintf(`, "Fails": {"Type": "AWS::SSM::Parameter", "DependsOn": [%s], "Properties": {"Type": "String", "Name": "/fails", "Value": "x"}}`, quoted(upserts))})
 	cloud.AddFault(sandbox.Fault{Service: "ssm", Action: "PutParameter", Status: 400, Code: "ValidationException"})
 
@@ -163,8 +167,9 @@ func TestUndoSparesPreexistingResources(t *testing.T) {
 	}
 }
 
-// Between the lookup of a generated name and its create, a deploy from another state bucket takes
-// the name.
+// The deploy checks that each generated name is free. Before its creates reach AWS, a deploy with
+// another state bucket creates resources with those names. A rollback or destroy must not delete
+// them.
 func TestUndoSparesConcurrentlyCreatedResources(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
@@ -202,7 +207,9 @@ func TestUndoSparesConcurrentlyCreatedResources(t *testing.T) {
 			if err != nil || run.Outcome != result.Failed {
 				t.Fatalf("got %v %+v; want a failure", err, run.Stacks[0])
 			}
-			// Some creates fail because the service or the tags reveal the conflict.
+			// Some creates fail outright, because the service rejects the duplicate or the
+			// resource's tags show that it has another owner. The remaining resources must be
+			// reported as kept.
 			told := run.Stacks[0].Failures
 			if command := undoCommands[name]; command != nil {
 				if run, err = command(t.Context(), e, dir); err != nil {
@@ -294,8 +301,8 @@ func sortedNames[V any](m map[string]V) (names []string) {
 
 func quoted[V any](m map[string]V) string { return `"` + strings.Join(sortedNames(m), `", "`) + `"` }
 
-// An attachment on a foreign resource may predate the deploy. Only those on the stack's own
-// resources are removed.
+// If a topic is not the stack's own, its policy may have existed before the deploy. The rollback
+// therefore removes only the policies of the stack's own topics.
 func TestRollbackKeepsAttachmentOnForeignResource(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()

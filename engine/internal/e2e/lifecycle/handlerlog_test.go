@@ -18,7 +18,8 @@ import (
 
 const resolvedPassword = "Zq7Wx9Kv3Jm5Hb2Yc8Fg4Td6Ls1Pn0Rw8Uz2Qk"
 
-// deployFailingHandler returns the result and the state bucket's objects as text.
+// deployFailingHandler deploys a custom resource whose handler returns out and logs log. It returns
+// the stack's result and all objects in the state bucket as one string.
 func (s *scripted) deployFailingHandler(out lambda.InvokeOutput, log string) string {
 	out.LogResult = new(base64.StdEncoding.EncodeToString([]byte(log)))
 	s.answers = append(s.answers, func(input any) any {

@@ -9,8 +9,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// The advised import must work as printed, so it includes force if state already has the logical
-// ID.
+// A name conflict suggests an import command, which must work as printed. For a replacement, state
+// already has the logical ID, so the command must include --force.
 func TestAdvisedImportOfAReplacementNeedsForce(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)

@@ -20,12 +20,15 @@ func certificateOf(domain string) string {
 		"DomainValidationOptions": [{"DomainName": %[1]q, "HostedZoneId": {"Ref": "Zone"}}]}}`, domain)
 }
 
-// issueCertificates makes certificates that match mentions appear issued; moto would take a minute.
+// issueCertificates makes DescribeCertificate report the status ISSUED at once, where moto would
+// take a minute. If mentions is not empty, only requests that contain it are affected.
 func issueCertificates(s *enginetest.Stack, mentions string) (fault string) {
 	return s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Mentions: mentions, Replace: [2]string{`"Status": "PENDING_VALIDATION"`, `"Status": "ISSUED"`}})
 }
 
-// The next run finishes the create's remaining calls and waits before any dependent starts.
+// A certificate's create is interrupted at various points. The next run must make the remaining API
+// calls, such as adding the DNS validation record, and wait until the certificate is issued before
+// any dependent starts.
 func TestInterruptedCreateIsFinishedAndAwaited(t *testing.T) {
 	t.Parallel()
 	for name, stop := range map[string]func(*enginetest.Stack){
@@ -58,10 +61,12 @@ func TestInterruptedCreateIsFinishedAndAwaited(t *testing.T) {
 			stop(s)
 			s.CancelWhileWaiting("to be issued")
 			records := enginetest.Must(route53.NewFromConfig(s.Config()).ListResourceRecordSets(t.Context(), &route53.ListResourceRecordSetsInput{HostedZoneId: s.IDOf("Zone")}))
-			if n := len(records.ResourceRecordSets); n != 3 || s.CountRequests("PutParameter") > 0 { // including NS and SOA
+			// The three records are the validation record and the zone's NS and SOA records.
+			if n := len(records.ResourceRecordSets); n != 3 || s.CountRequests("PutParameter") > 0 {
 				t.Fatalf("got %d records, and it was used %d times; want 3 records and no use\n%s", n, s.CountRequests("PutParameter"), &s.Output)
 			}
-			s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Code: "ThrottlingException", Count: 3}) // more than the SDK retries
+			// Three throttling errors exhaust the SDK's own retries, so the engine has to retry.
+			s.AddFault(sandbox.Fault{Action: "DescribeCertificate", Code: "ThrottlingException", Count: 3})
 			issueCertificates(s, "")
 			s.Want(s.Process().Deploy(), result.Success)
 			s.WantOnce("RequestCertificate")
@@ -111,7 +116,8 @@ func TestUnreadyResourceIsRemovedWithoutWaiting(t *testing.T) {
 	}
 }
 
-// The update may be the fix for a service that never stabilizes.
+// An earlier run left the ECS service unstable. The next deploy must send its update without first
+// waiting for the service, because the update may be the fix that lets it stabilize.
 func TestUnreadyServiceIsUpdatedBeforeWaiting(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -145,7 +151,8 @@ func TestResumedSecretResponseIsUsedButNotStored(t *testing.T) {
 	}
 }
 
-// The app's properties have changed, so the create cannot be resent with its original client token.
+// The resource's properties change after the kill, so the create cannot be resent with its original
+// client token. The deploy must wait for that create to finish, and then update the resource.
 func TestKilledCloudControlCreateIsAwaitedAfterAppChanges(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group", "Description": "one"}}}}`)
@@ -162,14 +169,16 @@ func TestCreateRetriesOnlyThrottledCall(t *testing.T) {
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	const policy = `{"PolicyName": %q, "PolicyDocument": {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}}`
 	s.Declare(fmt.Sprintf(enginetest.Role, fmt.Sprintf(`"Policies": [`+policy+`, `+policy+`], `, "quick", "throttled")))
-	s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Mentions: "throttled", Code: "Throttling", Count: 3}) // more than the SDK retries
+	// Three throttling errors exhaust the SDK's own retries, so the engine has to retry.
+	s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Mentions: "throttled", Code: "Throttling", Count: 3})
 	if s.Want(s.Process().Deploy(), result.Success); s.CountRequests("PutRolePolicy") != 5 {
 		t.Errorf("%d calls, want the three that were throttled and one of each", s.CountRequests("PutRolePolicy"))
 	}
 }
 
-// The cancelled run did not count the operation. If neither did, a workflow step conditional on
-// `changed` would never run.
+// A cancelled run does not count its unfinished creates as changes, so the run that finishes them
+// must. If neither run counted them, a workflow step that depends on the `changed` output would
+// never run.
 func TestResumedOperationCountsAsChange(t *testing.T) {
 	t.Parallel()
 	without, _, _ := strings.Cut(enginetest.SlowTemplate, ",\n    \"Name\": {")

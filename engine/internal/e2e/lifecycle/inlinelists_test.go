@@ -16,7 +16,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// Rules, policies and subscriptions survive both the deploy and its rollback.
+// Security group rules, role policies and topic subscriptions can be declared inline in their
+// parent or as resources of their own. They must survive both a deploy that switches between the
+// two forms and its rollback.
 func TestSwitchBetweenInlineAndStandalone(t *testing.T) {
 	t.Parallel()
 	const (
@@ -145,7 +147,8 @@ func TestNextRunRestoresPolicyRemovedByUpdate(t *testing.T) {
 	}
 }
 
-// An inline subscription becomes a resource while its topic moves into a nested stack.
+// An inline subscription becomes an AWS::SNS::Subscription resource in the same deploy that moves
+// its topic into a nested stack.
 func TestSubscriptionSurvivesMoveToNestedStack(t *testing.T) {
 	t.Parallel()
 	const sent = `"Protocol": "sqs", "Endpoint": "arn:aws:sqs:us-east-1:123456789012:q"`

@@ -13,7 +13,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// A changed layer gets a new version, and the old version is deleted.
+// Changing a Lambda layer's content publishes a new version under the same layer name, and then
+// deletes the old version.
 func TestLayerIsReplacedUnderItsName(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)

@@ -20,12 +20,15 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// A deleted bucket stays visible for a while, so a taken name is polled every 10 seconds for about
-// 65. Only that create waits, and a signal ends the wait.
+// S3 still reports a deleted bucket for a while, so a deploy that finds a bucket's name taken
+// checks again every 10 seconds for about 65 seconds. Other creates proceed meanwhile, and a
+// cancellation signal ends the wait.
 func TestTakenBucketNameIsPolled(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
-		gone, signal time.Duration // when the bucket disappears and the signal arrives, from the deploy's start; 0 means never
+		// gone is when the existing bucket disappears, and signal is when the run is cancelled.
+		// Both count from the start of the deploy, and 0 means never.
+		gone, signal time.Duration
 		looks        int
 		took         time.Duration
 		want         result.Outcome

@@ -13,8 +13,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// The update is not retried as an eventual consistency error. After the remedy is followed, a
-// deploy recreates the resource.
+// The resource was deleted outside the stack. Its update must fail at once, and not be retried as
+// if the error came from eventual consistency. Once the resource is removed from state as the error
+// advises, a deploy recreates it.
 func TestUpdateOfDeletedResourceFailsWithRemedy(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {

@@ -70,16 +70,20 @@ func TestNameLookupDelaysOnlyItsOwnType(t *testing.T) {
 	}
 }
 
-// A denied batch produces one warning, even if the service responds with status 400.
+// One request checks whether the names of all eight log groups are free. If that request is denied,
+// the deploy warns once, even though CloudWatch Logs reports the denial with status 400 rather than
+// 403.
 func TestNameLookupsAreBatched(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		deny bool
 		held bool
-		want int // look-ups of eight groups
+		want int // the expected number of DescribeLogGroups calls
 	}{
-		"free":   {want: 1},
-		"held":   {held: true, want: 2}, // the rollback verifies ownership
+		"free": {want: 1},
+		// One name is taken, so the deploy rolls back. The second call verifies that the stack owns
+		// the groups to delete.
+		"held":   {held: true, want: 2},
 		"denied": {deny: true, want: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -125,7 +129,8 @@ func TestNameLookupsAreBatched(t *testing.T) {
 	}
 }
 
-// An earlier lookup could be stale by the time of the create.
+// The deploy checks that generated names are free only after the plan is approved. Approval can
+// take a long time, so an earlier result could be stale by the time of the create.
 func TestNameLookupsFollowApproval(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
@@ -152,7 +157,8 @@ func TestNameLookupsFollowApproval(t *testing.T) {
 	}
 }
 
-// The lookup waits until the bus is created.
+// An EventBridge rule's name is unique only on its event bus, so the check that the name is free
+// must wait until the bus is created.
 func TestRuleIsLookedUpOnItsBus(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
@@ -168,7 +174,8 @@ func TestRuleIsLookedUpOnItsBus(t *testing.T) {
 	tr.InOrder(tr.First("CreateEventBus", ""), tr.First("DescribeRule", ""), tr.First("PutRule", ""))
 }
 
-// A denied lookup or tag produces one warning per run and type, which names the missing permission.
+// If the role may not look up a name or tag a new resource, the deploy warns and names the missing
+// permission. It does so only once per run and resource type.
 func TestDeniedPermissionsWarnOncePerRun(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
@@ -179,7 +186,8 @@ func TestDeniedPermissionsWarnOncePerRun(t *testing.T) {
 	aws.AddFault(sandbox.Fault{Service: "sns", Action: "CreateTopic", Mentions: "cdkd-action%3Acreate", Status: 403, Code: "AuthorizationError",
 		Message: "not authorized to perform: sns:TagResource"})
 	for _, which := range []string{"first", "second"} {
-		if which == "second" { // only new resources are looked up and tagged
+		// The second run needs new resources, because only creates look up names and add tags.
+		if which == "second" {
 			enginetest.WriteApp(t, dir, map[string]string{"One": strings.ReplaceAll(topics, `"B"`, `"C"`), "Two": strings.ReplaceAll(topics, `"B"`, `"C"`)})
 		}
 		run, err := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))

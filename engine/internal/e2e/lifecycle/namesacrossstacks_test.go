@@ -116,7 +116,8 @@ func TestMoveBetweenStacks(t *testing.T) {
 	}
 }
 
-// The destination is deployed first; the source is then deployed or destroyed.
+// The first run deploys only the stack that the resources move to. The second run deploys or
+// destroys the stack that they came from, and must not delete them.
 func TestNamedResourceMovesBetweenStacksInTwoRuns(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
@@ -186,7 +187,8 @@ func TestNameOwnedByAnotherStackIsRejected(t *testing.T) {
 	}
 }
 
-// The resources return to the source stack if its state still lists them.
+// If a deploy that moves resources to another stack is rolled back, they stay with their original
+// stack, whose state still lists them.
 func TestRollbackOfMoveDeletesNothing(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
@@ -225,7 +227,8 @@ func TestRollbackOfMoveDeletesNothing(t *testing.T) {
 	}
 }
 
-// A create waits for another stack's running delete of the same name.
+// If another stack in the run is deleting a resource with the same name, the create waits for that
+// delete to finish.
 func TestCreateWaitsForDelete(t *testing.T) {
 	t.Parallel()
 	const topic = `"T": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "van-t"}}`
@@ -233,7 +236,8 @@ func TestCreateWaitsForDelete(t *testing.T) {
 	v.Deploy(enginetest.Stacks{"WA": filler("a") + "," + topic, "WB": filler("b")})
 	v.AWS.ClearLog()
 	held := v.AWS.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true})
-	// Hold the create's dependency until the delete has started.
+	// The new topic depends on the parameter /van/first. Block that parameter's create until the
+	// old topic's delete has started.
 	first := v.AWS.AddFault(sandbox.Fault{Service: "ssm", Mentions: "/van/first", Hold: true})
 	waiting := make(chan struct{})
 	v.Waiting = waiting

@@ -13,7 +13,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// diffRefusals returns the refusals in a diff of the most recently written app.
+// diffRefusals runs a diff of the most recently written app. It returns the logical ID and reason
+// of each change that a deploy would refuse.
 func diffRefusals(v *enginetest.MultiStack, only ...string) (refused []string) {
 	v.T.Helper()
 	selection := engine.Selection{Assembly: v.Dir, Selection: assembly.Selection{All: true}}
@@ -41,8 +42,9 @@ func diffRefusals(v *enginetest.MultiStack, only ...string) (refused []string) {
 	return refused
 }
 
-// The owner may be any stack in the bucket. A diff predicts the refusal, and the remedy moves the
-// resource.
+// A create fails if any stack in the state bucket manages a resource with that name, even a stack
+// of another app. A diff predicts the failure. If the owning stack is not part of the app, the
+// error suggests a mapping entry that moves the resource.
 func TestNameOwnedByUnselectedStackIsRejected(t *testing.T) {
 	t.Parallel()
 	const queue = `"%s": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q"}}`

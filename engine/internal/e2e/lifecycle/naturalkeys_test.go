@@ -40,7 +40,8 @@ func wantRoutes(s *enginetest.Stack, want ...string) {
 	}
 }
 
-// An unconfirmed create is found by the key that was sent, even after the app changes.
+// A run is killed before it gets the response to CreateRoute. The next deploy must find that route
+// by the RouteKey that was sent, even if the app now has a different key or logical ID.
 func TestUnconfirmedCreateIsFoundBySentKey(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ now, want []string }{
@@ -62,7 +63,9 @@ func TestUnconfirmedCreateIsFoundBySentKey(t *testing.T) {
 	}
 }
 
-// With an unchanged app, the Subscribe call would simply be repeated.
+// A run is cancelled before it gets the response to Subscribe. If the app were unchanged, the next
+// deploy could simply repeat the call. Here the endpoint changes, so the deploy must find and
+// delete the first subscription.
 func TestUnconfirmedSubscriptionIsDeletedAfterAppChanges(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "R": {"Type": "AWS::SNS::Subscription",
@@ -104,7 +107,9 @@ func TestPreexistingIdenticalResourceIsNotAdopted(t *testing.T) {
 	}
 }
 
-// A resource matched by its properties may come from a similar create with more settings.
+// After a kill, the next deploy finds the integration by its identifying properties. The killed
+// create also set a timeout that the app no longer declares, so the deploy must remove that
+// setting.
 func TestMatchedResourceLosesUndeclaredSettings(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -134,7 +139,8 @@ func TestKilledRunsRuleIsKeptOnceDeclaredInline(t *testing.T) {
 	}
 }
 
-// A value that a create sent may since have become a secret.
+// The create-token ledger stores properties that a create sent. If the app later replaces such a
+// value with a secret reference, scrub must remove the plaintext from every version of the ledger.
 func TestScrubRemovesSecretsFromRecordedCreates(t *testing.T) {
 	t.Parallel()
 	for _, property := range []string{"Description", "IntegrationUri", "CredentialsArn"} {
@@ -177,14 +183,17 @@ func scrubLedger(t *testing.T, property string) {
 	}
 }
 
-// A killed run's ledger entry does not prove ownership of a resource with another key, or of one in
-// another stack's state.
+// A killed run recorded in the create-token ledger that it was going to create a route. That record
+// must not make the next deploy adopt an existing route if the record has a different RouteKey, or
+// if another stack's state lists the route.
 func TestKilledCreateAdoptsOnlyItsOwnResource(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		planned  string
 		recorded bool // another stack's state lists the resource
-		since    bool // created after the kill, like the result of an unrecorded create
+		// since means that the route is created after the kill, so that it looks like the killed
+		// run's own result.
+		since bool
 	}{
 		"it was planned with another key": {planned: "GET /other"},
 		"it is another stack's":           {planned: "GET /a", recorded: true},
@@ -221,7 +230,8 @@ func TestKilledCreateAdoptsOnlyItsOwnResource(t *testing.T) {
 	}
 }
 
-// A killed run's deployment may have captured another definition, so it is replaced.
+// An API Gateway deployment is a snapshot of the API. The one that a killed run created may be of a
+// different API definition, so the next deploy replaces it instead of adopting it.
 func TestRESTDeploymentOfAKilledRunIsReplaced(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -229,7 +239,8 @@ func TestRESTDeploymentOfAKilledRunIsReplaced(t *testing.T) {
 		"Get": {"Type": "AWS::ApiGateway::Method", "Properties": {"RestApiId": {"Ref": "Api"}, "ResourceId": {"Fn::GetAtt": ["Api", "RootResourceId"]},
 			"HttpMethod": "GET", "AuthorizationType": "NONE", "Integration": {"Type": "MOCK"}}}`
 	s.Declare(definition)
-	s.Want(s.Process().Deploy(), result.Success) // moto cannot update a method that a kill left unfinished
+	// Deploy the method before the kill, because moto cannot update a partly created method.
+	s.Want(s.Process().Deploy(), result.Success)
 	s.Declare(definition,
 		`"R": {"Type": "AWS::ApiGateway::Deployment", "DependsOn": "Get", "Properties": {"RestApiId": {"Ref": "Api"}, "Description": "described"}}`,
 		`"Stage": {"Type": "AWS::ApiGateway::Stage", "Properties": {"RestApiId": {"Ref": "Api"}, "DeploymentId": {"Ref": "R"}, "StageName": "prod"}}`)
@@ -277,7 +288,8 @@ func TestRevertDeletesUnconfirmedAttachment(t *testing.T) {
 	}
 }
 
-// A bucket policy cannot be looked up, but is deleted with its bucket.
+// A run is cancelled before it gets the response to PutBucketPolicy. The destroy cannot look up
+// whether that create succeeded, but need not, because deleting the bucket also deletes its policy.
 func TestDestroySucceedsWithUnconfirmedPolicy(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")

@@ -38,7 +38,8 @@ func startFamily(t *testing.T, top string) *enginetest.Stack {
 	return s
 }
 
-// An attachment on a resource of a parent, child or sibling stack is restored or reported.
+// Recreating a role removes its inline policy, which a parent, child or sibling stack declares.
+// However the recreation ends, the policy must be put back, or be reported as missing until it is.
 func TestAttachmentsAcrossNestedStacks(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ top, role, policy string }{
@@ -87,7 +88,9 @@ func TestAttachmentsAcrossNestedStacks(t *testing.T) {
 				s := startFamily(t, tt.top)
 				disturb(s)
 				s.WantPolicies(1)
-				s.Process().Deploy() // reconciles a failed delete
+				// This deploy clears any pending operation that a failed delete left, so that the
+				// next one has nothing to do.
+				s.Process().Deploy()
 				s.ClearLog()
 				if s.Want(s.Process().Deploy(), result.NoChange); s.CountRequests("PutRolePolicy") > 0 {
 					t.Error("a deploy without changes sent the policy again")
@@ -97,7 +100,8 @@ func TestAttachmentsAcrossNestedStacks(t *testing.T) {
 	}
 }
 
-// A run does not restore attachments of other top-level stacks.
+// Recreating a role removes an inline policy that another top-level stack declares. The run does
+// not put that policy back, but reports it and advises recreating it.
 func TestLostAttachmentOfAnotherStackIsReported(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {`+sharedRole+`}}`)
@@ -114,7 +118,9 @@ func TestLostAttachmentOfAnotherStackIsReported(t *testing.T) {
 	s.WantPolicies(1)
 }
 
-// Attachments across nested stacks, while the app changes or someone else takes the role's name.
+// In these cases a role is recreated while a different stack in the same tree of nested stacks
+// declares its inline policy. The policy must be restored on the stack's own role, but a role that
+// someone else created under the same name must not be touched.
 func TestNestedAttachmentsWhenAppOrOwnerChanges(t *testing.T) {
 	t.Parallel()
 	user := sharedRole + `, ` + givenRole("User", "user.json", `{"Ref": "R"}`)
@@ -176,8 +182,8 @@ func policies(s *enginetest.Stack) (allowed [2]string) {
 	return allowed
 }
 
-// A moved policy is attached as its new stack declares, and a rollback restores the old
-// attachments.
+// A policy on two roles moves to a nested stack that attaches it to only one. The deploy must
+// detach it from the other role, and a rollback or revert must restore it on both.
 func TestPolicyMovesBetweenNestedStacks(t *testing.T) {
 	t.Parallel()
 	roles := sharedRole + `, ` + strings.NewReplacer(`"R"`, `"Q"`, `"r"`, `"q"`).Replace(sharedRole)
@@ -224,7 +230,8 @@ func TestRollbackDetachesPolicyFromNestedResource(t *testing.T) {
 	}
 }
 
-// After a partial failure and a rename, the policy is attached only where the app declares.
+// A deploy fails partway through changing an inline policy that names several roles. After the next
+// deploy, the policy must exist only under the name and on the roles that the app now declares.
 func TestPolicyRenamedAfterAFailure(t *testing.T) {
 	t.Parallel()
 	app := func(name, on string) string {

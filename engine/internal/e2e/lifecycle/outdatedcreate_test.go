@@ -15,7 +15,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// In these tests a run is killed during a create, and the next app changes a create-only property.
+// In these tests a run is killed during a create, and a create-only property changes before the
+// next deploy.
 
 const (
 	aTask    = `"Task": {"Type": "AWS::ECS::TaskDefinition", "Properties": {"Family": "web", "ContainerDefinitions": [{"Name": "web", "Image": "web:1", "Memory": 128}]}}`
@@ -66,8 +67,9 @@ func TestKilledRunsOutdatedSubnetIsReplaced(t *testing.T) {
 	}
 }
 
-// The killed run pointed the ECS service at a new task definition without saving that. The next
-// deploy must point it back before deleting that task definition.
+// The killed run pointed the ECS service at a new task definition, but did not save that update in
+// state. After the app is reverted, the next deploy must point the service back before it deletes
+// the new task definition.
 func TestRevertUndoesUnsavedServiceUpdate(t *testing.T) {
 	t.Parallel()
 	for _, failure := range []bool{false, true} {
@@ -125,7 +127,8 @@ func TestSignalDuringWriteAheadOfUpdate(t *testing.T) {
 	s.WantSettled()
 }
 
-// A killed run replaces a whole network without saving state.
+// A run creates a replacement VPC and subnet, and is killed before it saves state. The next deploy
+// needs neither, so it must delete both, starting with the subnet.
 func TestKilledRunsOutdatedNetworkIsCleanedUp(t *testing.T) {
 	t.Parallel()
 	for _, next := range []string{"/16", "/18"} {

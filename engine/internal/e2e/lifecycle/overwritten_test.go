@@ -22,7 +22,7 @@ const renamedTemplate = `{"Resources": {
 		"Statement": [{"Effect": "Allow", "Principal": "*", "Action": "sqs:SendMessage", "Resource": {"Fn::GetAtt": ["Queue", "Arn"]}}]}}},
 	"Last": {"Type": "AWS::SSM::Parameter", "DependsOn": ["Policy"], "Properties": {"Type": "String", "Value": "one"}}}}`
 
-// wantPolicy fails when the queue's policy allows another action.
+// wantPolicy fails the test unless the queue's policy contains action.
 func wantPolicy(s *enginetest.Stack, action string) {
 	s.T.Helper()
 	client := sqs.NewFromConfig(s.Config())
@@ -39,8 +39,9 @@ func wantPolicy(s *enginetest.Stack, action string) {
 	}
 }
 
-// A create under a new logical ID overwrites the old one's settings. The rollback restores them, or
-// else the next deploy of the old app.
+// A queue policy gets a new logical ID, so its create overwrites the policy of the old logical ID,
+// and then the deploy fails. The rollback must restore the old policy. If the rollback fails or is
+// disabled, a later rollback or a deploy of the old app must restore it.
 func TestOverwrittenSettingsAreRestored(t *testing.T) {
 	t.Parallel()
 	rename := func(s *enginetest.Stack) {
@@ -54,7 +55,9 @@ func TestOverwrittenSettingsAreRestored(t *testing.T) {
 	}
 	for name, tt := range map[string]struct {
 		noRollback, refused bool
-		then                func(*enginetest.Stack, engine.DeployOptions) *result.Stack // nil: nothing is left to do
+		// then is the later command that restores the policy, or nil if the automatic rollback
+		// does.
+		then func(*enginetest.Stack, engine.DeployOptions) *result.Stack
 	}{
 		"by the rollback": {},
 		"by the next deploy, when the rollback cannot": {refused: true, then: func(s *enginetest.Stack, opt engine.DeployOptions) *result.Stack {
@@ -120,8 +123,9 @@ func TestDeployResumesAfterUnrevertedOverwrite(t *testing.T) {
 	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.NoChange)
 }
 
-// The resource ends up matching the app, whichever of its two logical IDs an interrupted run wrote
-// last.
+// An alarm keeps its name but gets a new logical ID and threshold, and that deploy or its rollback
+// is interrupted. After the next deploy, the alarm must have the threshold that the app declares,
+// whichever value was written last.
 func TestInterruptedLogicalIDRenameConverges(t *testing.T) {
 	t.Parallel()
 	alarm := func(id string, threshold int) string {

@@ -55,7 +55,8 @@ func TestPasswordIsSentOnlyWhenItChanged(t *testing.T) {
 	s.RemoveFault(denied)
 	deploy("after that role's deploy", second, true, true)
 	s.Edit("false", "true")
-	deploy("another member changes", second, true, false) // this case comes last, because moto then drops the login profile
+	// This case must come last, because moto drops the login profile after this update.
+	deploy("another member changes", second, true, false)
 
 	s.Want(s.Process().Destroy(), result.Success)
 	if left := fmt.Sprint(enginetest.RemainingObjects(s.Sandbox)); strings.Contains(left, state.PasswordsFolder) {

@@ -19,7 +19,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// attachedTemplate declares named resources and their attachments.
+// attachedTemplate declares named resources, each with something attached that is a resource of its
+// own, such as a queue's policy or a topic's subscription.
 const attachedTemplate = `
 	"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "on-q"}},
 	"QueuePolicy": {"Type": "AWS::SQS::QueuePolicy", "Properties": {"Queues": [{"Ref": "Q"}], "PolicyDocument": {"Version": "2012-10-17", "Statement": [
@@ -83,7 +84,9 @@ func redeployWith(v *enginetest.MultiStack, change func(*engine.DeployOptions)) 
 	return run
 }
 
-// AWS deletes attachments along with their host.
+// When a resource such as a queue is deleted, AWS also removes what is attached to it, such as its
+// policy. If the resource is recreated under the same name, the deploy must reapply those
+// attachments even though their properties are unchanged.
 func TestRecreatedHostGetsAttachmentsBack(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)

@@ -10,7 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// The app changes an immutable property after a create was killed.
+// A run is killed just after it creates a resource, and the app then changes a create-only
+// property. The next deploy must treat that as a replacement, with the usual checks for conflicts
+// and data loss.
 func TestImmutablePropertyChangedAfterKilledCreateNeedsReplacement(t *testing.T) {
 	t.Parallel()
 	const table = `"It": {"Type": "AWS::DynamoDB::Table", "UpdateReplacePolicy": %q, "Properties": {"BillingMode": "PAY_PER_REQUEST",

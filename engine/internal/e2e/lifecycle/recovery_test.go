@@ -45,7 +45,8 @@ func TestRecoverySendsNothingAfterLockIsLost(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.DeleteObjects("lock.json")
-	if err := stack.Lock.Announce(ctx, "deploy"); err == nil { // the renewal detects the loss
+	// Announce renews the lock, which is how the run finds out that the lock is gone.
+	if err := stack.Lock.Announce(ctx, "deploy"); err == nil {
 		t.Fatal("renewed a deleted lock")
 	}
 

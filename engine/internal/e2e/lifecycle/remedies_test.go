@@ -35,7 +35,8 @@ func startDeployed(t *testing.T, resources ...string) *enginetest.Stack {
 	return s
 }
 
-// advised returns the group of a pattern that the first failure must match.
+// advised checks that the message and suggested fix of the stack's first failure match the regular
+// expression pattern. It returns the last capture group, or the whole match if there is none.
 func advised(t *testing.T, st *result.Stack, pattern string) string {
 	t.Helper()
 	f := st.Failures[0]
@@ -177,7 +178,8 @@ func TestDeletionPolicyAppliesToResourceLeftByFailedCreate(t *testing.T) {
 			s := startStores(t, sandbox.Options{})
 			s.Declare(fmt.Sprintf(`"R": {"Type": "AWS::%s", "DeletionPolicy": %q}`, c.typ, c.policy))
 			s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "ServiceInternalError", Remnant: true})
-			if c.left == 0 { // the create is retried
+			// The partly created resource is deleted, and the retried create succeeds.
+			if c.left == 0 {
 				deployEdited(s, result.Success)
 				wantRequests(s, "DeleteResource", 1)
 			} else {

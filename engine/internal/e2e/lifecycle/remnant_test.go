@@ -69,8 +69,8 @@ func TestRemnantOfFailedCreateIsTrackedUntilDeleted(t *testing.T) {
 	}
 }
 
-// A failed replacement leaves a partly created resource next to the old resource. Commands end as
-// partial until it is deleted.
+// A failed replacement leaves a partly created resource next to the old resource. Later commands
+// have the outcome Partial until they manage to delete it.
 func TestResourceLeftByFailedReplacementIsReportedUntilDeleted(t *testing.T) {
 	t.Parallel()
 	for rule, tt := range map[string]struct {

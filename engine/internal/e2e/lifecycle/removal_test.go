@@ -49,7 +49,6 @@ func (n *nestedApp) write(file, resources string) {
 	}
 }
 
-// writeFirstVersion writes the first version of the app.
 func (n *nestedApp) writeFirstVersion() {
 	n.t.Helper()
 	n.write("Low", fmt.Sprintf(removedBucket+","+replacedQueue, "low", "low", "one"))
@@ -97,7 +96,8 @@ func (n *nestedApp) mutations() (calls []string) {
 	return calls
 }
 
-// remaining lists the remaining locks, journals, pending files, state rows and buckets.
+// remaining lists the locks, rollback journals and pending.json files in the state bucket, the
+// resources in each stack's state, and the app's buckets that exist in AWS.
 func (n *nestedApp) remaining() (names []string) {
 	n.t.Helper()
 	for _, o := range n.aws.S3.Objects(enginetest.Bucket) {
@@ -183,14 +183,16 @@ func TestNestedDeletesWaitForTopLevelStack(t *testing.T) {
 	tr := enginetest.Trace{T: t, Requests: n.aws.Log()}
 	roof := tr.First("PutParameter", "")
 	tr.InOrder(roof, tr.First("DeleteQueue", "low-one"), tr.First("DeleteBucket", "low-data"))
-	// Mid's removals have no dependency on Low's, so they run concurrently.
+	// The deletes in Mid do not depend on those in Low, so the test checks only that they follow
+	// the parent's update.
 	tr.InOrder(roof, tr.First("DeleteQueue", "mid-one"))
 	tr.InOrder(roof, tr.First("DeleteBucket", "mid-data"))
 	n.wantRemaining("in the end", afterRemoval)
 	n.deploy(result.NoChange)
 }
 
-// Without an automatic rollback, the resources remain for a later rollback or deploy.
+// If the deploy fails and automatic rollback is off, the nested stacks delete nothing. Both the old
+// and the new resources remain until a later rollback or deploy.
 func TestFailureDefersNestedDeletes(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -244,8 +246,8 @@ func TestRemovedNestedStackIsDeletedLast(t *testing.T) {
 	n.wantRemaining("in the end", []string{"Shop Mid Mid", "Shop Roof roof", "Shop~Mid Data mid-data", "Shop~Mid Queue mid-one", "bucket mid-data"})
 }
 
-// A failed cleanup causes no rollback and does not block unrelated deletes. The resource stays in
-// state for the next deploy, even one without changes.
+// If a nested stack cannot delete a removed or replaced resource, the deploy does not roll back,
+// and unrelated deletes proceed. The next deploy retries the delete, even if the app is unchanged.
 func TestFailedNestedCleanupIsRetriedByNextDeploy(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -335,7 +337,8 @@ func TestOutputFailurePrecedesDeletes(t *testing.T) {
 	}
 }
 
-// Dependents are deleted first, also across the outputs and parameters of nested stacks.
+// A removed resource is deleted before the resources that it refers to, even if the reference
+// passes through the outputs and parameters of nested stacks.
 func TestNestedRemovalOrder(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
@@ -371,8 +374,8 @@ func TestNestedRemovalOrder(t *testing.T) {
 	tr.InOrder(tr.First("DeleteLogGroup", ""), tr.First("DeleteParameter", ""), tr.First("DeleteTopic", ""))
 }
 
-// Wherever the run is killed, nothing is deleted before the top-level stack's last update, and the
-// next deploy converges.
+// Whichever request the run is killed at, nothing has been deleted before the top-level stack's
+// last update, and the next deploy completes the removal.
 func TestNestedRemovalKilledAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()

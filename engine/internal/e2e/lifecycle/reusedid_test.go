@@ -14,7 +14,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A foreign resource that takes a replaced resource's name is neither deleted nor restored.
+// A replaced resource still awaits deletion when someone else deletes it and creates their own
+// under the same name. A deploy or destroy must not delete the new owner's resource, and a rollback
+// must not switch the stack back to it.
 func TestForeignResourceWithReplacedResourcesNameIsNotDeleted(t *testing.T) {
 	t.Parallel()
 	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
@@ -45,7 +47,8 @@ func TestForeignResourceWithReplacedResourcesNameIsNotDeleted(t *testing.T) {
 					s.Want(s.Process().DeployWith(opt), outcome)
 				case "destroy":
 					s.Want(s.Process().Destroy(), outcome)
-					deletes++ // the replacement
+					// The destroy still deletes the stack's own replacement.
+					deletes++
 				case "rollback":
 					s.Want(s.Process().Rollback(), result.Failed)
 				}
@@ -57,7 +60,10 @@ func TestForeignResourceWithReplacedResourcesNameIsNotDeleted(t *testing.T) {
 	}
 }
 
-// If only the ownership tag is missing, the user has to decide who owns the resource.
+// A killed destroy deletes a resource without saving state, and someone else then creates one with
+// the same name. If the creation time shows that it is a different resource, the next destroy skips
+// it. If the only evidence is a missing ownership tag, the user must say who owns it with the state
+// orphan command.
 func TestNewHolderOfNameIsSparedAfterKilledDestroy(t *testing.T) {
 	t.Parallel()
 	for name, tt := range enginetest.ReusedNames {
@@ -192,7 +198,8 @@ func TestRollbackSparesNewHolderOfName(t *testing.T) {
 	s.Want(s.Process().Destroy(), result.Success)
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
 	s.Want(s.Process().Deploy(), result.Failed)
-	time.Sleep(time.Second) // creation times have a resolution of one second
+	// Creation times have a resolution of one second, and the two tables' times must differ.
+	time.Sleep(time.Second)
 	tt.Recreate(s)
 	s.ClearLog()
 	if s.Process().Rollback(); s.CountRequests(tt.Delete) > 0 {
@@ -200,7 +207,8 @@ func TestRollbackSparesNewHolderOfName(t *testing.T) {
 	}
 }
 
-// A killed run's table may hold data by now, so an approved plan must show its delete.
+// A table that a killed run created may hold data by now. If the deploy requires approval, it
+// deletes the table only once an approved plan has shown that delete.
 func TestDeleteOfUnconfirmedTableNeedsApproval(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
@@ -219,7 +227,8 @@ func TestDeleteOfUnconfirmedTableNeedsApproval(t *testing.T) {
 	}
 }
 
-// Rolling back an earlier run must not lose track of a later killed run's create.
+// One deploy replaces a topic and fails. A second deploy replaces it again and is killed during the
+// create. Rolling back the first deploy must not lose track of the second deploy's topic.
 func TestRollbackAfterAKilledReplacement(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReusedName(t, enginetest.ReusedNames["topic"].Declared)

@@ -126,7 +126,8 @@ func TestRestoreRequiresProofOfOwnership(t *testing.T) {
 	}
 }
 
-// The gateway cannot be attached to a second VPC, so the replacement stops halfway.
+// The internet gateway cannot be attached to a second VPC, so replacing the VPC fails halfway.
+// Reverting the app must return every logical ID to its original resource.
 func TestRestoreOfANetworkInService(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)

@@ -22,17 +22,19 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// A scripted account runs stack Shop on a virtual clock, with the default timeouts.
+// scripted is a sandbox account in which the test supplies the responses to chosen SDK calls. It
+// deploys the stack Shop on a virtual clock, with the default timeouts.
 type scripted struct {
 	*sandbox.Sandbox
 	t           *testing.T
 	dir         string
 	options     engine.DeployOptions
 	privateLogs bool
-	// answers map the input of an SDK call to its output or error. nil leaves it to the sandbox.
+	// Each function in answers gets the input of an SDK call, and returns its output, an error or
+	// nil. If all of them return nil, the call goes to the sandbox.
 	answers []func(input any) any
 
-	mu      sync.Mutex // guards the answers' state and the events
+	mu      sync.Mutex // guards events, and is held while a function in answers runs
 	started time.Time  // when the current command started
 	signals chan os.Signal
 	events  []engine.Event

@@ -21,8 +21,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// A NoEcho response reaches its consumers during the run, but no log, result or state, even if the
-// handler repeats it in Reason. A later run that needs it fails.
+// A custom resource's NoEcho response is passed to the resources that use it during the run. It
+// never appears in the log, result or state, even if the handler repeats it in Reason. A later run
+// that needs the value fails.
 func TestNoEchoResponseIsNeverShownOrStored(t *testing.T) {
 	t.Parallel()
 	const given, made = "given-secret-value", "made-secret-value"
@@ -96,8 +97,8 @@ func TestNoEchoResponseIsNeverShownOrStored(t *testing.T) {
 	deploy(given, "2", "one", result.Failed)
 }
 
-// A secret that appears only during the deploy fails its resource, and state keeps the pinned
-// version.
+// State schema version 8 cannot store masked secrets. If that version is pinned and a value turns
+// out to be secret only during the deploy, the resource fails and state stays at version 8.
 func TestPinnedSchemaVersionRejectsMasks(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
@@ -127,7 +128,8 @@ func TestPinnedSchemaVersionRejectsMasks(t *testing.T) {
 	}
 }
 
-// The CDK reads a database's create-only user name from its generated secret.
+// The CDK sets a database's MasterUsername, which is create-only, from a reference to a secret. An
+// unchanged reference must not prevent updating other properties or rolling them back.
 func TestCreateOnlySecretDoesNotBlockUpdate(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)

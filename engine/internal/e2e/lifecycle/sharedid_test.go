@@ -67,10 +67,15 @@ func TestResourcesSharingPhysicalIDAreIndependent(t *testing.T) {
 			}},
 	} {
 		t.Run(stack, func(t *testing.T) {
-			// Each step is {declared, remaining}. If they differ, the deploy fails and rolls back.
+			// Each step lists the resources to declare and the resources expected in AWS
+			// afterwards, one digit per resource. Where the two lists differ, the test makes the
+			// deploy fail, so that it rolls back.
 			for _, step := range [][2]string{{"12", "12"}, {"34", "12"}, {"123", "12"}, {"22", "12"}, {"34", "34"}, {"3", "3"}} {
 				if step[0] == "22" && stack != "Records" {
-					continue // only a record is moved in place, where it could overwrite another
+					// Step "22" gives two resources the same identifying value. It applies only to
+					// DNS records, because only they change that value in place, where one record
+					// could overwrite the other.
+					continue
 				}
 				var resources, ids []string
 				for i, n := range step[0] {

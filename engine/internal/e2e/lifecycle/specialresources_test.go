@@ -20,8 +20,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// The old resource is deleted last, with its own ID and properties, unless it is retained. The next
-// run retries a failed delete. A new ServiceToken is only an update.
+// If the handler answers an Update with a new physical ID, the old resource gets a Delete at the
+// end of the deploy, with its old ID and properties, unless UpdateReplacePolicy retains it. The
+// next run retries a Delete that failed. Changing ServiceToken causes only an Update.
 func TestNewPhysicalIDReplacesCustomResource(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
@@ -76,8 +77,9 @@ func TestNewPhysicalIDReplacesCustomResource(t *testing.T) {
 	deploy("other", "four", "", result.Success, "Update four of four", "Delete three of three")
 }
 
-// A nested stack's state provides its outputs and exports. Unsupported properties warn, and an
-// update never replaces it. With Retain, its state survives the parent's destroy.
+// The parent reads a nested stack's outputs and exports from the nested stack's own state.
+// Properties that have no effect, such as TimeoutInMinutes, produce a warning, and a change never
+// replaces the nested stack. With DeletionPolicy Retain, its state survives the parent's destroy.
 func TestNestedStackHasItsOwnState(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)

@@ -17,8 +17,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A resource that fails after its run was cancelled is deleted and recreated, unless it is
-// retained.
+// A run is cancelled while a Firehose stream is being created, and the stream later enters
+// CREATING_FAILED. The next deploy deletes and recreates it, unless its DeletionPolicy is Retain.
 func TestCreateThatFailsAfterCancelIsRecreated(t *testing.T) {
 	t.Parallel()
 	for policy, again := range map[string]bool{"": true, "Retain": false} {
@@ -31,7 +31,8 @@ func TestCreateThatFailsAfterCancelIsRecreated(t *testing.T) {
 			s.Intercept = func(r *http.Request) *http.Response {
 				_, action, _ := strings.Cut(r.Header.Get("X-Amz-Target"), ".")
 				if action == "DeleteDeliveryStream" {
-					status.Store("ACTIVE") // for the recreated stream
+					// The stream that is created after this delete becomes active at once.
+					status.Store("ACTIVE")
 				}
 				if action != "DescribeDeliveryStream" {
 					return nil
@@ -74,14 +75,17 @@ func TestCreateThatFailsAfterCancelIsRecreated(t *testing.T) {
 	}
 }
 
-// The replacement fails after a cancel and cannot be recreated. The rollback restores the old
-// resource.
+// A run is cancelled while it creates a replacement stream, which later enters CREATING_FAILED. The
+// next deploy deletes that stream but fails to create another. A rollback must then return to the
+// original stream.
 func TestRollbackOfAReplacementThatFailedLater(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Stream": {"Type": "AWS::KinesisFirehose::DeliveryStream", "UpdateReplacePolicy": "Retain", "Properties": {
 		"DeliveryStreamName": "old", "S3DestinationConfiguration": {"BucketARN": "arn:aws:s3:::somewhere", "RoleARN": "arn:aws:iam::123456789012:role/delivery"}}}}}`)
 	s.Want(s.Process().Deploy(), result.Success)
-	s.CloudControl.Put("us-east-1", "AWS::KinesisFirehose::DeliveryStream", map[string]any{"DeliveryStreamName": "old"}) // reads use Cloud Control
+	// The engine reads this type through Cloud Control, so the Cloud Control emulator must know the
+	// stream too.
+	s.CloudControl.Put("us-east-1", "AWS::KinesisFirehose::DeliveryStream", map[string]any{"DeliveryStreamName": "old"})
 	s.Edit(`"old"`, `"new"`)
 	s.ClearLog()
 	fault := s.AddFault(sandbox.Fault{Action: "DescribeDeliveryStream", Replace: [2]string{`"ACTIVE"`, `"CREATING"`}})
@@ -95,13 +99,14 @@ func TestRollbackOfAReplacementThatFailedLater(t *testing.T) {
 	if c := st.Plan.Change("Stream"); c == nil || c.Action != plan.Replace {
 		t.Errorf("the plan has %+v, want the original restored", c)
 	}
-	s.Want(st, result.Partial) // the replacement's delete is reported
+	// The outcome is Partial because the rollback reports that the failed replacement was deleted.
+	s.Want(st, result.Partial)
 	s.Edit(`"new"`, `"old"`)
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-// An update waits for a change in progress that no run recorded, but fails in a state that waiting
-// cannot fix.
+// If the database is busy with an operation that no run recorded, such as a backup, an update waits
+// for it to finish. If waiting cannot help, as with a stopped database, the update fails.
 func TestUpdateWaitsForBusyDatabase(t *testing.T) {
 	t.Parallel()
 	for state, want := range map[string]result.Outcome{"modifying": result.Success, "backing-up": result.Success, "stopped": result.Failed} {

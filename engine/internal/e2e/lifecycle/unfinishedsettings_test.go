@@ -24,7 +24,8 @@ func securityGroup(s *enginetest.Stack) ec2types.SecurityGroup {
 	})).SecurityGroups[0]
 }
 
-// A deploy with a wrong setting is interrupted, and the next app corrects it.
+// A deploy is interrupted while it creates a resource with a wrong setting, and the user then
+// corrects the app. The next deploy must remove the wrong setting, even if state never recorded it.
 func TestCorrectedAppRemovesSettingOfUnfinishedCreate(t *testing.T) {
 	t.Parallel()
 	const (
@@ -33,7 +34,7 @@ func TestCorrectedAppRemovesSettingOfUnfinishedCreate(t *testing.T) {
 	)
 	for name, tt := range map[string]struct {
 		resource, mistake, fix string
-		at                     string // the request after which it is stopped
+		at                     string // the API action at which the deploy is interrupted
 		stays                  func(*enginetest.Stack) bool
 	}{
 		"objects expire": {
@@ -106,7 +107,9 @@ func TestAdoptedResourceKeepsExistingSettings(t *testing.T) {
 	}
 }
 
-// If a setting cannot be removed, the deploy reports it and exits with code 2.
+// A killed create set a log retention that the app no longer declares. If removing it is cancelled
+// or denied, the next deploy tries again. If AWS rejects the removal as invalid, the deploy reports
+// that and exits with code 2.
 func TestFailedSettingRemovalIsRetriedOrReported(t *testing.T) {
 	t.Parallel()
 	const action = "DeleteRetentionPolicy"
@@ -145,7 +148,9 @@ func TestFailedSettingRemovalIsRetriedOrReported(t *testing.T) {
 	}
 }
 
-// The app drops a setting while the named resource gets another logical ID or stack.
+// In one deploy, a named log group loses RetentionInDays and gets a new logical ID, either in the
+// same stack or in a nested one. It is still the same log group in AWS, so the deploy must remove
+// its retention.
 func TestRenameRemovesDroppedSetting(t *testing.T) {
 	t.Parallel()
 	renamed := strings.NewReplacer(`"R"`, `"Renamed"`, `, "RetentionInDays": 1`, "").Replace(expiringLogs)

@@ -29,7 +29,9 @@ func TestOneAppInTwoAccountsAndTwoRegions(t *testing.T) {
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": unnamedBucket + "," + unnamedRole})
 	opt := enginetest.DeployAll(t, dir)
 	opt.UniqueNames = true
-	owners := map[string]string{} // S3's namespace, which the accounts share
+	// owners maps each bucket name to its account. It emulates S3's global namespace across the two
+	// sandboxes.
+	owners := map[string]string{}
 	for _, account := range []string{"111111111111", "222222222222"} {
 		_, aws := enginetest.NewEngineOn(t, sandbox.Options{AccountID: account})
 		for name, owner := range owners {

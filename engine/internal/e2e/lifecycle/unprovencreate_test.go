@@ -13,8 +13,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// Without proof that the earlier create made the topic, the deploy fails and advises an import,
-// which resolves it.
+// CreateTopic takes effect but returns a server error, and the topic has no ownership tag because
+// tagging is denied. Later deploys cannot prove that this stack created the topic, so they fail and
+// advise an import. After that import, the deploy succeeds.
 func TestUnansweredCreateIsRefusedUntilItIsImported(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
@@ -43,7 +44,8 @@ func TestUnansweredCreateIsRefusedUntilItIsImported(t *testing.T) {
 	if len(made) != 1 {
 		t.Fatalf("topics: %v; want one", made)
 	}
-	for range 2 { // a retry does not adopt it either
+	// Deploy twice, to check that a retry does not adopt the topic either.
+	for range 2 {
 		run, _ := e.Deploy(t.Context(), enginetest.DeployAll(t, dir))
 		failures := run.Stacks[0].Failures
 		if run.Outcome != result.Failed || len(failures) != 1 || !strings.Contains(failures[0].Message, made[0]) ||

@@ -15,7 +15,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// With NoOwnerTag, the creation time still proves which resources a rollback may delete.
+// With NoOwnerTag, resources are created without the ownership tag. Their creation times still
+// prove that the failed deploy created them, so the rollback can delete them.
 func TestRollbackWorksWithoutOwnershipTag(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
@@ -45,8 +46,9 @@ func TestRollbackWorksWithoutOwnershipTag(t *testing.T) {
 	}
 }
 
-// Only its tag could identify the unconfirmed create's result, so no run resends it until the user
-// discards the pending operation.
+// A create is sent without the ownership tag, and its response is lost. Only that tag could
+// identify the resulting resource, so sending the create again might duplicate it. Deploys fail
+// until the user discards the pending operation.
 func TestUntaggedCreateIsNotSentTwice(t *testing.T) {
 	t.Parallel()
 	tagging, cloud := enginetest.NewEngine(t)

@@ -36,8 +36,9 @@ func attributeConsumer(attribute string) string {
 	return `"Using": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["R", "` + attribute + `"]}}}`
 }
 
-// An unconfirmed create of an untaggable type is neither duplicated nor leaked, and needs no manual
-// step.
+// A run is stopped before it gets the response to a create that carries no ownership tag. The next
+// deploy must end up with exactly one such resource, without any manual step, and a destroy must
+// delete it.
 func TestUntaggableCreateIsRecovered(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -91,7 +92,9 @@ func TestUntaggableCreateIsRecovered(t *testing.T) {
 				if st := s.Process().Deploy(); st.Outcome != result.Success && st.Outcome != result.NoChange || tt.count() != 1 {
 					t.Fatalf("got %s %+v, and there are %d; want success and one resource\n%s", st.Outcome, st.Failures, tt.count(), &s.Output)
 				}
-				if s.CountRequests(tt.create) > sent && (!killed || tt.create != "PublishLayerVersion") { // a killed run's layer may have other code
+				// A layer is published again after a kill, because the killed run's version may
+				// contain different code.
+				if s.CountRequests(tt.create) > sent && (!killed || tt.create != "PublishLayerVersion") {
 					t.Errorf("it was sent again\n%s", &s.Output)
 				}
 				if s.Want(s.Process().Destroy(), result.Success); tt.count() != 0 {
@@ -158,7 +161,9 @@ func TestUnconfirmedCreateIsFoundBySentProperties(t *testing.T) {
 	}
 }
 
-// Schedules of the same name in two groups are different resources.
+// A run is killed after it creates a schedule in the default group, and the app then moves the
+// schedule to another group. Schedules of the same name in two groups are different resources, so
+// the first schedule must be deleted.
 func TestUnconfirmedScheduleInOldGroupIsDeleted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {`+hourly("")+`}}`)
@@ -180,8 +185,9 @@ func TestUnverifiedCreateIsReportedByItsOldName(t *testing.T) {
 	}
 }
 
-// A killed create cannot be looked up by a secret property, because secrets are not stored. The
-// resource that it may have made is reported instead.
+// The create-token ledger normally stores the properties by which a killed create's resource can be
+// found. It must omit them if one is a secret. The next deploy then cannot look the resource up,
+// and reports that it may exist.
 func TestLedgerOmitsSecretSearchProperties(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Parameters": {"P": {"Type": "String", "NoEcho": true, "Default": "https://hunter2.example.org"}},
@@ -196,8 +202,8 @@ func TestLedgerOmitsSecretSearchProperties(t *testing.T) {
 	}
 }
 
-// If the app changes after a killed create, the resource created with the original client token is
-// recovered first, and then updated.
+// A create is interrupted, and the app then changes the resource's properties. The next deploy must
+// first find the resource that was created with the original client token, and then update it.
 func TestTokenIsNotReusedWithNewProperties(t *testing.T) {
 	t.Parallel()
 	for name, declared := range map[string]string{"found by its token": "", "sent again as it was": `"LaunchTemplateName": "web",`} {
@@ -231,7 +237,8 @@ func TestSecretNameIsNeitherStoredNorLookedUp(t *testing.T) {
 	s.Want(s.Process().Destroy(), result.Partial)
 }
 
-// The log would mask a complete access key ID.
+// The error identifies the access key by its last four characters, because the log masks complete
+// access key IDs.
 func TestUnverifiedAccessKeyIsReportedBySuffix(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"User": {"Type": "AWS::IAM::User"}, "R": {"Type": "AWS::IAM::AccessKey", "Properties": {"UserName": {"Ref": "User"}}}}}`)

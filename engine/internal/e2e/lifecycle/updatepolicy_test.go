@@ -27,13 +27,16 @@ const (
 		"UpdatePolicy": {"AutoScalingRollingUpdate": {"MaxBatchSize": 3, "MinInstancesInService": 2, "PauseTime": "PT1M30S"}}}`
 )
 
-// rollouts emulates one alias or Auto Scaling group, and its latest rollout.
+// rollouts emulates one Lambda alias with its latest CodeDeploy deployment, or one Auto Scaling
+// group with its latest instance refresh.
 type rollouts struct {
 	lock                     sync.Mutex
 	version, target, weights string
 	status, description      string
-	onPoll                   func() // decides how a rollout in progress continues
-	writes, bodies           []string
+	// onPoll is called after each poll of a rollout in progress, so that the test can finish, fail
+	// or cancel it.
+	onPoll         func()
+	writes, bodies []string
 }
 
 func (f *rollouts) serve(r *http.Request) *http.Response {

@@ -27,13 +27,13 @@ func (s *Stack) CancelAfter(actions ...string) *result.Stack {
 	}
 	r.Signals <- syscall.SIGINT
 	st := <-done
-	s.wantSealed()
+	s.wantPendingSavedBeforeUnlock()
 	return st
 }
 
-// wantSealed fails the test unless the cancelled run saved its pending operations before it
-// released the lock. How long that takes is tested in internal/measure.
-func (s *Stack) wantSealed() {
+// wantPendingSavedBeforeUnlock fails the test unless the cancelled run saved its pending operations
+// before it released the lock. How long that takes is tested in internal/measure.
+func (s *Stack) wantPendingSavedBeforeUnlock() {
 	s.T.Helper()
 	var sealed, free time.Time
 	for _, r := range s.Log() {

@@ -47,12 +47,12 @@ var ReusedNames = map[string]struct {
 			Must(c.CreateTopic(s.T.Context(), in))
 		}},
 	"Cloud Control": {`"AWS::Athena::DataCatalog", "Properties": {"Name": "old", "Type": "GLUE", "Tags": TAGS}`, "DeleteResource", false,
-		plantIn("AWS::Athena::DataCatalog", map[string]any{"Name": "old", "Type": "GLUE"})},
+		recreateInCloudControl("AWS::Athena::DataCatalog", map[string]any{"Name": "old", "Type": "GLUE"})},
 	"Cloud Control, timed": {`"AWS::Athena::WorkGroup", "Properties": {"Name": "old"}`, "DeleteResource", true,
-		plantIn("AWS::Athena::WorkGroup", map[string]any{"Name": "old", "CreationTime": time.Now().Add(time.Hour).Format(time.RFC3339)})},
+		recreateInCloudControl("AWS::Athena::WorkGroup", map[string]any{"Name": "old", "CreationTime": time.Now().Add(time.Hour).Format(time.RFC3339)})},
 }
 
-func plantIn(typ string, model map[string]any) func(*Stack) {
+func recreateInCloudControl(typ string, model map[string]any) func(*Stack) {
 	return func(s *Stack) {
 		// Listing the resources makes the fake Cloud Control complete the requested operation.
 		s.WorkGroups()

@@ -51,7 +51,7 @@ func TestPackagesImportOnlyLowerLayers(t *testing.T) {
 	}
 }
 
-func TestOnlyTheExecutorChangesResources(t *testing.T) {
+func TestOnlyPackageStepChangesResources(t *testing.T) {
 	boundary{
 		guarded: func(callee string) bool { return strings.HasPrefix(callee, "provider") },
 		owner:   "step/calls.go",
@@ -72,7 +72,7 @@ func TestOnlyTheExecutorChangesResources(t *testing.T) {
 	}.check(t)
 }
 
-func TestOnlyCheckpointWritesAStack(t *testing.T) {
+func TestOnlyPackageCheckpointWritesStackState(t *testing.T) {
 	boundary{
 		guarded: func(callee string) bool {
 			// Operations on the whole state bucket belong to no stack, so any package may call

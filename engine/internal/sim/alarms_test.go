@@ -46,9 +46,9 @@ func (m monitored) simpler() (candidates []scenario) {
 	return candidates
 }
 
-// TestAlarms plays sequences in which a deploy's rollback alarm goes off, or the deploy is
-// cancelled or killed while it monitors the alarm.
-func TestAlarms(t *testing.T) {
+// TestRollbacksTriggeredByAlarmsKeepInvariants plays sequences in which a deploy's rollback alarm
+// goes off, or the deploy is cancelled or killed while it monitors the alarm.
+func TestRollbacksTriggeredByAlarmsKeepInvariants(t *testing.T) {
 	explore(t, max(*sequenceCount/4, 1), func(seed int) scenario {
 		s, r := sequences.Example(seed), rand.New(rand.NewPCG(uint64(seed), 1))
 		var steps []step
@@ -71,11 +71,11 @@ func TestAlarms(t *testing.T) {
 
 func (w *world) describeAlarm(p *process) *cloudwatch.DescribeAlarmsOutput {
 	state := types.StateValueOk
-	if p.struck != nil && p.fault.kind == alarmGoesOff {
+	if p.faultedCall != nil && p.fault.kind == alarmGoesOff {
 		state, w.alarm.firedIn = types.StateValueAlarm, p
 		w.counts["alarms"]++
 	}
-	if w.alarm.firedIn == p || p.live {
+	if w.alarm.firedIn == p || p.monitoring {
 		for _, r := range w.cloud.resources {
 			if storeOfType[r.typ] != "" && w.bucket.current(r) != nil {
 				w.alarm.served[r] = true

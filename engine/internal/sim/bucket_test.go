@@ -126,8 +126,8 @@ func (b bucketView) deletable(r *resource) bool {
 	return false
 }
 
-// hasDeposed reports whether a logical ID has a replaced resource that still awaits deletion.
-func (b bucketView) hasDeposed(id string) bool {
+// hasReplacedResource reports whether a logical ID has a replaced resource that still awaits deletion.
+func (b bucketView) hasReplacedResource(id string) bool {
 	return slices.ContainsFunc(b.get(stackOf(id), pendingFile).Leftovers, func(e entry) bool { return e.LogicalID == id })
 }
 

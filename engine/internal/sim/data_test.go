@@ -86,7 +86,7 @@ func (m *team) noteIntent(a action) {
 		if s, declared := m.declaration(r); declared {
 			c.allow(s)
 			c.superseded = c.superseded || s.variant[0] != c.name && a.option("broken") != topStack(s.location)
-		} else if m.followsName(r) && s.variant != "" && s.variant[0] == c.name {
+		} else if m.adoptedByName(r) && s.variant != "" && s.variant[0] == c.name {
 			// The queue's new logical ID may adopt it by name, and the policy declared there then
 			// applies.
 			c.retainable = c.retainable || s.deletionPolicy != "Delete"

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestHistories(t *testing.T) {
+func TestRandomCommitsLoseNoData(t *testing.T) {
 	explore(t, *historyCount, func(seed int) scenario { return generateHistory(seed) })
 }
 
@@ -30,9 +30,9 @@ func (h history) simpler() (candidates []scenario) {
 	return candidates
 }
 
-// TestHistoryRegressions replays histories that once violated an invariant, each under the behavior
-// version in its file and under all later versions.
-func TestHistoryRegressions(t *testing.T) {
+// TestPreviouslyFailingCommitHistoriesKeepInvariants replays histories that once violated an
+// invariant, each under the behavior version in its file and under all later versions.
+func TestPreviouslyFailingCommitHistoriesKeepInvariants(t *testing.T) {
 	files, err := filepath.Glob("testdata/histories/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no histories found: %v", err)

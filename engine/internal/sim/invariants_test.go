@@ -62,7 +62,7 @@ func (w *world) checkLock(p *process, c call) {
 		w.violate(noLock, nil, "%s was sent without the lock", c)
 	}
 	if r := w.cloud.first(func(r *resource) bool { return r.id == c.subject }); r != nil && !strings.HasPrefix(c.operation, "Create") && len(w.bucket.locations(r)) == 1 &&
-		!(c.operation == "SetQueueAttributes" && w.followsName(r)) {
+		!(c.operation == "SetQueueAttributes" && w.adoptedByName(r)) {
 		if stack, _, _ := strings.Cut(w.bucket.locations(r)[0], "."); w.bucket.get(stack, lockFile).Owner != p.owner {
 			w.violate(noLock, r, "%s was sent without the lock of %s", c, stack)
 		}
@@ -123,10 +123,10 @@ func (w *world) recreated(r *resource) bool {
 	return false
 }
 
-// followsName reports whether a [history] is running and r is a queue with an explicit QueueName.
+// adoptedByName reports whether a [history] is running and r is a queue with an explicit QueueName.
 // Such a queue survives a move that is not in the mapping file: its new logical ID adopts and
 // updates it by name, so it is in state twice until the old logical ID is removed.
-func (w *world) followsName(r *resource) bool {
+func (w *world) adoptedByName(r *resource) bool {
 	return w.team != nil && strings.HasPrefix(r.props["QueueName"], "Queue-")
 }
 
@@ -135,7 +135,7 @@ func (w *world) followsName(r *resource) bool {
 // later, because only the command's output shows whether they were left behind on purpose.
 func (w *world) checkBucket() {
 	for _, r := range w.cloud.resources {
-		if ids := w.bucket.current(r); len(ids) > 1 && !w.followsName(r) && w.bucket.deletable(r) {
+		if ids := w.bucket.current(r); len(ids) > 1 && !w.adoptedByName(r) && w.bucket.deletable(r) {
 			w.violate(duplicateEntry, r, "%s is in state as %q", r.id, ids)
 		}
 		if !r.foreign && !r.retained && !slices.Contains(w.untracked, r) && !w.bucket.tracks(r) {
@@ -147,7 +147,7 @@ func (w *world) checkBucket() {
 
 // checkCommand checks the invariants that must hold when a command has ended.
 func (w *world) checkCommand(p *process) {
-	if p.result != nil && p.result.Reason == result.ReasonInternal && p.struck == nil {
+	if p.result != nil && p.result.Reason == result.ReasonInternal && p.faultedCall == nil {
 		w.violate(internalError, nil, "%s failed with an unclassified error", p.command)
 	}
 	for _, r := range w.untracked {

@@ -19,7 +19,7 @@ func (m *team) checkItems(a action, p *process) {
 	for _, id := range storeIDs {
 		s, declared := m.tree.stores[id]
 		old, ok := m.serving[id]
-		if ok && (!declared || m.mayExchange(old.contents, s, a, p)) {
+		if ok && (!declared || m.maySwitchStore(old.contents, s, a, p)) {
 			delete(m.serving, id)
 			ok = false
 		}
@@ -60,7 +60,7 @@ func (m *team) forgetUnreferenced() {
 	})
 }
 
-func (m *team) mayExchange(c *contents, s store, a action, p *process) bool {
+func (m *team) maySwitchStore(c *contents, s store, a action, p *process) bool {
 	stack := topStack(c.location())
 	// If a store changes stacks and the stacks are deployed separately, no run sees both the
 	// removal and the create, so the engine cannot detect the move.

@@ -17,20 +17,20 @@ var knownFailures = []struct {
 }{
 	{"state-write-after-destroy", func(v *violation) bool {
 		return v.is(deployStuck, missing) && slices.ContainsFunc(v.processes, func(p *process) bool {
-			return p.command == "destroy" && p.fault.kind == cancelLate && p.struck != nil && p.struck.operation == "PutObject" &&
-				filepath.Base(p.struck.subject) == stateFile && p.result != nil && p.result.Outcome == result.Success
+			return p.command == "destroy" && p.fault.kind == cancelLate && p.faultedCall != nil && p.faultedCall.operation == "PutObject" &&
+				filepath.Base(p.faultedCall.subject) == stateFile && p.result != nil && p.result.Outcome == result.Success
 		})
 	}},
 	{"import-of-store-that-the-run-deletes", func(v *violation) bool {
 		advised, n := advisedImport.FindStringSubmatch(v.detail), len(v.processes)
 		return v.is(remedyFailed) && advised != nil && v.processes[n-1].command == "import" &&
-			slices.ContainsFunc(v.processes[n-2].deleted, func(r *resource) bool { return r.id == advised[3] && r.creator.struck != nil })
+			slices.ContainsFunc(v.processes[n-2].deleted, func(r *resource) bool { return r.id == advised[3] && r.creator.faultedCall != nil })
 	}},
 }
 
-// ceiling is the number of seeds in 10,000 that may end in a violation without failing the test,
-// provided that [violation.tolerable] accepts it.
-const ceiling = 3
+// maxToleratedPer10000 is the number of seeds in 10,000 that may end in a violation without failing
+// the test, provided that [violation.tolerable] accepts it.
+const maxToleratedPer10000 = 3
 
 // harmful reports whether a violation touches another owner's resource, or loses a resource or data.
 func (v *violation) harmful() bool {
@@ -40,7 +40,7 @@ func (v *violation) harmful() bool {
 // tolerable reports whether a violation is not [violation.harmful] and occurred only after two or
 // more injected faults.
 func (v *violation) tolerable() bool {
-	faults := slices.DeleteFunc(slices.Clone(v.processes), func(p *process) bool { return p.struck == nil })
+	faults := slices.DeleteFunc(slices.Clone(v.processes), func(p *process) bool { return p.faultedCall == nil })
 	return !v.harmful() && len(faults) > 1
 }
 
@@ -56,10 +56,10 @@ func knownFailure(v *violation) string {
 
 func (v *violation) is(checks ...check) bool { return slices.Contains(checks, v.check) }
 
-// TestKnownFailures fails if an entry of knownFailures can no longer be reproduced. It tries
+// TestKnownFailuresStillFail fails if an entry of knownFailures can no longer be reproduced. It tries
 // several request timings, so that an unrelated change in the order of requests does not look like
 // a fix.
-func TestKnownFailures(t *testing.T) {
+func TestKnownFailuresStillFail(t *testing.T) {
 	for _, known := range knownFailures {
 		t.Run(known.name, func(t *testing.T) {
 			file, dir := filepath.Join("testdata", "known", known.name+".txt"), t.TempDir()

@@ -111,16 +111,16 @@ func simulateMoves(t *testing.T, timing int, play func(*world)) {
 	}
 }
 
-// disturbMove injects the fault f into a deploy that moves resources from one layout to another,
+// moveWithFault injects the fault f into a deploy that moves resources from one layout to another,
 // and then completes the move. No resource may be created or deleted by that. It reports whether
 // the deploy reached the call that f targets.
-func (w *world) disturbMove(before, after layout, f fault, withoutFile bool) (struck bool) {
+func (w *world) moveWithFault(before, after layout, f fault, withoutFile bool) (struck bool) {
 	w.synthesize(before, "a0")
 	w.mustRun("deploy", nil)
 	original, moves := slices.Clone(w.cloud.resources), before.movesTo(after)
 
 	w.synthesize(after, "a0")
-	struck = w.runWithMoves(step{command: "deploy", fault: f, unlock: unlockMethods[f.nth%len(unlockMethods)]}, moves).struck != nil
+	struck = w.runWithMoves(step{command: "deploy", fault: f, unlock: unlockMethods[f.nth%len(unlockMethods)]}, moves).faultedCall != nil
 	for _, stack := range []string{stackName, otherStackName} {
 		if slices.ContainsFunc(slices.Collect(maps.Values(w.bucket.get(stack, stateFile).Resources)), entry.moving) {
 			w.mustFail(guide.MoveIncomplete, "deploy", nil, stack)
@@ -155,7 +155,7 @@ func sweepMoves(t *testing.T, target string, kinds ...faultKind) {
 			faults := 0
 			for i, kind := range kinds {
 				for nth, struck := 0, true; struck; nth++ {
-					simulateMoves(t, nth/2, func(w *world) { struck = w.disturbMove(r.before, r.after, fault{kind, target, nth}, i%2 == 1) })
+					simulateMoves(t, nth/2, func(w *world) { struck = w.moveWithFault(r.before, r.after, fault{kind, target, nth}, i%2 == 1) })
 					if struck {
 						faults++
 					}
@@ -168,9 +168,11 @@ func sweepMoves(t *testing.T, target string, kinds ...faultKind) {
 	}
 }
 
-func TestMoveKilledAtEachStateWrite(t *testing.T) { sweepMoves(t, stateFile, killAfter, killBefore) }
+func TestMoveCanBeCompletedAfterKillAtAnyStateWrite(t *testing.T) {
+	sweepMoves(t, stateFile, killAfter, killBefore)
+}
 
-func TestMoveDisturbedAtEachRequest(t *testing.T) {
+func TestMoveCanBeCompletedAfterFaultAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	sweepMoves(t, string(write), killAfter, killBefore, killLate, cancel, cancelUnanswered, deny, loseAnswer)
 	sweepMoves(t, string(read), killBefore, deny)
@@ -178,7 +180,7 @@ func TestMoveDisturbedAtEachRequest(t *testing.T) {
 
 // A deploy moves a stream into a new stack and then fails. The rollback must neither undo the move
 // nor delete the stream, and a later deploy can move the stream back.
-func TestMoveSurvivesRollbackAndRevert(t *testing.T) {
+func TestMovedStreamSurvivesRollbackAndCanBeMovedBack(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		before := layout{"Stream": "App.Stream", "Parameter": "App.Stays"}
 		after := layout{"Stream": "Data.Events", "Parameter": "App.Stays", brokenID: "Data.Broken"}
@@ -224,7 +226,7 @@ func TestMistypedMappingLosesNoData(t *testing.T) {
 	}
 }
 
-func TestRevertAfterMoveToDroppedStack(t *testing.T) {
+func TestMovingBackFromStackThatLeftTheAppRequiresMappingEntry(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		at := func(location string) { w.synthesize(layout{"Stream": location, "Parameter": "App.Stays"}, "a0") }
 		moves := object{"App.Stream": "Data.Stream", "Data.Stream": "Data.Events"}
@@ -241,7 +243,7 @@ func TestRevertAfterMoveToDroppedStack(t *testing.T) {
 	})
 }
 
-func TestRollbackOfFirstDeployKeepsLaterMove(t *testing.T) {
+func TestRollbackOfFirstDeployKeepsResourceMovedInAfterwards(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		w.synthesize(layout{"Stream": "Data.Stream", "Queue": "App.Queue", brokenID: "App.Broken"}, "a0")
 		w.runWithMoves(step{command: "deploy", noRollback: true}, nil)
@@ -253,7 +255,7 @@ func TestRollbackOfFirstDeployKeepsLaterMove(t *testing.T) {
 	})
 }
 
-func TestMoveOutOfDeletedNestedStack(t *testing.T) {
+func TestResourceMovedOutOfRemovedNestedStackIsNotRecreated(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		w.synthesize(layout{"Stream": "App~Inner.Stream"}, "a0")
 		w.mustRun("deploy", nil)
@@ -264,7 +266,7 @@ func TestMoveOutOfDeletedNestedStack(t *testing.T) {
 	})
 }
 
-func TestMoveWaitsForUnfinishedWork(t *testing.T) {
+func TestMoveIsRejectedWhileSourceStackHasUnfinishedDeploy(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		w.synthesize(layout{"Stream": "App.Stream"}, "a0")
 		w.runWithMoves(step{command: "deploy", fault: fault{killAfter, stateFile, 0}}, nil)

@@ -38,16 +38,16 @@ type process struct {
 	signals chan os.Signal
 	abort   context.CancelFunc
 
-	sent     map[string]int // the number of attempts of each call
-	matching int            // calls that matched the fault's target
-	struck   *call          // the call at which the fault was injected, or nil
-	dead     bool
-	live     bool // the deploy has made its changes and is monitoring alarms
-	changes  int
-	deleted  []*resource
-	warnings []string
-	retained []string    // physical IDs that it reported as retained
-	result   *result.Run // nil if the process was killed
+	sent        map[string]int // the number of attempts of each call
+	matching    int            // calls that matched the fault's target
+	faultedCall *call          // the call at which the fault was injected, or nil
+	dead        bool
+	monitoring  bool // the deploy has made its changes and is monitoring alarms
+	changes     int
+	deleted     []*resource
+	warnings    []string
+	retained    []string    // physical IDs that it reported as retained
+	result      *result.Run // nil if the process was killed
 }
 
 // execute runs a command in a new engine.
@@ -79,7 +79,7 @@ func (w *world) execute(s step, command func(context.Context, *engine.Engine) *r
 func (p *process) observe(ev engine.Event) {
 	if strings.HasPrefix(ev.Text, "the changes are live") {
 		p.world.mu.Lock()
-		p.live = true
+		p.monitoring = true
 		p.world.mu.Unlock()
 	}
 	if ev.Kind != engine.Warning && ev.Kind != engine.ResourceRetained || p.command == "diff" {
@@ -165,7 +165,7 @@ func (p *process) arrive(c call) *answer {
 	if p.matching++; p.matching != f.nth+1 {
 		return w.apply(p, c)
 	}
-	p.struck = &c
+	p.faultedCall = &c
 	w.tracef("  FAULT %s at %s", f.kind, c)
 	if f.kind.kills() {
 		p.kill()

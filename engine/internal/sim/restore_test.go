@@ -6,10 +6,10 @@ import (
 	"time"
 )
 
-// TestRevertRestoresDeposedInstances interrupts a deploy that replaces resources, at each of its
-// changes in turn, and then deploys the original app. That deploy must succeed at the first attempt
-// and reuse every original resource that still exists.
-func TestRevertRestoresDeposedInstances(t *testing.T) {
+// TestDeployOfOldAppReusesOriginalsAfterInterruptedReplacement interrupts a deploy that replaces
+// resources, at each of its changes in turn, and then deploys the original app. That deploy must
+// succeed at the first attempt and reuse every original resource that still exists.
+func TestDeployOfOldAppReusesOriginalsAfterInterruptedReplacement(t *testing.T) {
 	for name, tt := range map[string]struct{ original, changed app }{
 		"generated name": {app{"Queue": "a0", "Policy": "a0", "Parameter": "a0"}, app{"Queue": "b1", "Policy": "a1", "Parameter": "a0"}},
 		"declared name":  {app{"Stream": "b0", "Parameter": "b0"}, app{"Stream": "c0", "Parameter": "c0"}},
@@ -22,7 +22,7 @@ func TestRevertRestoresDeposedInstances(t *testing.T) {
 					simulateMoves(t, 0, func(w *world) {
 						w.run(step{command: "deploy", app: tt.original})
 						originals := slices.Clone(w.cloud.resources)
-						struck = w.run(step{command: "deploy", app: tt.changed, noRollback: true, fault: fault{kind, string(change), nth}}).struck != nil
+						struck = w.run(step{command: "deploy", app: tt.changed, noRollback: true, fault: fault{kind, string(change), nth}}).faultedCall != nil
 						w.sleep(time.Hour)
 						originals = slices.DeleteFunc(originals, func(r *resource) bool { return w.cloud.visible(r.typ, r.id) != r })
 						w.mustRestore(step{command: "deploy", app: tt.original}, tt.original, originals)
@@ -33,7 +33,7 @@ func TestRevertRestoresDeposedInstances(t *testing.T) {
 	}
 }
 
-func TestRollbackOfRestoreKeepsOriginalInstances(t *testing.T) {
+func TestOriginalResourcesSurviveFailedReplacementAndFailedRevert(t *testing.T) {
 	original := app{"Vpc": "a0", "Subnet": "a0", "Stream": "b0", "InnerQueue": "a0"}
 	for _, noRollback := range []bool{false, true} {
 		for _, last := range []step{{command: "rollback"}, {command: "deploy", app: original}} {
@@ -51,7 +51,7 @@ func TestRollbackOfRestoreKeepsOriginalInstances(t *testing.T) {
 // After a failed replacement, a deploy of the original app puts the original stream back into
 // state. Whichever of its writes to the state bucket fails, the engine must not lose track of
 // either stream.
-func TestRestoreSurvivesFailedWrites(t *testing.T) {
+func TestRevertOfReplacementKeepsOriginalIfAnyStateWriteFails(t *testing.T) {
 	original := app{"Stream": "b0", "Parameter": "a0"}
 	for _, kind := range []faultKind{deny, cancelLate, killAfter} {
 		for nth, struck := 0, true; struck; nth++ {
@@ -59,7 +59,7 @@ func TestRestoreSurvivesFailedWrites(t *testing.T) {
 				w.run(step{command: "deploy", app: original})
 				originals := slices.Clone(w.cloud.resources)
 				w.run(step{command: "deploy", app: app{"Stream": "c0", "Parameter": "a0", brokenID: "a0"}, noRollback: true})
-				struck = w.run(step{command: "deploy", app: original, fault: fault{kind, string(write), nth}}).struck != nil
+				struck = w.run(step{command: "deploy", app: original, fault: fault{kind, string(write), nth}}).faultedCall != nil
 				w.sleep(time.Hour)
 				w.mustRestore(step{command: "deploy", app: original}, original, originals)
 			})
@@ -67,7 +67,7 @@ func TestRestoreSurvivesFailedWrites(t *testing.T) {
 	}
 }
 
-func TestRestoreProceedsAsSoonAsALateCreateArrives(t *testing.T) {
+func TestDeployOfOldAppStopsWaitingOnceDelayedCreateArrives(t *testing.T) {
 	simulateMoves(t, 0, func(w *world) {
 		original := app{"Vpc": "a0"}
 		w.run(step{command: "deploy", app: original})

@@ -16,8 +16,8 @@ import (
 )
 
 var (
-	sequenceCount = flag.Int("sequences", 100, "number of sequences that TestSimulation runs")
-	historyCount  = flag.Int("histories", 100, "number of histories that TestHistories runs")
+	sequenceCount = flag.Int("sequences", 100, "number of sequences that TestRandomFaultsKeepInvariants runs")
+	historyCount  = flag.Int("histories", 100, "number of histories that TestRandomCommitsLoseNoData runs")
 	firstSeed     = flag.Int("seed", 1, "first seed")
 	maxFailures   = flag.Int("failures", 3, "stop after this many failing seeds")
 	keepGoing     = flag.Bool("keep-going", false, "run every seed and list the failing ones by check, without traces")
@@ -41,7 +41,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func TestSimulation(t *testing.T) {
+func TestRandomFaultsKeepInvariants(t *testing.T) {
 	explore(t, *sequenceCount, func(seed int) scenario {
 		s := sequences.Example(seed)
 		s.newest = seed%2 == 0 || *onlyNewest
@@ -78,7 +78,7 @@ func explore(t *testing.T, count int, generate func(seed int) scenario) {
 		if counts[verdict]++; verdict == "failed" {
 			failed[seed] = w.violation
 			report := t.Errorf
-			if w.violation.tolerable() && counts["tolerated"] < count*ceiling/10000 {
+			if w.violation.tolerable() && counts["tolerated"] < count*maxToleratedPer10000/10000 {
 				report = t.Logf
 				counts["tolerated"]++
 			}
@@ -93,7 +93,7 @@ func explore(t *testing.T, count int, generate func(seed int) scenario) {
 			counts[name] += n
 		}
 		for _, p := range w.processes {
-			if counts["commands"]++; p.struck != nil {
+			if counts["commands"]++; p.faultedCall != nil {
 				counts["faults injected"]++
 			}
 		}
@@ -181,8 +181,8 @@ func (w *world) report(s scenario) string {
 	return fmt.Sprintf("%v\n\n%s\n%s", w.violation, s, strings.Join(slices.Compact(slices.Clone(w.trace)), "\n"))
 }
 
-// TestRegressions replays sequences that once violated an invariant.
-func TestRegressions(t *testing.T) {
+// TestSavedSequencesKeepInvariants replays sequences that once violated an invariant.
+func TestSavedSequencesKeepInvariants(t *testing.T) {
 	files, err := filepath.Glob("testdata/regressions/*.txt")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no sequences found: %v", err)
@@ -195,7 +195,7 @@ func TestRegressions(t *testing.T) {
 				t.Fatal(w.report(s))
 			}
 			for _, p := range w.processes {
-				if p.fault.kind != "" && p.struck == nil {
+				if p.fault.kind != "" && p.faultedCall == nil {
 					t.Errorf("the fault of %q did not strike", p.step)
 				}
 			}

@@ -48,7 +48,7 @@ func (h history) play(w *world) {
 				m.tree = m.commits[n].clone()
 			}
 		case "deploy":
-			if p := m.deploy(a); a.option("then") != "" && a.option("broken")+a.option("only") == "" && p.struck == nil {
+			if p := m.deploy(a); a.option("then") != "" && a.option("broken")+a.option("only") == "" && p.faultedCall == nil {
 				m.followRemedies(p, a.option("then") == "keep")
 			}
 			m.commits = append(m.commits, m.tree.clone())

@@ -145,8 +145,8 @@ func (w *world) remedy(retry *step, f result.Failure) bool {
 		w.sleep(5 * time.Minute)
 	// A replaced resource that awaits deletion occupies the name until a deploy succeeds, so first
 	// deploy the app without that logical ID.
-	case retry.app[id] != "" && w.bucket.hasDeposed(id):
-		cleanUp := step{command: "deploy", app: retry.app.without(w.bucket.hasDeposed)}
+	case retry.app[id] != "" && w.bucket.hasReplacedResource(id):
+		cleanUp := step{command: "deploy", app: retry.app.without(w.bucket.hasReplacedResource)}
 		retry.recreate = nil
 		return cleanUp.app[id] == "" && w.complete(cleanUp, deployStuck)
 	default:
@@ -237,7 +237,7 @@ func (w *world) unlock(p *process, ended time.Time) {
 	}
 	switch {
 	case names == nil:
-	case p.struck == nil:
+	case p.faultedCall == nil:
 		w.violate(leftBehind, nil, "an undisturbed %s left the lock of %q", p.command, names)
 	case p.unlock == "expiry":
 		w.sleep(state.LockTTL + time.Minute)

@@ -35,7 +35,7 @@ func TestNestedResourcesAreListedDepthFirstWithTheirPaths(t *testing.T) {
 	}
 }
 
-func TestMayLoseData(t *testing.T) {
+func TestDataLossApprovalAppliesOnlyToTheNamedStackAndResource(t *testing.T) {
 	for _, tt := range []struct {
 		entry       string
 		top, nested bool

@@ -20,7 +20,7 @@ func offlineClient(opt run.Options) *cloud.Client {
 	return cloud.New(checkpoint.New(r, &app.Target{Name: "App", Region: "us-east-1"}, nil))
 }
 
-func TestStorableRedactsValuesReadFromAWS(t *testing.T) {
+func TestSecretsReadFromAWSAreRedactedBeforeBeingStored(t *testing.T) {
 	const ref = `"{{resolve:secretsmanager:db}}"`
 	for _, tt := range []struct{ name, recorded, read, want string }{
 		{"no secret", `{"A":"a"}`, `{"A":"b","More":[1]}`, `{"A":"b","More":[1]}`},
@@ -50,7 +50,7 @@ func TestStorableRedactsValuesReadFromAWS(t *testing.T) {
 	}
 }
 
-func TestTimeoutByResourceType(t *testing.T) {
+func TestResourceTimeoutFollowsOverridesAndTypeDefaults(t *testing.T) {
 	c := offlineClient(run.Options{ResourceTimeout: 30 * time.Minute, TypeTimeouts: map[string]time.Duration{"AWS::RDS::DBCluster": 5 * time.Minute, "AWS::SQS::Queue": 2 * time.Hour}})
 	for typ, want := range map[string]time.Duration{
 		"AWS::SNS::Topic":                     30 * time.Minute,

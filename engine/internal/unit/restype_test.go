@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/provider/awssdk"
 )
 
-func TestIDsOfARN(t *testing.T) {
+func TestARNIsConvertedToCandidatePhysicalIDs(t *testing.T) {
 	for _, c := range []struct {
 		typ, arn string
 		want     []string

@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-func TestStoredErrorNames(t *testing.T) {
+func TestDeploymentHistoryStoresStableErrorNames(t *testing.T) {
 	top, _ := newReporters()
 	cause := errors.New("cause")
 	for want, err := range map[string]error{

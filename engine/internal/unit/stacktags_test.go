@@ -14,7 +14,7 @@ import (
 
 var team = map[string]string{"team": "a"}
 
-func TestStackTagsUseTheShapeOfTheType(t *testing.T) {
+func TestStackTagsUseTheTagFormatOfEachResourceType(t *testing.T) {
 	for name, want := range map[string]string{
 		"AWS::SQS::Queue":                    `{"Tags":[{"Key":"team","Value":"a"}]}`,
 		"AWS::SSM::Parameter":                `{"Tags":{"team":"a"}}`,

@@ -43,7 +43,7 @@ func TestOnlyIdentifierAndEndpointCountAsDatabaseReferences(t *testing.T) {
 	}
 }
 
-func TestSecretDetection(t *testing.T) {
+func TestMasksAndDynamicReferencesAreDetectedAsSecrets(t *testing.T) {
 	for _, tt := range []struct {
 		name, properties string
 		masked, secret   bool

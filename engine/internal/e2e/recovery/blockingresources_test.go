@@ -21,27 +21,27 @@ const (
 // killBeforeSave deploys the resources while state writes are blocked, and then kills the deploy.
 // Before the kill, it waits until the resources named in dependsOn exist and the create-token
 // ledger contains every string in inLedger.
-func killBeforeSave(s *enginetest.Stack, after string, noted []string, resources ...string) {
-	s.Declare(append(resources, `"End": {"Type": "AWS::SSM::Parameter", "DependsOn": `+after+`, "Properties": {"Type": "String", "Value": "v"}}`)...)
+func killBeforeSave(s *enginetest.Stack, dependsOn string, inLedger []string, resources ...string) {
+	s.Declare(append(resources, `"End": {"Type": "AWS::SSM::Parameter", "DependsOn": `+dependsOn+`, "Properties": {"Type": "String", "Value": "v"}}`)...)
 	s.ClearLog()
 	unsaved := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Hold: true, Drop: true})
 	s.KillAfter("PutParameter", func() *result.Stack {
 		go func() { s.AwaitRequest("PutParameter"); s.RemoveFault(unsaved) }()
 		return s.Process().Deploy()
-	}, noted...)
+	}, inLedger...)
 }
 
 // A killed deploy created a VPC with a subnet and routes, but saved none of them in state. Any
 // command that later deletes the VPC must delete the resources in it too.
-func TestKilledRunsNetworkIsDeletedCompletely(t *testing.T) {
+func TestVPCOfKilledDeployIsDeletedWithItsSubnetAndRoutes(t *testing.T) {
 	t.Parallel()
 	for name, then := range map[string]func(*enginetest.Stack){
-		"a deploy fails before reaching the rest": func(s *enginetest.Stack) {
+		"a deploy fails before it reaches the subnet and routes": func(s *enginetest.Stack) {
 			s.Declare(enginetest.VPC, queueAfterVPC, strings.Replace(enginetest.Subnet, `"Type"`, `"DependsOn": "Jobs", "Type"`, 1),
 				strings.NewReplacer(`RouteTable", "Properties": {"Vpc`, `RouteTable", "DependsOn": "Jobs", "Properties": {"Vpc`, `InternetGateway"`, `InternetGateway", "DependsOn": "Jobs"`).Replace(enginetest.Routing))
 			s.FailAndRollBack()
 		},
-		"a deploy without the rest fails": func(s *enginetest.Stack) {
+		"a deploy without the subnet and routes fails": func(s *enginetest.Stack) {
 			s.Declare(enginetest.VPC, queueAfterVPC)
 			s.FailAndRollBack()
 		},
@@ -69,7 +69,7 @@ func TestKilledRunsNetworkIsDeletedCompletely(t *testing.T) {
 	}
 }
 
-func TestUnrecordedSubnetIsDeletedBeforeItsVPC(t *testing.T) {
+func TestSubnetOfKilledDeployIsDeletedBeforeItsVPC(t *testing.T) {
 	t.Parallel()
 	otherVPC := strings.Replace(enginetest.VPC, "/16", "/17", 1)
 	start := func(t *testing.T, killed ...string) *enginetest.Stack {
@@ -114,7 +114,7 @@ func TestNestedSubnetIsDeletedBeforeReplacedVPC(t *testing.T) {
 
 // A deploy is killed after it creates a role with a Path, and the app then drops the Path. The next
 // deploy finds the role and must replace it, because a role's path cannot be updated.
-func TestRecoveredRoleWithDroppedPathIsReplaced(t *testing.T) {
+func TestRoleOfKilledDeployIsReplacedIfAppRemovesItsPath(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.RoleTemplate)
 	s.Edit(`"RoleName": "r", `, "")
@@ -129,7 +129,7 @@ func TestRecoveredRoleWithDroppedPathIsReplaced(t *testing.T) {
 
 // A killed or failed deploy associates the subnet with another route table. A rollback, or a deploy
 // of the old app, must associate it with the original table again.
-func TestRouteTableAssociationIsRestored(t *testing.T) {
+func TestRouteTableAssociationIsRestoredAfterFailedOrKilledDeploy(t *testing.T) {
 	t.Parallel()
 	// From behavior version 3, the old association is deleted before the new one is created.
 	enginetest.UseVersion1(t)

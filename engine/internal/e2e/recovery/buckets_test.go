@@ -21,9 +21,9 @@ import (
 
 // An objectLockClient emulates Object Lock: writes need a checksum, and versions cannot be deleted.
 type objectLockClient struct {
-	mu       sync.Mutex
-	unsigned []string // objects that were written without a checksum
-	refused  int
+	mu              sync.Mutex
+	withoutChecksum []string // objects that were written without a checksum
+	refused         int
 }
 
 func (x *objectLockClient) Do(r *http.Request) (*http.Response, error) {
@@ -32,7 +32,7 @@ func (x *objectLockClient) Do(r *http.Request) (*http.Response, error) {
 	object := strings.HasPrefix(r.URL.Path, "/"+enginetest.Bucket+"/")
 	switch {
 	case r.Method == http.MethodPut && object && !hasChecksum(r.Header):
-		x.unsigned = append(x.unsigned, r.URL.Path)
+		x.withoutChecksum = append(x.withoutChecksum, r.URL.Path)
 	case r.Method == http.MethodPost && r.URL.Query().Has("delete"):
 		x.refused++
 		return &http.Response{StatusCode: http.StatusOK, Request: r, Header: http.Header{"Content-Type": {"application/xml"}}, Body: io.NopCloser(strings.NewReader(
@@ -52,7 +52,7 @@ func hasChecksum(h http.Header) bool {
 
 // Deploy, rollback and destroy work with every configuration of the state bucket. If Object Lock
 // prevents the deletion of old object versions, a run warns at most once.
-func TestStateBucketsOfEveryKind(t *testing.T) {
+func TestCommandsWorkWithVersionedObjectLockAndCrossRegionStateBuckets(t *testing.T) {
 	t.Parallel()
 	on := func(status types.BucketVersioningStatus) func(*testing.T, *sandbox.Sandbox) {
 		return func(t *testing.T, cloud *sandbox.Sandbox) {
@@ -69,8 +69,8 @@ func TestStateBucketsOfEveryKind(t *testing.T) {
 		prepare func(*testing.T, *sandbox.Sandbox)
 		locked  bool
 	}{
-		"without versions":     {region: "us-east-1"},
-		"with versions":        {region: "us-east-1", prepare: on(types.BucketVersioningStatusEnabled)},
+		"versioning disabled":  {region: "us-east-1"},
+		"versioning enabled":   {region: "us-east-1", prepare: on(types.BucketVersioningStatusEnabled)},
 		"versioning suspended": {region: "us-east-1", prepare: on(types.BucketVersioningStatusSuspended)},
 		"in another region":    {region: "eu-central-1"},
 		"with Object Lock":     {region: "us-east-1", prepare: on(types.BucketVersioningStatusEnabled), locked: true},
@@ -133,8 +133,8 @@ func TestStateBucketsOfEveryKind(t *testing.T) {
 					t.Errorf("%s was not removed", o.Key)
 				}
 			}
-			if lock.unsigned != nil || tt.locked && lock.refused == 0 {
-				t.Errorf("without a checksum: %v; %d deletes of versions were refused; want checksums on all, and refusals under Object Lock", lock.unsigned, lock.refused)
+			if lock.withoutChecksum != nil || tt.locked && lock.refused == 0 {
+				t.Errorf("without a checksum: %v; %d deletes of versions were refused; want checksums on all, and refusals under Object Lock", lock.withoutChecksum, lock.refused)
 			}
 		})
 	}

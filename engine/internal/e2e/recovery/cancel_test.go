@@ -109,7 +109,7 @@ func TestCancelledUpdateAndDeleteResume(t *testing.T) {
 	}
 }
 
-func TestRevertUndoesUpdateWithUnknownOutcome(t *testing.T) {
+func TestDeployOfOldTemplateUndoesUpdateThatGotNoResponse(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.SetDelay(0)
@@ -133,7 +133,7 @@ func TestRevertUndoesUpdateWithUnknownOutcome(t *testing.T) {
 
 // Resending creates no duplicate, because Cloud Control answers a repeated client token with the
 // resource that the first request created.
-func TestUnconfirmedCreateIsResentWithItsToken(t *testing.T) {
+func TestCreateWithoutResponseIsResentWithSameClientToken(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.SetDelay(0)
@@ -197,7 +197,7 @@ func TestUnchangedParentResumesCancelledNestedStack(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-func TestUnresolvedOperationBlocksOnlyItsResource(t *testing.T) {
+func TestCreateWithUnknownOutcomeDoesNotBlockOtherResources(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.SetDelay(0)

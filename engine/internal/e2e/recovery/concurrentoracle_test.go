@@ -25,14 +25,14 @@ const bucketType = "AWS::S3::Bucket"
 type requestOracle struct {
 	holding map[string]bool     // engines that believe they hold the lock
 	wrote   map[string][][]byte // state files written by each engine
-	// beaten holds the time at which each engine first read a lock or state file that showed that
+	// lostLockAt holds the time at which each engine first read a lock or state file that showed that
 	// it had lost the lock.
-	beaten map[string]int
-	// looked holds the time of the latest HeadBucket call by engine and bucket, such as "A
+	lostLockAt map[string]int
+	// bucketCheckedAt holds the time of the latest HeadBucket call by engine and bucket, such as "A
 	// shop-data".
-	looked map[string]int
-	made   map[string]string // the engine that created each bucket
-	when   map[string]int    // the time at which each bucket was created
+	bucketCheckedAt map[string]int
+	bucketCreator   map[string]string // the engine that created each bucket
+	bucketCreatedAt map[string]int    // the time at which each bucket was created
 }
 
 // mutatingCalls lists the calls that start an operation on a resource.
@@ -51,7 +51,7 @@ const (
 func (a *interleaving) beforeEffect(t *enginetest.Turn) {
 	a.note("%s", t)
 	bucket, key, _ := strings.Cut(t.Resource, "/")
-	if after, ok := a.beaten[t.Owner]; ok && t.Arrival > after && slices.Contains(mutatingCalls, t.Call) && !a.updateInProgress(t) {
+	if after, ok := a.lostLockAt[t.Owner]; ok && t.Arrival > after && slices.Contains(mutatingCalls, t.Call) && !a.updateInProgress(t) {
 		a.t.Errorf("%s started after its engine learned that it lost the stack", t)
 	}
 	switch {
@@ -67,9 +67,9 @@ func (a *interleaving) beforeEffect(t *enginetest.Turn) {
 			t.Forbidden = "the lock is another's"
 		}
 	case t.Call == "s3:HeadBucket":
-		a.looked[t.Owner+" "+bucket] = a.granted
-	case t.Call == "s3:CreateBucket" && a.duel.buckets[0] != a.duel.buckets[1]:
-		if by := a.made[bucket]; by != "" && by != t.Owner && a.looked[t.Owner+" "+bucket] > a.when[bucket] {
+		a.bucketCheckedAt[t.Owner+" "+bucket] = a.granted
+	case t.Call == "s3:CreateBucket" && a.pair.buckets[0] != a.pair.buckets[1]:
+		if by := a.bucketCreator[bucket]; by != "" && by != t.Owner && a.bucketCheckedAt[t.Owner+" "+bucket] > a.bucketCreatedAt[bucket] {
 			t.Forbidden = "the bucket was there when it was looked for"
 		}
 	}
@@ -81,8 +81,8 @@ func (a *interleaving) beforeEffect(t *enginetest.Turn) {
 func (a *interleaving) updateInProgress(t *enginetest.Turn) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	before := a.story[:slices.Index(a.story, t.Owner+" knows that the stack is another's")]
-	return a.duel.takeover && t.Call == "cloudcontrolapi:UpdateResource" && slices.Contains(before, t.Owner+" starts on "+t.Resource)
+	before := a.eventLog[:slices.Index(a.eventLog, t.Owner+" knows that the stack is another's")]
+	return a.pair.takeover && t.Call == "cloudcontrolapi:UpdateResource" && slices.Contains(before, t.Owner+" starts on "+t.Resource)
 }
 
 // afterEffect checks a request's outcome.
@@ -93,8 +93,8 @@ func (a *interleaving) afterEffect(t *enginetest.Turn) {
 	if t.Forbidden != "" {
 		a.t.Errorf("%s: %s", t, t.Forbidden)
 	}
-	if bucket, _, _ := strings.Cut(t.Resource, "/"); t.Call == "s3:CreateBucket" && a.made[bucket] == "" {
-		a.made[bucket], a.when[bucket] = t.Owner, a.granted
+	if bucket, _, _ := strings.Cut(t.Resource, "/"); t.Call == "s3:CreateBucket" && a.bucketCreator[bucket] == "" {
+		a.bucketCreator[bucket], a.bucketCreatedAt[bucket] = t.Owner, a.granted
 	}
 }
 
@@ -115,9 +115,9 @@ func (a *interleaving) beforeResponse(t *enginetest.Turn) {
 		body := peekBody(t.Response)
 		known = !slices.ContainsFunc(a.wrote[t.Owner], func(own []byte) bool { return bytes.Equal(own, body) })
 	}
-	if _, already := a.beaten[t.Owner]; known && !already {
+	if _, already := a.lostLockAt[t.Owner]; known && !already {
 		a.note("%s knows that the stack is another's", t.Owner)
-		a.beaten[t.Owner] = a.granted
+		a.lostLockAt[t.Owner] = a.granted
 	}
 }
 
@@ -178,7 +178,7 @@ func (a *interleaving) physicalIDs() map[string][]string {
 		ids[r.TypeName] = append(ids[r.TypeName], r.Identifier)
 	}
 	for _, bucket := range a.aws.S3.Buckets() {
-		if !slices.Contains(a.duel.buckets, bucket) {
+		if !slices.Contains(a.pair.buckets, bucket) {
 			ids[bucketType] = append(ids[bucketType], bucket)
 		}
 	}
@@ -188,14 +188,14 @@ func (a *interleaving) physicalIDs() map[string][]string {
 // checkOneBucket checks the results of two deploys that shared a state bucket. It then deploys
 // again and checks that state matches AWS and that no lock or unfinished work remains.
 func (a *interleaving) checkOneBucket(ends []*result.Stack) {
-	bucket := a.duel.buckets[0]
-	if !a.duel.takeover && !slices.ContainsFunc(ends, done) {
+	bucket := a.pair.buckets[0]
+	if !a.pair.takeover && !slices.ContainsFunc(ends, done) {
 		a.t.Errorf("neither deploy succeeded")
 	}
 	time.Sleep(state.LockTTL + time.Minute) // let an unreleased lock expire
-	a.must(a.deployAlone(bucket, a.duel.apps[1]))
-	a.checkAccounted(bucket)
-	if again := a.deployAlone(bucket, a.duel.apps[1]); again.Outcome != result.NoChange {
+	a.must(a.deployAlone(bucket, a.pair.apps[1]))
+	a.checkStateMatchesAWS(bucket)
+	if again := a.deployAlone(bucket, a.pair.apps[1]); again.Outcome != result.NoChange {
 		a.t.Errorf("a deploy of the same ends with %s %s; want no change", again.Outcome, again.Message)
 	}
 	for _, o := range a.aws.S3.Objects(bucket) {
@@ -210,8 +210,8 @@ func (a *interleaving) checkOneBucket(ends []*result.Stack) {
 
 func done(s *result.Stack) bool { return s.Outcome == result.Success || s.Outcome == result.NoChange }
 
-// checkAccounted checks that state lists each resource in AWS exactly once, and no others.
-func (a *interleaving) checkAccounted(buckets ...string) {
+// checkStateMatchesAWS checks that state lists each resource in AWS exactly once, and no others.
+func (a *interleaving) checkStateMatchesAWS(buckets ...string) {
 	named := map[string][]string{}
 	for _, bucket := range buckets {
 		for _, r := range a.record(bucket) {

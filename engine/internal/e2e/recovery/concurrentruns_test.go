@@ -26,8 +26,8 @@ import (
 )
 
 var (
-	interleavings = flag.Int("interleavings", 40, "how many interleavings TestConcurrentDeploys plays of each story")
-	oneSeed       = flag.Uint64("seed", 0, "the one seed of which TestConcurrentDeploys plays an interleaving")
+	interleavings = flag.Int("interleavings", 40, "number of request orders to test for each pair of concurrent deploys")
+	oneSeed       = flag.Uint64("seed", 0, "test concurrent deploys only in the request order of this seed")
 )
 
 // A deployPair is two concurrent deploys of one stack.
@@ -71,7 +71,7 @@ var versions = map[string]string{
 
 // Two deploys of one stack run with their requests in many random orders. In every order, state is
 // written only conditionally, and no resource ends up duplicated or missing from state.
-func TestConcurrentDeploys(t *testing.T) {
+func TestConcurrentDeploysNeitherDuplicateNorLoseResources(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	apps := writeVersions(t)
@@ -93,7 +93,7 @@ func TestConcurrentDeploys(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) { ends[newInterleaving(t, aws, d, apps, seed).play()]++ })
 				aws.Close()
 				if t.Failed() {
-					t.Fatalf("this was seed %d; -run 'TestConcurrentDeploys/%s' -seed %d replays it approximately", seed, d.name, seed)
+					t.Fatalf("this was seed %d; -run 'TestConcurrentDeploysNeitherDuplicateNorLoseResources/%s' -seed %d replays it approximately", seed, d.name, seed)
 				}
 			}
 			t.Logf("%d interleavings: %v", len(seeds), ends)
@@ -119,21 +119,21 @@ func writeVersions(t *testing.T) string {
 type interleaving struct {
 	t    *testing.T
 	aws  *sandbox.Sandbox
-	duel deployPair
+	pair deployPair
 	apps string
 	*schedule
 	requestOracle
 
-	mu    sync.Mutex
-	story []string
+	mu       sync.Mutex
+	eventLog []string
 }
 
 func newInterleaving(t *testing.T, aws *sandbox.Sandbox, d deployPair, apps string, seed uint64) *interleaving {
 	a := &interleaving{
-		t: t, aws: aws, duel: d, apps: apps, schedule: newSchedule(aws, seed),
+		t: t, aws: aws, pair: d, apps: apps, schedule: newSchedule(aws, seed),
 		requestOracle: requestOracle{map[string]bool{}, map[string][][]byte{}, map[string]int{}, map[string]int{}, map[string]string{}, map[string]int{}},
 	}
-	a.schedule.before, a.schedule.after, a.schedule.heard = a.beforeEffect, a.afterEffect, a.beforeResponse
+	a.schedule.before, a.schedule.after, a.schedule.beforeDelivery = a.beforeEffect, a.afterEffect, a.beforeResponse
 	for _, b := range d.buckets {
 		if !slices.Contains(aws.S3.Buckets(), b) {
 			aws.S3.AddBucket(b, "us-east-1", "")
@@ -181,26 +181,26 @@ func (a *interleaving) deployAlone(bucket, app string) *result.Stack {
 func (a *interleaving) play() string {
 	a.t.Cleanup(func() {
 		if a.t.Failed() {
-			a.t.Logf("what happened:\n%s", strings.Join(a.story, "\n"))
+			a.t.Logf("what happened:\n%s", strings.Join(a.eventLog, "\n"))
 		}
 	})
-	if a.duel.before != "" {
-		a.must(a.deployAlone(a.duel.buckets[0], a.duel.before))
+	if a.pair.before != "" {
+		a.must(a.deployAlone(a.pair.buckets[0], a.pair.before))
 	}
 	ends := make([]*result.Stack, 2)
 	begun, ended := make(chan struct{}), [2]chan struct{}{make(chan struct{}), make(chan struct{})}
 	start := func(i int) {
 		who := string(rune('A' + i))
-		e := a.engine(who, a.duel.buckets[i], &http.Client{Transport: connection{a.schedule, who}})
+		e := a.engine(who, a.pair.buckets[i], &http.Client{Transport: connection{a.schedule, who}})
 		go func() {
 			defer close(ended[i])
-			ends[i] = a.deploy(e, a.duel.apps[i])
+			ends[i] = a.deploy(e, a.pair.apps[i])
 		}()
 	}
 	start(0)
 	a.at(a.random.IntN(60), func() {
 		close(begun)
-		if a.duel.takeover {
+		if a.pair.takeover {
 			a.note("A is cut off")
 			a.cutOff("A", state.LockTTL+time.Minute)
 		}
@@ -227,8 +227,8 @@ func (a *interleaving) play() string {
 	if a.t.Failed() {
 		return end
 	}
-	if a.duel.buckets[0] != a.duel.buckets[1] {
-		a.checkAccounted(a.duel.buckets...)
+	if a.pair.buckets[0] != a.pair.buckets[1] {
+		a.checkStateMatchesAWS(a.pair.buckets...)
 	} else {
 		a.checkOneBucket(ends)
 	}
@@ -245,5 +245,5 @@ func (a *interleaving) must(s *result.Stack) {
 func (a *interleaving) note(format string, args ...any) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.story = append(a.story, fmt.Sprintf(format, args...))
+	a.eventLog = append(a.eventLog, fmt.Sprintf(format, args...))
 }

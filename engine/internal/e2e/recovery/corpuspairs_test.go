@@ -28,8 +28,8 @@ import (
 var pairedTypes = strings.Fields(`ApiGateway::RestApi ApiGatewayV2::Api CloudWatch::Alarm Cognito::UserPool DynamoDB::Table ECR::Repository
 	ECS::Cluster Events::Rule IAM::Role Kinesis::Stream KMS::Key Logs::LogGroup S3::Bucket SNS::Topic SQS::Queue SSM::Parameter`)
 
-// misread are the properties that moto reports wrongly after an update.
-var misread = map[string]string{
+// misreportedByMoto are the properties that moto reports wrongly after an update.
+var misreportedByMoto = map[string]string{
 	"AWS::Cognito::UserPool": "UsernameAttributes",   // moto drops it, although it is immutable
 	"AWS::DynamoDB::Table":   "AttributeDefinitions", // moto keeps the attributes of a deleted index
 }
@@ -88,7 +88,8 @@ func corpusPropertySets(t *testing.T) map[string][]*value.Object {
 	return sets
 }
 
-// deployable reports whether a set has its required properties, and no API definition, which moto rejects.
+// deployable reports whether a set has its required properties, and no API definition, which moto
+// rejects.
 func deployable(typ string, set *value.Object) bool {
 	shape, known := schema.Lookup(typ)
 	return known && !set.Has("Body") && !set.Has("BodyS3Location") && !slices.ContainsFunc(shape.Required, func(name string) bool {
@@ -127,7 +128,7 @@ func checkPair(s *enginetest.Stack, typ string, a, b *value.Object) bool {
 			// read of a new resource omits it. For example, bucket versioning reads as Suspended.
 			// Treat the two as equal.
 			atDefault := d.Expected == nil && plan.Equal(nil, d.Actual, catalog.Of(typ).Removals[d.Path.String()].Default.Value())
-			if (a.Has(property) || b.Has(property)) && !atDefault && property != misread[typ] && !excused(d.Path.String()) {
+			if (a.Has(property) || b.Has(property)) && !atDefault && property != misreportedByMoto[typ] && !excused(d.Path.String()) {
 				s.T.Errorf("%s, %s is %s, want %s\nA: %s\nB: %s", when, d.Path, value.JSON(d.Actual), value.JSON(d.Expected), value.JSON(a), value.JSON(b))
 			}
 		}

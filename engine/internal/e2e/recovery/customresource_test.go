@@ -16,7 +16,7 @@ import (
 // A custom resource handler returns a new physical ID, and the deploy then fails. As in
 // CloudFormation, the rollback sends an Update with the new ID and the old properties. If the
 // handler responds with a different ID, the rollback also sends a Delete for the ID in that Update.
-func TestRollbackOfCustomResourceReplacement(t *testing.T) {
+func TestRollbackOfCustomResourceReplacementSendsUpdateThenDelete(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		ids        []string // physical IDs returned for creates and updates

@@ -61,7 +61,7 @@ func TestHandlerIsKeptUntilFailedCustomResourceIsDeleted(t *testing.T) {
 	}
 }
 
-func TestOrphanedCreateKeepsItsDependencies(t *testing.T) {
+func TestRollbackKeepsDependenciesOfResourceThatItOrphans(t *testing.T) {
 	t.Parallel()
 	below := strings.Replace(enginetest.NestedGlueTable, `"Child"`, `"User"`, 1)
 	for name, tt := range map[string]struct {
@@ -87,7 +87,7 @@ func TestOrphanedCreateKeepsItsDependencies(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsUsedResourceOfEarlierRun(t *testing.T) {
+func TestRollbackKeepsResourceOfEarlierFailedDeployWhileItIsInUse(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.UserOf(`"v"`))
@@ -104,7 +104,7 @@ func TestRollbackKeepsUsedResourceOfEarlierRun(t *testing.T) {
 // The rollback fails to restore a resource that uses a role. If the role is new, the rollback keeps
 // the role's policy. If the role existed before, the rollback restores the old policy and warns
 // that the resource may not work with it.
-func TestPolicyOfARoleThatIsStillUsed(t *testing.T) {
+func TestRollbackDoesNotDeletePolicyOfRoleThatIsStillInUse(t *testing.T) {
 	t.Parallel()
 	role := func(action string) string {
 		return fmt.Sprintf(enginetest.Role, "") + `, "It": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "p", "Roles": [{"Ref": "Role"}],

@@ -12,7 +12,7 @@ import (
 
 // Without a region, force-unlock covers every region in which the stack has state or only a lock. A
 // killed first deploy leaves only a lock.
-func TestForceUnlockFindsTheRegion(t *testing.T) {
+func TestForceUnlockWithoutRegionUnlocksStackInEveryRegion(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	lock := fmt.Appendf(nil, `{"owner": "me@gone", "operation": "deploy", "timestamp": %d, "expiresAt": %d}`,

@@ -20,7 +20,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestDestroyWaitsForAKilledCreateOfCloudControl(t *testing.T) {
+func TestDestroyWaitsForCloudControlCreateOfKilledRun(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
@@ -32,7 +32,7 @@ func TestDestroyWaitsForAKilledCreateOfCloudControl(t *testing.T) {
 	}
 }
 
-func TestDeployWaitsForAKilledDeleteOfCloudControl(t *testing.T) {
+func TestDeployWaitsForCloudControlDeleteOfKilledRun(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
@@ -53,7 +53,7 @@ func TestDeployWaitsForAKilledDeleteOfCloudControl(t *testing.T) {
 	}
 }
 
-func TestDestroyWaitsForLateCreate(t *testing.T) {
+func TestDestroyWaitsForCreateRequestThatMayStillArrive(t *testing.T) {
 	t.Parallel()
 	const token = "0123456789abcdef0123456789abcdef"
 	start := func(t *testing.T, ago time.Duration, waits func(*enginetest.Stack, *enginetest.Process)) (*enginetest.Stack, *result.Stack) {
@@ -86,7 +86,7 @@ func TestDestroyWaitsForLateCreate(t *testing.T) {
 	})
 }
 
-func TestRollbackReportsUnconfirmedCreate(t *testing.T) {
+func TestRollbackReportsThatResourceOfTimedOutCreateMayExist(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
 	s.Want(s.Process().Deploy(), result.Success)
@@ -99,7 +99,7 @@ func TestRollbackReportsUnconfirmedCreate(t *testing.T) {
 	}
 }
 
-func TestRecoveredResourceIsReplacedAfterRename(t *testing.T) {
+func TestResourceOfKilledDeployIsReplacedIfAppRenamesIt(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
@@ -113,7 +113,7 @@ func TestRecoveredResourceIsReplacedAfterRename(t *testing.T) {
 	}
 }
 
-func TestRecoveredResourceWithCreateOnlyPropertyIsKept(t *testing.T) {
+func TestKeyOfKilledDeployIsReusedDespiteCreateOnlyProperties(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Key": {"Type": "AWS::KMS::Key", "Properties": {"KeySpec": "RSA_2048", "KeyUsage": "SIGN_VERIFY"}}}}`)
 	killDuringCreate(s, "CreateKey")
@@ -123,7 +123,7 @@ func TestRecoveredResourceWithCreateOnlyPropertyIsKept(t *testing.T) {
 
 // A run was killed after it deleted a nested stack's resource, which is still in state. The only
 // sign of this is the expired lock of the nested stack, whose operation is a destroy.
-func TestKilledTeardownOfANestedStack(t *testing.T) {
+func TestDeployRecreatesResourceDeletedByKilledDestroyOfNestedStack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
@@ -139,7 +139,7 @@ func TestKilledTeardownOfANestedStack(t *testing.T) {
 	}
 }
 
-func TestRecoveredUserPoolAddsNoAttributes(t *testing.T) {
+func TestUserPoolOfKilledDeployIsReusedWithoutAddingAttributesAgain(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	s := enginetest.StartStack(t, `{"Resources": {"Pool": {"Type": "AWS::Cognito::UserPool", "Properties": {"UsernameAttributes": ["email"],
@@ -154,7 +154,7 @@ func TestRecoveredUserPoolAddsNoAttributes(t *testing.T) {
 
 // Reading a resource does not show a Cloud Control update that is still in progress. A deploy of
 // the previous template must therefore wait for that update and then undo it.
-func TestRevertWaitsForAKilledUpdateOfCloudControl(t *testing.T) {
+func TestDeployOfOldTemplateWaitsForCloudControlUpdateInProgress(t *testing.T) {
 	t.Parallel()
 	s := startReverted(t)
 	if s.Want(s.FinishWhenListed(s.Process().Deploy), result.Success); groupDescriptions(s) != "group one\n" {
@@ -162,7 +162,7 @@ func TestRevertWaitsForAKilledUpdateOfCloudControl(t *testing.T) {
 	}
 }
 
-func TestRevertIsPartialIfListingUpdatesIsDenied(t *testing.T) {
+func TestDeployOfOldTemplateIsPartialIfUpdatesInProgressCannotBeListed(t *testing.T) {
 	t.Parallel()
 	s := startReverted(t)
 	s.AddFault(sandbox.Fault{Action: "ListResourceRequests", Status: 403, Code: "AccessDeniedException"})
@@ -183,7 +183,7 @@ func startReverted(t *testing.T) *enginetest.Stack {
 	return s
 }
 
-func TestKilledCreateThatFailedDoesNotBlockDeploy(t *testing.T) {
+func TestFailedCreateOfKilledRunDoesNotBlockNextDeploy(t *testing.T) {
 	t.Parallel()
 	for _, description := range []string{`"one"`, `"mended"`} {
 		s := enginetest.StartStack(t, enginetest.Only("Group"))
@@ -197,7 +197,7 @@ func TestKilledCreateThatFailedDoesNotBlockDeploy(t *testing.T) {
 	}
 }
 
-func TestDestroyWaitsForAnUnansweredCreateOfCloudControl(t *testing.T) {
+func TestDestroyWaitsForCloudControlCreateThatGotNoResponse(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CancelAt("CreateResource", (*enginetest.Process).Deploy)
@@ -222,7 +222,7 @@ func TestResentCreateIsRecordedWithNewToken(t *testing.T) {
 }
 
 // A later run can find a nested stack only through its entry in the parent's state.
-func TestNestedStackStartsAfterParentSavesIt(t *testing.T) {
+func TestNestedStackDeploysOnlyAfterItIsSavedInParentState(t *testing.T) {
 	t.Parallel()
 	for _, parent := range []string{"Slow", "Inner"} {
 		t.Run(parent, func(t *testing.T) {

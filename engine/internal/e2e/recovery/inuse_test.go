@@ -74,7 +74,7 @@ func TestRollbackKeepsOnlyUsedNestedResources(t *testing.T) {
 
 // A role was replaced under the same name. The rollback is killed after it deletes the new role and
 // before it recreates the old one. The next deploy must create the role and its policies again.
-func TestRollbackKilledBetweenDeleteAndRecreate(t *testing.T) {
+func TestDeployRecreatesRoleThatKilledRollbackDeleted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartRole(t)
 	moved := strings.Replace(enginetest.RoleTemplate, "/one/", "/two/", 1)
@@ -142,7 +142,7 @@ func TestDestroyPromptListsReplacedResources(t *testing.T) {
 // A failed deploy renames an IAM policy. The first rollback cannot restore an SSM parameter that
 // depends on the policy, so it keeps the new policy. The second rollback restores the parameter and
 // deletes the new policy.
-func TestSecondRollbackOfARenamedPolicy(t *testing.T) {
+func TestSecondRollbackDeletesRenamedPolicyThatFirstHadToKeep(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	app := func(version string) []string {
@@ -201,7 +201,7 @@ func TestRollbackKeepsDependenciesOfUnrestoredResource(t *testing.T) {
 	}
 }
 
-func TestUndeletedReplacementKeepsItsDependencies(t *testing.T) {
+func TestRollbackKeepsNewVPCIfItsSubnetCannotBeDeleted(t *testing.T) {
 	t.Parallel()
 	for name, added := range map[string]string{
 		"on its own":           queueAfter,

@@ -27,7 +27,7 @@ func expireRequest(s *enginetest.Stack) {
 
 // By the time a later run determines the outcome of a cancelled create, someone else's resource may
 // have the same name. A destroy must not delete that resource.
-func TestReconcilingCreateSparesForeignResource(t *testing.T) {
+func TestDestroyAfterCancelledCreateKeepsAnotherOwnersResource(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		late, failed bool
@@ -62,7 +62,7 @@ func TestReconcilingCreateSparesForeignResource(t *testing.T) {
 	}
 }
 
-func TestReconciledCreateIsReadBeforeDelete(t *testing.T) {
+func TestDestroyReadsResourceOfCancelledCreateBeforeDeletingIt(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
@@ -78,7 +78,7 @@ func TestReconciledCreateIsReadBeforeDelete(t *testing.T) {
 	}
 }
 
-func TestSignalDuringStaleReadKeepsCreatePending(t *testing.T) {
+func TestCancelBeforeNewResourceIsReadableDoesNotRepeatCreate(t *testing.T) {
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
 	s.Finish()
@@ -112,7 +112,7 @@ func TestUpdateWithExpiredRequestIsResent(t *testing.T) {
 // When a create is resent with its client token, Cloud Control repeats the original failure. By
 // then someone else's resource has the name, and it must not be deleted as a leftover of the failed
 // create.
-func TestReplayedFailureSparesForeignResource(t *testing.T) {
+func TestResentCreateThatFailsDoesNotDeleteAnotherOwnersResource(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
@@ -128,7 +128,7 @@ func TestReplayedFailureSparesForeignResource(t *testing.T) {
 	}
 }
 
-func TestStaleOutcomeDoesNotOverwriteNewerState(t *testing.T) {
+func TestResultOfCancelledOperationDoesNotOverwriteNewerState(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	two := strings.Replace(enginetest.Only("Group"), "one", "two", 1)
@@ -172,7 +172,7 @@ func TestRecreateAfterPendingDeleteNeedsNewApproval(t *testing.T) {
 	s.Want(s.Process().DeployWith(engine.DeployOptions{Approve: func(*result.Run) error { return nil }}), result.PlanChanged)
 }
 
-func TestCreateThatNeverReachedCloudControl(t *testing.T) {
+func TestDestroyIsPartialUntilLostCreateCanNoLongerArrive(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.AddFault(sandbox.Fault{Action: "CreateResource", Hold: true, Drop: true})
@@ -183,7 +183,7 @@ func TestCreateThatNeverReachedCloudControl(t *testing.T) {
 	s.Want(s.Process().Destroy(), result.Success)
 }
 
-func TestRollbackAfterTwoCancels(t *testing.T) {
+func TestRollbackDeletesResourceWhoseDeployWasCancelledTwice(t *testing.T) {
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	for range 2 {
 		s.ClearLog()
@@ -199,7 +199,7 @@ func TestRollbackAfterTwoCancels(t *testing.T) {
 // A deploy is cancelled while it replaces a custom resource. The run that resumes it is denied all
 // access from its nth request on, for each n in turn. A later destroy or rollback must still know
 // both the old and the new physical resource.
-func TestReconciliationCutOffAtAnyRequest(t *testing.T) {
+func TestResumedDeployThatLosesAccessAtAnyRequestLeaksNoResource(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	for _, next := range []string{"destroy", "rollback"} {
@@ -261,7 +261,7 @@ func killDuringCreate(s *enginetest.Stack, create string) {
 	s.DeleteObjects("pending.json", "rollback-journal.json")
 }
 
-func TestRecoveredCreateToleratesStaleRead(t *testing.T) {
+func TestResourceOfKilledDeployIsNotRecreatedAfterTransientNotFound(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Finish()
@@ -277,7 +277,7 @@ func TestRecoveredCreateToleratesStaleRead(t *testing.T) {
 	s.WantOnce("CreateResource")
 }
 
-func TestRecoveredResourceWithCreateOnlySecretIsKept(t *testing.T) {
+func TestClusterOfKilledDeployIsReusedDespiteSecretInCreateOnlyProperty(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	s := enginetest.StartStack(t, `{"Resources": {"Cluster": {"Type": "AWS::RDS::DBCluster", "Properties": {"Engine": "aurora-postgresql",

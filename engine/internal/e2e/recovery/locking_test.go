@@ -98,7 +98,7 @@ func TestOnlyMutatingCommandsLock(t *testing.T) {
 	}
 	const url = "http://localhost:4566/123456789012/q"
 	delay := 10
-	elsewhere := func() { // changes the queue outside the engine, to cause drift
+	causeDrift := func() { // changes the queue outside the engine, to cause drift
 		delay++
 		_, err := sqs.NewFromConfig(cloud.Config()).SetQueueAttributes(t.Context(), &sqs.SetQueueAttributesInput{
 			QueueUrl: aws.String(url), Attributes: map[string]string{"DelaySeconds": strconv.Itoa(delay)}})
@@ -126,12 +126,12 @@ func TestOnlyMutatingCommandsLock(t *testing.T) {
 		{"state show", nil, func(ctx context.Context) error { _, err := e.StateShow(ctx, "Shop", ""); return err }, nil},
 		{"state resources", nil, func(ctx context.Context) error { _, err := e.StateResources(ctx, "Shop", ""); return err }, nil},
 		{"events", nil, func(ctx context.Context) error { _, err := e.Events(ctx, "Shop", ""); return err }, nil},
-		{"drift", elsewhere, drift(result.DriftDetect, false), nil},
+		{"drift", causeDrift, drift(result.DriftDetect, false), nil},
 		{"drift --accept --dry-run", nil, drift(result.DriftAccept, true), nil},
 		{"drift --accept", nil, drift(result.DriftAccept, false), []string{"drift-accept"}},
-		{"drift --revert --dry-run", elsewhere, drift(result.DriftRevert, true), nil},
+		{"drift --revert --dry-run", causeDrift, drift(result.DriftRevert, true), nil},
 		{"drift --revert", nil, drift(result.DriftRevert, false), []string{"drift-revert"}},
-		{"state refresh-observed --dry-run", elsewhere, func(ctx context.Context) error {
+		{"state refresh-observed --dry-run", causeDrift, func(ctx context.Context) error {
 			_, err := e.RefreshObserved(ctx, engine.RefreshOptions{RecordSelection: engine.RecordSelection{Stacks: []string{"Shop"}}, DryRun: true})
 			return err
 		}, nil},

@@ -17,14 +17,14 @@ import (
 // the state bucket. These tests check that such a run leaves the rollback journal and the
 // create-token ledger alone, because another run may be using them.
 
-const displacedTemplate = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
+const lostLockTemplate = `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"},
 	"Name": {"Type": "AWS::SSM::Parameter", "DependsOn": "Topic", "Properties": {"Type": "String", "Value": "v"}}}}`
 
 func TestDeployWithLostLockWritesNoJournal(t *testing.T) {
 	t.Parallel()
 	for _, end := range []string{"it fails", "it is cancelled"} {
 		t.Run(end, func(t *testing.T) {
-			s := enginetest.StartStack(t, displacedTemplate)
+			s := enginetest.StartStack(t, lostLockTemplate)
 			held := s.AddFault(sandbox.Fault{Action: "PutParameter", Hold: true, Count: 1, Code: "ValidationException"})
 			first, done := s.Process(), make(chan *result.Stack, 1)
 			go func() { done <- first.DeployWith(engine.DeployOptions{}) }()
@@ -46,9 +46,9 @@ func TestDeployWithLostLockWritesNoJournal(t *testing.T) {
 	}
 }
 
-func TestDestroyWithLostLockLeavesLedger(t *testing.T) {
+func TestDestroyDoesNotDeleteCreateTokensThatAnotherRunWrote(t *testing.T) {
 	t.Parallel()
-	s := enginetest.StartStack(t, displacedTemplate)
+	s := enginetest.StartStack(t, lostLockTemplate)
 	s.Want(s.Process().Deploy(), result.Success)
 	held := s.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true})
 	done := make(chan *result.Stack, 1)
@@ -62,9 +62,9 @@ func TestDestroyWithLostLockLeavesLedger(t *testing.T) {
 	}
 }
 
-func TestRollbackWithLostLockLeavesJournal(t *testing.T) {
+func TestRollbackWithLostLockDoesNotDeleteJournal(t *testing.T) {
 	t.Parallel()
-	s := enginetest.StartStack(t, displacedTemplate)
+	s := enginetest.StartStack(t, lostLockTemplate)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
 	s.Want(s.Process().Deploy(), result.Failed)
 	held := s.AddFault(sandbox.Fault{Action: "DeleteTopic", Hold: true})
@@ -80,9 +80,9 @@ func TestRollbackWithLostLockLeavesJournal(t *testing.T) {
 	}
 }
 
-func TestLockLostWhileReadingJournal(t *testing.T) {
+func TestDeployThatLosesLockWhileReadingJournalDoesNotWriteIt(t *testing.T) {
 	t.Parallel()
-	s := enginetest.StartStack(t, displacedTemplate)
+	s := enginetest.StartStack(t, lostLockTemplate)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException"})
 	held := s.AddFault(sandbox.Fault{Action: "GetObject", Mentions: "rollback-journal.json", Hold: true, Delay: 1100 * time.Millisecond})
 	done := make(chan *result.Stack, 1)
@@ -98,9 +98,9 @@ func TestLockLostWhileReadingJournal(t *testing.T) {
 	}
 }
 
-func TestRollbackIgnoresAJournalWrittenAfterATakeover(t *testing.T) {
+func TestRollbackIgnoresJournalOfRunThatHadLostItsLock(t *testing.T) {
 	t.Parallel()
-	s := enginetest.StartStack(t, displacedTemplate)
+	s := enginetest.StartStack(t, lostLockTemplate)
 	s.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException", Count: 1})
 	held := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "rollback-journal.json", Hold: true, Count: 1})
 	done := make(chan *result.Stack, 1)

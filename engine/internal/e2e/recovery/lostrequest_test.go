@@ -84,7 +84,7 @@ func TestLostCreateIsResentAfterWaiting(t *testing.T) {
 // A delete gets no response, and someone then creates a queue of the same name. That queue is newer
 // than the request, which shows that the delete succeeded, so the next deploy must not send it
 // again.
-func TestUnconfirmedDeleteSparesNewerResource(t *testing.T) {
+func TestDeleteWithoutResponseIsNotResentToNewerQueueOfSameName(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "mine"}}, "Name": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}}}}`)

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestNestedStackUsesOnlySavedResources(t *testing.T) {
+func TestNestedStackDoesNotUseNewResourceUntilParentStateIsSaved(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Write("inner.json", `{"Parameters": {"Topic": {"Type": "String"}}, "Resources": {`+enginetest.UserOf(`{"Ref": "Topic"}`)+`}}`)

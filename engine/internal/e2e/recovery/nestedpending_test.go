@@ -39,7 +39,7 @@ func TestNestedStackResumesAfterAKill(t *testing.T) {
 }
 
 // The diff shows the nested stack's pending work, although the app matches state.
-func TestDiffOfANestedStackAfterAKill(t *testing.T) {
+func TestDiffShowsPendingUpdateOfNestedStackAfterKill(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {`+strings.Replace(enginetest.NestedGlueTable, `, "Parameters": {"It": {"Ref": "It"}}`, "", 1)+`}}`)
 	app := func(v string) {
@@ -60,7 +60,7 @@ func TestDiffOfANestedStackAfterAKill(t *testing.T) {
 
 // Importing a resource makes the stack its owner, but the next deploy must still wait until the
 // resource is ready.
-func TestImportKeepsUnreadyResourcePending(t *testing.T) {
+func TestDeployStillWaitsForResourceImportedBeforeItWasReady(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"It": {"Type": "AWS::RDS::DBInstance", "Properties": {"Engine": "postgres", "DBInstanceClass": "db.t3.micro", "AllocatedStorage": "20",

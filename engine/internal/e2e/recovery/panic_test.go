@@ -108,7 +108,7 @@ func TestPanicOrErrorAtAnyRequestReleasesTheLock(t *testing.T) {
 func (a *interleaving) deployWithFault(before, app string, f *faultyTransport) (end string) {
 	a.t.Cleanup(func() {
 		if a.t.Failed() {
-			a.t.Logf("what happened:\n%s", strings.Join(a.story, "\n"))
+			a.t.Logf("what happened:\n%s", strings.Join(a.eventLog, "\n"))
 		}
 	})
 	if before != "" {
@@ -127,7 +127,7 @@ func (a *interleaving) deployWithFault(before, app string, f *faultyTransport) (
 		return "not met"
 	}
 	a.note("%s: %s %s %s %v", hit, got.Outcome, got.Reason, got.Message, got.Failures)
-	said := strings.Contains(strings.Join(a.story, "\n"), "a fault at ")
+	said := strings.Contains(strings.Join(a.eventLog, "\n"), "a fault at ")
 	switch {
 	case !said && !(f.answered && done(got)): // an optional request may fail silently
 		a.t.Error("the fault was not reported")

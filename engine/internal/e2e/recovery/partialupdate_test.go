@@ -81,7 +81,7 @@ func TestRejectedUpdateIsNotReverted(t *testing.T) {
 
 // An update fails after some of its calls took effect, and is not rolled back. A later deploy of
 // the old app, or rollback --revert-failed, must restore the old settings.
-func TestUnrevertedPartialUpdateStaysPending(t *testing.T) {
+func TestLaterRunRevertsPartialUpdateThatWasNotRolledBack(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		noRollback bool
@@ -160,7 +160,7 @@ func TestNextRunRepairsPartialRollback(t *testing.T) {
 	}
 }
 
-func TestSecondPendingUpdateKeepsUncertainProperties(t *testing.T) {
+func TestDeployResendsPropertiesLeftUncertainByTwoUnfinishedUpdates(t *testing.T) {
 	t.Parallel()
 	s, _ := enginetest.StartPartialUpdate(t)
 	s.Edit(`300, "Tags": [{"Key": "is", "Value": "first"`, `5, "Tags": [{"Key": "is", "Value": "second"`)
@@ -178,7 +178,7 @@ func TestSecondPendingUpdateKeepsUncertainProperties(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestReconciledUpdateAppliesDeletionPolicy(t *testing.T) {
+func TestDestroyHonorsDeletionPolicyOfUpdateThatFinishedAfterCancel(t *testing.T) {
 	t.Parallel()
 	s, _ := enginetest.StartPartialUpdate(t)
 	s.CloudControl.SetDelay(time.Hour)
@@ -192,7 +192,7 @@ func TestReconciledUpdateAppliesDeletionPolicy(t *testing.T) {
 	}
 }
 
-func TestRevertRestoresTagRemovedByCancelledUpdate(t *testing.T) {
+func TestDeployOfOldTemplateRestoresTagRemovedByCancelledUpdate(t *testing.T) {
 	t.Parallel()
 	const kept, both = `{"Key": "a", "Value": "1"}`, `{"Key": "a", "Value": "1"}, {"Key": "b", "Value": "1"}`
 	s := enginetest.StartStack(t, `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"Tags": [`+both+`]}}}}`)

@@ -38,7 +38,7 @@ func deployWithResponses(s *enginetest.Stack, opt engine.DeployOptions, cancel b
 // A custom resource's Update can have the same properties as state, for example when only a NoEcho
 // value changed. If the run is cancelled, the next deploy must still read the handler's response,
 // which here has a new physical ID.
-func TestPendingUpdateWithEqualPropertiesResumes(t *testing.T) {
+func TestCancelledCustomResourceUpdateResumesEvenIfPropertiesMatchState(t *testing.T) {
 	t.Parallel()
 	failed := strings.Replace(enginetest.Succeeded, "SUCCESS", "FAILED", 1)
 	for name, tt := range map[string]struct {
@@ -79,7 +79,7 @@ func TestPendingUpdateWithEqualPropertiesResumes(t *testing.T) {
 	}
 }
 
-func TestKilledUpdateMergesWithPendingOne(t *testing.T) {
+func TestDeployRemovesRolePoliciesAddedByTwoInterruptedUpdates(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	with := func(name string) string {
@@ -115,7 +115,7 @@ func TestKilledUpdateMergesWithPendingOne(t *testing.T) {
 	}
 }
 
-func TestNewHolderOfUnreadyResourcesNameIsSpared(t *testing.T) {
+func TestDestroyKeepsTableThatSomeoneElseRecreatedAfterCancelledDeploy(t *testing.T) {
 	t.Parallel()
 	table := enginetest.ReusedNames["table"]
 	for _, lost := range [][]string{nil, {"pending.json"}} {

@@ -19,7 +19,7 @@ import (
 // A run is killed while it deletes a queue, and the next deploy is not allowed to read the queue to
 // find out whether it still exists. That deploy warns. Unless it deletes or updates the queue
 // anyway, the delete stays pending until a later deploy can read the queue.
-func TestUnverifiableDeleteStaysPending(t *testing.T) {
+func TestDeleteOfKilledRunStaysPendingWhileResourceCannotBeRead(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	queueB60 := strings.Replace(enginetest.QueueB0, `"b"`, `"b", "VisibilityTimeout": 60`, 1)
@@ -70,7 +70,7 @@ func TestUnverifiableDeleteStaysPending(t *testing.T) {
 
 // A deploy is cancelled while it waits for a new table. If later deploys cannot read the table, it
 // must stay in state and its create must stay pending, whether or not those deploys roll back.
-func TestUnreadableUnreadyResourceStaysPending(t *testing.T) {
+func TestCancelledCreateStaysPendingWhileTableCannotBeRead(t *testing.T) {
 	t.Parallel()
 	for _, keep := range []bool{true, false} {
 		t.Run(fmt.Sprintf("kept %t", keep), func(t *testing.T) {

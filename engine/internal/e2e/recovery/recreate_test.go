@@ -16,7 +16,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func creating(r *http.Request) bool {
+func isCreateResource(r *http.Request) bool {
 	return strings.HasSuffix(r.Header.Get("X-Amz-Target"), ".CreateResource")
 }
 
@@ -32,14 +32,14 @@ func gateways(s *enginetest.Stack) (all []string) {
 // A replacement that deletes the old resource first must record its create before sending it, like
 // any other create. After a kill, the next deploy then finds the new resource instead of creating
 // another.
-func TestKilledDeleteFirstCreatesNoDuplicate(t *testing.T) {
+func TestKillDuringDeleteFirstReplacementLeadsToNoDuplicate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{"+`"Resources": {`+strings.ReplaceAll(enginetest.Gateway, "STACK", "Slow")+"}}")
 	s.CloudControl.SetDelay(0)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Edit("192.0.2.1", "192.0.2.2")
 	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "AlreadyExists"})
-	revive := s.KillAt(2, true, creating)
+	revive := s.KillAt(2, true, isCreateResource)
 	s.Process().DeployWith(engine.DeployOptions{Replacements: engine.Replacements{DeleteFirst: true}, NoRollback: true})
 	if !revive() {
 		t.Fatalf("nothing was sent a second time\n%s", s.Output.String())
@@ -54,7 +54,7 @@ func TestKilledDeleteFirstCreatesNoDuplicate(t *testing.T) {
 // A rollback that has to recreate deleted resources is killed at one request after another. Each
 // time, a second rollback and a deploy of the old app must finish the work without creating
 // duplicates.
-func TestRecreatingRollbackKilledAtAnyRequest(t *testing.T) {
+func TestRollbackKilledWhileRecreatingResourcesLeadsToNoDuplicates(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	first, step := enginetest.RequestsToKill()

@@ -16,7 +16,7 @@ import (
 // A rollback gives a table's stream a new ARN, and updates the SSM parameter that refers to it. The
 // parameter's drift baseline must change too, or drift --revert would restore an ARN that no longer
 // exists.
-func TestRollbackUpdatesIDsInBaseline(t *testing.T) {
+func TestRollbackUpdatesChangedARNInDriftBaselineOfDependent(t *testing.T) {
 	t.Parallel()
 	const table = `"It": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST", "StreamSpecification": {"StreamViewType": %q},
 		"AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
@@ -38,7 +38,7 @@ func TestRollbackUpdatesIDsInBaseline(t *testing.T) {
 // After a rollback, a custom resource's attribute is us-west-2 instead of us-east-1. A dependent
 // SSM parameter contains us-east-1, but that may be a coincidence, so the rollback reports the
 // parameter instead of rewriting it.
-func TestRollbackDoesNotSubstituteAmbiguousAttribute(t *testing.T) {
+func TestRollbackDoesNotRewriteValueThatMayMatchAttributeByCoincidence(t *testing.T) {
 	t.Parallel()
 	const it = `"It": {"Type": "Custom::Thing", "Properties": {"ServiceToken": "arn:aws:lambda:us-east-1:123456789012:function:handler", "N": %d}}`
 	s := enginetest.StartStack(t, "{}")
@@ -84,7 +84,7 @@ func TestRollbackDetachesPolicyFromReplacement(t *testing.T) {
 // A rollback recreates a security group, which gets a new ID. In dependent resources, the old ID is
 // replaced even inside Base64 or after a JSON escape. If it is part of a longer name, such as
 // logs-ID, the resource is only reported.
-func TestRollbackSubstitutesIDInText(t *testing.T) {
+func TestRollbackRewritesIDOfRecreatedResourceInsideEncodedStrings(t *testing.T) {
 	t.Parallel()
 	const group = `"Net": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.0.0.0/16"}},
 		"It": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupName": "it", "GroupDescription": %q, "VpcId": {"Ref": "Net"}}}`

@@ -23,7 +23,7 @@ func removeStateLikeCdkd(s *enginetest.Stack) {
 	s.DeleteObjects("create-tokens.json", "state.json", "rollback-journal.json")
 }
 
-func TestFailedCreateOfRemovedStackDoesNotBlockDeploy(t *testing.T) {
+func TestFailedCreateDoesNotBlockDeployAfterStateIsRemoved(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.Fail(cloudcontrol.Failure{TypeName: "AWS::Athena::WorkGroup", Operation: "CREATE", Code: "InternalFailure"})
@@ -36,7 +36,7 @@ func TestFailedCreateOfRemovedStackDoesNotBlockDeploy(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestCreateOfRemovedStackIsImportedAsAdvised(t *testing.T) {
+func TestResourceOfCancelledCreateCanBeImportedAfterStateIsRemoved(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)
@@ -57,7 +57,7 @@ func TestCreateOfRemovedStackIsImportedAsAdvised(t *testing.T) {
 	s.WantOnce("CreateResource")
 }
 
-func TestRemnantOfRemovedStackIsReportedNotDeleted(t *testing.T) {
+func TestResourceLeftByFailedCreateIsOnlyReportedAfterStateIsRemoved(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CloudControl.Fail(cloudcontrol.Failure{TypeName: "AWS::Athena::WorkGroup", Operation: "CREATE", Code: "InternalFailure", Remnant: true})
@@ -167,7 +167,7 @@ func TestDestroyCleansUpPartialCreate(t *testing.T) {
 	}
 }
 
-func TestResponseWithUnknownStatusStaysPending(t *testing.T) {
+func TestCustomResourceStaysPendingAfterResponseWithInvalidStatus(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
 	s.Want(s.CancelAfter("Invoke"), result.Cancelled)
@@ -188,7 +188,7 @@ func TestResponseWithUnknownStatusStaysPending(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestAdvisedCommandsClearPendingCreate(t *testing.T) {
+func TestStateOrphanAndImportClearPendingCreate(t *testing.T) {
 	t.Parallel()
 	t.Run("orphan without state", func(t *testing.T) {
 		s := enginetest.StartStack(t, enginetest.Only("Group"))

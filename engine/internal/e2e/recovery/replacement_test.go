@@ -16,7 +16,7 @@ import (
 // The rollback journal lists a replaced resource until a deploy succeeds, even if the resource has
 // been deleted since. A rollback must check that the old resource exists before it deletes the new
 // one, or the stack could lose both.
-func TestRollbackVerifiesReplacedResourceFirst(t *testing.T) {
+func TestRollbackChecksThatOldResourceExistsBeforeDeletingReplacement(t *testing.T) {
 	t.Parallel()
 	const (
 		topic = `{"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "NAME"}}`
@@ -35,9 +35,9 @@ func TestRollbackVerifiesReplacedResourceFirst(t *testing.T) {
 		want     result.Outcome
 		recorded string
 	}{
-		"it is there":            {topic, func(*enginetest.Stack) {}, result.Success, "old"},
-		"a later run deleted it": {topic, resumed, result.Partial, "old"},
-		"another has its name": {topic, func(s *enginetest.Stack) {
+		"the old resource exists": {topic, func(*enginetest.Stack) {}, result.Success, "old"},
+		"a later run deleted it":  {topic, resumed, result.Partial, "old"},
+		"another owner has reused its name": {topic, func(s *enginetest.Stack) {
 			resumed(s)
 			enginetest.Must(sns.NewFromConfig(s.Config()).CreateTopic(s.T.Context(), &sns.CreateTopicInput{Name: new("old")}))
 		}, result.Failed, "new"},
@@ -102,7 +102,7 @@ func TestReplacementRetainedByRollbackIsNotDeletedLater(t *testing.T) {
 	}
 }
 
-func TestRollbackRefusesIfDependencyWasDeletedToo(t *testing.T) {
+func TestRollbackRefusesIfOldResourceAndItsDependencyAreBothDeleted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Group": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "old"}},
 		"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": {"Ref": "Group"}}}}}`)
@@ -160,7 +160,7 @@ func TestRollbackRefusesToDeleteNeededResource(t *testing.T) {
 	}
 }
 
-func TestRollbackWhenNewNameIsPrefixOfOld(t *testing.T) {
+func TestRollbackOfRenameSucceedsIfNewNameIsPrefixOfOldName(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "users-v1"}},
 		"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "It"}}}}}`)
@@ -171,7 +171,7 @@ func TestRollbackWhenNewNameIsPrefixOfOld(t *testing.T) {
 	s.Want(s.Process().Rollback(), result.Success)
 }
 
-func TestRollbackAfterARestoreDeletesOnlyTheReplacement(t *testing.T) {
+func TestRollbackOfRenameAndRenameBackLeavesOnlyTheOriginalTopic(t *testing.T) {
 	t.Parallel()
 	const jobs = `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "It"}`
 	const topic = `"It": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "one"}}`

@@ -25,7 +25,7 @@ type schedule struct {
 	random *rand.Rand
 	// These hooks are called before a request takes effect, after it has taken effect, and just
 	// before its response is delivered.
-	before, after, heard func(*enginetest.Turn)
+	before, after, beforeDelivery func(*enginetest.Turn)
 
 	mu      sync.Mutex
 	waiting []*enginetest.Turn
@@ -60,7 +60,7 @@ func (c connection) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err := c.wait(t); err != nil {
 		return nil, err
 	}
-	c.heard(t)
+	c.beforeDelivery(t)
 	return t.Response, nil
 }
 

@@ -72,7 +72,7 @@ func TestRollbackOfNewNestedStackResumes(t *testing.T) {
 
 // A rollback is killed after it has restored a nested stack but before it updates the parent's
 // rollback journal. Running the rollback again must succeed.
-func TestRepeatedNestedRollbackReportsNothing(t *testing.T) {
+func TestRollbackSucceedsIfNestedStackIsAlreadyRolledBack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartNested(t, keptGroup)
 	s.Edit(", "+enginetest.LastQueue, "")
@@ -99,7 +99,7 @@ func TestRollbackHonorsRetainFromLaterRun(t *testing.T) {
 	}
 }
 
-func TestUndeletedDeposedInstanceIsReported(t *testing.T) {
+func TestDestroyAndOrphanReportReplacedResourceThatWasNotDeleted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReplacement(t)
 	s.Want(s.Process().Deploy(), result.Failed)
@@ -113,7 +113,7 @@ func TestUndeletedDeposedInstanceIsReported(t *testing.T) {
 	}
 }
 
-func TestCancelDuringReconciliationKeepsOperation(t *testing.T) {
+func TestOperationStaysPendingIfResumingDeployIsCancelled(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.CancelAfter("GetResourceRequestStatus")
@@ -137,7 +137,7 @@ func TestCancelDuringReconciliationKeepsOperation(t *testing.T) {
 
 // If a custom resource's handler fails the Delete request, its Lambda function and role are kept,
 // so that the next destroy can invoke it again.
-func TestRefusedDeleteKeepsItsHandler(t *testing.T) {
+func TestDestroyKeepsHandlerFunctionIfCustomResourceDeleteFails(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Thing"))
 	refuses := true

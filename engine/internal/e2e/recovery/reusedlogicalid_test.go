@@ -22,7 +22,7 @@ import (
 // A run is killed while it creates X, and the app then declares a different resource as X. The
 // killed run's resource is deleted if it can be found. If not, its entry stays in the create-token
 // ledger until the user runs state orphan --pending.
-func TestReusedLogicalIDKeepsTrackOfKilledCreate(t *testing.T) {
+func TestResourceOfKilledDeployIsNotLeakedWhenItsLogicalIDIsReused(t *testing.T) {
 	t.Parallel()
 	const (
 		token     = "0123456789abcdef0123456789abcdef"

@@ -16,13 +16,13 @@ import (
 )
 
 const (
-	hiddenUser = `"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Description": {"Ref": "Hidden"}, "Value": %s}}`
+	parameterWithNoEcho = `"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Description": {"Ref": "Hidden"}, "Value": %s}}`
 )
 
 // State stores a mask in place of a NoEcho value. A custom resource's Delete request has the real
 // value if the same run has already sent it. Any other run omits the property and warns, instead of
 // sending the mask.
-func TestHandlerDeleteNeverReceivesMask(t *testing.T) {
+func TestCustomResourceDeleteNeverReceivesMaskedNoEchoValue(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		takeDown func(*enginetest.Stack) *result.Stack
@@ -61,14 +61,14 @@ func TestHandlerDeleteNeverReceivesMask(t *testing.T) {
 // A rollback cannot restore a resource that uses a NoEcho value, because state has only a mask of
 // that value. The new resources that it depends on, directly or indirectly, must be kept until the
 // next deploy.
-func TestRollbackKeepsDependenciesOfMaskedResource(t *testing.T) {
+func TestRollbackKeepsDependenciesOfResourceWithNoEchoValue(t *testing.T) {
 	t.Parallel()
 	newTopic := strings.NewReplacer("old", "new", `"Type"`, `"DependsOn": "Base", "Type"`).Replace(enginetest.OldTopic) + `, "Base": {"Type": "AWS::SNS::Topic"}`
 	below := func(s *enginetest.Stack, v string) string {
-		s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}, "Hidden": {"Type": "String", "NoEcho": true}}, "Resources": {`+fmt.Sprintf(hiddenUser, `{"Ref": "It"}`)+`}}`)
+		s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}, "Hidden": {"Type": "String", "NoEcho": true}}, "Resources": {`+fmt.Sprintf(parameterWithNoEcho, `{"Ref": "It"}`)+`}}`)
 		return strings.NewReplacer(`"Child"`, `"User"`, `{"Ref": "It"}`, v+`, "Hidden": {"Ref": "Hidden"}`).Replace(enginetest.NestedGlueTable)
 	}
-	here := func(_ *enginetest.Stack, v string) string { return fmt.Sprintf(hiddenUser, v) }
+	here := func(_ *enginetest.Stack, v string) string { return fmt.Sprintf(parameterWithNoEcho, v) }
 	for name, tt := range map[string]struct {
 		user        func(s *enginetest.Stack, v string) string
 		copy, later bool
@@ -115,7 +115,7 @@ func TestRollbackOfTwoRunsReportsResourceOnce(t *testing.T) {
 	s := enginetest.StartStack(t, "{}")
 	s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "InvalidAttributeName"})
 	for i, more := range []string{enginetest.OldTopic, enginetest.OldTopic + "," + queueAfter, enginetest.OldTopic + "," + queueAfter} {
-		s.DeclareNoEcho(fmt.Sprintf(hiddenUser, fmt.Sprintf(`"%d"`, i)), more)
+		s.DeclareNoEcho(fmt.Sprintf(parameterWithNoEcho, fmt.Sprintf(`"%d"`, i)), more)
 		s.Process().DeployWith(engine.DeployOptions{Parameters: map[string]string{"Hidden": "opensesame1"}, NoRollback: true})
 	}
 	if st := s.Rollback(); len(st.Unaddressed) != 1 || strings.Count(s.Output.String(), "rollback is disabled, so completed changes remain") != 2 {
@@ -125,16 +125,16 @@ func TestRollbackOfTwoRunsReportsResourceOnce(t *testing.T) {
 
 // An SSM parameter in one nested stack cannot be rolled back, because state masks its NoEcho value.
 // It uses a new role from another nested stack, so the rollback must keep that role and its policy.
-func TestRollbackKeepsSiblingDependenciesOfMaskedResource(t *testing.T) {
+func TestRollbackKeepsSiblingStackRoleUsedByResourceWithNoEchoValue(t *testing.T) {
 	t.Parallel()
-	t.Run("the parent fails", func(t *testing.T) { keepsWhatASiblingMade(t, false) })
-	t.Run("its own stack fails", func(t *testing.T) { keepsWhatASiblingMade(t, true) })
+	t.Run("the parent fails", func(t *testing.T) { checkSiblingRoleIsKept(t, false) })
+	t.Run("its own stack fails", func(t *testing.T) { checkSiblingRoleIsKept(t, true) })
 }
 
-func keepsWhatASiblingMade(t *testing.T, failsWithin bool) {
+func checkSiblingRoleIsKept(t *testing.T, failsWithin bool) {
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	deploy := func(made, output string, more ...string) *result.Stack {
-		within := fmt.Sprintf(hiddenUser, `{"Ref": "It"}`)
+		within := fmt.Sprintf(parameterWithNoEcho, `{"Ref": "It"}`)
 		if failsWithin && more != nil {
 			within, more = within+`, "Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "User"}`, nil
 		}
@@ -159,14 +159,14 @@ func keepsWhatASiblingMade(t *testing.T, failsWithin bool) {
 // A rollback cannot delete a replacement file system, because an SSM parameter still uses it and,
 // having a NoEcho value, cannot be rolled back. The original must be put back into state anyway, or
 // a deploy of the old app would create a third, empty file system.
-func TestRollbackRestoresOriginalDespiteMaskedDependent(t *testing.T) {
+func TestRollbackRestoresReplacedResourceWhoseDependentHasNoEchoValue(t *testing.T) {
 	t.Parallel()
 	for policy, left := range map[string]int{"Retain": 2, "Delete": 1} {
 		t.Run(policy, func(t *testing.T) {
 			t.Parallel()
 			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 			deploy := func(mode string, more ...string) *result.Stack {
-				s.DeclareNoEcho(append(more, fmt.Sprintf(hiddenUser, `{"Ref": "It"}`),
+				s.DeclareNoEcho(append(more, fmt.Sprintf(parameterWithNoEcho, `{"Ref": "It"}`),
 					fmt.Sprintf(`"It": {"Type": "AWS::EFS::FileSystem", "UpdateReplacePolicy": %q, "Properties": {"PerformanceMode": %q}}`, policy, mode))...)
 				return s.Process().DeployWith(engine.DeployOptions{Parameters: map[string]string{"Hidden": "opensesame1"}, Replacements: engine.Replacements{LoseData: []string{"It"}}})
 			}
@@ -193,7 +193,7 @@ func TestRollbackKeepsNestedDependencyOfPartialUpdate(t *testing.T) {
 	s := enginetest.StartStack(t, "{}")
 	deploy := func(made, output, more string) *result.Stack {
 		s.Write("maker.json", `{"Resources": {`+enginetest.OldTopic+made+`}, "Outputs": {"It": {"Value": `+output+`}}}`)
-		s.DeclareNoEcho(enginetest.NestedStack("It", "maker.json"), fmt.Sprintf(hiddenUser, `{"Fn::GetAtt": ["It", "Outputs.It"]}`+more))
+		s.DeclareNoEcho(enginetest.NestedStack("It", "maker.json"), fmt.Sprintf(parameterWithNoEcho, `{"Fn::GetAtt": ["It", "Outputs.It"]}`+more))
 		return s.Process().DeployWith(engine.DeployOptions{Parameters: map[string]string{"Hidden": "opensesame1"}})
 	}
 	s.Want(deploy("", `"none"`, ""), result.Success)

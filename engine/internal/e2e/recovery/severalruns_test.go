@@ -32,7 +32,7 @@ func startNetwork(t *testing.T) *enginetest.Stack {
 // A failed deploy and then a killed one each replace a subnet. The rollback restores the original
 // and reports the killed deploy's subnet as left behind. A later deploy with that CIDR adopts the
 // subnet.
-func TestRollbackAfterAFailedAndAKilledDeploy(t *testing.T) {
+func TestRollbackRestoresOriginalSubnetAndReportsSubnetOfKilledDeploy(t *testing.T) {
 	t.Parallel()
 	for name, opt := range map[string]engine.DeployOptions{
 		"the original still exists": {NoRollback: true},
@@ -60,7 +60,7 @@ func TestRollbackAfterAFailedAndAKilledDeploy(t *testing.T) {
 	}
 }
 
-func TestRollbackReportsUnjournaledChanges(t *testing.T) {
+func TestRollbackReportsChangesOfKilledDeployThatWroteNoJournal(t *testing.T) {
 	t.Parallel()
 	s := startNetwork(t)
 	s.Edit(`"DelaySeconds": 1`, `"DelaySeconds": 2`)
@@ -81,7 +81,7 @@ func TestRollbackReportsUnjournaledChanges(t *testing.T) {
 
 // A rollback deletes a new subnet and is killed. EC2 still lists the subnet's ownership tag, but
 // the next deploy must not conclude that the subnet exists.
-func TestDeletedSubnetIsNotRecoveredByTag(t *testing.T) {
+func TestDeletedSubnetIsNotReusedAlthoughEC2StillListsItsTag(t *testing.T) {
 	t.Parallel()
 	s := startNetwork(t)
 	s.Edit("10.7.1.0", "10.7.2.0")
@@ -126,7 +126,7 @@ func TestResourcesReplacedBySeveralRunsAreDeletedInDependencyOrder(t *testing.T)
 
 // KMS lists a deleted key until its waiting period ends. A deploy that looks for the key of a
 // killed create must ignore such a key and create a new one.
-func TestKeyPendingDeletionIsNotRecovered(t *testing.T) {
+func TestDeployDoesNotReuseKMSKeyThatIsPendingDeletion(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Key": {"Type": "AWS::KMS::Key", "DeletionPolicy": "Delete"}}}`)
 	s.KillAfter("CreateKey", s.Process().Deploy)
@@ -137,7 +137,7 @@ func TestKeyPendingDeletionIsNotRecovered(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsTrackOfUnconfirmedReplacement(t *testing.T) {
+func TestRollbackKeepsTrackOfReplacementWhoseCreateResponseWasLost(t *testing.T) {
 	t.Parallel()
 	s := startNetwork(t)
 	s.Edit("10.7.1.0", "10.7.2.0")
@@ -150,7 +150,7 @@ func TestRollbackKeepsTrackOfUnconfirmedReplacement(t *testing.T) {
 	s.WantSubnets()
 }
 
-func TestRecoveredResourceIsNotSavedWithNewProperties(t *testing.T) {
+func TestVPCOfKilledDeployIsNotSavedWithCIDROfNewerTemplate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.7.0.0/16"}}}}`)
 	s.KillAfter("CreateVpc", s.Process().Deploy)

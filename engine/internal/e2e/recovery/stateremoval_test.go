@@ -61,7 +61,7 @@ func TestRerunRemovesRemainingStateObjects(t *testing.T) {
 		if command == "rollback" {
 			continue // a rollback cannot run without a journal
 		}
-		t.Run(command+" of what is left beside a record", func(t *testing.T) {
+		t.Run(command+" of a stack that has other objects but no state file", func(t *testing.T) {
 			e, cloud := enginetest.NewEngine(t)
 			dir := t.TempDir()
 			enginetest.WriteApp(t, dir, map[string]string{"Shop": template})

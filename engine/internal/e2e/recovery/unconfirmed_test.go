@@ -26,7 +26,7 @@ import (
 
 // A destroy finds the resource of a killed create even if the stack has no state file, and spares
 // resources of other owners.
-func TestDestroyDeletesKilledDeploysUnrecordedResource(t *testing.T) {
+func TestDestroyDeletesResourceThatKilledDeployDidNotSaveInState(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		record []byte
@@ -123,7 +123,7 @@ func TestDestroySparesResourceMatchedOnlyByName(t *testing.T) {
 	}
 }
 
-func TestRetainedResourceIsNotTreatedAsUnconfirmed(t *testing.T) {
+func TestRetainedQueueOfFailedDeployIsKeptWithoutWarnings(t *testing.T) {
 	t.Parallel()
 	const (
 		queue = `"Q": {"Type": "AWS::SQS::Queue", "DeletionPolicy": "Retain"}`
@@ -156,7 +156,7 @@ func TestRetainedResourceIsNotTreatedAsUnconfirmed(t *testing.T) {
 
 // A destroy looks up the resource of a killed create by its declared or generated name, and deletes
 // it only if its ownership tag matches the create-token ledger.
-func TestDestroyDeletesKilledCreateWithMatchingTag(t *testing.T) {
+func TestDestroyDeletesResourceOfKilledDeployOnlyIfOwnershipTagMatches(t *testing.T) {
 	t.Parallel()
 	const token = "0123456789abcdef0123456789abcdef"
 	for typ, declared := range map[string]string{
@@ -228,7 +228,7 @@ func TestDestroyReportsUntaggedResourceWithoutDeleting(t *testing.T) {
 // If a destroy cannot tell whether a killed create took effect, it keeps state and the create-token
 // ledger until the user runs state orphan --pending. This does not apply to a resource that exists
 // only as part of another, such as a Lambda permission.
-func TestDestroyKeepsUnresolvedCreate(t *testing.T) {
+func TestDestroyKeepsStateWhileOutcomeOfCreateIsUnknown(t *testing.T) {
 	t.Parallel()
 	for typ, kept := range map[string]bool{
 		"AWS::IAM::Group":         true,
@@ -277,7 +277,7 @@ func TestDestroyKeepsUnresolvedCreate(t *testing.T) {
 
 // If the create-token ledger is corrupt, a destroy deletes the resources in state, but keeps the
 // ledger and an empty state file.
-func TestDestroyKeepsALedgerThatCannotBeRead(t *testing.T) {
+func TestDestroyKeepsCorruptCreateTokenFile(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	const broken = `{"ledgerVersion": 1, "nonce": "n", "sent": []}`
@@ -315,7 +315,7 @@ func TestDestroyKeepsALedgerThatCannotBeRead(t *testing.T) {
 	}
 }
 
-func TestInvalidPendingEntryHasMessageAndRemedy(t *testing.T) {
+func TestErrorForInvalidPendingOperationSuggestsStateOrphan(t *testing.T) {
 	t.Parallel()
 	e := &engine.UnresolvedError{Stack: "Shop", Because: "its entry is invalid: operations[0] is a number"}
 	if said := e.Error(); !strings.HasPrefix(said, "an earlier run left a pending operation on an unknown resource: its entry") {
@@ -326,7 +326,7 @@ func TestInvalidPendingEntryHasMessageAndRemedy(t *testing.T) {
 	}
 }
 
-func TestUnconfirmedCreateSurvivesFailedLookup(t *testing.T) {
+func TestQueueOfKilledDeployStaysTrackedAfterFailedLookup(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(enginetest.OldTopic)

@@ -114,7 +114,7 @@ func TestRollbackOfGeneratedSecretIsPartial(t *testing.T) {
 // A failed deploy adds StorageType to a database, and RDS keeps that setting when it is omitted
 // again. The rollback reports this instead of sending the value in the drift baseline, which may be
 // out of date.
-func TestRollbackOfAnAddedProperty(t *testing.T) {
+func TestRollbackReportsAddedPropertyThatAWSKeeps(t *testing.T) {
 	t.Parallel()
 	const database = `"It": {"Type": "AWS::RDS::DBInstance", "Properties": {%s"Engine": "postgres", "DBInstanceClass": "db.t3.micro",
 		"AllocatedStorage": "20", "MasterUsername": "u", "MasterUserPassword": "password1"}}`
@@ -197,7 +197,7 @@ func TestRollbackRecreatesChildrenOfDeletedParent(t *testing.T) {
 
 // A replacement deletes a database, and the rollback recreates it empty. Each of the two deletes
 // takes a final snapshot. The warning must name the older snapshot, which has the data.
-func TestRollbackNamesTheSnapshot(t *testing.T) {
+func TestRollbackThatRecreatesDatabaseNamesSnapshotWithItsData(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")

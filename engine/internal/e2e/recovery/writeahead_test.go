@@ -14,7 +14,7 @@ import (
 // If a run is killed or cannot save state just after it deletes or updates a queue, state no longer
 // matches AWS. The next deploy must still bring AWS in line with its template, whether that is the
 // old or the new one.
-func TestRecoveryFromKillBetweenEffectAndSave(t *testing.T) {
+func TestDeployMatchesTemplateAfterKillBetweenAWSCallAndStateSave(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	killed := sandbox.Fault{Status: 400, Code: "Gone", Message: "killed"}
@@ -83,7 +83,7 @@ func TestRecoveryFromKillBetweenEffectAndSave(t *testing.T) {
 	}
 }
 
-func TestDestroyRetainsKilledCreateByPolicy(t *testing.T) {
+func TestDestroyHonorsRetainPolicyForResourceOfKilledDeploy(t *testing.T) {
 	t.Parallel()
 	_, aws := enginetest.NewEngine(t)
 	f := &enginetest.QueueStack{T: t, AWS: aws, Dir: t.TempDir()}

@@ -281,7 +281,7 @@ func TestStateRecordsDirectDependencies(t *testing.T) {
 	}
 }
 
-func TestPartlyDestroyedConsumerKeepsProducer(t *testing.T) {
+func TestExportingStackIsKeptIfImportingStackIsOnlyPartlyDestroyed(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()

@@ -12,7 +12,7 @@ import (
 
 // If someone else has locked a nested stack, the deploy stops without waiting. The pending
 // operations of the nested stack and of its parent are kept for a later run.
-func TestLockedNestedStackStaysPending(t *testing.T) {
+func TestDeployKeepsPendingOperationsIfNestedStackIsLocked(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.template.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json"}}}}`)
@@ -45,7 +45,7 @@ func TestLockedNestedStackStaysPending(t *testing.T) {
 // A first deploy is cancelled during its only create. Although state lists no resource, the entries
 // in the create-token ledger and the stack registry must stay. force-unlock reports the pending
 // create and leaves it intact.
-func TestPendingCreateKeepsLedgerAndRegistryEntries(t *testing.T) {
+func TestCancelledFirstDeployKeepsCreateTokenAndStackRegistryEntry(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.Only("Group"))
 	s.Want(s.CancelAfter("GetResourceRequestStatus"), result.Cancelled)

@@ -51,7 +51,7 @@ func TestKilledRollbackKeepsTrackOfReplacement(t *testing.T) {
 	}
 }
 
-func TestLaterRetainPolicyKeepsDeposedInstance(t *testing.T) {
+func TestRetainPolicyAddedAfterFailedDeployKeepsReplacedResource(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReplacement(t)
 	s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
@@ -63,7 +63,7 @@ func TestLaterRetainPolicyKeepsDeposedInstance(t *testing.T) {
 	}
 }
 
-func TestDestroyDeletesDeposedInstanceBeforeDependency(t *testing.T) {
+func TestDestroyDeletesReplacedResourceBeforeItsDependency(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Outer": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "v"}},
 		"Place": {"Type": "AWS::SNS::Topic", "DependsOn": "Outer", "Properties": {"TopicName": "old"}}}}`)
@@ -94,7 +94,7 @@ func TestRollbackRetriesDeleteOfReplacement(t *testing.T) {
 
 // One failed deploy renames a topic, and a second renames it back, which puts the original topic
 // into state again. A rollback must not delete that topic as if the second deploy had created it.
-func TestRollbackKeepsRestoredOriginal(t *testing.T) {
+func TestRollbackKeepsOriginalTopicAfterItIsRenamedAndRenamedBack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReplacement(t)
 	s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true}), result.Failed)
@@ -174,7 +174,7 @@ func TestReplacementReusesNameOfResourceAwaitingDeletion(t *testing.T) {
 // A log group is renamed and then renamed back before the original has been deleted, so the stack
 // gets the original again. The retention period that the template no longer sets must be removed
 // from it, and a destroy must delete both log groups.
-func TestCreateTakesBackReplacedResourceAwaitingDeletion(t *testing.T) {
+func TestRenamingBackReusesAndUpdatesLogGroupThatAwaitsDeletion(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::Logs::LogGroup", "UpdateReplacePolicy": "Delete", "Properties": {"LogGroupName": "old", "RetentionInDays": 1}},
 		"User": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Ref": "R"}}}}}`)
@@ -223,7 +223,7 @@ func TestKilledRecreateIsFinishedBySameCommand(t *testing.T) {
 
 // Failed deploys change a custom resource's physical ID from a to b and back to a. No rollback may
 // send a Delete for a, which is the original.
-func TestRollbackKeepsRestoredCustomResource(t *testing.T) {
+func TestRollbackKeepsCustomResourceThatReturnedToItsOriginalID(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	enginetest.CreateFunction(t, s.Sandbox, "handler")
@@ -269,7 +269,7 @@ func TestReplacedNestedResourceIsDeletedAfterDependentInParent(t *testing.T) {
 
 // While a resource of a nested stack cannot be deleted, the resources that it uses in the parent
 // stack are kept too, however many deploys that takes.
-func TestPendingNestedDeleteKeepsDependencies(t *testing.T) {
+func TestFailedDeleteInNestedStackKeepsItsDependenciesInParent(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Write("child.json", `{"Parameters": {"It": {"Type": "String"}}, "Resources": {`+enginetest.UserOf(`{"Ref": "It"}`)+`}}`)
@@ -289,7 +289,7 @@ func TestPendingNestedDeleteKeepsDependencies(t *testing.T) {
 	s.WantOnce("DeleteTopic")
 }
 
-func TestBothReplacedInstancesAreDeletedAfterDependent(t *testing.T) {
+func TestOldTopicsOfTwoReplacementsAreDeletedAfterTheirDependent(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, "{}")
@@ -341,7 +341,7 @@ func TestReplacedResourceIsDeletedAfterDependentThatStillUsesIt(t *testing.T) {
 
 // A killed run replaces a topic and writes no rollback journal. The rollback of a later deploy
 // cannot undo that replacement, and must say so.
-func TestRollbackReportsUnjournaledReplacement(t *testing.T) {
+func TestRollbackReportsReplacementThatIsMissingFromJournal(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(enginetest.OldTopic)

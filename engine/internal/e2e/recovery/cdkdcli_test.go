@@ -25,21 +25,21 @@ import (
 )
 
 // A stage is a point in an operation at which the test cancels a deploy. Each stage is tested with
-// one stack for each entry of cdkdActions. The want field lists, in the same order, the expected
-// outcome of the next deploy and the resources in AWS after it.
+// one stack for each entry of cdkdActions. The wantOutcomes field lists, in the same order, the
+// expected outcome of the next deploy and the resources in AWS after it.
 type stage struct {
-	name   string
-	before string // the resource deployed beforehand, if any; STACK stands for the stack's name
-	now    string // the resource that the cancelled and the next run deploy
-	hold   string // the AWS call that gets no response, if any
-	began  string // the AWS call after which the deploy is cancelled
-	then   []string
+	name         string
+	before       string // the resource deployed beforehand, if any; STACK stands for the stack's name
+	now          string // the resource that the cancelled and the next run deploy
+	unanswered   string // the AWS call that gets no response, if any
+	cancelAfter  string // the AWS call after which the deploy is cancelled
+	wantOutcomes []string
 }
 
 const (
-	group   = `"X": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "STACK", "Description": "one"}}`
-	table   = `"X": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST", "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
-	mailbox = `"X": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "STACK-one"}}`
+	group      = `"X": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "STACK", "Description": "one"}}`
+	table      = `"X": {"Type": "AWS::DynamoDB::Table", "Properties": {"BillingMode": "PAY_PER_REQUEST", "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}], "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}]}}`
+	namedQueue = `"X": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "STACK-one"}}`
 )
 
 func changed(resource string) string {
@@ -74,7 +74,7 @@ var stages = []stage{
 		"success", "no-change", "success", "success", "success"}},
 	{"AcceptedReplacement", enginetest.Gateway, changed(enginetest.Gateway), "", "CreateResource", []string{
 		"success: gateway 2", "success: gateway 2", "success: gateway 2", "failed: gateway 2", "failed: gateway 1, gateway 2"}},
-	{"OldCopy", mailbox, changed(mailbox), "DeleteQueue", "DeleteQueue", []string{
+	{"OldCopy", namedQueue, changed(namedQueue), "DeleteQueue", "DeleteQueue", []string{
 		"no-change: queue two", "no-change: queue two", "success: queue two", "success: queue two", "success: queue two"}},
 }
 
@@ -86,9 +86,9 @@ type stageRun struct {
 
 func (m *stageRun) key(stack, name string) string { return "cdkd/" + stack + "/us-east-1/" + name }
 
-// apps writes an app with one stack for each entry of cdkdActions. Every stack declares the given
+// writeApp writes an app with one stack for each entry of cdkdActions. Every stack declares the given
 // resource.
-func (m *stageRun) apps(resource string) {
+func (m *stageRun) writeApp(resource string) {
 	resources := map[string]string{}
 	for _, happens := range cdkdActions {
 		stack := m.name + happens
@@ -116,8 +116,8 @@ func (m *stageRun) deployAll(r *enginetest.Process) map[string]*result.Stack {
 // cancelAll deploys all stacks and cancels once each has reached the stage.
 func (m *stageRun) cancelAll() {
 	m.T.Helper()
-	if m.hold != "" {
-		defer m.RemoveFault(m.AddFault(sandbox.Fault{Action: m.hold, Hold: true, After: true}))
+	if m.unanswered != "" {
+		defer m.RemoveFault(m.AddFault(sandbox.Fault{Action: m.unanswered, Hold: true, After: true}))
 	}
 	r := m.Process()
 	done := make(chan map[string]*result.Stack, 1)
@@ -125,7 +125,7 @@ func (m *stageRun) cancelAll() {
 	ctx, cancel := context.WithTimeout(m.T.Context(), time.Minute)
 	defer cancel()
 	if _, err := m.Await(ctx, len(cdkdActions), func(r sandbox.Request) bool {
-		return r.Action == m.began && (r.State == sandbox.Held || m.hold == "" && r.State != sandbox.Open)
+		return r.Action == m.cancelAfter && (r.State == sandbox.Held || m.unanswered == "" && r.State != sandbox.Open)
 	}); err != nil {
 		m.T.Fatalf("%v\n%s", err, m.Output.String())
 	}
@@ -237,9 +237,9 @@ func (m *stageRun) runCdkd(what string) {
 		m.edit(stack, func(r *state.Record) {
 			old := r.Row("X")
 			switch {
-			case m.hold == "DeleteQueue", m.name == "SettlingTable": // state already matches the template
+			case m.unanswered == "DeleteQueue", m.name == "SettlingTable": // state already matches the template
 			case m.now == enginetest.NoResource:
-				if m.hold == "" {
+				if m.unanswered == "" {
 					m.delete(stack, old)
 				}
 				r.Remove("X")
@@ -337,7 +337,7 @@ func (m *stageRun) describeResources(stack string) string {
 // saves state, the pending operations stay valid, because it keeps the create-token ledger that
 // they are tied to. If it removes state, they become invalid. Either way, the next deploy must not
 // duplicate a resource, or adopt or delete one without proof that the stack created it.
-func TestCdkdCLIRunsBetweenCancelAndResume(t *testing.T) {
+func TestResumeDuplicatesNothingAfterCdkdCLIChangesCancelledStack(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	var all sync.WaitGroup
@@ -355,14 +355,14 @@ func TestCdkdCLIRunsBetweenCancelAndResume(t *testing.T) {
 				m.CreateHandler()
 				if g.before != "" {
 					m.CloudControl.SetDelay(0)
-					m.apps(g.before)
+					m.writeApp(g.before)
 					for _, s := range m.deployAll(m.Process()) {
 						m.Want(s, result.Success)
 					}
 					m.CloudControl.SetDelay(10 * time.Minute)
 					m.ClearLog()
 				}
-				m.apps(g.now)
+				m.writeApp(g.now)
 				m.cancelAll()
 				m.Finish()
 				m.Respond(enginetest.Succeeded)
@@ -389,7 +389,7 @@ func TestCdkdCLIRunsBetweenCancelAndResume(t *testing.T) {
 				}
 				want := map[string]string{}
 				for i, what := range cdkdActions {
-					want[what] = g.then[i]
+					want[what] = g.wantOutcomes[i]
 				}
 				if d := cmp.Diff(want, got); d != "" {
 					t.Errorf("(-want +got)\n%s\n%s", d, m.Output.String())

@@ -32,7 +32,7 @@ const (
 		"Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "lambda.amazonaws.com"}}]}}`
 )
 
-func TestRollbackLeavesEachQueueItsPolicy(t *testing.T) {
+func TestRollbackRestoresEachQueuesPreviousPolicy(t *testing.T) {
 	t.Parallel()
 	type stacks = enginetest.Stacks
 	const queues = `"Same": {"Type": "AWS::SQS::Queue"}, "Other": {"Type": "AWS::SQS::Queue"}, "Bare": {"Type": "AWS::SQS::Queue"}, "Own": {"Type": "AWS::SQS::Queue"}`
@@ -82,7 +82,7 @@ func TestRollbackLeavesEachQueueItsPolicy(t *testing.T) {
 	}
 }
 
-func TestRejectedPolicyLeavesNothing(t *testing.T) {
+func TestPolicyThatIAMRejectsIsRolledBackCompletely(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
 	v.AWS.AddFault(sandbox.Fault{Action: "PutRolePolicy", Status: 409, Code: "LimitExceeded", Message: "Maximum policy size of 10240 bytes exceeded"})
@@ -144,7 +144,7 @@ func TestRollbackDeletesOnlyNewAttachments(t *testing.T) {
 			}
 			name, deleted := strings.ReplaceAll(res.Type, ":", ""), false
 			config := enginetest.ConfigOn(t, cloud)
-			config.AWS.APIOptions = append(slices.Clone(config.AWS.APIOptions), beyondMoto())
+			config.AWS.APIOptions = append(slices.Clone(config.AWS.APIOptions), fillMotoGaps())
 			config.Observe = func(ev engine.Event) {
 				if ev.LogicalID == "P" && ev.Action == plan.Delete {
 					deleted = true
@@ -177,10 +177,10 @@ func TestRollbackDeletesOnlyNewAttachments(t *testing.T) {
 	}
 }
 
-// beyondMoto returns SDK middleware for two behaviors that AWS's API references describe and moto
+// fillMotoGaps returns SDK middleware for two behaviors that AWS's API references describe and moto
 // lacks. It emulates a CloudWatch anomaly detector, and it makes a repeated CreateListener or
 // PublishVersion return the existing resource.
-func beyondMoto() func(*middleware.Stack) error {
+func fillMotoGaps() func(*middleware.Stack) error {
 	var account sharedAccount
 	var created middleware.InitializeOutput
 	handle := func(ctx context.Context, in middleware.InitializeInput, next middleware.InitializeHandler) (out middleware.InitializeOutput, m middleware.Metadata, err error) {

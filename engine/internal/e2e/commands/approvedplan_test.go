@@ -17,7 +17,7 @@ import (
 // only during the deploy. The plan offered for approval must still show the queue that will be
 // deleted (Dropped) and the queue that may be (Maybe), and its digest must depend on the nested
 // template.
-func TestApprovalCoversUnplannableNestedStack(t *testing.T) {
+func TestApprovalShowsDeletesOfNestedStackThatCannotBePlanned(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, "{}")
@@ -49,7 +49,7 @@ func TestApprovalCoversUnplannableNestedStack(t *testing.T) {
 	}
 }
 
-func TestRetentionShortenedAfterApprovalIsRejected(t *testing.T) {
+func TestLogRetentionShortenedAfterApprovalIsRejected(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Parameters": {"Days": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/days"}},
 		"Resources": {"Logs": {"Type": "AWS::Logs::LogGroup", "Properties": {"RetentionInDays": {"Ref": "Days"}}}}}`)
@@ -65,7 +65,7 @@ func TestRetentionShortenedAfterApprovalIsRejected(t *testing.T) {
 	s.WantOnce("PutRetentionPolicy")
 }
 
-func TestApprovedExportCanMoveToLaterStack(t *testing.T) {
+func TestApprovedDeployCanMoveAnExportToALaterStack(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	const stack = `"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": `
@@ -99,7 +99,7 @@ func TestSSMParameterChangedAfterApprovalIsRejected(t *testing.T) {
 
 // A nested stack reads its SSM parameters only when its own deploy starts, which can be long after
 // the plan was approved. If a value has changed by then, the deploy must fail and roll back.
-func TestApprovalCoversNestedStackSSMParameters(t *testing.T) {
+func TestNestedStackSSMParameterChangedAfterApprovalFailsDeploy(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Write("inner.json", `{"Parameters": {"It": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/it"}}, "Resources": {`+enginetest.UserOf(`{"Ref": "It"}`)+`}}`)

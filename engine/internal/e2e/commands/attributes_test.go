@@ -144,7 +144,7 @@ func denied() (int, string, string) {
 // An output that reads an EC2 instance's public IP address is skipped with a warning while the
 // instance has no address yet. A later deploy fills the output in, even if nothing else has
 // changed.
-func TestOutputWaitsForInstanceAddress(t *testing.T) {
+func TestOutputIsSkippedUntilEC2InstanceHasAnAddress(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct {
 		name    string

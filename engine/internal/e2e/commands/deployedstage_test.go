@@ -18,7 +18,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestDeploymentDeletesOnlyItsOwnStage(t *testing.T) {
+func TestAPIGatewayDeploymentDeletesOnlyTheStageItCreated(t *testing.T) {
 	t.Parallel()
 	account := newSharedAccount(t)
 	owner, client := account.stack(t, "Owner"), apigateway.NewFromConfig(account.Config())

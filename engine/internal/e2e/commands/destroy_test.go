@@ -76,7 +76,7 @@ func TestDestroyFollowsDeletionPolicy(t *testing.T) {
 }
 
 // Deletion protection is disabled before the delete, but only with RemoveProtection.
-func TestRemoveProtectionReachesCloudControl(t *testing.T) {
+func TestDestroyCanDisableDeletionProtectionOfCloudControlTypes(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		resource string

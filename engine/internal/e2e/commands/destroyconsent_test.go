@@ -15,7 +15,7 @@ import (
 )
 
 // A resource added after the prompt is not deleted. An empty stack needs no confirmation.
-func TestDestroyConfirmationCoversOnlyShownResources(t *testing.T) {
+func TestDestroyFailsIfAResourceIsAddedAfterThePrompt(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		shown, then []string
@@ -77,7 +77,7 @@ func TestOrphanRechecksStateAfterConfirmation(t *testing.T) {
 			}, engine.OrphanOptions{},
 			func(err error) bool { return errors.As(err, new(*state.ConflictError)) },
 		},
-		"the row was replaced": {
+		"the resource was replaced": {
 			func(aws *sandbox.Sandbox) {
 				aws.S3.PutObject(enginetest.Bucket, enginetest.ShopKey+"state.json", []byte(strings.ReplaceAll(string(enginetest.ShopRecord("A")), "/shop/A", "/shop/A2")))
 			},

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestDiffFailsWhereDeployMust(t *testing.T) {
+func TestDiffFailsOnlyOnTemplateErrorsThatEveryDeployWouldHit(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{}, "")
 	for name, tt := range map[string]struct{ value, fails string }{

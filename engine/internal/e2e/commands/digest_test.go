@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestDigestCoversParametersOfUnresolvedValues(t *testing.T) {
+func TestPlanDigestChangesWithParameterInAnUnresolvedValue(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Parameters": {"X": {"Type": "String", "Default": "x"}}, "Resources": {"A": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}},
 		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::Sub": "${A.Value}-${X}"}}}}}`)
@@ -29,7 +29,7 @@ func TestDigestCoversParametersOfUnresolvedValues(t *testing.T) {
 	}
 }
 
-func TestDigestCoversOutputsAndImports(t *testing.T) {
+func TestPlanDigestChangesWithOutputsAndImportedValues(t *testing.T) {
 	t.Parallel()
 	const app = `{"Parameters": {"X": {"Type": "String", "Default": "x"}}, "Resources": {"Good": {"Type": "AWS::SQS::Queue"}, "Evil": {"Type": "AWS::SQS::Queue"},
 		"Reader": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Fn::Join": ["", [{"Ref": "Good"}, {"Fn::ImportValue": "word"}]]}}}},
@@ -60,7 +60,7 @@ func TestDigestCoversOutputsAndImports(t *testing.T) {
 	}
 }
 
-func TestChangePropagatesThroughCondition(t *testing.T) {
+func TestChangedAttributeUpdatesResourceThatReadsItInsideFnIf(t *testing.T) {
 	s := enginetest.StartStack(t, `{"Conditions": {"Yes": {"Fn::Equals": ["a", "a"]}}, "Resources": {"V": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": "one"}},
 		"Reader": {"Type": "AWS::SSM::Parameter", "Properties": {"Fn::If": ["Yes", {"Type": "String", "Value": {"Fn::GetAtt": ["V", "Value"]}}, {}]}}}}`)
 	s.Want(s.Process().Deploy(), result.Success)
@@ -69,7 +69,7 @@ func TestChangePropagatesThroughCondition(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-func TestPolicyWithUnknownResourceBroadensAccess(t *testing.T) {
+func TestPolicyWithUnresolvedResourceIsReportedAsBroadeningAccess(t *testing.T) {
 	t.Parallel()
 	for name, resource := range map[string]string{
 		"split":    `{"Fn::Split": [",", {"Fn::GetAtt": ["V", "Value"]}]}`,

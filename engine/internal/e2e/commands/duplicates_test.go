@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestCreateThatMatchesAnotherOwnersRouteOrVersion(t *testing.T) {
+func TestCreateDetectsAnotherOwnersIdenticalRouteOrLambdaVersion(t *testing.T) {
 	t.Parallel()
 	account := newSharedAccount(t)
 	owner := account.stack(t, "Owner")
@@ -45,7 +45,7 @@ func TestCreateThatMatchesAnotherOwnersRouteOrVersion(t *testing.T) {
 				t.Errorf("got %v; want a warning about the failed check", run.Stacks[0].Warnings)
 			}
 		})
-		t.Run(id+"/it is imported as advised, retained and taken back", func(t *testing.T) {
+		t.Run(id+"/it is imported as advised, retained and adopted again", func(t *testing.T) {
 			s := account.stack(t, "New"+id)
 			retained := strings.Replace(resource, `"Type"`, `"DeletionPolicy": "Retain", "Type"`, 1)
 			run := s.deploy(retained + `, "Topic": {"Type": "AWS::SNS::Topic"}`)

@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestStateBucketThatRequiresItsKey(t *testing.T) {
+func TestDeployWorksWithStateBucketThatRequiresKMSHeaders(t *testing.T) {
 	t.Parallel()
 	const key = "arn:aws:kms:us-east-1:123456789012:key/state"
 	s := enginetest.StartStack(t, "{}")

@@ -50,15 +50,15 @@ func typeCases() (cases map[string]typeCase) {
 	return *enginetest.Must(&cases, json.Unmarshal(enginetest.Must(os.ReadFile("testdata/everytype.json")), &cases))
 }
 
-// An overwriting is a row of the table "Types that overwrite" in docs/existing-resources.md. It
+// An overwriteBehavior is a row of the table "Types that overwrite" in docs/existing-resources.md. It
 // says how a rollback and a destroy treat an existing resource that a create overwrote.
-type overwriting struct{ rollback, destroy string }
+type overwriteBehavior struct{ rollback, destroy string }
 
-func overwritingTypes() map[string]overwriting {
+func overwritingTypes() map[string]overwriteBehavior {
 	_, section, _ := strings.Cut(string(enginetest.Must(os.ReadFile("../../../../docs/existing-resources.md"))), "## Types that overwrite")
-	types := map[string]overwriting{}
+	types := map[string]overwriteBehavior{}
 	for _, row := range regexp.MustCompile("(?m)^\\| `(AWS::.+?)` .*\\| (Kept|Restored|Not restored) \\| (Kept|Deleted) \\|[^|]+\\|$").FindAllStringSubmatch(section, -1) {
-		types[row[1]] = overwriting{row[2], row[3]}
+		types[row[1]] = overwriteBehavior{row[2], row[3]}
 	}
 	return types
 }

@@ -17,7 +17,7 @@ import (
 // As soon as the first stack that imports an export starts to deploy, no other run may destroy the
 // exporting stack or change the export's value. If the importing stack ends up creating nothing, it
 // leaves no state file.
-func TestExportIsProtectedDuringFirstImport(t *testing.T) {
+func TestExportCannotChangeWhileItsFirstConsumerDeploys(t *testing.T) {
 	t.Parallel()
 	const producer = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "q"}}}, "Outputs": {"Q": {"Value": "VALUE", "Export": {"Name": "q"}}`
 	const consumer = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/p", "Value": {"Fn::ImportValue": "q"}}}`

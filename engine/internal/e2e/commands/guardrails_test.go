@@ -36,12 +36,12 @@ func wantMentions(t *testing.T, text string, parts ...string) {
 	}
 }
 
-func bucketsOf(s *enginetest.Stack) *s3.Client {
+func s3ClientOf(s *enginetest.Stack) *s3.Client {
 	return awssdk.S3Client(&provider.Session{Config: s.Config()})
 }
 
 func encryptByDefault(s *enginetest.Stack, bucket, key string) {
-	enginetest.Must(bucketsOf(s).PutBucketEncryption(s.T.Context(), &s3.PutBucketEncryptionInput{
+	enginetest.Must(s3ClientOf(s).PutBucketEncryption(s.T.Context(), &s3.PutBucketEncryptionInput{
 		Bucket: &bucket,
 		ServerSideEncryptionConfiguration: &types.ServerSideEncryptionConfiguration{Rules: []types.ServerSideEncryptionRule{
 			{ApplyServerSideEncryptionByDefault: &types.ServerSideEncryptionByDefault{SSEAlgorithm: "aws:kms", KMSMasterKeyID: &key}},
@@ -67,7 +67,7 @@ type guardedAccount struct{ *enginetest.Stack }
 func startGuarded(t *testing.T, denies func(action string, r *http.Request) bool) guardedAccount {
 	s := enginetest.StartStack(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
 	addFileAsset(s)
-	enginetest.Must(bucketsOf(s).DeleteBucket(t.Context(), &s3.DeleteBucketInput{Bucket: new(enginetest.Bucket)}))
+	enginetest.Must(s3ClientOf(s).DeleteBucket(t.Context(), &s3.DeleteBucketInput{Bucket: new(enginetest.Bucket)}))
 	s.Intercept = func(r *http.Request) *http.Response {
 		call := sandbox.Identify(r, nil)
 		if !denies(call.Action, r) {
@@ -107,26 +107,26 @@ func (a guardedAccount) wantUsable() {
 	a.Want(a.Process().Deploy(), result.Success)
 }
 
-func TestBootstrapWhereBucketDefaultsAreLocked(t *testing.T) {
+func TestBootstrapSucceedsIfSCPForbidsChangingBucketDefaults(t *testing.T) {
 	t.Parallel()
 	a := startGuarded(t, denying("PutPublicAccessBlock", "PutBucketEncryption"))
 	a.bootstrap(engine.BootstrapOptions{})
 	for _, bucket := range []string{enginetest.Bucket, bootstrapBucket} {
-		wantMentions(t, *enginetest.Must(bucketsOf(a.Stack).GetBucketPolicy(t.Context(), &s3.GetBucketPolicyInput{Bucket: &bucket})).Policy, "DenyExternalAccess")
+		wantMentions(t, *enginetest.Must(s3ClientOf(a.Stack).GetBucketPolicy(t.Context(), &s3.GetBucketPolicyInput{Bucket: &bucket})).Policy, "DenyExternalAccess")
 	}
 	a.bootstrap(engine.BootstrapOptions{Force: true})
 	a.wantUsable()
 
 	// If a bucket does not block public access and bootstrap is not allowed to fix that, bootstrap
 	// must fail.
-	enginetest.Must(bucketsOf(a.Stack).DeletePublicAccessBlock(t.Context(), &s3.DeletePublicAccessBlockInput{Bucket: new(bootstrapBucket)}))
+	enginetest.Must(s3ClientOf(a.Stack).DeletePublicAccessBlock(t.Context(), &s3.DeletePublicAccessBlockInput{Bucket: new(bootstrapBucket)}))
 	a.bootstrap(engine.BootstrapOptions{Force: true}, "allow the action")
 	a.Intercept = nil
 	a.bootstrap(engine.BootstrapOptions{Force: true})
 	a.WantOnce("PutPublicAccessBlock")
 }
 
-func TestBootstrapWhereBucketPoliciesAreDenied(t *testing.T) {
+func TestBootstrapSucceedsOnRerunIfSCPDeniesBucketPolicies(t *testing.T) {
 	t.Parallel()
 	a := startGuarded(t, denying("PutBucketPolicy"))
 	// Bootstrap fails once for the state bucket and once for the asset bucket.
@@ -138,7 +138,7 @@ func TestBootstrapWhereBucketPoliciesAreDenied(t *testing.T) {
 	a.wantUsable()
 }
 
-func TestBootstrapWhereCreatesNeedTags(t *testing.T) {
+func TestBootstrapAdvisesCreatingStorageByHandIfSCPDeniesIt(t *testing.T) {
 	t.Parallel()
 	a, force := startGuarded(t, denying("CreateBucket", "CreateRepository")), engine.BootstrapOptions{Force: true}
 	a.bootstrap(engine.BootstrapOptions{}, "create bucket "+enginetest.Bucket+" with your own tools", "--force")
@@ -152,7 +152,7 @@ func TestBootstrapWhereCreatesNeedTags(t *testing.T) {
 	a.wantUsable()
 }
 
-func TestBootstrapWhereUploadsNeedKMS(t *testing.T) {
+func TestBootstrapAdvisesDefaultEncryptionIfSCPRequiresKMS(t *testing.T) {
 	t.Parallel()
 	a := startGuarded(t, func(action string, r *http.Request) bool {
 		return action == "PutObject" && r.Header.Get("X-Amz-Server-Side-Encryption") != "aws:kms"
@@ -165,7 +165,7 @@ func TestBootstrapWhereUploadsNeedKMS(t *testing.T) {
 	a.wantUsable()
 }
 
-func TestCheckSeparatesDenialsOfTheOrganization(t *testing.T) {
+func TestPermissionCheckReportsSCPDenialsSeparately(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)
 	s.Deny("sns:CreateTopic", "sns:DeleteTopic")

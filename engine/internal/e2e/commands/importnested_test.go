@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestImportIntoANestedStackThatIsNotDeployed(t *testing.T) {
+func TestTableImportedIntoUndeployedNestedStackSurvivesRollback(t *testing.T) {
 	t.Parallel()
 	table := strings.Replace(declare("T"), `"BillingMode"`, `"TableName": "orders", "BillingMode"`, 1)
 	for name, top := range map[string]string{"existing parent": "A", "new parent": "B"} {
@@ -39,7 +39,7 @@ func TestImportIntoANestedStackThatIsNotDeployed(t *testing.T) {
 			r.AWS.ClearLog()
 			r.AWS.AddFault(sandbox.Fault{Service: "ssm", Mentions: "BOOM", Code: "ValidationException"})
 			if run := r.deploy(app(enginetest.FailingResource("N")), nil, 1); !run.Stacks[0].RolledBack {
-				t.Fatalf("got %v; want a complete rollback", said(run))
+				t.Fatalf("got %v; want a complete rollback", messagesOf(run))
 			}
 			if r.deploy(app(""), nil, 0); r.sent("CreateTable", "DeleteTable") > 0 {
 				t.Error("the imported table was deleted or created")

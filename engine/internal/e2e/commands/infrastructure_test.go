@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestInfrastructureIsEditedInPlace(t *testing.T) {
+func TestRecordSetGroupAndDatabaseAreUpdatedWithoutReplacement(t *testing.T) {
 	enginetest.ConsentToDataLoss(t)
 	tier.Require(t, tier.Integration)
 	t.Parallel()

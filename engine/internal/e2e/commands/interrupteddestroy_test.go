@@ -57,7 +57,7 @@ func wantNothingPending(f *enginetest.QueueStack) {
 // A killed destroy leaves its lock behind, and its state may still list resources that it deleted.
 // No matter how the lock is released, the next deploy recreates those resources and the next
 // destroy finishes the job.
-func TestRecoveryAfterKilledDestroy(t *testing.T) {
+func TestDeployAndDestroySucceedAfterAKilledDestroy(t *testing.T) {
 	t.Parallel()
 	unlocks := map[string]func(*enginetest.QueueStack){
 		"expired": func(f *enginetest.QueueStack) {
@@ -131,7 +131,7 @@ func TestRecoveryAfterKilledDestroy(t *testing.T) {
 	}
 }
 
-func TestDeployRecreatesAfterUnsavedDestroy(t *testing.T) {
+func TestDeployRecreatesQueueDeletedByDestroyThatCouldNotSaveState(t *testing.T) {
 	t.Parallel()
 	_, aws := enginetest.NewEngine(t)
 	f := &enginetest.QueueStack{T: t, AWS: aws, Dir: t.TempDir()}
@@ -156,7 +156,7 @@ func TestDeployRecreatesAfterUnsavedDestroy(t *testing.T) {
 
 // AWS accepts a table's delete but denies the calls that poll for its completion. The destroy
 // reports the table as not deleted, and the next run checks whether it still exists.
-func TestNextRunVerifiesUnconfirmedDelete(t *testing.T) {
+func TestNextRunVerifiesDeleteThatCouldNotBePolled(t *testing.T) {
 	t.Parallel()
 	for _, next := range []string{"deploy", "destroy", "orphan"} {
 		t.Run(next, func(t *testing.T) {

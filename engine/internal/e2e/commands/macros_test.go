@@ -27,9 +27,9 @@ import (
 type fakeMacroService struct {
 	processed string
 
-	mu      sync.Mutex
-	actions []string
-	lent    string // URL of the uploaded template
+	mu          sync.Mutex
+	actions     []string
+	templateURL string // URL of the uploaded template
 }
 
 func (f *fakeMacroService) Do(r *http.Request) (*http.Response, error) {
@@ -51,7 +51,7 @@ func (f *fakeMacroService) Do(r *http.Request) (*http.Response, error) {
 	answer := ""
 	switch action {
 	case "CreateChangeSet":
-		f.lent = form.Get("TemplateURL")
+		f.templateURL = form.Get("TemplateURL")
 	case "DescribeChangeSet":
 		answer = "<Status>CREATE_COMPLETE</Status>"
 	case "GetTemplate":
@@ -107,11 +107,11 @@ func TestDiffAndDeployUseExpandedMacros(t *testing.T) {
 	if want := "CreateChangeSet,DescribeChangeSet,GetTemplate,DeleteStack,DescribeStacks"; strings.Join(f.actions, ",") != want+","+want {
 		t.Errorf("CloudFormation calls = %v, want two expansions", f.actions)
 	}
-	lent, err := url.Parse(f.lent)
-	if err != nil || !strings.HasPrefix(f.lent, "https://state.s3.us-east-1.amazonaws.com/cdkd-migrate-tmp/cdkd-macro-expand-") {
-		t.Errorf("large template URL = %s, %v; want one in the state bucket", f.lent, err)
+	uploaded, err := url.Parse(f.templateURL)
+	if err != nil || !strings.HasPrefix(f.templateURL, "https://state.s3.us-east-1.amazonaws.com/cdkd-migrate-tmp/cdkd-macro-expand-") {
+		t.Errorf("large template URL = %s, %v; want one in the state bucket", f.templateURL, err)
 	}
-	if _, ok := aws.S3.Object(enginetest.Bucket, strings.TrimPrefix(lent.Path, "/")); ok {
+	if _, ok := aws.S3.Object(enginetest.Bucket, strings.TrimPrefix(uploaded.Path, "/")); ok {
 		t.Error("the template is still in the state bucket")
 	}
 	if run, err = e.Deploy(t.Context(), engine.DeployOptions{Selection: selection, ResourceTimeout: time.Minute}); err != nil || run.Outcome != result.NoChange {

@@ -14,9 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 )
 
-// overtaken starts a deploy with opt and pauses it just before it acquires its first lock. It then
+// deployAfterConcurrentRun starts a deploy with opt and pauses it just before it acquires its first lock. It then
 // calls other, lets the deploy continue, and returns the deploy's result.
-func (r *refactoring) overtaken(opt engine.DeployOptions, other func()) *result.Run {
+func (r *refactoring) deployAfterConcurrentRun(opt engine.DeployOptions, other func()) *result.Run {
 	hold := r.AWS.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "lock.json", Count: 1, Hold: true})
 	e, done := r.Engine(), make(chan *result.Run, 1)
 	go func() {
@@ -31,7 +31,7 @@ func (r *refactoring) overtaken(opt engine.DeployOptions, other func()) *result.
 	return <-done
 }
 
-func TestOneJobPerStackSharesAMove(t *testing.T) {
+func TestConcurrentPerStackJobsCanApplyTheSameMove(t *testing.T) {
 	for name, c := range map[string]struct {
 		approve       bool
 		first, second string
@@ -52,32 +52,32 @@ func TestOneJobPerStackSharesAMove(t *testing.T) {
 				}
 				return opt
 			}
-			run := r.overtaken(job(c.second), func() {
+			run := r.deployAfterConcurrentRun(job(c.second), func() {
 				if run, _ := r.Engine().Deploy(t.Context(), job(c.first)); run.Outcome != result.Success {
-					t.Errorf("got %v; want success", said(run))
+					t.Errorf("got %v; want success", messagesOf(run))
 				}
 			})
 			if run.Outcome.ExitCode() != c.exitCode || r.sent("CreateQueue", "DeleteQueue") != 1 {
-				t.Errorf("the second job ended with %s: %s", run.Outcome, said(run))
+				t.Errorf("the second job ended with %s: %s", run.Outcome, messagesOf(run))
 			}
 		})
 	}
 }
 
-func TestRefusedOlderCommitMovesNothing(t *testing.T) {
+func TestRejectedDeployOfAnOlderCommitMovesNoResources(t *testing.T) {
 	enginetest.ConsentToDataLoss(t)
 	original := revision{"A": declare("T")}
 	r := newRefactoring(t, original)
 	older, newer := r.options(revision{"A": declare("T2")}, mapping{"A.T": "A.T2"}), r.options(original, nil)
 	older.Revision.Commit, newer.Revision.Commit = strings.Repeat("2", 40), strings.Repeat("3", 40)
 	older.Revision.MayFollow = func(context.Context, string, state.Deployment) error { return errors.New("the commit is older") }
-	r.wantSaid(r.overtaken(older, func() { r.Engine().Deploy(t.Context(), newer) }), "the commit is older")
+	r.wantMessage(r.deployAfterConcurrentRun(older, func() { r.Engine().Deploy(t.Context(), newer) }), "the commit is older")
 	r.deploy(original, nil, 0)
 }
 
-func TestMoveAfterARejectedUpdate(t *testing.T) {
+func TestResourceCanMoveAfterAWSRejectedItsUpdate(t *testing.T) {
 	r := newRefactoring(t, revision{"A": declare("Q")})
-	defer r.freeze()()
+	defer r.forbidCreatesAndDeletes()()
 	r.AWS.AddFault(sandbox.Fault{Action: "SetQueueAttributes", Mentions: "4321", Code: "InvalidAttributeValue"})
 	r.deploy(revision{"A": `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"VisibilityTimeout": 4321}}`}, nil, 1)
 	r.deploy(revision{"A": declare("Q2")}, mapping{"A.Q": "A.Q2"}, 0)

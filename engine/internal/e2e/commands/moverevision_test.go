@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestAliasServesEachReleaseOfAMovedFunction(t *testing.T) {
+func TestAliasPointsToCurrentCodeAfterFunctionOrVersionMoves(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	r := &refactoring{MultiStack: &enginetest.MultiStack{T: t, AWS: cloud}}

@@ -39,9 +39,9 @@ func declare(ids ...string) string {
 	return strings.Join(all, ",")
 }
 
-// rekeyed declares table T with a different partition key. That requires a replacement, which a
+// tableWithNewKey declares table T with a different partition key. That requires a replacement, which a
 // deploy refuses because it would lose the table's data.
-var rekeyed = strings.ReplaceAll(declare("T"), `"id"`, `"other"`)
+var tableWithNewKey = strings.ReplaceAll(declare("T"), `"id"`, `"other"`)
 
 // A refactoring deploys successive revisions of an app.
 type refactoring struct {
@@ -70,7 +70,7 @@ func (r *refactoring) deploy(app revision, m mapping, exitCode int) *result.Run 
 	r.T.Helper()
 	run, _ := r.Engine().Deploy(r.T.Context(), r.options(app, m))
 	if run.Outcome.ExitCode() != exitCode {
-		r.T.Fatalf("deploy ended with %s, want exit code %d: %s", run.Outcome, exitCode, said(run))
+		r.T.Fatalf("deploy ended with %s, want exit code %d: %s", run.Outcome, exitCode, messagesOf(run))
 	}
 	return run
 }
@@ -89,9 +89,9 @@ func (r *refactoring) sent(actions ...string) (n int) {
 	return n
 }
 
-// freeze returns a function that fails the test if a table, queue or topic was created or deleted
+// forbidCreatesAndDeletes returns a function that fails the test if a table, queue or topic was created or deleted
 // in the meantime.
-func (r *refactoring) freeze() func() {
+func (r *refactoring) forbidCreatesAndDeletes() func() {
 	actions := strings.Fields("CreateTable DeleteTable CreateQueue DeleteQueue CreateTopic DeleteTopic")
 	before := r.sent(actions...)
 	return func() {
@@ -109,18 +109,18 @@ func (r *refactoring) wantSuggested(run *result.Run, want mapping) {
 		got[strings.Trim(fmt.Sprint(m.From), "[]")] = strings.Trim(fmt.Sprint(m.To), "[]")
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		r.T.Fatalf("%s suggests (-want +got):\n%s%s", run.Command, diff, said(run))
+		r.T.Fatalf("%s suggests (-want +got):\n%s%s", run.Command, diff, messagesOf(run))
 	}
 }
 
-func (r *refactoring) wantSaid(run *result.Run, text string) {
+func (r *refactoring) wantMessage(run *result.Run, text string) {
 	r.T.Helper()
-	if !strings.Contains(said(run), text) {
-		r.T.Errorf("%s does not say %s: %s", run.Command, text, said(run))
+	if !strings.Contains(messagesOf(run), text) {
+		r.T.Errorf("%s does not say %s: %s", run.Command, text, messagesOf(run))
 	}
 }
 
-func said(run *result.Run) string {
+func messagesOf(run *result.Run) string {
 	text := fmt.Sprintln(run.Message, run.Remedy)
 	for _, s := range run.Stacks {
 		text += fmt.Sprintln(s.Name, s.Message, s.Failures, s.Warnings)
@@ -128,7 +128,7 @@ func said(run *result.Run) string {
 	return text
 }
 
-func TestRevertPrintsTheWholeReverseMapping(t *testing.T) {
+func TestRevertingMovesFailsAndPrintsTheReverseMapping(t *testing.T) {
 	nested := enginetest.NestedStack("N", "B~N.json")
 	type commit struct {
 		app   revision
@@ -157,7 +157,7 @@ func TestRevertPrintsTheWholeReverseMapping(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRefactoring(t, c.first)
-			defer r.freeze()()
+			defer r.forbidCreatesAndDeletes()()
 			file := mapping{}
 			for _, commit := range c.commits {
 				run := r.diff(commit.app, file)
@@ -167,7 +167,7 @@ func TestRevertPrintsTheWholeReverseMapping(t *testing.T) {
 					return !inAssembly
 				})
 				if r.wantSuggested(run, suggested); run.Outcome != result.Success {
-					t.Fatalf("applied entries fail the plan: %s", said(run))
+					t.Fatalf("applied entries fail the plan: %s", messagesOf(run))
 				}
 				maps.Copy(file, commit.moves)
 				r.deploy(commit.app, file, 0)
@@ -177,7 +177,7 @@ func TestRevertPrintsTheWholeReverseMapping(t *testing.T) {
 			refused := r.deploy(c.first, nil, 1)
 			r.wantSuggested(refused, c.back)
 			for from, to := range c.back {
-				r.wantSaid(refused, fmt.Sprintf("%q: %q", from, to))
+				r.wantMessage(refused, fmt.Sprintf("%q: %q", from, to))
 			}
 			r.deploy(c.first, c.back, 0)
 			if run := r.deploy(c.first, c.back, 0); run.Changed() {
@@ -187,9 +187,9 @@ func TestRevertPrintsTheWholeReverseMapping(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsWhatMovedIntoANewNestedStack(t *testing.T) {
+func TestRollbackKeepsTableThatMovedIntoANewNestedStack(t *testing.T) {
 	r := newRefactoring(t, revision{"A": declare("T")})
-	defer r.freeze()()
+	defer r.forbidCreatesAndDeletes()()
 	parent := enginetest.NestedStack("N", "A~N.json") + `, "P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["N", "Outputs.Name"]}}}`
 	const outputs = `}, "Outputs": {"Name": {"Value": {"Ref": "T"}}`
 	moves := mapping{"A.T": "A~N.T"}
@@ -198,19 +198,19 @@ func TestRollbackKeepsWhatMovedIntoANewNestedStack(t *testing.T) {
 		{"A": parent + enginetest.FailingResource("P"), "A~N": declare("T") + outputs},
 	} {
 		run := r.deploy(app, moves, 1)
-		if r.wantSaid(run, "BOOM"); run.Stacks[0].RollbackIncomplete {
+		if r.wantMessage(run, "BOOM"); run.Stacks[0].RollbackIncomplete {
 			t.Errorf("incomplete rollback: %+v", run.Stacks[0].Unaddressed)
 		}
 	}
 	r.deploy(revision{"A": parent, "A~N": declare("T") + outputs}, moves, 0)
 }
 
-func TestRemovalAfterTheOldLocationWasReused(t *testing.T) {
+func TestRemovingAMovedQueueNeedsConfirmationIfItsOldIDIsReused(t *testing.T) {
 	r := newRefactoring(t, revision{"A": declare("Q")})
 	const reused = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "second"}}`
 	r.deploy(revision{"A": declare("Q2")}, mapping{"A.Q": "A.Q2"}, 0)
 	r.deploy(revision{"A": declare("Q2") + "," + reused}, nil, 0)
-	r.wantSaid(r.deploy(revision{"A": reused}, nil, 1), `add "A.Q2" to the mapping file's "delete" list`)
+	r.wantMessage(r.deploy(revision{"A": reused}, nil, 1), `add "A.Q2" to the mapping file's "delete" list`)
 	r.deletions = []string{"A.Q2"}
 	r.deploy(revision{"A": reused}, nil, 0)
 }
@@ -219,16 +219,16 @@ func TestMappingFileDeleteListAppliesOnlyToRemovedResources(t *testing.T) {
 	enginetest.UseVersion1(t)
 	r := newRefactoring(t, revision{"A": declare("Q")})
 	r.deletions = []string{"*.Q"}
-	r.wantSaid(r.deploy(revision{"A": declare("Q")}, nil, 1), "A.Q, which the app still declares")
+	r.wantMessage(r.deploy(revision{"A": declare("Q")}, nil, 1), "A.Q, which the app still declares")
 	r.deletions = []string{"A.Q2"}
 	// State still has the queue as Q, because the rename to Q2 was never deployed. The "delete"
 	// entry for Q2 must apply to it anyway.
 	r.deploy(revision{"A": ""}, mapping{"A.Q": "A.Q2"}, 0)
 }
 
-func TestRejectedMappingShowsThePlanAndAllEntries(t *testing.T) {
+func TestInvalidMappingFileStillShowsPlanAndSuggestedMoves(t *testing.T) {
 	r := newRefactoring(t, revision{"A": declare("T", "S")})
-	defer r.freeze()()
+	defer r.forbidCreatesAndDeletes()()
 	app, right := revision{"A": declare("T2", "S2")}, mapping{"A.T": "A.T2", "A.S": "A.S2"}
 	for _, wrong := range []mapping{{"A.T2": "A.T"}, {"A.T": "A.Typo"}} {
 		run := r.diff(app, wrong)
@@ -250,7 +250,7 @@ func TestNoMoveIsSuggestedBetweenRegions(t *testing.T) {
 	}
 	run := r.diffWith(opt)
 	if r.wantSuggested(run, mapping{}); run.Outcome != result.Success {
-		t.Errorf("got %v; want success", said(run))
+		t.Errorf("got %v; want success", messagesOf(run))
 	}
 }
 
@@ -258,12 +258,12 @@ func TestMoveOutOfAnUnselectedStackWarns(t *testing.T) {
 	r := newRefactoring(t, revision{"Data": declare("T", "Q")})
 	opt := r.options(revision{"Data": declare("S"), "New": declare("T", "Q")}, mapping{"Data.T": "New.T"})
 	opt.All, opt.Patterns = false, []string{"New"}
-	r.wantSaid(r.diffWith(opt), "stack Data is not selected, and no longer declares Q.")
+	r.wantMessage(r.diffWith(opt), "stack Data is not selected, and no longer declares Q.")
 }
 
-func TestDataLossConsentAcceptsStackDotLogicalID(t *testing.T) {
+func TestDataLossConfirmationAcceptsStackDotLogicalID(t *testing.T) {
 	r := newRefactoring(t, revision{"Data": declare("T")})
-	opt := r.options(revision{"Data": rekeyed}, nil)
+	opt := r.options(revision{"Data": tableWithNewKey}, nil)
 	opt.ProtectData, opt.LoseData = true, []string{"Data.T"}
 	run, _ := r.Engine().Deploy(t.Context(), opt)
 	wantRun(t, run, result.Success)
@@ -271,7 +271,7 @@ func TestDataLossConsentAcceptsStackDotLogicalID(t *testing.T) {
 
 // The topics SData and SStorage represent a resource whose logical ID changes with the rename,
 // because the CDK derives that ID from the stack's name.
-func TestRenameOfAnOnlyStack(t *testing.T) {
+func TestAppsOnlyStackCanBeRenamedWithAMappingFile(t *testing.T) {
 	nested := func(stack string) revision {
 		return revision{stack: enginetest.NestedStack("N", stack+"~N.json"), stack + "~N": declare("Q", "T")}
 	}
@@ -286,7 +286,7 @@ func TestRenameOfAnOnlyStack(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRefactoring(t, c.before)
-			defer r.freeze()()
+			defer r.forbidCreatesAndDeletes()()
 			run := r.diff(c.after, nil)
 			r.wantSuggested(run, mapping{})
 			r.wantEmptyStores(run, 2)
@@ -300,23 +300,23 @@ func TestRenameOfAnOnlyStack(t *testing.T) {
 	}
 }
 
-func TestRemovedStackIsKept(t *testing.T) {
+func TestStackRemovedFromTheAppIsNotDestroyed(t *testing.T) {
 	r := newRefactoring(t, revision{"A": declare("S"), "B<A": declare("Q")})
-	defer r.freeze()()
+	defer r.forbidCreatesAndDeletes()()
 	r.deploy(revision{"A": declare("S")}, nil, 0)
 	selection := engine.Selection{Assembly: r.Dir}
 	selection.Patterns = []string{"B"}
 	run, _ := r.Engine().Destroy(t.Context(), engine.DestroyOptions{Selection: selection})
-	r.wantSaid(run, "state destroy")
+	r.wantMessage(run, "state destroy")
 }
 
 // Stack B declares a queue name that stack A owns. The error must advise a mapping entry, because
 // if the user only removed the queue from A, then A would delete it before B is deployed.
-func TestRemedyOfATakenNameKeepsTheResource(t *testing.T) {
+func TestNameConflictBetweenStacksAdvisesAMoveThatKeepsTheQueue(t *testing.T) {
 	const queue = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "orders"}}`
 	r := newRefactoring(t, revision{"A": queue})
-	defer r.freeze()()
-	r.wantSaid(r.deploy(revision{"A": queue, "B<A": queue}, nil, 1), "remove Q from stack A and add the mapping entries")
+	defer r.forbidCreatesAndDeletes()()
+	r.wantMessage(r.deploy(revision{"A": queue, "B<A": queue}, nil, 1), "remove Q from stack A and add the mapping entries")
 	moved, moves := revision{"A": "", "B<A": queue}, mapping{"A.Q": "B.Q"}
 	r.wantSuggested(r.diff(moved, nil), moves)
 	r.deploy(moved, moves, 0)
@@ -324,19 +324,19 @@ func TestRemedyOfATakenNameKeepsTheResource(t *testing.T) {
 
 func TestNameOwnedByRemovedStackSuggestsAMove(t *testing.T) {
 	for name, resource := range map[string]string{
-		"create fails":        strings.Replace(declare("T"), `"BillingMode"`, `"TableName": "orders", "BillingMode"`, 1),
-		"create would return": `"T": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "orders"}}`,
+		"create fails":                           strings.Replace(declare("T"), `"BillingMode"`, `"TableName": "orders", "BillingMode"`, 1),
+		"create would return the existing queue": `"T": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "orders"}}`,
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newRefactoring(t, revision{"Old": resource})
-			r.wantSaid(r.deploy(revision{"New": resource}, nil, 1), `add "Old.T": "New.T" to the mapping file`)
-			defer r.freeze()()
+			r.wantMessage(r.deploy(revision{"New": resource}, nil, 1), `add "Old.T": "New.T" to the mapping file`)
+			defer r.forbidCreatesAndDeletes()()
 			r.deploy(revision{"New": resource}, mapping{"Old.T": "New.T"}, 0)
 		})
 	}
 }
 
-func TestNamedTableMovedWithoutMapping(t *testing.T) {
+func TestMovingANamedTableWithoutAMappingFailsAndSuggestsOne(t *testing.T) {
 	enginetest.ConsentToDataLoss(t)
 	named := func(id, name string) string {
 		return strings.Replace(declare(id), `"BillingMode"`, `"TableName": "`+name+`", "BillingMode"`, 1)
@@ -345,7 +345,7 @@ func TestNamedTableMovedWithoutMapping(t *testing.T) {
 	moved := revision{"A": "", "B": named("T", "orders")}
 	for to, app := range map[string]revision{"A.T2": {"A": named("T2", "orders")}, "B.T": moved} {
 		run := r.deploy(app, nil, 1)
-		r.wantSaid(run, `add "A.T": "`+to+`"`)
+		r.wantMessage(run, `add "A.T": "`+to+`"`)
 		r.wantSuggested(run, mapping{"A.T": to})
 	}
 	if r.deploy(moved, mapping{"A.T": "B.T"}, 0); r.sent("DeleteTable") > 0 {

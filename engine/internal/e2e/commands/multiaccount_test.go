@@ -130,7 +130,7 @@ func alternatingAccountsApp(t *testing.T) string {
 
 // One run handles stacks of several accounts in dependency order, with each stack's state in its
 // own account.
-func TestLifecycleAcrossAccounts(t *testing.T) {
+func TestOneRunDeploysAndDestroysStacksOfSeveralAccountsInOrder(t *testing.T) {
 	t.Parallel()
 	e, o := newOrganization(t)
 	dir := alternatingAccountsApp(t)
@@ -194,7 +194,7 @@ func TestLifecycleAcrossAccounts(t *testing.T) {
 	}
 }
 
-func TestSameStackNameInTwoAccounts(t *testing.T) {
+func TestSameStackNameInTwoAccountsHasSeparateState(t *testing.T) {
 	t.Parallel()
 	e, o := newOrganization(t)
 	dir := appOf(t,
@@ -263,7 +263,7 @@ func TestFailureInOneAccountStopsOnlyDependents(t *testing.T) {
 
 // An explicitly configured state bucket serves only one account. If the app also has a stack in
 // another account, the run fails before it sends that account any request.
-func TestNamedStateBucketRejectsSeveralAccounts(t *testing.T) {
+func TestMultiAccountDeployFailsWithAnExplicitStateBucket(t *testing.T) {
 	t.Parallel()
 	_, o := newOrganization(t)
 	config := o.config(t)
@@ -361,7 +361,7 @@ func TestDriftContinuesPastFailedAccount(t *testing.T) {
 	}
 }
 
-func TestDigestAndRemedyIdentifyAccount(t *testing.T) {
+func TestPlanDigestAndSuggestedCommandAreSpecificToTheAccount(t *testing.T) {
 	t.Parallel()
 	_, o := newOrganization(t)
 	config := o.config(t)
@@ -380,7 +380,7 @@ func TestDigestAndRemedyIdentifyAccount(t *testing.T) {
 }
 
 // The plan must not confuse stacks of the same name in the two accounts.
-func TestPlanFollowsAnOutputAcrossAccounts(t *testing.T) {
+func TestPlanReadsEachStackOutputFromTheRightAccount(t *testing.T) {
 	t.Parallel()
 	e, _ := newOrganization(t)
 	puts := func(days string) string { return queueNamed("q") + `}, "Outputs": {"Days": {"Value": "` + days + `"}` }

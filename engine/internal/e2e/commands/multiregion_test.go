@@ -17,7 +17,7 @@ import (
 )
 
 // Each stack has its own state and lock in the shared bucket, and is selected by its ID in the app.
-func TestSameStackNameInTwoRegions(t *testing.T) {
+func TestSameStackNameInTwoRegionsHasSeparateStateAndLocks(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	dir := t.TempDir()

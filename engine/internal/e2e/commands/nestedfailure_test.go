@@ -21,9 +21,9 @@ func TestFailureStopsNestedStacks(t *testing.T) {
 	const failing, steady = `"Jobs": {"Type": "AWS::SQS::Queue"}`, `"Logs": {"Type": "AWS::Logs::LogGroup"}`
 	chain, a, b := enginetest.OldTopic+", "+enginetest.UserOf(`{"Ref": "It"}`), enginetest.NestedStack("A", "a.json"), enginetest.NestedStack("B", "b.json")
 	for name, in := range map[string]struct{ top, a, b string }{
-		"below it":        {a + ", " + failing, chain, ""},
-		"two levels down": {a + ", " + failing, b, chain},
-		"beside it":       {a + ", " + b, chain, failing},
+		"child of the failing stack":   {a + ", " + failing, chain, ""},
+		"two levels down":              {a + ", " + failing, b, chain},
+		"sibling of the failing stack": {a + ", " + b, chain, failing},
 	} {
 		for _, action := range []string{"created", "updated"} {
 			t.Run(name+", "+action, func(t *testing.T) {
@@ -61,7 +61,7 @@ func TestFailureStopsNestedStacks(t *testing.T) {
 	}
 }
 
-func TestDependentOfLockedStackKeepsOutcomeLocked(t *testing.T) {
+func TestRunReportsLockedWhenALockedStackBlocksItsDependent(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {`+enginetest.OldTopic+`}}`)
 	const stack = `{"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "properties": {"templateFile": "Slow.template.json"}`
@@ -111,7 +111,7 @@ func TestCancelUnlocksChildrenBeforeParents(t *testing.T) {
 // The nested stack's rollback fails, so it still refers to a topic that the failed deploy created
 // in the parent. The parent's rollback must keep the topic until the nested stack has been rolled
 // back.
-func TestRollbackKeepsWhatAFailedNestedStackUses(t *testing.T) {
+func TestRollbackKeepsResourcesThatAFailedNestedStackStillUses(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	declare := func(in, within string, more ...string) {

@@ -22,7 +22,7 @@ func twoAccounts(t *testing.T) (dir string) {
 }
 
 // If the credentials for one account are missing, the whole run fails before any write.
-func TestStacksOfAnotherAccountAreRefused(t *testing.T) {
+func TestCommandsFailWithoutCredentialsForAStacksAccount(t *testing.T) {
 	t.Parallel()
 	dir := twoAccounts(t)
 	sel := engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}
@@ -66,7 +66,7 @@ func TestStacksOfAnotherAccountAreRefused(t *testing.T) {
 }
 
 // Stacks of other accounts are omitted with a note. Selecting only such stacks is an error.
-func TestPolicyCoversOneAccount(t *testing.T) {
+func TestGeneratedPolicyOmitsStacksOfOtherAccounts(t *testing.T) {
 	t.Parallel()
 	e, _ := enginetest.NewEngine(t)
 	opt := engine.PermissionsOptions{Selection: engine.Selection{Assembly: twoAccounts(t)}, For: permission.Deploy}

@@ -40,7 +40,7 @@ func wantPolicyOnX(v *enginetest.MultiStack, sid string) {
 	}
 }
 
-func TestForeignBucketPolicyIsRefusedUntilImported(t *testing.T) {
+func TestUnmanagedBucketPolicyIsNotOverwrittenUntilImported(t *testing.T) {
 	t.Parallel()
 	v, app := enginetest.NewMultiStack(t), enginetest.Stacks{"Web": policyOnX("P", "Ours")}
 	putPolicyOnX(v, strings.Replace(policyDocument("Ours"), `"Effect"`, `"Condition": {"Bool": {"Theirs": "true"}}, "Effect"`, 1))
@@ -65,7 +65,7 @@ func TestForeignBucketPolicyIsRefusedUntilImported(t *testing.T) {
 	wantPolicyOnX(v, "Merged")
 }
 
-func TestBucketPolicyOfAnotherStackIsRefused(t *testing.T) {
+func TestBucketPolicyOfAnotherStackIsNotOverwritten(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
 	for _, app := range []enginetest.Stacks{{"A": policyOnX("P", "Theirs"), "B<A": policyOnX("Q", "Ours")}, {"B": policyOnX("Q", "Ours")}} {
@@ -76,7 +76,7 @@ func TestBucketPolicyOfAnotherStackIsRefused(t *testing.T) {
 	}
 }
 
-func TestBucketPoliciesThatMayBeOverwritten(t *testing.T) {
+func TestAppsOwnOrUnreadableBucketPolicyIsOverwritten(t *testing.T) {
 	t.Parallel()
 	type stacks = enginetest.Stacks
 	for name, setUp := range map[string]func(*enginetest.MultiStack){
@@ -107,7 +107,7 @@ func TestBucketPoliciesThatMayBeOverwritten(t *testing.T) {
 	}
 }
 
-func TestIdenticalPolicyIsAdoptedBeforeVersion4(t *testing.T) {
+func TestIdenticalBucketPolicyIsAdoptedBeforeBehaviorVersion4(t *testing.T) {
 	t.Parallel()
 	enginetest.AllowAdoption(t)
 	v := enginetest.NewMultiStack(t)
@@ -115,7 +115,7 @@ func TestIdenticalPolicyIsAdoptedBeforeVersion4(t *testing.T) {
 	wantRun(t, v.Deploy(enginetest.Stacks{"Web": policyOnX("P", "Ours")}), result.Success)
 }
 
-func TestInterruptedBucketPolicyMayBeOverwritten(t *testing.T) {
+func TestBucketPolicyLeftByAKilledDeployIsOverwritten(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {`+policyOnX("P", "Earlier")+`}}`)
 	s.S3.AddBucket("x", "us-east-1", "")
@@ -126,7 +126,7 @@ func TestInterruptedBucketPolicyMayBeOverwritten(t *testing.T) {
 
 // The stack that owns each existing resource keeps its state under another prefix, so the deploy
 // cannot see that state.
-func TestCreateOverAnotherOwnersPolicyOrFilter(t *testing.T) {
+func TestOverwritingAnotherOwnersPolicyOrFilterFailsOrWarns(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	const (
 		grant = `{"Version": "2012-10-17", "Statement": [{"Sid": "WHO", "Effect": "Allow", "Action": "s3:GetObject", "Resource": "*"}]}`
@@ -188,7 +188,7 @@ func TestCreateOverAnotherOwnersPolicyOrFilter(t *testing.T) {
 	}
 }
 
-func TestDestroyLeavesARepointedRecord(t *testing.T) {
+func TestDestroyKeepsDNSRecordThatWasChangedOutsideTheStack(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	e, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	dns, dir := route53.NewFromConfig(cloud.Config()), t.TempDir()

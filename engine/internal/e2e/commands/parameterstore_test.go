@@ -92,7 +92,7 @@ func TestLaterStackReadsUpdatedSSMParameter(t *testing.T) {
 	}
 }
 
-func TestApprovalAllowsPolicyFromFutureSSMParameter(t *testing.T) {
+func TestApprovedPolicyMayUseSSMParameterThatTheRunCreates(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
 	opt := enginetest.DeployAll(t, t.TempDir())

@@ -19,7 +19,7 @@ import (
 
 // The deploy, drift and destroy policies allow every request of their command, and PassRole only
 // for the template's roles.
-func TestPoliciesAllowEveryRequest(t *testing.T) {
+func TestGeneratedPoliciesAllowEveryRequestOfTheirCommand(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -149,7 +149,7 @@ func TestMigrationPoliciesAllowEveryRequest(t *testing.T) {
 
 // The check lists each missing action with the resource that it is needed on. If
 // SimulatePrincipalPolicy itself is denied, the check returns an error.
-func TestPermissionsAreChecked(t *testing.T) {
+func TestPermissionCheckListsMissingActions(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -169,7 +169,7 @@ func TestPermissionsAreChecked(t *testing.T) {
 	}
 }
 
-func TestPlanChecksNeedOnlyOptionalReads(t *testing.T) {
+func TestPermissionCheckTreatsLookupsDuringPlanAsOptional(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()

@@ -175,7 +175,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 // P refers to a queue that is replaced, so the plan shows a change for P too. The deploy compares P
 // again once the new queue's values are known. If P's properties turn out to be equal, AWS is not
 // called, and a new DeletionPolicy is only written to state.
-func TestPropagatedChangeWithEqualValuesIsSkipped(t *testing.T) {
+func TestDependentIsNotUpdatedIfItsResolvedPropertiesAreEqual(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)
@@ -269,7 +269,7 @@ func TestDeletesAndRollbacksAreRetried(t *testing.T) {
 	}
 	// failOnce fails the next call of action with an IAM propagation error, which the engine
 	// retries after 250 ms.
-	spreads := func(service, action string) {
+	failOnce := func(service, action string) {
 		cloud.AddFault(sandbox.Fault{Service: service, Action: action, Count: 1, Status: 400, Code: "InvalidParameterValue", Message: "the role is not authorized to perform: x"})
 	}
 	const gaveUp = "gave up after 1 IAM-propagation retry over 0.25s of propagation backoff - "
@@ -280,24 +280,24 @@ func TestDeletesAndRollbacksAreRetried(t *testing.T) {
 		}
 	}
 
-	spreads("sns", "CreateTopic")
+	failOnce("sns", "CreateTopic")
 	deploy(enginetest.Topic+","+enginetest.LaterQueue, result.Success)
 
-	spreads("sqs", "DeleteQueue")
+	failOnce("sqs", "DeleteQueue")
 	deploy(enginetest.Topic, result.Success)
 
-	spreads("sqs", "CreateQueue")
+	failOnce("sqs", "CreateQueue")
 	refused := cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Status: 400, Code: "InvalidAttributeValue"})
 	says(deploy(enginetest.Topic+","+enginetest.LaterQueue, result.Failed), "Later: "+gaveUp)
 	cloud.RemoveFault(refused)
 
 	// The rollback retries its delete of the queue.
 	cloud.AddFault(sandbox.Fault{Service: "ssm", Action: "PutParameter", Status: 400, Code: "ValidationException"})
-	spreads("sqs", "DeleteQueue")
+	failOnce("sqs", "DeleteQueue")
 	if s := deploy(enginetest.Topic+","+enginetest.LaterQueue+","+enginetest.FailingParameter, result.Failed); !s.RolledBack || s.RollbackIncomplete {
 		t.Errorf("not rolled back: %+v", s)
 	}
-	spreads("sqs", "DeleteQueue")
+	failOnce("sqs", "DeleteQueue")
 	cloud.AddFault(sandbox.Fault{Service: "sqs", Action: "DeleteQueue", Status: 403, Code: "AccessDenied"})
 	says(deploy(enginetest.Topic+","+enginetest.LaterQueue+","+enginetest.FailingParameter, result.Failed), "Later: "+gaveUp)
 }
@@ -336,7 +336,7 @@ func TestDiffReadsNoResources(t *testing.T) {
 
 // A deploy never disables deletion protection. The resource stays in state and is reported with
 // AWS's error.
-func TestProtectedResourceStays(t *testing.T) {
+func TestDeployNeverDisablesDeletionProtection(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestPlannedUpdatesShareOneWrite(t *testing.T) {
+func TestAllPlannedUpdatesAreRecordedAsPendingInOneS3Write(t *testing.T) {
 	t.Parallel()
 	chain := func(text string) enginetest.Stacks {
 		return enginetest.Stacks{"Web": fmt.Sprintf(`"A": {%[1]s}, "B": {%[1]s, "DependsOn": "A"}, "C": {%[1]s, "DependsOn": "B"}`,

@@ -170,7 +170,7 @@ func TestPossibleNameConflictDoesNotFailThePlan(t *testing.T) {
 	a.diff(`name conflicts of AWS::DynamoDB::Table \(DescribeTable was denied\)`, namedTable, second)
 }
 
-func TestResumedCreateIsNoConflict(t *testing.T) {
+func TestTableOfAKilledDeployIsNotReportedAsANameConflict(t *testing.T) {
 	s := enginetest.StartStack(t, `{"Resources": {`+namedTable+`}}`)
 	s.TableReady.Store(true)
 	s.KillAfter("CreateTable", s.Process().Deploy)
@@ -193,7 +193,7 @@ func TestNameFreedByAnEarlierStackIsNoConflict(t *testing.T) {
 	a.deployAs(a.config(), result.Success)
 }
 
-func TestRenamedConstructCollides(t *testing.T) {
+func TestPlanPredictsNameConflictOfRenamedConstructAndSuggestsMove(t *testing.T) {
 	a := newCheckedApp(t)
 	group := func(id string) string { return declareAWS(id, "Athena::WorkGroup", `"Name": "reports"`) }
 	a.deploy(result.Success, group("Old"))
@@ -204,7 +204,7 @@ func TestRenamedConstructCollides(t *testing.T) {
 	a.deploy(result.Success, group("New"))
 }
 
-func TestPlanWarnsOfForeignBucketNameAndNonEmptyBucket(t *testing.T) {
+func TestPlanWarnsOfOtherAccountsBucketNameAndNonEmptyBucket(t *testing.T) {
 	a := newCheckedApp(t)
 	bucket := func(id, more string) string { return declareAWS(id, "S3::Bucket", `"BucketName": "photos"`+more) }
 	foreign := a.aws.AddFault(sandbox.Fault{Action: "HeadBucket", Mentions: "photos", Status: 403})
@@ -241,7 +241,7 @@ func TestPlanAcceptsSSMParameterThatTheRunCreates(t *testing.T) {
 	a.expect(a.diffAs(a.config()), "")
 }
 
-func TestUnknownValuesAreNotRejected(t *testing.T) {
+func TestPlanSkipsValidationOfValuesKnownOnlyDuringDeploy(t *testing.T) {
 	a := newCheckedApp(t)
 	const unknown = `{"Fn::GetAtt": ["Source", "CreationTime"]}`
 	source := declareAWS("Source", "Athena::WorkGroup", `"Name": "source"`)

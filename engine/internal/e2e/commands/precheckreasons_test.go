@@ -137,7 +137,7 @@ var failureReasons = []failureReason{
 
 // Each plan runs with only the IAM policy that the permissions command generates for it, so the
 // test also checks that the policy allows the plan's lookups.
-func TestPlanPredictsFailures(t *testing.T) {
+func TestPlanPredictsChangesThatAWSWouldReject(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	_, box := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	t.Run("no name is taken in an empty account", func(t *testing.T) { wantFreeNames(t, box) })
@@ -194,7 +194,7 @@ func wantFreeNames(t *testing.T, box *sandbox.Sandbox) {
 	}
 }
 
-func TestStateMachineIsValidated(t *testing.T) {
+func TestPlanValidatesStateMachineDefinition(t *testing.T) {
 	s := enginetest.StartStack(t, "{}")
 	var sent []string
 	s.Intercept = func(r *http.Request) *http.Response {

@@ -13,7 +13,7 @@ import (
 
 // Progress displays wait for a ResourceOver event for every planned change, so the event must be
 // sent even if the change turns out to need no AWS call.
-func TestEveryPlannedChangeEndsWithResourceOver(t *testing.T) {
+func TestEveryPlannedChangeEmitsAFinalProgressEvent(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const changed = `"Q": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q", "VisibilityTimeout": 7}},

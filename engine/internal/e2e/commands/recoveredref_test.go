@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestRefOfRecoveredResourceIsRead(t *testing.T) {
+func TestRefResolvesToARNAfterKilledCloudControlCreate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{}, `{"Resources": {
 		"Job": {"Type": "AWS::Batch::JobDefinition", "Properties": {"Type": "container", "JobDefinitionName": "job"}},

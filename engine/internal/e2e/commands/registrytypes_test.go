@@ -81,7 +81,7 @@ func TestRegistryTypesDeployThroughCloudControl(t *testing.T) {
 	}
 }
 
-func TestNewerTypeWithoutHandlersUsesCloudFormation(t *testing.T) {
+func TestNewTypeThatCloudControlCannotProvisionUsesCloudFormation(t *testing.T) {
 	t.Parallel()
 	e, _ := enginetest.NewEngineOn(t, sandbox.Options{Types: registry})
 	dir := t.TempDir()

@@ -42,7 +42,7 @@ func TestStageStopsServingARemovedMethod(t *testing.T) {
 	}
 	r.deploy(revision{"A": app("GET", "PUT")}, nil, 0)
 	if run := r.deploy(revision{"A": app("GET") + enginetest.FailingResource("Stage")}, nil, 1); !run.Stacks[0].RolledBack {
-		t.Fatalf("got %v; want a complete rollback", said(run))
+		t.Fatalf("got %v; want a complete rollback", messagesOf(run))
 	}
 	want("GET", "PUT")
 	if n := r.deploy(revision{"A": app("GET")}, nil, 0).Stacks[0].Counts; n.Deleted != 2 {
@@ -61,7 +61,7 @@ func TestStageStopsServingARemovedMethod(t *testing.T) {
 	release(`"Added"`, fmt.Sprintf(`, "M": {"Type": "AWS::ApiGateway::Method", "Properties": {"RestApiId": %q, "ResourceId": %q,
 		"HttpMethod": "PUT", "AuthorizationType": "NONE", "Integration": {"Type": "MOCK"}}}`, *api.Id, *api.RootResourceId))
 	want("GET", "PUT")
-	r.wantSaid(release(`"Removed"`, ""), "keep serving this method")
+	r.wantMessage(release(`"Removed"`, ""), "keep serving this method")
 	release(`"Advised"`, "")
 	want("GET")
 }

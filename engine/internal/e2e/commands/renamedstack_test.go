@@ -48,13 +48,13 @@ func (r *refactoring) wantUnmentioned(stack string, app revision, emptyStores in
 	r.T.Helper()
 	for _, run := range []*result.Run{r.deployNewest(app, nil, 0, append(edits, onlyPlan)...), r.deployNewest(app, nil, 0, edits...)} {
 		r.wantEmptyStores(run, emptyStores)
-		if r.wantSuggested(run, mapping{}); strings.Contains(said(run), stack) {
-			r.T.Errorf("%s names stack %s: %s", run.Command, stack, said(run))
+		if r.wantSuggested(run, mapping{}); strings.Contains(messagesOf(run), stack) {
+			r.T.Errorf("%s names stack %s: %s", run.Command, stack, messagesOf(run))
 		}
 	}
 }
 
-func TestCopiesOfAStackIgnoreEachOther(t *testing.T) {
+func TestSecondCopyOfAStackIsNotMistakenForARename(t *testing.T) {
 	t.Parallel()
 	for _, names := range [][2]string{{"Shop-prod", "Shop-dev"}, {"Notes-carol", "Notes-dave"}} {
 		for shape, app := range map[string]func(stack, resources string) revision{
@@ -71,22 +71,22 @@ func TestCopiesOfAStackIgnoreEachOther(t *testing.T) {
 	}
 }
 
-func TestConsumerSwitchesToAnEmptyStore(t *testing.T) {
+func TestPointingAConsumerAtANewEmptyTableNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	for name, reference := range tableReferences {
 		before, after := tableAndUser("Data", "Api", reference), tableAndUser("Storage", "Api", reference)
 		t.Run(name+"/rename", func(t *testing.T) {
 			r, moves := newRefactoring(t, before), mapping{"Data.T": "Storage.T"}
-			defer r.freeze()()
+			defer r.forbidCreatesAndDeletes()()
 			r.wantSuggested(r.diff(after, nil), moves)
-			r.wantSaid(r.deployNewest(after, nil, 1), `"Data.T": "Storage.T"`)
-			if text := said(r.deployNewest(after, moves, 0)); strings.Contains(text, "Data") {
+			r.wantMessage(r.deployNewest(after, nil, 1), `"Data.T": "Storage.T"`)
+			if text := messagesOf(r.deployNewest(after, moves, 0)); strings.Contains(text, "Data") {
 				t.Errorf("the empty stack is reported: %s", text)
 			}
 		})
 		t.Run(name+"/copy", func(t *testing.T) {
 			r := newRefactoring(t, before)
-			r.wantSaid(r.deployNewest(after, nil, 1), "set force-stateful-recreation: Storage:T;")
+			r.wantMessage(r.deployNewest(after, nil, 1), "set force-stateful-recreation: Storage:T;")
 			r.deployNewest(after, nil, 0, func(o *engine.DeployOptions) { o.LoseData = []string{"Storage:T"} })
 			if stackNamed(r.deployNewest(before, nil, 0), "Data").Changed {
 				t.Error("the other copy has changed")
@@ -99,12 +99,12 @@ func TestConsumerSwitchesToAnEmptyStore(t *testing.T) {
 		})
 		t.Run(name+"/earlier versions", func(t *testing.T) {
 			r := newRefactoring(t, before)
-			r.wantSaid(r.deployNewest(after, nil, 0, allowExchanges), "stack Api stops using the data in Data.T")
+			r.wantMessage(r.deployNewest(after, nil, 0, allowExchanges), "stack Api stops using the data in Data.T")
 		})
 	}
 }
 
-func TestNewStoreBesideAReferenceToAnotherApp(t *testing.T) {
+func TestNewTableIsNotMistakenForAMoveFromAnotherApp(t *testing.T) {
 	t.Parallel()
 	for name, reference := range tableReferences {
 		t.Run(name+"/the reference stays", func(t *testing.T) {
@@ -121,14 +121,14 @@ func TestNewStoreBesideAReferenceToAnotherApp(t *testing.T) {
 	}
 }
 
-func TestRenamedProducerIsDeployedAlone(t *testing.T) {
+func TestRenamedProducerNeedsAMappingEvenWhenDeployedAlone(t *testing.T) {
 	t.Parallel()
 	for name, reference := range tableReferences {
 		t.Run(name, func(t *testing.T) {
 			r, renamed := newRefactoring(t, tableAndUser("Data", "Api", reference)), tableAndUser("Storage", "Api", reference)
-			defer r.freeze()()
+			defer r.forbidCreatesAndDeletes()()
 			r.deployNewest(renamed, nil, 1, selectOnly("Storage"), onlyPlan)
-			r.wantSaid(r.deployNewest(renamed, nil, 1, selectOnly("Storage")), `"Data.T": "Storage.T"`)
+			r.wantMessage(r.deployNewest(renamed, nil, 1, selectOnly("Storage")), `"Data.T": "Storage.T"`)
 			for _, stack := range []string{"Storage", "Api"} {
 				r.deployNewest(renamed, mapping{"Data.T": "Storage.T"}, 0, selectOnly(stack))
 			}
@@ -136,12 +136,12 @@ func TestRenamedProducerIsDeployedAlone(t *testing.T) {
 	}
 }
 
-func TestExportThatOnlyARenamedStackImports(t *testing.T) {
+func TestExportImportedByARenamedStackAdvisesDestroyingItsOldState(t *testing.T) {
 	r := newRefactoring(t, tableAndUser("Data", "Api", tableReferences["import"]))
 	r.deployNewest(tableAndUser("Data", "Web", tableReferences["import"]), mapping{"Api.U": "Web.U"}, 0)
 	unrelated, refuse := revision{"Data": declare("T"), "Web": declare("S")}, func(o *engine.DeployOptions) { o.GiveUpExports = false }
 	r.deployNewest(unrelated, nil, 0, selectOnly("Web"))
-	defer r.freeze()()
+	defer r.forbidCreatesAndDeletes()()
 	if remedy := r.deployNewest(unrelated, nil, 1, refuse, selectOnly("Data")).Stacks[0].Remedy; !strings.Contains(remedy, "state destroy Api") {
 		t.Fatalf("got %v; want advice to destroy Api", remedy)
 	}

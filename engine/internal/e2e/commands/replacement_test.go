@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestRenamingIsAGuardedAndCountedReplacement(t *testing.T) {
+func TestNameChangeReplacesAResourceUnlessItHoldsData(t *testing.T) {
 	t.Parallel()
 	for resource, want := range map[string]result.Counts{
 		`"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": %q}`:                           {Updated: 1, Replaced: 1},

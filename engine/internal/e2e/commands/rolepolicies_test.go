@@ -38,7 +38,7 @@ func (s restrictedStack) roleWith(purposes ...permission.Purpose) func() *engine
 	}
 }
 
-func TestEarlierPolicyDeploysMoreOfTheSameTypes(t *testing.T) {
+func TestDeployPolicyAllowsAddingMoreResourcesOfTheSameTypes(t *testing.T) {
 	t.Parallel()
 	const function = `"Role§": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": ` + enginetest.TrustPolicy + `}},
 "Profile§": {"Type": "AWS::IAM::InstanceProfile", "Properties": {"Roles": [{"Ref": "Role§"}]}},
@@ -66,7 +66,7 @@ func TestEarlierPolicyDeploysMoreOfTheSameTypes(t *testing.T) {
 
 // The GitHub workflows that the init command generates use one role to plan and another to deploy.
 // This test gives both roles the policies that docs/permissions.md recommends for them.
-func TestDocumentedPoliciesCoverTheGeneratedWorkflows(t *testing.T) {
+func TestDocumentedPoliciesAllowEveryCommandOfGeneratedWorkflows(t *testing.T) {
 	t.Parallel()
 	s := restrictedStack{enginetest.StartStack(t, "{}")}
 	s.Declare(declareAWS("Queue", "SQS::Queue", `"VisibilityTimeout": 10`))
@@ -112,7 +112,7 @@ func TestDeployPolicyOfEveryTypeAllowsTagsOnCreate(t *testing.T) {
 	}
 }
 
-func TestPlanPolicyScopesRolesAndMacros(t *testing.T) {
+func TestPlanPolicyLimitsAssumeRoleAndChangeSetsToSpecificARNs(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Transform": "AWS::Serverless-2016-10-31", "Resources": {`+declareAWS("R", "SNS::Topic", `"DisplayName":
 {"Fn::GetStackOutput": {"StackName": "S", "OutputName": "O", "RoleArn": {"Fn::Sub": "arn:${AWS::Partition}:iam::210987654321:role/outputs"}}}`)+`}}`)

@@ -72,7 +72,7 @@ func TestReplacedAccessKeyIsKeptWhileSecretIsUsed(t *testing.T) {
 	}
 }
 
-func TestUndeliveredHandlerSecretIsNeverStored(t *testing.T) {
+func TestCustomResourceSecretIsNotStoredEvenIfItsConsumerFails(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, strings.Replace(enginetest.Only("Thing"), `"Thing":`,
 		`"Holder": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Value": {"Fn::GetAtt": ["Thing", "Word"]}}}, "Thing":`, 1))
@@ -111,7 +111,7 @@ func TestUndeliveredHandlerSecretIsNeverStored(t *testing.T) {
 	}
 }
 
-func TestParameterChangeNeedsNestedSecret(t *testing.T) {
+func TestChangingANestedOutputThatContainsAnUnstoredSecretFails(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Inner": {"Type": "AWS::CloudFormation::Stack", "Metadata": {"aws:asset:path": "inner.json"},
 		"Properties": {"TemplateURL": "https://example.com/inner.json", "Parameters": {"Host": "host-1", "Other": "other-1"}}},

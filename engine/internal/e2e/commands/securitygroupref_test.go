@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestSecurityGroupInDefaultVPCGoesByName(t *testing.T) {
+func TestRefOfSecurityGroupInDefaultVPCReturnsItsName(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{Upstream: sandbox.Moto}, `{"Resources": {"Group": {"Type": "AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "web"}}},
 		"Outputs": {"Ref": {"Value": {"Ref": "Group"}}}}`)

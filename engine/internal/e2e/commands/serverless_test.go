@@ -31,7 +31,7 @@ func startScripted(t *testing.T, bodies map[string]string) *enginetest.Stack {
 	return s
 }
 
-func TestNewFunctionIsVerified(t *testing.T) {
+func TestDeployFailsIfNewLambdaFunctionEntersFailedState(t *testing.T) {
 	t.Parallel()
 	start := func(state, vpc string) *enginetest.Stack {
 		s := startScripted(t, map[string]string{
@@ -80,7 +80,7 @@ func TestInvalidUpdateFailsBeforeAnyChange(t *testing.T) {
 	}
 }
 
-func TestDeployRoleDenialFailsAtOnce(t *testing.T) {
+func TestAccessDeniedForTheDeployRoleIsNotRetried(t *testing.T) {
 	t.Parallel()
 	s := startScripted(t, nil)
 	caller, err := sts.NewFromConfig(s.Config()).GetCallerIdentity(t.Context(), nil)

@@ -18,7 +18,7 @@ import (
 // By default, all state buckets of an account share one asset bucket and one image repository per
 // region. Cleaning up from one state bucket must not delete assets that stacks in another still
 // use.
-func TestSharedAssetStorageProtectsOtherStateBuckets(t *testing.T) {
+func TestCleanupKeepsAssetsThatOtherStateBucketsUse(t *testing.T) {
 	t.Parallel()
 	const (
 		assets = "cdkd-assets-123456789012-us-east-1"

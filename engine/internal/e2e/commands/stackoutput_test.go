@@ -23,7 +23,7 @@ import (
 // Fn::GetStackOutput reads the other account's state file without locking it, through a role that
 // is assumed only once. State records the read in crossAccountReads, not in the outputReads field
 // that the cdkd CLI uses. An output that is a secret cannot be read from another account.
-func TestStackOutputOfAnotherAccount(t *testing.T) {
+func TestOutputOfAnotherAccountIsReadThroughAnAssumedRole(t *testing.T) {
 	t.Parallel()
 	const theirs = "cdkd-state-222222222222"
 	_, cloud := enginetest.NewEngine(t)

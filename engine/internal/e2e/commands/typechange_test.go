@@ -9,7 +9,7 @@ import (
 )
 
 // When a resource changes type, the plan must not resolve references from the old resource.
-func TestReferenceToAnotherTypeIsUnknown(t *testing.T) {
+func TestPlanLeavesReferenceUnresolvedIfItsTargetChangesType(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const (

@@ -23,7 +23,7 @@ func (a *checkedApp) withState(resources ...string) {
 	a.aws.S3.PutObject(enginetest.Bucket, "cdkd/"+a.stack+"/us-east-1/state.json", enginetest.Must(record.Marshal()))
 }
 
-func TestPlanAndFailureAgreeOnACollision(t *testing.T) {
+func TestPlanAndFailedDeployGiveSameAdviceForAUniqueKeyConflict(t *testing.T) {
 	t.Parallel()
 	const mapping, recreate = `"App.Old": "App.New"`, "list App:Old in recreate"
 	const source = `"FunctionName": "f", "EventSourceArn": "stream", "StartingPosition": "LATEST"`
@@ -49,7 +49,7 @@ func TestPlanAndFailureAgreeOnACollision(t *testing.T) {
 	}
 }
 
-func TestIdenticalListenerIsNoCollision(t *testing.T) {
+func TestIdenticalListenerUnderNewLogicalIDIsNoConflict(t *testing.T) {
 	t.Parallel()
 	a, listener := newCheckedApp(t), declareAWS("Old", "ElasticLoadBalancingV2::Listener", `"LoadBalancerArn": "lb", "Port": 80, "DefaultActions": []`)
 	a.withState(listener)
@@ -71,7 +71,7 @@ func TestPlanWarnsOfListenerPriorityThatAnotherUpdateMustFree(t *testing.T) {
 	a.diff("", rule("A", 4), rule("B", 3))
 }
 
-func TestUserPoolDomainIsUniqueAcrossPools(t *testing.T) {
+func TestPlanWarnsOfUserPoolDomainThatAnotherPoolUses(t *testing.T) {
 	t.Parallel()
 	_, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
 	app := func(prefix string) string {
@@ -87,7 +87,7 @@ func TestUserPoolDomainIsUniqueAcrossPools(t *testing.T) {
 	a.deploy(result.Success, app("second"))
 }
 
-func TestUpdateWithoutAValidPatchIsAnnounced(t *testing.T) {
+func TestPlanWarnsOfUpdateThatCloudControlCannotApply(t *testing.T) {
 	t.Parallel()
 	a, project := newCheckedApp(t), declareAWS("R", "DataZone::Project", `"DomainIdentifier": "d", "Name": "first"`)
 	a.deploy(result.Success, project)

@@ -15,7 +15,7 @@ import (
 
 // Behavior version 1 ignores CreationPolicy and UpdatePolicy, and warns only about changes that
 // would trigger them.
-func TestIgnoredPoliciesWarn(t *testing.T) {
+func TestIgnoredCreationPolicyAndUpdatePolicyProduceWarnings(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	e, _ := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
@@ -67,7 +67,7 @@ func TestIgnoredPoliciesWarn(t *testing.T) {
 
 // If an assertion in the template's Rules section fails, its AssertDescription is reported before
 // anything changes.
-func TestRulesRefuseThePlanAndTheDeploy(t *testing.T) {
+func TestFailedTemplateRuleFailsDiffAndDeploy(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()

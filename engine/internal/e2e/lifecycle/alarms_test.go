@@ -20,7 +20,7 @@ import (
 // watch makes a composite alarm the deploy's rollback trigger, with a monitoring period of ten
 // minutes. The function state supplies the alarm's current state, or "" if the alarm does not
 // exist.
-func (s *scripted) watch(state func() types.StateValue) {
+func (s *scriptedAccount) watch(state func() types.StateValue) {
 	s.options.RollbackTriggers = engine.RollbackTriggers{AlarmARNs: []string{"arn:aws:cloudwatch:us-east-1:123456789012:alarm:Shop: errors"}, MonitoringTime: 10 * time.Minute}
 	s.answers = slices.Insert(s.answers, 0, func(input any) any {
 		in, ok := input.(*cloudwatch.DescribeAlarmsInput)
@@ -37,7 +37,7 @@ func (s *scripted) watch(state func() types.StateValue) {
 
 // byMinute returns a function that reports states[n] as the alarm's state in minute n of a command.
 // The last state then persists.
-func (s *scripted) byMinute(states ...types.StateValue) func() types.StateValue {
+func (s *scriptedAccount) byMinute(states ...types.StateValue) func() types.StateValue {
 	return func() types.StateValue { return states[min(int(s.elapsed().Minutes()), len(states)-1)] }
 }
 
@@ -52,7 +52,7 @@ const (
 		"Files": {"Type": "AWS::S3::Bucket", "Properties": {"BucketName": "files-2"}}`
 )
 
-func (s *scripted) wantRelease(want string) {
+func (s *scriptedAccount) wantRelease(want string) {
 	s.t.Helper()
 	record := enginetest.RecordOf(s.t, s.Sandbox, "cdkd/Shop/us-east-1/")
 	got := fmt.Sprintf("%s %s %s", record.Row("Code").Properties.String("Description"), record.Row("Files").PhysicalID, slices.Sorted(slices.Values(record.LogicalIDs())))
@@ -61,7 +61,7 @@ func (s *scripted) wantRelease(want string) {
 	}
 }
 
-func (s *scripted) cancelMonitoring() {
+func (s *scriptedAccount) cancelMonitoring() {
 	s.watch(s.byMinute("OK"))
 	time.AfterFunc(3*time.Minute, func() {
 		s.mu.Lock()
@@ -71,31 +71,31 @@ func (s *scripted) cancelMonitoring() {
 	s.deploy(result.Cancelled, secondRelease)
 }
 
-func TestRollbackOfALiveReleaseKeepsItsData(t *testing.T) {
-	alarm := func(s *scripted, states ...types.StateValue) *result.Stack {
+func TestRollbackDuringAlarmMonitoringKeepsNewBuckets(t *testing.T) {
+	alarm := func(s *scriptedAccount, states ...types.StateValue) *result.Stack {
 		s.watch(s.byMinute(states...))
 		st := s.deploy(result.Failed, secondRelease)
 		s.wantText(st.Message, "rollback trigger")
 		return st
 	}
-	command := func(s *scripted) *result.Stack {
+	command := func(s *scriptedAccount) *result.Stack {
 		return enginetest.Must(s.engine().Rollback(s.t.Context(), engine.RollbackOptions{Stack: "Shop", ResourceTimeout: time.Hour})).Stacks[0]
 	}
-	for name, rollBack := range map[string]func(*scripted) *result.Stack{
-		"alarm":                     func(s *scripted) *result.Stack { return alarm(s, "OK", "ALARM") },
-		"alarm recovers and recurs": func(s *scripted) *result.Stack { return alarm(s, "ALARM", "OK", "ALARM") },
-		"alarm is deleted":          func(s *scripted) *result.Stack { return alarm(s, "OK", "") },
-		"command after a cancel":    func(s *scripted) *result.Stack { s.cancelMonitoring(); return command(s) },
-		"alarm after resuming":      func(s *scripted) *result.Stack { s.cancelMonitoring(); return alarm(s, "OK", "ALARM") },
-		"alarm before resuming":     func(s *scripted) *result.Stack { s.cancelMonitoring(); return alarm(s, "ALARM") },
-		"command after no-rollback": func(s *scripted) *result.Stack {
+	for name, rollBack := range map[string]func(*scriptedAccount) *result.Stack{
+		"alarm":                     func(s *scriptedAccount) *result.Stack { return alarm(s, "OK", "ALARM") },
+		"alarm recovers and recurs": func(s *scriptedAccount) *result.Stack { return alarm(s, "ALARM", "OK", "ALARM") },
+		"alarm is deleted":          func(s *scriptedAccount) *result.Stack { return alarm(s, "OK", "") },
+		"command after a cancel":    func(s *scriptedAccount) *result.Stack { s.cancelMonitoring(); return command(s) },
+		"alarm after resuming":      func(s *scriptedAccount) *result.Stack { s.cancelMonitoring(); return alarm(s, "OK", "ALARM") },
+		"alarm before resuming":     func(s *scriptedAccount) *result.Stack { s.cancelMonitoring(); return alarm(s, "ALARM") },
+		"command after no-rollback": func(s *scriptedAccount) *result.Stack {
 			s.options.NoRollback = true
 			alarm(s, "OK", "ALARM")
 			return command(s)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withScripted(t, func(s *scripted) {
+			withScripted(t, func(s *scriptedAccount) {
 				s.options.LoseData = []string{"true"}
 				s.deploy(result.Success, firstRelease)
 				s.wantText(fmt.Sprint(rollBack(s).Unaddressed), "stays in the stack", "replacement files-2 was retained")
@@ -117,8 +117,8 @@ func TestRollbackOfALiveReleaseKeepsItsData(t *testing.T) {
 	}
 }
 
-func TestCleanupFollowsTheMonitoringPeriod(t *testing.T) {
-	withScripted(t, func(s *scripted) {
+func TestOldResourcesAreDeletedOnlyAfterAlarmMonitoringEnds(t *testing.T) {
+	withScripted(t, func(s *scriptedAccount) {
 		s.options.LoseData = []string{"true"}
 		s.deploy(result.Success, firstRelease)
 		s.watch(s.byMinute("OK", "INSUFFICIENT_DATA", "", "OK"))
@@ -133,8 +133,8 @@ func TestCleanupFollowsTheMonitoringPeriod(t *testing.T) {
 	})
 }
 
-func TestAlarmEndsARollout(t *testing.T) {
-	withScripted(t, func(s *scripted) {
+func TestAlarmRollsBackAnECSRolloutInProgress(t *testing.T) {
+	withScripted(t, func(s *scriptedAccount) {
 		running := s.runService(func(service *ecstypes.Service) []ecstypes.Task {
 			service.Deployments[0].RunningCount = 2
 			return nil

@@ -14,7 +14,7 @@ import (
 // When the CDK's custom resources S3AutoDeleteObjects and S3BucketNotifications are deleted, their
 // handlers empty the bucket and clear its notifications. They must get no Delete event if the
 // bucket survives, for example under a new logical ID.
-func TestBucketHandlersSpareSurvivingBucket(t *testing.T) {
+func TestCDKBucketHandlersGetNoDeleteEventIfTheBucketStays(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	app := func(id string, types ...string) []string {

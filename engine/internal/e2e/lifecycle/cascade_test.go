@@ -67,7 +67,7 @@ func wantReleased(s *enginetest.Stack, code int) {
 
 // Deleting a Lambda function also deletes its versions, aliases and permissions. If a replacement
 // deletes the function first, the deploy or its rollback must recreate all of them.
-func TestCascadedDeletesAreRecreated(t *testing.T) {
+func TestRecreatedFunctionGetsItsVersionAliasAndPermissionBack(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		code, want int
@@ -111,7 +111,7 @@ func TestCascadedDeletesAreRecreated(t *testing.T) {
 // A deploy recreates a Lambda function, which deletes its version, alias and permission too.
 // Whichever request of that deploy or its rollback the run is killed at, the next deploy must
 // restore all three.
-func TestCascadeKilledAtAnyRequest(t *testing.T) {
+func TestDependentsAreRestoredIfRecreationIsKilledAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	first, step := enginetest.RequestsToKill()
@@ -140,7 +140,7 @@ func TestCascadeKilledAtAnyRequest(t *testing.T) {
 
 // After a cancel or failure at any request of the rollback, a second rollback restores everything,
 // and the next deploy has no warnings.
-func TestCascadeRolledBackFromAnyRequest(t *testing.T) {
+func TestSecondRollbackRestoresDependentsIfFirstStopsAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	app := func(code int, renamed ...string) string {
@@ -158,7 +158,7 @@ func TestCascadeRolledBackFromAnyRequest(t *testing.T) {
 			t.Run(fmt.Sprintf("%s %+v", name, way), func(t *testing.T) {
 				t.Parallel()
 				n := first
-				for rollBackDisturbed(t, app, n, way.later, way.cancelled) {
+				for interruptRollback(t, app, n, way.later, way.cancelled) {
 					n += step
 				}
 			})
@@ -166,10 +166,10 @@ func TestCascadeRolledBackFromAnyRequest(t *testing.T) {
 	}
 }
 
-// rollBackDisturbed runs a failing deploy of app, and cancels or fails its rollback at the nth
+// interruptRollback runs a failing deploy of app, and cancels or fails its rollback at the nth
 // Lambda request. It checks that a second rollback restores the function, and reports whether the
 // first rollback sent as many as n requests.
-func rollBackDisturbed(t *testing.T, app string, n int, later, cancelled bool) (reached bool) {
+func interruptRollback(t *testing.T, app string, n int, later, cancelled bool) (reached bool) {
 	s := startReleased(t)
 	defer s.Close()
 	s.Declare(app)
@@ -207,7 +207,7 @@ func rollBackDisturbed(t *testing.T, app string, n int, later, cancelled bool) (
 	return reached
 }
 
-func TestRollbackSkipsChildOfUnrestoredParent(t *testing.T) {
+func TestRollbackRecreatesGlueTableOnlyOnceItsDatabaseIsRestored(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(aDatabase, itsTable)
@@ -226,7 +226,7 @@ func TestRollbackSkipsChildOfUnrestoredParent(t *testing.T) {
 // A deploy deletes a Glue database in order to recreate it, and is cancelled before it finds out
 // that the database's table was deleted too. The rollback recreates the database. Either the
 // rollback or the next deploy must then recreate the table.
-func TestCascadedDeleteOfCancelledDeployIsRepaired(t *testing.T) {
+func TestTableDeletedWithItsDatabaseIsRecreatedAfterACancel(t *testing.T) {
 	t.Parallel()
 	for name, rollBack := range map[string]func(*enginetest.Stack){
 		"it is rolled back": func(s *enginetest.Stack) { s.Want(s.Rollback(), result.Success) },
@@ -264,7 +264,7 @@ func TestCascadedDeleteOfCancelledDeployIsRepaired(t *testing.T) {
 	}
 }
 
-func TestCancelRemovesUnsentCreateFromLedger(t *testing.T) {
+func TestCancelDiscardsTheTokenOfACreateThatWasNeverSent(t *testing.T) {
 	t.Parallel()
 	s := startReleased(t)
 	s.Declare(releasedFunction(2, `"Next": {"Type": "AWS::Lambda::Alias", "Properties": {"FunctionName": "fn", "Name": "next", "FunctionVersion": "2"}}`)...)
@@ -281,7 +281,7 @@ func TestCancelRemovesUnsentCreateFromLedger(t *testing.T) {
 
 // Recreating the IAM user deletes its access key. The key names the user with a literal, not a Ref,
 // so the plan shows no change for the key, but the deploy must still recreate it.
-func TestCascadeRecreatesUnplannedDependent(t *testing.T) {
+func TestRecreatingAUserRecreatesItsAccessKeyEvenIfUnplanned(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"It": {"Type": "AWS::IAM::User", "Properties": {"UserName": "someone"}}`,
@@ -296,7 +296,7 @@ func TestCascadeRecreatesUnplannedDependent(t *testing.T) {
 
 // State says that the stream never became ready, and the stream has since been deleted together
 // with its consumer. The template is unchanged, but the deploy must recreate both.
-func TestDependentsOfVanishedUnreadyResourceAreRecreated(t *testing.T) {
+func TestDeletedStreamThatWasNeverReadyIsRecreatedWithItsConsumer(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"It": {"Type": "AWS::Kinesis::Stream", "Properties": {"ShardCount": 1}}`,
@@ -372,7 +372,7 @@ func TestRollbackUpdatesReferencesToRecreatedDependent(t *testing.T) {
 	}
 }
 
-func TestUnreadableDependentIsReported(t *testing.T) {
+func TestUnreadableDependentOfARecreatedResourceIsReported(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(aDatabase, itsTable)
@@ -386,7 +386,7 @@ func TestUnreadableDependentIsReported(t *testing.T) {
 // Recreating a Glue database deletes a table that belongs to a nested stack. The run that completes
 // the database's delete must report the lost table, and the recreate option that it suggests must
 // restore the table.
-func TestCascadedDeleteInNestedStackIsReported(t *testing.T) {
+func TestNestedStacksTableDeletedWithItsDatabaseIsReported(t *testing.T) {
 	t.Parallel()
 	for name, lose := range map[string]func(*enginetest.Stack) *result.Stack{
 		"the deploy": func(s *enginetest.Stack) *result.Stack {
@@ -437,7 +437,7 @@ func TestSameGroupNameInAnotherUserPoolIsNoConflict(t *testing.T) {
 // A Lambda version that a rollback retained contains the failed deploy's code. The next deploy must
 // publish a new version instead of adopting the retained one, even though the logical ID is the
 // same.
-func TestRetainedVersionIsNotReadopted(t *testing.T) {
+func TestLambdaVersionRetainedByARollbackIsNotReused(t *testing.T) {
 	t.Parallel()
 	s := startReleased(t)
 	fixed := func(code int, more ...string) string {

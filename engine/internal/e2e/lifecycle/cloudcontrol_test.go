@@ -28,7 +28,7 @@ func TestPropertyThatCannotBeRemovedIsReportedByEveryDeploy(t *testing.T) {
 func TestReplacementWithTheSameIdentifierIsRefused(t *testing.T) {
 	s := startDeployed(t, `"R": {"Type": "AWS::Pipes::Pipe", "Properties": {"Name": "p", "RoleArn": "r", "Source": "first", "Target": "t"}}`)
 	s.Edit("first", "second")
-	advised(t, deployEdited(s, result.Failed), "same Name.*change the declared Name; or set replace")
+	wantAdvice(t, deployEdited(s, result.Failed), "same Name.*change the declared Name; or set replace")
 	wantRequests(s, "CreateResource", 1)
 	deployEdited(s, result.Success, func(o *engine.DeployOptions) { o.DeleteFirst = true })
 	s.Edit("second", "third")
@@ -36,7 +36,7 @@ func TestReplacementWithTheSameIdentifierIsRefused(t *testing.T) {
 	deployEdited(s, result.Success)
 }
 
-func TestIdentifierThatFollowsAReplacementIsNotRefused(t *testing.T) {
+func TestReplacementIsAllowedIfItsNameRefersToAReplacedResource(t *testing.T) {
 	s := startDeployed(t, `"G": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "first"}}`,
 		`"R": {"Type": "AWS::Pipes::Pipe", "Properties": {"Name": {"Ref": "G"}, "RoleArn": "r", "Source": "old", "Target": "t"}}`)
 	s.Edit("first", "second")
@@ -50,7 +50,7 @@ func TestFailedRevertAdvisesDiscardingThePendingUpdate(t *testing.T) {
 	s.Edit("first", "second")
 	deployEdited(s, result.Failed)
 	s.Edit("second", "first")
-	id := advised(t, deployEdited(s, result.Failed), `restores Principals .* state orphan Slow --pending (\w+)`)
+	id := wantAdvice(t, deployEdited(s, result.Failed), `restores Principals .* state orphan Slow --pending (\w+)`)
 	if _, err := s.Process().Engine.StateOrphan(t.Context(), engine.OrphanOptions{Stacks: []string{"Slow"}, Pending: []string{id}}); err != nil {
 		t.Fatal(err)
 	}

@@ -116,7 +116,7 @@ func TestNameConflictIdentifiesCloudFormationOwner(t *testing.T) {
 
 // A first deploy without name conflicts sends one request to CloudFormation, whether or not the
 // template gives its resources explicit names.
-func TestFirstDeployAsksCloudFormationOnce(t *testing.T) {
+func TestFirstDeploySendsOneCloudFormationRequest(t *testing.T) {
 	t.Parallel()
 	for template, want := range map[string]int{
 		`{"Resources": {"Word": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/free/word", "Type": "String", "Value": "x"}}}}`: 1,

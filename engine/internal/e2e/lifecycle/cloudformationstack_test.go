@@ -13,7 +13,7 @@ import (
 
 // A first deploy fails if CloudFormation has a stack of the same name, because the deploy could
 // adopt resources that CloudFormation still manages.
-func TestFirstDeployRejectsCloudFormationStack(t *testing.T) {
+func TestFirstDeployFailsIfCloudFormationHasAStackOfThatName(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	const declared = `{"Resources": {"Queue": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "formed"}}}}`
@@ -78,7 +78,7 @@ func TestFirstDeployRejectsCloudFormationStack(t *testing.T) {
 // A plain import warns that CloudFormation still manages the resources. An import that migrates the
 // stack from CloudFormation warns about parameters that the next deploy would reset to their
 // defaults.
-func TestImportWarnsAboutOwnersAndParameters(t *testing.T) {
+func TestImportWarnsOfDoubleOwnershipAndNonDefaultParameters(t *testing.T) {
 	t.Parallel()
 	f := enginetest.DeployMigration(t, `{"Parameters": {"Stage": {"Type": "String", "Default": "test"}}, "Resources": {"Queue": {"Type": "AWS::SQS::Queue"}}}`)
 	if _, err := f.Export(func(o *engine.ExportOptions) { o.Parameters = map[string]string{"Stage": "production"} }); err != nil {

@@ -26,9 +26,9 @@ var (
 	forced    = engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{ProtectData: true, LoseData: []string{"true"}}}
 )
 
-// startStores returns an empty stack in which every CreateTopic call fails, so that a test can make
+// startStackRejectingTopics returns an empty stack in which every CreateTopic call fails, so that a test can make
 // a deploy fail by declaring failingTopic.
-func startStores(t *testing.T, options sandbox.Options) *enginetest.Stack {
+func startStackRejectingTopics(t *testing.T, options sandbox.Options) *enginetest.Stack {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, options, "{}")
 	s.Finish()
@@ -39,11 +39,11 @@ func startStores(t *testing.T, options sandbox.Options) *enginetest.Stack {
 // atEachDepth runs a test with resources in the top-level stack, and in a nested one.
 func atEachDepth(t *testing.T, test func(t *testing.T, s *enginetest.Stack, declare func(...string))) {
 	t.Run("top level", func(t *testing.T) {
-		s := startStores(t, sandbox.Options{})
+		s := startStackRejectingTopics(t, sandbox.Options{})
 		test(t, s, s.Declare)
 	})
 	t.Run("nested", func(t *testing.T) {
-		s := startStores(t, sandbox.Options{})
+		s := startStackRejectingTopics(t, sandbox.Options{})
 		s.Declare(enginetest.NestedStack("Child", "child.json"))
 		test(t, s, func(resources ...string) { s.Write("child.json", `{"Resources": {`+strings.Join(resources, ",")+`}}`) })
 	})
@@ -68,9 +68,9 @@ func wantRequests(s *enginetest.Stack, action string, want int) {
 	}
 }
 
-// withPrintedConsent renders the plan as a pull request comment, whose last JSON block is a mapping
+// withSuggestedMappingFile renders the plan as a pull request comment, whose last JSON block is a mapping
 // file that confirms the deletes. It returns deploy options that use that mapping file.
-func withPrintedConsent(s *enginetest.Stack) engine.DeployOptions {
+func withSuggestedMappingFile(s *enginetest.Stack) engine.DeployOptions {
 	s.T.Helper()
 	comment := report.Markdown(&result.Run{Command: "diff", Stacks: []*result.Stack{dryRun(s, protected)}})
 	blocks := strings.Split(comment, "```json")
@@ -84,7 +84,7 @@ func withPrintedConsent(s *enginetest.Stack) engine.DeployOptions {
 	return opt
 }
 
-func TestRemovalNeedsConsent(t *testing.T) {
+func TestRemovingADataStoreNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	for name, remove := range map[string]func(*enginetest.Stack, func(...string)){
@@ -106,7 +106,7 @@ func TestRemovalNeedsConsent(t *testing.T) {
 				s.Want(s.Process().DeployWith(protected), result.Failed)
 				wantRequests(s, "PutParameter", 0)
 				wantRequests(s, "DeleteQueue", 0)
-				consent := withPrintedConsent(s)
+				consent := withSuggestedMappingFile(s)
 				s.Want(s.Process().DeployWith(consent), result.Success)
 				s.Want(s.Process().DeployWith(consent), result.NoChange)
 				wantRequests(s, "DeleteQueue", 1)
@@ -160,7 +160,7 @@ func TestDeletionPolicyKeepsAReplacedDataStore(t *testing.T) {
 }
 
 func TestRevertRestoresOriginalInsteadOfUpdatingReplacement(t *testing.T) {
-	s := startStores(t, enginetest.WithMoto)
+	s := startStackRejectingTopics(t, enginetest.WithMoto)
 	user := enginetest.UserOf(`{"Ref": "R"}`)
 	s.Declare(userPool, user)
 	s.Want(s.Process().Deploy(), result.Success)
@@ -185,8 +185,8 @@ func TestRevertRestoresOriginalInsteadOfUpdatingReplacement(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestRevertRestoresAcrossProviders(t *testing.T) {
-	s := startStores(t, enginetest.WithMoto)
+func TestRevertRestoresTableThatWasReplacedThroughCloudControl(t *testing.T) {
+	s := startStackRejectingTopics(t, enginetest.WithMoto)
 	s.Declare(renamedTable("Delete"))
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Declare(strings.Replace(renamedTable("Delete"), `"old"`, `"new", "ImportSourceSpecification": {"InputFormat": "CSV", "S3BucketSource": {"S3Bucket": "seed"}}`, 1), failingTopic)
@@ -201,7 +201,7 @@ func TestRevertRestoresAcrossProviders(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-func TestRollbackKeepsARecoveredStore(t *testing.T) {
+func TestRollbackKeepsDataStoreCreatedByAnEarlierKilledDeploy(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ resource, noun string }{
 		"table":         {renamedTable("Delete"), "Table"},
@@ -228,8 +228,8 @@ func TestRollbackKeepsARecoveredStore(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsAnUnsavedStoreAndWhatItUses(t *testing.T) {
-	s := startStores(t, sandbox.Options{})
+func TestRollbackKeepsEarlierRunsUnsavedQueueAndItsDependencies(t *testing.T) {
+	s := startStackRejectingTopics(t, sandbox.Options{})
 	s.Declare(namedQueue)
 	denied := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: "/state.json", Status: 403, Code: "AccessDenied"})
 	s.Want(s.Process().Deploy(), result.Failed)
@@ -241,7 +241,7 @@ func TestRollbackKeepsAnUnsavedStoreAndWhatItUses(t *testing.T) {
 	wantRequests(s, "DeleteQueue", 0)
 }
 
-func TestDeletingQueueOfKilledCreateNeedsConsent(t *testing.T) {
+func TestDeletingQueueLeftByAKilledDeployNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	atEachDepth(t, func(t *testing.T, s *enginetest.Stack, declare func(...string)) {
 		declare(namedQueue)
@@ -254,12 +254,12 @@ func TestDeletingQueueOfKilledCreateNeedsConsent(t *testing.T) {
 			t.Errorf("want a nonzero exit code\n%s", &s.Output)
 		}
 		wantRequests(s, "DeleteQueue", 0)
-		s.Want(s.Process().DeployWith(withPrintedConsent(s)), result.Success)
+		s.Want(s.Process().DeployWith(withSuggestedMappingFile(s)), result.Success)
 		wantRequests(s, "DeleteQueue", 1)
 	})
 }
 
-func TestRunWithoutItsLockDeletesNoStore(t *testing.T) {
+func TestRunThatLostItsLockDeletesNoDataStore(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	for name, remove := range map[string]func(*enginetest.Process) *result.Stack{"destroy": (*enginetest.Process).Destroy, "deploy": (*enginetest.Process).Deploy} {
@@ -282,7 +282,7 @@ func TestRunWithoutItsLockDeletesNoStore(t *testing.T) {
 	}
 }
 
-func TestChangeThatCloudFormationRejects(t *testing.T) {
+func TestEditingAnImmutableDataStorePropertyNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	for name, tt := range map[string]struct {
@@ -297,7 +297,7 @@ func TestChangeThatCloudFormationRejects(t *testing.T) {
 		"volume encryption": {"EC2::Volume", `"AvailabilityZone": "us-east-1a", "Size": 1, "Encrypted": false`, "false", "true", true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := startStores(t, enginetest.WithMoto)
+			s := startStackRejectingTopics(t, enginetest.WithMoto)
 			s.Declare(fmt.Sprintf(`"R": {"Type": "AWS::%s", "UpdateReplacePolicy": "Retain", "Properties": {%s}}`, tt.typ, tt.properties))
 			s.Want(s.Process().Deploy(), result.Success)
 			original := *s.IDOf("R")
@@ -317,8 +317,8 @@ func TestChangeThatCloudFormationRejects(t *testing.T) {
 	}
 }
 
-func TestEditedPoolAttributeIsRefusedInThePlan(t *testing.T) {
-	s := startStores(t, enginetest.WithMoto)
+func TestPlanRejectsEditOfAnExistingUserPoolAttribute(t *testing.T) {
+	s := startStackRejectingTopics(t, enginetest.WithMoto)
 	s.Declare(userPool)
 	s.Want(s.Process().Deploy(), result.Success)
 	s.Edit("true", "false")

@@ -85,7 +85,7 @@ func retainAll(resources string) string {
 
 func declareUpsert(id string) string { return fmt.Sprintf("%q: {%s}", id, upserts[id].resource) }
 
-func TestForeignDeclaredNamesStopTheRun(t *testing.T) {
+func TestNamesOwnedByAnotherDeploymentStopTheRunBeforeAnyWrite(t *testing.T) {
 	t.Parallel()
 	preview, production := newTenants(t, enginetest.WithMoto)
 	named := allUpserts(t, preview.AWS)
@@ -120,7 +120,7 @@ func TestForeignDeclaredNamesStopTheRun(t *testing.T) {
 	production.deploy(0, enginetest.Stacks{"Renamed": strings.ReplaceAll(named, "theirs", "ours")})
 }
 
-func TestRetainedDeclaredNamesAreTakenBack(t *testing.T) {
+func TestRedeployAdoptsTheStacksOwnRetainedNamedResources(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, enginetest.WithMoto)
 	var named []string
@@ -149,7 +149,7 @@ func TestRetainedDeclaredNamesAreTakenBack(t *testing.T) {
 	u.deploy(1, app)
 }
 
-func TestRecreatedNameIsNoLongerRetained(t *testing.T) {
+func TestRetainedBucketThatAnotherOwnerRecreatedIsNotAdopted(t *testing.T) {
 	t.Parallel()
 	preview, production := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})
 	app := enginetest.Stacks{"Shop": retainAll(declareUpsert("Bucket"))}
@@ -192,7 +192,7 @@ func TestTakenNameKnownOnlyDuringDeployFailsBeforeCreate(t *testing.T) {
 	}
 }
 
-func TestOwnershipTagDoesNotOverrideRejection(t *testing.T) {
+func TestAlreadyExistsErrorFailsUnlessTheStackRetainedTheResource(t *testing.T) {
 	t.Parallel()
 	preview, production := newTenants(t, enginetest.WithMoto)
 	for id, rejection := range map[string]sandbox.Fault{
@@ -259,7 +259,7 @@ func TestNamedResourceMovesOnlyIfItsOldStackIsSelected(t *testing.T) {
 	u.deploy(0, moved)
 }
 
-func TestOnlyOwnDefaultLogGroupIsAdopted(t *testing.T) {
+func TestLambdaLogGroupIsAdoptedOnlyForTheStacksOwnFunction(t *testing.T) {
 	t.Parallel()
 	u, _ := newTenants(t, enginetest.WithMoto)
 	const function = `"R": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17",
@@ -279,7 +279,7 @@ func TestOnlyOwnDefaultLogGroupIsAdopted(t *testing.T) {
 	}
 }
 
-func TestTakenNameStopsEarlierStacks(t *testing.T) {
+func TestNameConflictInALaterStackStopsEarlierStacksToo(t *testing.T) {
 	t.Parallel()
 	const group = `"G": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "reports"}}`
 	preview, production := newTenants(t, sandbox.Options{Upstream: sandbox.Kumo})

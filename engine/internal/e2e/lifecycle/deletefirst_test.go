@@ -93,7 +93,7 @@ func TestSubnetKeepsCIDRInReplacedVPC(t *testing.T) {
 
 // A deploy that replaces the VPC is stopped before it gets the response to AttachInternetGateway.
 // The next deploy must succeed, whether or not the app has been reverted to the old VPC.
-func TestUnconfirmedGatewayAttachmentDoesNotBlockDeploy(t *testing.T) {
+func TestInterruptedGatewayAttachmentDoesNotBlockNextDeploy(t *testing.T) {
 	t.Parallel()
 	const attach = "AttachInternetGateway"
 	deploy := func(r *enginetest.Process) *result.Stack { return r.DeployWith(deleteFirstOptions) }
@@ -133,7 +133,7 @@ func TestUnconfirmedGatewayAttachmentDoesNotBlockDeploy(t *testing.T) {
 // A replacement of the VPC fails halfway and is not rolled back, so the first VPC is still in use.
 // When the app changes the VPC again, the advice for the next failure must name the first VPC, and
 // a rollback must return to that VPC.
-func TestConflictRemedyNamesReplacedResource(t *testing.T) {
+func TestConflictAdviceNamesTheReplacedVPCThatIsStillInUse(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -158,7 +158,7 @@ func TestConflictRemedyNamesReplacedResource(t *testing.T) {
 // IDs of the old subnet and route table, but the request used the new IDs, and the test blocks the
 // write that records them. The next deploy must still find the association instead of creating
 // another.
-func TestUnrecordedCreateUnderReplacedParentIsRecovered(t *testing.T) {
+func TestKilledRouteTableAssociationInReplacedVPCIsNotRepeated(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(enginetest.VPC, enginetest.Subnet, enginetest.Routing)
@@ -174,7 +174,7 @@ func TestUnrecordedCreateUnderReplacedParentIsRecovered(t *testing.T) {
 	s.WantVPCs(1)
 }
 
-func TestFailedRecreationKeepsOwnership(t *testing.T) {
+func TestTopicIsStillDeletedOnRemovalAfterItsRecreationFailed(t *testing.T) {
 	t.Parallel()
 	const topic, queue = `"Topic": {"Type": "AWS::SNS::Topic"}`, `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Topic"}`
 	for name, before := range map[string]func(*enginetest.Stack){

@@ -29,7 +29,7 @@ func modelAfter(s *enginetest.Stack, action, typ string, model map[string]any) {
 	}
 }
 
-func TestDependentsFollowNewRef(t *testing.T) {
+func TestDependentIsUpdatedWhenAnUpdateChangesTheRefValue(t *testing.T) {
 	t.Parallel()
 	const revision = "arn:aws:batch:us-east-1:123456789012:job-definition/job:2"
 	s := enginetest.StartStackOn(t, sandbox.Options{}, `{"Resources": {
@@ -46,7 +46,7 @@ func TestDependentsFollowNewRef(t *testing.T) {
 	wantProperty(s, "Reader", "Value", revision)
 }
 
-func TestDependentsFollowCachedAttribute(t *testing.T) {
+func TestDependentIsUpdatedWhenAnAttributeStoredInStateChanges(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{}, `{"Resources": {
 		"Topic": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "topic", "DisplayName": "first"}},
@@ -60,7 +60,7 @@ func TestDependentsFollowCachedAttribute(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-func TestDependentsOfUnplannedChange(t *testing.T) {
+func TestUnplannedAttributeChangeUpdatesButNeverReplacesDependents(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		property string

@@ -76,7 +76,7 @@ func TestPoliciesAreRestoredAfterFailedRoleDelete(t *testing.T) {
 
 // A replacement deletes a role and is cancelled while it creates the new role. The next run must
 // find the new role and recognize it as the result of that replacement.
-func TestDeleteFirstCancelledDuringCreateResumes(t *testing.T) {
+func TestDeleteFirstReplacementResumesAfterCancelDuringCreate(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	s := enginetest.StartStack(t, enginetest.RoleTemplate)
@@ -106,7 +106,7 @@ func TestDeleteFirstCancelledDuringCreateResumes(t *testing.T) {
 
 // After a failed delete, someone else may delete the resource and create another with the same
 // name. The next destroy must not delete the new resource.
-func TestRetriedDeleteSparesNewHolderOfName(t *testing.T) {
+func TestRetriedDeleteKeepsAnotherResourceThatNowHasTheName(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["Cloud Control, timed"]
 	s := enginetest.StartReusedName(t, tt.Declared)
@@ -122,7 +122,7 @@ func TestRetriedDeleteSparesNewHolderOfName(t *testing.T) {
 // Recreating an IAM policy, group or user must restore its attachments and memberships, whichever
 // of the two attached resources declares them. If a delete fails halfway, the rollback must restore
 // the parts that it had already removed, such as a rule's targets.
-func TestAttachmentsAreRestored(t *testing.T) {
+func TestAttachmentsAreRestoredAfterRecreationOrFailedDelete(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	s := enginetest.StartStack(t, `{"Resources": {
@@ -181,7 +181,7 @@ func TestAttachmentPropertiesAreNamedAfterTheirTargetType(t *testing.T) {
 
 // The role's failed delete has removed its inline policy, which contains a NoEcho value. State has
 // only a masked copy of the policy, so the rollback cannot restore it and must report it instead.
-func TestLostAttachmentWithNoEchoIsReported(t *testing.T) {
+func TestRollbackReportsPolicyWithNoEchoValueThatItCannotRestore(t *testing.T) {
 	t.Parallel()
 	const hidden = "arn:aws:s3:::hunter2-hunter2"
 	s := enginetest.StartStack(t, `{"Parameters": {"Hidden": {"Type": "String", "NoEcho": true, "Default": "`+hidden+`"}}, "Resources": {`+
@@ -195,7 +195,7 @@ func TestLostAttachmentWithNoEchoIsReported(t *testing.T) {
 	}
 }
 
-func TestRollbackKeepsCreateThatItsDeployFinished(t *testing.T) {
+func TestRollbackKeepsPartlyCreatedRoleThatTheDeployCompleted(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role",
 		"Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+enginetest.TrustPolicy+`, "Policies": [{"PolicyName": "own", "PolicyDocument": `+enginetest.AllowPolicy+`}]}}}}`)
@@ -221,7 +221,7 @@ func TestRollbackDeletesResultOfCancelledCreate(t *testing.T) {
 	s.WantOnce("DeleteTopic")
 }
 
-func TestIncompleteCreateFinishesWithoutInvalidValue(t *testing.T) {
+func TestPartlyCreatedRoleIsCompletedOnceInvalidARNIsRemoved(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"R": {"Type": "AWS::IAM::Role", "Properties": {"RoleName": "r", "AssumeRolePolicyDocument": `+enginetest.TrustPolicy+`, "ManagedPolicyArns": ["malformed"]}}}}`)
 	s.AddFault(sandbox.Fault{Service: "iam", Action: "AttachRolePolicy", Code: "InvalidInput"})

@@ -103,7 +103,7 @@ func TestCircuitBreakerFailsTheDeploy(t *testing.T) {
 	}
 }
 
-func TestRolloutWaitSurvivesACancel(t *testing.T) {
+func TestNextDeployWaitsForECSRolloutOfACancelledDeploy(t *testing.T) {
 	for _, end := range []string{"COMPLETED", "FAILED"} {
 		t.Run(end, func(t *testing.T) {
 			f := startECS(t)

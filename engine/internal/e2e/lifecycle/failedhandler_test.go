@@ -77,7 +77,7 @@ func TestFailedCustomResourceCreateIsDeleted(t *testing.T) {
 }
 
 // HandlerRetries of 0 disables retries of a handler that reports access denied.
-func TestDeniedHandlerIsNotInvokedAgain(t *testing.T) {
+func TestHandlerReportingAccessDeniedIsNotRetriedIfRetriesAreOff(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
 	config := enginetest.ConfigOn(t, cloud)
@@ -177,7 +177,7 @@ func TestHandlerIsKeptIfRollbackDeleteFails(t *testing.T) {
 // If the handler's response cannot be read from S3, the handler may still have succeeded. The
 // rollback keeps the custom resource's dependencies, and the next run reads the response instead of
 // invoking the handler again.
-func TestUnreadableHandlerResponseIsResumed(t *testing.T) {
+func TestUnreadableHandlerResponseIsReadByTheNextDeploy(t *testing.T) {
 	t.Parallel()
 	for _, request := range []string{"Create", "Update"} {
 		t.Run(request, func(t *testing.T) {
@@ -219,7 +219,7 @@ func TestFailedCustomResourceIsDeletedBeforeHandler(t *testing.T) {
 	}
 }
 
-func TestFailedInvokeInNestedRollbackIsNotAwaited(t *testing.T) {
+func TestRejectedInvokeInNestedRollbackLeavesNoPendingResponse(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	enginetest.CreateFunction(t, s.Sandbox, "handler")

@@ -87,7 +87,7 @@ var undoCommands = map[string]func(context.Context, *engine.Engine, string) (*re
 
 // A create with an explicit name may have returned a resource that already existed. After a failed
 // deploy, a rollback or destroy deletes the resource only if the deploy really created it.
-func TestUndoSparesPreexistingResources(t *testing.T) {
+func TestRollbackAndDestroyKeepResourcesThatPredateFailedDeploy(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
 	tier.Require(t, tier.Integration)
@@ -170,7 +170,7 @@ func TestUndoSparesPreexistingResources(t *testing.T) {
 // The deploy checks that each generated name is free. Before its creates reach AWS, a deploy with
 // another state bucket creates resources with those names. A rollback or destroy must not delete
 // them.
-func TestUndoSparesConcurrentlyCreatedResources(t *testing.T) {
+func TestRollbackAndDestroyKeepResourcesOfAConcurrentDeployment(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	e, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
@@ -259,7 +259,7 @@ func TestUndoSparesConcurrentlyCreatedResources(t *testing.T) {
 
 // If another owner's resource stayed in the rollback journal, the next deploy would treat that
 // resource as its own.
-func TestIncompleteRollbackDropsForeignResourceFromJournal(t *testing.T) {
+func TestAnotherOwnersTopicIsNotAdoptedAfterIncompleteRollback(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	theirs := engineWithOtherBucket(t, cloud)
@@ -303,7 +303,7 @@ func quoted[V any](m map[string]V) string { return `"` + strings.Join(sortedName
 
 // If a topic is not the stack's own, its policy may have existed before the deploy. The rollback
 // therefore removes only the policies of the stack's own topics.
-func TestRollbackKeepsAttachmentOnForeignResource(t *testing.T) {
+func TestRollbackKeepsPolicyOnAnotherOwnersTopic(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)

@@ -20,7 +20,7 @@ const resolvedPassword = "Zq7Wx9Kv3Jm5Hb2Yc8Fg4Td6Ls1Pn0Rw8Uz2Qk"
 
 // deployFailingHandler deploys a custom resource whose handler returns out and logs log. It returns
 // the stack's result and all objects in the state bucket as one string.
-func (s *scripted) deployFailingHandler(out lambda.InvokeOutput, log string) string {
+func (s *scriptedAccount) deployFailingHandler(out lambda.InvokeOutput, log string) string {
 	out.LogResult = new(base64.StdEncoding.EncodeToString([]byte(log)))
 	s.answers = append(s.answers, func(input any) any {
 		switch input.(type) {
@@ -53,7 +53,7 @@ func TestHandlerLogAppearsOnlyInAPrivateLog(t *testing.T) {
 	} {
 		for _, private := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", private=", private), func(t *testing.T) {
-				withScripted(t, func(s *scripted) {
+				withScripted(t, func(s *scriptedAccount) {
 					s.privateLogs = private
 					published := s.deployFailingHandler(out, "ALTER USER app")
 					if s.wantText(published, "see log group /shop/seed"); strings.Contains(published, "ALTER USER") {
@@ -68,8 +68,8 @@ func TestHandlerLogAppearsOnlyInAPrivateLog(t *testing.T) {
 	}
 }
 
-func TestShortenedHandlerOutputIsMasked(t *testing.T) {
-	withScripted(t, func(s *scripted) {
+func TestTruncatedHandlerOutputRevealsNoPartOfASecret(t *testing.T) {
+	withScripted(t, func(s *scriptedAccount) {
 		s.privateLogs = true
 		text := strings.Repeat(resolvedPassword+"\n", 200)
 		all := s.deployFailingHandler(lambda.InvokeOutput{FunctionError: new("Unhandled"), Payload: []byte(text)}, text[10:]) + s.log(s.elapsed())

@@ -11,7 +11,7 @@ import (
 
 // A name conflict suggests an import command, which must work as printed. For a replacement, state
 // already has the logical ID, so the command must include --force.
-func TestAdvisedImportOfAReplacementNeedsForce(t *testing.T) {
+func TestSuggestedImportCommandIncludesForceForAReplacement(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()

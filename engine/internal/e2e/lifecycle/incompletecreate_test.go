@@ -79,7 +79,7 @@ func TestInterruptedCreateIsFinishedAndAwaited(t *testing.T) {
 	}
 }
 
-func TestIncompleteCreateWithMaskedValueIsFinished(t *testing.T) {
+func TestNextDeployCompletesPartialCreateThatUsesANoEchoValue(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	dns := route53.NewFromConfig(s.Config())
@@ -96,7 +96,7 @@ func TestIncompleteCreateWithMaskedValueIsFinished(t *testing.T) {
 	}
 }
 
-func TestUnreadyResourceIsRemovedWithoutWaiting(t *testing.T) {
+func TestUnissuedCertificateIsDeletedWithoutWaitingForIt(t *testing.T) {
 	t.Parallel()
 	patient := engine.DeployOptions{TypeTimeouts: map[string]time.Duration{"AWS::CertificateManager::Certificate": 20 * time.Second}}
 	for name, app := range map[string][]string{"replaced": {enginetest.HostedZone, certificateOf("a.example.com")}, "dropped": {enginetest.HostedZone}} {
@@ -118,7 +118,7 @@ func TestUnreadyResourceIsRemovedWithoutWaiting(t *testing.T) {
 
 // An earlier run left the ECS service unstable. The next deploy must send its update without first
 // waiting for the service, because the update may be the fix that lets it stabilize.
-func TestUnreadyServiceIsUpdatedBeforeWaiting(t *testing.T) {
+func TestUnstableECSServiceIsUpdatedWithoutWaitingFirst(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"Cluster": {"Type": "AWS::ECS::Cluster"}`,
@@ -133,7 +133,7 @@ func TestUnreadyServiceIsUpdatedBeforeWaiting(t *testing.T) {
 	}
 }
 
-func TestResumedSecretResponseIsUsedButNotStored(t *testing.T) {
+func TestNoEchoResponseReadAfterACancelIsUsedButNotStored(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, enginetest.SlowTemplate)
 	s.Want(s.CancelAfter("Invoke", "GetResourceRequestStatus", "DescribeTable"), result.Cancelled)

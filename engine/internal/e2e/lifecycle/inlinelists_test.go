@@ -19,7 +19,7 @@ import (
 // Security group rules, role policies and topic subscriptions can be declared inline in their
 // parent or as resources of their own. They must survive both a deploy that switches between the
 // two forms and its rollback.
-func TestSwitchBetweenInlineAndStandalone(t *testing.T) {
+func TestRulesAndPoliciesSurviveSwitchBetweenInlineAndStandalone(t *testing.T) {
 	t.Parallel()
 	const (
 		group = `"Group": {"Type": "AWS::EC2::SecurityGroup", "Properties": {%s"GroupDescription": "d"}}`
@@ -36,7 +36,7 @@ func TestSwitchBetweenInlineAndStandalone(t *testing.T) {
 		`"Out": {"Type": "AWS::EC2::SecurityGroupEgress", "Properties": {"GroupId": {"Fn::GetAtt": ["Group", "GroupId"]}, ` + rule + `}}`,
 		`"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": ["Rule", "Out", "Policy", "Sent"]}`}
 	over := append(slices.Clone(listed[:3]), strings.Replace(apart[4], "GetObject", "*", 1), `"Jobs": {"Type": "AWS::SQS::Queue", "DependsOn": "Policy"}`)
-	for name, apps := range map[string][2][]string{"into the list": {apart, listed}, "out of it": {listed, apart}, "another over it, and off again": {listed, over}} {
+	for name, apps := range map[string][2][]string{"standalone to inline": {apart, listed}, "inline to standalone": {listed, apart}, "standalone overwrites inline and is removed": {listed, over}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")

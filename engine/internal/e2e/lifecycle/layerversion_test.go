@@ -15,7 +15,7 @@ import (
 
 // Changing a Lambda layer's content publishes a new version under the same layer name, and then
 // deletes the old version.
-func TestLayerIsReplacedUnderItsName(t *testing.T) {
+func TestChangedLayerPublishesANewVersionAndDeletesTheOldOne(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	e, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})

@@ -23,7 +23,7 @@ import (
 // S3 still reports a deleted bucket for a while, so a deploy that finds a bucket's name taken
 // checks again every 10 seconds for about 65 seconds. Other creates proceed meanwhile, and a
 // cancellation signal ends the wait.
-func TestTakenBucketNameIsPolled(t *testing.T) {
+func TestDeployWaitsAMinuteForATakenBucketNameToBecomeFree(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		// gone is when the existing bucket disappears, and signal is when the run is cancelled.

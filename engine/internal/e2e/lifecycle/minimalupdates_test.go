@@ -40,7 +40,7 @@ func TestUnchangedSecretReferenceIsNotResent(t *testing.T) {
 	}
 }
 
-func TestUnchangeablePropertyWithoutDataNeedsConsent(t *testing.T) {
+func TestChangingImmutableAppSyncVisibilityNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"Api": {"Type": "AWS::AppSync::GraphQLApi", "Properties": {"Name": "api", "AuthenticationType": "API_KEY", "Visibility": "GLOBAL"}}`)

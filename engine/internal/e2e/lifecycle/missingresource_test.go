@@ -16,7 +16,7 @@ import (
 // The resource was deleted outside the stack. Its update must fail at once, and not be retried as
 // if the error came from eventual consistency. Once the resource is removed from state as the error
 // advises, a deploy recreates it.
-func TestUpdateOfDeletedResourceFailsWithRemedy(t *testing.T) {
+func TestUpdateOfDeletedResourceAdvisesRemovingItFromState(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		resource, old, new string

@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestStacksShareNameLookupLimit(t *testing.T) {
+func TestNameLookupsOfAllStacksShareOneConcurrencyLimit(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	aws.SetLatency("sns", "GetTopicAttributes", 30*time.Millisecond)
@@ -50,7 +50,7 @@ func TestStacksShareNameLookupLimit(t *testing.T) {
 	}
 }
 
-func TestNameLookupDelaysOnlyItsOwnType(t *testing.T) {
+func TestSlowNameLookupDoesNotDelayCreatesOfOtherTypes(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -83,7 +83,7 @@ func TestNameLookupsAreBatched(t *testing.T) {
 		"free": {want: 1},
 		// One name is taken, so the deploy rolls back. The second call verifies that the stack owns
 		// the groups to delete.
-		"held":   {held: true, want: 2},
+		"taken":  {held: true, want: 2},
 		"denied": {deny: true, want: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -131,7 +131,7 @@ func TestNameLookupsAreBatched(t *testing.T) {
 
 // The deploy checks that generated names are free only after the plan is approved. Approval can
 // take a long time, so an earlier result could be stale by the time of the create.
-func TestNameLookupsFollowApproval(t *testing.T) {
+func TestNamesAreLookedUpOnlyAfterApproval(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -159,7 +159,7 @@ func TestNameLookupsFollowApproval(t *testing.T) {
 
 // An EventBridge rule's name is unique only on its event bus, so the check that the name is free
 // must wait until the bus is created.
-func TestRuleIsLookedUpOnItsBus(t *testing.T) {
+func TestEventBridgeRuleNameIsLookedUpOnItsOwnBus(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()

@@ -60,7 +60,7 @@ func deleteCalls(v *enginetest.MultiStack) (calls []string) {
 func filler(name string) string { return fmt.Sprintf(fillerTemplate, name) }
 
 // Removing a resource from one stack does not delete it if another stack now manages it.
-func TestMoveBetweenStacks(t *testing.T) {
+func TestNamedResourcesMoveBetweenStacksWithoutBeingDeleted(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const all = "A B E K L Q T"
@@ -162,10 +162,10 @@ func TestNameOwnedByAnotherStackIsRejected(t *testing.T) {
 	const queue = `"%s": {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "van-q"}}`
 	mine, yours := fmt.Sprintf(queue, "Mine"), fmt.Sprintf(queue, "Yours")
 	for name, tt := range map[string]struct{ before, after enginetest.Stacks }{
-		"the holder comes later":     {enginetest.Stacks{"WA": filler("a") + "," + mine, "WB": filler("b")}, enginetest.Stacks{"WA<WB": filler("a") + "," + mine, "WB": filler("b") + "," + yours}},
-		"the holder is done":         {enginetest.Stacks{"WA": filler("a") + "," + mine, "WB": filler("b")}, enginetest.Stacks{"WA": filler("a") + "," + mine, "WB<WA": filler("b") + "," + yours}},
-		"both are new":               {enginetest.Stacks{"WA": filler("a"), "WB": filler("b")}, enginetest.Stacks{"WA": filler("a") + "," + mine, "WB<WA": filler("b") + "," + yours}},
-		"the holder is nested in it": {enginetest.Stacks{"WA": filler("a") + "," + versionedNestedStack("WA~C", 1), "WA~C": mine, "WB": filler("b")}, enginetest.Stacks{"WA": filler("a") + "," + versionedNestedStack("WA~C", 1), "WA~C": mine, "WB": filler("b") + "," + yours}},
+		"the owner deploys later":     {enginetest.Stacks{"WA": filler("a") + "," + mine, "WB": filler("b")}, enginetest.Stacks{"WA<WB": filler("a") + "," + mine, "WB": filler("b") + "," + yours}},
+		"the owner deploys first":     {enginetest.Stacks{"WA": filler("a") + "," + mine, "WB": filler("b")}, enginetest.Stacks{"WA": filler("a") + "," + mine, "WB<WA": filler("b") + "," + yours}},
+		"both are new":                {enginetest.Stacks{"WA": filler("a"), "WB": filler("b")}, enginetest.Stacks{"WA": filler("a") + "," + mine, "WB<WA": filler("b") + "," + yours}},
+		"the owner is a nested stack": {enginetest.Stacks{"WA": filler("a") + "," + versionedNestedStack("WA~C", 1), "WA~C": mine, "WB": filler("b")}, enginetest.Stacks{"WA": filler("a") + "," + versionedNestedStack("WA~C", 1), "WA~C": mine, "WB": filler("b") + "," + yours}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := enginetest.NewMultiStack(t)
@@ -229,7 +229,7 @@ func TestRollbackOfMoveDeletesNothing(t *testing.T) {
 
 // If another stack in the run is deleting a resource with the same name, the create waits for that
 // delete to finish.
-func TestCreateWaitsForDelete(t *testing.T) {
+func TestCreateWaitsForAnotherStacksDeleteOfTheSameName(t *testing.T) {
 	t.Parallel()
 	const topic = `"T": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "van-t"}}`
 	v := enginetest.NewMultiStack(t)

@@ -42,7 +42,7 @@ func wantRoutes(s *enginetest.Stack, want ...string) {
 
 // A run is killed before it gets the response to CreateRoute. The next deploy must find that route
 // by the RouteKey that was sent, even if the app now has a different key or logical ID.
-func TestUnconfirmedCreateIsFoundBySentKey(t *testing.T) {
+func TestRouteOfAKilledCreateIsFoundAfterItsKeyOrIDChanges(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ now, want []string }{
 		"another key": {[]string{httpAPI, integration("I"), httpRoute("R", "GET /b")}, []string{"GET /b"}},
@@ -66,7 +66,7 @@ func TestUnconfirmedCreateIsFoundBySentKey(t *testing.T) {
 // A run is cancelled before it gets the response to Subscribe. If the app were unchanged, the next
 // deploy could simply repeat the call. Here the endpoint changes, so the deploy must find and
 // delete the first subscription.
-func TestUnconfirmedSubscriptionIsDeletedAfterAppChanges(t *testing.T) {
+func TestSubscriptionOfCancelledRunIsDeletedIfEndpointChanges(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}, "R": {"Type": "AWS::SNS::Subscription",
 		"Properties": {"TopicArn": {"Ref": "Topic"}, "Protocol": "sqs", "Endpoint": "arn:aws:sqs:us-east-1:123456789012:first"}}}}`)
@@ -110,7 +110,7 @@ func TestPreexistingIdenticalResourceIsNotAdopted(t *testing.T) {
 // After a kill, the next deploy finds the integration by its identifying properties. The killed
 // create also set a timeout that the app no longer declares, so the deploy must remove that
 // setting.
-func TestMatchedResourceLosesUndeclaredSettings(t *testing.T) {
+func TestIntegrationOfAKilledCreateLosesSettingsThatTheAppDropped(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(httpAPI, strings.Replace(integration("I"), `"IntegrationMethod"`, `"TimeoutInMillis": 5000, "IntegrationMethod"`, 1))
@@ -123,7 +123,7 @@ func TestMatchedResourceLosesUndeclaredSettings(t *testing.T) {
 	}
 }
 
-func TestKilledRunsRuleIsKeptOnceDeclaredInline(t *testing.T) {
+func TestIngressRuleOfAKilledRunIsKeptOnceDeclaredInline(t *testing.T) {
 	t.Parallel()
 	const rule = `"IpProtocol": "tcp", "FromPort": 443, "ToPort": 443, "CidrIp": "10.0.0.0/8"`
 	group := func(more string) string {
@@ -186,7 +186,7 @@ func scrubLedger(t *testing.T, property string) {
 // A killed run recorded in the create-token ledger that it was going to create a route. That record
 // must not make the next deploy adopt an existing route if the record has a different RouteKey, or
 // if another stack's state lists the route.
-func TestKilledCreateAdoptsOnlyItsOwnResource(t *testing.T) {
+func TestDeployAfterAKillAdoptsOnlyTheRouteThatTheRunCreated(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		planned  string
@@ -255,7 +255,7 @@ func TestRESTDeploymentOfAKilledRunIsReplaced(t *testing.T) {
 	s.Want(s.Process().Deploy(), result.NoChange)
 }
 
-func TestRevertDeletesUnconfirmedAttachment(t *testing.T) {
+func TestRevertDeletesRuleOrPermissionOfAnInterruptedCreate(t *testing.T) {
 	t.Parallel()
 	function := fmt.Sprintf(enginetest.Role, "") + `, "It": {"Type": "AWS::Lambda::Function", "Properties": {"Role": {"Fn::GetAtt": ["Role", "Arn"]},
 		"Runtime": "nodejs22.x", "Handler": "index.handler", "Code": {"ZipFile": "exports.handler = async () => {}"}}}`
@@ -290,7 +290,7 @@ func TestRevertDeletesUnconfirmedAttachment(t *testing.T) {
 
 // A run is cancelled before it gets the response to PutBucketPolicy. The destroy cannot look up
 // whether that create succeeded, but need not, because deleting the bucket also deletes its policy.
-func TestDestroySucceedsWithUnconfirmedPolicy(t *testing.T) {
+func TestDestroySucceedsAfterCancelDuringPutBucketPolicy(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(`"B": {"Type": "AWS::S3::Bucket"}`, `"P": {"Type": "AWS::S3::BucketPolicy", "Properties": {"Bucket": {"Ref": "B"}, "PolicyDocument": `+enginetest.AllowPolicy+`}}`)
@@ -298,7 +298,7 @@ func TestDestroySucceedsWithUnconfirmedPolicy(t *testing.T) {
 	s.Want(s.Process().Destroy(), result.Success)
 }
 
-func TestUnconfirmedCreateSparesSlightlyOlderResource(t *testing.T) {
+func TestQueueCreatedJustBeforeACancelledCreateIsNotDeleted(t *testing.T) {
 	enginetest.AllowAdoption(t)
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -311,7 +311,7 @@ func TestUnconfirmedCreateSparesSlightlyOlderResource(t *testing.T) {
 	}
 }
 
-func TestKilledRunsNamedBucketIsCleanedUp(t *testing.T) {
+func TestBucketOfAKilledRunIsDeletedOnceRemovedFromTheApp(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartStack(t, "{}")

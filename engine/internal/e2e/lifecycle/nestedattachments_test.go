@@ -25,14 +25,14 @@ func policyOn(role string) string {
 	return `"P": {"Type": "AWS::IAM::Policy", "Properties": {"PolicyName": "put", "Roles": [` + role + `], "PolicyDocument": ` + enginetest.AllowPolicy + `}}`
 }
 
-func givenRole(id, file, role string) string {
+func nestedStackWithRole(id, file, role string) string {
 	return strings.Replace(enginetest.NestedStack(id, file), `"TemplateURL"`, `"Parameters": {"Role": `+role+`}, "TemplateURL"`, 1)
 }
 
-func startFamily(t *testing.T, top string) *enginetest.Stack {
+func startNestedRoleStacks(t *testing.T, top string) *enginetest.Stack {
 	s := enginetest.StartStack(t, `{"Resources": {`+top+`}}`)
 	s.Write("owner.json", `{"Resources": {`+sharedRole+`}, `+roleOutput+`}`)
-	s.Write("between.json", `{`+roleInput+`, "Resources": {`+givenRole("User", "user.json", `{"Ref": "Role"}`)+`}}`)
+	s.Write("between.json", `{`+roleInput+`, "Resources": {`+nestedStackWithRole("User", "user.json", `{"Ref": "Role"}`)+`}}`)
 	s.Write("user.json", `{`+roleInput+`, "Resources": {`+policyOn(`{"Ref": "Role"}`)+`}}`)
 	s.Want(s.Process().Deploy(), result.Success)
 	return s
@@ -40,13 +40,13 @@ func startFamily(t *testing.T, top string) *enginetest.Stack {
 
 // Recreating a role removes its inline policy, which a parent, child or sibling stack declares.
 // However the recreation ends, the policy must be put back, or be reported as missing until it is.
-func TestAttachmentsAcrossNestedStacks(t *testing.T) {
+func TestRecreatedRoleGetsBackPolicyDeclaredInAnotherNestedStack(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ top, role, policy string }{
-		"role in the parent":   {sharedRole + `, ` + givenRole("Between", "between.json", `{"Ref": "R"}`), "R", "Between/User/P"},
+		"role in the parent":   {sharedRole + `, ` + nestedStackWithRole("Between", "between.json", `{"Ref": "R"}`), "R", "Between/User/P"},
 		"role in a child":      {enginetest.NestedStack("Owner", "owner.json") + `, ` + policyOn(fromOwner), "Slow~Owner:R", "P"},
-		"role in a sibling":    {enginetest.NestedStack("Owner", "owner.json") + `, ` + givenRole("User", "user.json", fromOwner), "Slow~Owner:R", "User/P"},
-		"role named literally": {sharedRole + `, ` + strings.Replace(givenRole("User", "user.json", `"r"`), `{"Type"`, `{"DependsOn": "R", "Type"`, 1), "R", "User/P"},
+		"role in a sibling":    {enginetest.NestedStack("Owner", "owner.json") + `, ` + nestedStackWithRole("User", "user.json", fromOwner), "Slow~Owner:R", "User/P"},
+		"role named literally": {sharedRole + `, ` + strings.Replace(nestedStackWithRole("User", "user.json", `"r"`), `{"Type"`, `{"DependsOn": "R", "Type"`, 1), "R", "User/P"},
 	} {
 		recreating := func(r *enginetest.Process, keep bool) *result.Stack {
 			return r.DeployWith(engine.DeployOptions{NoRollback: keep, Replacements: engine.Replacements{Recreate: []string{tt.role}}})
@@ -85,7 +85,7 @@ func TestAttachmentsAcrossNestedStacks(t *testing.T) {
 			},
 		} {
 			t.Run(name+"/"+how, func(t *testing.T) {
-				s := startFamily(t, tt.top)
+				s := startNestedRoleStacks(t, tt.top)
 				disturb(s)
 				s.WantPolicies(1)
 				// This deploy clears any pending operation that a failed delete left, so that the
@@ -102,7 +102,7 @@ func TestAttachmentsAcrossNestedStacks(t *testing.T) {
 
 // Recreating a role removes an inline policy that another top-level stack declares. The run does
 // not put that policy back, but reports it and advises recreating it.
-func TestLostAttachmentOfAnotherStackIsReported(t *testing.T) {
+func TestRecreatingARoleReportsLossOfAnotherStacksPolicy(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {`+sharedRole+`}}`)
 	s.Write("Other.json", `{"Resources": {`+policyOn(`"r"`)+`}}`)
@@ -121,22 +121,22 @@ func TestLostAttachmentOfAnotherStackIsReported(t *testing.T) {
 // In these cases a role is recreated while a different stack in the same tree of nested stacks
 // declares its inline policy. The policy must be restored on the stack's own role, but a role that
 // someone else created under the same name must not be touched.
-func TestNestedAttachmentsWhenAppOrOwnerChanges(t *testing.T) {
+func TestNestedStacksPolicyIsRestoredOnlyOnTheStacksOwnRole(t *testing.T) {
 	t.Parallel()
-	user := sharedRole + `, ` + givenRole("User", "user.json", `{"Ref": "R"}`)
+	user := sharedRole + `, ` + nestedStackWithRole("User", "user.json", `{"Ref": "R"}`)
 	plant := func(s *enginetest.Stack) {
 		c := iam.NewFromConfig(s.Config())
 		enginetest.Must(c.CreateRole(s.T.Context(), &iam.CreateRoleInput{RoleName: new("r"), AssumeRolePolicyDocument: new(enginetest.TrustPolicy)}))
 	}
 	t.Run("rollback restores a removed nested stack's policy", func(t *testing.T) {
-		s := startFamily(t, user)
+		s := startNestedRoleStacks(t, user)
 		s.Write("Slow.template.json", `{"Resources": {`+sharedRole+`}}`)
 		s.AddFault(sandbox.Fault{Action: "CreateRole", Count: 1, Code: "ValidationError"})
 		s.Want(s.Process().Recreate("R"), result.Failed)
 		s.WantPolicies(1)
 	})
 	t.Run("nothing is detached from a foreign role", func(t *testing.T) {
-		s := startFamily(t, user)
+		s := startNestedRoleStacks(t, user)
 		s.AddFault(sandbox.Fault{Action: "CreateRole", Count: 1, Code: "ValidationError"})
 		s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{Recreate: []string{"R"}}}), result.Failed)
 		plant(s)
@@ -148,7 +148,7 @@ func TestNestedAttachmentsWhenAppOrOwnerChanges(t *testing.T) {
 	})
 	t.Run("rollback attaches nothing to an unverified role", func(t *testing.T) {
 		owner := strings.Replace(enginetest.NestedStack("Owner", "owner.json"), `{"Type"`, `{"DependsOn": "First", "Type"`, 1)
-		s := startFamily(t, `"First": {"Type": "AWS::SQS::Queue"}, `+owner+`, `+policyOn(fromOwner))
+		s := startNestedRoleStacks(t, `"First": {"Type": "AWS::SQS::Queue"}, `+owner+`, `+policyOn(fromOwner))
 		s.KillAfter("DeleteRole", func() *result.Stack { return s.Process().Recreate("Slow~Owner:R") })
 		plant(s)
 		s.Edit(`"AWS::SQS::Queue"`, `"AWS::SQS::Queue", "Properties": {"DelaySeconds": 1}`)
@@ -157,7 +157,7 @@ func TestNestedAttachmentsWhenAppOrOwnerChanges(t *testing.T) {
 		s.WantPolicies(0)
 	})
 	t.Run("recreate repairs an unrestored attachment", func(t *testing.T) {
-		s := startFamily(t, user)
+		s := startNestedRoleStacks(t, user)
 		put := s.AddFault(sandbox.Fault{Action: "PutRolePolicy", Code: "ValidationError"})
 		st := s.Process().Recreate("R")
 		if s.Want(st, result.Partial); !strings.HasSuffix(st.Unaddressed[0].Remedy, "recreate: Slow~User:P") {
@@ -206,9 +206,9 @@ func TestPolicyMovesBetweenNestedStacks(t *testing.T) {
 		}, [2]string{"GetObject", "GetObject"}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := startFamily(t, old)
+			s := startNestedRoleStacks(t, old)
 			s.Write("user.json", `{`+roleInput+`, "Resources": {`+strings.Replace(policyOn(`{"Ref": "Role"}`), "GetObject", "PutObject", 1)+`}}`)
-			s.Write("Slow.template.json", `{"Resources": {`+roles+`, `+givenRole("User", "user.json", `{"Ref": "R"}`)+`}}`)
+			s.Write("Slow.template.json", `{"Resources": {`+roles+`, `+nestedStackWithRole("User", "user.json", `{"Ref": "R"}`)+`}}`)
 			if tt.then(s); policies(s) != tt.want {
 				t.Errorf("the roles have %q, want %q\n%s", policies(s), tt.want, s.Output.String())
 			}
@@ -219,7 +219,7 @@ func TestPolicyMovesBetweenNestedStacks(t *testing.T) {
 func TestRollbackDetachesPolicyFromNestedResource(t *testing.T) {
 	t.Parallel()
 	for _, later := range []bool{false, true} {
-		s := startFamily(t, enginetest.NestedStack("Owner", "owner.json"))
+		s := startNestedRoleStacks(t, enginetest.NestedStack("Owner", "owner.json"))
 		s.Edit(`"Owner": {`, policyOn(fromOwner)+`, "Last": {"Type": "AWS::SQS::Queue", "DependsOn": "P"}, "Owner": {`)
 		s.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "ValidationException"})
 		s.Want(s.Process().DeployWith(engine.DeployOptions{NoRollback: later}), result.Failed)
@@ -232,7 +232,7 @@ func TestRollbackDetachesPolicyFromNestedResource(t *testing.T) {
 
 // A deploy fails partway through changing an inline policy that names several roles. After the next
 // deploy, the policy must exist only under the name and on the roles that the app now declares.
-func TestPolicyRenamedAfterAFailure(t *testing.T) {
+func TestRenamedPolicyLeavesNoStaleCopyAfterAFailedDeploy(t *testing.T) {
 	t.Parallel()
 	app := func(name, on string) string {
 		return `{"Resources": {` + sharedRole + `, ` + strings.NewReplacer(`"R"`, `"Q"`, `"r"`, `"q"`).Replace(sharedRole) + `, ` +

@@ -14,7 +14,7 @@ func TestAssumeRoleErrorIsRetriedOnlyForANewRole(t *testing.T) {
 		rule = `"Rule": {"Type": "AWS::IoT::TopicRule", "Properties": {"TopicRulePayload": {"Sql": "first", "Actions": [{"Republish": {"Topic": "t", "RoleArn": {"Fn::GetAtt": ["Role", "Arn"]}}}]}}}`
 	)
 	refusal := cloudcontrol.Failure{Code: "InvalidRequest", Message: "AWS IoT is unable to assume role (sts:AssumeRole)"}
-	s := startStores(t, sandbox.Options{})
+	s := startStackRejectingTopics(t, sandbox.Options{})
 	s.Declare(role, rule)
 	s.CloudControl.Fail(refusal)
 	deployEdited(s, result.Success)

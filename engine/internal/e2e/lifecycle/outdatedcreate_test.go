@@ -24,7 +24,7 @@ const (
 		"Properties": {"ServiceName": "web", "Cluster": {"Ref": "Cluster"}, "TaskDefinition": {"Ref": "Task"}, "DesiredCount": 0, "LaunchType": "EC2"}}`
 )
 
-func TestKilledRunsOutdatedTaskDefinitionIsReplaced(t *testing.T) {
+func TestTaskDefinitionOfAKilledRunIsReplacedIfItsImageChanges(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(aTask)
@@ -40,7 +40,7 @@ func TestKilledRunsOutdatedTaskDefinitionIsReplaced(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestKilledRunsOutdatedSubnetIsReplaced(t *testing.T) {
+func TestSubnetOfAKilledRunIsReplacedIfItsVPCChanges(t *testing.T) {
 	t.Parallel()
 	for name, between := range map[string]func(*enginetest.Stack){
 		"at once":          func(*enginetest.Stack) {},
@@ -100,7 +100,7 @@ func TestRevertUndoesUnsavedServiceUpdate(t *testing.T) {
 	}
 }
 
-func TestSignalDuringWriteAheadOfUpdate(t *testing.T) {
+func TestUpdateIsNotSentIfCancelledWhileBeingRecordedAsPending(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(`"Jobs": {"Type": "AWS::SQS::Queue"}`)
@@ -129,7 +129,7 @@ func TestSignalDuringWriteAheadOfUpdate(t *testing.T) {
 
 // A run creates a replacement VPC and subnet, and is killed before it saves state. The next deploy
 // needs neither, so it must delete both, starting with the subnet.
-func TestKilledRunsOutdatedNetworkIsCleanedUp(t *testing.T) {
+func TestUnneededSubnetAndVPCOfAKilledRunAreDeletedInOrder(t *testing.T) {
 	t.Parallel()
 	for _, next := range []string{"/16", "/18"} {
 		t.Run(next[1:], func(t *testing.T) {

@@ -42,7 +42,7 @@ func wantPolicy(s *enginetest.Stack, action string) {
 // A queue policy gets a new logical ID, so its create overwrites the policy of the old logical ID,
 // and then the deploy fails. The rollback must restore the old policy. If the rollback fails or is
 // disabled, a later rollback or a deploy of the old app must restore it.
-func TestOverwrittenSettingsAreRestored(t *testing.T) {
+func TestQueuePolicyOverwrittenByAFailedDeployIsRestored(t *testing.T) {
 	t.Parallel()
 	rename := func(s *enginetest.Stack) {
 		s.Edit(`"Policy"`, `"Renamed"`)
@@ -107,7 +107,7 @@ func TestOverwrittenSettingsAreRestored(t *testing.T) {
 	}
 }
 
-func TestDeployResumesAfterUnrevertedOverwrite(t *testing.T) {
+func TestRetriedDeployKeepsTheQueuePolicyThatItsFirstTryWrote(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, renamedTemplate)
 	s.Want(s.Process().DeployWith(engine.DeployOptions{}), result.Success)
@@ -126,7 +126,7 @@ func TestDeployResumesAfterUnrevertedOverwrite(t *testing.T) {
 // An alarm keeps its name but gets a new logical ID and threshold, and that deploy or its rollback
 // is interrupted. After the next deploy, the alarm must have the threshold that the app declares,
 // whichever value was written last.
-func TestInterruptedLogicalIDRenameConverges(t *testing.T) {
+func TestAlarmMatchesTheAppAfterAnInterruptedLogicalIDRename(t *testing.T) {
 	t.Parallel()
 	alarm := func(id string, threshold int) string {
 		return fmt.Sprintf(`%q: {"Type": "AWS::CloudWatch::Alarm", "Properties": {"AlarmName": "a", "Namespace": "n", "MetricName": "m", "Statistic": "Sum",

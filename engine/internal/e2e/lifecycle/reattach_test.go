@@ -87,7 +87,7 @@ func redeployWith(v *enginetest.MultiStack, change func(*engine.DeployOptions)) 
 // When a resource such as a queue is deleted, AWS also removes what is attached to it, such as its
 // policy. If the resource is recreated under the same name, the deploy must reapply those
 // attachments even though their properties are unchanged.
-func TestRecreatedHostGetsAttachmentsBack(t *testing.T) {
+func TestRecreatedResourceGetsItsPoliciesAndSubscriptionsBack(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	all := []string{"Q", "B", "T", "R", "F"}
@@ -152,7 +152,7 @@ func TestRecreatedHostGetsAttachmentsBack(t *testing.T) {
 	}
 }
 
-func TestFailedReattachmentFailsDeploy(t *testing.T) {
+func TestDeployFailsIfRecreatedBucketsPolicyCannotBeReapplied(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
 	v.Deploy(enginetest.Stacks{"On": attachedTemplate})

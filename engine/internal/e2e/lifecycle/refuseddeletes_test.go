@@ -44,7 +44,7 @@ func TestReplicatedFunctionIsDeletedByALaterDeploy(t *testing.T) {
 
 const topic = `"Topic": {"Type": "AWS::SNS::Topic"}`
 
-func TestProxyTargetsAreDeregisteredIfTheHandlerFails(t *testing.T) {
+func TestRDSProxyTargetsAreDeregisteredIfCloudControlDeleteFails(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{}, "{}")
 	s.Declare(`"Group": {"Type": "AWS::RDS::DBProxyTargetGroup", "Properties": {"DBProxyName": "p", "TargetGroupName": "default", "DBClusterIdentifiers": ["c"]}}`)
@@ -55,7 +55,7 @@ func TestProxyTargetsAreDeregisteredIfTheHandlerFails(t *testing.T) {
 	s.WantOnce("DeregisterDBProxyTargets")
 }
 
-func TestDeleteWaitsForProtectionThatWasJustRemoved(t *testing.T) {
+func TestTerminateIsRetriedOnlyJustAfterProtectionWasDisabled(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(`"Host": {"Type": "AWS::EC2::Instance", "Properties": {"ImageId": "ami-12c6146b", "DisableApiTermination": true}}`)
@@ -68,7 +68,7 @@ func TestDeleteWaitsForProtectionThatWasJustRemoved(t *testing.T) {
 	s.Want(destroyed.Stacks[0], result.Success)
 }
 
-func TestCapacityProviderGetsAName(t *testing.T) {
+func TestLambdaCapacityProviderGetsAGeneratedNameThatUpdatesKeep(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, sandbox.Options{}, "{}")
 	s.Declare(`"It": {"Type": "AWS::Lambda::CapacityProvider", "Properties": {"CapacityProviderScalingConfig": {"MaxVCpuCount": 20},

@@ -193,7 +193,7 @@ func TestNestedDeletesWaitForTopLevelStack(t *testing.T) {
 
 // If the deploy fails and automatic rollback is off, the nested stacks delete nothing. Both the old
 // and the new resources remain until a later rollback or deploy.
-func TestFailureDefersNestedDeletes(t *testing.T) {
+func TestFailedDeployWithoutRollbackDeletesNothingInNestedStacks(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	for _, again := range []bool{false, true} {
@@ -310,7 +310,7 @@ func TestFailedCleanupDoesNotRollBack(t *testing.T) {
 	}
 }
 
-func TestOutputFailurePrecedesDeletes(t *testing.T) {
+func TestUnresolvableOutputFailsDeployBeforeAnyDelete(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	e, cloud := enginetest.NewEngine(t)
@@ -339,7 +339,7 @@ func TestOutputFailurePrecedesDeletes(t *testing.T) {
 
 // A removed resource is deleted before the resources that it refers to, even if the reference
 // passes through the outputs and parameters of nested stacks.
-func TestNestedRemovalOrder(t *testing.T) {
+func TestDependentsAreDeletedFirstAcrossNestedStacks(t *testing.T) {
 	t.Parallel()
 	e, cloud := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -376,7 +376,7 @@ func TestNestedRemovalOrder(t *testing.T) {
 
 // Whichever request the run is killed at, nothing has been deleted before the top-level stack's
 // last update, and the next deploy completes the removal.
-func TestNestedRemovalKilledAtAnyRequest(t *testing.T) {
+func TestNextDeployFinishesNestedDeletesAfterAKillAtAnyRequest(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)

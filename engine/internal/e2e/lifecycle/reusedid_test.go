@@ -17,7 +17,7 @@ import (
 // A replaced resource still awaits deletion when someone else deletes it and creates their own
 // under the same name. A deploy or destroy must not delete the new owner's resource, and a rollback
 // must not switch the stack back to it.
-func TestForeignResourceWithReplacedResourcesNameIsNotDeleted(t *testing.T) {
+func TestAnotherOwnersResourceThatReusesAReplacedNameIsKept(t *testing.T) {
 	t.Parallel()
 	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
 	for name, tt := range enginetest.ReusedNames {
@@ -64,7 +64,7 @@ func TestForeignResourceWithReplacedResourcesNameIsNotDeleted(t *testing.T) {
 // the same name. If the creation time shows that it is a different resource, the next destroy skips
 // it. If the only evidence is a missing ownership tag, the user must say who owns it with the state
 // orphan command.
-func TestNewHolderOfNameIsSparedAfterKilledDestroy(t *testing.T) {
+func TestResourceRecreatedByAnotherOwnerAfterKilledDestroyIsKept(t *testing.T) {
 	t.Parallel()
 	for name, tt := range enginetest.ReusedNames {
 		for whose, forget := range map[string]engine.OrphanOptions{"theirs": {Resources: []string{"R"}}, "ours": {Pending: []string{"R"}}} {
@@ -97,7 +97,7 @@ func TestNewHolderOfNameIsSparedAfterKilledDestroy(t *testing.T) {
 	}
 }
 
-func TestNewHolderOfNameKeepsItsPolicy(t *testing.T) {
+func TestBucketRecreatedByAnotherOwnerKeepsItsPolicy(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"destroy", "replace"} {
 		t.Run(command, func(t *testing.T) {
@@ -139,7 +139,7 @@ func TestNewHolderOfNameKeepsItsPolicy(t *testing.T) {
 	}
 }
 
-func TestRepeatedRollbackSparesDisputedResource(t *testing.T) {
+func TestRepeatedRollbackKeepsResourceWhoseOwnerIsUnknown(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["Cloud Control"]
 	s := enginetest.StartStack(t, `{"Resources": {"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "R"}, "R": {"Type": `+strings.Replace(tt.Declared, "TAGS", "[]", 1)+`}}}`)
@@ -156,16 +156,16 @@ func TestRepeatedRollbackSparesDisputedResource(t *testing.T) {
 	}
 }
 
-func TestDeleteWaitsUntilOwnerCanBeChecked(t *testing.T) {
+func TestResourceIsNotDeletedWhileItsOwnerCannotBeVerified(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["Cloud Control"]
 	opt := engine.DeployOptions{NoRollback: true, Replacements: engine.Replacements{LoseData: []string{"R"}}}
 	for name, interrupt := range map[string]func(*enginetest.Stack) (again func() *result.Stack){
-		"a row": func(s *enginetest.Stack) func() *result.Stack {
+		"the current resource": func(s *enginetest.Stack) func() *result.Stack {
 			s.KillAfter(tt.Delete, s.Process().Destroy)
 			return func() *result.Stack { return s.Process().Destroy() }
 		},
-		"a deposed instance": func(s *enginetest.Stack) func() *result.Stack {
+		"a replaced resource": func(s *enginetest.Stack) func() *result.Stack {
 			s.Edit(`"old"`, `"new"`)
 			s.Edit(`"R": {`, `"Last": {"Type": "AWS::SQS::Queue", "DependsOn": "R"}, "R": {`)
 			s.AddFault(sandbox.Fault{Action: "CreateQueue", Count: 1, Code: "ValidationException"})
@@ -190,7 +190,7 @@ func TestDeleteWaitsUntilOwnerCanBeChecked(t *testing.T) {
 	}
 }
 
-func TestRollbackSparesNewHolderOfName(t *testing.T) {
+func TestRollbackKeepsTableThatAnotherOwnerRecreated(t *testing.T) {
 	t.Parallel()
 	tt := enginetest.ReusedNames["table"]
 	s := enginetest.StartReusedName(t, tt.Declared)
@@ -209,7 +209,7 @@ func TestRollbackSparesNewHolderOfName(t *testing.T) {
 
 // A table that a killed run created may hold data by now. If the deploy requires approval, it
 // deletes the table only once an approved plan has shown that delete.
-func TestDeleteOfUnconfirmedTableNeedsApproval(t *testing.T) {
+func TestDeletingTableLeftByAKilledDeployNeedsApproval(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	s := enginetest.StartReusedName(t, enginetest.ReusedNames["topic"].Declared)
@@ -229,7 +229,7 @@ func TestDeleteOfUnconfirmedTableNeedsApproval(t *testing.T) {
 
 // One deploy replaces a topic and fails. A second deploy replaces it again and is killed during the
 // create. Rolling back the first deploy must not lose track of the second deploy's topic.
-func TestRollbackAfterAKilledReplacement(t *testing.T) {
+func TestRollbackDoesNotLeakTopicOfALaterKilledReplacement(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartReusedName(t, enginetest.ReusedNames["topic"].Declared)
 	s.Edit(`"old"`, `"second"`)

@@ -70,7 +70,7 @@ func TestRevertedRenameRestoresOriginalTable(t *testing.T) {
 	}
 }
 
-func TestRestoreOfADeletedTableIsARefusedReplacement(t *testing.T) {
+func TestRevertFailsWithDataLossErrorIfOriginalTableIsGone(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedTable("Delete"))
 	if _, err := dynamodb.NewFromConfig(s.Config()).DeleteTable(t.Context(), &dynamodb.DeleteTableInput{TableName: new("old")}); err != nil {
@@ -105,7 +105,7 @@ func TestRevertAfterCancelledReplacementKeepsOriginalTable(t *testing.T) {
 	}
 }
 
-func TestRestoreRepairsAPartlyDeletedRole(t *testing.T) {
+func TestRevertRestoresMissingPolicyOfTheOriginalRole(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedRole)
 	enginetest.Must(iam.NewFromConfig(s.Config()).DeleteRolePolicy(t.Context(), &iam.DeleteRolePolicyInput{RoleName: new("old"), PolicyName: new("read")}))
@@ -116,7 +116,7 @@ func TestRestoreRepairsAPartlyDeletedRole(t *testing.T) {
 	s.WantOnce("PutRolePolicy", "DeleteRole")
 }
 
-func TestRestoreRequiresProofOfOwnership(t *testing.T) {
+func TestRevertFailsIfOriginalRoleLacksItsOwnershipTag(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedRole)
 	enginetest.Must(iam.NewFromConfig(s.Config()).UntagRole(t.Context(), &iam.UntagRoleInput{RoleName: new("old"), TagKeys: []string{provider.OwnerTagKey}}))
@@ -128,7 +128,7 @@ func TestRestoreRequiresProofOfOwnership(t *testing.T) {
 
 // The internet gateway cannot be attached to a second VPC, so replacing the VPC fails halfway.
 // Reverting the app must return every logical ID to its original resource.
-func TestRestoreOfANetworkInService(t *testing.T) {
+func TestRevertOfHalfReplacedVPCRestoresEveryOriginalResource(t *testing.T) {
 	t.Parallel()
 	enginetest.UseVersion1(t)
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
@@ -148,7 +148,7 @@ func TestRestoreOfANetworkInService(t *testing.T) {
 	s.WantSettled()
 }
 
-func TestRestoreThatCannotBeSavedKeepsBothInstances(t *testing.T) {
+func TestRevertThatCannotSaveStateKeepsOldAndNewRole(t *testing.T) {
 	t.Parallel()
 	s := startRevertedRename(t, renamedRole)
 	fault := s.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"resources"`, Status: 403, Code: "AccessDenied"})

@@ -26,7 +26,7 @@ func TestAlarmStopsTheRestOfTheRun(t *testing.T) {
 		"since before the run":   {[]types.StateValue{alarm}, 2, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withScripted(t, func(s *scripted) {
+			withScripted(t, func(s *scriptedAccount) {
 				reads := 0
 				s.watch(func() types.StateValue { reads++; return c.states[min(reads, len(c.states))-1] })
 				s.options.RollbackTriggers.MonitoringTime, s.options.StackConcurrency = 0, 1

@@ -22,9 +22,9 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// scripted is a sandbox account in which the test supplies the responses to chosen SDK calls. It
+// A scriptedAccount is a sandbox account in which the test supplies the responses to chosen SDK calls. It
 // deploys the stack Shop on a virtual clock, with the default timeouts.
-type scripted struct {
+type scriptedAccount struct {
 	*sandbox.Sandbox
 	t           *testing.T
 	dir         string
@@ -40,18 +40,18 @@ type scripted struct {
 	events  []engine.Event
 }
 
-func withScripted(t *testing.T, test func(*scripted)) {
+func withScripted(t *testing.T, test func(*scriptedAccount)) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.None})
 	dir := t.TempDir()
 	synctest.Test(t, func(t *testing.T) {
-		s := &scripted{Sandbox: cloud, t: t, dir: dir, options: enginetest.DeployAll(t, dir)}
+		s := &scriptedAccount{Sandbox: cloud, t: t, dir: dir, options: enginetest.DeployAll(t, dir)}
 		s.options.ResourceTimeout, s.options.Wait = 30*time.Minute, provider.WaitRollouts
 		test(s)
 	})
 }
 
-func (s *scripted) engine() *engine.Engine {
+func (s *scriptedAccount) engine() *engine.Engine {
 	time.Sleep(time.Minute)
 	s.started, s.events, s.signals = time.Now(), nil, make(chan os.Signal, 1)
 	config, window := enginetest.ConfigOn(s.t, s.Sandbox), signals.Open(signals.Options{Signals: s.signals})
@@ -69,7 +69,7 @@ func (s *scripted) engine() *engine.Engine {
 
 // intercept adds SDK middleware that returns the scripted answers. The engine's own middleware
 // still runs for each call.
-func (s *scripted) intercept(stack *middleware.Stack) error {
+func (s *scriptedAccount) intercept(stack *middleware.Stack) error {
 	var input any
 	return errors.Join(
 		stack.Initialize.Add(middleware.InitializeMiddlewareFunc("Input",
@@ -91,9 +91,9 @@ func (s *scripted) intercept(stack *middleware.Stack) error {
 			}), middleware.Before))
 }
 
-func (s *scripted) elapsed() time.Duration { return time.Since(s.started) }
+func (s *scriptedAccount) elapsed() time.Duration { return time.Since(s.started) }
 
-func (s *scripted) deploy(want result.Outcome, resources ...string) *result.Stack {
+func (s *scriptedAccount) deploy(want result.Outcome, resources ...string) *result.Stack {
 	s.t.Helper()
 	enginetest.WriteApp(s.t, s.dir, map[string]string{"Shop": strings.Join(resources, ",")})
 	run, err := s.engine().Deploy(s.t.Context(), s.options)
@@ -104,7 +104,7 @@ func (s *scripted) deploy(want result.Outcome, resources ...string) *result.Stac
 }
 
 // log returns what the last command printed within period of its start.
-func (s *scripted) log(period time.Duration) (text string) {
+func (s *scriptedAccount) log(period time.Duration) (text string) {
 	for _, ev := range s.events {
 		if ev.Kind != engine.ResourceAwaits && ev.Kind != engine.Detail && ev.Time.Sub(s.started) <= period {
 			text += fmt.Sprintln(ev.Kind, ev.LogicalID, ev.Text)
@@ -113,7 +113,7 @@ func (s *scripted) log(period time.Duration) (text string) {
 	return text
 }
 
-func (s *scripted) wantText(text string, parts ...string) {
+func (s *scriptedAccount) wantText(text string, parts ...string) {
 	s.t.Helper()
 	for _, part := range parts {
 		if !strings.Contains(text, part) {

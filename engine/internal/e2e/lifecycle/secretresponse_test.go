@@ -99,7 +99,7 @@ func TestNoEchoResponseIsNeverShownOrStored(t *testing.T) {
 
 // State schema version 8 cannot store masked secrets. If that version is pinned and a value turns
 // out to be secret only during the deploy, the resource fails and state stays at version 8.
-func TestPinnedSchemaVersionRejectsMasks(t *testing.T) {
+func TestResourceFailsIfPinnedStateVersionCannotMaskItsSecret(t *testing.T) {
 	t.Parallel()
 	_, cloud := enginetest.NewEngine(t)
 	config := enginetest.ConfigOn(t, cloud)
@@ -130,7 +130,7 @@ func TestPinnedSchemaVersionRejectsMasks(t *testing.T) {
 
 // The CDK sets a database's MasterUsername, which is create-only, from a reference to a secret. An
 // unchanged reference must not prevent updating other properties or rolling them back.
-func TestCreateOnlySecretDoesNotBlockUpdate(t *testing.T) {
+func TestSecretInCreateOnlyPropertyDoesNotBlockUpdate(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	e, cloud := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})

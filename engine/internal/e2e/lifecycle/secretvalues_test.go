@@ -138,7 +138,7 @@ func TestPasswordIsSentOnlyWhenItsSourceChanges(t *testing.T) {
 	}
 }
 
-func TestUpdateKeepsSecretAttribute(t *testing.T) {
+func TestUpdatePreservesDeployedSecretThatStateDoesNotStore(t *testing.T) {
 	t.Parallel()
 	const token = "issued-token"
 	s := enginetest.StartStackOn(t, sandbox.Options{}, strings.Replace(enginetest.Only("Thing"), `"Thing":`, `

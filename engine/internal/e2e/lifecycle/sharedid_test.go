@@ -19,7 +19,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestResourcesSharingPhysicalIDAreIndependent(t *testing.T) {
+func TestResourcesWithEqualPhysicalIDsAreManagedSeparately(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	e, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})
@@ -99,7 +99,7 @@ func TestResourcesSharingPhysicalIDAreIndependent(t *testing.T) {
 	}
 }
 
-func TestRulesWithMaskedSourcesAreIndependent(t *testing.T) {
+func TestIngressRulesWithNoEchoCIDRsAreDeletedSeparately(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	e, aws := enginetest.NewEngineOn(t, sandbox.Options{Upstream: sandbox.Moto})

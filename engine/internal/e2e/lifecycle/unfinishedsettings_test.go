@@ -26,7 +26,7 @@ func securityGroup(s *enginetest.Stack) ec2types.SecurityGroup {
 
 // A deploy is interrupted while it creates a resource with a wrong setting, and the user then
 // corrects the app. The next deploy must remove the wrong setting, even if state never recorded it.
-func TestCorrectedAppRemovesSettingOfUnfinishedCreate(t *testing.T) {
+func TestNextDeployRemovesWrongSettingOfAnInterruptedCreate(t *testing.T) {
 	t.Parallel()
 	const (
 		group = `"AWS::EC2::SecurityGroup", "Properties": {"GroupDescription": "g"%s}`
@@ -151,7 +151,7 @@ func TestFailedSettingRemovalIsRetriedOrReported(t *testing.T) {
 // In one deploy, a named log group loses RetentionInDays and gets a new logical ID, either in the
 // same stack or in a nested one. It is still the same log group in AWS, so the deploy must remove
 // its retention.
-func TestRenameRemovesDroppedSetting(t *testing.T) {
+func TestPropertyDroppedDuringALogicalIDRenameIsRemoved(t *testing.T) {
 	t.Parallel()
 	renamed := strings.NewReplacer(`"R"`, `"Renamed"`, `, "RetentionInDays": 1`, "").Replace(expiringLogs)
 	for _, app := range []string{renamed, enginetest.NestedStack("A", "a.json")} {

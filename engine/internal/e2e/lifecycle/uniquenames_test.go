@@ -23,7 +23,7 @@ func retainedTable(key string) string {
 		"KeySchema": [{"AttributeName": "` + key + `", "KeyType": "HASH"}], "AttributeDefinitions": [{"AttributeName": "` + key + `", "AttributeType": "S"}]}}`
 }
 
-func TestOneAppInTwoAccountsAndTwoRegions(t *testing.T) {
+func TestUniqueNamesLetOneAppDeployToSeveralAccountsAndRegions(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	enginetest.WriteApp(t, dir, map[string]string{"Shop": unnamedBucket + "," + unnamedRole})
@@ -55,7 +55,7 @@ func TestOneAppInTwoAccountsAndTwoRegions(t *testing.T) {
 	}
 }
 
-func TestSecondDeploymentWithUniqueNamesFails(t *testing.T) {
+func TestSameStackInAnotherStateBucketConflictsDespiteUniqueNames(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, "{}")
 	s.Declare(unnamedRole)
@@ -70,7 +70,7 @@ func TestSecondDeploymentWithUniqueNamesFails(t *testing.T) {
 	}
 }
 
-func TestExistingNamesSurviveUniqueNames(t *testing.T) {
+func TestTogglingUniqueNamesRenamesNoExistingResource(t *testing.T) {
 	t.Parallel()
 	for _, unique := range []bool{false, true} {
 		s := enginetest.StartStack(t, "{}")
@@ -86,7 +86,7 @@ func TestExistingNamesSurviveUniqueNames(t *testing.T) {
 	}
 }
 
-func TestBucketNameOfAnotherAccount(t *testing.T) {
+func TestGeneratedBucketNameGetsASuffixIfAnotherAccountOwnsIt(t *testing.T) {
 	t.Parallel()
 	for _, resumed := range []bool{false, true} {
 		s := enginetest.StartStack(t, "{}")
@@ -130,7 +130,7 @@ func TestRetainedTablesDoNotBlockADeploy(t *testing.T) {
 	deploy("a")
 }
 
-func TestKilledReplacementOfAnUnnamedResource(t *testing.T) {
+func TestNextDeployFinishesKilledReplacementOfAnUnnamedRole(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(unnamedRole)

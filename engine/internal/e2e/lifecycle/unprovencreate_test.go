@@ -16,7 +16,7 @@ import (
 // CreateTopic takes effect but returns a server error, and the topic has no ownership tag because
 // tagging is denied. Later deploys cannot prove that this stack created the topic, so they fail and
 // advise an import. After that import, the deploy succeeds.
-func TestUnansweredCreateIsRefusedUntilItIsImported(t *testing.T) {
+func TestUntaggedTopicWhoseCreateResponseWasLostMustBeImported(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()

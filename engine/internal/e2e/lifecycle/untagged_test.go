@@ -49,7 +49,7 @@ func TestRollbackWorksWithoutOwnershipTag(t *testing.T) {
 // A create is sent without the ownership tag, and its response is lost. Only that tag could
 // identify the resulting resource, so sending the create again might duplicate it. Deploys fail
 // until the user discards the pending operation.
-func TestUntaggedCreateIsNotSentTwice(t *testing.T) {
+func TestCreateWithoutOwnershipTagIsNotResentAfterLostResponse(t *testing.T) {
 	t.Parallel()
 	tagging, cloud := enginetest.NewEngine(t)
 	config := enginetest.ConfigOn(t, cloud)

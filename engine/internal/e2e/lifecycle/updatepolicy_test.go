@@ -119,7 +119,7 @@ func (f *rollouts) group(operation, body string) string {
 	return ""
 }
 
-func TestUpdatePolicies(t *testing.T) {
+func TestUpdatePolicyRolloutsCompleteResumeAndRollBack(t *testing.T) {
 	t.Parallel()
 	const (
 		refresh = "UpdateAutoScalingGroup StartInstanceRefresh"

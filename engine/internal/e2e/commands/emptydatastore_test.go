@@ -24,7 +24,7 @@ func (r *refactoring) deployNewest(app revision, m mapping, exitCode int, edits 
 	}
 	run, _ := r.Engine().Deploy(r.T.Context(), opt)
 	if run.Outcome.ExitCode() != exitCode {
-		r.T.Fatalf("deploy ended with %s, want exit code %d: %s", run.Outcome, exitCode, said(run))
+		r.T.Fatalf("deploy ended with %s, want exit code %d: %s", run.Outcome, exitCode, messagesOf(run))
 	}
 	return run
 }
@@ -32,7 +32,7 @@ func (r *refactoring) deployNewest(app revision, m mapping, exitCode int, edits 
 func onlyPlan(o *engine.DeployOptions)       { o.DryRun = true }
 func allowExchanges(o *engine.DeployOptions) { o.RefuseExchanges, o.StopAllOnRefusal = false, false }
 
-func TestSwappingARetainedTableForAnEmptyOneNeedsConsent(t *testing.T) {
+func TestSwappingARetainedTableForAnEmptyOneNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	old, next := withRetain(declare("T")), withRetain(declare("T2"))
 	nested := enginetest.NestedStack("N", "A~N.json")
@@ -44,23 +44,23 @@ func TestSwappingARetainedTableForAnEmptyOneNeedsConsent(t *testing.T) {
 		destructive int
 		warning     string
 	}{
-		"rename":                        {revision{"A": old}, revision{"A": next}, "A.T", "A.T2", 1, "is exchanged"},
-		"guess":                         {revision{"A": old}, revision{"A": strings.Replace(next, `"BillingMode"`, `"Tags": [{"Key": "k", "Value": "v"}], "BillingMode"`, 1)}, "A.T", "A.T2", 0, "if this is a rename"},
-		"tie":                           {revision{"A": old}, revision{"A": declare("T2", "T3")}, "A.T", "A.T3", 1, "is exchanged"},
-		"to an earlier stack":           {revision{"A": old, "B": ""}, revision{"A<B": "", "B": next}, "A.T", "B.T2", 1, "is exchanged"},
-		"to a later stack":              {revision{"A": old, "B": ""}, revision{"A": "", "B<A": next}, "A.T", "B.T2", 1, "is exchanged"},
-		"in a nested stack":             {revision{"A": nested, "A~N": old}, revision{"A": nested, "A~N": next}, "A~N.T", "A~N.T2", 1, "is exchanged"},
-		"out of a removed nested stack": {revision{"A": nested, "A~N": old}, revision{"A": next}, "A~N.T", "A.T2", 2, "is exchanged"},
+		"rename":                         {revision{"A": old}, revision{"A": next}, "A.T", "A.T2", 1, "is exchanged"},
+		"rename with changed properties": {revision{"A": old}, revision{"A": strings.Replace(next, `"BillingMode"`, `"Tags": [{"Key": "k", "Value": "v"}], "BillingMode"`, 1)}, "A.T", "A.T2", 0, "if this is a rename"},
+		"two candidate tables":           {revision{"A": old}, revision{"A": declare("T2", "T3")}, "A.T", "A.T3", 1, "is exchanged"},
+		"to an earlier stack":            {revision{"A": old, "B": ""}, revision{"A<B": "", "B": next}, "A.T", "B.T2", 1, "is exchanged"},
+		"to a later stack":               {revision{"A": old, "B": ""}, revision{"A": "", "B<A": next}, "A.T", "B.T2", 1, "is exchanged"},
+		"in a nested stack":              {revision{"A": nested, "A~N": old}, revision{"A": nested, "A~N": next}, "A~N.T", "A~N.T2", 1, "is exchanged"},
+		"out of a removed nested stack":  {revision{"A": nested, "A~N": old}, revision{"A": next}, "A~N.T", "A.T2", 2, "is exchanged"},
 	} {
 		t.Run(name+"/refused", func(t *testing.T) {
 			r := newRefactoring(t, c.before)
-			unchanged := r.freeze()
+			unchanged := r.forbidCreatesAndDeletes()
 			r.deployNewest(c.after, nil, 1, onlyPlan)
 			run := r.deployNewest(c.after, nil, 1)
 			unchanged()
-			r.wantSaid(run, fmt.Sprintf("%q: %q", c.from, c.to))
-			r.wantSaid(run, fmt.Sprintf(`add %q to "delete"`, c.from))
-			if text := said(r.deployNewest(c.after, mapping{c.from: c.to}, 0, onlyPlan)); strings.Contains(text, "exchanged") {
+			r.wantMessage(run, fmt.Sprintf("%q: %q", c.from, c.to))
+			r.wantMessage(run, fmt.Sprintf(`add %q to "delete"`, c.from))
+			if text := messagesOf(r.deployNewest(c.after, mapping{c.from: c.to}, 0, onlyPlan)); strings.Contains(text, "exchanged") {
 				t.Errorf("with the mapping: %s", text)
 			}
 			r.deletions = []string{c.from}
@@ -74,35 +74,35 @@ func TestSwappingARetainedTableForAnEmptyOneNeedsConsent(t *testing.T) {
 			if got := report.DestructiveChanges(r.deployNewest(c.after, nil, 0, allowExchanges, onlyPlan)); len(got) != c.destructive {
 				t.Errorf("destructive: %q, want %d", got, c.destructive)
 			}
-			r.wantSaid(r.deployNewest(c.after, nil, 0, allowExchanges), c.warning)
+			r.wantMessage(r.deployNewest(c.after, nil, 0, allowExchanges), c.warning)
 		})
 	}
 }
 
-func TestRemovalWithoutAnEmptySuccessorNeedsNoConsent(t *testing.T) {
+func TestRetainedDataStoreCanBeRemovedIfNoEmptyOneReplacesIt(t *testing.T) {
 	t.Parallel()
 	const named, logs = `: {"Type": "AWS::SQS::Queue", "Properties": {"QueueName": "q"}}`, `: {"Type": "AWS::Logs::LogGroup"}`
 	for name, commits := range map[string][]string{
-		"no successor":                {declare("T"), declare("S")},
-		"log group":                   {`"L"` + logs, `"M"` + logs},
-		"the create takes the name":   {`"Q"` + named, `"Q2"` + named},
-		"the original is taken back":  {declare("Q"), declare("Q2"), declare("Q")},
-		"a replacement takes it back": {declare("Q"), `"Q"` + named, declare("Q")},
-		"restored":                    {declare("T"), strings.Replace(declare("T2"), `"BillingMode"`, `"ImportSourceSpecification": {"InputFormat": "CSV", "S3BucketSource": {"S3Bucket": "x"}}, "BillingMode"`, 1)},
+		"no successor":                            {declare("T"), declare("S")},
+		"log group":                               {`"L"` + logs, `"M"` + logs},
+		"the new logical ID has the same name":    {`"Q"` + named, `"Q2"` + named},
+		"the retained queue is declared again":    {declare("Q"), declare("Q2"), declare("Q")},
+		"a replacement adopts the retained queue": {declare("Q"), `"Q"` + named, declare("Q")},
+		"restored":                                {declare("T"), strings.Replace(declare("T2"), `"BillingMode"`, `"ImportSourceSpecification": {"InputFormat": "CSV", "S3BucketSource": {"S3Bucket": "x"}}, "BillingMode"`, 1)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r, last := newRefactoring(t, revision{"A": withRetain(commits[0])}), len(commits)-1
 			for _, commit := range commits[1:last] {
 				r.deployNewest(revision{"A": withRetain(commit)}, nil, 0, allowExchanges)
 			}
-			if text := said(r.deployNewest(revision{"A": withRetain(commits[last])}, nil, 0, onlyPlan)); strings.Contains(text, "empty") {
+			if text := messagesOf(r.deployNewest(revision{"A": withRetain(commits[last])}, nil, 0, onlyPlan)); strings.Contains(text, "empty") {
 				t.Errorf("got %v; want no mention of an empty resource", text)
 			}
 		})
 	}
 }
 
-func TestPlanNamesTheRetainedOriginal(t *testing.T) {
+func TestPlanSuggestsImportingARetainedDataStoreDeclaredAgain(t *testing.T) {
 	t.Parallel()
 	for name, store := range map[string]string{
 		"generated name": declare("T"),
@@ -113,19 +113,19 @@ func TestPlanNamesTheRetainedOriginal(t *testing.T) {
 			app := revision{"A": enginetest.NestedStack("N", "A~N.json"), "A~N": withRetain(store)}
 			r := newRefactoring(t, app)
 			removal := r.deployNewest(revision{"A": declare("S")}, nil, 0).Stacks[0].Plan.Children[0]
-			r.wantSaid(r.diff(app, nil), "--resource T="+removal.Change("T").PhysicalID)
+			r.wantMessage(r.diff(app, nil), "--resource T="+removal.Change("T").PhysicalID)
 		})
 	}
 }
 
-func TestDataLossConsentWithoutStackNameCoversAllStacks(t *testing.T) {
+func TestDataLossConfirmationWithoutStackNameAppliesToAllStacks(t *testing.T) {
 	r := newRefactoring(t, revision{"A": declare("T"), "B": declare("T")})
 	consent := func(entry string) func(*engine.DeployOptions) {
 		return func(o *engine.DeployOptions) { o.LoseData = []string{entry} }
 	}
-	app := revision{"A": rekeyed, "B": ""}
-	r.wantSaid(r.deployNewest(app, nil, 1, consent("A:T")), "B.T")
-	r.wantSaid(r.deployNewest(app, nil, 0, consent("T")), "T matches data stores in stacks A, B")
+	app := revision{"A": tableWithNewKey, "B": ""}
+	r.wantMessage(r.deployNewest(app, nil, 1, consent("A:T")), "B.T")
+	r.wantMessage(r.deployNewest(app, nil, 0, consent("T")), "T matches data stores in stacks A, B")
 }
 
 func TestLogicalIDIsReusableAfterAMove(t *testing.T) {
@@ -143,14 +143,14 @@ func TestLogicalIDIsReusableAfterAMove(t *testing.T) {
 	}
 }
 
-func TestReplacementFromTheSameBackupWarns(t *testing.T) {
+func TestReplacingATableFromItsOriginalBackupWarnsOfDataLoss(t *testing.T) {
 	from := func(table, bucket string) revision {
 		source := fmt.Sprintf(`"ImportSourceSpecification": {"InputFormat": "CSV", "S3BucketSource": {"S3Bucket": %q}}, "BillingMode"`, bucket)
 		return revision{"A": withRetain(strings.Replace(table, `"BillingMode"`, source, 1))}
 	}
 	r := newRefactoring(t, from(declare("T"), "old"))
 	for bucket, want := range map[string]bool{"old": true, "current": false} {
-		if text := said(r.deployNewest(from(rekeyed, bucket), nil, 0, onlyPlan)); strings.Contains(text, "without the data written since") != want {
+		if text := messagesOf(r.deployNewest(from(tableWithNewKey, bucket), nil, 0, onlyPlan)); strings.Contains(text, "without the data written since") != want {
 			t.Errorf("backup %s: %s", bucket, text)
 		}
 	}

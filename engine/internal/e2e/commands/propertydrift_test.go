@@ -48,7 +48,7 @@ var driftTypes = []struct {
 }
 
 // Each drifted property is reported on its own and can be reverted.
-func TestDriftOfEachProperty(t *testing.T) {
+func TestEachDriftedPropertyIsDetectedAndReverted(t *testing.T) {
 	t.Parallel()
 	for _, upstream := range []sandbox.Upstream{sandbox.Kumo, sandbox.Moto} {
 		t.Run(string(upstream), func(t *testing.T) {

@@ -9,13 +9,13 @@ import (
 	"github.com/org/cdkd-action/engine/internal/enginetest"
 )
 
-func TestRefusalStopsMovesAndTheirStacks(t *testing.T) {
+func TestRejectedPlanStopsMovesButNotUnrelatedStacks(t *testing.T) {
 	enginetest.UseVersion1(t)
 	first := revision{"A": declare("Q"), "B": "", "C": declare("T")}
 	r := newRefactoring(t, first)
-	run := r.deploy(revision{"A": "", "B": declare("Q"), "C<A": rekeyed, "D": declare("S")}, mapping{"A.Q": "B.Q"}, 1)
-	r.wantSaid(run, "B not started: the plan of stack C")
-	r.wantSaid(run, "force-stateful-recreation")
+	run := r.deploy(revision{"A": "", "B": declare("Q"), "C<A": tableWithNewKey, "D": declare("S")}, mapping{"A.Q": "B.Q"}, 1)
+	r.wantMessage(run, "B not started: the plan of stack C")
+	r.wantMessage(run, "force-stateful-recreation")
 	if r.sent("CreateTopic") != 1 {
 		t.Error("the unrelated stack was not deployed")
 	}
@@ -24,23 +24,23 @@ func TestRefusalStopsMovesAndTheirStacks(t *testing.T) {
 	}
 }
 
-func TestRefusalStopsAllStacks(t *testing.T) {
+func TestOneRejectedPlanCanStopAllStacksBeforeAnyChange(t *testing.T) {
 	r := newRefactoring(t, revision{"A": declare("S"), "B": declare("T")})
 	r.stopAll = true
-	defer r.freeze()()
-	for _, app := range []revision{{"A": "", "B<A": rekeyed, "New": declare("Q")}, {"A": "", "B": rekeyed}} {
+	defer r.forbidCreatesAndDeletes()()
+	for _, app := range []revision{{"A": "", "B<A": tableWithNewKey, "New": declare("Q")}, {"A": "", "B": tableWithNewKey}} {
 		run := r.deploy(app, nil, 1)
-		r.wantSaid(run, "A not started: the plan of stack B")
-		r.wantSaid(run, "force-stateful-recreation")
+		r.wantMessage(run, "A not started: the plan of stack B")
+		r.wantMessage(run, "force-stateful-recreation")
 
 		opt := r.options(app, nil)
 		opt.Approve = func(*result.Run) error { t.Error("approval was requested for a refused plan"); return nil }
 		run, _ = r.Engine().Deploy(t.Context(), opt)
-		r.wantSaid(run, "force-stateful-recreation")
+		r.wantMessage(run, "force-stateful-recreation")
 	}
 }
 
-func TestCheckingLaterStacksReadsStateAgainOnlyAfterAChange(t *testing.T) {
+func TestLaterStacksStateIsReadTwiceOnlyIfAnEarlierStackChanges(t *testing.T) {
 	app := revision{"A": declare("S"), "B<A": declare("Q")}
 	r := newRefactoring(t, app)
 	readsOfB := func() (n int) {

@@ -26,7 +26,7 @@ func integration(id string) string {
 		"IntegrationType": "HTTP_PROXY", "IntegrationMethod": "GET", "IntegrationUri": "https://example.org", "PayloadFormatVersion": "1.0"}}`, id)
 }
 
-func hourly(more string) string {
+func hourlySchedule(more string) string {
 	return `"R": {"Type": "AWS::Scheduler::Schedule", "Properties": {` + more + `"ScheduleExpression": "rate(1 hour)", "FlexibleTimeWindow": {"Mode": "OFF"},
 		"Target": {"Arn": "arn:aws:sqs:us-east-1:123456789012:q", "RoleArn": "arn:aws:iam::123456789012:role/r"}}}`
 }
@@ -39,7 +39,7 @@ func attributeConsumer(attribute string) string {
 // A run is stopped before it gets the response to a create that carries no ownership tag. The next
 // deploy must end up with exactly one such resource, without any manual step, and a destroy must
 // delete it.
-func TestUntaggableCreateIsRecovered(t *testing.T) {
+func TestInterruptedCreateOfUntaggableTypeLeavesNoDuplicate(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.S3.AddBucket("code", "us-east-1", "")
@@ -64,7 +64,7 @@ func TestUntaggableCreateIsRecovered(t *testing.T) {
 		{"CreateLaunchTemplate", `"R": {"Type": "AWS::EC2::LaunchTemplate", "Properties": {"LaunchTemplateData": {"InstanceType": "t3.micro"}}}`, func() int {
 			return len(enginetest.Must(ec2.NewFromConfig(s.Config()).DescribeLaunchTemplates(t.Context(), &ec2.DescribeLaunchTemplatesInput{})).LaunchTemplates)
 		}},
-		{"CreateSchedule", hourly("") + "," + attributeConsumer("Arn"), s.Schedules},
+		{"CreateSchedule", hourlySchedule("") + "," + attributeConsumer("Arn"), s.Schedules},
 		{"CreateDistribution", `"R": {"Type": "AWS::CloudFront::Distribution", "Properties": {"DistributionConfig": {"Enabled": true,
 			"Origins": [{"Id": "o", "DomainName": "example.org", "CustomOriginConfig": {"OriginProtocolPolicy": "https-only"}}],
 			"DefaultCacheBehavior": {"TargetOriginId": "o", "ViewerProtocolPolicy": "allow-all", "ForwardedValues": {"QueryString": false}}}}},` + attributeConsumer("DomainName"), func() int {
@@ -121,7 +121,7 @@ func TestDeclaredNameDoesNotProveOwnership(t *testing.T) {
 	}
 }
 
-func TestIdenticalCreatesDoNotAdoptEachOther(t *testing.T) {
+func TestTwoIdenticalIntegrationsAreBothCreatedAfterAKill(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {`+strings.Join([]string{httpAPI, integration("A"),
 		`"Wait": {"Type": "AWS::SQS::Queue", "DependsOn": "Api"}`, strings.Replace(integration("B"), `{`, `{"DependsOn": "Wait", `, 1)}, ",")+`}}`)
@@ -132,7 +132,7 @@ func TestIdenticalCreatesDoNotAdoptEachOther(t *testing.T) {
 	}
 }
 
-func TestUnconfirmedCreateIsFoundBySentProperties(t *testing.T) {
+func TestIntegrationOfAKilledCreateIsDeletedIfTheAppChanges(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	empty := enginetest.Must(s.Snapshot(t.Context()))
@@ -164,17 +164,17 @@ func TestUnconfirmedCreateIsFoundBySentProperties(t *testing.T) {
 // A run is killed after it creates a schedule in the default group, and the app then moves the
 // schedule to another group. Schedules of the same name in two groups are different resources, so
 // the first schedule must be deleted.
-func TestUnconfirmedScheduleInOldGroupIsDeleted(t *testing.T) {
+func TestScheduleOfAKilledCreateIsDeletedIfItsGroupChanges(t *testing.T) {
 	t.Parallel()
-	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {`+hourly("")+`}}`)
+	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {`+hourlySchedule("")+`}}`)
 	s.KillAfter("CreateSchedule", s.Process().Deploy, "@properties")
-	s.Write("Slow.template.json", `{"Resources": {"G": {"Type": "AWS::Scheduler::ScheduleGroup"}, `+hourly(`"GroupName": {"Ref": "G"},`)+`}}`)
+	s.Write("Slow.template.json", `{"Resources": {"G": {"Type": "AWS::Scheduler::ScheduleGroup"}, `+hourlySchedule(`"GroupName": {"Ref": "G"},`)+`}}`)
 	if s.Want(s.Process().Deploy(), result.Success); s.Schedules() != 1 {
 		t.Errorf("got %d; want one schedule\n%s", s.Schedules(), &s.Output)
 	}
 }
 
-func TestUnverifiedCreateIsReportedByItsOldName(t *testing.T) {
+func TestDatabaseThatAKilledRunMayHaveCreatedIsReportedByName(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"R": {"Type": "AWS::Glue::Database",
 		"Properties": {"CatalogId": {"Ref": "AWS::AccountId"}, "DatabaseInput": {"Name": "first"}}}}}`)
@@ -188,7 +188,7 @@ func TestUnverifiedCreateIsReportedByItsOldName(t *testing.T) {
 // The create-token ledger normally stores the properties by which a killed create's resource can be
 // found. It must omit them if one is a secret. The next deploy then cannot look the resource up,
 // and reports that it may exist.
-func TestLedgerOmitsSecretSearchProperties(t *testing.T) {
+func TestSecretPropertiesAreNotStoredWithCreateTokens(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Parameters": {"P": {"Type": "String", "NoEcho": true, "Default": "https://hunter2.example.org"}},
 		"Resources": {`+httpAPI+","+strings.Replace(integration("R"), `"https://example.org"`, `{"Ref": "P"}`, 1)+`}}`)
@@ -204,7 +204,7 @@ func TestLedgerOmitsSecretSearchProperties(t *testing.T) {
 
 // A create is interrupted, and the app then changes the resource's properties. The next deploy must
 // first find the resource that was created with the original client token, and then update it.
-func TestTokenIsNotReusedWithNewProperties(t *testing.T) {
+func TestClientTokenIsNotReusedWithNewProperties(t *testing.T) {
 	t.Parallel()
 	for name, declared := range map[string]string{"found by its token": "", "sent again as it was": `"LaunchTemplateName": "web",`} {
 		t.Run(name, func(t *testing.T) {
@@ -239,7 +239,7 @@ func TestSecretNameIsNeitherStoredNorLookedUp(t *testing.T) {
 
 // The error identifies the access key by its last four characters, because the log masks complete
 // access key IDs.
-func TestUnverifiedAccessKeyIsReportedBySuffix(t *testing.T) {
+func TestAccessKeyOfAKilledCreateIsReportedByItsLastCharacters(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, `{"Resources": {"User": {"Type": "AWS::IAM::User"}, "R": {"Type": "AWS::IAM::AccessKey", "Properties": {"UserName": {"Ref": "User"}}}}}`)
 	s.KillAfter("CreateAccessKey", s.Process().Deploy)

@@ -32,7 +32,7 @@ func (n *nestedStacks) Delete(context.Context, *provider.Request) (provider.Dele
 	return provider.Deleted{}, nil
 }
 
-func TestRecoverySendsNothingAfterLockIsLost(t *testing.T) {
+func TestUnfinishedOperationsAreNotResumedAfterLockIsLost(t *testing.T) {
 	s, ctx := enginetest.StartStack(t, "{}"), t.Context()
 	env := run.NewEnv(run.Config{
 		AWS: s.Config(), Bucket: state.Wanted{Environment: enginetest.Bucket}, Prefix: state.DefaultPrefix, Owner: "test", Window: s.Process().Window,

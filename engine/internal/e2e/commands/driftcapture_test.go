@@ -15,7 +15,7 @@ import (
 // A drift baseline is a resource's properties as read back from AWS after a deploy. Each baseline
 // is read while other resources are still being created, and is saved with the final state, so the
 // stack need not be locked again.
-func TestBaselinesAreReadDuringDeploy(t *testing.T) {
+func TestDriftBaselinesAreReadDuringDeploy(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -58,7 +58,7 @@ func TestBaselinesAreReadDuringDeploy(t *testing.T) {
 
 // If reading a resource's drift baseline is slow, the deploy waits only briefly, then saves state
 // and unlocks without it. CaptureBaselines saves the baseline afterwards.
-func TestSlowBaselineIsSavedLater(t *testing.T) {
+func TestSlowDriftBaselineIsSavedAfterTheDeploy(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()
@@ -84,7 +84,7 @@ func TestSlowBaselineIsSavedLater(t *testing.T) {
 
 // An AWS::IAM::Policy shows up among its role's inline policies, so the role's drift baseline must
 // be read after the policy is attached.
-func TestBaselineIsReadAfterAttachments(t *testing.T) {
+func TestRoleDriftBaselineIsReadAfterItsPolicyIsAttached(t *testing.T) {
 	t.Parallel()
 	e, aws := enginetest.NewEngine(t)
 	dir := t.TempDir()

@@ -91,7 +91,7 @@ func TestPlanAndDriftPoliciesAreReadOnlyForEveryType(t *testing.T) {
 	}
 }
 
-func TestPlanPolicyNamesEachParameter(t *testing.T) {
+func TestPlanPolicyAllowsOnlyTheReferencedSSMParameters(t *testing.T) {
 	t.Parallel()
 	const own = "arn:aws:ssm:us-east-1:123456789012:parameter"
 	s := enginetest.StartStack(t, "{}")
@@ -132,7 +132,7 @@ func TestPlanReportsADeniedParameterAsNotChecked(t *testing.T) {
 	s.Want(enginetest.Must(s.engine(permission.Plan).Diff(t.Context(), options)).Stacks[0], result.NoChange)
 }
 
-func TestDriftPolicyScopesOrReportsSensitiveHandlerActions(t *testing.T) {
+func TestDriftPolicyRestrictsOrOmitsSensitiveCloudControlActions(t *testing.T) {
 	t.Parallel()
 	const key = "arn:aws:kms:us-east-1:123456789012:key/own"
 	reference := &authorize.Reference{Handlers: map[string]map[string][]string{

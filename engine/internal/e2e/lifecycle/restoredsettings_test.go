@@ -106,7 +106,7 @@ func TestRollbackRestoresStageDeployment(t *testing.T) {
 
 // Creating an egress rule removes a security group's default allow-all rule. A rollback must
 // restore that default rule, but only if the group had it before the deploy.
-func TestDefaultEgressIsRestored(t *testing.T) {
+func TestRollbackRestoresSecurityGroupsDefaultEgressRule(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const (
@@ -145,7 +145,7 @@ func TestDefaultEgressIsRestored(t *testing.T) {
 
 // The first request takes effect but its response is lost, and AWS rejects the retry. That
 // rejection does not prove that nothing changed, so the first request must still be undone.
-func TestRejectedRetryAfterLostResponseIsUndone(t *testing.T) {
+func TestChangeWithLostResponseIsUndoneEvenIfItsRetryIsRejected(t *testing.T) {
 	t.Parallel()
 	lose := func(s *enginetest.Stack, action string) {
 		s.AddFault(sandbox.Fault{Action: action, Count: 1, After: true, Status: 500, Code: "InternalFailure"})
@@ -209,7 +209,7 @@ func TestDeployAdvisesFinishingCancelledRollback(t *testing.T) {
 // A rollback retains the KMS key but deletes the role that the key's policy names. The next deploy
 // creates a new role and adopts the key again, so it must put the policy again although its text is
 // unchanged.
-func TestReadoptedKeyGetsPolicyAgain(t *testing.T) {
+func TestKMSKeyRetainedByRollbackGetsItsPolicyAgainOnRedeploy(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStackOn(t, enginetest.WithMoto, "{}")
 	s.Declare(enginetest.ThenQueue(fmt.Sprintf(enginetest.Role, ""), `"Key": {"Type": "AWS::KMS::Key", "DeletionPolicy": "Retain", "Properties": {"KeyPolicy": {"Statement": [
@@ -219,7 +219,7 @@ func TestReadoptedKeyGetsPolicyAgain(t *testing.T) {
 	s.WantOnce("CreateKey", "PutKeyPolicy")
 }
 
-func TestRecordRenamedToTakenNameIsNotDeleted(t *testing.T) {
+func TestDNSRecordRenamedToATakenNameIsNotDeleted(t *testing.T) {
 	t.Parallel()
 	record := func(id, name string) string {
 		return `"` + id + `": {"Type": "AWS::Route53::RecordSet", "Properties": {"HostedZoneId": {"Ref": "Zone"}, "Name": "` + name + `.example.com.", "Type": "A", "TTL": "60", "ResourceRecords": ["10.0.0.1"]}}`

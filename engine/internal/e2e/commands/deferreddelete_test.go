@@ -36,11 +36,11 @@ func failConsumerOnce(cloud *sandbox.Sandbox) {
 	cloud.AddFault(sandbox.Fault{Action: "PutParameter", Code: "ValidationException", Count: 1})
 }
 
-func sharing(queue string) enginetest.Stacks {
+func appSharingQueue(queue string) enginetest.Stacks {
 	return enginetest.Stacks{"Data": sharedQueue("Q", queue), "Web": enginetest.UserOf(readURL)}
 }
 
-func TestProducerKeepsWhatConsumersUse(t *testing.T) {
+func TestOldResourceIsDeletedOnlyAfterConsumerStacksAreUpdated(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	type stacks = enginetest.Stacks
@@ -72,7 +72,7 @@ func TestProducerKeepsWhatConsumersUse(t *testing.T) {
 		for _, failures := range []int{0, 2} {
 			t.Run(fmt.Sprintf("%s, %d failures", name, failures), func(t *testing.T) {
 				t.Parallel()
-				v, app := enginetest.NewMultiStack(t), sharing("old")
+				v, app := enginetest.NewMultiStack(t), appSharingQueue("old")
 				maps.Copy(app, tt.before)
 				wantRun(t, v.Deploy(app), result.Success)
 				maps.Copy(app, tt.edit)
@@ -112,7 +112,7 @@ func TestProducerKeepsWhatConsumersUse(t *testing.T) {
 	}
 }
 
-func TestResourceKeptForAConsumerIsResolvedByDeployRevertOrDestroy(t *testing.T) {
+func TestResourceKeptForAConsumerIsDeletedOrRestoredByALaterRun(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	for name, tt := range map[string]struct {
@@ -120,14 +120,14 @@ func TestResourceKeptForAConsumerIsResolvedByDeployRevertOrDestroy(t *testing.T)
 		left string
 	}{
 		"separate deploys": {func(v *enginetest.MultiStack) *result.Run {
-			v.Deploy(sharing("new"), "Web")
-			return v.Deploy(sharing("new"), "Data")
+			v.Deploy(appSharingQueue("new"), "Web")
+			return v.Deploy(appSharingQueue("new"), "Data")
 		}, "new"},
 		"the consumer is destroyed": {func(v *enginetest.MultiStack) *result.Run {
 			enginetest.Must(v.Engine().Destroy(v.T.Context(), destroyOptions(v.Dir, "Web")))
-			return v.Deploy(sharing("new"), "Data")
+			return v.Deploy(appSharingQueue("new"), "Data")
 		}, "new"},
-		"a revert": {func(v *enginetest.MultiStack) *result.Run { return v.Deploy(sharing("old")) }, "old"},
+		"a revert": {func(v *enginetest.MultiStack) *result.Run { return v.Deploy(appSharingQueue("old")) }, "old"},
 		"a destroy": {func(v *enginetest.MultiStack) *result.Run {
 			return enginetest.Must(v.Engine().Destroy(v.T.Context(), destroyOptions(v.Dir, "*")))
 		}, ""},
@@ -135,9 +135,9 @@ func TestResourceKeptForAConsumerIsResolvedByDeployRevertOrDestroy(t *testing.T)
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			v := enginetest.NewMultiStack(t)
-			v.Deploy(sharing("old"))
+			v.Deploy(appSharingQueue("old"))
 			failConsumerOnce(v.AWS)
-			wantRun(t, v.Deploy(sharing("new")), result.Failed)
+			wantRun(t, v.Deploy(appSharingQueue("new")), result.Failed)
 			v.AWS.AddFault(sandbox.Fault{Action: "CreateQueue", Code: "Unexpected"})
 			wantRun(t, tt.do(v), result.Success)
 			wantQueues(t, v.AWS, tt.left)
@@ -149,8 +149,8 @@ func TestDeferredCleanupIsSkippedAfterANewerDeploy(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
-	v.Deploy(sharing("old"))
-	v.Write(sharing("new"))
+	v.Deploy(appSharingQueue("old"))
+	v.Write(appSharingQueue("new"))
 	config := enginetest.ConfigOn(t, v.AWS)
 	config.Observe = func(ev engine.Event) {
 		// Data is unlocked by the time Web starts, so a second run can deploy it.
@@ -167,7 +167,7 @@ func TestDeferredCleanupDoesNotRepeatUpdates(t *testing.T) {
 	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
 	app := func(queue string) enginetest.Stacks {
-		stacks := sharing(queue)
+		stacks := appSharingQueue(queue)
 		stacks["Data"] = `"T": {"Type": "AWS::SNS::Topic"}, "S": {"Type": "AWS::SNS::Topic", "Properties": {"DisplayName": {"Ref": "Word"}}}, ` +
 			stacks["Data"] + `}, "Parameters": {"Word": {"Type": "String", "NoEcho": true}`
 		return stacks
@@ -212,7 +212,7 @@ func TestOldResourceIsDeletedEarlyOnlyIfConsumerNeedsItsName(t *testing.T) {
 	enginetest.ConsentToDataLoss(t)
 	const named = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Name": "/moving", "Type": "String", "Value": "v"}}, `
 	v := enginetest.NewMultiStack(t)
-	before, after := sharing("old"), sharing("new")
+	before, after := appSharingQueue("old"), appSharingQueue("new")
 	before["Data"], after["Web"] = named+before["Data"], named+after["Web"]
 	wantRun(t, v.Deploy(before), result.Success)
 	failConsumerOnce(v.AWS)
@@ -224,10 +224,10 @@ func TestOldResourceIsDeletedEarlyOnlyIfConsumerNeedsItsName(t *testing.T) {
 	wantQueues(t, v.AWS, "new")
 }
 
-func TestDeleteFirstWarnsOfConsumers(t *testing.T) {
+func TestDeleteFirstReplacementWarnsIfAnotherStackUsesTheResource(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
-	v.Deploy(sharing("old"))
+	v.Deploy(appSharingQueue("old"))
 	run := enginetest.Must(v.Engine().Diff(t.Context(), engine.DiffOptions{
 		Selection: enginetest.DeployAll(t, v.Dir).Selection, Replacements: enginetest.RecreateOptions("Q").Replacements,
 	}))
@@ -236,12 +236,12 @@ func TestDeleteFirstWarnsOfConsumers(t *testing.T) {
 	}
 }
 
-func TestMovedAndReplacedResourceIsKeptForItsFormerStack(t *testing.T) {
+func TestMovedAndReplacedResourceIsKeptWhileItsOldStackUsesIt(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	v := enginetest.NewMultiStack(t)
 	v.Deploy(enginetest.Stacks{"Web": enginetest.UserOf(`{"Ref": "Q"}`) + "," + sharedQueue("Q", "old")})
-	v.Write(sharing("new"))
+	v.Write(appSharingQueue("new"))
 	opt := enginetest.DeployAll(t, v.Dir)
 	opt.Moves = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {"Web.Q": "Data.Q"}}]}`)))
 	failConsumerOnce(v.AWS)
@@ -251,7 +251,7 @@ func TestMovedAndReplacedResourceIsKeptForItsFormerStack(t *testing.T) {
 	wantQueues(t, v.AWS, "new")
 }
 
-func TestMoveOfAnExportedResourceFollowsTheRemedy(t *testing.T) {
+func TestExportedResourceMovesOnceExportsInUseIsSetToWarn(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
 	exported := strings.Replace(sharedQueue("Q", "old"), `"Value"`, `"Export": {"Name": "shared"}, "Value"`, 1)
@@ -365,7 +365,7 @@ func TestOldResourceIsKeptForConsumerAcrossCommits(t *testing.T) {
 
 func TestOldResourceIsKeptUntilEveryConsumerIsDeployed(t *testing.T) {
 	t.Parallel()
-	v, app := enginetest.NewMultiStack(t), sharing("old")
+	v, app := enginetest.NewMultiStack(t), appSharingQueue("old")
 	app["Jobs"] = app["Web"]
 	wantRun(t, v.Deploy(app), result.Success)
 	app["Data"] = sharedQueue("Q", "new")
@@ -375,11 +375,11 @@ func TestOldResourceIsKeptUntilEveryConsumerIsDeployed(t *testing.T) {
 	wantQueues(t, v.AWS, "new")
 }
 
-func TestAdviceForMovingAResourceKeptForAConsumerWorks(t *testing.T) {
+func TestMoveIsRejectedUntilResourceKeptForAConsumerIsDeleted(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
-	wantRun(t, v.Deploy(sharing("old")), result.Success)
-	wantRun(t, deployData(v, sharing("new"), true), result.Success)
+	wantRun(t, v.Deploy(appSharingQueue("old")), result.Success)
+	wantRun(t, deployData(v, appSharingQueue("new"), true), result.Success)
 	rename := func() *result.Run {
 		v.Write(enginetest.Stacks{"Data": sharedQueue("R", "new"), "Web": enginetest.UserOf(readURL)})
 		opt := enginetest.DeployAll(t, v.Dir)
@@ -390,8 +390,8 @@ func TestAdviceForMovingAResourceKeptForAConsumerWorks(t *testing.T) {
 	if run := rename(); !strings.Contains(run.Remedy, "as it was before the move, together with Web or afterwards") {
 		t.Fatalf("got %v %v; want advice to deploy the app from before the move", run.Message, run.Remedy)
 	}
-	wantRun(t, v.Deploy(sharing("new"), "Web"), result.Success)
-	wantRun(t, v.Deploy(sharing("new"), "Data"), result.Success)
+	wantRun(t, v.Deploy(appSharingQueue("new"), "Web"), result.Success)
+	wantRun(t, v.Deploy(appSharingQueue("new"), "Data"), result.Success)
 	wantRun(t, rename(), result.Success)
 	wantQueues(t, v.AWS, "new")
 }

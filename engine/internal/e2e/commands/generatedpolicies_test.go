@@ -50,7 +50,7 @@ func (s restrictedStack) wantAllowed(st *result.Stack) {
 	s.ClearLog()
 }
 
-func TestSandboxEnforcesThePolicy(t *testing.T) {
+func TestSandboxDeniesRequestsOutsideTheRolesPolicy(t *testing.T) {
 	t.Parallel()
 	s := restrictedStack{enginetest.StartStack(t, `{"Resources": {"Topic": {"Type": "AWS::SNS::Topic"}}}`)}
 	s.Want(s.deployAs(permission.Destroy), result.Failed)
@@ -64,7 +64,7 @@ func TestSandboxEnforcesThePolicy(t *testing.T) {
 	s.wantAllowed(s.destroy())
 }
 
-func TestPrintedPoliciesCoverAStacksLife(t *testing.T) {
+func TestGeneratedPoliciesAllowCreateUpdateResumeAndDestroy(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const (
@@ -96,7 +96,7 @@ func TestPrintedPoliciesCoverAStacksLife(t *testing.T) {
 	s.wantAllowed(destroyed)
 }
 
-func TestDestroyPolicyCoversRemovingProtection(t *testing.T) {
+func TestDestroyPolicyAllowsDisablingDeletionProtection(t *testing.T) {
 	t.Parallel()
 	s := restrictedStack{enginetest.StartStackOn(t, sandbox.Options{Upstream: sandbox.Moto, Strict: true}, "{}")}
 	s.Declare(`"Sms": {"Type": "AWS::IAM::Role", "Properties": {"AssumeRolePolicyDocument": {"Version": "2012-10-17",
@@ -125,7 +125,7 @@ func TestDeployPolicyAllowsImagePushWithoutALambdaFunction(t *testing.T) {
 	}
 }
 
-func TestPlanPolicyCoversTheChecksOfAPlan(t *testing.T) {
+func TestPlanPolicyAllowsLookingUpExistingStacksAndBucketPolicies(t *testing.T) {
 	t.Parallel()
 	const bucket = `"Bucket": {"Type": "AWS::S3::Bucket"}`
 	s := restrictedStack{enginetest.StartStack(t, "{}")}
@@ -146,7 +146,7 @@ func TestPlanPolicyCoversTheChecksOfAPlan(t *testing.T) {
 	diff("GetBucketPolicy")
 }
 
-func TestPlanPolicyCoversAttributesThatAreNeverStored(t *testing.T) {
+func TestPlanPolicyAllowsReadingAttributesThatAreNeverStored(t *testing.T) {
 	t.Parallel()
 	s := enginetest.StartStack(t, `{"Resources": {"Vpc": {"Type": "AWS::EC2::VPC", "Properties": {"CidrBlock": "10.0.0.0/16"}}}}`)
 	if allowed := enginetest.AllowedActions(printedPolicy(s, permission.Plan)); allowed["ec2:DescribeVpcs"] == nil {

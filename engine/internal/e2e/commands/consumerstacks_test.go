@@ -71,7 +71,7 @@ func TestCrossAccountReferenceUsesTheRunsCredentials(t *testing.T) {
 	}
 }
 
-func TestCrossAccountReferenceWithoutARole(t *testing.T) {
+func TestCrossAccountReferenceWithoutARoleAdvisesAddingOne(t *testing.T) {
 	t.Parallel()
 	e, o := newOrganization(t)
 	o.ours.AddFault(sandbox.Fault{Action: "AssumeRole", Status: 403, Code: "AccessDenied"})
@@ -91,7 +91,7 @@ func TestCrossAccountReferenceWithoutARole(t *testing.T) {
 	}
 }
 
-func TestAccountsMayReadFromEachOther(t *testing.T) {
+func TestMutualCrossAccountReferencesAreNotADependencyCycle(t *testing.T) {
 	t.Parallel()
 	a := enginetest.Must(assembly.Read(appOf(t,
 		accountStack{id: "Api", name: "Api", account: ours, resources: enginetest.UserOf(readURLOf(theirs, "Data"))},
@@ -102,7 +102,7 @@ func TestAccountsMayReadFromEachOther(t *testing.T) {
 	}
 }
 
-func TestDestroyNamesReadersBeforeItAsks(t *testing.T) {
+func TestDestroyWarnsOfConsumerStacksBeforeItPrompts(t *testing.T) {
 	t.Parallel()
 	const warning = "stack Web in us-east-1 is not being destroyed and reads outputs of stack Data: Url"
 	v := enginetest.NewMultiStack(t)
@@ -121,7 +121,7 @@ func TestDestroyNamesReadersBeforeItAsks(t *testing.T) {
 	}
 }
 
-func TestDestroyFollowsRecordedReads(t *testing.T) {
+func TestDestroyOrdersStacksByReferencesRecordedInState(t *testing.T) {
 	t.Parallel()
 	v := enginetest.NewMultiStack(t)
 	wantRun(t, v.Deploy(enginetest.Stacks{"Data": sharedQueue("Q", "jobs"), "Web": enginetest.UserOf(readURL)}), result.Success)
@@ -139,7 +139,7 @@ func TestDestroyFollowsRecordedReads(t *testing.T) {
 	wantRun(t, sweep(), result.Success)
 }
 
-func TestDeployWarnsOfReadersOutsideTheRun(t *testing.T) {
+func TestDeployWarnsIfUnselectedStackReadsAChangedOutput(t *testing.T) {
 	t.Parallel()
 	enginetest.ConsentToDataLoss(t)
 	const warning = "stack Web in us-east-1 is not in this run and reads outputs that this deploy removes or changes: Url"

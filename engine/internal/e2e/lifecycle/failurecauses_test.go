@@ -32,7 +32,7 @@ func webService(revision int) string {
 // runService fakes an ECS service and deploys it with the task definition web:1, which is stable at
 // once. While web:2 is rolling out, the function rollout may edit the service's description, and
 // returns the stopped tasks. The result points to the service's current task definition.
-func (s *scripted) runService(rollout func(*types.Service) []types.Task) (running *string) {
+func (s *scriptedAccount) runService(rollout func(*types.Service) []types.Task) (running *string) {
 	running = new("")
 	describe := func() (*types.Service, []types.Task) {
 		service := &types.Service{ServiceArn: new("arn:aws:ecs:us-east-1:123456789012:service/main/Shop-Web"), Status: new("ACTIVE"),
@@ -88,7 +88,7 @@ func crashedTask(at time.Time) []types.Task {
 	}}
 }
 
-func TestCrashingContainerIsExplained(t *testing.T) {
+func TestECSFailureReportsExitCodeAndLogOfCrashingContainer(t *testing.T) {
 	for name, c := range map[string]struct {
 		// lines is the number of container log lines expected in the run's log. They are printed
 		// only if that log is private.
@@ -100,7 +100,7 @@ func TestCrashingContainerIsExplained(t *testing.T) {
 		"the operation's limit": {lines: 1, timeouts: map[string]time.Duration{"AWS::ECS::Service": 2 * time.Minute}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withScripted(t, func(s *scripted) {
+			withScripted(t, func(s *scriptedAccount) {
 				s.privateLogs, s.options.TypeTimeouts = c.lines > 0, c.timeouts
 				s.runService(func(service *types.Service) []types.Task {
 					// One task is running and FailedTasks stays 0, so only the stopped tasks reveal
@@ -125,8 +125,8 @@ func TestCrashingContainerIsExplained(t *testing.T) {
 	}
 }
 
-func TestUnplaceableTaskIsExplained(t *testing.T) {
-	withScripted(t, func(s *scripted) {
+func TestECSTimeoutReportsWhyATaskCannotBePlaced(t *testing.T) {
+	withScripted(t, func(s *scriptedAccount) {
 		const event = "(service Shop-Web) was unable to place a task because no container instance met all of its requirements."
 		s.runService(func(service *types.Service) []types.Task {
 			service.Deployments[0].RunningCount, service.Events = 1, []types.ServiceEvent{{Message: new(event), CreatedAt: &s.started}}
@@ -136,7 +136,7 @@ func TestUnplaceableTaskIsExplained(t *testing.T) {
 	})
 }
 
-func TestHealthyRolloutOutlastsTheTimeout(t *testing.T) {
+func TestHealthyECSRolloutMayExceedTheDefaultTimeout(t *testing.T) {
 	for name, edit := range map[string]func(*types.Service){
 		"baking": func(service *types.Service) { service.Deployments[0].RunningCount = 2 },
 		"paused by a hook": func(service *types.Service) {
@@ -149,7 +149,7 @@ func TestHealthyRolloutOutlastsTheTimeout(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			withScripted(t, func(s *scripted) {
+			withScripted(t, func(s *scriptedAccount) {
 				s.runService(func(service *types.Service) []types.Task {
 					if edit(service); s.elapsed() > 54*time.Minute {
 						service.Deployments[0].RolloutState = "COMPLETED"
@@ -163,8 +163,8 @@ func TestHealthyRolloutOutlastsTheTimeout(t *testing.T) {
 	}
 }
 
-func TestSilentHandlerIsExplained(t *testing.T) {
-	withScripted(t, func(s *scripted) {
+func TestCustomResourceTimeoutPointsToTheHandlersLog(t *testing.T) {
+	withScripted(t, func(s *scriptedAccount) {
 		s.options.NoRollback, s.privateLogs = true, true
 		s.answers = append(s.answers, func(input any) any {
 			switch input.(type) {
@@ -182,8 +182,8 @@ func TestSilentHandlerIsExplained(t *testing.T) {
 	})
 }
 
-func TestCloudControlTimeoutIsExplained(t *testing.T) {
-	withScripted(t, func(s *scripted) {
+func TestCloudControlTimeoutReportsTheLastStatusMessage(t *testing.T) {
+	withScripted(t, func(s *scriptedAccount) {
 		pending := &cctypes.ProgressEvent{RequestToken: new("1"), Operation: "CREATE", OperationStatus: "IN_PROGRESS", StatusMessage: new("awaiting capacity")}
 		s.answers = append(s.answers, func(input any) any {
 			switch input.(type) {
@@ -198,10 +198,10 @@ func TestCloudControlTimeoutIsExplained(t *testing.T) {
 	})
 }
 
-func TestBlockedDeleteIsExplained(t *testing.T) {
+func TestDependencyViolationNamesTheBlockingNetworkInterface(t *testing.T) {
 	for typ, filter := range map[string]string{"Subnet": "subnet-id", "SecurityGroup": "group-id", "VPC": "vpc-id", "VPCGatewayAttachment": "vpc-id"} {
 		t.Run(typ, func(t *testing.T) {
-			withScripted(t, func(s *scripted) {
+			withScripted(t, func(s *scriptedAccount) {
 				record := state.NewRecord("Shop", "us-east-1")
 				record.Set("Net", &state.Resource{ResourceType: "AWS::EC2::" + typ, PhysicalID: "igw-1|vpc-1", ProvisionedBy: state.BySDK, Properties: value.NewObject()})
 				s.S3.PutObject(enginetest.Bucket, "cdkd/Shop/us-east-1/state.json", enginetest.Must(record.Marshal()))

@@ -52,7 +52,7 @@ func TestUnchangedOutputDoesNotDelayDelete(t *testing.T) {
 	after := revision{"Data": declare("S") + `}, "Outputs": {"Url": {"Value": "prod"}`, "Web": enginetest.UserOf(readURL)}
 	r := newRefactoring(t, withData(after, `"Prod": {"Type": "AWS::SNS::Topic", "Properties": {"TopicName": "prod"}}, `+after["Data"]))
 	if run := deployData(r.MultiStack, after, true); r.sent("DeleteTopic") != 1 {
-		t.Errorf("the topic was kept: %s", said(run))
+		t.Errorf("the topic was kept: %s", messagesOf(run))
 	}
 }
 
@@ -96,7 +96,7 @@ func TestOldResourceIsKeptWhileConsumerCanRollBackToIt(t *testing.T) {
 	wantQueues(t, r.AWS, "new old")
 }
 
-func TestDeployWithoutChangesRecordsTheValuesRead(t *testing.T) {
+func TestDeployWithoutChangesRecordsValuesReadFromOtherStacks(t *testing.T) {
 	web := revision{"Web": enginetest.NestedStack("N", "Web~N.json"), "Web~N": taggedTopic + enginetest.UserOf(readURL)}
 	r, after := newRefactoring(t, withData(web, prodQueue+sharedQueue("Q", "old"))), withData(web, sharedQueue("Q", "old"))
 	// Simulate a save by another tool, which keeps valuesRead in the state file but changes
@@ -116,7 +116,7 @@ func TestDeployWithoutChangesRecordsTheValuesRead(t *testing.T) {
 	wantQueues(t, r.AWS, "old")
 }
 
-func TestSecretThatWasReadIsNotStored(t *testing.T) {
+func TestSecretReadFromAnotherStackIsMaskedInState(t *testing.T) {
 	r := newRefactoring(t, revision{"Data": `"S": {"Type": "AWS::SecretsManager::Secret", "Properties": {"Name": "key", "SecretString": "correct-horse"}}`})
 	r.deploy(revision{"Mid": declare("S") + outputOf(`"{{resolve:secretsmanager:key}}"`), "Web": enginetest.UserOf(readOfMid)}, nil, 0)
 	if got := enginetest.RecordOf(t, r.AWS, "cdkd/Web/us-east-1/").ValuesRead; len(got) != 1 || got[0].Value != state.Masked {
@@ -128,17 +128,17 @@ func TestEmptiedStackNoLongerCountsAsConsumer(t *testing.T) {
 	reader := enginetest.UserOf(readURL) + outputOf(readURL)
 	r := newRefactoring(t, revision{"Data": sharedQueue("Q", "old"), "Api": reader})
 	r.deploy(revision{"Data": sharedQueue("Q", "old"), "Web": reader}, mapping{"Api.User": "Web.User"}, 0)
-	if text := said(deployData(r.MultiStack, revision{"Data": declare("S"), "Web": declare("S")}, true, "Web")); strings.Contains(text, "stack Api") {
+	if text := messagesOf(deployData(r.MultiStack, revision{"Data": declare("S"), "Web": declare("S")}, true, "Web")); strings.Contains(text, "stack Api") {
 		t.Errorf("got %v; want no mention of stack Api", text)
 	}
 	wantQueues(t, r.AWS, "")
 }
 
-func TestExportIsRefusedWhileOldResourceAwaitsDeletion(t *testing.T) {
+func TestExportCommandFailsWhileOldResourceAwaitsDeletion(t *testing.T) {
 	t.Parallel()
 	for _, logicalID := range []string{"Q", "R"} {
 		t.Run(logicalID, func(t *testing.T) {
-			r, after := newRefactoring(t, sharing("old")), withData(sharing("old"), sharedQueue(logicalID, "new"))
+			r, after := newRefactoring(t, appSharingQueue("old")), withData(appSharingQueue("old"), sharedQueue(logicalID, "new"))
 			deployData(r.MultiStack, after, true)
 			export := func(dryRun bool) error {
 				opt := engine.ExportOptions{DryRun: dryRun}

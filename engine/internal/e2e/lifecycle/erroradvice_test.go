@@ -29,15 +29,15 @@ func deployEdited(s *enginetest.Stack, want result.Outcome, edits ...func(*engin
 }
 
 func startDeployed(t *testing.T, resources ...string) *enginetest.Stack {
-	s := startStores(t, sandbox.Options{})
+	s := startStackRejectingTopics(t, sandbox.Options{})
 	s.Declare(resources...)
 	deployEdited(s, result.Success)
 	return s
 }
 
-// advised checks that the message and suggested fix of the stack's first failure match the regular
+// wantAdvice checks that the message and suggested fix of the stack's first failure match the regular
 // expression pattern. It returns the last capture group, or the whole match if there is none.
-func advised(t *testing.T, st *result.Stack, pattern string) string {
+func wantAdvice(t *testing.T, st *result.Stack, pattern string) string {
 	t.Helper()
 	f := st.Failures[0]
 	match := regexp.MustCompile(pattern).FindStringSubmatch(f.Message + "; " + f.Remedy)
@@ -47,7 +47,7 @@ func advised(t *testing.T, st *result.Stack, pattern string) string {
 	return match[len(match)-1]
 }
 
-func TestSchemaDecidesTheReplacementOrder(t *testing.T) {
+func TestReplacementDeletesFirstIfTheTypesSchemaRequiresIt(t *testing.T) {
 	s := startDeployed(t, transitRoute)
 	s.Edit("tgw-attach-1", "tgw-attach-2")
 	if text := report.PlanText(deployEdited(s, result.Success).Plan); !strings.Contains(text, "[replacement deletes first]") {
@@ -63,19 +63,19 @@ func TestSchemaDecidesTheReplacementOrder(t *testing.T) {
 
 	s.ClearLog()
 	s.Declare(strings.Replace(transitRoute, `"Properties"`, `"UpdateReplacePolicy": "Retain", "Properties"`, 1))
-	advised(t, deployEdited(s, result.Failed), "change the declared TransitGatewayRouteTableId or DestinationCidrBlock$")
+	wantAdvice(t, deployEdited(s, result.Failed), "change the declared TransitGatewayRouteTableId or DestinationCidrBlock$")
 	wantRequests(s, "DeleteResource", 0)
 }
 
-func TestCollisionWithTheReplacedResource(t *testing.T) {
+func TestConflictWithTheReplacedResourceAdvisesDeletingItFirst(t *testing.T) {
 	s := startDeployed(t, transitRoute)
 	s.Edit("tgw-attach-1", "tgw-attach-2")
 	createFirst := func(o *engine.DeployOptions) { o.SchemaOrder = false }
-	advised(t, deployEdited(s, result.Failed, createFirst), "set replace to delete the old resource first")
+	wantAdvice(t, deployEdited(s, result.Failed, createFirst), "set replace to delete the old resource first")
 	deployEdited(s, result.Success, createFirst, func(o *engine.DeployOptions) { o.DeleteFirst = true })
 }
 
-func TestCollisionWithARemovedResource(t *testing.T) {
+func TestConflictWithARemovedLogicalIDAdvisesAMappingEntry(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct{ resource, key, rejected string }{
 		"by its identifier":            {resource: transitRoute, key: "10.0.0.0/8"},
@@ -88,7 +88,7 @@ func TestCollisionWithARemovedResource(t *testing.T) {
 			if c.rejected != "" {
 				s.CloudControl.Fail(cloudcontrol.Failure{Operation: c.rejected, Code: "AlreadyExists"})
 			}
-			entry := advised(t, deployEdited(s, result.Failed), `add ("Slow.R": "\S+") to the mapping file`)
+			entry := wantAdvice(t, deployEdited(s, result.Failed), `add ("Slow.R": "\S+") to the mapping file`)
 			s.ClearLog()
 			deployEdited(s, result.Success, func(o *engine.DeployOptions) {
 				o.Moves = enginetest.Must(engine.ParseMoves([]byte(`{"environments": [{"resources": {` + entry + `}}]}`)))
@@ -98,7 +98,7 @@ func TestCollisionWithARemovedResource(t *testing.T) {
 	}
 }
 
-func TestCollisionOfAnSDKTypeWithoutAName(t *testing.T) {
+func TestRouteOrEventSourceConflictAdvisesMoveOrDeleteFirst(t *testing.T) {
 	t.Parallel()
 	const (
 		route = `"Api": {"Type": "AWS::ApiGatewayV2::Api", "Properties": {"Name": "api", "ProtocolType": "HTTP"}},
@@ -125,26 +125,26 @@ func TestCollisionOfAnSDKTypeWithoutAName(t *testing.T) {
 		"starting position": {mapping, "LATEST", "TRIM_HORIZON", mappingExists, "set replace", func(o *engine.DeployOptions) { o.DeleteFirst = true }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := startStores(t, sandbox.Options{Upstream: sandbox.Moto})
+			s := startStackRejectingTopics(t, sandbox.Options{Upstream: sandbox.Moto})
 			s.Declare(c.resources)
 			deployEdited(s, result.Success)
 			s.Edit(c.old, c.next)
 			s.AddFault(c.conflict)
-			advised(t, deployEdited(s, result.Failed), c.remedy)
+			wantAdvice(t, deployEdited(s, result.Failed), c.remedy)
 			s.AddFault(c.conflict)
 			deployEdited(s, result.Success, c.follow)
 		})
 	}
 }
 
-func TestCollisionWithAForeignResourceAdvisesNoDelete(t *testing.T) {
+func TestConflictWithAnUnmanagedResourceAdvisesImport(t *testing.T) {
 	s := startDeployed(t, transitRoute)
 	s.Edit("10.0.0.0/8", "11.0.0.0/8")
 	s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "AlreadyExists"})
-	advised(t, deployEdited(s, result.Failed, func(o *engine.DeployOptions) { o.SchemaOrder = false }), "import it")
+	wantAdvice(t, deployEdited(s, result.Failed, func(o *engine.DeployOptions) { o.SchemaOrder = false }), "import it")
 }
 
-func TestRefusalNamesTheSSMParameter(t *testing.T) {
+func TestRejectedReplacementNamesTheSSMParameterThatCausedIt(t *testing.T) {
 	const parameter = `"P": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": "/latest", "Value": "one"}}`
 	s := startDeployed(t, parameter)
 	s.Write("Slow.template.json", `{"Parameters": {"Latest": {"Type": "AWS::SSM::Parameter::Value<String>", "Default": "/latest"}},
@@ -152,15 +152,15 @@ func TestRefusalNamesTheSSMParameter(t *testing.T) {
 	deployEdited(s, result.Success)
 	s.Edit(`"one"`, `"two"`)
 	deployEdited(s, result.Success)
-	pinned := advised(t, deployEdited(s, result.Failed), `follows the SSM parameter /latest.* pin QueueName to its deployed value, (\w+);`)
+	pinned := wantAdvice(t, deployEdited(s, result.Failed), `follows the SSM parameter /latest.* pin QueueName to its deployed value, (\w+);`)
 	s.Edit(`{"Ref": "Latest"}`, `"`+pinned+`"`)
 	deployEdited(s, result.NoChange)
 }
 
-func TestDataLossConsentSurvivesNewUserDataHashInLogicalID(t *testing.T) {
+func TestDataLossConfirmationIgnoresUserDataHashInLogicalID(t *testing.T) {
 	s := startDeployed(t, `"Host1A2B3C4D0123456789abcde0": {"Type": "AWS::SQS::Queue"}`)
 	s.Edit("abcde0", "abcde1")
-	entry := advised(t, deployEdited(s, result.Failed), `list (\S+) in force-stateful-recreation`)
+	entry := wantAdvice(t, deployEdited(s, result.Failed), `list (\S+) in force-stateful-recreation`)
 	consent := func(o *engine.DeployOptions) { o.LoseData = []string{entry} }
 	deployEdited(s, result.Success, consent)
 	s.Edit("abcde1", "abcde2")
@@ -175,7 +175,7 @@ func TestDeletionPolicyAppliesToResourceLeftByFailedCreate(t *testing.T) {
 		left        int
 	}{{"APS::Workspace", "Retain", 1}, {"APS::Workspace", "RetainExceptOnCreate", 0}, {"EC2::TransitGateway", "Retain", 0}} {
 		t.Run(c.typ+" "+c.policy, func(t *testing.T) {
-			s := startStores(t, sandbox.Options{})
+			s := startStackRejectingTopics(t, sandbox.Options{})
 			s.Declare(fmt.Sprintf(`"R": {"Type": "AWS::%s", "DeletionPolicy": %q}`, c.typ, c.policy))
 			s.CloudControl.Fail(cloudcontrol.Failure{Operation: "CREATE", Code: "ServiceInternalError", Remnant: true})
 			// The partly created resource is deleted, and the retried create succeeds.
@@ -186,14 +186,14 @@ func TestDeletionPolicyAppliesToResourceLeftByFailedCreate(t *testing.T) {
 				st := deployEdited(s, result.Failed)
 				wantRequests(s, "DeleteResource", 0)
 				wantRequests(s, "CreateResource", 1)
-				advised(t, st, "its DeletionPolicy retains "+s.CloudControl.Resources()[0].Identifier)
+				wantAdvice(t, st, "its DeletionPolicy retains "+s.CloudControl.Resources()[0].Identifier)
 			}
 		})
 	}
 }
 
-func TestConditionalPolicyWithoutATransform(t *testing.T) {
-	s := startStores(t, sandbox.Options{})
+func TestFnIfInDeletionPolicyWorksWithoutATransform(t *testing.T) {
+	s := startStackRejectingTopics(t, sandbox.Options{})
 	s.Write("Slow.template.json", `{"Conditions": {"Prod": {"Fn::Equals": ["a", "a"]}},
 		"Resources": {"R": {"Type": "AWS::SQS::Queue", "DeletionPolicy": {"Fn::If": ["Prod", "Retain", "Delete"]}}}}`)
 	deployEdited(s, result.Success)
@@ -202,7 +202,7 @@ func TestConditionalPolicyWithoutATransform(t *testing.T) {
 }
 
 func TestEvaluationErrorIsLoggedBeforeTheRollback(t *testing.T) {
-	s := startStores(t, sandbox.Options{})
+	s := startStackRejectingTopics(t, sandbox.Options{})
 	s.Declare(namedQueue, enginetest.UserOf(`{"Fn::Select": [9, {"Fn::Split": [":", {"Fn::GetAtt": ["R", "Arn"]}]}]}`))
 	message := deployEdited(s, result.Failed).Failures[0].Message
 	before, _, found := strings.Cut(s.Output.String(), fmt.Sprint(engine.RollbackStarted))

@@ -13,7 +13,7 @@ import (
 
 // A failed Cloud Control create can leave a resource behind. It is reported until a rollback,
 // deploy or destroy manages to delete it.
-func TestRemnantOfFailedCreateIsTrackedUntilDeleted(t *testing.T) {
+func TestResourceLeftByFailedCreateIsTrackedUntilDeleted(t *testing.T) {
 	t.Parallel()
 	const name, nameless = `{"Resources": {"R": {"Type": "AWS::Athena::WorkGroup", "Properties": {"Name": "group", "Description": "one"}}}}`,
 		`{"Resources": {"R": {"Type": "AWS::CodeArtifact::PackageGroup", "Properties": {"DomainName": "d", "Pattern": "/npm/*"}}}}`
@@ -31,7 +31,7 @@ func TestRemnantOfFailedCreateIsTrackedUntilDeleted(t *testing.T) {
 		"the next deploy deletes one without a name": {nameless, 2, false, deploy, 1},
 		"the rollback command retries":               {name, 2, false, (*enginetest.Stack).Rollback, 0},
 		"the rollback command after no-rollback":     {name, 1, true, (*enginetest.Stack).Rollback, 0},
-		"destroy does":                               {name, 2, false, destroy, 0},
+		"destroy deletes it":                         {name, 2, false, destroy, 0},
 		"destroy after no-rollback":                  {name, 1, true, destroy, 0},
 	} {
 		t.Run(rule, func(t *testing.T) {

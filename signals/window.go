@@ -22,8 +22,8 @@ const (
 	KillAfter = 10 * time.Second
 	// killAfterTerm is the time between the runner's SIGTERM and its SIGKILL.
 	killAfterTerm = 2500 * time.Millisecond
-	// reportReserve is reserved at the end of the window for late cleanups and for reporting the
-	// result.
+	// reportReserve is the time kept free before the runner's SIGKILL, for late cleanups and for
+	// reporting the result.
 	reportReserve = 2 * time.Second
 	// A cleanup that starts during reportReserve gets up to lateCleanupTimeout, shortened to leave
 	// exitReserve for the process to exit, but never less than minCleanupTimeout.
@@ -74,8 +74,8 @@ type Options struct {
 	Actions bool
 	// Early is a channel that is already registered for signals. If it is nil, Open creates one.
 	Early chan os.Signal
-	// Signals replaces the process's SIGINT, SIGTERM and, outside of GitHub
-	// Actions, SIGHUP.
+	// Signals, if set, is read instead of the process's real signals (SIGINT, SIGTERM and, outside
+	// GitHub Actions, SIGHUP).
 	Signals <-chan os.Signal
 }
 
@@ -133,9 +133,10 @@ func Open(opt Options) *Window {
 		if !opt.Actions && !signal.Ignored(syscall.SIGHUP) {
 			signal.Notify(own, syscall.SIGHUP)
 		}
-		// A closed pipe, such as one whose reader got the same Ctrl-C, must fail the write instead
-		// of killing the process during a save. Use an unread channel rather than signal.Ignore,
-		// which child processes would inherit.
+		// Catch SIGPIPE, so that writing to a closed pipe returns an error instead of killing the
+		// process while it saves state. A pipe closes, for example, when its reader gets the same
+		// Ctrl-C. Use an unread channel rather than signal.Ignore, which child processes would
+		// inherit.
 		broken := make(chan os.Signal, 1)
 		signal.Notify(broken, syscall.SIGPIPE)
 		in, stop = own, func() { signal.Stop(own); signal.Stop(broken) }
@@ -181,14 +182,16 @@ func (w *Window) follow(in <-chan os.Signal, startDrain, startSeal, giveUp conte
 		case <-limit.C:
 			startSeal(ErrSealing)
 		case <-end.C:
-			if w.actions { // only the runner sends SIGKILL
+			// Cut cleanups short only under GitHub Actions. On a terminal, no SIGKILL follows.
+			if w.actions {
 				giveUp(ErrOver)
 			}
 		}
 	}
 }
 
-// shortenDeadline shortens the deadline after the runner's SIGTERM, and returns the remaining time.
+// shortenDeadline returns the time left until the runner kills the step. If s is SIGTERM, it first
+// brings the deadline forward to at most killAfterTerm from now.
 func (w *Window) shortenDeadline(s os.Signal) time.Duration {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -198,14 +201,17 @@ func (w *Window) shortenDeadline(s os.Signal) time.Duration {
 	return time.Until(w.deadline)
 }
 
-// Draining is closed at the first signal.
+// Draining returns a channel that is closed at the first signal, after which no new work should
+// start.
 func (w *Window) Draining() <-chan struct{} { return w.drain.Done() }
 
-// Sealing is closed when pending operations must be saved.
+// Sealing returns a channel that is closed when the run must stop waiting for calls in flight and
+// save them as pending operations.
 func (w *Window) Sealing() <-chan struct{} { return w.seal.Done() }
 
-// SecondSignal is closed by a second signal on a terminal. Under GitHub Actions, a second signal
-// starts sealing instead.
+// SecondSignal returns a channel that is closed by a second signal on a terminal. Under GitHub
+// Actions it is never closed, because a second signal ends the wait for calls in flight instead
+// (see [Window.Sealing]).
 func (w *Window) SecondSignal() <-chan struct{} { return w.second }
 
 // Interrupted reports whether a signal has been received.
@@ -237,8 +243,8 @@ func (w *Window) Deadline() (at time.Time, ok bool) {
 	return w.deadline, !w.deadline.IsZero()
 }
 
-// Seal ends draining early. Call it when no call is in flight. Before the first signal it does
-// nothing.
+// Seal moves to the Sealed phase, in which state is saved, without waiting for [DrainLimit]. Call
+// it once no API call is in flight. Before the first signal it does nothing.
 func (w *Window) Seal() {
 	if !w.Interrupted() {
 		return
@@ -254,8 +260,9 @@ func (w *Window) Seal() {
 	}
 }
 
-// Context returns a context for calls whose response must be recorded. It is cancelled with
-// [ErrSealing] when sealing begins.
+// Context returns a context for calls whose response must be recorded, such as creates. The first
+// signal does not cancel it. It is cancelled with [ErrSealing] when state must be saved, at most
+// [DrainLimit] later.
 func (w *Window) Context(parent context.Context) (context.Context, context.CancelFunc) {
 	return until(w.seal, parent)
 }

@@ -216,7 +216,9 @@ func TestCleanupEndsBeforeTheKill(t *testing.T) {
 				if tt.cause != ErrOver {
 					return
 				}
-				// A late cleanup gets one second, and later ones leave half a second for the exit.
+				// Start three more cleanups in the last two seconds. The first gets one second, the
+				// second is shortened to leave half a second for the exit, and the third gets only
+				// the minimum.
 				for _, want := range []time.Duration{s, s / 2, s / 20} {
 					start = time.Now()
 					release, cancel := w.Cleanup(20 * s)

@@ -15,7 +15,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Row is a resource's state with its account and region.
+// A Row holds one resource's state entry, together with the account and region of its stack.
 type Row struct {
 	Type, PhysicalID       string
 	Properties, Attributes *value.Object
@@ -25,7 +25,9 @@ type Row struct {
 // Get returns the value of Fn::GetAtt. ok is false if it must be read from AWS.
 func (r Row) Get(name string) (v any, ok bool) {
 	if r.Type == "AWS::EC2::VPC" && name == "Ipv6CidrBlocks" {
-		return nil, false // blocks are associated after the VPC is made
+		// IPv6 blocks are associated after the VPC is created, so the stored list may be out of
+		// date.
+		return nil, false
 	}
 	if v, ok := r.recorded(name); ok {
 		return v, true
@@ -74,11 +76,14 @@ func placeholderARN(v any) bool {
 	return len(parts) == 6 && parts[0] == "arn" && (parts[3] == "*" || parts[4] == "*")
 }
 
-// Attribute names reserved for a resource that is deployed through a CloudFormation stack of its
-// own.
+// These names are reserved among the attributes stored in state. They are used for a resource that
+// is deployed by wrapping it in a CloudFormation stack, for example because Cloud Control does not
+// support its type.
 const (
-	OwnStack   = "cdkd-action:stack" // the stack's name and unique ID, as in its ARN
-	ChangedRef = "cdkd-action:ref"   // the Ref, if an update made it differ from the physical ID
+	// OwnStack holds the name and unique ID of the CloudFormation stack, as they appear in its ARN.
+	OwnStack = "cdkd-action:stack"
+	// ChangedRef holds the value of Ref if an update made it differ from the physical ID.
+	ChangedRef = "cdkd-action:ref"
 )
 
 // Ref returns the value of the Ref intrinsic for the resource. If that value is an attribute that
@@ -157,8 +162,9 @@ func (r Row) ref() (ref, missing string) {
 	return id, ""
 }
 
-// RefSource names the property or attribute that Ref returns when that is no part of the
-// resource's identifier, and is "" otherwise. Its value must be kept in state.
+// RefSource returns the name of the property or attribute whose value Ref returns, such as
+// GroupName for a security group without a VpcId. That value must be kept in state. RefSource
+// returns "" if the value of Ref is part of the resource's identifier.
 func RefSource(typ string, properties *value.Object) string {
 	if typ == "AWS::EC2::SecurityGroup" && !properties.Has("VpcId") {
 		return "GroupName"
@@ -169,8 +175,9 @@ func RefSource(typ string, properties *value.Object) string {
 	return ""
 }
 
-// refBySchema returns Ref for types whose schema defines it as part of the identifier, or as
-// another property.
+// refBySchema returns the value of Ref as the type's schema defines it: the physical ID, one part
+// of a composite physical ID, or another property. If that property's value is unknown, ref is the
+// physical ID and missing is the property's name.
 func (r Row) refBySchema() (ref, missing string) {
 	t, ok := schema.Lookup(r.Type)
 	if !ok || len(t.RefIdentifier) != 1 || slices.Equal(t.RefIdentifier, t.PrimaryIdentifier) {

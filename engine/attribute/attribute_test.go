@@ -55,7 +55,7 @@ func TestGetAttValuesFromState(t *testing.T) {
 		name, typ, id, attribute string
 		attributes, properties   *value.Object
 		region                   string
-		want                     any // nil: must be read from AWS
+		want                     any // nil if the attribute must be read from AWS
 	}{
 		{name: "flat key", typ: "AWS::RDS::DBInstance", id: "db", attribute: "Endpoint.Address", attributes: value.NewObject("Endpoint.Address", "flat", "Endpoint", value.NewObject("Address", "nested")), want: "flat"},
 		{name: "dotted path", typ: "X", id: "x", attribute: "Deep.A.B", attributes: value.NewObject("Deep", value.NewObject("A", value.NewObject("B", "v"))), want: "v"},

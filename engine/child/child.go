@@ -1,12 +1,14 @@
 // Package child runs external programs: the CDK app, asset commands and the container builder.
 //
-// Each child leads a process group, which is gone when [Command.Run] returns: background processes
-// are killed, and a cancelled child is interrupted, then killed after a grace period. On Linux,
-// cancellation also stops descendants in other groups, although they can outlive a child that exits
-// normally, and a child dies with this process.
+// Each child runs in its own process group. Before [Command.Run] returns, it kills any background
+// processes that remain in that group. On cancellation, the child is interrupted, then killed after
+// a grace period.
 //
-// Output is forwarded line by line. It can exceed memory, so only the end of standard error is
-// kept, for the error message.
+// On Linux, cancellation also stops descendants that have left the group, although they can outlive
+// a child that exits normally. Linux also kills the child if this process dies.
+//
+// Output is forwarded line by line. Because it may not fit in memory, only the end of standard
+// error is kept, for the error message.
 package child
 
 import (
@@ -29,7 +31,8 @@ import (
 // cancelled workflow step gets.
 const DefaultGrace = 2 * time.Second
 
-// outputWait is how long to wait for output from processes that left the group.
+// outputWait is how long to keep reading output after the child exits. A descendant that left the
+// child's process group can hold the pipes open indefinitely.
 const outputWait = time.Second
 
 // A Command is a program to run.
@@ -43,14 +46,15 @@ type Command struct {
 	// Stdout and Stderr, if set, receive whole lines and are never called concurrently. A line
 	// longer than 64 KiB arrives in pieces, split between words if possible.
 	Stdout, Stderr io.Writer
-	// Grace is how long the program has after an interrupt; 0 is DefaultGrace.
+	// Grace is how long the program has to exit after an interrupt, before it is killed. Zero means
+	// DefaultGrace.
 	Grace time.Duration
 }
 
 // An ExitError means that a program exited unsuccessfully.
 type ExitError struct {
 	Program string
-	Code    int    // -1 when a signal ended it
+	Code    int    // -1 if a signal ended the program
 	Status  string // in words: "exit status 1", "signal: killed"
 	Tail    string // the last lines of its standard error
 }
@@ -73,7 +77,7 @@ func (c *Command) Run(ctx context.Context) error {
 		return context.Cause(ctx)
 	}
 	if c.Dir != "" {
-		// Otherwise exec would report the program as missing.
+		// Check the directory first, because exec reports a missing directory as a missing program.
 		if _, err := os.Stat(c.Dir); err != nil {
 			return fmt.Errorf("start %s: %w", c.Args[0], err)
 		}
@@ -126,7 +130,7 @@ func (c *Command) Run(ctx context.Context) error {
 		c.watch(ctx, cmd.Process, ended)
 	}()
 	err = cmd.Wait()
-	kill(cmd.Process) // any remaining processes in its group
+	kill(cmd.Process) // kill any processes that remain in the child's group
 	close(ended)
 	<-watched
 	deadline := time.Now().Add(outputWait)
@@ -141,7 +145,7 @@ func (c *Command) Run(ctx context.Context) error {
 		return &ExitError{Program: c.Args[0], Code: exit.ExitCode(), Status: exit.Error(), Tail: last.String()}
 	}
 	if errors.Is(err, exec.ErrWaitDelay) {
-		return nil // it succeeded without reading all of its input
+		return nil // the program succeeded without reading all of its input
 	}
 	return err
 }
@@ -180,7 +184,7 @@ func (c *Command) watch(ctx context.Context, p *os.Process, ended <-chan struct{
 // A listener forwards the output from one pipe.
 type listener struct {
 	read, write *os.File
-	one         *sync.Mutex // shared by a child's two pipes
+	one         *sync.Mutex // serializes the writes from a child's two pipes
 	to          []io.Writer
 }
 
@@ -222,7 +226,8 @@ func (l *listener) copy() {
 	}
 }
 
-// pass forwards lines and drops any writer that fails, so that the child is never blocked by it.
+// pass forwards lines to each writer. After a write error it stops using that writer but carries
+// on, because the child would block if its pipe were no longer read.
 func (l *listener) pass(lines []byte) {
 	l.one.Lock()
 	defer l.one.Unlock()

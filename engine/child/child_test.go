@@ -53,7 +53,7 @@ func witness(t *testing.T) (path string, gone <-chan struct{}) {
 	return path, done
 }
 
-// An on is a writer that calls do when it receives a line that contains text.
+// An on is a writer that calls its do function whenever the written bytes contain its text.
 type on struct {
 	text string
 	do   func()

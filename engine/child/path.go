@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// LookPath finds a program using dir and the PATH in env, instead of this process's.
+// LookPath is like [exec.LookPath], but uses dir as the working directory and takes PATH from env.
 func LookPath(program, dir string, env []string) (string, error) {
 	if strings.ContainsRune(program, filepath.Separator) {
 		if !filepath.IsAbs(program) {

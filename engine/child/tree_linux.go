@@ -8,14 +8,16 @@ import (
 	"syscall"
 )
 
-// A process includes its start time, to detect reuse of its PID.
+// A process is an entry of /proc. It includes the start time, to detect that the PID has been
+// reused.
 type process struct {
 	id, parent, group int
 	began             string
 }
 
-// detached returns the descendants of a process that have left its group, such as Node.js's detached
-// children. It cannot find orphaned ones; in a container, they end with the container.
+// detached returns the descendants of process head that have left its process group, such as
+// Node.js's detached children. It cannot find a descendant whose parent has exited. In a container,
+// such orphans end with the container.
 func detached(head int) (left []process) {
 	for _, p := range descendants(head) {
 		if p.group != head {
@@ -46,7 +48,8 @@ func descendants(id int) (found []process) {
 // readProcess reads a process's entry in /proc.
 func readProcess(id int) (process, bool) {
 	text, err := os.ReadFile("/proc/" + strconv.Itoa(id) + "/stat")
-	// The name comes second, in parentheses, and may hold any character.
+	// Skip past the second field, the command name in parentheses, which may itself contain spaces
+	// and parentheses.
 	fields := strings.Fields(string(text[bytes.LastIndexByte(text, ')')+1:]))
 	if err != nil || len(fields) < 20 {
 		return process{}, false

@@ -160,7 +160,8 @@ func (p Page) URL(version string) string {
 		return ""
 	}
 	revision := "main"
-	number := version[strings.LastIndexByte(version, '/')+1:] // version may be program/number
+	// The version may include the program's name, as in "cdkd-action/1.2.3".
+	number := version[strings.LastIndexByte(version, '/')+1:]
 	if release.MatchString(number) {
 		revision = "v" + number
 	}

@@ -146,7 +146,7 @@ func TestLinksResolve(t *testing.T) {
 	}
 }
 
-// README.md is the index, made of the titles.
+// docs/errors/README.md is generated from the titles of the error pages, and must be up to date.
 func TestErrorIndexListsEveryPage(t *testing.T) {
 	groups, _ := every(t)
 	var b strings.Builder

@@ -62,7 +62,7 @@ func account(t *testing.T) (*sandbox.Sandbox, aws.Config, *lookup.Source) {
 // network is a VPC with subnets of each kind.
 type network struct {
 	vpc, gateway string
-	subnets      map[string]string // by name
+	subnets      map[string]string // subnet IDs by name
 	tables       map[string]string
 }
 
@@ -98,7 +98,7 @@ func build(t *testing.T, client *ec2.Client) network {
 	}
 	subnet("web-b", "b", "10.0.1.0/24", "aws-cdk:subnet-name", "web")
 	subnet("web-a", "a", "10.0.2.0/24", "aws-cdk:subnet-name", "web", "aws-cdk:subnet-type", "Public")
-	// Its name is misleading; the routes determine its type.
+	// This subnet is named "public-app", but its route to a NAT gateway makes it private.
 	subnet("app-a", "a", "10.0.3.0/24", "aws-cdk:subnet-name", "public-app")
 	subnet("unnamed", "a", "10.0.4.0/24")
 	subnet("db-c", "c", "10.0.5.0/24", "aws-cdk:subnet-name", "db", "aws-cdk:subnet-type", "Deprecated_Isolated")
@@ -116,7 +116,7 @@ func build(t *testing.T, client *ec2.Client) network {
 	return n
 }
 
-// fill puts the network's ids into a wanted value.
+// fill replaces placeholders in text, such as {vpc}, with the IDs of the network's resources.
 func (n network) fill(text string) string {
 	pairs := []string{"{vpc}", n.vpc, "{vpn}", n.gateway}
 	for name, id := range n.subnets {

@@ -46,7 +46,8 @@ func hostedZone(ctx context.Context, cfg aws.Config, props *value.Object) (any, 
 		found = append(found, zone)
 	}
 	if public := slices.DeleteFunc(slices.Clone(found), isPrivate); len(public) > 0 {
-		found = public // privateZone defaults to false
+		// Prefer public zones, because the lookup's privateZone property defaults to false.
+		found = public
 	}
 	what := "hosted zone " + name
 	if vpc != "" {

@@ -150,7 +150,8 @@ func withTags(ctx context.Context, client *elb.Client, from []types.LoadBalancer
 	return kept, nil
 }
 
-// described formats the search criteria for a message, without the account.
+// described formats the load balancer and listener criteria of a lookup for an error message. It
+// omits other properties, such as the account.
 func described(props *value.Object) string {
 	var by []string
 	for name, v := range props.All() {

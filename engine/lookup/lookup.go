@@ -5,7 +5,8 @@
 // provider here returns the value in the format that the CDK library expects, which is also what is
 // saved in cdk.context.json. Providers are read-only and make as few calls as possible.
 //
-// An ambiguous result is an error, because an arbitrary choice would be committed and persist.
+// An ambiguous result is an error, because an arbitrary choice would be saved in cdk.context.json,
+// committed, and used by every later run.
 package lookup
 
 import (
@@ -54,7 +55,7 @@ func (s *Source) Answers(ctx context.Context, questions []assembly.Missing) []An
 			return nil
 		})
 	}
-	_ = all.Wait() // each error is in its answer
+	_ = all.Wait() // errors are returned in Answer.Err
 	return answers
 }
 

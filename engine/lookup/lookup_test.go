@@ -299,7 +299,7 @@ func TestLookupResultsKeepTheirOrder(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-		// The region is in the signature.
+		// Read the request's region from the credential scope of its signature.
 		_, scope, _ := strings.Cut(r.Header.Get("Authorization"), "Credential=")
 		fmt.Fprintf(w, `{"Parameter":{"Value":"%s in %s"}}`, o.String("Name"), strings.Split(scope, "/")[2])
 	}))

@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// parameter reads an SSM parameter, never decrypted: the value ends up in a
-// file that is committed.
+// parameter reads an SSM parameter without decrypting it, because the value is saved in
+// cdk.context.json, which users commit.
 func parameter(ctx context.Context, cfg aws.Config, props *value.Object) (any, error) {
 	name, err := required(props, "parameterName")
 	if err != nil {

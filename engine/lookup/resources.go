@@ -116,7 +116,8 @@ func matches(model, wanted *value.Object) bool {
 	return true
 }
 
-// part returns the requested dotted paths of a resource model.
+// part returns a resource's identifier and the properties at the given dotted paths. If there are
+// no paths, it returns the whole model.
 func part(model *value.Object, paths []string) *value.Object {
 	if len(paths) == 0 {
 		return model

@@ -32,7 +32,9 @@ const (
 const (
 	firstPoll, maxPoll = 2 * time.Second, 5 * time.Second // initial and maximum polling intervals
 	maxWait            = 10 * time.Minute
-	attempts           = 3 // CloudFormation's early validation can fail intermittently
+	// Expansion is attempted several times, because CloudFormation's early validation can fail
+	// intermittently.
+	attempts = 3
 )
 
 // An Expander expands templates in one region.
@@ -71,8 +73,9 @@ func (e *Error) Remedy() string {
 	return "fix the error that CloudFormation reports, or declare the resources without a macro"
 }
 
-// Expand returns the template as CloudFormation expands it. given holds parameter values. Other
-// parameters get their default or a placeholder of their type.
+// Expand returns the template as CloudFormation expands it. The given map holds parameter values. A
+// parameter that is not in the map gets its default, or else a placeholder that is valid for its
+// type.
 func (x *Expander) Expand(ctx context.Context, t *template.Template, body []byte, given map[string]string) (*template.Template, error) {
 	expanded, err := x.expand(ctx, t, body, given)
 	if err != nil {

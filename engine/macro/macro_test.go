@@ -221,8 +221,9 @@ func TestLargeTemplateIsUploadedToS3(t *testing.T) {
 	}
 }
 
-// A template may reference resources that a macro will add. A secret's placeholder must not reach a
-// resource.
+// Macros receive a placeholder for a NoEcho parameter, and expansion fails if a macro copies the
+// placeholder into the template. The template also depends on FRole without declaring it, which is
+// allowed because a macro may add that resource.
 func TestNoEchoValuesAreWithheldFromMacros(t *testing.T) {
 	const body = `{"Transform": "M", "Parameters": {"Secret": {"Type": "String", "NoEcho": true, "MinLength": 16}},
 		"Resources": {"Fn::Transform": {"Name": "AWS::Include"}, "F": {"Type": "A::B::C", "DependsOn": "FRole"}}}`

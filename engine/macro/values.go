@@ -10,9 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// placeholders holds a valid value for each parameter type, for parameters that have none. None of
-// them reaches a resource: the change set is not executed, and the expanded template refers to its
-// parameters as before.
+// placeholders maps each parameter type to a valid dummy value, which is sent for a parameter that
+// has no value. A dummy never reaches a resource, because the change set is not executed and the
+// expanded template still refers to its parameters by name.
 var placeholders = map[string]string{
 	"Number":                             "0",
 	"List<Number>":                       "0",
@@ -31,7 +31,8 @@ var placeholders = map[string]string{
 	"String":                             "placeholder",
 }
 
-// values returns a value for every parameter. It never includes a supplied NoEcho value.
+// values returns the change set's value for every parameter: the supplied value, the default, or a
+// placeholder. The supplied value of a NoEcho parameter is always replaced with a placeholder.
 func values(t *template.Template, given map[string]string, warn func(string)) []types.Parameter {
 	var all []types.Parameter
 	for _, p := range t.Parameters {
@@ -93,8 +94,9 @@ func unconstrained(t *template.Template, body []byte) []byte {
 	return body
 }
 
-// restore restores the declarations of NoEcho parameters. It fails if a macro copied a placeholder
-// into the template.
+// restore puts back the NoEcho parameter constraints that [unconstrained] removed. It fails if a
+// macro copied a NoEcho parameter's placeholder into the template, because the placeholder would be
+// deployed in place of the real value.
 func (x *Expander) restore(t, expanded *template.Template, given map[string]string) (*template.Template, error) {
 	var withheld []string
 	for _, p := range t.Parameters {

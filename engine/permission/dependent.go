@@ -8,15 +8,16 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Dependent adds the further IAM actions that AWS requires of the caller when it deploys a resource
-// with these properties. It includes those for a delete, because replacements and rollbacks delete
-// resources.
+// Dependent adds the actions that AWS requires of the caller besides the resource's own API calls,
+// such as lambda:GetLayerVersion for a function with layers. It includes the actions needed to
+// delete the resource, because replacements and rollbacks delete resources.
 func (p *Policy) Dependent(typ string, properties *value.Object) {
 	p.allowMatching(false, typ, properties)
 	p.DependentOnDelete(typ, properties)
 }
 
-// DependentOnDelete is [Policy.Dependent] for a delete alone.
+// DependentOnDelete is like [Policy.Dependent], but adds only the actions needed to delete the
+// resource.
 func (p *Policy) DependentOnDelete(typ string, properties *value.Object) {
 	p.allowMatching(true, typ, properties)
 }

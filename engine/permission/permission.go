@@ -4,7 +4,7 @@
 // is split into several documents. A resource whose ARN cannot be determined reliably becomes "*",
 // because a policy that is too narrow fails a deploy halfway.
 //
-// The package is pure.
+// The package does no I/O.
 package permission
 
 import (
@@ -32,11 +32,11 @@ type Statement struct {
 
 // A Policy collects allowed actions. Its zero value allows nothing.
 type Policy struct {
-	statements map[string]*Statement // by their resources
+	statements map[string]*Statement // keyed by the statement's resources, joined with spaces
 }
 
-// Allow adds actions on resources. sid names the statement, unless an earlier one
-// has the same resources.
+// Allow adds actions on resources. If a statement for the same resources exists, the actions are
+// merged into it. Otherwise they form a new statement named sid.
 func (p *Policy) Allow(sid string, actions []string, resources ...string) {
 	if len(actions) == 0 || len(resources) == 0 {
 		return
@@ -115,7 +115,8 @@ func (s Statement) parts() []Statement {
 		return []Statement{s}
 	}
 	first, second := s, s
-	first.Sid, second.Sid = s.Sid+"A", s.Sid+"B" // two parts may share a document
+	// The halves need distinct Sids, because they may end up in the same document.
+	first.Sid, second.Sid = s.Sid+"A", s.Sid+"B"
 	if len(s.Resources) > len(s.Actions) {
 		half := len(s.Resources) / 2
 		first.Resources, second.Resources = s.Resources[:half], s.Resources[half:]

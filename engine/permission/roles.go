@@ -64,7 +64,9 @@ func (f *finder) walk(at, name string, v any) {
 		return
 	}
 	if name == "IamInstanceProfile" && !slices.ContainsFunc(graph.Mentioned(v), f.isProfile) {
-		f.untold = append(f.untold, at) // launching an instance passes the profile's role
+		// Launching an instance passes the instance profile's role. The profile is not in this
+		// template, so its role is unknown.
+		f.untold = append(f.untold, at)
 		return
 	}
 	if declared || passes.MatchString(name) {
@@ -75,7 +77,9 @@ func (f *finder) walk(at, name string, v any) {
 				return
 			}
 			if _, function := function(v); !function {
-				break // a string that is not a role ARN, or an object of settings
+				// Despite the property's name, the value is not a role. It is an ordinary string,
+				// or an object that is searched below.
+				break
 			}
 			f.untold = append(f.untold, at)
 			return
@@ -99,7 +103,9 @@ func (f *finder) walk(at, name string, v any) {
 		for key, m := range v.All() {
 			under := key
 			if _, isFunction := function(v); isFunction {
-				under = "" // an intrinsic's name is not a property name
+				// The key names an intrinsic, such as Fn::If, so do not treat it as a property
+				// name.
+				under = ""
 			}
 			f.walk(at+"."+key, under, m)
 		}

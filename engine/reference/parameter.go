@@ -11,8 +11,8 @@ import (
 	ec2types "github.com/aws/aws-sdk-go-v2/service/ec2/types"
 )
 
-// Describe implements Fn::ValueOf for rules: it returns an attribute of a VPC, subnet or security
-// group. A missing tag is "".
+// Describe implements Fn::ValueOf for a template's Rules section. It returns an attribute of a VPC,
+// subnet or security group, or "" if the attribute is a tag that is not set.
 func (r *Resolver) Describe(ctx context.Context, parameterType, id, attribute string) (string, error) {
 	v, _, err := r.once(ctx, "describe "+parameterType+" "+id+" "+attribute, func() (any, bool, error) {
 		text, err := r.describe(ctx, parameterType, id, attribute)

@@ -38,7 +38,9 @@ type Resolver struct {
 	asked  map[string]*answer
 	region map[string]*Resolver
 
-	revisions sync.Map // the version and modification time of each parameter that SSMParameters has read, by name and by ARN
+	// revisions holds the result of [Resolver.Revision] for each parameter that SSMParameters has
+	// read. Each is stored under both its name and its ARN.
+	revisions sync.Map
 }
 
 type answer struct {
@@ -154,11 +156,11 @@ func (r *Resolver) AvailabilityZones(ctx context.Context, region string) ([]stri
 	return slices.Clone(v.([]string)), nil
 }
 
-// SSMParameters reads plain parameters, as AWS::SSM::Parameter::Value<…> does.
-// A SecureString is refused, like one that does not exist.
+// SSMParameters reads the SSM parameters behind template parameters of type
+// AWS::SSM::Parameter::Value<…>. It fails if any of them is a SecureString or does not exist.
 func (r *Resolver) SSMParameters(ctx context.Context, names []string) (map[string]string, error) {
 	values := map[string]string{}
-	for group := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(names))), 10) { // the API's limit
+	for group := range slices.Chunk(slices.Compact(slices.Sorted(slices.Values(names))), 10) { // GetParameters takes at most 10 names
 		out, err := retry.Read(ctx, retry.Task{}, func(ctx context.Context) (*ssm.GetParametersOutput, error) {
 			return ssm.NewFromConfig(r.config).GetParameters(ctx, &ssm.GetParametersInput{Names: group})
 		})
@@ -170,10 +172,12 @@ func (r *Resolver) SSMParameters(ctx context.Context, names []string) (map[strin
 				return nil, &Error{"read SSM parameter " + aws.ToString(p.Name), errors.New("template parameters do not support SecureString; use a dynamic reference")}
 			}
 			values[aws.ToString(p.Name)] = aws.ToString(p.Value)
-			revision := fmt.Sprint(p.Version, aws.ToTime(p.LastModifiedDate).UnixMilli()) // a recreated parameter restarts at version 1
+			// Include the modification time, because a recreated parameter restarts at version 1.
+			revision := fmt.Sprint(p.Version, aws.ToTime(p.LastModifiedDate).UnixMilli())
 			r.revisions.Store(aws.ToString(p.Name)+aws.ToString(p.Selector), revision)
 			r.revisions.Store(aws.ToString(p.ARN)+aws.ToString(p.Selector), revision)
-			// A parameter asked for by version, label or ARN comes back under its name.
+			// SSM returns the plain name even if the request used a version, label or ARN, so store
+			// the value under those forms too.
 			if p.Selector != nil {
 				values[aws.ToString(p.Name)+*p.Selector] = aws.ToString(p.Value)
 			}
@@ -240,8 +244,8 @@ func (r *Resolver) DynamicIn(ctx context.Context, region, service, reference str
 	return r.in(region).Dynamic(ctx, service, reference)
 }
 
-// Plain reads an SSM parameter without decryption, so that a preview needs no KMS access. For a
-// secret parameter it returns no text, and plain is false.
+// Plain reads an SSM parameter without decryption, so that a plan-only run needs no KMS access. For
+// a secret parameter it returns no text, and plain is false.
 func (r *Resolver) Plain(ctx context.Context, region, name string) (text string, plain bool, err error) {
 	if region != "" && !regionName.MatchString(region) {
 		return "", false, fmt.Errorf("%q is not the name of a region", region)

@@ -50,15 +50,16 @@ func TestAvailabilityZonesExcludeLocalAndOptInZones(t *testing.T) {
 		if diff := cmp.Diff([]string{"eu-west-1a", "eu-west-1b"}, zones); err != nil || diff != "" {
 			t.Errorf("error %v; zones (-want +got):\n%s", err, diff)
 		}
-		zones[0] = "mine" // must not affect the cached result
+		zones[0] = "mine" // changing the result must not affect the cache
 	}
 	if len(a.asked) != 1 || !strings.Contains(a.asked[0], "Filter.2.Name=state&Filter.2.Value.1=available") {
 		t.Errorf("asked %q; want one request for available zones", a.asked)
 	}
 }
 
-// No default stage is sent, because AWS rejects a stage that does not match the version. A secret
-// is read in the region of its ARN, otherwise in the stack's.
+// A version stage is sent only if the reference names one, because AWS rejects a stage that does
+// not match the version ID. A secret given by ARN is read in the ARN's region, and a secret given
+// by name in the stack's region.
 func TestVersionsOfSecrets(t *testing.T) {
 	const arn = "arn:aws:secretsmanager:us-east-2:123456789012:secret:db-AbCdEf"
 	for reference, want := range map[string]string{
@@ -92,7 +93,7 @@ func TestPreviewDoesNotDecryptSSMParameters(t *testing.T) {
 		if err != nil || ok != plain || (text == "text") != plain {
 			t.Errorf("%s: %q, %t, %v; want text only for a plain type", kind, text, ok, err)
 		}
-		for range 2 { // only one request and one warning
+		for range 2 { // the second call must add no request and no warning
 			if text, secret, err := r.Dynamic(t.Context(), "ssm", "/name:3"); err != nil || text != "text" || secret == plain {
 				t.Errorf("%s in a deploy: %q, %t, %v; want the text, secret unless the type is plain", kind, text, secret, err)
 			}

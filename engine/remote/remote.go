@@ -1,10 +1,10 @@
-// Package remote marks nested stacks whose templates are not in the cloud
-// assembly: those with a TemplateURL of their own, and serverless applications.
+// Package remote marks nested stacks whose templates are not in the cloud assembly: stacks with an
+// external TemplateURL, and serverless applications.
 //
-// CloudFormation deploys such a stack as a whole, so it has no state of its own.
-// It gets a distinct resource type because every reader of the state, including
-// the cdkd CLI and earlier releases, treats an AWS::CloudFormation::Stack without
-// state as already deleted. They reject a type outside the AWS namespace instead.
+// CloudFormation deploys such a stack as a whole, so it has no state file. Programs that read
+// state, including the cdkd CLI and earlier releases of this program, treat an
+// AWS::CloudFormation::Stack without a state file as already deleted. A remote stack therefore gets
+// a resource type outside the AWS namespace, which those programs reject with an error.
 package remote
 
 import (
@@ -35,9 +35,11 @@ func DeclaredType(typ string) string {
 	return typ
 }
 
-// Mark returns the template with its remote stacks marked. local reports whether
-// the assembly has a nested stack's template. A template that needs macros for
-// anything but applications is returned unchanged: see [MarkExpanded].
+// Mark returns the template with the type of each remote stack changed to [Stack] or [Application].
+// The local function reports whether the assembly has a nested stack's template.
+//
+// A template that needs macros for anything other than serverless applications is returned
+// unchanged. Expand it first, then call [MarkExpanded].
 func Mark(t *template.Template, local func(logicalID string) bool) (*template.Template, error) {
 	if len(t.Macros()) > 0 && !onlyApplications(t) {
 		return t, nil

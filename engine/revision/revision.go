@@ -1,12 +1,12 @@
 // Package revision compares two revisions of a stack's templates without calling AWS, for runs that
 // have no credentials, such as on a pull request from a fork.
 //
-// Neither side is evaluated: an intrinsic equals only an identical call, conditions are ignored,
-// and every resource counts. The result describes the change to the templates, not to the deployed
-// stack, which may be at another revision. It is marked with [plan.Plan.FromTemplates] and cannot
-// be approved.
+// Neither template is evaluated. Two intrinsic function calls are equal only if they are identical,
+// and every resource is included regardless of its condition. The resulting plan describes the
+// change to the templates, not to the deployed stack, which may be at another revision. The plan is
+// marked with [plan.Plan.FromTemplates] and cannot be approved.
 //
-// The package is pure.
+// The package does no I/O.
 package revision
 
 import (
@@ -124,7 +124,8 @@ func exported(o *template.Output, action plan.Action) []plan.OutputChange {
 	return []plan.OutputChange{c}
 }
 
-// elsewhere describes the differences outside properties and outputs.
+// elsewhere returns a note on the template differences that a plan does not show, such as changed
+// parameters, conditions and mappings.
 func elsewhere(stack string, base, head *template.Template) []string {
 	if len(base.Resources) == 0 {
 		return nil // the whole stack is new, so there is nothing to compare

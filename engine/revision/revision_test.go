@@ -55,7 +55,8 @@ func lines(p *plan.Plan, notes []string) []string {
 	return append(out, notes...)
 }
 
-// A pull request without credentials shows what it does to the templates.
+// Without AWS credentials, a pull request still gets a plan that shows how it changes the
+// templates.
 func TestTemplateRevisionsAreComparedWithoutAWS(t *testing.T) {
 	const queue = `{"Resources": {"Q": {"Type": "AWS::SQS::Queue", "Properties": {"DelaySeconds": %s}}}}`
 	for _, tt := range []struct {

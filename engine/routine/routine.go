@@ -1,9 +1,11 @@
 // Package routine converts panics to errors, including across goroutines.
 //
-// An unrecovered panic would leave a lock behind, and its exit code, 2, means a partial outcome in
-// this program. [Try] returns a panic as an error. In a [Group], Wait raises it again in the
-// waiting goroutine, so that deferred cleanups run up to the next Try. Start every goroutine with a
-// Group, or run its work inside Try.
+// An unrecovered panic would leave a stack locked. It would also exit with code 2, which this
+// program uses to report partial success. Therefore, start every goroutine with a [Group], or run
+// its work inside [Try].
+//
+// Try returns a panic as an error. [Group.Wait] raises a goroutine's panic again in the waiting
+// goroutine, whose deferred cleanups then run until an enclosing Try recovers it.
 //
 // Fatal runtime errors, such as a stack overflow or running out of memory, still end the process.
 package routine
@@ -33,7 +35,7 @@ func Try(do func() error) (err error) {
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
-		case *PanicError: // raised again by a group
+		case *PanicError: // raised again by Group.Wait; keep the original stack trace
 			err = p
 		default:
 			err = &PanicError{Value: p, Stack: debug.Stack()}

@@ -132,8 +132,8 @@ func TestEveryGoroutineRecoversPanicsOrIsExempt(t *testing.T) {
 	}
 }
 
-// startsGoroutines tells whether a file has a go statement, or names one of the
-// groups of goroutines whose panics end the process.
+// startsGoroutines reports whether a file has a go statement, or uses sync.WaitGroup or errgroup.
+// None of these recovers panics.
 func startsGoroutines(t *testing.T, path string) (yes bool) {
 	file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.SkipObjectResolution)
 	if err != nil {

@@ -8,8 +8,9 @@ import (
 	"path/filepath"
 )
 
-// dockerGuard stands in for docker through CDK_DOCKER. It rejects the bind mount
-// of CDK's bundling, and deletes itself to report that it did.
+// dockerGuard is a wrapper script that the CDK runs in place of docker, through CDK_DOCKER. If
+// asset bundling asks to bind-mount its sources, the script deletes itself and fails. The missing
+// script tells [guardBundling] why the app failed.
 const dockerGuard = `#!/bin/sh
 for arg; do
 	case $arg in /*:/asset-input | /*:/asset-input:*) rm -f "$0"; exit 1 ;; esac
@@ -17,8 +18,9 @@ done
 exec docker "$@"
 `
 
-// guardBundling runs the app with dockerGuard. Without it the Docker host would
-// mount an empty directory, and the bundler would fail on missing sources.
+// guardBundling runs the app with [dockerGuard], so that bundling with a bind mount fails with a
+// clear error. It is used when the Docker host cannot see this process's files. Without the guard,
+// Docker would mount an empty directory, and the bundler would report missing sources.
 func guardBundling(env []string, run func(env []string) error) error {
 	dir, err := os.MkdirTemp("", "cdkd-docker-")
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// TestAgreesWithCDKCLI runs the cdk CLI, without credentials, on the same project.
+// TestAgreesWithCDKCLI runs the real cdk CLI, without credentials, and checks that it passes the
+// same context to the app and selects the same stacks.
 func TestAgreesWithCDKCLI(t *testing.T) {
 	tier.Require(t, tier.Full)
 	installed, dir := modules(t), t.TempDir()

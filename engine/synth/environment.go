@@ -50,7 +50,8 @@ func Environment(environ []string, opt EnvironmentOptions) []string {
 		}
 	}
 	if opt.NoCredentials {
-		// Otherwise an SDK would find credentials in its default locations.
+		// Also disable instance metadata and the shared configuration files, where an AWS SDK looks
+		// for credentials by default.
 		env = append(env, "AWS_EC2_METADATA_DISABLED=true", "AWS_SHARED_CREDENTIALS_FILE="+os.DevNull, "AWS_CONFIG_FILE="+os.DevNull)
 	}
 	return env

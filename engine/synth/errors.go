@@ -69,10 +69,12 @@ const notFound = 127
 // An AppError means that the app failed.
 type AppError struct {
 	Command, Dir string
-	Code         int    // -1 when a signal ended it
+	Code         int    // -1 if a signal ended the app
 	Status       string // the exit status as text
 	Stderr       string // the last lines, with credentials masked
-	BindMount    bool   // it needed a bind mount despite Options.NoBindMounts
+	// BindMount is true if the app failed because Docker bundling needed a bind mount while
+	// [Options.NoBindMounts] was set.
+	BindMount bool
 }
 
 func (e *AppError) Error() string {

@@ -25,7 +25,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// modules returns the CDK library's directory: CDK_MODULES, or the example's after npm ci.
+// modules returns a node_modules directory that contains the CDK library: $CDK_MODULES, or
+// examples/shop/node_modules. It skips the test if the library is not installed.
 func modules(t *testing.T) string {
 	t.Helper()
 	folder := os.Getenv("CDK_MODULES")

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	// ownSettings are the keys of context.cdkd.
+	// ownSettings are this program's settings, which belong under context.cdkd in cdk.json.
 	ownSettings = []string{"behaviorVersion", "stateBucket", "useCdkBootstrapAssets", "autoAssetStorage", "captureObservedState"}
 	// cdkSettings are the top-level keys of cdk.json whose misspelling would silently change a
 	// deploy.
@@ -51,7 +51,8 @@ func misspelledSettings(file *value.Object) (warnings []string) {
 func intendedSetting(path []string) string {
 	name := strings.TrimPrefix(foldKey(strings.Join(path, "")), "context")
 	for _, setting := range ownSettings {
-		// A name such as stateBucket, directly in the context, may be the app's own.
+		// A context key without "cdkd", such as context.stateBucket, may belong to the app. So
+		// match a bare setting name only at the top level of cdk.json, except for behaviorVersion.
 		unqualified := len(path) == 1 || setting == "behaviorVersion"
 		if resembles(name, "cdkd"+setting) || resembles(name, "cdkdaction"+setting) || unqualified && resembles(name, setting) {
 			return setting

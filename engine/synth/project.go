@@ -27,17 +27,18 @@ type Project struct {
 	// Warnings name settings that are not used, and say why.
 	Warnings []string
 
-	// UserContext and OwnContext are the two parts of Context. cdk.context.json
-	// ranks between them.
+	// UserContext is the context from ~/.cdk.json, and OwnContext the context from cdk.json. They
+	// are also kept separately because cdk.context.json overrides UserContext but not OwnContext.
 	UserContext, OwnContext *value.Object
-	// Settings of the cdk CLI, from either file; "" if not set.
+	// These are settings of the cdk CLI, from cdk.json or ~/.cdk.json. Each is "" if not set.
 	Profile, RequireApproval, OutputsFile, Region string
-	// NoRollback and NoValidation are set if rollback and validation are false.
+	// NoRollback is true if the files set "rollback": false, and NoValidation if they set
+	// "validation": false.
 	NoRollback, NoValidation bool
 	// Unsupported explains each setting of the cdk CLI that has no effect here.
 	Unsupported []string
-	// Err reports files that are unreadable or invalid. An app must not run
-	// without them: missing context can remove resources.
+	// Err reports configuration files that are unreadable or invalid. Do not run the app if it is
+	// set, because an app that lacks context may omit resources, which a deploy would then delete.
 	Err error
 }
 
@@ -78,7 +79,8 @@ func ReadProject(dir, home string) *Project {
 	return p
 }
 
-// checkSettings rejects settings of the wrong type, which would read as unset.
+// checkSettings rejects settings of the wrong JSON type, so that they are not silently treated as
+// unset.
 func checkSettings(file string, o *value.Object) error {
 	cdkd := o.Object("context").Object("cdkd")
 	err := cmp.Or(
@@ -197,7 +199,7 @@ func deepMerge(all ...*value.Object) *value.Object {
 	return merged
 }
 
-// readObject reads a JSON file, nil when there is none.
+// readObject reads a file that contains a JSON object. It returns nil if the file does not exist.
 func readObject(file string) (*value.Object, error) {
 	body, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {

@@ -26,7 +26,7 @@ const cliVersion = "2.1000.0"
 
 // run runs the app once and returns its missing context lookups.
 func (s *synthesis) run(ctx context.Context) ([]assembly.Missing, error) {
-	// The manifest of an earlier run must not be taken for this one's.
+	// Remove any earlier manifest, so that it is not mistaken for the output of this run.
 	manifest := filepath.Join(s.Output, assembly.ManifestFile)
 	if err := os.Remove(manifest); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("remove the previous manifest: %w", err)
@@ -63,7 +63,8 @@ func (s *synthesis) run(ctx context.Context) ([]assembly.Missing, error) {
 	return s.missing(manifest)
 }
 
-// execute runs command with sh. Errors show written, the user's original form of it.
+// execute runs command with sh. The written argument is the command as the user wrote it, for error
+// messages.
 func (s *synthesis) execute(ctx context.Context, written, command string, env []string) error {
 	if s.Timeout > 0 {
 		var cancel context.CancelFunc
@@ -186,8 +187,8 @@ func credentialMasker(env []string) *strings.Replacer {
 // maxOutputBytes limits the output forwarded from one run of the app. More would bury the rest of the log.
 const maxOutputBytes = 16 << 20
 
-// outputWriter forwards the app's output with credentials masked. Writers that share left must not be
-// used concurrently.
+// outputWriter forwards the app's output with credentials masked. Writers that share a byte counter
+// must not be used concurrently.
 type outputWriter struct {
 	hide *strings.Replacer
 	left *int // bytes remaining in the output limit

@@ -31,7 +31,8 @@ import (
 
 // Options configures Synthesize.
 type Options struct {
-	// Claim, if set, is called once Output exists. An error prevents the app from running.
+	// Claim, if set, is called after the output directory is created, so that the caller can lock
+	// the directory. If it returns an error, the app does not run.
 	Claim func(folder string) error
 
 	Command string // a shell command
@@ -39,8 +40,9 @@ type Options struct {
 	Dir     string // the working directory, which holds cdk.json and cdk.context.json
 	Output  string // the absolute output directory, created if necessary
 
-	// UserContext ranks below cdk.context.json and Context above it, as in
-	// [Project.UserContext] and [Project.OwnContext]. Overrides win over all.
+	// These are the context values for the app. From lowest to highest precedence, the order is
+	// UserContext, cdk.context.json, Context and Overrides. See [Project.UserContext] and
+	// [Project.OwnContext].
 	UserContext, Context, Overrides *value.Object
 
 	// NoBindMounts says that the Docker host cannot see this process's files.
@@ -51,8 +53,9 @@ type Options struct {
 	// Account returns the caller's account ID. If it is nil or fails, the app is given no default
 	// account.
 	Account func(context.Context) (string, error)
-	// Config returns the AWS configuration for lookups. account may be "" for the caller's, or one
-	// that has no credentials of its own.
+	// Config returns the AWS configuration for a lookup. The account is "" if the lookup names
+	// none, which means the caller's account. Config may also be called for an account for which no
+	// credentials are configured.
 	Config func(account, region string) aws.Config
 	// Others lists the accounts, besides the caller's, that have their own credentials.
 	Others []string
@@ -60,8 +63,8 @@ type Options struct {
 	// Environ is the base of the app's environment, usually os.Environ().
 	Environ     []string
 	Environment EnvironmentOptions
-	// Validate lets the app validate its own templates; it takes a while, and
-	// they are checked again before they are deployed.
+	// Validate enables the CDK library's template validation in the app. It is optional because it
+	// is slow, and templates are checked again before they are deployed.
 	Validate bool
 
 	// Stdout and Stderr, if set, receive the app's output in whole lines, up to 16 MiB in total.
@@ -139,7 +142,7 @@ func Synthesize(ctx context.Context, opt Options) (*Result, error) {
 			}
 			found.Set(a.Key, a.Value)
 		}
-		if found.Len()+borrowed.Len() == 0 { // rerunning the app would change nothing
+		if found.Len()+borrowed.Len() == 0 { // every lookup failed, so rerunning the app would not help
 			return nil, &LookupError{Dir: opt.Dir, Answers: last}
 		}
 		if s.found = merge(s.found, borrowed); found.Len() > 0 {
@@ -163,8 +166,8 @@ func prepare(ctx context.Context, opt Options) (*synthesis, error) {
 	if opt.Command == "" || !filepath.IsAbs(opt.Output) {
 		return nil, fmt.Errorf("run the app: expected a command and an absolute output directory, got %q and %q", opt.Command, opt.Output)
 	}
-	// Check the app's directory first, because creating the output directory inside it would create
-	// it too.
+	// Check that the app's directory exists before creating the output directory, because MkdirAll
+	// would silently create a missing parent.
 	if info, err := os.Stat(opt.Dir); err != nil {
 		return nil, &NoAppError{Dir: opt.Dir, Err: err}
 	} else if !info.IsDir() {

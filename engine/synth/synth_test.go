@@ -224,7 +224,8 @@ func TestLookupsRepeatUntilNothingIsMissing(t *testing.T) {
 }
 
 func TestUnresolvableLookupsFail(t *testing.T) {
-	// The app requests a, which exists, and b, which does not, until it has both.
+	// This app first requests parameters a and b. Once it has a, it keeps requesting b, which does
+	// not exist.
 	both := `case "$CDK_CONTEXT_JSON" in *'"a"'*) ` + missing("b") + `;; *) ` + missing("a", "b") + `;; esac; echo round`
 	for name, test := range map[string]struct {
 		command, rounds string
@@ -361,7 +362,7 @@ func TestAppOutputIsLimited(t *testing.T) {
 	}
 }
 
-// begun cancels when the app has printed something.
+// begun is a writer that calls cancel as soon as the app prints anything.
 type begun struct{ cancel func() }
 
 func (b begun) Write(p []byte) (int, error) {
@@ -370,7 +371,8 @@ func (b begun) Write(p []byte) (int, error) {
 }
 
 func TestCancelKillsTheApp(t *testing.T) {
-	// The app and its children ignore interrupts, and hold a pipe.
+	// The app and its children ignore interrupts. They hold a named pipe open, so that the test can
+	// tell when all of them have exited.
 	r := newRun(t, `exec 3>witness; trap '' INT; sleep 1000 & sleep 1000 & echo begun; wait`)
 	witness := filepath.Join(r.Dir, "witness")
 	if err := syscall.Mkfifo(witness, 0o600); err != nil {

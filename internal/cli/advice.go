@@ -31,8 +31,9 @@ func (s *step) appFlags() (flags [][2]string) {
 	return flags
 }
 
-// stateInputs returns only the state bucket and prefix flags, for a suggested command that needs a
-// different role than the run's. account is "" for the caller's account.
+// stateInputs returns the flags for a command that is suggested to the user and needs a different
+// IAM role than this run. They select only the state bucket and prefix. An empty account means the
+// caller's account.
 func (s *step) stateInputs(account string) (in advice.Inputs) {
 	if s.in.StateBucket != "" && account == "" {
 		in.State = append(in.State, [2]string{"--state-bucket", s.in.StateBucket})
@@ -45,7 +46,9 @@ func (s *step) stateInputs(account string) (in advice.Inputs) {
 
 // remedy returns the advice for an error that belongs to no stack.
 func (s *step) remedy(err error) string {
-	if s.engine == nil || len(s.in.RoleARNs) > 1 { // the error's account is unknown, so no flags are added
+	// The error's account is unknown, so account-specific flags cannot be added to the commands
+	// that the advice suggests.
+	if s.engine == nil || len(s.in.RoleARNs) > 1 {
 		return engine.Remedy(err)
 	}
 	return s.engine.Aim(engine.Remedy(err))

@@ -36,7 +36,8 @@ func (s *step) synth(ctx context.Context) error {
 
 func (s *step) list(ctx context.Context) error {
 	if s.in.BehaviorVersion >= 2 && s.in.Output == "" {
-		// An unbundled assembly must not stay where a later step could deploy it.
+		// Listing skips asset bundling. Synthesize into a temporary directory, so that a later step
+		// cannot deploy the assembly with its assets unbundled.
 		dir, err := os.MkdirTemp("", "cdkd-list-")
 		if err != nil {
 			return s.refuse(err)
@@ -127,6 +128,7 @@ func listJSON(list []engine.Listed) []any {
 	return all
 }
 
-// An environment-agnostic stack uses the cloud assembly's placeholders.
+// account and region return a stack's environment. For an environment-agnostic stack, they return
+// the placeholders that cloud assemblies use.
 func account(l engine.Listed) string { return cmp.Or(l.AccountID, "unknown-account") }
 func region(l engine.Listed) string  { return cmp.Or(l.Region, "unknown-region") }

@@ -62,8 +62,9 @@ func (s *step) approval(ctx context.Context) func(*result.Run) error {
 	}
 }
 
-// approved compares the plan with the approved-plan input. It also accepts the digest of a diff
-// that ran outside a pull request.
+// approved checks that the plan's digest equals the approved-plan input. A digest depends on the
+// pull request that it was computed for, so approved also accepts the digest that a diff outside
+// any pull request gives for the same plan.
 func (s *step) approved(run *result.Run, plans []review.Plan) error {
 	apart, err := review.Of(run, "")
 	if err != nil {
@@ -79,7 +80,8 @@ func (s *step) approved(run *result.Run, plans []review.Plan) error {
 	}
 }
 
-// reviewed compares the plan with the one in the pull request comment.
+// reviewed returns an error unless the run's plan matches the plan that reviewers saw in the pull
+// request comment.
 func (s *step) reviewed(ctx context.Context, run *result.Run) error {
 	reading, cancel := s.window.Interruptible(ctx)
 	defer cancel()

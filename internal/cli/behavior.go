@@ -9,7 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// defaults returns the engine options of the run's behavior version, before any input overrides them.
+// defaults returns the default engine options for the run's behavior version (the setting with
+// which users opt in to newer defaults). Inputs may override them.
 func (s *step) defaults() (opt engine.DeployOptions) {
 	engine.ApplyBehaviorVersion(&opt, s.in.BehaviorVersion)
 	return opt
@@ -47,7 +48,8 @@ func setVersionAdvice(version int) string {
 	return fmt.Sprintf(`set "cdkd": {"behaviorVersion": %d} in the context of cdk.json`, version)
 }
 
-// examineVersion checks that everyone who runs the project gets the same behavior.
+// examineVersion is the doctor check that cdk.json sets the behavior version that this run uses, so
+// that everyone who runs the project gets the same behavior.
 func (s *step) examineVersion() []result.Finding {
 	f := result.Finding{Subject: "behavior version", Verdict: result.Warn, Remedy: setVersionAdvice(engine.LatestBehaviorVersion)}
 	if s.namesVersion() {

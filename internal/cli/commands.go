@@ -164,7 +164,8 @@ func (s *step) destroyOptions(ctx context.Context) engine.DestroyOptions {
 		ResourceTimeout: s.in.ResourceTimeout.Each, TypeTimeouts: s.in.ResourceTimeout.Of, Concurrency: s.in.Concurrency, StackConcurrency: s.in.StackConcurrency,
 	}
 	if !s.in.Yes {
-		opt.StackConcurrency = 1 // one question at a time
+		// Destroy one stack at a time, so that confirmation prompts do not overlap.
+		opt.StackConcurrency = 1
 		opt.Consent = s.consent(func(stack string) bool { return s.confirmDestroy(ctx, stack) })
 	}
 	return opt
@@ -204,8 +205,9 @@ func (s *step) rollback(ctx context.Context) error {
 	return s.finish(run)
 }
 
-// finish reports a run in the outputs, summary, comment and log. Locks are already released, so a
-// cancelled step can spend its remaining time on GitHub.
+// finish reports a run's result in the step outputs, job summary, pull request comment and log. The
+// stacks' locks are already released, so a cancelled step can safely use its remaining time for
+// GitHub API calls.
 func (s *step) finish(run *result.Run) error {
 	end := ci.End(run, s.in)
 	run.ShowValues, run.AppWarnings, run.Synthesis = s.in.ShowValues, s.appWarnings, s.synthesis
@@ -217,7 +219,8 @@ func (s *step) finish(run *result.Run) error {
 		text, err := report.JSON(run)
 		s.check(err)
 		s.surface.Print(text)
-		if !s.surface.InStep() { // the JSON of a diff has no place for errors
+		// The JSON output of a diff does not include errors, so print them separately.
+		if !s.surface.InStep() {
 			s.surface.AnnotateErrors(run)
 		}
 	} else {
@@ -232,8 +235,9 @@ func (s *step) finish(run *result.Run) error {
 		s.environment.end(run, end)
 	}
 	s.deactivateEnvironments(run)
-	// The post step retries the comment, but always reports the run as cancelled. So leave it only
-	// the comments of cancelled runs.
+	// Unless the run is marked as reported, the Action's post step tries again to post the comment.
+	// The post step always describes the run as cancelled, so allow that retry only if the run
+	// really was cancelled.
 	if s.comment(run) || run.Outcome != result.Cancelled {
 		s.memory.keep(keptReported, "true")
 	}
@@ -279,8 +283,9 @@ func (s *step) stateShow(ctx context.Context) error {
 	return s.endIncomplete(err)
 }
 
-// printJSON prints v as JSON. In a workflow step it hides the same values as reports do, because
-// the log has a wider audience than the state bucket and is not parsed.
+// printJSON prints v as JSON. In a workflow step, it hides the same sensitive values as reports do,
+// because more people can read the job's log than the state bucket, and scripts do not parse that
+// log.
 func (s *step) printJSON(v any) error {
 	if s.surface.InStep() {
 		v = report.Record(v)

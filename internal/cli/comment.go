@@ -19,8 +19,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// comment updates the pull request comment. A failure is only a notice. It returns false if
-// cancellation prevented the update, so that the post step can retry.
+// comment updates the pull request comment. A failure is logged as a notice and does not fail the
+// step. It returns false if cancellation prevented the update, so that the Action's post step can
+// try again.
 func (s *step) comment(run *result.Run) (over bool) {
 	if !s.commenting() || s.in.Command == ci.Check || s.in.Command == ci.Refactor {
 		return true
@@ -47,13 +48,15 @@ func (s *step) comment(run *result.Run) (over bool) {
 	return s.postSection(opt, own)
 }
 
-// announces reports whether the run is a deploy after a merge, whose pull requests get the result.
+// announces reports whether the run posts its result on the merged pull requests that it deploys.
+// That applies to a deploy in a workflow that is not itself running for a pull request.
 func (s *step) announces() bool {
 	return s.in.Command == ci.Deploy && !s.in.DryRun && s.in.EarlierCommit == "" && s.hasCommit() && s.scope() == "" && s.githubClient().Token != ""
 }
 
-// commentsOnRefusal reports whether to post an error that occurs before any stack starts. Without
-// that, a pull request's comment would still report the previous deploy's success.
+// commentsOnRefusal reports whether an error that stops the run before any stack starts should be
+// posted on the pull request. If the error were not posted, the comment would still show the
+// previous deploy's success.
 func (s *step) commentsOnRefusal() bool {
 	return s.announces() || s.in.BehaviorVersion >= 4 && s.in.Command == ci.Deploy && !s.in.DryRun && s.scope() != ""
 }
@@ -66,7 +69,8 @@ func (s *step) identified(own report.Section, run *result.Run) report.Section {
 	return own
 }
 
-// commenting reports whether the run posts a comment. Outside a workflow, that takes pr-number.
+// commenting reports whether the run posts a pull request comment. Outside a workflow, it does so
+// only if the pr-number or github-token input is set.
 func (s *step) commenting() bool {
 	return s.in.Comment != ci.CommentOff && (s.in.GitHubToken != "" || s.surface.InStep() || s.in.PRNumber != 0)
 }
@@ -87,12 +91,14 @@ func (s *step) postSection(opt github.Options, own report.Section) (over bool) {
 	})
 }
 
-// send redacts a section and posts it in the time that is left.
+// send redacts a section of the comment and passes it to post. It returns false if the step was
+// cancelled and the section could not be posted before the step ends.
 func (s *step) send(own report.Section, post func(context.Context, report.Section) (url string, err error)) (over bool) {
 	if at, cancelled := s.window.Deadline(); cancelled && time.Until(at) < 500*time.Millisecond {
 		return false
 	}
-	// A signal may arrive during the request to GitHub.
+	// Use a cleanup context, which ends before the runner kills the step if a signal arrives during
+	// the request.
 	ctx, cancel := s.window.Cleanup(github.TimeLimit(own))
 	defer cancel()
 	own.Name, own.Title, own.Body = s.surface.Redact(own.Name), s.surface.Redact(own.Title), s.surface.Redact(own.Body)
@@ -135,8 +141,9 @@ func (s *step) githubClient() github.ClientOptions {
 // app returns a key that distinguishes the apps in a repository.
 func (s *step) app() string { return s.in.WorkingDirectory + "\x00" + s.in.App }
 
-// leg identifies a matrix job by hashing the inputs that select stacks and state. Existing comments
-// store the hash, so it must stay stable.
+// leg identifies one job of a workflow matrix, so that each job updates its own section of the
+// comment. The ID is a hash of the inputs that select stacks and state. Existing comments store the
+// ID, so the way it is computed must not change.
 func (s *step) leg() (id, name string) {
 	stacks := slices.Sorted(slices.Values(s.in.Stacks))
 	all := append(stacks, "\x00", fmt.Sprint(s.in.All, s.in.Exclusively), s.in.Region, strings.Join(s.in.RoleARNs, "\n"), s.in.StateBucket, s.in.StatePrefix)

@@ -16,7 +16,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// The runner has container credentials and reaches GitHub through a corporate CA. The role trusts only OIDC.
+// A self-hosted runner has container credentials, but the role trusts only OIDC, and GitHub is
+// reached through a corporate CA. Following the advice in each error must make the command succeed.
 func TestAdviceOnACompanyRunnerLeadsToSuccess(t *testing.T) {
 	t.Parallel()
 	aws, err := startSandbox(t, sandbox.Options{})
@@ -53,7 +54,7 @@ func TestAdviceOnACompanyRunnerLeadsToSuccess(t *testing.T) {
 	}
 	runWith("AWS_CONTAINER_CREDENTIALS_FULL_URI="+container.URL, `set AWS_CONTAINER_CREDENTIALS_FULL_URI to ""`)
 	runWith("AWS_CONTAINER_CREDENTIALS_FULL_URI=", "set SSL_CERT_FILE")
-	if runtime.GOOS != "darwin" { // macOS uses the keychain
+	if runtime.GOOS != "darwin" { // macOS ignores SSL_CERT_FILE and uses the keychain
 		runWith("SSL_CERT_FILE="+ca, "")
 	}
 }

@@ -11,8 +11,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// resolveCompat turns cdk-compat into ordinary inputs. Explicit inputs win.
-// Without cdk-compat, it warns about the settings of cdk.json that are ignored.
+// resolveCompat applies the cdk-compat input, which makes this program follow the cdk CLI's
+// defaults and cdk.json settings, such as profile and outputsFile. It changes only inputs that the
+// user did not set. If cdk-compat is off, it warns about the settings that are ignored.
 func (s *step) resolveCompat() error {
 	in, project := s.in, s.project
 	otherProfile := project.Profile != "" && !s.explicit("profile") && len(in.RoleARNs) == 0 &&
@@ -65,7 +66,8 @@ func (s *step) warnIgnored(setting, value string) {
 	s.surface.Warning(ci.Annotation{Title: "cdk.json", Message: fmt.Sprintf("%s %q is ignored; set cdk-compat to apply it", setting, value)})
 }
 
-// warnOfSkippedApproval warns if cdk.json would have required approval of the run.
+// warnOfSkippedApproval warns if requireApproval in cdk.json covers the run's changes, but was
+// ignored because cdk-compat is off.
 func (s *step) warnOfSkippedApproval(run *result.Run) {
 	in := s.in
 	if in.CDKCompat || s.explicit("require-approval") || in.Yes || in.DryRun || in.ApprovedPlan != "" || in.RequireReviewedPlan {
@@ -89,9 +91,10 @@ func (s *step) omittedParameters() engine.OmittedParameters {
 	return engine.UseDefaults
 }
 
-// checkUnusedContext reports context for an assembly that is already synthesized.
-// It is an error only with cdk-compat, because a workflow that passes the same
-// context to its synth step deploys the right templates.
+// checkUnusedContext reports that the context input has no effect because the assembly is already
+// synthesized. This is an error with cdk-compat. Without cdk-compat it is only a warning, because
+// the workflow may have passed the same context to its synth step, in which case the templates are
+// correct.
 func (s *step) checkUnusedContext(assembly string) error {
 	if len(s.in.Context) == 0 {
 		return nil

@@ -65,7 +65,8 @@ func (s *step) newEngine(ctx context.Context, owner string) (*engine.Engine, err
 		HandlerRetries: s.surface.Getenv("CDKD_CR_AUTHZ_MAX_RETRIES"), RecycleHandlers: s.in.RecycleHandlers,
 		AssetPublishes: s.in.AssetPublishConcurrency, ImageBuilds: s.in.ImageBuildConcurrency,
 		ImageCache: s.in.ImageCache, PrebuildAssets: s.in.AssetPrebuild,
-		// NoCredentials applies only to the app: publishing assets needs credentials.
+		// NoCredentials is left unset, because this environment is for publishing assets, which
+		// needs credentials.
 		Environment: synth.EnvironmentOptions{Keep: s.in.SynthKeepEnv, Remove: s.in.SynthRemoveEnv},
 		Window:      s.window,
 		Observe:     s.observing.guard(s.observe),
@@ -129,7 +130,7 @@ func (s *step) sourceConfig(ctx context.Context) (aws.Config, error) {
 
 // readProject reads the app's configuration files and resolves the settings that depend on them.
 func (s *step) readProject() error {
-	home, _ := os.UserHomeDir() // "" skips the user's settings
+	home, _ := os.UserHomeDir() // on error, home is "" and ~/.cdk.json is skipped
 	s.project = synth.ReadProject(s.in.WorkingDirectory, home)
 	for _, w := range s.project.Warnings {
 		s.log.Warn().Msg(w)
@@ -146,7 +147,8 @@ func (s *step) readProject() error {
 
 var bucketReference = regexp.MustCompile(`^(?i:s3://|arn:[a-z-]+:s3:::)?([^/:]+)/*$`)
 
-// stateBucket collects the bucket's name from its sources, which may be URLs or ARNs.
+// stateBucket reads the state bucket's name from the input, the environment and cdk.json. Each may
+// also give the bucket as an s3:// URL or an ARN.
 func (s *step) stateBucket() (state.Wanted, error) {
 	name := func(text string) string { return bucketReference.ReplaceAllString(strings.TrimSpace(text), "$1") }
 	w := state.Wanted{
@@ -198,7 +200,8 @@ func (s *step) assembly(ctx context.Context, state bool) (string, error) {
 	options := synth.Options{
 		Command: app.Command, Build: s.project.Build, Dir: dir, Output: output,
 		UserContext: s.baseContext(), Context: s.project.OwnContext, Overrides: overrides,
-		// The runner mounts the workspace at this path in a container action only.
+		// This workspace path means that the program runs as a container action, so its file paths
+		// are not valid on the Docker host.
 		NoBindMounts: s.surface.Getenv("GITHUB_WORKSPACE") == "/github/workspace" && s.surface.Getenv("CDK_DOCKER") == "",
 		Region:       s.engine.Region(), Account: s.engine.Account, Config: s.engine.ConfigIn, Others: s.engine.OtherAccounts(),
 		Environ: os.Environ(), Stdout: s.children, Stderr: s.children,

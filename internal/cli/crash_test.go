@@ -40,7 +40,7 @@ func (p *part) Set(text string) error {
 	return nil
 }
 
-// A tally counts the outcomes of disturbed runs.
+// A tally counts the outcomes of runs with an injected fault or signal.
 type tally struct{ tried, converged, refused, wrong, free, outlasted atomic.Int64 }
 
 func (c *tally) String() string {
@@ -48,12 +48,13 @@ func (c *tally) String() string {
 		c.tried.Load(), c.converged.Load(), c.refused.Load(), c.wrong.Load())
 }
 
-// TestCrash disturbs a request of a run, lets the lock expire, and runs again: the second run must
-// end like an undisturbed one, with no duplicate or untracked resource. It may instead refuse to
-// adopt a resource without proof of ownership, which is counted separately.
+// TestCrash injects a fault into one AWS request of a run, such as killing the process or dropping
+// the response. It then lets the lock expire and runs again. The result must match that of a run
+// without faults, with no duplicate or untracked resource. The second run may first ask the user to
+// import a resource that it cannot prove belongs to the stack; such cases are counted separately.
 //
-// The integration tier kills each scenario once, midway. The full tier disturbs the first request
-// of each kind, or with -every-request every request in every way.
+// The integration tier kills each scenario once, midway. The full tier injects a fault into the
+// first request of each kind. With -every-request, every fault is tried on every request.
 func TestCrash(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	counts := make([]tally, len(crashStories))
@@ -84,7 +85,7 @@ func TestCrash(t *testing.T) {
 							if !*everyRequest {
 								t.Error("the fault matched no request")
 							}
-							return // this run sent fewer such requests
+							return // this run ended before sending the targeted request
 						}
 						counts[i].tried.Add(1)
 						switch {
@@ -105,9 +106,9 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// TestCrashAfterRollback kills a run after it saved a rollback to state, but before it updated the
-// rollback journal and the create-token ledger. Only the leftovers of its creates remain to clean
-// up.
+// TestCrashAfterRollback kills a run after it has saved the result of a rollback to state, but
+// before it has updated the rollback journal and the create-token ledger. The next deploy must
+// clean up after the rolled-back creates and end as if the run had not been killed.
 func TestCrashAfterRollback(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
@@ -124,10 +125,12 @@ func TestCrashAfterRollback(t *testing.T) {
 	w.rerun(story, killed, want)
 }
 
-// TestCrashedCreateIsNotDuplicatedAfterAppChanges kills a run after a Cloud Control create, then changes the app, so that
-// the client token cannot be reused. The resource is found by its ownership tag. Without permission
-// to list resources, deploys create no duplicate and destroy keeps the pending operation, until the
-// user follows the remedy.
+// TestCrashedCreateIsNotDuplicatedAfterAppChanges kills a run after a Cloud Control create, then
+// changes the resource's properties, so that the client token cannot be reused. The next deploy
+// must find the resource by its ownership tag.
+//
+// Without permission to list resources, deploy and destroy must fail and keep the create pending,
+// until the user runs the state orphan command that the error suggests.
 func TestCrashedCreateIsNotDuplicatedAfterAppChanges(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
@@ -168,8 +171,8 @@ func TestCrashedCreateIsNotDuplicatedAfterAppChanges(t *testing.T) {
 	}
 }
 
-// forgetting runs commands that must each fail and print the command that removes the pending
-// operation. It returns that command.
+// forgetting runs the given commands. Each must fail and suggest a "state orphan --pending"
+// command, which discards a pending operation. It returns the arguments of the last suggestion.
 func (w *crashWorld) forgetting(commands ...[]string) (remedy []string) {
 	w.t.Helper()
 	for _, args := range commands {
@@ -244,9 +247,10 @@ func (w *crashWorld) must(args []string) {
 	}
 }
 
-// A calmEnd is the result of an undisturbed run.
+// A calmEnd is the result of running a scenario without faults. Runs with faults are compared with
+// it.
 type calmEnd struct {
-	log  []sandbox.Request // requests of the run to disturb
+	log  []sandbox.Request // the requests into which faults can be injected
 	made []string
 	kept map[string]string
 }
@@ -305,8 +309,9 @@ func (w *crashWorld) disturb(s crashStory, d disturbance) bool {
 	}
 	w.killed = false
 	if _, err := w.aws.Await(ended, 1, func(r sandbox.Request) bool {
-		// A failed invocation may have reached its handler, so the run would wait up to an hour.
-		// Kill it instead.
+		// After a failed Lambda Invoke, the run waits up to an hour for the custom resource's
+		// response, because the handler may have received the request. Kill the run instead of
+		// waiting.
 		waits := r.Action == "Invoke" && (d.fault.Status >= 500 || d.ends > 0)
 		return r.Fault == "disturbed" && r.State != sandbox.Open && (d.kill || waits)
 	}); err == nil {
@@ -339,7 +344,8 @@ func (w *crashWorld) quiet(connections int) {
 	if err := w.aws.Left(ctx, connections); err != nil {
 		w.t.Fatalf("connections are still open: %v", err)
 	}
-	sent := w.aws.Log() // ignore handler responses that arrive later
+	// Wait only for the requests so far, not for later responses from custom resource handlers.
+	sent := w.aws.Log()
 	if _, err := w.aws.Await(ctx, len(sent), func(r sandbox.Request) bool { return r.ID <= sent[len(sent)-1].ID && r.State == sandbox.Done }); err != nil {
 		w.t.Fatalf("requests that are not answered: %v", err)
 	}
@@ -370,10 +376,14 @@ func (w *crashWorld) rerun(s crashStory, d disturbance, want calmEnd) bool {
 	}
 	for key, text := range want.kept {
 		if strings.HasPrefix(key, "_cdkd-registry/") && d.fault.Status == http.StatusForbidden {
-			continue // a run that may not write its stack registry entry continues without one
+			// The stack registry entry may be missing, because a run continues if it is denied
+			// permission to write the entry.
+			continue
 		}
 		if text == "" && strings.HasSuffix(key, "/retained.json") {
-			continue // missing if the run ended between deleting state and writing this
+			// An empty retained.json may be missing if the run ended after deleting state but
+			// before writing that file.
+			continue
 		}
 		if got, ok := kept[key]; !ok || got != text {
 			w.t.Errorf("%s: there %t:\n%s\nwant\n%s", key, ok, got, text)
@@ -382,7 +392,7 @@ func (w *crashWorld) rerun(s crashStory, d disturbance, want calmEnd) bool {
 	for key, text := range kept {
 		o, _ := w.aws.S3.Object(stateBucket, key)
 		harmless := text == "" && strings.HasSuffix(key, "/retained.json") || strings.HasSuffix(key, "/lock.json") && expired(o.Body) ||
-			strings.HasPrefix(key, "_cdkd-registry/") && s.name == "destroy" // an unused registry entry can be reclaimed
+			strings.HasPrefix(key, "_cdkd-registry/") && s.name == "destroy" // harmless because an unused entry can be reclaimed
 		if _, ok := want.kept[key]; !ok && !harmless {
 			w.t.Errorf("%s is left:\n%s%s", key, text, o.Body)
 		}
@@ -406,10 +416,12 @@ func expired(lock []byte) bool {
 // remedies matches the import commands that an error suggests.
 var remedies = regexp.MustCompile(`cdkd-action import (\S+) --resource (\S+=\S+)`)
 
-// age simulates the passage of time until locks expire and custom resource responses are overdue. A
-// takeover uses the lock's last renewal to bound when the dead run could have created resources.
-// The backdated lock would make that bound too early, so age writes it to the create-token ledger
-// directly.
+// age edits the state bucket to simulate the passage of time, so that locks have expired and custom
+// resource responses are overdue.
+//
+// A run that takes over an expired lock uses the lock's last renewal to work out the latest time at
+// which the killed run could have created a resource. Backdating the lock makes that time too
+// early, so age writes the correct time to the create-token ledger as abandonedAt.
 func (w *crashWorld) age() {
 	for _, o := range w.aws.S3.Objects(stateBucket) {
 		if folder, ok := strings.CutSuffix(o.Key, "create-tokens.json"); ok {
@@ -436,14 +448,18 @@ func (w *crashWorld) age() {
 var foundByTag = regexp.MustCompile(`^(create|replace):AWS::(EC2|KMS|SSM|DynamoDB|IAM::Role|Lambda::Function)`)
 
 // endArrivalWindows backdates the creates in create-tokens.json, so that the next run does not wait
-// for them to reach AWS. It changes only types that are found by tag alone, because ownership of
-// the others is proved by time. A create sent after one in the rollback journal keeps its time,
-// which is how a rollback tells the two apart.
+// in case a killed run's request is still on its way to AWS.
+//
+// It changes only types whose resources are found by ownership tag alone. For other types, the time
+// of the create is needed to prove ownership. It also skips a create that is newer than the
+// rollback journal's create of the same logical ID, because a rollback tells the two apart by time.
 func endArrivalWindows(ledger map[string]any, journaled map[string]int64) {
 	sent, _ := ledger["sent"].(map[string]any)
 	past := time.Now().Add(-3 * time.Minute).UnixMilli()
 	for key, v := range sent {
-		id, _, _ := strings.Cut(key, "@") // a detail entry such as ID@called counts only if its time equals that of entry ID
+		// A key such as ID@called holds details of entry ID, and is ignored unless both have the
+		// same time. Treat both keys alike.
+		id, _, _ := strings.Cut(key, "@")
 		entry := v.(map[string]any)
 		entry["token"] = strings.ReplaceAll(entry["token"].(string), "repeated!=true", "")
 		if at, _ := entry["firstSentAt"].(json.Number).Int64(); journaled[id] > 0 && at > journaled[id] {
@@ -455,8 +471,8 @@ func endArrivalWindows(ledger map[string]any, journaled map[string]int64) {
 	}
 }
 
-// journaledCreates returns the time of the oldest rollback journal segment that creates each
-// logical ID.
+// journaledCreates maps each logical ID to the time of the earliest run that created it, according
+// to the rollback journal.
 func (w *crashWorld) journaledCreates(folder string) map[string]int64 {
 	object, ok := w.aws.S3.Object(stateBucket, folder+"rollback-journal.json")
 	if !ok {
@@ -515,9 +531,11 @@ func (w *crashWorld) edit(key string, change func(map[string]any)) {
 	w.aws.S3.PutObject(stateBucket, key, text)
 }
 
-// kept summarizes the state bucket: the resources and outputs of state files, the entries of
-// retained lists, and the keys of other objects. It ignores histories and leftover custom resource
-// responses.
+// kept summarizes the state bucket by object key, for comparing runs. It includes the resources and
+// outputs in state files, the entries in retained.json and exports.json, and only the keys of other
+// objects. Run history and custom resource responses are ignored.
+//
+// It also fails the test if state lists any resources but lacks one of the given AWS resources.
 func (w *crashWorld) kept(resources []string) map[string]string {
 	w.t.Helper()
 	ids := map[string]bool{}
@@ -546,7 +564,7 @@ func (w *crashWorld) kept(resources []string) map[string]string {
 	return kept
 }
 
-// recorded summarizes a state file and adds its physical IDs to IDs.
+// recorded summarizes a state file and adds its physical IDs to ids.
 func (w *crashWorld) recorded(key string, body []byte, ids map[string]bool) string {
 	w.t.Helper()
 	var record struct {

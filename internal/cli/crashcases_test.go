@@ -19,11 +19,13 @@ type disturbance struct {
 	fault sandbox.Fault
 	kill  bool // the program is killed while the fault holds the request
 	lasts bool // later requests also fail
-	// ends is the duration of a lasting fault, from its first request; 0 means forever.
+	// ends is how long requests keep failing if lasts is set, counted from the first failure. Zero
+	// means forever.
 	ends time.Duration
 }
 
-// shortStalls in the program's environment shortens its wait for a silent connection.
+// shortStalls is an environment setting that makes the program under test give up sooner on a
+// stalled connection.
 const shortStalls = "TEST_SHORT_STALLS=true"
 
 func init() {
@@ -42,10 +44,11 @@ var disturbances = []disturbance{
 	{name: "denied", fault: sandbox.Fault{Status: http.StatusForbidden, Code: "AccessDenied", Message: "as the test wants it"}},
 }
 
-// A crashStory is a scenario: a run to disturb, and the run that must recover from it.
+// A crashStory is a test scenario: a command to inject faults into, and the command that must
+// recover afterwards.
 type crashStory struct {
 	name   string
-	before [][]string // runs that are not disturbed; the last may fail
+	before [][]string // setup commands, run without faults; the last may fail
 	run    []string
 	after  []string
 }
@@ -63,8 +66,9 @@ var crashApps = map[string][][2]string{
     "Never": {"Type": "AWS::SSM::Parameter", "Properties": {"Type": "String", "Name": ` + takenLate + `, "Value": "held"}, "DependsOn": ["Added", "Queue", "Alarm", "Thing", "Settings"]},
     "Role": {`},
 	},
-	// The table and role keep their names, so they are deleted first. The subnet has no name, and
-	// is deleted after its replacement.
+	// This version replaces three resources. The table and role keep their names, so each is
+	// deleted before it is recreated. The subnet has no name, so it is deleted after its
+	// replacement exists.
 	"renewed": {
 		{`"AttributeName": "id", "KeyType"`, `"AttributeName": "key", "KeyType"`},
 		{`"AttributeName": "id", "AttributeType"`, `"AttributeName": "key", "AttributeType"`},
@@ -82,10 +86,11 @@ var (
 	deployBroken = []string{"deploy", "--app", "broken"}
 	renewCrash   = []string{"deploy", "--app", "renewed", "--replace", "--force-stateful-recreation", "Table"}
 	destroyCrash = []string{"destroy", "--app", "crash", "--yes"}
-	rollBack     = []string{"rollback", "--yes"} // any stack with changes to roll back
+	// With no stack named, rollback selects the stack that has changes to roll back.
+	rollBack = []string{"rollback", "--yes"}
 )
 
-// The failed deploy rolls back automatically.
+// crashStories lists the scenarios. In "failed deploy", the deploy rolls back automatically.
 var crashStories = []crashStory{
 	{"deploy", nil, deployCrash, deployCrash},
 	{"failed deploy", [][]string{deployCrash}, deployBroken, deployCrash},
@@ -95,8 +100,9 @@ var crashStories = []crashStory{
 	{"replacement", [][]string{deployCrash}, renewCrash, renewCrash},
 }
 
-// deployedAgain is the scenario for resources that a killed destroy deleted but left in state. Its
-// requests duplicate those of the destroy scenario, so it is sampled separately.
+// deployedAgain names the scenario in which a deploy must recreate resources that a killed destroy
+// deleted but left in state. Its test cases are selected separately, because its requests repeat
+// those of the destroy scenario and would be skipped as already covered.
 const deployedAgain = "destroy, then deploy"
 
 // app returns the app that the scenario must end with.
@@ -113,8 +119,8 @@ type crashCase struct {
 	disturbance
 }
 
-// everyCase combines every request with every disturbance. A shard still includes all requests and
-// all disturbances.
+// everyCase returns a test case for every combination of request and fault. With -share, the
+// combinations are spread so that each shard has a mix of all requests and all faults.
 func everyCase(log []sandbox.Request) (cases []crashCase) {
 	for way, d := range disturbances {
 		for i := range log {
@@ -141,15 +147,18 @@ var volatile = regexp.MustCompile(`\b(vpc|subnet|user)-\w+|[0-9a-f-]{36}|\b[A-Z0
 // address matches a sandbox's URL, which differs between sandboxes.
 var address = regexp.MustCompile(`^http://[^/]+`)
 
-// cases returns a case for the first request of each new kind, by action and target. State bucket
-// requests count as new in every scenario.
+// cases returns a test case for the first request of each kind in log, where a kind is an API
+// action and its target. It skips kinds that an earlier scenario covered, except for requests to
+// the state bucket.
 func (k *kinds) cases(log []sandbox.Request) (cases []crashCase) {
 	here := map[sandbox.Fault]bool{}
 	for _, r := range log {
 		about, own := strings.CutPrefix(address.ReplaceAllString(r.Resource, ""), stateBucket+"/")
 		switch {
 		case strings.HasSuffix(about, "/handover.json"):
-			continue // timing-dependent: read only when the drift baseline is late
+			// Not every run sends this request. handover.json is read only if the drift baseline is
+			// captured late.
+			continue
 		case strings.HasSuffix(about, ".jsonl"):
 			about = ".jsonl"
 		case strings.HasPrefix(about, "custom-resource-responses/"):
@@ -172,6 +181,7 @@ func (k *kinds) cases(log []sandbox.Request) (cases []crashCase) {
 	return cases
 }
 
-// takenLate is the name of the nested stack's parameter. It is unknown until the topic Added
-// exists, so the create fails instead of the plan.
+// takenLate evaluates to a name that the nested stack's SSM parameter already has. It depends on
+// the topic Added, so the name conflict cannot be detected during planning and makes the create
+// fail.
 const takenLate = `{"Fn::Select": [0, {"Fn::Split": [",", {"Fn::Sub": "Crash-Inner-Name,${Added}"}]}]}`

@@ -14,11 +14,12 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// A crashAWS is a moto sandbox with snapshots for quickly restoring a scenario's start. Moto
-// supports VPCs and the tags of all the stack's types.
+// A crashAWS is a sandbox backed by the moto emulator, with snapshots for quickly restoring the
+// start of a scenario. Moto is used because it supports VPCs, and tags on every type in the test
+// stack.
 type crashAWS struct {
 	*sandbox.Sandbox
-	before map[string]*sandbox.Snapshot // keyed by the preceding runs
+	before map[string]*sandbox.Snapshot // keyed by the commands that ran before the snapshot
 }
 
 func needMoto(t *testing.T) {
@@ -36,7 +37,8 @@ func startMoto(t *testing.T) *crashAWS {
 	}
 	t.Cleanup(func() { aws.Close() })
 	aws.S3.AddBucket(stateBucket, "us-east-1", "")
-	made(t, aws) // load moto's services once, before it is forked
+	// Call each service once, so that moto loads it before being forked for snapshots.
+	made(t, aws)
 	a := &crashAWS{aws, map[string]*sandbox.Snapshot{}}
 	a.keep(t, nil)
 	return a

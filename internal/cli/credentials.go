@@ -66,20 +66,22 @@ const (
 	renewLimit = 40 * time.Second       // timeout of a renewal, including the OIDC token request
 )
 
-// A session provides a role's credentials. If renewal fails, it uses the current ones until they
-// expire, which leaves enough time to save state and unlock.
+// A session provides an assumed role's credentials and renews them before they expire. If renewal
+// fails, it keeps using the current credentials, which remain valid long enough to save state and
+// release locks.
 type session struct {
 	role  string
 	cache *aws.CredentialsCache
 
 	mu   sync.Mutex
 	last aws.Credentials
-	got  time.Time // when last was obtained
+	got  time.Time // when the credentials in last were obtained
 	next time.Time // earliest next renewal attempt
 }
 
 func newSession(roleARN string, role aws.CredentialsProvider) *session {
-	// All callers share one renewal, which ignores their deadlines, so it needs its own timeout.
+	// The SDK's cache shares one renewal among all callers and ignores their deadlines. Give the
+	// renewal its own timeout, so that it cannot hang forever.
 	limited := aws.CredentialsProviderFunc(func(ctx context.Context) (aws.Credentials, error) {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), renewLimit)
 		defer cancel()
@@ -117,8 +119,8 @@ func (s *session) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	return fresh, err
 }
 
-// keep stores credentials from the cache and restores their real expiry time. The caller must hold
-// s.mu.
+// keep stores credentials returned by the SDK's cache. The cache reports their expiry as renewAhead
+// earlier than it is, so keep restores the real time. The caller must hold s.mu.
 func (s *session) keep(fresh aws.Credentials) aws.Credentials {
 	if fresh.Expires = fresh.Expires.Add(renewAhead); !fresh.Expires.Equal(s.last.Expires) {
 		s.got = time.Now()
@@ -132,7 +134,8 @@ func (s *session) keep(fresh aws.Credentials) aws.Credentials {
 func (s *session) Renew(ctx context.Context) {
 	s.mu.Lock()
 	if time.Since(s.got) > time.Minute {
-		s.got = time.Now() // concurrent callers share one renewal
+		// Update the time now, so that concurrent callers do not each start a renewal.
+		s.got = time.Now()
 		s.cache.Invalidate()
 	}
 	s.mu.Unlock()
@@ -176,7 +179,8 @@ func explainingPrecedence(role aws.CredentialsProvider, variables []string) aws.
 	}
 }
 
-// A precedenceError reports that a role denied credentials that took precedence over the job's OIDC token.
+// A precedenceError reports that AssumeRole was denied when it used credentials from the
+// environment instead of the job's OIDC token.
 type precedenceError struct {
 	error
 	variables string
@@ -234,7 +238,8 @@ func (t *idToken) GetIdentityToken() ([]byte, error) {
 	if strings.HasPrefix(t.roleARN, "arn:aws-cn:") {
 		audience += ".cn"
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.ctx), 30*time.Second) // saving state after a signal also needs credentials
+	// Ignore cancellation, because saving state after a signal also needs credentials.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(t.ctx), 30*time.Second)
 	defer cancel()
 	github := githubactions.New(githubactions.WithGetenv(t.s.surface.Getenv), githubactions.WithHTTPClient(&http.Client{Transport: retryingTransport{githubTransport()}}))
 	token, err := github.GetIDToken(ctx, audience)
@@ -278,8 +283,8 @@ func describeClaims(token string) string {
 	return fmt.Sprintf("sub %q, aud %q, ref %q, workflow %q and repository_id %q", c.Sub, c.Aud, c.Ref, c.Workflow, c.RepositoryID)
 }
 
-// retryingTransport sends a request without a body up to three times if it fails with a transient
-// error.
+// retryingTransport makes up to three attempts at a request that fails with a transient error. The
+// request must not have a body.
 type retryingTransport struct{ http.RoundTripper }
 
 func (p retryingTransport) RoundTrip(r *http.Request) (*http.Response, error) {

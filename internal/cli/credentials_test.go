@@ -157,7 +157,8 @@ func TestRoleSessionIsRenewed(t *testing.T) {
 						t.Fatalf("%v later it is %s (%v), want %s", at.after, got.AccessKeyID, err, at.want)
 					}
 				}
-				// Renew provides a fresh session, with its real expiry, for signing response URLs.
+				// Renew starts a fresh session and reports its real expiry time. Presigned response
+				// URLs for custom resources depend on that.
 				time.Sleep(40 * time.Minute)
 				for range 2 {
 					cfg.Credentials.(*session).Renew(t.Context())
@@ -184,7 +185,8 @@ func TestDeployOutlivesSessions(t *testing.T) {
 			sandboxed.S3.AddBucket(stateBucket, "us-east-1", "")
 			sandboxed.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Delay: 3500 * time.Millisecond})
 
-			// A proxy for the sandbox whose sessions expire.
+			// Put a proxy in front of the sandbox that issues short role sessions and detects
+			// requests signed with an expired one.
 			target, err := url.Parse(sandboxed.URL)
 			if err != nil {
 				t.Fatal(err)

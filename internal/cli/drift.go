@@ -37,7 +37,9 @@ func (s *step) drift(ctx context.Context) error {
 			return s.refuse(s.suggestStackNames(err))
 		default:
 			if s.in.App == "" && s.hasPatterns() {
-				sel.Exclusively = true // like a stack name, a construct path does not select dependencies
+				// Check only the stacks that the paths match, without their dependencies, as when
+				// stacks are given by name.
+				sel.Exclusively = true
 			}
 			opt.App = &sel
 		}
@@ -63,7 +65,8 @@ func (s *step) finishDrift(ctx context.Context, run *result.DriftRun) error {
 	} else {
 		s.surface.Print(report.DriftText(run))
 	}
-	if s.surface.InStep() || s.in.JSON { // the text report already has the errors
+	// On a terminal, the text report has already shown the errors.
+	if s.surface.InStep() || s.in.JSON {
 		s.annotateDrift(run)
 	}
 	s.commentDrift(run)
@@ -111,14 +114,14 @@ func (s *step) commentDrift(run *result.DriftRun) {
 }
 
 // keepDriftIssues opens, updates or closes a GitHub issue for each stack whose drift status is
-// known. A failure is only a notice.
+// known. A GitHub error is logged as a notice and does not fail the step.
 func (s *step) keepDriftIssues(ctx context.Context, run *result.DriftRun) {
 	if !s.in.DriftIssues || run.DryRun || s.window.Interrupted() {
 		return
 	}
 	account, err := s.engine.Account(ctx)
 	if err != nil {
-		return // already reported
+		return // the drift check has already reported this error
 	}
 	var issues []github.Issue
 	for _, st := range run.Stacks {

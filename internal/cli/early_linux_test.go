@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// A signal while Go initializes the packages, before main, counts like a later one.
+// A signal that arrives while Go is still initializing packages cancels the run just as a later
+// signal does.
 func TestSignalBeforeMain(t *testing.T) {
 	p := newSignalled(t, "GODEBUG=inittrace=1")
 	trace, write, err := os.Pipe()

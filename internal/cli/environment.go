@@ -22,7 +22,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An environment reports a deploy as a GitHub deployment. A failure to report is only a notice.
+// An environment reports a deploy as a GitHub deployment. A GitHub error is logged as a notice and
+// does not fail the step.
 type environment struct {
 	step *step
 	made routine.Group
@@ -75,7 +76,8 @@ func (e *environment) link() string {
 	return "**URL:** <" + e.url + ">\n\n"
 }
 
-// autolink matches URLs that cannot end a Markdown link, and have no password or query to publish.
+// autolink matches URLs that are safe to publish in a comment. They contain no password or query
+// string, and no character that could break out of a Markdown link.
 var autolink = regexp.MustCompile(`^https?://[\w.:/~%#$+-]+$`)
 
 // endDeployment sets a deployment's final status within the step's remaining time.
@@ -100,7 +102,9 @@ func (s *step) deactivateEnvironments(run *result.Run) {
 	if !destroys || s.in.Environment == "" || s.in.DryRun || s.in.GitHubToken == "" || s.window.Interrupted() {
 		return
 	}
-	if s.in.Command == ci.Sweep && !strings.Contains(s.in.Environment, "{pr}") { // open pull requests may share an environment with a fixed name
+	// Without {pr} in its name, the environment may be shared with pull requests that are still
+	// open.
+	if s.in.Command == ci.Sweep && !strings.Contains(s.in.Environment, "{pr}") {
 		s.notice(errors.New("environment: sweep needs {pr} in the name, so no deployment was marked inactive"), guide.Inputs)
 		return
 	}
@@ -145,7 +149,8 @@ func (s *step) environmentURL(run *result.Run) string {
 
 // outputNamed returns the value of an output given as Stack.Output, or "".
 func outputNamed(run *result.Run, name string) string {
-	dot := strings.LastIndex(name, ".") // a construct path may have dots too
+	// Split at the last dot, because the stack's construct path may also contain dots.
+	dot := strings.LastIndex(name, ".")
 	stack, output := name[:max(dot, 0)], name[dot+1:]
 	for _, st := range run.Stacks {
 		if doublestar.MatchUnvalidated(stack, st.Name) || doublestar.MatchUnvalidated(stack, st.DisplayName) {

@@ -40,7 +40,9 @@ func (s *step) export(ctx context.Context) error {
 		return s.confirmMigration(ctx, describe(all), "Export the "+amount.Form(len(all), "stack to CloudFormation and remove its", "stacks to CloudFormation and remove their")+" state?")
 	})
 	r := describe(all)
-	r.changed = r.changed && err == nil // a failed export prints only its error as JSON
+	// Clear changed after a failure, so that finishMigration prints only the error as JSON output,
+	// without the report.
+	r.changed = r.changed && err == nil
 	return s.finishMigration(r, err)
 }
 

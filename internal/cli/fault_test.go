@@ -12,13 +12,13 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// A panic exits with 1, because Go's code 2 means a partial outcome here. The report has a remedy
-// and no secrets.
+// A panic exits with 1, because Go's usual code 2 means partial success in this program. The error
+// message includes advice and no secrets.
 func TestPanicIsReportedAsInternalError(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		do   func(s *step) int
-		kept bool // a normal exit is saved for the post step
+		kept bool // whether the post step is told that the step exited normally
 	}{
 		{"in the command", func(*step) int { panic("a fault with hunter2-secret") }, false},
 		{"in the event observer", func(s *step) int {

@@ -25,7 +25,8 @@ func checkFlagValues(root *cobra.Command, args []string) error {
 		}
 		i++
 		next, _ := lookUpFlag(command.Flags(), args[i])
-		// This name reads like a switch, and no logical ID starts with a hyphen.
+		// Users may mistake --force-stateful-recreation for a boolean flag. It takes logical IDs,
+		// which never start with a hyphen, so reject even an unknown flag after it.
 		mistyped := flag.Name == "force-stateful-recreation" && strings.HasPrefix(args[i], "-")
 		if next != nil || mistyped {
 			return &ci.InputError{Faults: []ci.Fault{{Want: fmt.Sprintf(

@@ -20,12 +20,13 @@ func httpClient() *awshttp.BuildableClient {
 	return awshttp.NewBuildableClient().WithTransportOptions(func(t *http.Transport) {
 		t.Proxy = func(r *http.Request) (*url.URL, error) { return proxy(r.URL) }
 		t.MaxIdleConnsPerHost = 64 // a large stack sends many concurrent requests to one service
-		// Cancelling a stalled HTTP/2 request leaves its connection in the pool, where a retry would find it.
+		// Use pings to detect dead connections. Cancelling a stalled HTTP/2 request leaves its
+		// connection in the pool, where a retry would reuse it.
 		t.HTTP2 = &http.HTTP2Config{SendPingTimeout: stall.Limit / 2}
 	})
 }
 
-// githubTransport is what every request to GitHub goes through.
+// githubTransport returns the HTTP transport for all requests to GitHub.
 func githubTransport() http.RoundTripper {
 	return stall.Transport{Base: httpClient().GetTransport()}
 }
@@ -54,7 +55,8 @@ func proxyFromEnv() func(*url.URL) (*url.URL, error) {
 	byAddress := c.ProxyFunc()
 	return func(u *url.URL) (*url.URL, error) {
 		if name := strings.ToUpper(u.Scheme) + "_PROXY"; !proxyURL(either(name)) {
-			// Go would silently connect directly. Omit the value, which may contain a password.
+			// Return an error, because Go ignores an invalid proxy URL and connects directly. The
+			// message omits the URL, which may contain a password.
 			return nil, fmt.Errorf("%s is not a URL: special characters in a password must be percent-encoded", name)
 		}
 		if net.ParseIP(u.Hostname()) != nil {

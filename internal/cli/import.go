@@ -79,8 +79,8 @@ func (s *step) mapping() (map[string]string, error) {
 		source = file
 	}
 	if s.in.ResourceMapping != "" || s.in.ResourceMappingInline != "" {
-		// Without a mapping, everything found is imported. Reject an empty one, which may be the
-		// output of a failed script.
+		// Reject an empty mapping, which may be the output of a failed script. Treating it as no
+		// mapping would import every resource that can be found.
 		if len(bytes.TrimSpace(body)) == 0 {
 			body = []byte("{}")
 		}
@@ -150,8 +150,8 @@ func (s *step) recordMapping(i *engine.Imported) error {
 	return nil
 }
 
-// importedText formats an import, one line per resource. ahead means that it has not been applied
-// yet.
+// importedText formats an import, one line per resource. If ahead is true, the text says what would
+// be imported.
 func importedText(i *engine.Imported, ahead bool) string {
 	switch {
 	case i.AlreadyThere:

@@ -12,7 +12,8 @@ import (
 
 // initRepository generates the workflows and the role template. It does not call AWS.
 func (s *step) initRepository(ctx context.Context) error {
-	project := synth.ReadProject(s.in.WorkingDirectory, "") // a runner has no ~/.cdk.json
+	// Ignore ~/.cdk.json, because the runner of the generated workflows does not have it.
+	project := synth.ReadProject(s.in.WorkingDirectory, "")
 	if project.Err != nil {
 		return s.refuse(project.Err)
 	}

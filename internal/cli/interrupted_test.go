@@ -14,9 +14,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// TestInterrupted sends SIGINT during a request, and SIGKILL a minute later. The run must exit on
-// its own and release its locks, which implies that state is saved. It must unregister an empty
-// stack, and the next run must recover fully.
+// TestInterrupted sends SIGINT during a request. The run must exit within a minute and release its
+// locks, which it does only after saving state. A stack that has no state must not be left in the
+// stack registry. The next run must end as if there had been no interruption.
 func TestInterrupted(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	free := make([]tally, len(crashStories))
@@ -38,10 +38,12 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// TestCutOff fails every request from some point on: a permanent outage, a five-second outage, or
-// expired credentials. A failed run must print a remedy, and the next must end like an undisturbed
-// one. Without -every-request it starts at the first request, because later failures cause long
-// waits.
+// TestCutOff makes all requests fail from some point in a run, to simulate a permanent outage, a
+// five-second outage, or expired credentials. If the run fails, it must tell the user what to do.
+// The next run must end as if there had been no failure.
+//
+// Without -every-request, failures start only at the first request, because later failures cause
+// long waits.
 func TestCutOff(t *testing.T) {
 	tier.Require(t, tier.Full)
 	for _, cut := range []disturbance{
@@ -92,7 +94,7 @@ func everyNth(t *testing.T, step int, counts []tally, try func(w *crashWorld, st
 						w := lab.world(t)
 						tried, converged := try(w, i, n, want)
 						if !tried {
-							return // this run had fewer requests
+							return // this run sent fewer than n requests
 						}
 						counts[i].tried.Add(1)
 						switch {
@@ -157,7 +159,9 @@ func (w *crashWorld) signalAt(cmd *exec.Cmd, n int, ended <-chan error) bool {
 	}
 	select {
 	case <-ended:
-	case <-time.After(time.Minute): // internal/measure checks the real limit, in virtual time
+	// This timeout is generous. Tests in internal/measure check the runner's real time limit, in
+	// virtual time.
+	case <-time.After(time.Minute):
 		w.t.Error("the process did not exit")
 		cmd.Process.Kill()
 		<-ended
@@ -175,7 +179,8 @@ func (w *crashWorld) locks() (held []string) {
 	return held
 }
 
-// unusedNames returns the stack registry entries of stacks that have only a history left.
+// unusedNames returns the keys of stale stack registry entries: those whose stack has nothing in
+// the state bucket except run history.
 func (w *crashWorld) unusedNames() (unused []string) {
 	used := map[string]bool{}
 	for _, o := range w.aws.S3.Objects(stateBucket) {

@@ -17,7 +17,9 @@ type leakCase struct {
 	fails     bool
 	first     func()
 	meanwhile func(*os.Process)
-	post      bool // run as the previous case's post step, as if that had been killed
+	// post runs the case as the Action's post step, as if the previous case's main step had been
+	// killed.
+	post bool
 }
 
 // Secrets are planted in parameters, properties, outputs, dynamic references, environment
@@ -80,7 +82,8 @@ func TestSecretsNeverReachOutput(t *testing.T) {
 		{name: "import as JSON", env: asJSON("import", "INPUT_STACKS=Planted", "INPUT_ALL=", "INPUT_DRY-RUN=true", "INPUT_FORCE=true")},
 		{name: "a deploy of what was imported", env: step("deploy")},
 		{name: "export that fails", env: one("export"), fails: true, first: func() {
-			w.echo("cloudcontrolapi", "GetResource", "") // the sandbox would report the secret as deleted
+			// Make the read fail, because the sandbox would otherwise report the secret as deleted.
+			w.echo("cloudcontrolapi", "GetResource", "")
 			w.echo("cloudformation", "CreateChangeSet", "")
 		}},
 		{name: "export", env: one("export"), first: func() { clear(); w.echo("cloudcontrolapi", "GetResource", "") }},

@@ -81,7 +81,8 @@ func forms(text string) map[string]string {
 	for shift := range 3 {
 		padded := base64.StdEncoding.EncodeToString([]byte(strings.Repeat("\x00", shift) + text))
 		inner := strings.TrimRight(padded[4*min(shift, 1):], "=")
-		all[fmt.Sprintf("base64 +%d", shift)] = inner[:len(inner)-1] // its last character depends on what follows
+		// Drop the last character, because it depends on the bytes that follow the secret.
+		all[fmt.Sprintf("base64 +%d", shift)] = inner[:len(inner)-1]
 	}
 	return all
 }
@@ -132,8 +133,8 @@ type leakWorld struct {
 	hub *githubtest.Server
 	dir string
 
-	// Human-readable output may contain no secret; machine-readable output may contain template
-	// values.
+	// These search human-readable output, machine-readable output and the state bucket. The first
+	// allows no secrets. The other two allow certain values that are written in the template.
 	people, machines, record hunt
 
 	kept map[string]string // values that the last step saved for its post step
@@ -217,8 +218,9 @@ func (w *leakWorld) write(name, text string) {
 	}
 }
 
-// echo makes AWS fail calls with an error that repeats their secrets in all encodings. Only Put
-// calls carry properties.
+// echo makes the matching AWS calls fail with an error message that quotes secrets in all
+// encodings. Secrets from resource properties are quoted only for Put calls, because other calls do
+// not send them.
 func (w *leakWorld) echo(service, action, mentions string) {
 	names := []string{"awsSecret", "githubToken"}
 	if strings.HasPrefix(action, "Put") {

@@ -7,8 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/plan"
 )
 
-// showsTable reports whether the inputs allow the live progress table. The surface decides whether
-// it can display one.
+// showsTable reports whether the inputs allow the live progress table. [ci.Surface.Live] separately
+// checks that the output can display it.
 func (s *step) showsTable() bool {
 	return s.in.Progress == ci.ProgressAuto && !s.in.JSON && !s.in.DryRun
 }

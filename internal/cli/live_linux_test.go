@@ -30,8 +30,8 @@ type terminal struct {
 	aws  *sandbox.Sandbox
 	cmd  *exec.Cmd
 	pty  *os.File
-	name string        // path of the program's side
-	over chan struct{} // the terminal is closed
+	name string        // path of the terminal device that the program uses
+	over chan struct{} // closed when the terminal's output ends
 
 	mu   sync.Mutex
 	vt   vt10x.Terminal
@@ -39,8 +39,8 @@ type terminal struct {
 	news chan struct{} // closed when output arrives
 }
 
-// watch starts a command on a terminal of 100 columns and 20 lines, with the
-// creation of the table held.
+// watch starts a command on a terminal of 100 columns and 20 lines. The sandbox blocks DynamoDB
+// CreateTable calls, so that a deploy stays in progress until the test removes the fault.
 func watch(t *testing.T, environ []string, args ...string) *terminal {
 	t.Helper()
 	aws, err := startSandbox(t, sandbox.Options{})
@@ -68,7 +68,7 @@ func watchOn(t *testing.T, aws *sandbox.Sandbox, environ []string, args ...strin
 	if w.pty, tty, err = pty.Open(); err != nil {
 		t.Fatal(err)
 	}
-	// Otherwise Ctrl-C makes the kernel discard unread output.
+	// Set NOFLSH, because by default Ctrl-C makes the kernel discard unread output.
 	modes, err := unix.IoctlGetTermios(int(tty.Fd()), unix.TCGETS)
 	if err != nil {
 		t.Fatal(err)
@@ -219,7 +219,8 @@ func TestInterruptOnATerminal(t *testing.T) {
 		w.types("\x03")
 		w.sees("interrupted: starting no new operations and saving those in progress", tableRow)
 		w.aws.RemoveFault("")
-		w.ends(0) // nothing more had to be started
+		// The deploy succeeds, because every operation had started before the interrupt.
+		w.ends(0)
 	})
 	t.Run("twice", func(t *testing.T) {
 		w := watch(t, nil, deployStorage...)

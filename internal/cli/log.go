@@ -114,8 +114,11 @@ func (s *step) observe(ev engine.Event) {
 		line = "rollback finished"
 	case engine.Notice:
 		line = ev.Text
-	case engine.AppWarning: // emitted before stacks start, from one goroutine
-		if text := s.surface.Redact(ev.Text); !slices.Contains(s.appWarnings, text) { // redact now: escaping and truncation in the report would defeat masking
+	// App warnings come from one goroutine before any stack starts, so appWarnings needs no lock.
+	case engine.AppWarning:
+		// Redact now, because a secret is no longer recognizable after the report escapes or
+		// truncates it.
+		if text := s.surface.Redact(ev.Text); !slices.Contains(s.appWarnings, text) {
 			s.appWarnings = append(s.appWarnings, text)
 		}
 		s.surface.Warning(appMessage(ev))
@@ -152,11 +155,14 @@ func (s *step) logIsPrivate() bool {
 	if s.surface.InStep() || s.surface.Getenv("GITHUB_ACTIONS") != "" {
 		return github.PrivateRepository(s.surface.Getenv)
 	}
-	return s.surface.Interactive() && s.surface.Getenv("CI") == "" // other CI systems may allocate a terminal
+	// Other CI systems may allocate a terminal, so a terminal counts as private only if CI is
+	// unset.
+	return s.surface.Interactive() && s.surface.Getenv("CI") == ""
 }
 
-// stackQualifier returns a suffix that distinguishes stacks with the same name: the account, and
-// the region for all but the first.
+// stackQualifier returns a suffix that tells stacks with the same name apart in the log. It
+// includes the event's account, if any, and the region if it differs from the first region in which
+// that stack name was seen.
 func (s *step) stackQualifier(ev engine.Event) string {
 	where := ev.Account
 	if ev.Region != "" {

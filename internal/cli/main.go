@@ -61,15 +61,17 @@ func run(window *signals.Window, args []string, surface *ci.Surface) int {
 	return s.runRecovering(func() int { return s.command(args) })
 }
 
-// runRecovering runs a command and turns a panic into exit code 1. Go would exit with 2, which here
-// means a partial outcome.
+// runRecovering runs a command and turns a panic into exit code 1. An unrecovered panic exits with
+// 2, which this program uses to report partial success.
 func (s *step) runRecovering(command func() int) (code int) {
 	fault := routine.Try(func() error {
 		code = command()
 		return nil
 	})
 	if fault == nil {
-		s.memory.ended() // after a panic, the post step checks what remains
+		// Record the normal exit. After a panic this is skipped, so that the Action's post step
+		// checks for leftover locks.
+		s.memory.ended()
 		fault = s.observing.fault()
 	}
 	if fault == nil {

@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	main := func() { Main("") }
 	programs := map[string]func(){"cdkd-action": main, postName: main, withoutDeadline: mainWithoutDeadline}
 	if _, program := programs[filepath.Base(os.Args[0])]; !program {
-		signal.Stop(early.Signals) // a Ctrl-C ends the tests
+		signal.Stop(early.Signals) // stop capturing signals, so that Ctrl-C ends the tests
 		tier.DefaultParallel(6)
 	}
 	testscript.Main(m, programs)
@@ -38,4 +38,6 @@ func startSandbox(t *testing.T, options sandbox.Options) (*sandbox.Sandbox, erro
 	return sandbox.Start(t.Context(), options)
 }
 
-var stock sandbox.Stock // ends with the process
+// stock is the idle moto emulator from which moto sandboxes are forked. It is never closed, because
+// it exits with the test process.
+var stock sandbox.Stock

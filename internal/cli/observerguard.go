@@ -8,7 +8,7 @@ import (
 )
 
 // observerGuard recovers panics in event reporting, so that they cannot disrupt a deploy. The first
-// is reported after the command ends.
+// panic is reported after the command ends.
 type observerGuard struct {
 	mu    sync.Mutex
 	first error

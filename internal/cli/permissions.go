@@ -17,7 +17,8 @@ import (
 // splitPolicies is the end of a shell command that writes policy-1.json and so on.
 const splitPolicies = `--json | jq -c '.policies[]' | awk '{ print > ("policy-" NR ".json") }'`
 
-// permissions prints IAM policies. Notes go to the log, so that the output can be attached as is.
+// permissions prints IAM policies. Notes go to the log, so that the output can be used as an IAM
+// policy without editing.
 func (s *step) permissions(ctx context.Context) error {
 	sel, err := s.selection(ctx)
 	if err != nil {

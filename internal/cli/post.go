@@ -21,8 +21,9 @@ import (
 )
 
 const (
-	// postName is the program's name as post-entrypoint in action.yml. The runner gives a post step
-	// the same arguments, so only the name identifies it.
+	// postName is the executable name that action.yml gives as post-entrypoint. The runner passes
+	// the same arguments to the main step and the post step, so the program tells them apart by
+	// this name.
 	postName = "cdkd-action-post"
 
 	// postLimit bounds the wait for a container that outlives its step, or for a lock to go stale.
@@ -79,7 +80,8 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 	}
 	wanted := in.StateBucket
 	if kept.bucket != "" {
-		in.StateBucket = kept.bucket // the configuration may have changed since the main step
+		// Use the bucket that the main step used, because the configuration may have changed since.
+		in.StateBucket = kept.bucket
 	}
 	s.engine, err = s.newEngine(ctx, kept.owner)
 	in.StateBucket = wanted
@@ -107,8 +109,9 @@ type containerExit struct {
 	spoke   bool      // exited normally and reported its outcome
 }
 
-// awaitMain waits for the main step's container and replays the output that the runner missed. It
-// requires the Docker engine that runs self, the current container.
+// awaitMain waits for the main step's container to exit, and prints the output that the runner
+// missed. It does nothing unless docker is the Docker engine that runs the current container, whose
+// ID is self.
 func (s *step) awaitMain(ctx context.Context, docker *container.Engine, self string, kept postState) containerExit {
 	if kept.container == "" || !docker.Own(ctx, self) {
 		return containerExit{}
@@ -124,7 +127,8 @@ func (s *step) awaitMain(ctx context.Context, docker *container.Engine, self str
 	s.log.Info().Msg("the step's container is still running; streaming its log")
 	var since time.Time
 	if !kept.interrupted.IsZero() {
-		since = kept.interrupted.Add(signals.KillAfter - 100*time.Millisecond) // the runner read the log until then
+		// Skip the output that the runner showed before it killed the step.
+		since = kept.interrupted.Add(signals.KillAfter - 100*time.Millisecond)
 	}
 	following, stop := context.WithCancel(ctx)
 	defer stop()
@@ -160,8 +164,8 @@ func (s *step) awaitMain(ctx context.Context, docker *container.Engine, self str
 	return containerExit{at: at, spoke: code == 0 || code == result.Failed.ExitCode() || code == result.Partial.ExitCode()}
 }
 
-// reportCleanup reports the outcome of a step that could not do so itself. left is nil if the
-// stacks' status is unknown.
+// reportCleanup reports the outcome of a main step that ended before it could do so itself. The
+// left argument holds each stack's cleanup result, or is nil if the stacks' status is unknown.
 func (s *step) reportCleanup(kept postState, message, remedy string, left []engine.Aftermath) error {
 	if !reported(s.in.Command) {
 		return nil
@@ -182,8 +186,9 @@ func (s *step) reportCleanup(kept postState, message, remedy string, left []engi
 	}
 	ctx, cancel := s.window.Cleanup(github.Limit)
 	defer cancel()
-	// Ask GitHub first: a container that outlived its Docker client may have set the final status
-	// without being able to tell the post step.
+	// Check with GitHub before setting the deployment's status. If the main step's container kept
+	// running after the step was killed, it may have set the final status without being able to
+	// record that for the post step.
 	if kept.deployment != 0 && !github.DeploymentEnded(ctx, s.surface.Getenv, s.commentOptions(), kept.deployment) {
 		s.endDeployment(kept.deployment, github.DeploymentStatus{State: github.DeploymentError, Description: report.Title(run)})
 	}
@@ -234,8 +239,9 @@ func reportedAs(c ci.Name) string {
 	return string(c)
 }
 
-// A replay copies the main container's log. Of the workflow commands that the runner missed, it
-// applies only add-mask, whose argument must not be printed.
+// A replay is a writer that copies the main step's container log to the post step's log. The log
+// may contain workflow commands that the runner never saw. A replay applies add-mask without
+// printing the secret, prints errors, warnings and notices as plain text, and drops other commands.
 type replay struct {
 	surface *ci.Surface
 	to      io.Writer

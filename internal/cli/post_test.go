@@ -71,7 +71,7 @@ func TestPostStepWaitsForTheContainer(t *testing.T) {
 		runs    bool
 		self    string
 		kept    postState
-		patient bool // otherwise the wait times out after the log is shown
+		patient bool // if false, the wait is cancelled once the log is shown
 		ended   bool
 		running bool
 		spoke   bool

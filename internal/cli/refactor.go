@@ -14,7 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// moves reads the mapping file. Only the default file may be missing.
+// moves reads the file that maps old logical IDs to new ones for moved resources. A missing file is
+// an error only if the user named it.
 func (s *step) moves() (mapping engine.Moves, _ error) {
 	name := cmp.Or(s.in.OverrideFile, report.MappingFile)
 	body, err := os.ReadFile(s.path(name))

@@ -53,7 +53,8 @@ func (s *step) stateRefresh(ctx context.Context) error {
 	return s.partial(result.ReasonResource)
 }
 
-// partial ends a command with the partial outcome. reason is "" if nothing failed.
+// partial ends a command that only partly succeeded, and sets the step's outputs accordingly. The
+// reason is "" if the result is incomplete although nothing failed.
 func (s *step) partial(reason result.Reason) error {
 	s.set("outcome", string(result.Partial))
 	s.set("failure-reason", string(reason))

@@ -30,7 +30,8 @@ func (s *step) resolveAllowedStacks(ctx context.Context) error {
 		return err
 	}
 	s.allowed, err = app.Select(assembly.Selection{Patterns: s.in.AllowedStacks, Exclusively: true, ByPath: s.in.CDKCompat})
-	if err != nil && s.allowedPrefix() != "" { // no construct path matches, so match stack names by prefix
+	// A pattern such as Dev-* matched no construct path, so treat it as a prefix of stack names.
+	if err != nil && s.allowedPrefix() != "" {
 		s.allowed = slices.DeleteFunc(app.Stacks, func(a *assembly.Stack) bool { return !strings.HasPrefix(a.Name, s.allowedPrefix()) })
 		return nil
 	}
@@ -68,8 +69,9 @@ func (s *step) deployedAs(a *assembly.Stack, account, name, region string) bool 
 	return a.Name == name && cmp.Or(a.Region, s.engine.Region()) == region && cmp.Or(a.AccountID, s.engine.KnownAccount()) == account
 }
 
-// checkEarlierCommit requires a successful deploy of the commit. Being an ancestor is not
-// enough: the commits inside a merged pull request may never have been reviewed.
+// checkEarlierCommit rejects the earlier-commit input unless the stack's history has a successful
+// deploy of that commit. It is not enough for the commit to be in the branch's history, because the
+// intermediate commits of a merged pull request may never have been reviewed.
 func (s *step) checkEarlierCommit(status engine.StackStatus) error {
 	if s.in.EarlierCommit == "" {
 		return nil
@@ -93,7 +95,8 @@ func (s *step) checkEarlierCommit(status engine.StackStatus) error {
 	return cmp.Or(status.Unread, error(err))
 }
 
-// verifyEarlierCommit is the check command with earlier-commit.
+// verifyEarlierCommit implements the check command when earlier-commit is set. It verifies that the
+// commit was deployed to the selected stacks before.
 func (s *step) verifyEarlierCommit(ctx context.Context) error {
 	sel, err := s.selectionAndState(ctx)
 	if err == nil {

@@ -11,8 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// reviewedBeforeMerge accepts a run if every change was shown on a pull request that the
-// run deploys. It returns the names of those pull requests.
+// reviewedBeforeMerge returns an error unless every planned change appeared in the plan comment of
+// a pull request that the run deploys. It returns the names of those pull requests.
 func (s *step) reviewedBeforeMerge(ctx context.Context, run *result.Run) (string, error) {
 	var pulls, differences, ignored []string
 	compared := false

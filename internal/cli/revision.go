@@ -14,7 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// hasCommit reports whether the command runs in a workflow, which names its commit.
+// hasCommit reports whether the environment identifies a repository and commit, as it does in a
+// GitHub workflow.
 func (s *step) hasCommit() bool {
 	return s.surface.Getenv("GITHUB_SHA") != "" && s.surface.Getenv("GITHUB_REPOSITORY") != ""
 }
@@ -28,7 +29,8 @@ func (s *step) history() *github.History {
 	return s.commits
 }
 
-// revision is the commit to deploy, with the check that it is not older than the deployed one.
+// revision describes the commit being deployed. The result includes a callback that warns or fails
+// if this commit is older than the commit last deployed to a stack.
 func (s *step) revision(ctx context.Context) engine.Revision {
 	if !s.hasCommit() || s.in.DryRun {
 		return engine.Revision{}
@@ -40,7 +42,9 @@ func (s *step) revision(ctx context.Context) engine.Revision {
 	origin.RunURL, origin.RepositoryID, origin.BehaviorVersion = s.runURL(), s.caller().Origin.RepositoryID, s.in.BehaviorVersion
 	var warned sync.Map // deployed commits that have already caused a warning
 	return engine.Revision{Origin: origin, MayFollow: func(ctx context.Context, stack string, deployed state.Deployment) error {
-		if s.in.EarlierCommit != "" { // checkStack has verified that this commit was deployed before
+		// The user asked for an older commit, and checkStack has verified that it was deployed
+		// before.
+		if s.in.EarlierCommit != "" {
 			return nil
 		}
 		older, err := history.Older(ctx, deployed.Origin)

@@ -73,9 +73,9 @@ func props(pairs ...any) map[string]any {
 
 func after(ids ...string) map[string]any { return map[string]any{"DependsOn": ids} }
 
-// TestRollbackOfEachFailure fails each resource of a mixed deploy in turn, with automatic and with
-// manual rollback. Afterwards, exactly the resources reported as remaining may differ in AWS or
-// state. A failed delete causes no rollback.
+// TestRollbackOfEachFailure makes each resource of a deploy fail in turn, with automatic and with
+// manual rollback. Afterwards, a resource must differ from before in AWS or state if and only if
+// the run reports it as not rolled back. A failed delete causes no rollback.
 func TestRollbackOfEachFailure(t *testing.T) {
 	tier.Require(t, tier.Full)
 	w := newMixedWorld(t)
@@ -107,7 +107,7 @@ func TestRollbackOfEachFailure(t *testing.T) {
 					}
 					w.deploy("before")
 					w.sweep()
-					w.sweepQueue("rb-C7-q") // kept by its policy
+					w.sweepQueue("rb-C7-q") // retained because of its DeletionPolicy
 					if diff := cmp.Diff(aws, w.inventory()); diff != "" {
 						t.Fatalf("deployed again (-before +after):\n%s", diff)
 					}
@@ -211,7 +211,8 @@ func (w *mixedWorld) deploy(app string) {
 	}
 }
 
-// left returns the logical IDs that a run reports as unaddressed.
+// left returns the logical IDs of the resources that a run's JSON output reports as not rolled back
+// or not deleted.
 func (w *mixedWorld) left(out []byte) (ids []string) {
 	w.t.Helper()
 	var run struct {
@@ -231,7 +232,8 @@ func (w *mixedWorld) left(out []byte) (ids []string) {
 	return ids
 }
 
-// compare checks that a resource is in left exactly if it differs in AWS or state.
+// compare checks that left lists exactly the resources that differ between before and after, in AWS
+// or in state.
 func (w *mixedWorld) compare(before, after []map[string]string, left []string) {
 	w.t.Helper()
 	for _, c := range mixed {
@@ -315,7 +317,6 @@ func (w *mixedWorld) sweep() {
 	}
 }
 
-// sweepQueue deletes a queue.
 func (w *mixedWorld) sweepQueue(name string) {
 	queues := sqs.NewFromConfig(w.aws.Config())
 	for _, url := range must(queues.ListQueues(w.t.Context(), &sqs.ListQueuesInput{QueueNamePrefix: &name}))(w.t).QueueUrls {

@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// resolveSettings applies the settings of cdk.json that need behavior version 2,
-// and reports those that are not applied.
+// resolveSettings applies the region and rollback settings of cdk.json, which take effect from
+// behavior version 2. It warns about settings that are ignored or unsupported.
 func (s *step) resolveSettings() {
 	in, project := s.in, s.project
 	if slices.Contains([]ci.Name{ci.Deploy, ci.Diff, ci.Check, ci.Destroy, ci.Synth}, in.Command) {
@@ -20,7 +20,8 @@ func (s *step) resolveSettings() {
 		}
 	}
 	otherRegion := project.Region != "" && project.Region != cmp.Or(os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"))
-	// The region of state migrate is part of a bucket's name.
+	// The state migrate command ignores the region in cdk.json, because its region determines the
+	// name of the bucket to migrate from.
 	if otherRegion && in.Region == "" && in.Command != ci.StateMigrate &&
 		s.appliesSetting(fmt.Sprintf("region %q", project.Region), ", but does not move stacks that are deployed in another region") {
 		s.log.Info().Msgf("using region %q from cdk.json", project.Region)
@@ -31,7 +32,8 @@ func (s *step) resolveSettings() {
 	}
 }
 
-// appliesSetting reports whether the behavior version applies a setting, and warns if not.
+// appliesSetting reports whether the run's behavior version is new enough to honor a cdk.json
+// setting. If not, it warns that the setting is ignored.
 func (s *step) appliesSetting(setting, caveat string) bool {
 	if s.in.BehaviorVersion < 2 {
 		s.surface.Warning(ci.Annotation{Title: "cdk.json", Message: setting + " is ignored; behavior-version: 2 applies it" + caveat})
@@ -49,9 +51,9 @@ func (s *step) validatesTemplates(overrides *value.Object) bool {
 	return cmp.Or(overrides.String(flag), inFile) == "true" && s.appliesSetting(flag, ", as does synth-validation: true")
 }
 
-// baseContext is the context of lowest precedence. As under the cdk CLI, the app writes policy
-// violations to a report instead of failing, so that only violations in the selected stacks fail
-// the run.
+// baseContext returns the context values with the lowest precedence. From behavior version 2, they
+// tell the app to write policy violations to a report instead of failing, as the cdk CLI does. Only
+// violations in the selected stacks then fail the run.
 func (s *step) baseContext() *value.Object {
 	base := value.NewObject()
 	if s.in.BehaviorVersion >= 2 {

@@ -23,7 +23,8 @@ func shownJSON(shown *engine.Shown, nested bool) (*value.Object, error) {
 	if err != nil {
 		return nil, err
 	}
-	record.Set("version", value.Int(shown.Record.Version)) // the stored schema version
+	// Show the schema version that the file has in the bucket, not the version that Marshal writes.
+	record.Set("version", value.Int(shown.Record.Version))
 	var lock any
 	if l := shown.Lock; l != nil {
 		o := value.NewObject("owner", l.Owner, "timestamp", milliseconds(l.Acquired), "expiresAt", milliseconds(l.Expires))

@@ -20,8 +20,8 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// withoutDeadline is the program without the runner's time limit on saves after a
-// signal, which a busy machine would exceed.
+// withoutDeadline names a variant of the program that has no deadline for saving state after a
+// signal. A busy test machine could miss the deadline that applies under GitHub Actions.
 const withoutDeadline = "cdkd-action-without-deadline"
 
 func mainWithoutDeadline() { runProcess("", signals.Options{}) }
@@ -115,7 +115,7 @@ func (p *signalled) holdGitHub() (asked <-chan struct{}) {
 	reached := make(chan struct{})
 	p.hub.Next(func(_ http.ResponseWriter, r *http.Request) bool {
 		close(reached)
-		<-r.Context().Done() // the program gives up
+		<-r.Context().Done() // wait until the program cancels the request
 		return true
 	})
 	return reached
@@ -171,7 +171,7 @@ func fill(t *testing.T, pipe *os.File) {
 	err = raw.Write(func(fd uintptr) bool {
 		for _, size := range []int{1 << 16, 1} {
 			for block := bytes.Repeat([]byte("x"), size); ; {
-				if _, err := syscall.Write(int(fd), block); err != nil { // the pipe is non-blocking
+				if _, err := syscall.Write(int(fd), block); err != nil { // a full non-blocking pipe returns an error
 					break
 				}
 			}
@@ -208,7 +208,8 @@ func TestCancelDoesNotWaitForGitHub(t *testing.T) {
 		p.signal(syscall.SIGINT)
 		p.signal(syscall.SIGTERM)
 		p.wantExit(0)
-		if !strings.Contains(p.out.String(), "#7: context canceled") { // not the comment's own timeout
+		// The request must have been cancelled by the shutdown, rather than by its own timeout.
+		if !strings.Contains(p.out.String(), "#7: context canceled") {
 			t.Errorf("the shutdown deadline did not end the wait for GitHub:\n%s", &p.out)
 		}
 

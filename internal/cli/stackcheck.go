@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// caller describes this run for the history.
+// caller describes the command and who ran it, for the history that the events command shows.
 func (s *step) caller() engine.Caller {
 	env, command := s.surface.Getenv, string(s.in.Command)
 	switch {
@@ -34,8 +34,9 @@ func (s *step) caller() engine.Caller {
 
 func (s *step) runs(commands ...ci.Name) bool { return slices.Contains(commands, s.in.Command) }
 
-// checkStack decides from a stack's deployment record whether the run may use the stack. All
-// commands share it.
+// checkStack decides whether the run may use a stack, for every command. It checks allowed-stacks,
+// then the stack's record of past deploys: for example, whether another repository deployed the
+// stack, or its state file has gone missing.
 func (s *step) checkStack(status engine.StackStatus) (warnings []error, refusal error) {
 	if err := s.checkAllowed(status); err != nil {
 		return nil, err
@@ -50,7 +51,8 @@ func (s *step) checkStack(status engine.StackStatus) (warnings []error, refusal 
 	return warnings, s.checkEarlierCommit(status)
 }
 
-// foreign reports whether the stack is another repository's, and is not being taken over.
+// foreign reports whether the stack was deployed from another repository, and the take-over-from
+// input does not name that repository.
 func (s *step) foreign(status engine.StackStatus) bool {
 	return status.Owner.OtherRepository(s.caller().Origin) && !strings.EqualFold(s.in.TakeOverFrom, status.Owner.Repository)
 }
@@ -61,11 +63,13 @@ func (s *step) certainlyForeign(status engine.StackStatus) bool {
 	return s.foreign(status) && status.Owner.RepositoryID != "" && s.caller().Origin.RepositoryID != ""
 }
 
-// checkOwner reports a stack that another repository deployed. The owner's behavior version also
-// counts in deciding to refuse, so that another repository cannot bypass the check with a lower
-// version.
+// checkOwner returns an error if the stack was deployed from another repository. The error is only
+// a warning unless this run or the owning repository uses behavior version 3 or later. The owner's
+// version counts so that a run cannot bypass the check by choosing a lower version.
 func (s *step) checkOwner(status engine.StackStatus) (refuse bool, _ error) {
-	if status.Unread != nil && s.hasCommit() && !s.runs(ci.Deploy) { // a deploy reports an unreadable deployment record elsewhere
+	// Warn that the deployment record is unreadable. The deploy command is excluded because it
+	// reports this itself.
+	if status.Unread != nil && s.hasCommit() && !s.runs(ci.Deploy) {
 		return false, &engine.InputError{What: fmt.Sprintf("the owner of stack %s was not checked: %v", status.Stack, status.Unread), Next: engine.Remedy(status.Unread)}
 	}
 	if !s.foreign(status) {
@@ -91,12 +95,13 @@ func (s *step) checkOwner(status engine.StackStatus) (refuse bool, _ error) {
 }
 
 func (s *step) checkMissing(status engine.StackStatus) (refuse bool, _ error) {
-	// state orphan is a remedy for missing state and may need force-unlock first, so both are
-	// allowed.
+	// Allow state orphan, because users run it to resolve a missing state file. Allow force-unlock
+	// too, because they may need it first.
 	if status.Missing == nil || s.certainlyForeign(status) || s.runs(ci.StateOrphan, ci.ForceUnlock) {
 		return false, nil
 	}
-	// Only warn: without a deployment record, lost state looks the same as an interrupted destroy.
+	// If no deployed commit is recorded, a lost state file cannot be told apart from an interrupted
+	// destroy. Only warn, so that the destroy can finish.
 	if status.Owner.Commit == "" && s.runs(ci.Destroy, ci.StateDestroy, ci.Sweep) {
 		return false, status.Missing
 	}

@@ -20,9 +20,12 @@ func (s *step) hasPatterns() bool {
 	return strings.ContainsAny(strings.Join(s.in.Stacks, ""), "/*?[{!")
 }
 
-// resolveStackPaths replaces paths and patterns with stack names and a region, for the commands
-// that work on state. That requires the app: a stack may have any name, and Stages may use one name
-// in several environments. Plain names never run the app, so that they work when it is broken.
+// resolveStackPaths replaces construct paths and patterns in the stacks input with stack names and
+// a region, for the commands that work on state alone.
+//
+// Resolving a path requires the app, because a stack's name need not match its path, and Stages may
+// use one name in several environments. The app is not run if only stack names are given, so that
+// these commands work when the app is broken.
 func (s *step) resolveStackPaths(ctx context.Context) error {
 	if !s.hasPatterns() {
 		return nil
@@ -78,8 +81,8 @@ func (s *step) resolveStackPaths(ctx context.Context) error {
 	return s.engine.CheckNames(names...)
 }
 
-// suggestStackNames explains a missing app to a command that needs it only for
-// paths and patterns. It returns other errors unchanged.
+// suggestStackNames replaces a "no app" error with advice to use stack names, if the app was needed
+// only to resolve construct paths or patterns. It returns other errors unchanged.
 func (s *step) suggestStackNames(err error) error {
 	if !s.hasPatterns() || !errors.As(err, new(*synth.NoAppError)) {
 		return err

@@ -159,7 +159,8 @@ func (s *step) show(form any, text string) error {
 	return nil
 }
 
-// regionJSON returns the region, or nil for legacy state that has none.
+// regionJSON returns a stack's region for JSON output, or nil if its state is in the older layout
+// that has no region.
 func regionJSON(r state.Ref) any {
 	if r.Region == "" {
 		return nil

@@ -193,7 +193,7 @@ func unlockedText(all []engine.Unlocked, now time.Time) string {
 	var b strings.Builder
 	for _, u := range all {
 		switch subject := unlockSubject(u); {
-		case u.Err != nil: // already reported
+		case u.Err != nil: // forceUnlock has already reported the error
 		case u.Unknown:
 			b.WriteString(subject + ": no lock or state found in this region; check the stack name, region, state bucket and prefix\n")
 		case !u.There:

@@ -40,8 +40,10 @@ type step struct {
 	project     *synth.Project
 	output      *flock.Flock // lock on the assembly directory, held until the process exits
 	engine      *engine.Engine
-	environment *environment      // set for a deploy
-	shown       []review.Plan     // plans recorded in the comment, which a deploy must match
+	environment *environment // set for a deploy
+	// shown holds the plans to embed in the pull request comment. A later deploy that requires a
+	// reviewed plan is compared with them.
+	shown       []review.Plan
 	allowed     []*assembly.Stack // the stacks that allowed-stacks selects
 	appWarnings []string
 	warnings    warningLog
@@ -49,7 +51,9 @@ type step struct {
 	commits     *github.History // cached by the history method
 	observing   observerGuard
 	bucketTold  sync.Once
-	firstRegion sync.Map        // account/stack → first region seen
+	// firstRegion maps "account/stack" to the first region logged for that stack. See
+	// [step.stackQualifier].
+	firstRegion sync.Map
 	table       *progress.Table // live progress; nil if not displayed
 }
 
@@ -194,8 +198,9 @@ func reported(c ci.Name) bool {
 	return false
 }
 
-// restoreWorkspaceOwnership restores file ownership in the workspace. It runs last, in the
-// remaining time.
+// restoreWorkspaceOwnership gives the workspace files that this container created as root to the
+// runner's user. It runs last, and in a cancelled step it stops before the runner kills the
+// process.
 func (s *step) restoreWorkspaceOwnership() {
 	dir := s.surface.Getenv("GITHUB_WORKSPACE")
 	if dir == "" || !s.surface.InStep() {
@@ -232,8 +237,9 @@ func (s *step) followSignals(done <-chan struct{}) {
 	}
 }
 
-// exitNow exits immediately after a second interrupt. A deploy, which may hold many locks, lets
-// them expire; a destroy tries to release its locks.
+// exitNow ends the process after a second interrupt. A destroy first spends up to three seconds
+// releasing its locks. Other commands, such as a deploy, which may hold many locks, leave their
+// locks to expire.
 func (s *step) exitNow() {
 	switch s.in.Command {
 	case ci.Destroy, ci.StateDestroy, ci.Sweep:

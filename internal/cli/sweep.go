@@ -88,7 +88,8 @@ func sweptText(gone []state.Ref, numbers map[state.Ref]int, dryRun bool) string 
 	return b.String()
 }
 
-// pullNumberOf returns the pull request of a stack according to the last pattern that matches, or 0.
+// pullNumberOf extracts the pull request number from a stack's name, using the last matching
+// pattern, such as Preview-{pr}-*. It returns 0 if no pattern matches.
 func pullNumberOf(patterns []string, stack string) int {
 	for _, pattern := range slices.Backward(patterns) {
 		if m := pullPattern(pattern).FindStringSubmatch(stack); len(m) > 1 {

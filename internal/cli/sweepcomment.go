@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// commentSweep tells each pull request what became of its own stacks, in place of the result of
-// their deploy. Only the run's pull request gets a new comment if it has no such result.
+// commentSweep reports on each pull request how the destroy of its stacks went, by replacing the
+// result of their earlier deploy in its comments. A pull request with no deploy result gets a new
+// comment only if this run is for that pull request.
 func (s *step) commentSweep(run *result.Run) (over bool) {
 	current, _, _ := github.SelectPullRequest(s.surface.Getenv, s.in.PRNumber) // an error is reported when the comment is posted
 	runs := s.byPullRequest(run)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A step still deploys if its runner files are unwritable, and does not use up the annotation limit
-// on that.
+// A step still deploys if GITHUB_OUTPUT and the runner's other files are unwritable. It warns only
+// once per file, because GitHub limits the number of annotations.
 func TestDeploySucceedsWithUnwritableRunnerFiles(t *testing.T) {
 	p := newSignalled(t)
 	for _, name := range []string{"GITHUB_OUTPUT", "GITHUB_STATE", "GITHUB_STEP_SUMMARY"} {

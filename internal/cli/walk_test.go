@@ -29,8 +29,9 @@ var (
 	firstWalk = flag.Int("first-walk", 1, "the seed of the first of them")
 )
 
-// TestWalk runs a seeded sequence of deploys, failed deploys, rollbacks and destroys on one stack,
-// most with injected faults. Afterwards a deploy must converge, and a destroy must leave nothing.
+// TestWalk runs a seeded random sequence of deploys, failed deploys, rollbacks and destroys on one
+// stack, most with injected faults. Afterwards a deploy must leave no diff or drift, and a destroy
+// must leave no resources.
 func TestWalk(t *testing.T) {
 	tier.Require(t, tier.Full)
 	lab := newCrashLab(t)
@@ -93,7 +94,7 @@ var traits = []string{
 type walk struct {
 	*crashWorld
 	dice *rand.Rand
-	has  []bool // the traits of the app
+	has  []bool // which entries of traits are applied to the app
 	log  strings.Builder
 
 	runs, disturbed int
@@ -131,7 +132,7 @@ func (k *walk) take() {
 	if k.dice.IntN(4) > 0 {
 		k.vary(false)
 		k.finish(deployWalk)
-		k.kept(made(k.t, k.aws.Sandbox)) // checks that every resource is in state
+		k.kept(made(k.t, k.aws.Sandbox)) // fails the test if a resource in AWS is missing from state
 		k.settleLateCreates()
 		k.finish([]string{"diff", "--app", "walk", "--fail"})
 		k.finish([]string{"drift", "--all"})
@@ -274,10 +275,12 @@ func (k *walk) step(args []string) {
 	k.overdue("cdkd/Crash/us-east-1/")
 }
 
-// displaced matches the warning that following a remedy leaves a subnet in AWS.
+// displaced matches the warning that a suggested import will replace a subnet's state entry and
+// leave the old subnet in AWS.
 var displaced = regexp.MustCompile(`(subnet-\w+), currently in state, will remain in AWS`)
 
-// finish runs a command that must succeed, if necessary after following its remedies.
+// finish runs a command that must eventually succeed. If the command fails, finish follows the
+// advice in the error and tries again.
 func (k *walk) finish(args []string) {
 	k.t.Helper()
 	said, ok := k.calmly(args)
@@ -290,7 +293,9 @@ func (k *walk) finish(args []string) {
 			for _, r := range imports {
 				k.calmly([]string{"import", r[1], "--resource", r[2], "--app", "walk", "--yes", "--force"})
 			}
-			for _, left := range displaced.FindAllStringSubmatch(said, -1) { // otherwise its VPC cannot be deleted
+			// Delete the subnets that the imports left untracked, because they would block the
+			// deletion of their VPC.
+			for _, left := range displaced.FindAllStringSubmatch(said, -1) {
 				if _, err := ec2.NewFromConfig(k.aws.Config()).DeleteSubnet(k.t.Context(), &ec2.DeleteSubnetInput{SubnetId: &left[1]}); err != nil {
 					k.t.Fatal(err)
 				}
@@ -313,8 +318,9 @@ func (k *walk) calmly(args []string) (said string, ok bool) {
 	return out.String(), err == nil
 }
 
-// settleLateCreates deploys again if creates of killed runs could still have arrived during the
-// last deploy. The walk does not wait the two minutes for which plans list them.
+// settleLateCreates resolves creates whose response a killed run never received. Plans list such a
+// create for two minutes, because the request could still reach AWS. Instead of waiting, it
+// backdates the create-token ledger and deploys again.
 func (k *walk) settleLateCreates() {
 	if said, _ := k.calmly([]string{"diff", "--app", "walk"}); !strings.Contains(said, "only if an earlier run created it") {
 		return

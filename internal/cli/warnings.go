@@ -9,8 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A warningLog keeps the engine's warnings from being printed twice. A plan prints them
-// with its report. Other commands log each when it first occurs.
+// A warningLog keeps the engine's warnings from being printed twice. A plan-only command, such as
+// diff, defers stack warnings to its final report. Other commands log each warning when it first
+// occurs.
 type warningLog struct {
 	mu     sync.Mutex
 	logged map[string]bool
@@ -19,7 +20,8 @@ type warningLog struct {
 
 type heldWarning struct{ text, line string }
 
-// warn logs the line of a warning, or holds it for the report.
+// warn logs a warning once. In a plan-only command, it defers a stack's warning, because the final
+// report includes it.
 func (s *step) warn(ev engine.Event, line string) {
 	w := &s.warnings
 	w.mu.Lock()
@@ -28,7 +30,7 @@ func (s *step) warn(ev engine.Event, line string) {
 		w.logged = map[string]bool{}
 	}
 	switch {
-	case w.logged[line]: // a stack can be planned more than once
+	case w.logged[line]: // already seen, because a stack can be planned more than once
 	case ev.Stack != "" && s.onlyPlans() && (!s.in.JSON || s.surface.InStep()):
 		w.held = append(w.held, heldWarning{ev.Text, line})
 	default:
@@ -41,7 +43,8 @@ func (s *step) onlyPlans() bool {
 	return s.in.Command == ci.Diff || s.in.Command == ci.Check || s.in.Command == ci.Deploy && s.in.DryRun
 }
 
-// logUnreported logs the held warnings that the report of a run lacks.
+// logUnreported logs the warnings that [step.warn] deferred to the final report, but that the
+// report does not include.
 func (s *step) logUnreported(run *result.Run) {
 	for _, w := range s.warnings.held {
 		if !slices.ContainsFunc(run.Stacks, func(st *result.Stack) bool { return slices.Contains(st.Warnings, w.text) }) {

@@ -44,8 +44,8 @@ var uses = []use{
 // need.
 var notOurs = []string{"contents", "id-token"}
 
-// Each example workflow grants the minimum permissions: GitHub denies nothing, but denies a request
-// if any permission is lowered.
+// Each example workflow grants the minimum permissions. Every GitHub request succeeds with them,
+// and lowering any one permission causes a request to be denied.
 func TestExampleWorkflowsGrantMinimumPermissions(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob("../../examples/workflows/*.yml")

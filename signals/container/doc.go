@@ -6,6 +6,7 @@
 // so that the post step can check whether it is running, print the rest of its log and wait for it
 // to exit.
 //
-// A lock may be removed because its holder's container is gone. "Not found" proves that only if it
-// comes from the Docker engine that runs this process; check with [Engine.Own].
+// The post step may release the main step's stack locks once its container is gone. A "not found"
+// response proves that the container is gone only if it comes from the Docker engine that runs this
+// process, which [Engine.Own] checks.
 package container

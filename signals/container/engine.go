@@ -45,8 +45,8 @@ type State struct {
 	Ended time.Time
 }
 
-// Own reports whether this engine runs the container self. Only then does "not found" prove that
-// another container is gone.
+// Own reports whether this Docker engine runs the current container, whose ID is self. If it does
+// not, a "not found" response for another container may only mean that the wrong engine was asked.
 func (e *Engine) Own(ctx context.Context, self string) bool {
 	if self == "" {
 		return false

@@ -17,7 +17,8 @@ import (
 //go:embed awsserver.py
 var awsCLIProgram string
 
-// An awsCLI is the server of awsserver.py.
+// An awsCLI manages awsserver.py, a long-running process that executes AWS CLI commands for the
+// test scripts.
 type awsCLI struct {
 	once   sync.Once
 	err    error

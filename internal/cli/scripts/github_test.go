@@ -132,7 +132,7 @@ func deployment(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// A githubHolder is a script's GitHub, once it has one.
+// A githubHolder holds a script's fake GitHub server, which starts on first use.
 type githubHolder struct{ server *githubtest.Server }
 
 func (h *githubHolder) start(ts *testscript.TestScript) *githubtest.Server {

@@ -50,9 +50,11 @@ func push(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// job ID COMMIT [INPUT=VALUE…] runs the Action's step of a job that init generated, with
-// the job's permissions and OIDC token and without other credentials. The assembly's
-// templates are the files COMMIT.json. The input ref replaces the event's ref.
+// job ID COMMIT [INPUT=VALUE…] runs the Action's step of a workflow job that init generated. The
+// step has the job's permissions and OIDC token, and no other credentials.
+//
+// Every stack's template is first replaced with the script's file COMMIT.json. An input named ref
+// overrides GITHUB_REF.
 func job(t *testing.T, ts *testscript.TestScript, neg bool, args []string) {
 	id, commit := args[0], args[1]
 	kind, _, _ := strings.Cut(id, "-")

@@ -32,11 +32,12 @@ func TestMain(m *testing.M) {
 	testscript.Main(suite{m}, map[string]func(){"cdkd-action": main, "cdkd-action-post": main})
 }
 
-// A suite runs only in the test process, not in the programs that it starts.
+// A suite wraps testing.M with setup that must run only in the test process, not when testscript
+// re-executes the binary as cdkd-action.
 type suite struct{ *testing.M }
 
 func (s suite) Run() int {
-	signal.Stop(early.Signals) // a Ctrl-C ends the tests
+	signal.Stop(early.Signals) // stop capturing signals, so that Ctrl-C ends the tests
 	tier.DefaultParallel(6)
 	defer sharedAWSCLI.close()
 	return s.M.Run()
@@ -125,7 +126,7 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 	"interrupt":           interrupt,
 	"interrupt-twice":     interruptTwice,
 	"interrupt-then-kill": interruptThenKill,
-	"deny":                func(ts *testscript.TestScript, _ bool, args []string) { awsOf(ts).Deny(args...) }, // only in policy simulations
+	"deny":                func(ts *testscript.TestScript, _ bool, args []string) { awsOf(ts).Deny(args...) }, // affects IAM policy simulations, not real calls
 	"output":              output,
 	"recall":              recallState,
 	"copy-output":         copyOutput,
@@ -136,7 +137,7 @@ var scriptCommands = map[string]func(ts *testscript.TestScript, neg bool, args [
 // writes the cancelled output.
 func interrupt(ts *testscript.TestScript, _ bool, _ []string) {
 	path := ts.Getenv("GITHUB_OUTPUT")
-	before, _ := os.ReadFile(path) // no file: no output yet
+	before, _ := os.ReadFile(path) // a missing file means no output yet
 	for _, p := range ts.BackgroundCmds() {
 		ts.Check(p.Process.Signal(syscall.SIGINT))
 	}
@@ -158,7 +159,7 @@ func untilFile(ts *testscript.TestScript, path string, offset int, text string) 
 	tick := time.NewTicker(5 * time.Millisecond)
 	defer tick.Stop()
 	for {
-		now, _ := os.ReadFile(path) // no file yet: nothing in it
+		now, _ := os.ReadFile(path) // a missing file counts as empty
 		if len(now) > offset && bytes.Contains(now[offset:], []byte(text)) {
 			return
 		}
@@ -179,9 +180,11 @@ func interruptTwice(ts *testscript.TestScript, _ bool, _ []string) {
 	}
 }
 
-// fault service:Action [hold | drop | drop-after | STATUS CODE | CODE] [mentions=TEXT] [nth=N]
-// [count=N] fails count calls that contain TEXT in their path or body, starting with the Nth. "!"
-// fails only the first.
+// fault service:Action (hold | drop | drop-after | STATUS CODE) [mentions=TEXT] [nth=N] [count=N]
+// makes matching AWS calls block, lose their connection or return an error.
+//
+// The option mentions selects calls with TEXT in their path or body, nth is the first call to
+// affect, and count limits how many are affected. "! fault" is short for count=1.
 func fault(ts *testscript.TestScript, neg bool, args []string) {
 	service, action, _ := strings.Cut(args[0], ":")
 	f := sandbox.Fault{Service: service, Action: action}
@@ -236,8 +239,8 @@ func release(ts *testscript.TestScript, _ bool, args []string) {
 	awsOf(ts).RemoveFault("")
 }
 
-// await N service:Action [TEXT] waits until N such calls, on a resource that has
-// the text in its name, are held or done.
+// await N service:Action [TEXT] waits until N such calls have finished or are blocked by a fault.
+// With TEXT, only calls on a resource whose name contains TEXT count.
 func await(ts *testscript.TestScript, _ bool, args []string) {
 	n, err := strconv.Atoi(args[0])
 	ts.Check(err)
@@ -290,8 +293,8 @@ func rewrite(ts *testscript.TestScript, _ bool, args []string) {
 	awsOf(ts).S3.PutObject(stateBucket, args[0], body)
 }
 
-// requests N [service:Action] asserts at most N calls since the last forget. "! requests" asserts
-// no writes except to locks and history.
+// requests N [service:Action] asserts that at most N AWS calls were made since the script's last
+// "forget" command. "! requests" asserts that nothing was written except locks and run history.
 func requests(ts *testscript.TestScript, neg bool, args []string) {
 	var seen []string
 	for _, r := range awsOf(ts).Log() {
@@ -329,14 +332,16 @@ func edit(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(os.WriteFile(path, bytes.ReplaceAll(text, []byte(args[1]), []byte(args[2])), 0o600))
 }
 
-// recall exports the values in GITHUB_STATE, as for a post step.
+// recallState implements the script command "recall". It exports the values in GITHUB_STATE as
+// STATE_* variables, as the runner does for a post step.
 func recallState(ts *testscript.TestScript, _ bool, _ []string) {
 	for name, value := range entries(ts.ReadFile(ts.Getenv("GITHUB_STATE"))) {
 		ts.Setenv("STATE_"+name, value)
 	}
 }
 
-// entries parses a file command. The last value of a name wins.
+// entries parses a runner file such as GITHUB_OUTPUT. If a name occurs more than once, its last
+// value is used.
 func entries(text string) map[string]string { return maps.Collect(runner.Entries(text)) }
 
 // unreasoned reports whether the outputs show a failure without a failure-reason.

@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/ci"
 )
 
-// changingArguments make each command change stack Api of stack-owner.txt, or plan to.
+// changingArguments lists, for each command, arguments with which it changes or plans to change the
+// stack Api in the script stack-owner.txt.
 var changingArguments = map[ci.Name][]string{
 	ci.Deploy:       {"--all", "Api --dry-run"},
 	ci.Diff:         {"Api"},
@@ -40,8 +41,8 @@ var changeNoStack = []ci.Name{
 	ci.StateMigrate, ci.Events, ci.Permissions, ci.Demo, ci.Sweep,
 }
 
-// every-command TEXT [EXCEPTION…] wants each command that changes a stack to fail with the
-// text, and to write nothing.
+// every-command TEXT [EXCEPTION…] runs every command that can change a stack, other than the
+// exceptions. It asserts that each fails with TEXT in its output and writes nothing.
 func everyCommand(ts *testscript.TestScript, _ bool, args []string) {
 	var missed []string
 	for _, c := range ci.Commands() {
@@ -79,7 +80,8 @@ func deleteObjects(ts *testscript.TestScript, _ bool, args []string) {
 	}
 }
 
-// run-advice START [ARG…] runs the command in the last output that has this start.
+// run-advice START [ARG…] finds a suggested command that begins with START in the previous
+// command's output, and runs it with the extra arguments.
 func runAdvice(ts *testscript.TestScript, neg bool, args []string) {
 	command := regexp.MustCompile("(?m)(" + args[0] + ".*?)(`|\\. |$)").FindStringSubmatch(printed(ts))
 	if command == nil {

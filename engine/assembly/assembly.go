@@ -30,15 +30,16 @@ type Assembly struct {
 
 // A Stack is one stack of an assembly.
 type Stack struct {
-	// ID identifies the stack within the assembly. It is the stack name or, if stacks in several
-	// environments share that name, the app's own name for the stack.
+	// ID identifies the stack within the assembly. It is normally Name. If stacks in several
+	// environments have the same Name, it is the DisplayName, or the ArtifactID if the DisplayName
+	// equals Name too.
 	ID          string
 	ArtifactID  string
 	Name        string
 	DisplayName string // Stage/Stack for a stack in a CDK Stage; otherwise the same as Name
 
 	Template     *template.Template
-	TemplateFile string // includes the directory
+	TemplateFile string // the template's path, including the directory
 	Dir          string // the directory of the assembly, possibly nested, that contains the stack
 
 	AccountID string // "" if the stack is account-agnostic
@@ -46,22 +47,22 @@ type Stack struct {
 
 	TerminationProtection bool
 	Tags                  map[string]string
-	DependsOn             []string // stacks by their IDs, in the manifest's order
+	DependsOn             []string // the IDs of the stacks that this one depends on, in manifest order
 
-	Assets   *AssetManifest // nil: none
+	Assets   *AssetManifest // nil if the stack has no asset manifest
 	Messages []Message
-	Nested   map[string]*Nested // by logical ID
+	Nested   map[string]*Nested // the nested stacks' templates, by logical ID
 
-	// Unsupported explains each property in the manifest that has no effect.
+	// Unsupported has a message for each of the stack's manifest properties that this tool ignores.
 	Unsupported []string
 
 	legacyAssets []*value.Object
-	sources      map[string]Source // by construct path
+	sources      map[string]Source // where the app created each construct, by construct path
 }
 
 // Nested is the template of a nested stack, which is read from the assembly.
 type Nested struct {
-	File     string // includes the directory
+	File     string // the template's path, including the directory
 	Template *template.Template
 	Nested   map[string]*Nested
 }

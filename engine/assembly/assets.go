@@ -9,7 +9,7 @@ import (
 // An AssetManifest lists the assets of one stack. Source paths are checked only for publishing, so
 // a plan works without the sources.
 type AssetManifest struct {
-	File   string // includes the directory
+	File   string // the manifest's path, including the directory
 	Dir    string // the base of relative source paths
 	Root   string // the directory that sources must stay within
 	Files  []FileAsset
@@ -25,10 +25,12 @@ type FileAsset struct {
 	Destinations    []FileDestination
 }
 
-// A FileDestination is where a file is published. Its fields may contain placeholders.
+// A FileDestination is where a file is published. Its fields may contain placeholders such as
+// ${AWS::AccountId}.
 type FileDestination struct {
 	ID, Bucket, Key, Region string
-	Owned                   bool // the bucket is known to be the account's own
+	// Owned is true if the bucket must belong to the account that is being deployed to.
+	Owned bool
 }
 
 // An ImageAsset is a container image to be built.
@@ -38,7 +40,8 @@ type ImageAsset struct {
 	Destinations    []ImageDestination
 }
 
-// An ImageDestination is where an image is published. Its fields may contain placeholders.
+// An ImageDestination is where an image is published. Its fields may contain placeholders such as
+// ${AWS::AccountId}.
 type ImageDestination struct {
 	ID, Repository, Tag, Region string
 }

@@ -12,14 +12,14 @@ import (
 	"github.com/org/cdkd-action/internal/outside"
 )
 
-// made is a World in which every resource and secret exists. Its values have enough parts for the
-// templates that split them.
+// made is a fake template.World in which every resource and secret exists. Its values contain many
+// separators, so that templates can apply Fn::Split and Fn::Select to them.
 type made struct{ unmade }
 
 const plaintext = "pl41nt3xt"
 
 // ending is a suffix for fake values. It contains the separators at which templates split URLs,
-// roles, providers and generated names.
+// role and OIDC provider ARNs, and generated names.
 const ending = "-1:7:8/1/2/3/4/5/out/6//x:oidc-provider/y:role/z-1-2"
 
 func (made) Ref(_ context.Context, id string) (any, error) {
@@ -44,10 +44,11 @@ func (made) Dynamic(_ context.Context, service, reference string) (string, bool,
 	return plaintext + " of " + reference, true, nil
 }
 
-// mismatch lists the resources for which the fake World (made) returns a value of the wrong type,
-// with the resulting error.
+// mismatch maps a logical ID to the error that is expected because the fake template.World returns
+// a value of the wrong type for it.
 var mismatch = map[string]string{
-	"MyConfigFromBucket064B5420": "Fn::Select[1]: expected a list, got a string", // an attribute that is a list
+	// The template expects a list attribute, but the fake returns a string.
+	"MyConfigFromBucket064B5420": "Fn::Select[1]: expected a list, got a string",
 }
 
 func TestCorpusTemplatesEvaluateOnceResourcesExist(t *testing.T) {

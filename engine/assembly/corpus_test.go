@@ -14,7 +14,7 @@ import (
 	"github.com/org/cdkd-action/internal/outside"
 )
 
-// unmade is a World in which no resource exists yet.
+// unmade is a fake template.World in which no resource exists yet.
 type unmade struct{}
 
 func (unmade) Ref(context.Context, string) (any, error) { return nil, template.ErrUnknown }
@@ -42,7 +42,8 @@ func (unmade) Dynamic(_ context.Context, service, reference string) (string, boo
 	return "", false, template.ErrUnknown
 }
 
-// macros are the templates that only CloudFormation can expand.
+// macros maps each corpus app that uses a macro, which only CloudFormation can expand, to the
+// macro's name.
 var macros = map[string]string{
 	"cdk-aws-secretsmanager-hosted-rotation": "AWS::SecretsManager-2020-07-23",
 }
@@ -118,7 +119,8 @@ func preview(t *testing.T, stack string, tmpl *template.Template, env template.E
 	var options []template.Option
 	for _, p := range tmpl.Parameters {
 		switch {
-		case strings.Contains(env.StackName, "~"): // the value depends on the parent's resources
+		// This is a nested stack, whose parameters are unknown until the parent's resources exist.
+		case strings.Contains(env.StackName, "~"):
 			options = append(options, template.Unknown(p.Name), template.Tolerant(func(err error) {
 				if !errors.Is(err, template.ErrUnknown) {
 					t.Errorf("stack %s: %v", stack, err)

@@ -6,8 +6,9 @@ import (
 	"slices"
 )
 
-// dependencies resolves artifact dependencies across the assembly. A target is an asset manifest, a
-// stack, or all stacks of a nested assembly.
+// dependencies resolves the dependencies that the manifests declare, and sets each stack's Assets
+// and DependsOn. A stack can depend on its asset manifest, on another stack, or on a nested
+// assembly, which stands for all the stacks in that assembly.
 func (r *reader) dependencies() {
 	for _, f := range r.folders {
 		manifest := filepath.Join(f.dir, ManifestFile)

@@ -12,7 +12,7 @@ import (
 // CDK v1's LegacyStackSynthesizer writes no asset manifest. It lists assets in the stack's
 // metadata, and uses template parameters for their locations.
 
-// assets returns the legacy asset entries in the metadata.
+// assets returns the assets that CDK v1's LegacyStackSynthesizer lists in a stack's metadata.
 func (m metadata) assets() (all []*value.Object) {
 	for path := range m.object.All() {
 		for _, entry := range m.object.List(path) {
@@ -24,8 +24,8 @@ func (m metadata) assets() (all []*value.Object) {
 	return all
 }
 
-// convertLegacy converts a legacy stack to the default synthesizer's form: it builds an asset manifest,
-// and points the template at the default bootstrap bucket.
+// convertLegacy converts a stack from CDK v1's LegacyStackSynthesizer to the default synthesizer's
+// form: it builds an asset manifest, and points the template at the default bootstrap bucket.
 func (r *reader) convertLegacy(s *Stack) {
 	const bucket = "cdk-hnb659fds-assets-${AWS::AccountId}-${AWS::Region}"
 	if s.legacyAssets == nil || s.Assets != nil || s.Template == nil {
@@ -46,7 +46,9 @@ func (r *reader) convertLegacy(s *Stack) {
 		f.Destinations = []FileDestination{{Bucket: bucket, Key: key}}
 		s.Assets.Files = append(s.Assets.Files, f)
 		given[a.String("s3BucketParameter")] = value.NewObject("Fn::Sub", bucket)
-		given[a.String("s3KeyParameter")] = "||" + key // the template splits it into prefix and name
+		// The template splits this parameter at "||" into a key prefix, which is empty here, and a
+		// file name.
+		given[a.String("s3KeyParameter")] = "||" + key
 		given[a.String("artifactHashParameter")] = f.ID
 	}
 	body := substituted(s.Template.Body, given).(*value.Object)

@@ -52,8 +52,8 @@ type artifactProperties struct {
 	TemplateFile          string            `json:"templateFile"`
 	TerminationProtection bool              `json:"terminationProtection"`
 	Tags                  map[string]string `json:"tags"`
-	DirectoryName         string            `json:"directoryName"` // of a nested assembly
-	File                  string            `json:"file"`          // of an asset manifest
+	DirectoryName         string            `json:"directoryName"` // set if the artifact is a nested assembly
+	File                  string            `json:"file"`          // set if the artifact is an asset manifest
 }
 
 const (
@@ -83,7 +83,8 @@ func (m *manifest) check(file string) error {
 	if !newer(m.Version) {
 		return nil
 	}
-	// A newer manifest is usable unless it has a new kind of artifact to deploy.
+	// A manifest that is newer than SchemaVersion is accepted unless it has an unknown type of
+	// artifact, which might need deploying. Types that end in "-report" are ignored.
 	for id := range m.Artifacts.All() {
 		switch typ := m.Artifacts.Object.Object(id).String("type"); typ {
 		case stackArtifact, assemblyArtifact, assetsArtifact, treeArtifact, "none":
@@ -140,7 +141,7 @@ func decode(body []byte, into any) error {
 	var wrong *json.UnmarshalTypeError
 	if errors.As(err, &wrong) {
 		where := ""
-		if wrong.Field != "" { // "" for the top-level value
+		if wrong.Field != "" { // Field is empty if the top-level value has the wrong type
 			where = wrong.Field + ": "
 		}
 		return fmt.Errorf("%sexpected %s, got %s", where, shape(wrong.Type.String()), wrong.Value)

@@ -31,7 +31,7 @@ func (l Level) String() string {
 // A Message is an annotation that a construct added during synthesis.
 type Message struct {
 	Level Level
-	Path  string // of the construct
+	Path  string // the path of the construct
 	Text  string
 }
 

@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// nested reads the templates of t's nested stacks. A nested stack whose template is not in the
-// assembly is marked in t; see package remote.
+// nested reads the templates of t's nested stacks. If a nested stack's template is not in the
+// assembly, its resource in t is marked to be deployed through CloudFormation instead; see package
+// remote.
 func (r *reader) nested(t *template.Template, top *Stack, stack string, ancestors []string) map[string]*Nested {
 	if t == nil {
 		return nil

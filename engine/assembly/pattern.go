@@ -8,9 +8,9 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 )
 
-// matchAll returns the stacks that match any of the patterns and none of the
-// exclusions. Unlike in cdk, every pattern must match a stack: a misspelled
-// exclusion would select the stacks that it was meant to protect.
+// matchAll returns the stacks that match any of the patterns and none of the exclusions. Unlike in
+// the cdk CLI, a pattern that matches no stack is an error. If a misspelled exclusion were ignored,
+// the command would run on the stacks that the user meant to exclude.
 func (a *Assembly) matchAll(patterns []string, byPath bool) ([]*Stack, error) {
 	var included, excluded []*Stack
 	var unmatched []string
@@ -46,13 +46,14 @@ func (a *Assembly) match(pattern string, byPath bool) []*Stack {
 		switch {
 		case byPath:
 			return matchGlob(pattern, s.DisplayName)
-		case strings.Contains(pattern, "/"): // hiding the separators lets * match them
+		// A glob's * stops at a slash, so replace the slashes to let * match across them.
+		case strings.Contains(pattern, "/"):
 			return matchGlob(strings.ReplaceAll(pattern, "/", "\x00"), strings.ReplaceAll(s.DisplayName, "/", "\x00"))
 		}
 		return matchGlob(pattern, s.Name)
 	})
-	// An exact stack ID is accepted in both matching modes, because `list` outputs IDs for use in a
-	// job matrix.
+	// An exact stack ID is accepted with or without byPath, because workflows pass the IDs that
+	// `list` prints to the jobs of a GitHub Actions matrix.
 	if exact := a.where(func(s *Stack) bool { return s.ID == pattern }); len(exact) > 0 && (!byPath || len(found) == 0) {
 		return exact
 	}

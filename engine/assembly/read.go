@@ -44,7 +44,7 @@ func Read(dir string) (*Assembly, error) {
 type reader struct {
 	a         *Assembly
 	faults    *Faults
-	templates map[string]*template.Template // by file; nil for one that is not valid
+	templates map[string]*template.Template // parsed templates by path; nil if the file is invalid
 	folders   []*folder
 }
 
@@ -159,7 +159,7 @@ func (r *reader) stack(f *folder, id string, a artifact) *Stack {
 				s.AccountID = m[1]
 			}
 			if m[2] != "unknown-region" {
-				s.Region = strings.ToLower(m[2]) // state keys use lower case
+				s.Region = strings.ToLower(m[2]) // the S3 keys of state files use lowercase regions
 			}
 		}
 	}

@@ -14,21 +14,24 @@ type ReferenceKind int
 const (
 	Dependency ReferenceKind = iota // declared in the manifest
 	Import                          // Fn::ImportValue
-	OutputRead                      // Fn::GetStackOutput; it orders the two stacks, but does not add the producer to a selection
+	// OutputRead is a Fn::GetStackOutput. The producer is deployed first if both stacks are
+	// selected, but selecting the consumer does not select the producer.
+	OutputRead
 )
 
 // A Reference is a dependency of a stack, or of its nested stacks, on another stack.
 type Reference struct {
 	Consumer, Producer *Stack
 	Kind               ReferenceKind
-	Name               string // of the export or output
+	Name               string // the name of the export or output
 
 	throughRole bool
 }
 
-// References returns the references between the assembly's stacks. Only literal names
-// count. If several stacks export a name, the one in the consumer's account and region
-// is the producer, or else the first.
+// References returns the references between the assembly's stacks. It ignores export and stack
+// names that are computed by intrinsic functions. If several stacks export the same name, the
+// producer is the stack in the consumer's account and region or, failing that, the first in the
+// assembly.
 func (a *Assembly) References() (all []Reference) {
 	byID, exporters := map[string]*Stack{}, map[string][]*Stack{}
 	for _, s := range a.Stacks {
@@ -70,7 +73,8 @@ var roleAccount = regexp.MustCompile(`:iam::(\d{12}):role/`)
 func (a *Assembly) outputSource(reader *Stack, args *value.Object) *Stack {
 	account := reader.AccountID
 	if role, ok := args.Get("RoleArn"); ok {
-		m := roleAccount.FindStringSubmatch(value.JSON(role)) // the ARN may be a Fn::Join
+		// Search the JSON text, because the ARN may be a Fn::Join instead of a string.
+		m := roleAccount.FindStringSubmatch(value.JSON(role))
 		if m == nil {
 			return nil
 		}

@@ -12,12 +12,14 @@ import (
 
 // A Selection specifies the stacks that a command applies to.
 type Selection struct {
-	// Patterns are globs; a leading ! excludes. Unless ByPath is set, one with a /
-	// matches display names, others match stack names, and * also matches /.
+	// Patterns are globs, and a leading "!" excludes the stacks that match. Unless ByPath is set, a
+	// pattern that contains "/" is matched against display names, with "*" matching "/" too, and
+	// any other pattern is matched against stack names.
 	Patterns []string
 	// All selects every stack.
 	All bool
-	// One requires the selection to be a single stack.
+	// One says that the command works on a single stack. In Select it affects only the error
+	// message, so the caller must check how many stacks were selected.
 	One bool
 	// Exclusively omits the dependencies of the selected stacks.
 	Exclusively bool
@@ -109,8 +111,8 @@ func (s *Stack) templates() iter.Seq[*template.Template] {
 	}
 }
 
-// Order maps each stack's ID to the IDs of those in stacks that must be deployed before it. A
-// destroy uses the reverse order.
+// Order maps the ID of each given stack to the IDs of the other given stacks that must be deployed
+// before it. A destroy uses the reverse order.
 func (a *Assembly) Order(stacks []*Stack) (map[string][]string, error) {
 	in := map[string]bool{}
 	for _, s := range stacks {
@@ -126,8 +128,9 @@ func (a *Assembly) Order(stacks []*Stack) (map[string][]string, error) {
 	if _, err := sorted(stacks, after); err != nil {
 		return nil, err
 	}
-	// The CDK lets deployed stacks of different accounts read each other's outputs through a role.
-	// Such a read orders the stacks only if it forms no cycle.
+	// The CDK lets two deployed stacks in different accounts read each other's outputs through an
+	// IAM role. Such a cycle is not an error, so a read through a role affects the order only if it
+	// does not close a cycle.
 	for _, r := range references {
 		if r.throughRole && !after.Reaches(r.Producer.ID, r.Consumer.ID) {
 			after.Add(r.Consumer.ID, r.Producer.ID)
@@ -136,7 +139,8 @@ func (a *Assembly) Order(stacks []*Stack) (map[string][]string, error) {
 	return after, nil
 }
 
-// Sorted returns the stacks in dependency order, and otherwise keeps their order.
+// Sorted returns the stacks in dependency order. Apart from that, they keep the order in which they
+// were given.
 func (a *Assembly) Sorted(stacks []*Stack) ([]*Stack, error) {
 	after, err := a.Order(stacks)
 	if err != nil {

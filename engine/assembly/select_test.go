@@ -34,8 +34,8 @@ func app(t *testing.T) *assembly.Assembly {
 	})
 }
 
-// A stack name can repeat across regions and accounts. The app's own names then identify and order
-// the stacks.
+// A stack name can repeat across regions and accounts. Such stacks are selected and ordered by
+// their display names.
 func TestSameStackNameInSeveralEnvironments(t *testing.T) {
 	in := func(id, env, more string) string {
 		return `"` + id + `": {"type": "aws:cloudformation:stack", "environment": "aws://` + env + `", "displayName": "` + id + `"` + more + `, "properties": {"templateFile": "` + id + `.json", "stackName": "Shop"}}`
@@ -72,7 +72,7 @@ func TestSameStackNameInSeveralEnvironments(t *testing.T) {
 	}{
 		{"Shop", []string{"ShopEu", "ShopUs", "ShopTwo"}},
 		{"ShopTwo", []string{"ShopTwo"}},
-		{"ShopEu", []string{"ShopEu", "ShopUs"}}, // includes its dependency
+		{"ShopEu", []string{"ShopEu", "ShopUs"}}, // ShopUs is selected because ShopEu depends on it
 	} {
 		if diff := cmp.Diff(c.want, ids(c.pattern)); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.pattern, diff)

@@ -12,7 +12,7 @@ import (
 // it only with CDK_DEBUG=true.
 type Source struct {
 	File string // the path on the machine that ran the app
-	Line int    // from 1
+	Line int    // the first line is 1
 }
 
 // Source returns the source line of the construct at path (Stack/Bucket/Resource), or of its
@@ -60,7 +60,7 @@ var frameLocation = regexp.MustCompile(`^(?:file://)?(.+?):(\d+)(?::\d+)?$`)
 func caller(calls []any) (Source, bool) {
 	for _, c := range calls {
 		text, _ := c.(string)
-		// "new Shop (/app/lib/shop.ts:12:5)" or "at /app/bin/shop.ts:3:1"
+		// A frame looks like "new Shop (/app/lib/shop.ts:12:5)" or "at /app/bin/shop.ts:3:1".
 		if at := strings.LastIndexByte(text, '('); at >= 0 {
 			text = strings.TrimSuffix(text[at+1:], ")")
 		}

@@ -45,7 +45,8 @@ func (r *reader) validationReport() {
 		return
 	}
 	for _, p := range plugins {
-		if p.Conclusion == "failure" && len(p.Violations) == 0 { // the plugin threw
+		// A failure without violations means that the plugin itself threw an exception.
+		if p.Conclusion == "failure" && len(p.Violations) == 0 {
 			p.Violations = []violation{{Description: cmp.Or(p.Metadata.Error, "validation failed")}}
 		}
 		for _, v := range p.Violations {
@@ -91,8 +92,9 @@ func (r *reader) addViolation(p pluginReport, v violation) {
 	}
 }
 
-// level converts a violation's severity to a message level. As in the cdk CLI, a report has errors
-// only if the plugin concluded "failure". Plugins can define their own severities.
+// level converts a violation's severity to a message level. As in the cdk CLI, a violation is an
+// error only if the plugin concluded "failure". In that case the errors are the violations of
+// severity error, fatal or custom, or all violations if none is rated error or fatal.
 func (p pluginReport) level(v violation) Level {
 	severe := func(v violation) bool { return v.Severity == "error" || v.Severity == "fatal" }
 	switch {

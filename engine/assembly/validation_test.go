@@ -31,8 +31,8 @@ func readWithReport(t *testing.T, report string) (*assembly.Assembly, error) {
 func TestValidationReport(t *testing.T) {
 	for name, test := range map[string]struct {
 		plugin, conclusion string
-		violations         string // severity@path
-		want               string // stack:level
+		violations         string // space-separated severity@constructPath pairs
+		want               string // space-separated stack:level pairs
 	}{
 		"severities":                    {"nag", "failure", "fatal@Dev/Api/Q error@Dev/Api warning@Dev/Api2/Q info@C/Q", "A:Error A:Error B:Warning C:Info"},
 		"a success has no errors":       {"nag", "success", "error@C/Q custom@C/Q", "C:Warning C:Warning"},

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// prebuiltArchives limits the archives that Prebuild looks for or compresses at once.
-// One archive already uses every core.
+// prebuiltArchives is the number of zip assets that Prebuild looks up in S3 or compresses
+// concurrently. It is small because compressing a single archive already uses every core.
 const prebuiltArchives = 4
 
 // Artifacts holds the images and archives that a run builds, so that each is built once
@@ -54,8 +54,9 @@ func (p *Publisher) artifacts() *Artifacts {
 	return a
 }
 
-// Prebuild builds an asset that its destination lacks, without publishing it. A concurrent or later
-// Publish shares the build. Zip archives are prebuilt only if p.Artifacts is set.
+// Prebuild builds an asset without publishing it, unless the asset already exists at its
+// destination. A concurrent or later Publish reuses the build. Zip archives are prebuilt only if
+// p.Artifacts is set.
 func (p *Publisher) Prebuild(ctx context.Context, a Asset) error {
 	if err := a.prebuild(ctx, p); err != nil {
 		return fmt.Errorf("build %s: %w", a, err)
@@ -90,7 +91,8 @@ func (p *Publisher) image(ctx context.Context, i *Image) error {
 	})
 }
 
-// isArchive reports whether the file is compressed from a source in the assembly.
+// isArchive reports whether this package zips the asset from a file or directory in the assembly.
+// It is false for assets that a command produces.
 func (f *File) isArchive() bool { return f.packaging == "zip" && len(f.executable) == 0 }
 
 func (f *File) prebuild(ctx context.Context, p *Publisher) error {
@@ -104,7 +106,9 @@ func (f *File) prebuild(ctx context.Context, p *Publisher) error {
 	defer slots.Release(1)
 	switch there, err := f.there(ctx, p); {
 	case err != nil:
-		return nil // a stack that deploys earlier may still grant access to the bucket; if not, Publish reports the error
+		// Ignore the failed lookup, because a stack that deploys earlier may yet grant access to
+		// the bucket. If the error persists, Publish reports it.
+		return nil
 	case there:
 		return p.markPublished(ctx, f)
 	}

@@ -27,8 +27,8 @@ type Environment struct{ Stack, AccountID, Region string }
 
 // An Asset is a [File] or an [Image] with one destination.
 type Asset interface {
-	String() string // names it for messages
-	URL() string    // its destination
+	String() string // describes the asset in messages
+	URL() string    // the S3 URL or image reference of the destination
 
 	publish(context.Context, *Publisher) error
 	prebuild(context.Context, *Publisher) error
@@ -37,7 +37,7 @@ type Asset interface {
 
 // A File is a file or zipped directory with one of its destinations.
 type File struct {
-	Stack           string // the first stack that needs it
+	Stack           string // the first stack that needs the file
 	ID, DisplayName string
 
 	Bucket, Key, Region string
@@ -139,7 +139,8 @@ func mentions(v any, text string) bool {
 		if len(v) < len(text) {
 			return false
 		}
-		decoded, _ := base64.StdEncoding.DecodeString(v) // EC2 user data references assets in base64
+		// The string may be base64-encoded EC2 user data that refers to an asset.
+		decoded, _ := base64.StdEncoding.DecodeString(v)
 		return strings.Contains(v, text) || bytes.Contains(decoded, []byte(text))
 	case []any:
 		return slices.ContainsFunc(v, func(member any) bool { return mentions(member, text) })

@@ -30,9 +30,9 @@ import (
 type buckets struct {
 	mu          sync.Mutex
 	objects     map[string][]byte // by /bucket/key
-	requests    []string          // method, path and expected owner
-	status      map[string]int    // status overrides, by method
-	contentType string            // of the last upload
+	requests    []string          // each request's method, path and expected bucket owner
+	status      map[string]int    // the HTTP status to fail with, by method
+	contentType string            // the Content-Type of the last upload
 }
 
 func (b *buckets) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -204,7 +204,7 @@ func TestCancelledPublishDoesNotFailOtherCallers(t *testing.T) {
 	p := publisher(t, b)
 	f := one(t, manifest(dir, file("f.txt", "file")))
 	ctx, cancel := context.WithCancel(t.Context())
-	b.mu.Lock() // the first request gets no answer
+	b.mu.Lock() // blocks the fake S3 until the first caller has been cancelled
 	var wg sync.WaitGroup
 	first := make(chan error, 1)
 	wg.Go(func() { first <- p.Publish(ctx, f) })
@@ -328,7 +328,8 @@ func TestZip(t *testing.T) {
 	for _, f := range r.File {
 		got = append(got, fmt.Sprintf("%s %v", f.Name, f.Mode()))
 	}
-	// Sorted, contents at the root, modes kept, links followed.
+	// Entries are sorted and relative to the source directory. File modes are kept, and symlinks
+	// are followed.
 	want := []string{"a/deep.txt -rw-r--r--", "b.txt -rw-r--r--", "link/linked.txt -rw-r--r--", "run.sh -rwxr-xr-x"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)

@@ -38,7 +38,7 @@ func (e *BuilderError) Remedy() string {
 
 // A ContainerError means that the container builder failed.
 type ContainerError struct {
-	Did    string // build, tag, push, …
+	Did    string // the command that failed, such as "docker push"
 	Status string // the exit status as text
 	Tail   string // the end of its output, with secrets masked
 }
@@ -68,7 +68,8 @@ func (i *Image) publish(ctx context.Context, p *Publisher) error {
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
-	// Another run may have pushed the same tag to a repository with immutable tags.
+	// The push fails if the repository has immutable tags and another run has just pushed the same
+	// tag. The image is published in that case, so check again.
 	if there, lookErr := i.exists(ctx, p); lookErr == nil && there {
 		return nil
 	}
@@ -134,8 +135,10 @@ func builder(env []string) string { return cmp.Or(getenv(env, "CDK_DOCKER"), "do
 // respond.
 func (p *Publisher) Builder(ctx context.Context) (string, error) {
 	env, said := p.env(), &secret.Tail{}
-	asking := Publisher{Secrets: p.Secrets} // has no Log, so the version output is not logged
-	// Ignore stdout: the client prints its version there even without a daemon.
+	// Use a Publisher without a Log, to keep the output of this check out of the log.
+	asking := Publisher{Secrets: p.Secrets}
+	// Leave stdout out of the error message, because the client prints its own version there even
+	// if the daemon is down.
 	c := child.Command{Args: []string{builder(env), "version"}, Env: env, Stderr: masked{&asking, said}}
 	return builder(env), runBuilder(ctx, &c, said)
 }

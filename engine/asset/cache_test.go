@@ -36,8 +36,9 @@ func TestTheAppsCacheSettingsWin(t *testing.T) {
 	}
 }
 
-// Successive builds on fresh runners keep the layer of the dependencies. The first
-// build's cache does not exist. The last build has none, which shows that pruning works.
+// Each build must reuse the dependency layer of the image pushed before it, although the local
+// cache is pruned in between, as on a fresh runner. The first build names a cache image that does
+// not exist. The last build is a control: it names no cache image, so it must rebuild the layer.
 func TestLayerCacheWithDocker(t *testing.T) {
 	tier.Require(t, tier.Full)
 	host, run := startRegistry(t), strings.ToLower(rand.Text())

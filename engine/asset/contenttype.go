@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// cdkContentTypes are the cdk CLI's types for common extensions that Go's table lacks or names differently.
+// cdkContentTypes are the content types that the cdk CLI uses for common file extensions, where
+// package mime has no type or a different one.
 var cdkContentTypes = map[string]string{
 	".conf": "text/plain", ".ini": "text/plain", ".md": "text/markdown", ".yaml": "text/yaml", ".yml": "text/yaml",
 	".js": "application/javascript", ".mjs": "application/javascript", ".map": "application/json",
@@ -21,6 +22,7 @@ func (f *File) contentType() string {
 		return "application/zip"
 	}
 	extension := strings.ToLower(filepath.Ext(f.path))
-	standard, _, _ := strings.Cut(mime.TypeByExtension(extension), ";") // the file's charset is unknown
+	// Drop the "; charset=" parameter, because the file's encoding is unknown.
+	standard, _, _ := strings.Cut(mime.TypeByExtension(extension), ";")
 	return cmp.Or(cdkContentTypes[extension], standard, "application/octet-stream")
 }

@@ -11,27 +11,30 @@ import (
 	"github.com/klauspost/compress/flate"
 )
 
-// Files are compressed in blocks of a fixed size, so that a large file uses every
-// core and the result does not depend on their number.
+// Files are compressed in blocks, so that a large file can use every core. The block size is fixed,
+// so that the archive is identical on any number of cores.
 const (
 	blockSize        = 512 << 10
 	deflateWindow    = 32 << 10
 	compressionLevel = 6
 )
 
-// A block is a part of a file. Its buffers are reused.
+// A block is the part of a file that one worker compresses. Its buffers are reused for later
+// blocks.
 type block struct {
 	file   zipEntry
 	offset int64
 	done   chan error
 
-	buffer     []byte // the preceding bytes of the file that DEFLATE can refer to, followed by plain
+	// buffer holds up to deflateWindow bytes that precede the block in the file, which serve as the
+	// DEFLATE dictionary, and then the block's own bytes. The plain field is that second part.
+	buffer     []byte
 	plain      []byte
 	compressed bytes.Buffer
 }
 
 var compressors = sync.Pool{New: func() any {
-	w, _ := flate.NewWriter(io.Discard, compressionLevel) // the level is valid
+	w, _ := flate.NewWriter(io.Discard, compressionLevel) // fails only for an invalid level
 	return w
 }}
 

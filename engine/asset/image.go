@@ -10,11 +10,11 @@ import (
 
 // An Image is a container image with one of its destinations.
 type Image struct {
-	Stack           string // the first stack that needs it
+	Stack           string // the first stack that needs the image
 	ID, DisplayName string
 
 	Repository, Tag, Region string
-	Registry                string // its host name
+	Registry                string // the host name of the ECR registry
 
 	manifest *assembly.AssetManifest
 	source   *value.Object

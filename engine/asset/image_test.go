@@ -34,14 +34,14 @@ import (
 // its pushes.
 type builder struct {
 	*asset.Publisher
-	state string // folder of the fake docker
+	state string // the directory in which the fake docker records its calls
 	home  string
-	dir   string // of the assembly
+	dir   string // the assembly's directory
 	log   bytes.Buffer
 
 	mu       sync.Mutex
 	requests []string
-	status   map[string]string // by action: the error to answer with
+	status   map[string]string // the error code that the fake ECR returns, by action
 }
 
 const registry = "123456789012.dkr.ecr.eu-west-1.amazonaws.com"
@@ -190,10 +190,11 @@ func TestAnImageIsBuiltAndPushed(t *testing.T) {
 		"push "+registry+"/one:h1", // the first push tries docker's existing logins
 		"login --username AWS --password-stdin "+registry,
 		"push "+registry+"/one:h1",
-		// The other destination needs no push, because the fake registry tracks only tags.
+		// h1 is not pushed to repository "two". The fake ECR ignores repository names, so it
+		// reports that the tag exists.
 		"build --tag cdkd-asset-h2 . in web 1",
 		"tag cdkd-asset-h2 "+registry+"/one:h2",
-		"push "+registry+"/one:h2", // one login per registry
+		"push "+registry+"/one:h2", // reuses the earlier login
 	)
 	if log := b.log.String(); !strings.Contains(log, "took the password ***") || strings.Contains(log, "pass:word") {
 		t.Errorf("want the password masked in the log, got\n%s", log)
@@ -274,7 +275,7 @@ func TestExistingImageIsNotBuilt(t *testing.T) {
 
 func TestAnImageIsBuiltOnceForAllItsDestinations(t *testing.T) {
 	b := newBuilder(t)
-	b.status["DescribeImages"] = "RepositoryNotFoundException" // so that no destination has the image
+	b.status["DescribeImages"] = "RepositoryNotFoundException" // makes the image missing from every repository
 	images := b.image(t, "h1", `{"directory":"web"}`, "one", "two", "three")
 	var wg sync.WaitGroup
 	for range 3 {

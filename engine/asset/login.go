@@ -40,9 +40,10 @@ func (p *Publisher) push(ctx context.Context, i *Image) error {
 	return p.loggedIn(ctx, i, push)
 }
 
-// buildWithLogin runs a build that may pull a base image or cache from the image's registry. A
-// denied cache only slows the build instead of failing it, so buildWithLogin logs in beforehand if
-// the cache needs it.
+// buildWithLogin runs a build that may pull a base image or layer cache from the image's registry.
+// It normally logs in only after the build fails with an authentication error. A denied cache pull
+// only slows the build and causes no such error, so buildWithLogin logs in first if the cache is in
+// the registry and the builder has no login for it.
 func (p *Publisher) buildWithLogin(ctx context.Context, i *Image, build func(env []string) error) error {
 	caches := value.JSON([]any{i.source.Value("cacheFrom"), i.source.Value("cacheTo")})
 	_, config := p.configuration()
@@ -91,8 +92,8 @@ func (p *Publisher) login(ctx context.Context, i *Image) error {
 		return err
 	}
 	if err = p.configure(dir, i.Registry); err == nil {
-		// Docker selects credentials by the host in the image name, so log in to that. The
-		// response's endpoint is the same host.
+		// Log in to the host in the image's name, because docker selects credentials by that host.
+		// The proxy endpoint in ECR's response is the same host.
 		err = p.docker(ctx, "", withEnv(p.env(), "DOCKER_CONFIG", dir), strings.NewReader(password), "login", "--username", user, "--password-stdin", i.Registry)
 	}
 	if err != nil {
@@ -135,7 +136,9 @@ func (p *Publisher) configure(dir, registry string) error {
 	config = cmp.Or(config, &value.Object{})
 	auths, helpers := cmp.Or(config.Object("auths"), &value.Object{}), cmp.Or(config.Object("credHelpers"), &value.Object{})
 	auths.Delete("https://" + registry)
-	auths.Set(registry, &value.Object{}) // with no entries, docker would look for a keychain
+	// Add an empty entry, because docker looks for a system keychain if the configuration has no
+	// entries.
+	auths.Set(registry, &value.Object{})
 	config.Set("auths", auths)
 	if helpers.Delete(registry); config.String("credsStore") != "" {
 		helpers.Set(registry, "") // bypass the credential store for this registry

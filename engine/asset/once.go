@@ -15,11 +15,12 @@ type tasks struct {
 type run struct {
 	done      chan struct{}
 	err       error
-	abandoned bool // it failed because its caller's context was cancelled
+	abandoned bool // the task failed after its caller's context was cancelled
 }
 
-// once calls do once per key, and again only after a failure. A waiting caller returns when its own
-// context is done, and calls do itself if the first caller's context was cancelled.
+// once calls do once per key, and again only after a failure. Concurrent callers wait for the first
+// caller's result, or until their own context is done. If the first caller is cancelled, one of the
+// waiting callers runs its own do instead.
 func (t *tasks) once(ctx context.Context, key string, do func() error) error {
 	for {
 		t.mu.Lock()

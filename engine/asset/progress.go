@@ -9,7 +9,8 @@ import (
 
 const progressInterval = 15 * time.Second
 
-// track reports a status periodically until stop is called, and then the time taken.
+// track sends status to p.Progress periodically until stop is called. Calling stop reports the
+// elapsed time to p.Worked.
 func (p *Publisher) track(status func() string) (stop func()) {
 	var wg routine.Group
 	var tick <-chan time.Time

@@ -26,8 +26,9 @@ import (
 type Publisher struct {
 	// Slots is a semaphore that limits concurrent publishing; nil means no limit.
 	Slots chan struct{}
-	// AccountID is the caller's account. A bucket with this ID in its name must belong to the
-	// account, because another account could register such a predictable name.
+	// AccountID is the caller's account. If a bucket's name contains this ID, requests require the
+	// account to own the bucket, because another account could have registered such a predictable
+	// name.
 	AccountID string
 	// Client returns the S3 client for a region.
 	Client func(region string) *s3.Client
@@ -43,20 +44,22 @@ type Publisher struct {
 	CacheFrom func(context.Context, *Image) []string
 	// Secrets, if set, receives registry passwords for masking.
 	Secrets *secret.Set
-	// Progress receives the status of long uploads and builds, and Warn problems that
-	// do not fail them. Either may be nil, and both are called concurrently.
+	// Progress receives status messages during long uploads and builds. Warn receives problems that
+	// are not fatal. Either may be nil, and both must be safe for concurrent use.
 	Progress, Warn func(text string)
 
-	// Artifacts lets several publishers share builds. If it is nil, archives are streamed.
+	// Artifacts lets several publishers share built images and zip files. If it is nil, zip assets
+	// are compressed as they are uploaded, without a temporary file.
 	Artifacts *Artifacts
-	// Worked receives the time of each build and upload. It may be nil, and is called concurrently.
+	// Worked receives the start time and duration of each build and upload. It may be nil, and must
+	// be safe for concurrent use.
 	Worked func(start time.Time, took time.Duration)
 
 	tasks  tasks     // deduplicates uploads by URL, and logins by registry
 	images Artifacts // holds the image builds if Artifacts is nil
 
 	mu     sync.Mutex
-	logins map[string]string // configuration directories, by registry
+	logins map[string]string // temporary docker configuration directories, by registry
 
 	logging sync.Mutex
 }
@@ -87,8 +90,8 @@ func (p *Publisher) Publish(ctx context.Context, a Asset) error {
 	})
 }
 
-// CheckBuckets fails if the bucket of a file asset does not exist or is in another
-// region. Other errors are left to Publish, which may still be permitted.
+// CheckBuckets fails if the bucket of a file asset does not exist or is in another region. It
+// ignores other errors, because the upload may be permitted even if HeadBucket is denied.
 func (p *Publisher) CheckBuckets(ctx context.Context, assets []Asset) error {
 	for _, a := range assets {
 		f, ok := a.(*File)
@@ -98,7 +101,9 @@ func (p *Publisher) CheckBuckets(ctx context.Context, assets []Asset) error {
 		err := p.tasks.once(ctx, "bucket "+f.Bucket+" in "+f.Region, func() error {
 			_, err := p.Client(f.Region).HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &f.Bucket, ExpectedBucketOwner: p.owner(f)})
 			switch status(err) {
-			case http.StatusNotFound: // a HEAD response has no error code
+			// A HEAD response has no body with an error code, so supply the code that explain
+			// expects.
+			case http.StatusNotFound:
 				return explain(&smithy.GenericAPIError{Code: "NoSuchBucket", Message: "not found"}, f, "check")
 			case http.StatusMovedPermanently:
 				return explain(err, f, "check")
@@ -121,8 +126,9 @@ func (f *File) publish(ctx context.Context, p *Publisher) error {
 		return err
 	}
 	if f.isArchive() && p.Artifacts != nil {
-		// If the temporary archive cannot be written, as on a full disk, the upload compresses the
-		// source as it sends. A problem with the source is then reported by the upload.
+		// If the temporary archive cannot be written, for example because the disk is full, fall
+		// back to compressing the source during the upload. If the source itself is the problem,
+		// the upload reports it.
 		if archive, err := p.archive(ctx, f); err == nil {
 			body = fileContent(archive)
 		}
@@ -133,8 +139,8 @@ func (f *File) publish(ctx context.Context, p *Publisher) error {
 // emptyArchiveSize is the size of a zip file without entries.
 const emptyArchiveSize = 22
 
-// there reports whether the bucket has the file. As in the cdk CLI, an empty archive does not
-// count: an interrupted build may have left it.
+// there reports whether the file is already in its bucket. As in the cdk CLI, an empty zip file
+// counts as missing, because an interrupted build may have produced it.
 func (f *File) there(ctx context.Context, p *Publisher) (bool, error) {
 	out, err := p.Client(f.Region).HeadObject(ctx, &s3.HeadObjectInput{Bucket: &f.Bucket, Key: &f.Key, ExpectedBucketOwner: p.owner(f)})
 	if status(err) == http.StatusNotFound || err == nil && f.packaging == "zip" && out.ContentLength != nil && *out.ContentLength <= emptyArchiveSize {

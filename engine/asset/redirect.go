@@ -23,17 +23,18 @@ type Storage struct{ Bucket, Repository string }
 // keys and image tags are unchanged.
 type Redirection struct {
 	env   Environment
-	names []redirected // longest first
+	names []redirected // the names to replace, longest first
 }
 
-// A redirected name is one way to write the name of a bucket or a repository.
+// A redirected is the name of a CDK bootstrap bucket or repository in one of the forms that a
+// template can use: with or without placeholders for the account and region.
 type redirected struct {
 	from       string
 	repository bool
 }
 
-// Redirect returns the redirection of a stack's assets, nil when there is none
-// to redirect. m may be nil.
+// Redirect returns the Redirection for a stack's assets, or nil if none of them is published to the
+// CDK bootstrap bucket or repository. m may be nil.
 func Redirect(m *assembly.AssetManifest, env Environment) *Redirection {
 	if m == nil {
 		return nil
@@ -59,7 +60,8 @@ func Redirect(m *assembly.AssetManifest, env Environment) *Redirection {
 	return r
 }
 
-// consider adds a destination's name in every form that a template may use.
+// consider adds a destination's name to r.names, in every form that a template may use, if the
+// destination is the CDK bootstrap bucket or repository.
 func (r *Redirection) consider(name, region string, repository bool) {
 	flat, ok := r.bootstrapName(name, region, repository)
 	if !ok {
@@ -99,7 +101,8 @@ func (s Storage) name(repository bool) string {
 	return s.Bucket
 }
 
-// Manifest returns a copy of m with redirected destinations.
+// Manifest returns a copy of m in which the given storage replaces the CDK bootstrap bucket and
+// repository.
 func (r *Redirection) Manifest(m *assembly.AssetManifest, to Storage) *assembly.AssetManifest {
 	next := *m
 	next.Files, next.Images = slices.Clone(m.Files), slices.Clone(m.Images)
@@ -127,8 +130,8 @@ func (r *Redirection) Manifest(m *assembly.AssetManifest, to Storage) *assembly.
 	return &next
 }
 
-// Value returns v with the storage names redirected, and whether it changed. Unchanged parts are
-// shared with v.
+// Value returns the template value v with the names of the CDK bootstrap bucket and repository
+// replaced, and reports whether anything changed. Unchanged parts are shared with v.
 func (r *Redirection) Value(v any, to Storage) (any, bool) {
 	switch v := v.(type) {
 	case string:
@@ -165,7 +168,7 @@ func (r *Redirection) Value(v any, to Storage) (any, bool) {
 	return v, false
 }
 
-// join redirects names that are split across several parts of an Fn::Join.
+// join replaces bucket and repository names that are split across several parts of an Fn::Join.
 func (r *Redirection) join(arg any, to Storage) (any, bool) {
 	args, _ := arg.([]any)
 	if len(args) != 2 {
@@ -262,8 +265,8 @@ func partOfName(c byte) bool {
 	return c == '-' || c == '_' || '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
 }
 
-// A MissedError means that a resource still references the original storage after its assets were
-// redirected.
+// A MissedError means that a resource still refers to the CDK bootstrap bucket or repository,
+// although its assets are published to cdkd's asset storage.
 type MissedError struct{ Path, Name string }
 
 func (e *MissedError) Error() string {
@@ -275,8 +278,8 @@ func (e *MissedError) Remedy() string {
 	return "write the name in the template as the CDK does, or set use-cdk-bootstrap-assets to true to use the app's asset destinations"
 }
 
-// Missed returns a *MissedError if resolved properties contain a name that should have been
-// redirected, such as one passed in a parameter.
+// Missed returns a *MissedError if the resolved properties v still name the CDK bootstrap bucket or
+// repository, for example because the name was passed in a parameter.
 func (r *Redirection) Missed(v any) error {
 	if r == nil {
 		return nil

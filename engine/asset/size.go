@@ -6,8 +6,8 @@ import (
 	"os"
 )
 
-// UnzippedSize returns a lower bound for the size of a package's content. It skips
-// symlinks and unreadable files, and is 0 for a package that a command builds.
+// UnzippedSize returns a lower bound for the uncompressed size of a directory or zip asset. It
+// skips symlinks and unreadable files, and returns 0 for an asset that a command produces.
 func (f *File) UnzippedSize() (size int64) {
 	source, err := f.manifest.Source(f.path)
 	if err != nil || len(f.executable) > 0 {

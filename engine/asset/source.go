@@ -16,7 +16,7 @@ import (
 // content writes the bytes of an asset. It can be called repeatedly.
 type content func(io.Writer) error
 
-// toFile writes the content to a file, which it closes if ctx ends.
+// toFile writes the content to file. If ctx ends first, it closes the file to interrupt the write.
 func (c content) toFile(ctx context.Context, file *os.File) error {
 	defer context.AfterFunc(ctx, func() { file.Close() })()
 	return c(file)
@@ -36,7 +36,9 @@ func (p *Publisher) open(ctx context.Context, f *File) (content, error) {
 		return nil, err
 	case f.isArchive():
 		return func(w io.Writer) error { return writeZip(w, path, f.manifest.Root) }, nil
-	case f.packaging == "zip" && info.IsDir(): // the asset's command produced a directory; a file that it produces is already zipped
+	// The asset's command produced a directory, which needs zipping. If the command produces a
+	// file, that file is taken to be zipped already.
+	case f.packaging == "zip" && info.IsDir():
 		return func(w io.Writer) error { return writeZip(w, path, "") }, nil
 	case info.IsDir():
 		return nil, fmt.Errorf("its source %s is a directory, expected a file", path)
@@ -56,7 +58,8 @@ func fileContent(path string) content {
 	}
 }
 
-// source finds the file, or runs the command that makes it.
+// source returns the path of a file asset's source. If a command produces the asset, source runs
+// the command first.
 func (p *Publisher) source(ctx context.Context, f *File) (string, error) {
 	if len(f.executable) == 0 {
 		return f.manifest.Source(f.path)
@@ -71,7 +74,8 @@ func (p *Publisher) source(ctx context.Context, f *File) (string, error) {
 	return path, nil
 }
 
-// output runs an asset command and returns its single line of output, which identifies the asset.
+// output runs an asset command and returns its single line of output, which is the path of the file
+// or the name of the image that the command produced.
 func (p *Publisher) output(ctx context.Context, dir string, command []string) (string, error) {
 	if p.Progress != nil {
 		p.Progress(fmt.Sprintf("running asset command %q", command))

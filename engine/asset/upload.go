@@ -21,10 +21,13 @@ import (
 const (
 	partSize        = 5 << 20 // S3's minimum part size; 10,000 parts allow an asset of 50 GB
 	concurrentParts = 4
-	abortTimeout    = 2 * time.Second // must fit in the time that a cancelled run has to exit
+	// abortTimeout limits AbortMultipartUpload. It is short because a cancelled run has little time
+	// to exit.
+	abortTimeout = 2 * time.Second
 )
 
-// An upload is one file asset on its way to S3. It is also the transfer manager's client.
+// An upload is one file asset on its way to S3. It wraps the S3 client that the SDK's transfer
+// manager uses, in order to intercept the multipart calls.
 type upload struct {
 	*s3.Client
 	publisher *Publisher
@@ -37,7 +40,8 @@ func (p *Publisher) upload(ctx context.Context, f *File, write content) error {
 	u := &upload{Client: s3.New(p.Client(f.Region).Options(), sse.OnDenial), publisher: p, file: f}
 	defer p.track(func() string { return fmt.Sprintf("still uploading %s: %d MiB sent", f, u.sent.Load()>>20) })()
 	err := u.stream(ctx, write)
-	// A role can be allowed single uploads only: with SSE-KMS, parts also need kms:Decrypt.
+	// A role that may call PutObject can still be denied a multipart upload, which also needs
+	// kms:Decrypt if the bucket uses SSE-KMS.
 	if u.multipart && status(err) == http.StatusForbidden {
 		p.warn("the multipart upload of %s was denied, so it is sent in one request; if the bucket uses a KMS key, allow kms:Decrypt", f)
 		return u.putWhole(ctx, write)
@@ -102,7 +106,8 @@ func (u *upload) UploadPart(ctx context.Context, in *s3.UploadPartInput, options
 	return out, err
 }
 
-// AbortMultipartUpload only warns of a failure, which would otherwise hide the upload's own error.
+// AbortMultipartUpload calls S3, and reports a failure only as a warning. Returning the error would
+// hide the error that made the upload fail.
 func (u *upload) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipartUploadInput, options ...func(*s3.Options)) (*s3.AbortMultipartUploadOutput, error) {
 	out, err := u.Client.AbortMultipartUpload(ctx, in, options...)
 	if err != nil && status(err) != http.StatusNotFound {

@@ -152,11 +152,13 @@ func TestCancelAbortsTheUploadAndADeniedAbortWarns(t *testing.T) {
 	l.wantCalls(t, map[string]int{"AbortMultipartUpload": 1, "CompleteMultipartUpload": 0, "PutObject": 0})
 }
 
-// A truncated archive under the asset's hash would never be replaced.
+// If a truncated archive were uploaded, later runs would find an object under the asset's hash and
+// never replace it.
 func TestAFailedArchiveIsNotPublished(t *testing.T) {
 	for size, aborts := range map[int]int{1 << 20: 0, twoParts: 1} {
 		l := newUploadLab(t, size, denyNothing)
-		for i := range 32 + 2*runtime.GOMAXPROCS(0) { // enough files that the upload starts before the invalid symlink is reached
+		// Add enough files that the upload starts before zipping reaches the invalid symlink.
+		for i := range 32 + 2*runtime.GOMAXPROCS(0) {
 			write(t, l.dir, fmt.Sprint("src/empty", i), "")
 		}
 		if err := os.Symlink(t.TempDir(), filepath.Join(l.dir, "src/last")); err != nil {

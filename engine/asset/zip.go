@@ -25,8 +25,9 @@ var zipTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
 // Zip archives a directory's contents or a single file. The same contents and modes produce the
 // same bytes.
 //
-// Symlinks are followed, as in the CDK, but must stay within root unless it is "": files outside it
-// are not part of the app and differ between machines. Dangling symlinks are omitted.
+// Symlinks are followed, as in the CDK, but if root is not empty they must point inside it, because
+// files elsewhere are not part of the app and differ between machines. Dangling symlinks are
+// omitted.
 func Zip(source, root string) ([]byte, error) {
 	var buffer bytes.Buffer
 	if err := writeZip(&buffer, source, root); err != nil {
@@ -81,9 +82,11 @@ type discard struct{ io.Writer }
 func (discard) Close() error { return nil }
 
 type zipWriter struct {
-	zip               *zip.Writer
-	work, pending     chan *block // the blocks waiting to be compressed, and those waiting to be written in order
-	plain, compressed io.Writer   // receive the current file's uncompressed and compressed bytes
+	zip           *zip.Writer
+	work, pending chan *block // the blocks waiting to be compressed, and those waiting to be written in order
+	// plain receives the current file's uncompressed bytes, from which the zip.Writer computes the
+	// size and checksum. compressed receives the bytes that go into the archive.
+	plain, compressed io.Writer
 }
 
 func (w *zipWriter) write(b *block) error {
@@ -138,7 +141,8 @@ func addFolder(w *zipWriter, folder, name, root string, above []string) error {
 		info, err := os.Stat(file)
 		if err != nil {
 			if errors.Is(err, fs.ErrNotExist) && entry.Type()&fs.ModeSymlink != 0 {
-				continue // package managers leave such links in node_modules/.bin
+				// Skip dangling symlinks, which package managers leave in node_modules/.bin.
+				continue
 			}
 			return err
 		}

@@ -16,8 +16,8 @@ import (
 //go:embed schemas.zip
 var archive []byte
 
-// embedded opens the archive when it is first used. A damaged archive is a
-// fault of the build, so reading one panics.
+// embedded opens the embedded schema archive on first use. It panics if the archive is damaged,
+// which can only be a build error.
 var embedded = sync.OnceValue(func() *catalogue {
 	f, err := schemafile.Open(archive)
 	if err != nil {
@@ -116,8 +116,8 @@ func newType(full string, f *schemafile.Type) *Type {
 	return t
 }
 
-// A builder converts shapes to properties. All uses of a shared shape get the same Property, which
-// also handles recursive shapes.
+// A builder converts the archive's shapes to Property values. All uses of a named shape share one
+// Property, so that converting a recursive shape terminates.
 type builder struct {
 	shapes map[string]*schemafile.Shape
 	built  map[string]*Property
@@ -137,7 +137,8 @@ func (b *builder) property(s *schemafile.Shape) *Property {
 	}
 	p := &Property{}
 	b.built[s.Use] = p
-	// Follow aliases between shared shapes. A broken or circular chain leaves p unknown.
+	// A named shape can be an alias of another, so follow the chain. If it is broken or circular, p
+	// stays empty, which means that its type is unknown.
 	target := b.shapes[s.Use]
 	for range len(b.shapes) {
 		if target == nil || target.Use == "" {

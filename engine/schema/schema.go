@@ -13,24 +13,25 @@ import (
 	"time"
 )
 
-// A Type is the part of a resource schema that the engine uses. Paths are
-// property names joined by "/", "*" for a list's elements: "Code/S3Bucket".
+// A Type is the part of a resource schema that the engine uses. A path consists of property names
+// joined by "/", such as "Code/S3Bucket", with "*" for the elements of a list.
 //
 // Types are shared by everything in the process and must not be changed.
 type Type struct {
 	Name string
 
-	Properties map[string]*Property // top level, by name; read-only ones included
+	Properties map[string]*Property // the top-level properties by name, including read-only ones
 	Required   []string
-	Recent     []string // the top-level properties that are newer than the embedded schema; see [Property.Recent]
+	// Recent lists the top-level properties that AWS added recently; see [Property.Recent].
+	Recent []string
 
-	PrimaryIdentifier     []string // in the order in which a composite identifier has them
-	RefIdentifier         []string // the value of Ref; PrimaryIdentifier for most types
+	PrimaryIdentifier     []string // the identifier's properties, in the order of a composite ID
+	RefIdentifier         []string // the properties that Ref returns; usually PrimaryIdentifier
 	CreateOnly            []string
-	ConditionalCreateOnly []string // a change may or may not replace
+	ConditionalCreateOnly []string // properties whose change may replace the resource
 	ReadOnly              []string // properties that AWS sets
 	WriteOnly             []string // properties that cannot be read back
-	Attributes            []string // what Fn::GetAtt accepts, dotted and sorted
+	Attributes            []string // the sorted names that Fn::GetAtt accepts, such as Endpoint.Port
 	TagProperty           string   // "" when the type takes no tags
 
 	// Transforms are the schema's propertyTransform by path: JSONata expressions for
@@ -48,17 +49,17 @@ type Type struct {
 	Provisionable bool
 }
 
-// A Property is the shape of one value. Shapes may be recursive, so traverse them only together
-// with a value.
+// A Property describes the type and structure of one value. Properties can be recursive, so
+// traverse one only alongside an actual value, which limits the depth.
 type Property struct {
-	Type       string               // string, integer, number, boolean, array, object; "" when it may be several
-	Properties map[string]*Property // of an object with known members
-	Items      *Property            // of an array
-	Values     *Property            // of a map (an object with free names)
+	Type       string               // string, integer, number, boolean, array or object; "" if several are allowed
+	Properties map[string]*Property // the members, for an object with fixed keys
+	Items      *Property            // the elements, for an array
+	Values     *Property            // the values, for an object with arbitrary keys
 	Unordered  bool                 // an array whose order means nothing
 	JSON       bool                 // an object that may be given as its JSON text
-	// Recent lists the members that AWS added after the embedded full schema. The SDK providers
-	// were not written to handle them.
+	// Recent lists the members that AWS added after the main schema snapshot was taken, and that
+	// come from a newer, supplementary source. The SDK providers were not written to handle them.
 	Recent []string
 }
 
@@ -75,7 +76,7 @@ type Replacement int
 
 // The effects of changing a property, from least to most disruptive.
 const (
-	InPlace      Replacement = iota // as far as the schema knows
+	InPlace      Replacement = iota // the schema does not mark the property as create-only
 	MayReplace                      // conditionally create-only: AWS decides during the update
 	ReplaceBelow                    // replaces the resource only if a create-only member of the property changes
 	Replaces
@@ -104,12 +105,12 @@ func (t *Type) Replaces(property string) Replacement {
 	return verdict
 }
 
-// CreateOnlyBelow returns the create-only paths strictly below a top-level
-// property, without its name.
+// CreateOnlyBelow returns the create-only paths inside a top-level property, relative to that
+// property.
 func (t *Type) CreateOnlyBelow(property string) []string { return below(t.CreateOnly, property) }
 
-// ConditionalBelow is CreateOnlyBelow for the paths whose change may replace.
-// A path "" stands for the property itself.
+// ConditionalBelow is like CreateOnlyBelow, but returns the conditionally create-only paths. The
+// path "" stands for the property itself.
 func (t *Type) ConditionalBelow(property string) []string {
 	list := below(t.ConditionalCreateOnly, property)
 	for _, p := range t.ConditionalCreateOnly {
@@ -156,9 +157,8 @@ func (t *Type) At(path string) *Property {
 	return p
 }
 
-// Member returns the shape of a member: a property of an object, a value of a
-// map, and for "*" an element of a list or map. It is nil when that is unknown,
-// and p may be nil.
+// Member returns the shape of the named member of an object or map. The name "*" selects the
+// elements of a list or map. Member returns nil if the shape is unknown or p is nil.
 func (p *Property) Member(name string) *Property {
 	switch {
 	case p == nil:

@@ -187,7 +187,7 @@ func TestSettable(t *testing.T) {
 	}
 }
 
-// Concurrent first look-ups agree on one value; run with -race.
+// Concurrent first lookups of a type return the same *Type. Run with -race.
 func TestLookupConcurrently(t *testing.T) {
 	c := newCatalogue(mustOpen(t), decode)
 	var g sync.WaitGroup

@@ -91,7 +91,7 @@ func (s *assetStore) listError(err error) error {
 	return fmt.Errorf("list objects in asset bucket %s: %w", bucket, err)
 }
 
-// remove deletes assets and returns the deleted ones, even with an error.
+// remove deletes assets. It returns the assets that were deleted, even if it also returns an error.
 func (s *assetStore) remove(ctx context.Context, all []Garbage) (deleted []Garbage, err error) {
 	var objects, images []Garbage
 	for _, g := range all {
@@ -101,7 +101,8 @@ func (s *assetStore) remove(ctx context.Context, all []Garbage) (deleted []Garba
 			objects = append(objects, g)
 		}
 	}
-	// A multi-platform image must be deleted before its untagged components.
+	// Delete tagged images first. ECR refuses to delete an untagged per-platform image while a
+	// tagged multi-platform image refers to it.
 	slices.SortStableFunc(images, func(a, b Garbage) int { return min(len(b.Tags), 1) - min(len(a.Tags), 1) })
 	var failures []error
 	for batch := range slices.Chunk(objects, objectsPerDelete) {
@@ -121,7 +122,8 @@ func (s *assetStore) remove(ctx context.Context, all []Garbage) (deleted []Garba
 	return deleted, errors.Join(failures...)
 }
 
-// deletedOf returns the batch without the kept assets, and appends their errors to failures.
+// deletedOf returns the assets of a batch that were deleted. kept maps the ID of every other asset
+// to its error, if any, which deletedOf appends to failures.
 func deletedOf(batch []Garbage, kept map[string]error, failures *[]error) []Garbage {
 	return slices.DeleteFunc(slices.Clone(batch), func(g Garbage) bool {
 		err, ok := kept[g.ID]
@@ -163,7 +165,9 @@ func (s *assetStore) removeImages(ctx context.Context, batch []Garbage) (kept ma
 	for _, f := range out.Failures {
 		digest := aws.ToString(f.ImageId.ImageDigest)
 		switch f.FailureCode {
-		case ecrtypes.ImageFailureCodeImageReferencedByManifestList: // a later run deletes the image, once its manifest list is gone
+		// This is not an error. A later gc deletes the image, once the manifest list that refers to
+		// it is gone.
+		case ecrtypes.ImageFailureCodeImageReferencedByManifestList:
 			kept[digest] = nil
 		case ecrtypes.ImageFailureCodeImageNotFound:
 		default:

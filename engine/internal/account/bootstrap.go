@@ -12,7 +12,7 @@ import (
 // Bootstrapped is the result of Bootstrap.
 type Bootstrapped struct {
 	State  state.Bootstrapped
-	Assets *state.AssetStorage // nil with NoAssets
+	Assets *state.AssetStorage // nil if the NoAssets option is set
 }
 
 // Bootstrap creates or verifies the state bucket, then the asset bucket and repository. The marker,

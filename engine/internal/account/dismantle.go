@@ -19,24 +19,26 @@ import (
 type DismantleOptions struct {
 	Force       bool // delete asset storage even if state refers to it
 	StateBucket bool // also delete the state bucket
-	// SharedByNone assumes that other state buckets do not use this asset storage if they cannot be
-	// read.
+	// SharedByNone says what to do if another state bucket of the account cannot be read: assume
+	// that it does not use this asset storage, instead of failing.
 	SharedByNone bool
 	Consent      func(Dismantled) bool
 }
 
 // Dismantled lists what Dismantle deleted or is about to delete.
 type Dismantled struct {
-	Assets      *state.AssetStorage // nil if the region has none
-	SharedBy    []string            // other state buckets that use the asset storage; if there are any, the storage is kept
-	StateBucket string              // "" if it is kept
-	Declined    bool                // consent was refused and nothing was deleted
+	Assets *state.AssetStorage // nil if the region has none
+	// SharedBy lists the other state buckets that use the asset storage. If there are any, the
+	// storage is kept.
+	SharedBy    []string
+	StateBucket string // "" if the state bucket is kept
+	Declined    bool   // the user did not confirm, so nothing was deleted
 }
 
 // A UsedError reports that bootstrapped storage is still in use.
 type UsedError struct {
 	What string
-	By   []string // object keys
+	By   []string // what uses the storage, such as the S3 keys of state files
 }
 
 func (e *UsedError) Error() string {

@@ -17,7 +17,8 @@ import (
 	"github.com/org/cdkd-action/engine/routine"
 )
 
-// Thresholds for clock skew. Each process judges lock expiry by its own clock.
+// Thresholds for the difference between the local clock and AWS's. The difference matters because
+// each process uses its own clock to decide whether a stack's lock has expired.
 const (
 	skewWarning = time.Minute
 	skewLimit   = 5 * time.Minute // AWS rejects request signatures beyond this
@@ -90,7 +91,8 @@ func (d doctor) checkIdentity(ctx context.Context) (account string, found []resu
 	return aws.ToString(out.Account), found
 }
 
-// clockFinding rates how far the local clock is ahead of AWS, which reports whole seconds.
+// clockFinding rates the clock skew. ahead is the local time minus AWS's time. A skew under two
+// seconds counts as none, because AWS reports its time in whole seconds.
 func clockFinding(ahead time.Duration) result.Finding {
 	off := ahead.Abs().Round(time.Second)
 	direction := "ahead of"

@@ -39,7 +39,8 @@ func (d doctor) assetDestinations(ctx context.Context, asm *assembly.Assembly, a
 		if elsewhere(s) {
 			f := warning("stack "+s.Name, "the stack is for account "+s.AccountID+", but the credentials are for "+account, "deploy it with credentials for that account")
 			if !slices.ContainsFunc(asm.Stacks, func(s *assembly.Stack) bool { return !elsewhere(s) }) {
-				f.Verdict, f.Reason = result.Fail, result.ReasonInput // no stack can be deployed
+				// Every stack is for another account, so these credentials can deploy nothing.
+				f.Verdict, f.Reason = result.Fail, result.ReasonInput
 			}
 			found = append(found, f)
 			continue
@@ -83,7 +84,9 @@ func (d doctor) checkStorage(ctx context.Context, need *destinations) []result.F
 	if need == nil {
 		account, _ := d.env.Account(ctx) // the credentials were checked already
 		need = &destinations{buckets: []string{d.env.Region() + "/cdk-hnb659fds-assets-" + account + "-" + d.env.Region()}}
-		missing = result.Warn // the app may not use the CDK's default bucket
+		// Only warn, because without an app it is unknown whether the CDK's default bucket is
+		// needed.
+		missing = result.Warn
 	}
 	check := func(what, permission string, places []string, probe func(region, name string) error) {
 		for _, place := range places {
@@ -101,7 +104,7 @@ func (d doctor) checkStorage(ctx context.Context, need *destinations) []result.F
 			case response != nil && response.HTTPStatusCode() == http.StatusForbidden, provider.AccessDenied(err):
 				f.Remedy = fmt.Sprintf("check that it belongs to this account and allow %s on it", permission)
 				if !hasApp && what == "repository" {
-					f.Verdict = result.Warn // only an app with images needs it
+					f.Verdict = result.Warn // only an app with images needs the repository
 				}
 			}
 			found = append(found, f)

@@ -17,8 +17,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// checkCloudFormation sends the CloudFormation reads that a deploy of the app,
-// or the rest of a migration, would send.
+// checkCloudFormation tries the read-only CloudFormation calls that later commands depend on:
+// DescribeStacks for stacks that have no state yet or an unfinished migration, and ListExports in
+// regions where a stack uses Fn::ImportValue.
 func (d doctor) checkCloudFormation(ctx context.Context, asm *assembly.Assembly, account string) (found []result.Finding) {
 	store, err := d.env.Store(ctx)
 	if err != nil {

@@ -61,7 +61,8 @@ func (d doctor) checkLocks(ctx context.Context, store *state.Store) []result.Fin
 	return found
 }
 
-// checkRegistry checks that every stack is readable and registered to this prefix.
+// checkRegistry checks that every stack's state is readable, that no migration is unfinished, and
+// that the bucket's stack registry assigns no stack to a different state prefix.
 func (d doctor) checkRegistry(ctx context.Context, store *state.Store) []result.Finding {
 	refs, traces, err := store.ListAll(ctx)
 	if err != nil {
@@ -80,7 +81,8 @@ func (d doctor) checkRegistry(ctx context.Context, store *state.Store) []result.
 	return found
 }
 
-// checkRecords reads the objects that each stack's next deploy depends on.
+// checkRecords checks that each stack's objects in the state bucket, which its next deploy will
+// need, can be read.
 func (d doctor) checkRecords(ctx context.Context, store *state.Store, refs []state.Ref, traces []state.Trace) (found []result.Finding) {
 	all := slices.Clone(refs)
 	for _, t := range traces {
@@ -113,7 +115,8 @@ func (d doctor) checkHandovers(ctx context.Context, store *state.Store, traces [
 }
 
 // checkStatuses applies Config.CheckStack to the app's stacks and to every stack whose state file
-// is missing. It reports nothing if the state bucket is unusable, because checkBucket does.
+// is missing. It reports nothing if the state bucket is unusable, because checkBucket already
+// reports that.
 func (d doctor) checkStatuses(ctx context.Context, asm *assembly.Assembly, account string) (found []result.Finding) {
 	store, err := d.env.Store(ctx)
 	if err != nil || d.env.Config.CheckStack == nil {

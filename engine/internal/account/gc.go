@@ -26,19 +26,21 @@ const defaultRetention = 30 * 24 * time.Hour
 type GCOptions struct {
 	OlderThan time.Duration // 0 means 30 days
 	DryRun    bool          // only list the assets
-	// SharedByNone assumes that other state buckets do not use this asset storage if they cannot be
-	// read.
+	// SharedByNone says what to do if another state bucket of the account cannot be read: assume
+	// that it does not use this asset storage, instead of failing.
 	SharedByNone bool
 	Consent      func(Collected) bool
 }
 
 // Collected is the result of GC.
 type Collected struct {
-	Storage  *state.AssetStorage // nil if the region has no cdkd asset storage
-	SharedBy []string            // other state buckets that use it; their assets are kept
-	Garbage  []Garbage           // assets deleted, or about to be
-	Kept     int                 // number of remaining assets
-	Declined bool                // consent was refused and nothing was deleted
+	Storage *state.AssetStorage // nil if the region has no cdkd asset storage
+	// SharedBy lists the other state buckets that use the storage. Assets that their stacks refer
+	// to are kept.
+	SharedBy []string
+	Garbage  []Garbage // assets deleted, or about to be
+	Kept     int       // number of remaining assets
+	Declined bool      // the user did not confirm, so nothing was deleted
 }
 
 // Garbage is an asset that no state refers to.
@@ -70,10 +72,12 @@ func (e *LockedError) Remedy() string {
 	return "wait for those runs to finish; remove stale locks with `cdkd-action force-unlock STACK`"
 }
 
-// GC deletes old assets from the region's cdkd asset storage unless a state
-// record, pending operation or journal refers to them, under any prefix of any
-// state bucket that shares the storage. It refuses while a stack is locked,
-// because a deploy takes its lock before it relies on an existing asset.
+// GC deletes old assets from the region's cdkd asset storage. It keeps an asset that a state file,
+// pending operation or rollback journal refers to, under any prefix of any state bucket that shares
+// the storage.
+//
+// GC fails if any stack is locked, because a running deploy may rely on an existing asset that is
+// not in its state yet. A deploy always takes its lock before it relies on an asset.
 func GC(ctx context.Context, env *run.Env, opt GCOptions) (c Collected, err error) {
 	if opt.OlderThan == 0 {
 		opt.OlderThan = defaultRetention
@@ -122,7 +126,8 @@ func GC(ctx context.Context, env *run.Env, opt GCOptions) (c Collected, err erro
 		return c, nil
 	}
 	all := c.Garbage
-	// A deploy may have started or finished in the meantime.
+	// Check the references and locks again just before deleting, because a deploy may have started
+	// or finished since the first check.
 	still, err := unreferenced(ctx, stores, all)
 	if err = cmp.Or(err, requireUnlocked(ctx, stores)); err != nil {
 		c.Garbage = nil

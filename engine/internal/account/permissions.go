@@ -24,24 +24,26 @@ type PermissionsOptions struct {
 	Router provider.RouterOptions
 	Check  bool // ask IAM which permissions the caller lacks
 
-	RollbackTriggers bool // deploys monitor alarms
+	RollbackTriggers bool // include the permission to read rollback trigger alarms
 }
 
 // Permissions are the IAM permissions that stacks require.
 type Permissions struct {
 	Documents []*value.Object // IAM policies
-	Notes     []string        // where the policies are broader or narrower than expected, and why
-	Unknown   []string        // permissions that could not be determined and are omitted
-	// Caller is the principal that was checked. Missing lists its denied actions
-	// with their resources.
+	// Notes are messages for the user that explain where the policies allow more or less than might
+	// be expected.
+	Notes   []string
+	Unknown []string // permissions that could not be determined and are omitted
+	// Caller and Missing are set only with the Check option. Caller is the ARN of the principal
+	// that was checked, and Missing lists what it is denied, as "action on resource".
 	Caller  string
 	Missing []string
 }
 
-// RequiredPermissions returns policies with the actions that the selected stacks need.
-// The permissions of Cloud Control handlers are fetched from AWS, because the
-// bundled schemas omit them. Without credentials, or if the check fails, it
-// returns the policies together with the error.
+// RequiredPermissions returns policies with the actions that the selected stacks need. The
+// permissions of Cloud Control handlers are fetched from AWS, because the bundled schemas omit
+// them. Without credentials, or if the IAM simulation for opt.Check fails, it returns the policies
+// together with the error.
 func RequiredPermissions(ctx context.Context, env *run.Env, opt PermissionsOptions) (*Permissions, error) {
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
@@ -62,7 +64,8 @@ func RequiredPermissions(ctx context.Context, env *run.Env, opt PermissionsOptio
 	}
 	b.addState(ctx)
 	if opt.RollbackTriggers && (opt.For == permission.Deploy || opt.For == permission.Plan) {
-		b.policy.Allow("", []string{"cloudwatch:DescribeAlarms"}, permission.Anything) // a narrower scope hides composite alarms
+		// DescribeAlarms returns composite alarms only if it is allowed on "*".
+		b.policy.Allow("", []string{"cloudwatch:DescribeAlarms"}, permission.Anything)
 	}
 	own := &app.AccountStacks{Env: env, Targets: targets}
 	if own.Store, err = env.Store(ctx); err != nil {
@@ -111,17 +114,22 @@ type policyBuilder struct {
 	router    *provider.Router
 	account   string
 	bucket    string // ARN of the state bucket
-	responses string // ARN pattern of custom resource responses
+	responses string // ARN pattern of the S3 objects for custom resource responses
 
-	policy         permission.Policy
-	buckets        map[string]string // regions of the state and asset buckets
-	optional       permission.Policy // reads that a run skips if they are denied
-	spare          permission.Policy // permissions that the stacks may never use, which are not checked
+	policy   permission.Policy
+	buckets  map[string]string // the region of each state and asset bucket, by name
+	optional permission.Policy // reads that a run skips if they are denied
+	// spare holds permissions that the stacks may never use. They are part of the policy, but the
+	// Check option does not test them.
+	spare          permission.Policy
 	passedRoles    []string
 	notes, unknown []string
 
-	withheld map[string][]string // by type, the handler actions that a plan or drift policy must not allow on "*"
-	scopes   map[grant][]string  // the ARNs on which each withheld action may be allowed
+	// withheld lists, by resource type, the actions of its Cloud Control read handler that can
+	// write or expose data, such as kms:Decrypt. A plan or drift policy must not allow them on "*".
+	withheld map[string][]string
+	// scopes holds the specific ARNs on which each action in withheld may be allowed instead.
+	scopes map[grant][]string
 }
 
 func (b *policyBuilder) note(format string, args ...any) {
@@ -208,7 +216,8 @@ func (b *policyBuilder) addAssets(t *app.Target) error {
 		b.buckets[f.Bucket] = f.Region
 	}
 	for _, i := range images {
-		b.policy.Allow("", []string{"ecr:GetAuthorizationToken"}, permission.Anything) // no resource-level permissions
+		// This action cannot be restricted to a resource.
+		b.policy.Allow("", []string{"ecr:GetAuthorizationToken"}, permission.Anything)
 		b.policy.Allow("Images", []string{"ecr:BatchGetImage", "ecr:GetDownloadUrlForLayer", "ecr:DescribeImages", "ecr:DescribeRepositories", "ecr:BatchCheckLayerAvailability", "ecr:InitiateLayerUpload", "ecr:UploadLayerPart", "ecr:CompleteLayerUpload", "ecr:PutImage"},
 			permission.Place{Partition: partition.Of(i.Region), Region: i.Region, AccountID: b.account}.ARN("ecr", "repository/"+i.Repository))
 	}
@@ -226,7 +235,9 @@ func (b *policyBuilder) addAssetStorage(ctx context.Context, store *state.Store,
 	if b.opt.For != permission.Deploy || store == nil || b.env.Config.CDKStorage {
 		return
 	}
-	if storage, _ := store.AssetStorage(ctx, region); storage != nil { // RedirectAssets reports the error if it matters
+	// Ignore the error. If any stack has assets for this storage, RedirectAssets has already made
+	// the same read and reported its failure.
+	if storage, _ := store.AssetStorage(ctx, region); storage != nil {
 		allowUploads(&b.spare, region, storage.AssetBucket)
 	}
 }

@@ -38,7 +38,9 @@ func (b *policyBuilder) addCloudControl(ctx context.Context, t *app.Target, type
 		operations = append(operations, "create", "update")
 	}
 	if b.opt.For == permission.Deploy || b.opt.For == permission.Destroy {
-		if slices.ContainsFunc(run.SortedKeys(types), restype.Taggable) { // after an interrupted create, the resource is found by its ownership tag
+		// If a create is interrupted, the next run lists the type's resources to find the one with
+		// this stack's ownership tag.
+		if slices.ContainsFunc(run.SortedKeys(types), restype.Taggable) {
 			api, operations = append(api, "cloudformation:ListResources"), append(operations, "list")
 		}
 	}
@@ -49,7 +51,9 @@ func (b *policyBuilder) addCloudControl(ctx context.Context, t *app.Target, type
 		}
 		b.unknown = run.AppendUnique(b.unknown, fmt.Sprintf("permissions for the handlers of %s: %v", typ, err))
 	}
-	if b.opt.For == permission.Destroy { // remove-protection updates protected resources
+	// With the remove-protection input, a destroy first updates resources to turn off their
+	// deletion protection.
+	if b.opt.For == permission.Destroy {
 		protected := maps.Clone(types)
 		maps.DeleteFunc(protected, func(typ string, _ bool) bool { return !cloudcontrol.Protects(typ) })
 		if len(protected) > 0 {
@@ -61,7 +65,7 @@ func (b *policyBuilder) addCloudControl(ctx context.Context, t *app.Target, type
 	b.addHandlerActions(ctx, t.Region, types, operations, onError)
 }
 
-// addCloudControlReads covers types whose SDK provider reads through Cloud
+// addCloudControlReads adds the read permissions for types whose SDK provider reads through Cloud
 // Control. Drift detection and the recovery of interrupted runs depend on these permissions.
 func (b *policyBuilder) addCloudControlReads(ctx context.Context, region string, types map[string]bool) {
 	if len(types) == 0 {
@@ -89,7 +93,8 @@ func (b *policyBuilder) addHandlerActions(ctx context.Context, region string, ty
 		if b.reading() {
 			actions[i] = b.withhold(name, actions[i])
 		}
-		// addRoles derives a narrower iam:PassRole from the template.
+		// Do not allow iam:PassRole on "*" here. addRoles allows it on the roles that the template
+		// passes.
 		b.policy.Allow("", slices.DeleteFunc(actions[i], func(a string) bool { return a == "iam:PassRole" }), permission.Anything)
 	}
 }

@@ -26,7 +26,8 @@ func (b *policyBuilder) addMigration(t *app.Target) error {
 		b.policy.Allow("CloudFormation", append(both, "cloudformation:GetTemplate", "cloudformation:DeleteStack"), stacks)
 		b.policy.Allow("", []string{"cloudformation:ListImports", "cloudformation:ListStacks", "tag:GetResources"}, permission.Anything)
 	case permission.Export:
-		b.policy.Allow("CloudFormation", append(both, "cloudformation:GetTemplate", "cloudformation:DeleteStack"), stacks) // to cancel an export
+		// GetTemplate and DeleteStack are needed to cancel an export.
+		b.policy.Allow("CloudFormation", append(both, "cloudformation:GetTemplate", "cloudformation:DeleteStack"), stacks)
 		b.policy.Allow("", []string{"cloudformation:GetTemplateSummary", "cloudformation:ListExports", "cloudformation:ListImports", "cloudformation:DescribeStackResources"}, permission.Anything)
 		b.policy.Allow("BootstrapVersion", []string{"ssm:GetParameters"}, b.place(t).ARN("ssm", "parameter/cdk-bootstrap/*"))
 		b.note("CloudFormation uses the caller's permissions to tag resources and invoke custom resource handlers during an export; these are not included")
@@ -46,7 +47,9 @@ func (b *policyBuilder) addMigration(t *app.Target) error {
 	return err
 }
 
-// addHandover adds the permissions to export a type, given those to deploy it.
+// addHandover adds the permissions to export a resource of the given type to CloudFormation.
+// actions are the IAM actions that deploying the type needs. Only the read-only actions are
+// allowed, unless the export may have to create the resource again; see [catalog.Handover].
 func (b *policyBuilder) addHandover(t *app.Target, typ string, actions []string) {
 	switch catalog.Of(typ).Handover {
 	case 0, catalog.Irreplaceable, catalog.ImportRejected:
@@ -58,7 +61,8 @@ func (b *policyBuilder) addHandover(t *app.Target, typ string, actions []string)
 	b.policy.Allow("", actions, permission.Anything)
 }
 
-// addFallback adds the permissions for a resource of the CloudFormation provider.
+// addFallback adds the permissions for a resource that is deployed through its own CloudFormation
+// stack, for example because Cloud Control does not support its type.
 func (b *policyBuilder) addFallback(t *app.Target, typ string) {
 	actions := []string{"cloudformation:DescribeStacks", "cloudformation:DescribeStackEvents", "cloudformation:GetTemplate"}
 	if b.opt.For == permission.Deploy || b.opt.For == permission.Destroy {

@@ -32,7 +32,8 @@ func (b *policyBuilder) addBucketKeys(ctx context.Context) {
 		place := permission.Place{Partition: partition.Of(region), Region: region, AccountID: b.account}
 		switch key := aws.ToString(encryption.KMSMasterKeyID); {
 		case key == "", strings.HasSuffix(key, "alias/aws/s3"):
-		case strings.Contains(key, "alias/"): // a policy must name the key itself
+		// Resolve the alias, because an IAM policy must name the key by its own ARN.
+		case strings.Contains(key, "alias/"):
 			out, err := provider.Client(b.env.Session(region), kms.NewFromConfig).DescribeKey(ctx, &kms.DescribeKeyInput{KeyId: &key})
 			switch {
 			case err == nil:

@@ -10,21 +10,26 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// addPrechecks allows the reads with which a diff or dry run checks a resource. It reports whether
-// the policy must also allow reading the resource through Cloud Control.
+// addPrechecks allows the read-only calls that a diff or dry run makes to predict whether AWS will
+// accept a resource. It reports whether the policy must also allow reading the resource through
+// Cloud Control.
 func (b *policyBuilder) addPrechecks(r *template.Resource, provisionedBy string) bool {
 	if b.opt.For != permission.Plan && b.opt.For != permission.Deploy {
 		return false
 	}
 	actions, cloudControl := probe.Actions(b.router, r.Type, provisionedBy, r.Properties)
 	if key, ok := probe.KeyOf(b.router, r.Type, provisionedBy, r.Properties); ok && key.IsName {
-		actions = append(actions, "cloudformation:DescribeStackResources") // to ask whether a CloudFormation stack owns a name that is taken
+		// If the resource's name is already taken, this call finds the CloudFormation stack that
+		// owns it.
+		actions = append(actions, "cloudformation:DescribeStackResources")
 	}
 	b.optional.Allow("", readActions(actions), permission.Anything)
-	return cloudControl && b.opt.For == permission.Plan // a deploy policy already allows that read
+	// A deploy policy allows Cloud Control reads anyway, so only a plan policy needs them added.
+	return cloudControl && b.opt.For == permission.Plan
 }
 
-// addPrecheckReads covers the types that a plan looks up through Cloud Control.
+// addPrecheckReads adds, as optional permissions, the Cloud Control reads that a plan uses to check
+// resources of the given types.
 func (b *policyBuilder) addPrecheckReads(ctx context.Context, region string, types map[string]bool) {
 	reads := *b
 	reads.policy = b.optional
@@ -32,7 +37,8 @@ func (b *policyBuilder) addPrecheckReads(ctx context.Context, region string, typ
 	b.optional, b.notes = reads.policy, reads.notes
 }
 
-// supplementary lists the actions that only explain a failure or improve its rollback.
+// supplementary lists actions that a run uses only to explain a failure or to improve a rollback.
+// They are reported as optional if the caller lacks them.
 var supplementary = strings.Fields(`cloudformation:CancelUpdateStack ec2:DescribeNetworkInterfaces
 	ecs:DescribeTaskDefinition lambda:ListVersionsByFunction logs:GetLogEvents`)
 

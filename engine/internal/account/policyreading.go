@@ -16,7 +16,8 @@ import (
 var readVerb = regexp.MustCompile(`(?i):(admin|batch|gateway)?(get|list|describe|head|search|validate|queryschema)`)
 
 var (
-	// dataReads return data or secret values, not configuration.
+	// dataReads are the actions that match readVerb but return data or secret values instead of
+	// configuration.
 	dataReads = strings.Fields(`dynamodb:BatchGetItem dynamodb:GetItem dynamodb:GetRecords kinesis:GetRecords logs:GetLogEvents
 		route53globalresolver:GetAccessToken s3:GetObject s3:GetObjectAcl s3:GetObjectVersion
 		secretsmanager:BatchGetSecretValue secretsmanager:GetSecretValue
@@ -42,17 +43,19 @@ func readActions(actions []string) []string {
 	return slices.DeleteFunc(slices.Clone(actions), func(a string) bool { return !readsConfiguration(a) })
 }
 
-// reading reports whether the policy is for a plan or for drift detection. Unreviewed code can use
-// such a role, so it must be read-only.
+// reading reports whether the policy is for a plan or for drift detection. Such a policy must be
+// read-only, because unreviewed code, such as a pull request's, can use the role.
 func (b *policyBuilder) reading() bool {
 	return b.opt.For == permission.Plan || b.opt.For == permission.Drift
 }
 
-// A grant is an action that the read handler of a type lists.
+// A grant is a resource type together with one IAM action that its Cloud Control read handler
+// needs.
 type grant struct{ typ, action string }
 
-// addScopes records the ARNs on which reading r may need access to data: its own ARN if r is an SSM
-// parameter, and those of the KMS keys that encrypt it.
+// addScopes records in b.scopes the ARNs on which a read-only policy may allow sensitive actions in
+// order to read r: ssm:GetParameters on r itself if it is an SSM parameter, and kms:Decrypt on the
+// KMS keys that its properties name.
 func (b *policyBuilder) addScopes(t *app.Target, r *template.Resource, physicalID string) {
 	add := func(action, arn string) {
 		b.scopes[grant{r.Type, action}] = append(b.scopes[grant{r.Type, action}], arn)
@@ -66,7 +69,9 @@ func (b *policyBuilder) addScopes(t *app.Target, r *template.Resource, physicalI
 				add("kms:Decrypt", keyARN(b.place(t), key))
 			}
 		}
-		return name != "Variables" // keys in environment variables are for the function's code, not for Lambda
+		// Skip a Lambda function's environment variables. A KMS key named there is used by the
+		// function's code, and is not needed to read the function.
+		return name != "Variables"
 	})
 }
 
@@ -75,8 +80,9 @@ var (
 	keyID       = regexp.MustCompile(`^(arn:[\w-]+:kms:[\w-]+:\d+:key/[\w-]+|(mrk-)?[\da-f-]{32,36})$`)
 )
 
-// withhold returns the actions of a read handler that are allowed on every resource, and
-// leaves the others to addWithheld.
+// withhold splits the actions of a type's Cloud Control read handler. It returns the actions that
+// only read configuration, which are safe to allow on "*", and saves the rest in b.withheld for
+// addWithheld.
 func (b *policyBuilder) withhold(typ string, actions []string) []string {
 	for _, action := range actions {
 		if !readsConfiguration(action) {
@@ -86,8 +92,9 @@ func (b *policyBuilder) withhold(typ string, actions []string) []string {
 	return readActions(actions)
 }
 
-// addWithheld allows each withheld action on the ARNs that addScopes recorded for it. Actions
-// without such ARNs are reported as omitted.
+// addWithheld handles the actions that are too sensitive to allow on "*" in a read-only policy,
+// such as kms:Decrypt. It allows each on the specific ARNs that addScopes recorded. If there are
+// none, it omits the action and adds a note.
 func (b *policyBuilder) addWithheld() {
 	for _, typ := range run.SortedKeys(b.withheld) {
 		var omitted []string

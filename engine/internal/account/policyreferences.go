@@ -15,12 +15,15 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// addReferences covers the values that a template reads from outside its stack.
+// addReferences adds the permissions to read the values that a template takes from outside its
+// stack, such as SSM parameters and other stacks' outputs.
 func (b *policyBuilder) addReferences(t *app.Target) {
 	eachValue("", t.Template.Body, func(name string, v any) bool {
 		if call, ok := v.(*value.Object); ok && name == "Fn::GetStackOutput" && call.Has("RoleArn") {
 			if role := b.text(t, call.Value("RoleArn")); strings.HasPrefix(role, "arn:") && !strings.ContainsAny(role, unknownText+"*") {
-				b.spare.Allow("OutputRoles", []string{"sts:AssumeRole"}, role) // role-arn can grant the access instead
+				// This permission may go unused, because the role-arn input can give access to the
+				// other account instead.
+				b.spare.Allow("OutputRoles", []string{"sts:AssumeRole"}, role)
 			} else {
 				b.note("stack %s reads an output through a role that is unknown until deployment; allow sts:AssumeRole on it", t.Name)
 			}
@@ -61,7 +64,9 @@ func (b *policyBuilder) addParameterReads(t *app.Target) {
 		for _, m := range references {
 			if m[1] == "ssm" {
 				add(m[2], m[0]+"}}")
-			} else { // with the default key, the action alone decrypts the value
+			} else {
+				// Do not allow reading a SecureString. If it uses the default KMS key,
+				// ssm:GetParameter alone is enough to decrypt it.
 				b.note("the policy omits ssm:GetParameter on secure parameter %s, so a plan reports its existence as not checked", m[2])
 			}
 		}
@@ -74,8 +79,9 @@ func readsParameterStore(p *template.Parameter) bool {
 	return strings.HasPrefix(p.Type, "AWS::SSM::Parameter::Value<")
 }
 
-// parameterID captures the start of an ARN, if any, and the name without its version or label.
-// A generated name ends in a wildcard.
+// parameterID matches an SSM parameter's name or ARN. Group 1 is the ARN up to ":parameter", if
+// present, and group 2 is the name without a version or label. The name may end in "*", as the
+// pattern for a generated name does.
 var parameterID = regexp.MustCompile(`^(arn:[^:]+:ssm:[^:?]+:[^:?]+:parameter)?/?([\w./-]+|[\w-]+-[\w-]+\*)(:[^:/]*)?$`)
 
 func (b *policyBuilder) parameterARN(t *app.Target, id string) (string, bool) {

@@ -36,7 +36,9 @@ func (b *policyBuilder) addTemplate(ctx context.Context, t *app.Target) {
 			b.policy.Allow("MacroTemplates", []string{"s3:GetObject", "s3:PutObject", "s3:DeleteObject"}, b.bucket+"/cdkd-migrate-tmp/cdkd-macro-expand-*")
 		}
 	}
-	if b.opt.For != permission.Drift { // drift uses only stored values
+	// Drift detection uses the values saved in state, so it never resolves the template's
+	// references.
+	if b.opt.For != permission.Drift {
 		b.addReferences(t)
 	}
 	var declared []policyResource
@@ -50,7 +52,8 @@ func (b *policyBuilder) addTemplate(ctx context.Context, t *app.Target) {
 	}
 }
 
-// A policyResource is a resource of the template or of state.
+// A policyResource is a resource to compute permissions for. It comes from either the template or
+// state.
 type policyResource struct {
 	*template.Resource
 	provisionedBy string // "" if the resource is not in state
@@ -89,7 +92,9 @@ func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resourc
 		default:
 			b.addSDK(t, r)
 			if b.opt.For == permission.Plan {
-				// A plan reads what a create would overwrite, and attributes that are never stored.
+				// A plan reads a resource in full only if its create could overwrite or take over
+				// an existing resource, as with a bucket policy, or if its attributes can change
+				// without an update and so cannot be taken from state.
 				if entry := catalog.Of(r.Type); !entry.Slot.Defined() && (!entry.Identical.Rejected || entry.CapturesContent) && !entry.VolatileAttributes {
 					break
 				}
@@ -134,7 +139,9 @@ func (b *policyBuilder) addSDK(t *app.Target, r *template.Resource) {
 	case permission.Export:
 		b.addHandover(t, r.Type, actions.Deploy)
 	case permission.Plan:
-		if driver := b.router.Driver(r.Type); driver != nil && driver.Resource().Lookup != nil { // addPrechecks covers declared names
+		// Allow the provider's lookup by name, which applies to generated names too. addPrechecks
+		// allows the lookups for names that the template declares.
+		if driver := b.router.Driver(r.Type); driver != nil && driver.Resource().Lookup != nil {
 			b.policy.Allow("", readActions(actions.Plan), permission.Anything)
 		}
 	case permission.Import, permission.Drift:
@@ -146,8 +153,9 @@ func (b *policyBuilder) addSDK(t *app.Target, r *template.Resource) {
 	}
 }
 
-// readsNoEcho reports whether a secret's value refers to a parameter that may be
-// NoEcho. Any parameter of a nested stack may be.
+// readsNoEcho reports whether the value of the Secrets Manager secret r refers to a NoEcho
+// parameter. In a nested stack every parameter counts, because the parent may pass it a NoEcho
+// value.
 func readsNoEcho(t *app.Target, r *template.Resource) bool {
 	mentioned := graph.Mentioned([]any{r.Properties.Value("SecretString"), r.Properties.Value("GenerateSecretString")})
 	return slices.ContainsFunc(t.Template.Parameters, func(p *template.Parameter) bool {
@@ -165,7 +173,8 @@ func (b *policyBuilder) addPasswordHash(r *template.Resource) {
 	}
 }
 
-// addUnprotect covers the update with which a destroy disables a resource's deletion protection.
+// addUnprotect adds the permissions that a destroy needs to turn off a resource's deletion
+// protection, for types where that update resends all properties.
 func (b *policyBuilder) addUnprotect(t *app.Target, r *template.Resource) {
 	if !catalog.Of(r.Type).Protection.Resends {
 		return
@@ -173,7 +182,9 @@ func (b *policyBuilder) addUnprotect(t *app.Target, r *template.Resource) {
 	b.policy.Dependent(r.Type, r.Properties)
 	var only template.Template
 	if t.Template != nil {
-		only = *t.Template // resolves references to the stack's roles
+		// Start from a copy of the template, so that r's references to the stack's roles can still
+		// be resolved.
+		only = *t.Template
 	}
 	only.Resources = []*template.Resource{r}
 	b.addRoles(t, &only)

@@ -31,8 +31,8 @@ func (e *SimulationError) Remedy() string {
 	return "allow iam:SimulatePrincipalPolicy (and iam:GetRole, for a role with a path) on the role, or omit --check"
 }
 
-// simulate asks IAM which actions of the statements the caller is denied, and records the
-// answer in p. region applies to statements whose resources name none.
+// simulate asks IAM which actions of the statements the caller is denied, and records the answer in
+// p. region is used for statements whose resource ARNs contain no region.
 func (p *Permissions) simulate(ctx context.Context, env *run.Env, region string, statements []permission.Statement) error {
 	identity, err := env.CallerIdentity(ctx)
 	if err != nil {
@@ -43,7 +43,8 @@ func (p *Permissions) simulate(ctx context.Context, env *run.Env, region string,
 	if strings.HasSuffix(p.Caller, ":root") {
 		return nil // the root user has every permission
 	}
-	// A session ARN ends in assumed-role/NAME/SESSION and omits the role's path.
+	// The simulator needs the role's ARN. A session ARN ends in assumed-role/NAME/SESSION and omits
+	// the role's path, so ask IAM for the full ARN.
 	if principal, err := arn.Parse(p.Caller); err == nil && strings.HasPrefix(principal.Resource, "assumed-role/") {
 		name := strings.Split(principal.Resource, "/")[1]
 		principal.Service, principal.Resource = "iam", "role/"+name
@@ -86,8 +87,9 @@ func (p *Permissions) simulate(ctx context.Context, env *run.Env, region string,
 	return nil
 }
 
-// denials lists a denied action with each resource. If there are results for specific
-// resources, the top-level name is only an ARN template.
+// denials returns "action on resource" for each resource on which the simulated action was denied.
+// It prefers ResourceSpecificResults, because when those are present EvalResourceName is only a
+// generic ARN template.
 func denials(r iamtypes.EvaluationResult) (all []string) {
 	prefix := aws.ToString(r.EvalActionName) + " on "
 	for _, specific := range r.ResourceSpecificResults {

@@ -14,9 +14,9 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// addDeployed adds what a stack's existing resources require beyond its template:
-// deleting those that left it, and returning the others to their previous properties.
-// store is nil if the state bucket cannot be used.
+// addDeployed adds permissions for the resources in a stack's state: to delete resources that are
+// no longer in the template, and to roll the rest back to their deployed properties. store is nil
+// if the state bucket cannot be used.
 func (b *policyBuilder) addDeployed(ctx context.Context, store *state.Store, t *app.Target) {
 	if b.opt.For != permission.Deploy && b.opt.For != permission.Destroy && b.opt.For != permission.Drift {
 		return
@@ -82,8 +82,9 @@ func coversRole(pattern, role string) bool {
 	return matches
 }
 
-// deployedResources returns the resources that a stack has or may have. After an error
-// it returns those that could be read.
+// deployedResources returns the resources in a stack's state, along with replaced resources that
+// await deletion and resources whose create did not finish. After an error it still returns the
+// resources that it could read.
 func deployedResources(ctx context.Context, stack *state.Stack) (all []policyResource, _ error) {
 	add := func(id string, row *state.Resource, policy string) {
 		r := &template.Resource{LogicalID: id, Type: row.ResourceType, Properties: row.Sent(), DeletionPolicy: policy}

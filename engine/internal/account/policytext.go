@@ -77,8 +77,8 @@ func (b *policyBuilder) argument(t *app.Target, p *template.Parameter) string {
 	return cmp.Or(t.Parameters[p.Name], fallback, unknownText)
 }
 
-// eachValue visits v and, if visit returns true, the values in it. The elements of a
-// list have the list's name.
+// eachValue calls visit for v and, if visit returns true, recursively for the values inside v. name
+// is the object key of the value; the elements of a list get the key of the list.
 func eachValue(name string, v any, visit func(name string, v any) bool) {
 	if !visit(name, v) {
 		return

@@ -17,7 +17,8 @@ func withNested(t *app.Target) []*app.Target {
 	return all
 }
 
-// offlineRouter returns a router for routing decisions only. Its providers must not be called.
+// offlineRouter returns a router that can tell which provider handles a resource. The providers
+// have no AWS clients and must not be called.
 func offlineRouter(env *run.Env, options provider.RouterOptions) *provider.Router {
 	builtIn := map[string]provider.Provider{restype.NestedStack: restype.NestedPlaceholder{}}
 	router := provider.NewRouter(options, nil, nil, builtIn, env.Types())

@@ -18,10 +18,12 @@ import (
 	"github.com/org/cdkd-action/engine/provider"
 )
 
-// Triggers roll a deploy back if an alarm goes off before its cleanup.
+// Triggers are a deploy's rollback triggers. The deploy rolls back if one of the alarms goes off
+// before the cleanup phase, in which replaced and removed resources are deleted.
 type Triggers struct {
 	AlarmARNs []string // metric or composite alarms, in any region of the run's accounts
-	// MonitoringTime is how long each changed stack waits after its creates and updates.
+	// MonitoringTime is how long each changed stack keeps watching the alarms after its creates and
+	// updates have finished.
 	MonitoringTime time.Duration
 }
 
@@ -55,7 +57,8 @@ type reading struct {
 	since             time.Time
 }
 
-// readAll returns the alarms that it could read, and the error of the others.
+// readAll reads the state of each alarm. It returns the readings that succeeded, together with the
+// joined errors of the reads that failed.
 func readAll(ctx context.Context, env *run.Env, arns []string) (readings []reading, _ error) {
 	var errs []error
 	for _, arn := range arns {

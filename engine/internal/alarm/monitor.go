@@ -10,15 +10,18 @@ import (
 	"github.com/org/cdkd-action/engine/internal/run"
 )
 
-// A Monitor holds what a run knows about its triggers. An alarm that fired before the run counts
-// only after it has recovered, so that a fix can be deployed. Any other fails the rest of the
-// run, even if a rollback clears it. A Monitor is safe for concurrent use.
+// A Monitor tracks the rollback trigger alarms for all stacks of a run. It is safe for concurrent
+// use.
+//
+// An alarm that is already in ALARM when the run starts is ignored until it recovers, so that a fix
+// can be deployed. Once any other alarm goes off, the rest of the run fails, even if a rollback
+// then clears the alarm.
 type Monitor struct {
 	Triggers
 	env *run.Env
 
 	mu      sync.Mutex
-	excused []reading // in ALARM since before the run
+	excused []reading // alarms that are ignored because they have been in ALARM since before the run
 	fired   error
 }
 
@@ -43,7 +46,10 @@ func (m *Monitor) Fired() error {
 // Poll reads the alarms. It returns the *Error of an alarm that has gone off, or else any read
 // error. See [Monitor.Watch] for liveSince.
 func (m *Monitor) Poll(ctx context.Context, liveSince time.Time) error {
-	excused := m.excusedAlarms(liveSince) // copy before reading: another stack may see an alarm recover while this read still shows ALARM
+	// Copy the list of ignored alarms before reading. Another stack's poll may see an alarm recover
+	// and remove it from the list while this read still returns the old ALARM state, which would
+	// then be mistaken for a new alarm.
+	excused := m.excusedAlarms(liveSince)
 	readings, err := readAll(ctx, m.env, m.AlarmARNs)
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -44,8 +44,9 @@ type Watch struct {
 	lastRead  time.Time
 }
 
-// Watch starts to follow the triggers for a stack. liveSince, if not zero, is when an earlier
-// run began the same release: an alarm that went off after that counts at once.
+// Watch starts to follow the triggers for a stack. If this run only resumes an earlier run's
+// deploy, liveSince is when that deploy began; otherwise it is zero. An alarm that went off after
+// liveSince triggers a rollback, even though it was already in ALARM when this run started.
 func (m *Monitor) Watch(report *run.Reporter, liveSince time.Time) *Watch {
 	for _, r := range m.excusedAlarms(liveSince) {
 		report.Warn("rollback trigger %s is already in ALARM; it rolls this deploy back only if it recovers and goes off again", r.name)

@@ -19,8 +19,9 @@ func (t *Target) ListedForDeletion(logicalID string) bool {
 	return top.deletions.Contains(plan.Location{Stack: t.Name, LogicalID: logicalID})
 }
 
-// setDeletions stores the mapping file's "delete" list. It rejects an entry for a resource that the
-// app still declares, which would consent to a later removal that nobody has reviewed.
+// setDeletions stores the mapping file's "delete" list, with which the user approves deleting
+// resources. It rejects an entry for a resource that the app still declares, because such an entry
+// would approve in advance a removal that nobody has reviewed.
 func (t *Target) setDeletions(deletions move.Deletions) error {
 	t.deletions = deletions
 	return t.checkDeletions()
@@ -32,7 +33,9 @@ func (t *Target) checkDeletions() error {
 	}
 	for _, r := range t.Template.Resources {
 		switch {
-		case r.Condition != "": // a false condition deletes a resource that is still in the template
+		// A conditional resource may be listed, because a false condition deletes it while it stays
+		// in the template.
+		case r.Condition != "":
 		case t.ListedForDeletion(r.LogicalID):
 			return &run.InputError{
 				What: fmt.Sprintf(`the mapping file's "delete" list matches %s.%s, which the app still declares`, t.Name, r.LogicalID),

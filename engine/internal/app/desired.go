@@ -17,11 +17,17 @@ type Desired struct {
 	Plan         *plan.Plan
 	Scope        *template.Scope              // nil for commands without a template
 	Decisions    map[string]provider.Decision // the provider of each resource, by logical ID
-	Waits        graph.Edges                  // the order of operations
+	Waits        graph.Edges                  // the order of creates and updates
 	Dependencies graph.Edges                  // the dependencies to store in state
-	Uncertain    map[string][]string          // properties whose value in AWS is unknown
-	DeleteFirst  map[string]bool              // replacements that delete the old instance first
-	Revisit      []string                     // unchanged nested stacks with unconfirmed creates to look for
+	// Uncertain lists, by logical ID, the properties whose value in AWS is unknown, for example
+	// after an interrupted update.
+	Uncertain map[string][]string
+	// DeleteFirst has the logical IDs of the replacements that delete the old resource before they
+	// create the new one.
+	DeleteFirst map[string]bool
+	// Revisit lists nested stacks that the deploy must enter although they are unchanged, because
+	// an earlier run sent a create in them and never received the response.
+	Revisit []string
 }
 
 // Removal returns the Desired that deletes or retains every resource in record.
@@ -60,8 +66,9 @@ func (d *Desired) ChangesResources() bool {
 	return slices.ContainsFunc(d.Plan.Changes, func(c *plan.Change) bool { return c.Action != plan.NoChange })
 }
 
-// Order returns the Waits and Dependencies of a template. If declared is set, every
-// DependsOn is awaited, even one that only orders a network route.
+// Order computes the Waits and Dependencies fields of a [Desired] from a template. Waits normally
+// omits a DependsOn on a VPC route if the resource, such as an IAM role, can be created without the
+// route. Set declared to keep every DependsOn.
 func Order(s *template.Scope, declared bool) (waits, dependencies graph.Edges, err error) {
 	var resources []graph.Resource
 	for _, r := range s.Resources() {

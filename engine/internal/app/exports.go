@@ -9,8 +9,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// An ExportTakenError reports an export name that another stack of the region uses.
-// Importers would silently receive the wrong value.
+// An ExportTakenError reports an export name that another stack of the region uses. If the
+// duplicate were allowed, importing stacks could silently receive the wrong value.
 type ExportTakenError struct {
 	Stack, Region, Name string
 	Holder              string

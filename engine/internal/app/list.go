@@ -11,8 +11,8 @@ import (
 type Listed struct {
 	*assembly.Stack
 	After []string // display names of the listed stacks that it depends on
-	// Wave is 0 for a stack without dependencies, else one more than the highest wave
-	// among them. The stacks of one wave can be deployed concurrently.
+	// Wave is 0 for a stack without dependencies. Otherwise it is one more than the highest Wave of
+	// the stack's dependencies. Stacks with the same Wave can be deployed concurrently.
 	Wave int
 }
 
@@ -52,7 +52,7 @@ func List(ctx context.Context, env *run.Env, s Selection) ([]Listed, error) {
 	return list, nil
 }
 
-// Check is List with all checks of a deploy that do not need AWS.
+// Check is like List, but also makes the checks of a deploy that do not call AWS.
 func Check(ctx context.Context, env *run.Env, s Selection) ([]Listed, error) {
 	s.All = s.All || len(s.Patterns) == 0
 	sel, err := Select(env, s, nil)

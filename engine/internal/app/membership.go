@@ -24,8 +24,9 @@ func (a *AccountStacks) UnselectedDependents(t *Target) (all []*Target) {
 	return all
 }
 
-// MayDeclare reports whether the stack's templates may contain a reference. A computed name
-// matches any.
+// MayDeclare reports whether the stack's templates may contain the Fn::ImportValue or
+// Fn::GetStackOutput that r describes. An export or stack name that an intrinsic function computes
+// is assumed to match.
 func (t *Target) MayDeclare(r refgraph.Reference) bool {
 	mayBe := func(v any, name string) bool {
 		_, computed := v.(*value.Object)

@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// LoadMoves resolves a mapping file against the state, so that plans can be computed
-// from the state after the moves. It also finds interrupted moves in recorded.
+// LoadMoves works out which resources the mapping file moves to another logical ID or stack, and
+// the state that results, so that plans can start from that state. It writes nothing. It also picks
+// up moves that an earlier run left unfinished, which it finds in the state files in recorded.
 func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, recorded []state.Surveyed) error {
 	account, err := a.Env.Account(ctx)
 	if err != nil {
@@ -41,7 +42,9 @@ func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, record
 			}
 		}
 		snapshot, err := move.Load(ctx, a.Store, regional, interrupted)
-		if run.Is[*move.Error](err) { // retry once: without locks, another run may have moved resources between two reads
+		// Retry once. No locks are held, so another run may have moved resources between the reads
+		// of two stacks' state.
+		if run.Is[*move.Error](err) {
 			snapshot, err = move.Load(ctx, a.Store, regional, interrupted)
 		}
 		if err != nil {
@@ -62,7 +65,8 @@ func (a *AccountStacks) LoadMoves(ctx context.Context, mapping move.File, record
 	return nil
 }
 
-// MoveApp describes the app in one region, without the mapping. It requires LoadMoves.
+// MoveApp describes the app's stacks and resources in one region for package move. It leaves the
+// Mapping field unset. LoadMoves must have been called.
 func (a *AccountStacks) MoveApp(region string) move.App {
 	regional := move.App{
 		Region: region, Types: a.DeclaredTypes(a.account, region), Elsewhere: a.stacksElsewhere(a.account, region),
@@ -77,8 +81,9 @@ func (a *AccountStacks) MoveApp(region string) move.App {
 	return regional
 }
 
-// StateReader reads the state of a region. If the run's moves are pending, it returns the
-// state as they would leave it.
+// StateReader returns a function that reads a stack's state in a region. Set pending if the
+// resource moves that LoadMoves found have not been written yet; the function then returns the
+// state as it will be after the moves.
 func (a *AccountStacks) StateReader(region string, pending bool) move.Reader {
 	return func(ctx context.Context, stack string) (*state.Record, error) {
 		if s := a.moves[region]; pending && s != nil && s.After[stack] != nil {

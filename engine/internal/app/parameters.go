@@ -17,27 +17,31 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// OmittedParameters selects the value of a parameter that a run does not pass.
+// OmittedParameters says which value a template parameter gets if the user does not pass it.
 type OmittedParameters int
 
 // The treatments of omitted parameters.
 const (
 	UseDefaults        OmittedParameters = iota
-	UseDefaultsAndWarn                   // if the default differs from the previous value
+	UseDefaultsAndWarn                   // warns if the default differs from the previously deployed value
 	UsePreviousValues                    // as cdk deploy does
 )
 
-// An Omission describes the parameters that a run omits for a stack.
+// An Omission lists the template parameters of a stack that the user did not pass, with the values
+// of the previous deploy.
 type Omission struct {
 	Mode     OmittedParameters
 	Names    []string
 	Previous state.Parameters
 
-	listing *state.Presence // the stack's objects, if they were listed to find Previous
+	// listing caches which of the stack's objects exist in the state bucket. It is nil unless they
+	// were listed in order to load Previous.
+	listing *state.Presence
 }
 
-// bootstrapVersion is in every CDK template and affects no resource. Ignoring it
-// saves most stacks all requests for parameters.
+// bootstrapVersion names a parameter that is in every CDK template and affects no resource. Most
+// stacks have no other parameter, so ignoring it spares them the S3 requests that save and load
+// previous values.
 const bootstrapVersion = "BootstrapVersion"
 
 func storable(p *template.Parameter) bool { return !p.NoEcho && p.Name != bootstrapVersion }
@@ -80,8 +84,9 @@ func (t *Target) loadPreviousParameters(ctx context.Context, store *state.Store,
 	return nil
 }
 
-// UnlockedPresence lists the stack's objects, unless the run already has. A plan
-// under the lock needs a fresh listing.
+// UnlockedPresence reports which of the stack's objects exist in the state bucket, reusing the
+// run's earlier listing if there is one. That listing was made without the stack's lock, so a
+// caller that holds the lock must list the objects again instead.
 func (t *Target) UnlockedPresence(ctx context.Context, objects *state.Stack) (state.Presence, error) {
 	if listing := t.Omitted.listing; listing != nil {
 		return *listing, nil
@@ -128,10 +133,13 @@ func (t *Target) ReachesNoEcho(name string) bool {
 	return false
 }
 
-// parameterKeys returns the keys that set a stack's parameter, lowest precedence first.
+// parameterKeys returns the keys by which the parameters input can set a stack's parameter, such as
+// "Name" and "Stack:Name", lowest precedence first.
 func parameterKeys(s *assembly.Stack, p *template.Parameter) []string {
 	keys := []string{p.Name, s.Name + ":" + p.Name, s.ID + ":" + p.Name}
-	if strings.Contains(s.DisplayName, "/") { // otherwise it could be another stack's name
+	// Accept the display name only if it is a path such as Stage/Stack. Without a slash, it could
+	// be another stack's name.
+	if strings.Contains(s.DisplayName, "/") {
 		keys = append(keys, s.DisplayName+":"+p.Name)
 	}
 	return keys
@@ -170,7 +178,8 @@ func checkUnusedParameters(stacks []*assembly.Stack, given map[string]string) er
 
 var embeddedAssignment = regexp.MustCompile(`[,;\s](?:[\w/-]+:)?(\w+)\s*=`)
 
-// checkJoinedParameters rejects "Env=prod,Size=big", which sets only Env.
+// checkJoinedParameters rejects a value that seems to contain a second parameter. For example,
+// "Env=prod,Size=big" sets Env to "prod,Size=big" and leaves Size unset.
 func checkJoinedParameters(stacks []*assembly.Stack, given map[string]string) error {
 	omitted := map[string]bool{}
 	for _, s := range stacks {

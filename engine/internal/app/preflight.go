@@ -22,9 +22,9 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// CheckTypes rejects resource types that no provider can manage. It asks AWS only
-// about types without an embedded schema: newer and third-party ones, and those that
-// may lack Cloud Control handlers.
+// CheckTypes rejects resource types that no provider can manage. It asks AWS only about types that
+// have no embedded schema, such as new and third-party types, and about types that may lack Cloud
+// Control handlers.
 func (s *Stacks) CheckTypes(ctx context.Context, options provider.RouterOptions) error {
 	return s.EachAccount(func(a *AccountStacks) error { return a.checkTypes(ctx, options) })
 }
@@ -42,12 +42,16 @@ func (a *AccountStacks) ReadRegistry(ctx context.Context, options provider.Route
 func (a *AccountStacks) checkTypes(ctx context.Context, options provider.RouterOptions) error {
 	var faults []error
 	router := a.ReadRegistry(ctx, options)
-	router.NoCloudFormation = false // only the plan knows which resources are new
+	// Do not enforce NoCloudFormation here. It forbids the CloudFormation provider only for new
+	// resources, and only the plan knows which resources are new.
+	router.NoCloudFormation = false
 	for _, t := range a.Targets {
 		router.Described = a.described[t.Region]
 		for where, r := range t.Declared() {
 			if r.Condition != "" {
-				continue // checked by the plan, which evaluates conditions
+				// Skip a conditional resource, which may never be created. The plan evaluates the
+				// condition and checks the type then.
+				continue
 			}
 			if _, err := router.Route(provider.Want{LogicalID: where + r.LogicalID, Type: r.Type}); err != nil {
 				faults = append(faults, fmt.Errorf("stack %s: %w", t.Name, err))
@@ -63,7 +67,8 @@ func (a *AccountStacks) checkTypes(ctx context.Context, options provider.RouterO
 // Described returns the types that ReadRegistry read, by region.
 func (a *AccountStacks) Described() map[string]map[string]provider.Description { return a.described }
 
-// DescribeTypes reads the types whose provider depends on the registry, by region.
+// DescribeTypes calls DescribeType for each of the stacks' resource types that has no embedded
+// schema or may lack Cloud Control handlers. It returns the results by region and type.
 func (a *AccountStacks) DescribeTypes(ctx context.Context, router *provider.Router) map[string]map[string]provider.Description {
 	described := map[string]map[string]provider.Description{}
 	asked := map[[2]string]bool{}
@@ -93,8 +98,9 @@ func (a *AccountStacks) DescribeTypes(ctx context.Context, router *provider.Rout
 	return described
 }
 
-// describeType reads a type's schema from the registry. If that fails, an AWS type
-// is still attempted, and all its properties are assumed to update in place.
+// describeType reads a type's schema from the CloudFormation registry. If the schema of an AWS::
+// type cannot be read, describeType only warns. The deploy then tries the type anyway, and assumes
+// that all its properties update in place.
 func describeType(ctx context.Context, env *run.Env, region, typ string) (d provider.Description) {
 	client := provider.Client(env.Session(region), cloudformation.NewFromConfig)
 	out, err := client.DescribeType(ctx, &cloudformation.DescribeTypeInput{Type: cfntypes.RegistryTypeResource, TypeName: &typ})

@@ -23,8 +23,8 @@ func NewPublication(ctx context.Context, publisher *asset.Publisher, t *Target, 
 	if err != nil {
 		return nil, err
 	}
-	// An asset that no resource refers to is published too: a nested stack or a
-	// parameter may use it.
+	// Skip an asset only if every resource that refers to it is unchanged. An asset that no
+	// resource refers to is still published, because a nested stack or a parameter may use it.
 	referenced, needed := map[asset.Asset]bool{}, map[asset.Asset]bool{}
 	for _, c := range p.Changes {
 		for _, a := range asset.Needed(all, c.Desired) {
@@ -41,8 +41,8 @@ func NewPublication(ctx context.Context, publisher *asset.Publisher, t *Target, 
 	return &Publication{publisher, all}, err
 }
 
-// During publishes the assets while work runs. If work fails, publishing is cancelled
-// and that error is returned; otherwise the first error of an asset is.
+// During publishes the assets while work runs. If work fails, During cancels publishing and returns
+// work's error. Otherwise it returns the first publishing error, if any.
 func (p *Publication) During(ctx context.Context, published func(asset.Asset), work func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

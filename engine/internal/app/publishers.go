@@ -17,10 +17,12 @@ import (
 
 // Publishers holds a run's publisher for each account.
 type Publishers struct {
-	env        *run.Env
-	stacks     *Stacks
-	byEnv      map[*run.Env]*asset.Publisher
-	artifacts  *asset.Artifacts // nil for a single stack, which streams its archives
+	env    *run.Env
+	stacks *Stacks
+	byEnv  map[*run.Env]*asset.Publisher
+	// artifacts holds the builds that the stacks share. It is nil for a single stack without
+	// PrebuildAssets, whose zip assets are compressed during the upload.
+	artifacts  *asset.Artifacts
 	stopBuilds func()
 
 	mu   sync.Mutex
@@ -60,11 +62,13 @@ func (p *Publishers) worked(start time.Time, took time.Duration) {
 // Work returns the time spans of the builds and uploads. Call it after Close.
 func (p *Publishers) Work() []result.Span { return p.work }
 
-// Build starts building the missing images and archives of all targets, so that no build
-// waits for another stack. A stack publishes its assets later, once its plan is accepted.
+// Build starts building the unpublished images and zip files of all targets, so that no build has
+// to wait for another stack's deploy. Each stack publishes its assets later, once its plan is
+// accepted.
 //
-// With PrebuildAssets, it waits for the builds. Otherwise a stack repeats a failed
-// build, whose base image may come from an earlier stack, and reports the error.
+// With PrebuildAssets, Build waits for the builds and returns their error. Without it, Build
+// ignores failures, because a build may need a base image from a stack that deploys earlier. The
+// stack that needs the asset repeats the build and reports any error.
 func (p *Publishers) Build(ctx context.Context, targets []*Target) error {
 	if p.artifacts == nil {
 		return nil
@@ -74,7 +78,7 @@ func (p *Publishers) Build(ctx context.Context, targets []*Target) error {
 	builds, ctx := errgroup.WithContext(ctx)
 	p.stopBuilds = func() {
 		cancel()
-		_ = builds.Wait() // returned below
+		_ = builds.Wait() // Build itself returns this error
 	}
 	for _, t := range targets {
 		publisher := p.Of(p.stacks.AccountOf(t).Env)

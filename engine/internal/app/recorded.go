@@ -14,15 +14,17 @@ import (
 // A RecordSelection selects stacks from the state bucket, for commands without an app.
 type RecordSelection struct {
 	Stacks []string
-	All    bool        // every stack under the prefix
+	All    bool        // select every stack under the state prefix
 	Refs   []state.Ref // as returned by StateList
 	Region string      // if empty, each name must have state in exactly one region
 
-	// Agree, if set, is asked once for all stacks before anything is changed.
+	// Agree, if set, is called once with all selected stacks to confirm the command before anything
+	// is changed.
 	Agree func([]state.Ref) bool
 }
 
-// FindRecorded resolves a selection. It fails if a named stack has no state.
+// FindRecorded returns the stacks in the state bucket that the selection matches. It fails if a
+// named stack has no state.
 func FindRecorded(ctx context.Context, env *run.Env, store *state.Store, stacks RecordSelection) ([]state.Ref, error) {
 	return findRecorded(ctx, env, store, stacks, false)
 }
@@ -100,17 +102,19 @@ func FindRemnants(ctx context.Context, store *state.Store, name, region string) 
 	return found, regions, nil
 }
 
-// HasRemnants reports whether a stack has objects that are normally deleted together
-// with its state file.
+// HasRemnants reports whether a stack has objects in the state bucket that are normally deleted
+// together with its state file, such as a rollback journal or pending operations.
 func HasRemnants(p state.Presence) bool {
 	return p.Listed && (p.Journal || p.Ledger || p.Pending || p.Handover)
 }
 
-// SelectRecorded returns stacks from the state bucket, ordered by their references.
+// SelectRecorded returns the given stacks from the state bucket, without templates, ordered by the
+// cross-stack references in their state.
 func SelectRecorded(ctx context.Context, env *run.Env, store *state.Store, refs []state.Ref) (*Stacks, error) {
 	var targets []*Target
 	for _, r := range refs {
-		region := cmp.Or(r.Region, env.Region()) // legacy state keys have no region
+		// Region is empty for state in the older layout, whose S3 key has no region.
+		region := cmp.Or(r.Region, env.Region())
 		targets = append(targets, &Target{Name: r.Stack, Region: region, DisplayName: r.Stack, id: recordKey(r)})
 	}
 	stacks := newStacks(env, targets, nil, nil)

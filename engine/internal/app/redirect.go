@@ -13,9 +13,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// RedirectAssets points assets and all references to them to cdkd's asset storage, in
-// the regions that have one. If create is set, it creates missing storage. Macros
-// must be expanded first.
+// RedirectAssets rewrites the asset manifests and templates to use cdkd's asset bucket and
+// repository instead of those of `cdk bootstrap`, in each region that has cdkd asset storage. If
+// create is set, it creates the storage where it is missing. Macros must be expanded first.
 func (s *Stacks) RedirectAssets(ctx context.Context, create bool) error {
 	return s.EachAccount(func(a *AccountStacks) error { return a.RedirectAssets(ctx, create) })
 }
@@ -62,8 +62,9 @@ func (a *AccountStacks) RedirectAssets(ctx context.Context, create bool) error {
 	return nil
 }
 
-// redirectForPublish gives assets the destinations that a deploy would use. Without a
-// state bucket, those are the app's.
+// redirectForPublish points the assets to cdkd's asset storage wherever a deploy would, and
+// verifies that storage. If there is no state bucket, the assets keep the destinations in the app's
+// manifest.
 func (a *AccountStacks) redirectForPublish(ctx context.Context) (err error) {
 	if a.Env.Config.CDKStorage {
 		return nil
@@ -107,8 +108,8 @@ func (t *Target) RefersToOwnStorage(body *value.Object) bool {
 	return t.storage != nil && (strings.Contains(text, t.storage.marker.AssetBucket) || strings.Contains(text, t.storage.marker.ContainerRepo))
 }
 
-// CheckRedirected fails if resolved properties still refer to the original
-// destination of a redirected asset.
+// CheckRedirected fails if resolved properties still name the CDK bootstrap bucket or repository,
+// although the stack's assets go to cdkd's asset storage.
 func (t *Target) CheckRedirected(properties any) error { return t.redirection.Missed(properties) }
 
 func redirected(r *asset.Redirection, t *template.Template, to asset.Storage) (*template.Template, error) {

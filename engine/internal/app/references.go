@@ -12,12 +12,13 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// Node identifies the stack in the reference graph. env is that of its account.
+// Node identifies the stack in the graph of cross-stack references. env must be the environment of
+// the stack's account.
 func (t *Target) Node(env *run.Env) refgraph.Stack {
 	return refgraph.Stack{Account: env.AccountID(), Region: t.Region, Name: t.Name}
 }
 
-// Nodes returns the node of each of Targets.
+// Nodes returns the [Target.Node] of each stack, in the order of Targets.
 func (s *Stacks) Nodes() (nodes []refgraph.Stack) {
 	for _, t := range s.targets {
 		nodes = append(nodes, t.Node(s.AccountOf(t).Env))
@@ -30,13 +31,14 @@ func (s *Stacks) DeclaredReferences() refgraph.Graph {
 	return refgraph.FromAssembly(s.references, s.env.AccountID(), s.env.Region())
 }
 
-// RecordedReferences reads the references of the wanted consumers from an account's state.
+// RecordedReferences reads from an account's state the imports and output reads of each stack for
+// which want returns true.
 func RecordedReferences(ctx context.Context, env *run.Env, want func(consumer refgraph.Stack) bool) (refgraph.Graph, error) {
 	return queryReferences(ctx, env, want, func(state.Ref) bool { return true })
 }
 
-// ReferencesOfConsumers is RecordedReferences for the consumers that use one of the
-// producers or their nested stacks. Other state is not kept in memory as records.
+// ReferencesOfConsumers is like RecordedReferences, but covers only stacks that refer to one of the
+// producers or to a stack nested in one. The parsed state of other stacks is not kept in memory.
 func ReferencesOfConsumers(ctx context.Context, env *run.Env, want func(consumer refgraph.Stack) bool, producers ...refgraph.Stack) (refgraph.Graph, error) {
 	return queryReferences(ctx, env, want, func(r state.Ref) bool {
 		return slices.ContainsFunc(producers, func(p refgraph.Stack) bool {
@@ -50,7 +52,8 @@ func queryReferences(ctx context.Context, env *run.Env, want func(refgraph.Stack
 	if err != nil {
 		return nil, err
 	}
-	node := func(r state.Ref) refgraph.Stack { // legacy state keys have no region
+	// Region is empty for state in the older layout, whose S3 key has no region.
+	node := func(r state.Ref) refgraph.Stack {
 		return refgraph.Stack{Account: env.AccountID(), Region: cmp.Or(r.Region, env.Region()), Name: r.Stack}
 	}
 	all, err := store.QueryReferrers(ctx, state.Query{Stacks: func(r state.Ref) bool { return want(node(r)) }, Producers: producers, Shared: true})
@@ -60,9 +63,9 @@ func queryReferences(ctx context.Context, env *run.Env, want func(refgraph.Stack
 	return g, err
 }
 
-// ReferencesTo reads the references to a stack and its nested stacks from the state of
-// every account of the run. env is that of the producer. If another account's state cannot
-// be read, it warns.
+// ReferencesTo finds the references to producer and its nested stacks in the state of every account
+// of the run. env must be the environment of the producer's account. Unreadable state in any other
+// account causes only a warning.
 func ReferencesTo(ctx context.Context, env *run.Env, producer refgraph.Stack) (g refgraph.Graph, _ error) {
 	for _, account := range env.Root().All() {
 		found, err := ReferencesOfConsumers(ctx, account, func(s refgraph.Stack) bool { return !producer.Contains(s) }, producer)
@@ -79,8 +82,8 @@ func ReferencesTo(ctx context.Context, env *run.Env, producer refgraph.Stack) (g
 	return g, nil
 }
 
-// RecordedReferences reads the references of the stacks and their nested stacks from state.
-// It warns if a bucket may not be listed.
+// RecordedReferences reads the references of the stacks and their nested stacks from state. If
+// access to a state bucket is denied, it only warns.
 func (s *Stacks) RecordedReferences(ctx context.Context) (refgraph.Graph, error) {
 	nodes := s.Nodes()
 	var recorded refgraph.Graph
@@ -98,9 +101,9 @@ func (s *Stacks) RecordedReferences(ctx context.Context) (refgraph.Graph, error)
 	return recorded, nil
 }
 
-// OrderAsDeployed orders the stacks by the references in their state as well as by the
-// assembly, which may have changed since they were deployed. In a conflict, recorded
-// imports come first, then recorded output reads.
+// OrderAsDeployed orders the stacks by the references in their state as well as those in the
+// assembly, because the app may have changed since the stacks were deployed. If the references form
+// a cycle, imports in state take precedence, then output reads in state, and then the assembly.
 func (s *Stacks) OrderAsDeployed(ctx context.Context) error {
 	if len(s.targets) < 2 {
 		return nil

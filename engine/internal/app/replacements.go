@@ -22,16 +22,20 @@ type Replacements struct {
 	DeleteFirst bool
 	// LoseData lists stateful resources that may be replaced; "true" matches all.
 	LoseData []string
-	// ProtectData also requires consent to delete a data store that left the app, to
-	// replace any data store, and to replace where CloudFormation rejects the update.
+	// ProtectData requires the user's approval, such as an entry in LoseData, for three more kinds
+	// of change: deleting a data store that was removed from the app, replacing a less critical
+	// store such as a queue, and replacing a store for an update that CloudFormation would reject.
 	ProtectData bool
-	// RefuseExchanges also requires consent to put an empty data store in the place of one
-	// that is retained or snapshotted. Without it, that is a warning. It implies StopAllOnRefusal.
+	// RefuseExchanges requires approval for a change that switches the app to a new, empty data
+	// store while the old store is retained or snapshotted. By default such a change causes only a
+	// warning. RefuseExchanges implies the deploy option StopAllOnRefusal.
 	RefuseExchanges bool
-	// SchemaOrder deletes the old resource first if its type's schema says so, as CloudFormation does.
+	// SchemaOrder makes a replacement delete the old resource first if the type's schema says so,
+	// as CloudFormation does.
 	SchemaOrder bool
 	// Recreate lists resources to delete and create again even if they are unchanged.
-	// The other two apply to resources that change, and select their new provider.
+	// ViaCloudControl and ViaSDK list resources to recreate with that provider, but only if they
+	// have changes.
 	Recreate, ViaCloudControl, ViaSDK []string
 }
 
@@ -59,8 +63,9 @@ func (s *Stacks) SetReplacements(r Replacements) error {
 		{"recreate-via-cc-api", r.ViaCloudControl}, {"recreate-via-sdk-provider", r.ViaSDK},
 	} {
 		for _, entry := range input.entries {
-			// force-stateful-recreation may name a resource that left the app. A misspelled entry
-			// is safe: the change that needs it is refused.
+			// With ProtectData, force-stateful-recreation also approves deleting resources that are
+			// no longer in the app, so an unknown name is accepted. A misspelled name is harmless,
+			// because the change that it was meant to approve is then rejected.
 			consent := input.name == "force-stateful-recreation" && (entry == everyResource || r.ProtectData)
 			if !known[entry] && !loops && !consent {
 				return &run.InputError{
@@ -79,8 +84,9 @@ func (s *Stacks) SetReplacements(r Replacements) error {
 	return nil
 }
 
-// MayLoseData reports whether a stateful resource may be replaced or deleted. An entry may
-// omit the hash that the CDK appends for each revision, as for an instance's user data.
+// MayLoseData reports whether the user has approved replacing or deleting a stateful resource. The
+// user may name the resource without the content hash that the CDK appends to some logical IDs,
+// such as the hash of an EC2 instance's user data.
 func (t *Target) MayLoseData(logicalID string) bool {
 	entries := t.Replacements.LoseData
 	return slices.Contains(entries, everyResource) || t.listed(entries, logicalID) || t.listed(entries, move.WithoutHash(logicalID))
@@ -99,7 +105,7 @@ func (t *Target) Recreation(logicalID string) plan.Recreation {
 	return ""
 }
 
-// RecreationLayer returns the provider layer that the user chose for recreating a
+// RecreationLayer returns the provider (SDK or Cloud Control) that the user chose for recreating a
 // resource, or "" for the default.
 func (t *Target) RecreationLayer(logicalID string) string {
 	switch t.Recreation(logicalID) {
@@ -111,14 +117,14 @@ func (t *Target) RecreationLayer(logicalID string) string {
 	return ""
 }
 
-// MayDeleteFirst reports whether a replacement may delete the old instance before it
-// creates a new one with the same name.
+// MayDeleteFirst reports whether a replacement may delete the old resource before it creates a new
+// one with the same name.
 func (t *Target) MayDeleteFirst(router *provider.Router, c *plan.Change) bool {
 	return t.MustDeleteFirst(router, c) || t.Replacements.DeleteFirst && restype.Restorable(router, c.Type) && c.UpdateReplacePolicy != "Retain"
 }
 
-// MustDeleteFirst reports whether a replacement deletes the old instance first even if the
-// two have different names.
+// MustDeleteFirst reports whether a replacement must delete the old resource before it creates the
+// new one, even if their names differ.
 func (t *Target) MustDeleteFirst(router *provider.Router, c *plan.Change) bool {
 	bySchema := false
 	if t.Replacements.SchemaOrder && c.Retyped == "" {
@@ -138,7 +144,9 @@ func (t *Target) entriesFor(logicalID string) []string {
 	if t.Parent != nil {
 		return entries
 	}
-	if strings.Contains(t.DisplayName, "/") { // otherwise it could be another stack's name
+	// Accept the display name only if it is a path such as Stage/Stack. Without a slash, it could
+	// be another stack's name.
+	if strings.Contains(t.DisplayName, "/") {
 		entries = append(entries, t.DisplayName+":"+logicalID)
 	}
 	return append(entries, logicalID)

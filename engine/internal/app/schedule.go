@@ -20,8 +20,8 @@ const (
 	DeployOrder Schedule = iota
 	// PlanOrder runs prerequisites first and skips nothing.
 	PlanOrder
-	// DestroyOrder runs dependents first. A stack that is not completely destroyed
-	// keeps its prerequisites.
+	// DestroyOrder runs dependents first. If a stack is not completely destroyed, the stacks that
+	// it depends on are skipped.
 	DestroyOrder
 )
 
@@ -29,8 +29,9 @@ func (s Schedule) blocks(o result.Outcome) bool {
 	return s != PlanOrder && (o.ExitCode() == 1 || o == result.Cancelled || s == DestroyOrder && o == result.Partial)
 }
 
-// Work processes one stack. It may call yield to let waiting stacks start before it
-// returns. If it returns nil, it is called again after the other stacks.
+// Work processes one stack. It may call yield to let the stacks that wait for this one start before
+// it returns. It may return nil to postpone the stack; Run then calls it again once the other
+// running stacks have finished.
 type Work func(t *Target, yield func()) *result.Stack
 
 var (
@@ -120,7 +121,8 @@ func (t *Target) NewResult(env *run.Env) *result.Stack {
 	return env.NewResult(t.Name, t.Region, t.DisplayName)
 }
 
-// notStarted reports a stack that produced no result.
+// notStarted builds and emits the result of a stack that produced none, such as a stack that was
+// skipped because a prerequisite failed.
 func notStarted(env *run.Env, t *Target, o graph.Outcome, blocker *result.Stack) *result.Stack {
 	s := t.NewResult(env)
 	s.Outcome, s.Reason = result.Failed, result.ReasonResource

@@ -19,16 +19,16 @@ type Selection struct {
 	Assembly string // directory of the cloud assembly
 	assembly.Selection
 
-	// IgnoreErrors continues although the app reports errors. Strict treats its
-	// warnings as errors and takes precedence.
+	// Strict and IgnoreErrors apply to the app's construct annotations. Strict fails on warnings as
+	// well as errors. IgnoreErrors continues despite errors, unless Strict is set.
 	Strict, IgnoreErrors bool
 
 	OmittedParameters OmittedParameters
 	Features          StackFeatures
 }
 
-// StackFeatures selects the behaviors of a CloudFormation stack that a deploy
-// reproduces. With the zero value, a plan only warns where one is missing.
+// StackFeatures turns on optional behaviors that make a deploy act more like CloudFormation. The
+// zero value turns them all off, so that a plan at most warns about the difference.
 type StackFeatures struct {
 	// ApplyTags adds the stack tags of the assembly to every taggable resource.
 	ApplyTags bool
@@ -36,26 +36,34 @@ type StackFeatures struct {
 	Tags map[string]string
 	// RejectHelperScripts fails a plan that relies on cfn-init or cfn-signal.
 	RejectHelperScripts bool
-	// RejectDuplicates refuses the first deploy of any stack that CloudFormation has.
+	// RejectDuplicates refuses a stack's first deploy if a CloudFormation stack of the same name
+	// exists. Without it, that deploy is refused only if the template declares physical names.
 	RejectDuplicates bool
-	// RejectTakenNames refuses a create whose declared name belongs to a resource outside all state.
+	// RejectTakenNames refuses a create if the name in the template belongs to an existing resource
+	// that is in no stack's state.
 	RejectTakenNames bool
 	// RejectAdoption refuses a create that would return or overwrite an existing resource,
 	// unless the stack's records show that it belongs to the stack.
 	RejectAdoption bool
-	// ApplyUpdatePolicies carries out CodeDeployLambdaAliasUpdate and AutoScalingRollingUpdate.
+	// ApplyUpdatePolicies carries out the CodeDeployLambdaAliasUpdate and AutoScalingRollingUpdate
+	// settings of a resource's UpdatePolicy.
 	ApplyUpdatePolicies bool
-	// ComparePasswords stores hashes of NoEcho passwords, and sends one only if it changed.
+	// ComparePasswords stores hashes of the passwords that come from NoEcho parameters, so that an
+	// update sends a password only if it changed.
 	ComparePasswords bool
-	// HoldForAllConsumers keeps replaced and removed resources while a stack outside the run uses them.
+	// HoldForAllConsumers postpones deleting a replaced or removed resource while another stack
+	// uses it, even if that stack is not part of this run.
 	HoldForAllConsumers bool
-	// MinimalUpdates does not resend unchanged properties that refer to secrets, and
-	// keeps a removed setting whose reset could restart or slow the resource.
+	// MinimalUpdates stops updates from resending unchanged properties that refer to secrets. It
+	// also leaves a property that was removed from the template at its current value, if resetting
+	// it could restart or slow the resource.
 	MinimalUpdates bool
-	// CorrectedRemovals resets the removed settings that CloudFormation resets, but earlier releases kept.
+	// CorrectedRemovals resets certain properties when they are removed from the template, as
+	// CloudFormation does. Without it, they keep their values; see [catalog.Removal.Corrected].
 	CorrectedRemovals bool
-	// RejectUnchangeable refuses to replace a resource without data for a change
-	// that CloudFormation would attempt in place.
+	// RejectUnchangeable refuses a change that CloudFormation would attempt in place but the
+	// service cannot make, instead of replacing the resource. It covers resources that hold no
+	// data; Replacements.ProtectData covers data stores.
 	RejectUnchangeable bool
 }
 
@@ -115,9 +123,9 @@ func Open(ctx context.Context, env *run.Env, s Selection, parameters map[string]
 	})
 }
 
-// Beside opens the state bucket while work synthesizes the app. An error of the
-// bucket is ignored: the command retries and reports it after the app's errors.
-// If work fails, the requests are cancelled.
+// Beside runs work, which synthesizes the app, and opens the state bucket concurrently. It ignores
+// a failure to open the bucket, because the command tries again later and the app's errors should
+// be reported first. If work fails, the S3 requests are cancelled.
 func Beside(ctx context.Context, env *run.Env, work func(context.Context) error) error {
 	var wg routine.Group
 	ctx, cancel := context.WithCancel(ctx)
@@ -151,7 +159,8 @@ func Select(env *run.Env, s Selection, parameters map[string]string) (*Stacks, e
 		return nil, err
 	}
 	s.Exclusively = true
-	requested, _ := a.Select(s.Selection) // the same patterns have just matched
+	// This cannot fail, because the same selection succeeded above.
+	requested, _ := a.Select(s.Selection)
 	var targets, unselected []*Target
 	for _, stack := range selected {
 		if stack.Region == "" && env.Config.AWS.Region == "" {
@@ -190,7 +199,8 @@ func readAndSelect(env *run.Env, s Selection) (*assembly.Assembly, []*assembly.S
 	}
 	if !s.ByPath {
 		s.ByPath = true
-		if inCDK, _ := a.Select(s.Selection); !slices.Equal(stacks, inCDK) { // an error selects nothing
+		// An error here means that the cdk CLI would select no stack, which the warning then says.
+		if inCDK, _ := a.Select(s.Selection); !slices.Equal(stacks, inCDK) {
 			env.WarnConfig("selected %s, where the cdk CLI selects %s; set cdk-compat to follow cdk, or use the pattern '**' for all stacks including Stages", stackPaths(stacks), stackPaths(inCDK))
 		}
 	}
@@ -251,8 +261,8 @@ func reportMessages(env *run.Env, stacks []*assembly.Stack, selection Selection)
 	}
 }
 
-// warnOfOtherRegion catches an app that was synthesized before the region was
-// configured: CDK_DEFAULT_REGION is then us-east-1.
+// warnOfOtherRegion warns if no selected stack is in the configured region. That happens if the app
+// was synthesized before the region was configured, because CDK_DEFAULT_REGION is then us-east-1.
 func warnOfOtherRegion(env *run.Env, targets []*Target) {
 	var regions []string
 	for _, t := range targets {

@@ -37,7 +37,7 @@ func ValidateStackName(name string) error {
 // A SecretNameError reports a stack name that contains a secret. Names cannot be
 // masked because they appear in S3 keys, resource names and outputs.
 type SecretNameError struct {
-	Name string // with the secret masked
+	Name string // the stack name, with the secret masked
 }
 
 func (e *SecretNameError) Error() string {
@@ -59,10 +59,12 @@ func CheckNames(env *run.Env, names ...string) error {
 	return nil
 }
 
-// CheckStackNames is CheckNames that also treats NoEcho parameter values as secrets.
+// CheckStackNames is like CheckNames, but also treats NoEcho parameter values as secrets.
 func CheckStackNames(env *run.Env, stacks []*assembly.Stack, parameters map[string]string) error {
 	var names []string
-	var noEcho secret.Set // separate from the run's secrets: listing stacks does not use them
+	// Keep the NoEcho values out of the run's own set of secrets, because commands that only list
+	// stacks do not use the values.
+	var noEcho secret.Set
 	for _, s := range stacks {
 		names = append(names, s.Name)
 		given := parametersOf(s, parameters)

@@ -21,24 +21,24 @@ import (
 type Stacks struct {
 	env           *run.Env
 	targets       []*Target
-	prerequisites graph.Edges // by target key
+	prerequisites graph.Edges // the stacks that each stack depends on, by Target.Key
 	accounts      []*AccountStacks
-	references    []assembly.Reference // of the whole assembly
+	references    []assembly.Reference // between all stacks of the assembly, selected or not
 }
 
-// AccountStacks are the selected stacks of one account. Each account has its own
-// credentials and state bucket. The queries that planning uses accept a nil receiver.
+// AccountStacks are the selected stacks of one account. Each account has its own credentials and
+// state bucket. The methods that the planner calls, such as MayExport, accept a nil receiver.
 type AccountStacks struct {
 	Env        *run.Env
-	Store      *state.Store // nil after Select
+	Store      *state.Store // the state bucket; Open sets it, but Select does not
 	Targets    []*Target
 	Unselected []*Target // the app's other stacks, of any account
 
-	account       string    // set by LoadMoves
+	account       string    // the account ID; set by LoadMoves
 	inApp         []*Target // all top-level stacks, of any account
 	prerequisites graph.Edges
-	described     map[string]map[string]provider.Description // by region and type
-	moves         map[string]*move.Snapshot                  // by region
+	described     map[string]map[string]provider.Description // results of DescribeType, by region and type
+	moves         map[string]*move.Snapshot                  // set by LoadMoves, by region
 }
 
 func newStacks(env *run.Env, targets, unselected []*Target, prerequisites graph.Edges) *Stacks {
@@ -113,8 +113,9 @@ func (a *AccountStacks) Prerequisites(t *Target) []string {
 	return keys
 }
 
-// CheckAccounts rejects stacks of accounts without credentials, and one state bucket
-// for several accounts.
+// CheckAccounts fails if a stack belongs to an account for which the run has no credentials. It
+// also fails if the user named a state bucket and a stack belongs to a second account, because each
+// account needs its own state bucket.
 func (s *Stacks) CheckAccounts(ctx context.Context) error {
 	if a := s.account(s.env); a != nil {
 		account, err := s.env.Account(ctx)
@@ -142,8 +143,8 @@ func (s *Stacks) CheckAccountOf(ctx context.Context, t *Target) error {
 	return newStacks(s.env, []*Target{t}, nil, nil).CheckAccounts(ctx)
 }
 
-// RequireAccount rejects targets that are tied to a different account. others are
-// only listed in the error.
+// RequireAccount rejects targets that are tied to a different account. others are the run's
+// additional accounts, and are used only in the error message.
 func RequireAccount(targets []*Target, account string, others []run.Account) error {
 	var mismatches []string
 	for _, t := range targets {

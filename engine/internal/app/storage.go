@@ -26,12 +26,14 @@ type BootstrapOptions struct {
 	Force    bool // also apply the settings to existing buckets
 	NoAssets bool // create only the state bucket
 
-	// AssetBucket and ContainerRepo default to the region's current or standard names.
+	// AssetBucket and ContainerRepo name the asset storage. They default to the names that the
+	// region already uses or, for new storage, to names derived from the account and region.
 	AssetBucket, ContainerRepo string
 }
 
-// A StorageError reports that a region's asset storage is unusable. There is no
-// fallback, because the next run would look for the assets in this storage.
+// A StorageError reports that a region's cdkd asset storage is unusable. The run does not fall back
+// to the app's own asset destinations, because the next run would look for the assets in cdkd's
+// storage.
 type StorageError struct {
 	Region, What, Next string
 	Err                error // may be nil
@@ -61,8 +63,9 @@ type storage struct {
 	verifiedRepository bool
 }
 
-// verify checks that the storage exists and belongs to the account. It checks the repository
-// only for images: the role of an app without any has no access to it. Only success is cached.
+// verify checks that the storage exists and belongs to the account. It checks the ECR repository
+// only if assets has images, because the role for an app without images has no access to the
+// repository. A success is cached, and a failure is not.
 func (s *storage) verify(ctx context.Context, assets *assembly.AssetManifest) error {
 	images := assets != nil && len(assets.Images) > 0
 	s.mu.Lock()
@@ -182,8 +185,9 @@ func CreateStorage(ctx context.Context, env *run.Env, store *state.Store, accoun
 	return want, store.MarkAssetStorage(ctx, want)
 }
 
-// ensureRepository looks before it creates, because a policy can deny the create even if
-// the repository exists. A role that may only create it still succeeds.
+// ensureRepository creates the ECR repository unless it exists. It looks the repository up first,
+// because a policy can deny CreateRepository even for an existing repository. A failed lookup is
+// ignored, so that a role that may only create the repository also succeeds.
 func ensureRepository(ctx context.Context, client *ecr.Client, name string) error {
 	if out, err := client.DescribeRepositories(ctx, &ecr.DescribeRepositoriesInput{RepositoryNames: []string{name}}); err == nil && len(out.Repositories) > 0 {
 		return nil
@@ -197,8 +201,8 @@ func ensureRepository(ctx context.Context, client *ecr.Client, name string) erro
 
 const orNoAssets = "; to use the asset storage of `cdk bootstrap` instead, add --no-assets"
 
-// ExplainDeniedCreate adds a remedy to an access-denied error that has none. more is appended to
-// the remedy.
+// ExplainDeniedCreate adds advice for the user to an access-denied error from bootstrap, unless the
+// error already has advice. more is appended to the advice.
 func ExplainDeniedCreate(err error, resource, more string) error {
 	if !provider.AccessDenied(err) || run.Remedy(err) != "" {
 		return err

@@ -26,7 +26,7 @@ type Target struct {
 
 	Template  *template.Template // nil if the stack is known only from state
 	Nested    map[string]*assembly.Nested
-	Assets    *assembly.AssetManifest // nil for a nested stack: the top-level manifest covers it
+	Assets    *assembly.AssetManifest // nil for a nested stack, whose assets are in the top-level stack's manifest
 	Tags      map[string]string
 	Protected bool // termination protection
 
@@ -39,14 +39,16 @@ type Target struct {
 	// The following fields are set only for nested stacks.
 	Parent          *Target
 	ParentLogicalID string
-	Hidden          []string            // parameters that receive NoEcho values from the parent
-	Unknown         []string            // parameters whose values are not known yet
-	Renewed         []string            // parameters whose values may differ from the previous deploy
-	Withheld        map[string][]string // by parameter, the omitted NoEcho parameters it derives from
+	Hidden          []string // parameters that receive NoEcho values from the parent
+	Unknown         []string // parameters whose values are not known yet
+	Renewed         []string // parameters whose values may have changed since the previous deploy
+	// Withheld has the parameters whose values derive from top-level NoEcho parameters that the
+	// user did not pass. It maps each to the names of those NoEcho parameters.
+	Withheld map[string][]string
 
 	id          string
 	dependsOn   []string       // assembly IDs of the stacks that it depends on
-	deletions   move.Deletions // of a top-level stack
+	deletions   move.Deletions // the mapping file's "delete" list; set only on a top-level stack
 	source      func(path string) assembly.Source
 	redirection *asset.Redirection
 	storage     *storage // nil if assets go to the app's destinations
@@ -78,8 +80,9 @@ func (t *Target) Key() string { return cmp.Or(t.id, t.Name) }
 // InOtherAccount reports whether the stack is tied to a different account.
 func (t *Target) InOtherAccount(account string) bool { return t.Account != "" && t.Account != account }
 
-// InApp returns the app's definition of the stack, or nil. It also finds that of a
-// nested stack that is being destroyed, whose target has no template.
+// InApp returns the stack's templates as the app defines them, or nil. The target of a nested stack
+// that is being destroyed has no template of its own, so InApp looks that stack up through its
+// parent.
 func (t *Target) InApp() *assembly.Nested {
 	if t.Template != nil || t.Parent == nil {
 		return &assembly.Nested{Template: t.Template, Nested: t.Nested}
@@ -92,8 +95,9 @@ func (t *Target) ProviderStack(account, stackID string) provider.Stack {
 	return provider.Stack{Name: t.Name, ID: stackID, Region: t.Region, AccountID: account, Partition: partition.Of(t.Region)}
 }
 
-// StackID returns AWS::StackId. A stack imported from CloudFormation keeps its ID,
-// and so does one whose state holds the constant ID that the cdkd CLI assigns.
+// StackID returns the value of AWS::StackId. A stack imported from CloudFormation keeps its
+// original ID. The cdkd CLI uses a fixed ID that ends in "stack/NAME/cdkd"; that ID is kept too if
+// a property or output in state contains it.
 func (t *Target) StackID(account, prefix string, record *state.Record) string {
 	id := template.StackID(account, t.Region, prefix, t.Name)
 	if record == nil {

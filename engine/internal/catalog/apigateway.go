@@ -52,7 +52,9 @@ func init() {
 		"AWS::ApiGateway::Method": {
 			Keys: []Key{{Property: "HttpMethod", Scope: []string{"RestApiId", "ResourceId"}, FreedEarly: true}},
 			Part: true,
-			// The registry schema gives the update handler DELETE and PUT but not PATCH, so it puts the method again.
+			// According to the registry schema, CloudFormation's update handler may call DELETE and
+			// PUT but not PATCH. It therefore rewrites the whole method, which resets removed
+			// properties.
 			Removals: Removals{
 				"ApiKeyRequired":      resetTo(`false`, Documented),
 				"AuthorizationScopes": cleared(Documented),

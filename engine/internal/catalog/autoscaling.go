@@ -48,8 +48,8 @@ func init() {
 				"TrafficSources":                   cleared(Unverified),
 				"VPCZoneIdentifier":                omitted(Documented),
 			},
-			// CloudFormation replaces the group for these properties only with
-			// AutoScalingReplacingUpdate, which is not supported.
+			// CloudFormation replaces the group for these properties only under the UpdatePolicy
+			// AutoScalingReplacingUpdate, which this tool does not support.
 			Replacement: Replacement{Never: []string{"LaunchConfigurationName", "LaunchTemplate", "MixedInstancesPolicy", "VPCZoneIdentifier"}},
 		},
 		"AWS::AutoScaling::LaunchConfiguration": {

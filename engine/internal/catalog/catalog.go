@@ -41,7 +41,7 @@ func All() iter.Seq2[string, *Type] {
 	}
 }
 
-// InlineForms returns the inline forms of all types.
+// InlineForms returns every [InlineForm] in the catalog, with its Type field set.
 func InlineForms() (forms []InlineForm) {
 	for typ, entry := range All() {
 		for _, form := range entry.Inline {
@@ -57,6 +57,7 @@ type JSON string
 
 // Value returns a new copy of the value, or nil if the text is empty.
 func (j JSON) Value() any {
-	v, _ := value.Parse([]byte(j)) // tests parse every entry
+	// The error is ignored because tests check that every value in the catalog parses.
+	v, _ := value.Parse([]byte(j))
 	return v
 }

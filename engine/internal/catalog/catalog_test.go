@@ -11,7 +11,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A misspelled type or property name in the catalog would be silently ignored.
+// Without this test, a misspelled type or property name in the catalog would be silently ignored.
 func TestEntriesMatchSchemas(t *testing.T) {
 	for typ, entry := range catalog.All() {
 		shape, ok := schema.Lookup(typ)

@@ -18,13 +18,15 @@ func init() {
 				{If: "IsOrganizationTrail", Actions: "iam:CreateServiceLinkedRole iam:GetRole organizations:DescribeOrganization organizations:ListAWSServiceAccessForOrganization"},
 			},
 			Removals: Removals{
-				"AdvancedEventSelectors":     cleared(Unverified),
-				"AggregationConfigurations":  cleared(Unverified),
-				"CloudWatchLogsLogGroupArn":  clearWith(`""`, Differs),
-				"CloudWatchLogsRoleArn":      clearWith(`""`, Differs),
-				"EnableLogFileValidation":    keptOr(`false`, Measured).correctedTo(Reset),
-				"EventSelectors":             cleared(Measured),
-				"IncludeGlobalServiceEvents": resetTo(`true`, Documented), // the API's default; CloudFormation sends false, which drops audit events
+				"AdvancedEventSelectors":    cleared(Unverified),
+				"AggregationConfigurations": cleared(Unverified),
+				"CloudWatchLogsLogGroupArn": clearWith(`""`, Differs),
+				"CloudWatchLogsRoleArn":     clearWith(`""`, Differs),
+				"EnableLogFileValidation":   keptOr(`false`, Measured).correctedTo(Reset),
+				"EventSelectors":            cleared(Measured),
+				// True is the API's default. CloudFormation sends false instead, which stops the
+				// logging of global service events.
+				"IncludeGlobalServiceEvents": resetTo(`true`, Documented),
 				"InsightSelectors":           cleared(Unverified),
 				"IsMultiRegionTrail":         keptOr(`false`, Measured).correctedTo(Reset),
 				"IsOrganizationTrail":        keptOr(`false`, Unverified),

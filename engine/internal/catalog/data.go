@@ -1,21 +1,32 @@
 package catalog
 
-// Data classifies a type that holds data, or is the only way to reach it.
+// Data classifies a data store by which changes need the user's approval. A data store is a
+// resource that holds data, such as a bucket, or that is the only way to reach data, such as a KMS
+// key.
 type Data int
 
 // The classes of data store. Use Durable when adding a type.
 const (
-	Durable      Data = iota + 1 // replacing or removing it needs consent
-	Removable                    // holds only logs or content from the template, so removing it needs none
-	Replaceable                  // replacing it needs consent only in a deploy that protects data
-	Reproducible                 // its replacement gets all content from the template, so neither needs consent
+	// Durable stores, such as databases, need approval to be replaced or removed.
+	Durable Data = iota + 1
+	// Removable stores, such as log groups, hold only logs or content from the template. They need
+	// approval to be replaced, but not to be removed from the app.
+	Removable
+	// Replaceable stores, such as SQS queues, need approval to be replaced only if the deploy has
+	// data protection (ProtectData) turned on.
+	Replaceable
+	// Reproducible stores, such as SSM parameters, get all their content from the template. Neither
+	// replacing nor removing them needs approval.
+	Reproducible
 )
 
 // A Retention is the property that says how long data is kept.
 type Retention struct {
 	Property string
-	Default  float64 // in the property's unit, by the CloudFormation reference
+	// Default applies if the property is omitted. It is in the property's own unit, and comes from
+	// the CloudFormation reference.
+	Default float64
 }
 
-// Forever is the Default of a type that keeps data indefinitely.
+// Forever is the [Retention.Default] of a type that keeps data indefinitely.
 const Forever = 1 << 52

@@ -65,7 +65,8 @@ func init() {
 				"VpcLatticeConfigurations":                         clearWith(`[]`, Unverified),
 			},
 			PassedRoles: []string{"Role"},
-			Permissions: []Permission{{Actions: "logs:GetLogEvents"}}, // to show why its containers stop
+			// The logs are read to show why the service's containers stopped.
+			Permissions: []Permission{{Actions: "logs:GetLogEvents"}},
 		},
 		"AWS::ECS::TaskDefinition": {
 			SearchProperties: []string{"Family"},

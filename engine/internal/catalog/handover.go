@@ -1,16 +1,30 @@
 package catalog
 
-// A Handover is how an export passes a resource to CloudFormation when CloudFormation
-// cannot import it. AWS keeps adding import support, which takes precedence.
+// A Handover is how the export command transfers a resource to CloudFormation if CloudFormation
+// cannot import its type and has to create the resource instead. AWS keeps adding import support,
+// so an import is used whenever it is possible.
 type Handover int
 
-// The handovers. A type without one is treated as Duplicate.
+// The kinds of Handover. A type that sets none is treated as Duplicate.
 const (
-	Duplicate      Handover = iota + 1 // CloudFormation creates a second resource
-	Overwrite                          // its create writes over the existing resource
-	AdoptIdentical                     // its create adopts a resource that matches the template (coverage roadmap issue 560)
-	CopyFirst                          // its create fails on an existing resource; a temporary copy prevents an interruption
-	DeleteFirst                        // its create fails on an existing resource, unless the name is generated
-	Irreplaceable                      // a new resource would lack the data or the registrations
-	ImportRejected                     // Irreplaceable, and the import fails although the registry lists an identifier (go-to-k/cdkd#3416)
+	// Duplicate means that CloudFormation creates a second resource beside the existing one.
+	Duplicate Handover = iota + 1
+	// Overwrite means that CloudFormation's create overwrites the existing resource, such as a
+	// queue policy.
+	Overwrite
+	// AdoptIdentical means that CloudFormation's create adopts the existing resource if it matches
+	// the template (aws-cloudformation/cloudformation-coverage-roadmap#560).
+	AdoptIdentical
+	// CopyFirst is for inline IAM policies, which must be deleted before CloudFormation can create
+	// them. A temporary copy keeps the permissions in effect meanwhile.
+	CopyFirst
+	// DeleteFirst means that the resource must be deleted before CloudFormation can create it. A
+	// resource with a generated name does not collide, and is treated as Duplicate.
+	DeleteFirst
+	// Irreplaceable means that the resource must not be created again, because a new one would lack
+	// its data or, for Cloud Map, its registered instances.
+	Irreplaceable
+	// ImportRejected is like Irreplaceable, for a type whose import fails even though its registry
+	// schema lists an identifier (go-to-k/cdkd#3416).
+	ImportRejected
 )

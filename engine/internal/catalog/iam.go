@@ -30,7 +30,8 @@ func init() {
 			GlobalName:     true,
 			CreateDefaults: map[string]string{"Path": "/"},
 			PassedRoles:    []string{"Roles"},
-			Permissions:    []Permission{{Actions: "iam:TagInstanceProfile"}}, // for the ownership tag
+			// The create adds a tag that marks the profile as owned by the stack.
+			Permissions: []Permission{{Actions: "iam:TagInstanceProfile"}},
 		},
 		"AWS::IAM::ManagedPolicy": {
 			Keys:                []Key{{Property: "ManagedPolicyName", IsName: true}},
@@ -44,7 +45,8 @@ func init() {
 				"Roles":  cleared(Unverified),
 				"Users":  cleared(Unverified),
 			},
-			Permissions: []Permission{{Actions: "iam:TagPolicy"}}, // for the ownership tag
+			// The create adds a tag that marks the policy as owned by the stack.
+			Permissions: []Permission{{Actions: "iam:TagPolicy"}},
 		},
 		"AWS::IAM::OIDCProvider": {
 			Keys: []Key{{Property: "Url", IsName: true}},
@@ -77,7 +79,7 @@ func init() {
 			GlobalName:     true,
 			CreateDefaults: map[string]string{"Path": "/"},
 			NeedsNoRoutes:  true,
-			// The time that a new role takes to propagate to other services.
+			// Duration here is the time that a new role takes to become usable by other services.
 			Duration: 10 * time.Second,
 			Removals: Removals{
 				"Description":         clearWith(`""`, Differs),

@@ -8,26 +8,38 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Key is a declared value that only one resource of a type can have at a time. Plans
-// predict collisions from it, and failed creates are explained by it.
+// A Key is a property whose value only one resource of a type can have at a time, such as a
+// listener's port. It is used to predict collisions in a plan, and to explain why a create failed.
 type Key struct {
-	Property string   // a dotted path
-	Scope    []string // the properties within which it is unique
+	Property string // the key's dotted path, such as DatabaseInput.Name
+	// Scope lists the properties that limit where the value must be unique. For example, a
+	// listener's Port is unique only among listeners with the same LoadBalancerArn.
+	Scope []string
 
-	IsName            bool
-	FreedEarly        bool // a removed resource with the key may be deleted before the deploy's creates
-	Idempotent        bool // a create with the same settings returns the existing resource
-	BlocksReplacement bool // a replacement that keeps it is refused, unless it deletes first
+	IsName bool
+	// FreedEarly is true if a deploy may delete a removed resource before it creates new ones, so
+	// that a new resource can reuse the removed resource's value.
+	FreedEarly bool
+	// Idempotent is true if a create with identical settings returns the existing resource instead
+	// of failing.
+	Idempotent bool
+	// BlocksReplacement is true if a replacement that keeps the same value is refused, unless it
+	// deletes the old resource first.
+	BlocksReplacement bool
 
-	Overlaps func(a, b any) bool           // nil: only equal values conflict
-	Excludes func(a, b *value.Object) bool // conflicts between resources with different keys, if any
+	// Overlaps reports whether two values conflict, as overlapping CIDR blocks do. If it is nil,
+	// only equal values conflict.
+	Overlaps func(a, b any) bool
+	// Excludes, if set, reports whether two resources conflict even though their keys differ, as a
+	// CNAME and an A record with the same name do.
+	Excludes func(a, b *value.Object) bool
 }
 
 // ShareAddresses reports whether two CIDR blocks overlap.
 func ShareAddresses(a, b any) bool {
 	parse := func(v any) netip.Prefix {
 		text, _ := v.(string)
-		prefix, _ := netip.ParsePrefix(text) // an invalid one overlaps nothing
+		prefix, _ := netip.ParsePrefix(text) // an invalid CIDR block overlaps nothing
 		return prefix
 	}
 	return parse(a).Overlaps(parse(b))
@@ -50,13 +62,15 @@ func sameText(a, b *value.Object, property string) bool {
 	return a.String(property) != "" && a.String(property) == b.String(property)
 }
 
-// sameKindOfDomain enforces that a user pool has at most one prefix domain and one custom domain.
+// sameKindOfDomain reports whether two domains belong to the same user pool and are both prefix
+// domains or both custom domains. A pool can have only one of each.
 func sameKindOfDomain(a, b *value.Object) bool {
 	return sameText(a, b, "UserPoolId") && a.Has("CustomDomainConfig") == b.Has("CustomDomainConfig")
 }
 
-// incompatibleRecords enforces that a CNAME is the only type at its name, and that a simple
-// record is the only one of its name and type.
+// incompatibleRecords reports whether Route 53 forbids two records from sharing their name. A CNAME
+// cannot coexist with a record of another type, and a simple record cannot coexist with a record of
+// the same type that has a SetIdentifier.
 func incompatibleRecords(a, b *value.Object) bool {
 	if !sameText(a, b, "HostedZoneId") && !sameText(a, b, "HostedZoneName") || !ShareDomain(a.Value("Name"), b.Value("Name")) {
 		return false

@@ -12,7 +12,8 @@ func init() {
 			},
 		},
 		"AWS::Lambda::CapacityProvider": {
-			// Cloud Control's handler fails without a name (go-to-k/cdkd#3174).
+			// A name must be generated, because Cloud Control's handler fails without one
+			// (go-to-k/cdkd#3174).
 			Name: Name{Property: "CapacityProviderName", Max: 64},
 		},
 		"AWS::Lambda::EventInvokeConfig": {
@@ -66,7 +67,9 @@ func init() {
 			CreateDefaults: map[string]string{"PackageType": "Zip"},
 			NeedsNoRoutes:  true,
 			Permissions: []Permission{
-				{OnDelete: true, Actions: "lambda:ListTags"}, // GetFunction omits the ownership tag without it
+				// Without lambda:ListTags, GetFunction omits the tags, including the tag that shows
+				// which stack owns the function.
+				{OnDelete: true, Actions: "lambda:ListTags"},
 				{If: "CapacityProviderConfig", Actions: "lambda:PassCapacityProvider"},
 				{If: "FileSystemConfigs", Actions: "elasticfilesystem:DescribeMountTargets"},
 				{If: "ImageUri", Actions: "ecr:BatchGetImage ecr:GetDownloadUrlForLayer ecr:GetRepositoryPolicy ecr:SetRepositoryPolicy"},
@@ -102,7 +105,8 @@ func init() {
 				"VpcConfig.Ipv6AllowedForDualStack": resetTo(`false`, Unverified),
 			},
 			ZeroIsSet: []string{"ReservedConcurrentExecutions", "Environment.Variables.*"},
-			// Lambda@Edge replicas outlive the association with a distribution.
+			// Deleting a Lambda@Edge function fails until its replicas are gone, which can be hours
+			// after it was removed from the distribution.
 			LingersWith: "replicated function",
 			Replacement: Replacement{
 				Always: []string{"FunctionName", "TenancyConfig"},
@@ -142,7 +146,8 @@ func init() {
 			Removals: Removals{
 				"FunctionScalingConfig": cleared(Unverified),
 			},
-			// Lambda@Edge replicas outlive the association with a distribution.
+			// Deleting a Lambda@Edge version fails until its replicas are gone, which can be hours
+			// after it was removed from the distribution.
 			LingersWith:     "replicated function",
 			Replacement:     Replacement{Always: []string{"CodeSha256", "Description", "FunctionName", "ProvisionedConcurrencyConfig", "RuntimePolicy"}},
 			Revision:        true,

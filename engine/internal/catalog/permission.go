@@ -5,13 +5,16 @@ import (
 	"strings"
 )
 
-// A Permission lists actions that AWS checks in the caller's name although no request
-// names them. See the dependent actions in
+// A Permission lists IAM actions that the caller needs in addition to the API calls it makes, such
+// as lambda:GetLayerVersion to create a function with layers. See the dependent actions in
 // https://docs.aws.amazon.com/service-authorization/latest/reference/
 type Permission struct {
-	OnDelete bool   // a delete needs them; otherwise a create or update does
-	If       string // space-separated properties, any of which at any depth requires them; "" for always
-	Actions  string // space-separated
+	// OnDelete is true if a delete needs the actions, and false if a create or update does.
+	OnDelete bool
+	// If is a space-separated list of property names. The actions are needed if the resource has
+	// any of these properties, at any depth, or always if the list is empty.
+	If      string
+	Actions string // space-separated
 }
 
 const (
@@ -26,8 +29,8 @@ var everyType = []Permission{
 	{If: "EncryptionKey KMSKeyArn KMSKeyID KMSKeyId KMSMasterKeyID KMSMasterKeyId KeyARN KmsKey KmsKeyArn KmsKeyId KmsKeyIdentifier KmsMasterKeyId", Actions: useKey},
 }
 
-// PermissionsOf returns the dependent permissions of a type, including those of its
-// service's wildcard entry.
+// PermissionsOf returns every [Permission] that applies to a type, including those in its service's
+// wildcard entry, such as AWS::RDS::*.
 func PermissionsOf(typ string) []Permission {
 	service := typ[:strings.LastIndex(typ, ":")+1]
 	return slices.Concat(everyType, Of(service+"*").Permissions, Of(typ).Permissions)

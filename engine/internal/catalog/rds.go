@@ -68,7 +68,9 @@ func init() {
 				"ScalingConfiguration":               kept(Unverified),
 				"ServerlessV2ScalingConfiguration":   kept(Handler),
 				"StorageType":                        irreversible(Handler),
-				"VpcSecurityGroupIds":                kept(Unverified), // CloudFormation switches to the VPC's default group, which disconnects clients
+				// Keep the security groups. CloudFormation switches to the VPC's default group,
+				// which disconnects clients.
+				"VpcSecurityGroupIds": kept(Unverified),
 			},
 			PassedRoles:       []string{"DomainIAMRoleName"},
 			Data:              Durable,
@@ -155,13 +157,16 @@ func init() {
 				"TdeCredentialPassword":               omitted(Handler),
 				"UseDefaultProcessorFeatures":         omitted(Handler),
 				"UseLatestRestorableTime":             omitted(Unverified),
-				"VPCSecurityGroups":                   kept(Unverified), // CloudFormation switches to the VPC's default group, which disconnects clients
+				// Keep the security groups. CloudFormation switches to the VPC's default group,
+				// which disconnects clients.
+				"VPCSecurityGroups": kept(Unverified),
 			},
 			PassedRoles:   []string{"DomainIAMRoleName"},
 			Data:          Durable,
 			FinalSnapshot: true,
 			Retention:     Retention{Property: "BackupRetentionPeriod", Default: 1},
-			// Conditionally create-only in the schema; the conditions are from CloudFormation's handler.
+			// The schema says only that these properties are conditionally create-only. The rules
+			// here come from the code of CloudFormation's handler.
 			Replacement: Replacement{
 				Never: []string{"AutoMinorVersionUpgrade", "BackupRetentionPeriod", "DBParameterGroupName", "MultiAZ", "PreferredMaintenanceWindow", "StorageType"},
 				NotOnRemoval: []string{

@@ -10,43 +10,63 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Removals say what removing an optional property from the template does, by dotted path. The path
-// "*" stands for all other top-level properties of a type whose update replaces its whole
-// configuration. Tags need no entry: a removed tag is deleted.
+// Removals maps the dotted path of an optional property to what happens when the property is
+// removed from the template. The path "*" covers all unlisted top-level properties, for types whose
+// update call replaces the whole configuration. Tags need no entry, because a removed tag is always
+// deleted.
 type Removals map[string]Removal
 
-// A Removal is what the SDK provider does when one property is removed. Without a source,
-// a setting is kept if a reset would shorten retention or switch off a protection. A
-// reference to a key, policy or other resource is cleared, because that may be deleted next.
+// A Removal is what the SDK provider does when one property is removed from the template.
+//
+// Where CloudFormation's behavior is unverified, entries follow two rules. A setting keeps its
+// value if a reset would shorten retention or turn off a protection. A reference to a key, policy
+// or other resource is cleared, because the deploy may delete that resource next.
 type Removal struct {
 	Effect Effect
-	// Default is the value that undoes the property; "" if the provider has its own call
-	// for that, or there is none. For a kept or preset property only a rollback sends it.
+	// Default is the value that an update sends to undo the property. It is "" if there is no such
+	// value, or if the provider makes a separate API call instead. With the effects Keep and
+	// Preset, only a rollback sends it.
 	Default JSON
 	Source  Source
 
-	corrected   Effect // CloudFormation's effect, if a released version has another; see Corrected
-	correctedIf string // the only removed value to which corrected applies; "" for any
+	// corrected is the effect that CloudFormation has, where Effect differs for compatibility with
+	// earlier releases; see [Removal.Corrected].
+	corrected Effect
+	// correctedIf, if not empty, limits corrected to the case that the removed property had this
+	// value.
+	correctedIf string
 }
 
-// An Effect is the outcome of a removal.
+// An Effect is what happens to a setting in AWS when its property is removed from the template.
 type Effect int
 
-// The effects.
+// The effects of removing a property.
 const (
-	Reset        Effect = iota + 1 // it gets its Default
-	Clear                          // it is deleted, or gets a default that AWS chooses
-	Preset                         // like Clear, but a new resource has the Default, so a rollback restores the earlier value
-	Keep                           // it keeps its value; a rollback restores the earlier one
-	Irreversible                   // it keeps its value, even in a rollback
-	Omit                           // it is no longer sent: an option of the request, or a setting whose fate AWS decides
-	Reject                         // the resource cannot be updated in place
+	// Reset sets the property to [Removal.Default].
+	Reset Effect = iota + 1
+	// Clear deletes the setting, or lets AWS choose a default.
+	Clear
+	// Preset is like Clear, for a setting that AWS gives every new resource, such as a bucket's
+	// OwnershipControls. Rolling back an update that added the property therefore restores the
+	// earlier value instead of deleting the setting.
+	Preset
+	// Keep leaves the value unchanged. Rolling back an update that added the property does restore
+	// the earlier value.
+	Keep
+	// Irreversible leaves the value unchanged even in a rollback, as for a database's
+	// EngineVersion.
+	Irreversible
+	// Omit just leaves the property out of the update request. It is for request options such as
+	// ApplyImmediately, and for settings where AWS decides what an omission means.
+	Omit
+	// Reject means that the property cannot be removed by an in-place update.
+	Reject
 )
 
 // A Source is the evidence for what a Removal says about AWS.
 type Source int
 
-// The sources.
+// The kinds of evidence.
 const (
 	Unverified Source = iota
 	// Documented is the service's API reference, the registry schema, the CloudFormation reference or the CDK's.
@@ -57,8 +77,9 @@ const (
 	// Measured is a test on AWS reported by go-to-k/cdkd, go-to-k/cdk-real-drift or
 	// aws-cloudformation/cloudformation-coverage-roadmap.
 	Measured
-	// Differs means that by one of those sources CloudFormation can keep the value. It is
-	// reset here, which loses no data and matches a new deployment of the same template.
+	// Differs marks a deliberate difference from CloudFormation, which can keep the value according
+	// to one of the sources above. The SDK provider resets it, which loses no data and gives the
+	// same result as a fresh deployment of the template.
 	Differs
 	// Disruptive is like Differs, but the reset can restart or slow the resource.
 	Disruptive
@@ -74,7 +95,7 @@ func irreversible(s Source) Removal      { return Removal{Effect: Irreversible, 
 func omitted(s Source) Removal           { return Removal{Effect: Omit, Source: s} }
 func rejected(s Source) Removal          { return Removal{Effect: Reject, Source: s} }
 
-// Stays reports whether a deploy leaves the value unchanged.
+// Stays reports whether a deploy leaves the removed property's value unchanged in AWS.
 func (r Removal) Stays() bool { return r.Effect == Keep || r.Effect == Irreversible }
 
 // Under returns r adjusted for the minimal-updates option, which keeps a value whose reset could
@@ -89,8 +110,8 @@ func (r Removal) Under(minimalUpdates bool) Removal {
 func (r Removal) correctedTo(e Effect) Removal { r.corrected = e; return r }
 func (r Removal) onlyFrom(old string) Removal  { r.correctedIf = old; return r }
 
-// Corrected returns r with CloudFormation's effect for the removed value old, if corrected removals
-// are enabled.
+// Corrected returns r with CloudFormation's effect if the CorrectedRemovals option is enabled. The
+// option changes only a few properties. old is the value that the removed property had.
 func (r Removal) Corrected(enabled bool, old any) Removal {
 	if enabled && r.corrected != 0 && (r.correctedIf == "" || old == r.correctedIf) {
 		r.Effect = r.corrected
@@ -101,7 +122,8 @@ func (r Removal) Corrected(enabled bool, old any) Removal {
 // For returns what removing a top-level property does, or the zero Removal.
 func (rows Removals) For(property string) Removal { return cmp.Or(rows[property], rows["*"]) }
 
-// Between yields the Removal of each path that old has and new lacks, an object before its members.
+// Between yields the path and Removal of each property that is in old but not in new. An object is
+// yielded before its members.
 func (rows Removals) Between(old, new *value.Object) iter.Seq2[string, Removal] {
 	return func(yield func(string, Removal) bool) {
 		paths := slices.AppendSeq(slices.Clone(old.Keys()), maps.Keys(rows))
@@ -114,13 +136,18 @@ func (rows Removals) Between(old, new *value.Object) iter.Seq2[string, Removal] 
 	}
 }
 
-// An AttributeList is a property that lists settings by Key and Value. AWS leaves a key
-// unchanged if an update omits it, so only a key with a known default can be reset.
+// An AttributeList is a property that lists settings by Key and Value, such as
+// LoadBalancerAttributes. AWS leaves a key unchanged if an update omits it, so only a key with a
+// known default can be reset.
 type AttributeList struct {
-	Property       string
-	Defaults       map[string]string
-	DefaultsByType map[string]map[string]string // further defaults, by the resource's Type property
-	Kept           []string                     // protections, which only a rollback resets
+	Property string
+	Defaults map[string]string
+	// DefaultsByType has additional defaults that depend on the resource's Type property, such as
+	// "network".
+	DefaultsByType map[string]map[string]string
+	// Kept lists protective settings, such as deletion protection, that keep their value when
+	// removed. Only a rollback resets them.
+	Kept []string
 }
 
 // Removal returns what removing a key from the list does, for a resource with the given properties.

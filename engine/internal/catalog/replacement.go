@@ -2,33 +2,35 @@ package catalog
 
 import "slices"
 
-// A Replacement says which changed properties replace a resource, where the schema is
-// silent or differs from the service.
+// A Replacement says which property changes replace a resource. It is needed only where the schema
+// does not say, or does not match the service's behavior.
 type Replacement struct {
-	Always       []string
-	AllExcept    []string // if set, a change of any other property replaces the resource
-	Never        []string
-	NotOnRemoval []string // removing these replaces nothing; the schema decides other changes
+	Always    []string
+	AllExcept []string // if set, changing any property not listed here replaces the resource
+	Never     []string
+	// NotOnRemoval lists properties that can be removed without replacing the resource. The schema
+	// decides about any other change to them.
+	NotOnRemoval []string
 	If           map[string]Condition
 }
 
 // A Condition restricts replacement to some changes of a property.
 type Condition struct {
 	When   Difference
-	Key    string // identifies the elements of a list
+	Key    string // for a list property, the member that identifies an element
 	Member string
 }
 
-// A Difference is a kind of change.
+// A Difference is the kind of property change for which a [Condition] replaces the resource.
 type Difference int
 
 // The kinds of Difference.
 const (
 	PresenceDiffers Difference = iota + 1 // the property is added or removed
-	MemberDiffers                         // its Member changes
-	ElementDiffers                        // the Member of an element changes
+	MemberDiffers                         // Condition.Member changes within the property
+	ElementDiffers                        // Condition.Member changes within a list element
 	ElementRemoved
-	IndexesDiffer // an index is added or removed, or gets other keys
+	IndexesDiffer // a DynamoDB index is added or removed, or its keys change
 )
 
 // Replaces reports whether every change of the property replaces the resource.
@@ -36,9 +38,11 @@ func (r Replacement) Replaces(property string) bool {
 	return slices.Contains(r.Always, property) || r.AllExcept != nil && !slices.Contains(r.AllExcept, property)
 }
 
-// Unchangeable lists the properties for which a Replacement replaces a resource although
-// CloudFormation does not: the schema has them as updatable, but the service cannot change them.
+// Unchangeable lists properties that the schema calls updatable but that the service cannot change.
+// CloudFormation does not replace the resource for them, whereas the type's [Replacement] does, so
+// a plan may refuse such a change.
 type Unchangeable struct {
 	Properties []string
-	Always     bool // the replacement is refused even where data is not protected
+	// Always refuses the change even if the deploy has data protection (ProtectData) turned off.
+	Always bool
 }

@@ -7,8 +7,8 @@ func init() {
 			IDScope:          []string{"GroupName"},
 			SearchProperties: []string{"Name", "GroupName"},
 			Resend:           ByToken,
-			// Cloud Control cannot address a schedule in a group: updates fail, and deletes
-			// silently do nothing.
+			// The SDK provider is required, because Cloud Control cannot identify a schedule that
+			// is in a group. Its updates fail, and its deletes silently do nothing.
 			CloudControl: Broken,
 			Removals: Removals{
 				"*":         cleared(Documented),

@@ -7,118 +7,227 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Type is the entry of one resource type.
+// A Type holds the catalog's facts about one resource type.
 type Type struct {
 	// Naming.
 
-	Name                Name   // zero if AWS names the resource
-	Keys                []Key  // alternative unique keys; not needed for just the Name or the schema's identifier
-	GlobalName          bool   // names are unique across regions
-	NameLingers         bool   // a name may appear taken for a while after the delete
-	UncheckedUniqueName bool   // names are unique, but are neither IDs nor looked up before a create
-	NameAttribute       string // holds the name if IDs are opaque
-	ID                  IDForm // where the physical ID has the name
-	NamedARN            ARN    // for ARNWithColon, the ID of a resource with a given name
+	// Name is the rule for generating a name. It is zero if AWS names the resource.
+	Name Name
+	// Keys lists the properties whose values must be unique; the first one that a resource declares
+	// applies. It can be omitted if the only such property is the name or the schema's identifier.
+	Keys []Key
+	// GlobalName is true if names must be unique across regions.
+	GlobalName bool
+	// NameLingers is true if a name may still appear taken for a while after its resource is
+	// deleted.
+	NameLingers bool
+	// UncheckedUniqueName is true if names must be unique even though the name is not the physical
+	// ID and the provider does not look it up before a create.
+	UncheckedUniqueName bool
+	// NameAttribute is the attribute that holds the name, if the physical ID does not contain it.
+	NameAttribute string
+	// ID says where the name appears in the physical ID.
+	ID IDForm
+	// NamedARN builds the physical ID from a name, if ID is ARNWithColon.
+	NamedARN ARN
 
 	// Ref and attributes.
 
-	Ref                IDPart              // the part of a composite ID that Ref returns
-	RefAttribute       string              // the attribute that Ref returns instead of the ID
-	IDAttribute        string              // the attribute that equals the ID
-	ARN                ARN                 // zero unless the ARN follows from the ID
-	SecretAttributes   []string            // read when needed, and never stored
-	SecretHint         string              // how to obtain a masked attribute again, if an update does not return it
-	LateAttributes     []string            // unavailable until the resource stabilizes
-	RevisionAttributes []string            // changed by every update
-	AttributeSources   map[string][]string // by attribute, the differently named properties that change it
-	VolatileAttributes bool                // attributes can change without an update
+	// Ref is the part of a composite physical ID that the Ref function returns.
+	Ref IDPart
+	// RefAttribute is the attribute that Ref returns, if Ref does not return the physical ID.
+	RefAttribute string
+	// IDAttribute is the attribute whose value is the physical ID.
+	IDAttribute string
+	// ARN builds the resource's ARN from its physical ID. It is zero if that is not possible.
+	ARN ARN
+	// SecretAttributes are attributes, such as a client secret, that are never saved in state. They
+	// are read from AWS when needed.
+	SecretAttributes []string
+	// SecretHint tells the user how to obtain a secret attribute again, for types where updating
+	// the resource does not return it.
+	SecretHint string
+	// LateAttributes, such as a database's endpoint, are unavailable until the resource has
+	// stabilized.
+	LateAttributes []string
+	// RevisionAttributes are attributes that change with every update.
+	RevisionAttributes []string
+	// AttributeSources maps an attribute to the properties that can change it, such as StreamArn to
+	// StreamSpecification. A property with the attribute's own name need not be listed.
+	AttributeSources map[string][]string
+	// VolatileAttributes is true if attributes can change without an update of the resource, as a
+	// VPC's CIDR blocks do.
+	VolatileAttributes bool
 
 	// Data.
 
-	Data              Data   // zero unless it is a data store
-	FinalSnapshot     bool   // it supports the Snapshot policy
-	SnapshotByDefault bool   // Snapshot is its default deletion policy
-	SnapshotNameMax   int    // the maximum length of a snapshot's name, if less than 255
-	Cluster           string // the property that makes it a member of a cluster, which then holds its data
-	Versioning        string // the property whose Status keeps overwritten objects
-	Retention         Retention
-	Expiry            string // the property that deletes data automatically
-	Replicas          string // the property that lists its copies, each with a Region
+	// Data is zero unless the type is a data store.
+	Data Data
+	// FinalSnapshot is true if the type supports DeletionPolicy: Snapshot.
+	FinalSnapshot bool
+	// SnapshotByDefault is true if Snapshot is the type's default DeletionPolicy.
+	SnapshotByDefault bool
+	// SnapshotNameMax is the maximum length of a snapshot's name, if that is less than 255.
+	SnapshotNameMax int
+	// Cluster is the property that makes a DB instance a member of a cluster. If a resource sets
+	// it, the data belongs to the cluster and not to the instance.
+	Cluster string
+	// Versioning is the property whose Status member turns object versioning on.
+	Versioning string
+	Retention  Retention
+	// Expiry is the property that makes AWS delete data automatically, such as a bucket's lifecycle
+	// rules.
+	Expiry string
+	// Replicas is the property that lists the resource's replicas, each with a Region.
+	Replicas string
 
-	RestoredFrom []string // the properties that fill a new data store from a snapshot or another store
+	// RestoredFrom lists the properties that fill a new data store from a snapshot or another
+	// store.
+	RestoredFrom []string
 
 	// Updates.
 
-	Replacement     Replacement
-	Unchangeable    Unchangeable
-	Removals        Removals          // for types with an SDK provider
-	AttributeList   AttributeList     // removals within a list of keys and values
-	Credentials     []string          // properties that set its own password or secret; an update that omits them keeps the value
-	ZeroIsSet       []string          // patterns of dotted paths at which zero, false or empty is a setting, unlike no value
-	CreateDefaults  map[string]string // values of omitted create-only properties; declaring one replaces nothing
-	Revision        bool              // immutable: an ordinary change creates a successor, switches to it and deletes this one
-	HashedLogicalID bool              // the CDK gives every revision another logical ID
-	HashedProperty  string            // the CDK can append this property's hash to the logical ID, to replace the resource when it changes
-	Protection      Protection        // deletion protection
+	Replacement  Replacement
+	Unchangeable Unchangeable
+	// Removals says what the SDK provider does when a property is removed from the template.
+	Removals Removals
+	// AttributeList says what happens when an entry is removed from a list of key-value settings.
+	AttributeList AttributeList
+	// Credentials lists the properties that set the resource's own password or secret. An update
+	// that omits them leaves the password unchanged.
+	Credentials []string
+	// ZeroIsSet matches the dotted paths of properties for which zero, false or empty differs from
+	// leaving the property out, such as a function's ReservedConcurrentExecutions.
+	ZeroIsSet []string
+	// CreateDefaults has the default values of create-only properties. Adding such a property with
+	// its default value does not replace the resource.
+	CreateDefaults map[string]string
+	// Revision is true for immutable types, such as Lambda versions, that are replaced routinely: a
+	// change creates a successor, switches to it and deletes the old resource.
+	Revision bool
+	// HashedLogicalID is true if the CDK puts a content hash in the logical ID, so that every
+	// revision gets a new logical ID.
+	HashedLogicalID bool
+	// HashedProperty is a property, such as UserData, whose hash the CDK can append to the logical
+	// ID so that changing the property replaces the resource.
+	HashedProperty string
+	Protection     Protection
 
-	// Comparing values. These are schema paths, separated by "/".
+	// Comparing values. These fields hold schema paths, whose parts are separated by "/".
 
-	OrderedLists []string // the service reads them in order, whatever the schema says
-	DNSNames     []string // case and a final dot do not matter
+	// OrderedLists are the lists whose order matters to the service, even if the schema says that
+	// it does not.
+	OrderedLists []string
+	// DNSNames are the values that are compared without regard to case or a trailing dot.
+	DNSNames []string
 
-	// Finding the result of an unanswered create.
+	// Finding the resource after a create whose response was never received.
 
-	IDScope          []string // properties that distinguish resources with equal IDs
-	SearchProperties []string // needed in addition to the name or ownership tag
-	AmbiguousKey     bool     // another owner's resource can have the same key
-	OpaqueContent    bool     // holds code or an API definition that cannot be compared with the app's
-	Resend           string   // why repeating the create cannot produce a duplicate
-	Unfindable       string   // why it can be neither searched for nor repeated
-	LookupDenialHint string   // a cause of a denied lookup other than permissions
+	// IDScope lists the properties that distinguish resources with the same physical ID, such as a
+	// stage's RestApiId.
+	IDScope []string
+	// SearchProperties lists the properties that are needed to find the resource, in addition to
+	// its name or ownership tag.
+	SearchProperties []string
+	// AmbiguousKey is true if the resource is found by a value, such as a listener's port, that a
+	// resource created by someone else could have too.
+	AmbiguousKey bool
+	// OpaqueContent is true if the resource holds code or an API definition that cannot be compared
+	// with the app's.
+	OpaqueContent bool
+	// Resend is set if the create is safe to repeat. It explains why repeating it cannot produce a
+	// duplicate.
+	Resend string
+	// Unfindable explains why the resource cannot be identified, for a type whose create is not
+	// safe to repeat either.
+	Unfindable string
+	// LookupDenialHint tells the user why a lookup by name may be denied even with the right
+	// permissions.
+	LookupDenialHint string
 
 	// Relationships and side effects.
 
-	Part                 bool   // deleted along with the resource that it belongs to
-	Parent               string // unless Part is set, the property that names the resource with which it is deleted
-	Clears               Target // what the delete of one of the CDK's custom resources empties
-	Spread               Spread
-	Slot                 Slot
-	Identical            Identical
-	Inline               []InlineForm
-	DeletedAfter         []string // types that must be deleted first, even without a reference
-	Routing              bool     // only routes traffic in a VPC
-	NeedsNoRoutes        bool     // can be created before the routes that the CDK makes it depend on
-	ExclusiveAttachment  bool     // attaches a resource that can have only one attachment
-	DisplacesDefaultRule bool     // a create can remove a security group's default rule
-	CapturesContent      bool     // a snapshot of another resource, which its properties do not describe
-	ServesStage          bool     // can define a stage of a REST API
-	Replicated           bool     // has replicas in other regions
+	// Part is true if AWS deletes the resource together with the resource that it belongs to, such
+	// as a route with its route table.
+	Part bool
+	// Parent is the property that names the resource whose deletion also deletes this one, such as
+	// a listener's LoadBalancerArn. If Part is set, the SDK provider names that property instead.
+	Parent string
+	// Clears is the resource that a CDK custom resource empties when it is deleted, such as the
+	// bucket of Custom::S3AutoDeleteObjects.
+	Clears    Target
+	Spread    Spread
+	Slot      Slot
+	Identical Identical
+	Inline    []InlineForm
+	// DeletedAfter lists the types that must be deleted before this type, even if the template has
+	// no reference between them.
+	DeletedAfter []string
+	// Routing is true if the resource only routes traffic in a VPC.
+	Routing bool
+	// NeedsNoRoutes is true if the resource can be created without waiting for the VPC routes that
+	// the CDK adds to its DependsOn.
+	NeedsNoRoutes bool
+	// ExclusiveAttachment is true if the type attaches a resource, such as an internet gateway,
+	// that can have only one attachment at a time.
+	ExclusiveAttachment bool
+	// DisplacesDefaultRule is true if a create can remove a security group's default egress rule.
+	DisplacesDefaultRule bool
+	// CapturesContent is true if the resource is a snapshot of another resource, as a Lambda
+	// version is of its function. Its properties do not describe the captured content.
+	CapturesContent bool
+	// ServesStage is true if the resource can define a stage of a REST API.
+	ServesStage bool
+	// Replicated is true if the resource has replicas in other regions.
+	Replicated bool
 
 	// Timing.
 
-	Duration          time.Duration // of a typical operation; zero for fast types
-	Timeouts          Timeouts      // minimums for Cloud Control operations; the schema may allow more
-	LingersWith       string        // error text of a rejected delete that will succeed hours later
-	LookupConcurrency int           // a lower limit than usual on concurrent name lookups
+	// Duration is how long a typical operation takes. It is zero for fast types.
+	Duration time.Duration
+	// Timeouts are the minimum time limits for Cloud Control operations. The schema's timeout may
+	// extend them.
+	Timeouts Timeouts
+	// LingersWith is text in the error with which AWS rejects a delete that will succeed hours
+	// later.
+	LingersWith string
+	// LookupConcurrency, if set, lowers the limit on concurrent lookups by name.
+	LookupConcurrency int
 
 	// Cloud Control.
 
-	CloudControl      Defect
-	MayLackHandlers   bool     // its schema suggests support, but the registry has reported none
-	RestrictedTagKeys bool     // the schema forbids the colon in the ownership tag's key
-	JSONText          []string // documents that the handler accepts only as text, despite its schema
-	TextScalars       []string // documents whose numbers and booleans the service accepts only as text, as CloudFormation sends them
+	CloudControl Defect
+	// MayLackHandlers is true if the schema suggests that Cloud Control supports the type, but the
+	// CloudFormation registry has reported otherwise. DescribeType decides at run time.
+	MayLackHandlers bool
+	// RestrictedTagKeys is true if the schema forbids colons in tag keys, and so rejects the usual
+	// key of the tag that marks a resource as owned by a stack.
+	RestrictedTagKeys bool
+	// JSONText lists JSON properties that the handler accepts only as a string, although the schema
+	// allows an object.
+	JSONText []string
+	// TextScalars lists JSON properties in which the service accepts numbers and booleans only as
+	// strings, which is how CloudFormation sends them.
+	TextScalars []string
 
 	// Exports to CloudFormation.
 
 	Handover Handover
-	SharedID bool // a setting of the region: all resources have one ID in state, and an arbitrary one in CloudFormation
+	// SharedID is true for a region-wide setting, such as AWS::ApiGateway::Account. All resources
+	// of the type have the same physical ID in state, whereas in CloudFormation each has an
+	// arbitrary ID.
+	SharedID bool
 
 	// Permissions.
 
-	Permissions         []Permission
-	PassedRoles         []string // properties, at any depth, that pass a role by name or whose own name does not end in Role or RoleArn
-	ComparesSecretValue bool     // a deploy may read the secret value to compare it
+	Permissions []Permission
+	// PassedRoles lists properties, at any depth, that need iam:PassRole but are not detected
+	// automatically: they take a role's name instead of its ARN, or are not named *Role or
+	// *RoleArn.
+	PassedRoles []string
+	// ComparesSecretValue is true if a deploy may read the secret's value to see whether it has
+	// changed.
+	ComparesSecretValue bool
 }
 
 // IsCredential reports whether a top-level property is one of the type's Credentials.
@@ -129,102 +238,122 @@ func (t *Type) InCluster(properties *value.Object) bool {
 	return t.Cluster != "" && properties.Has(t.Cluster)
 }
 
-// ByToken is the Resend reason of types with an idempotency token.
+// ByToken is the [Type.Resend] value for types whose create call takes an idempotency token.
 const ByToken = "its idempotency token returns the original result"
 
-// A Name describes a type's generated names. They identify deployed resources, so an
-// existing rule must not change.
+// A Name is the rule for generating a type's physical names. An existing rule must not change,
+// because deployed resources are recognized by their generated names.
 type Name struct {
 	Property string
 	Max      int
 	Lower    bool
-	Also     string   // allowed besides letters, digits and "-"
-	Letter   bool     // must start with a letter
-	Shared   bool     // several resources can have one name, as the versions of a layer do
-	FIFO     string   // the property that requires the suffix .fifo
+	Also     string   // characters allowed besides letters, digits and "-"
+	Letter   bool     // the name must start with a letter
+	Shared   bool     // several resources can have the same name, as Lambda layer versions do
+	FIFO     string   // the property that, if true, makes the name end in .fifo
 	Reserved []string // prefixes that AWS reserves, in lower case
 }
 
-// An IDForm is the shape of a physical ID that contains a name. Zero is the name itself, or an opaque ID.
+// An IDForm says where a resource's name appears in its physical ID. The zero value means that the
+// ID is the name itself, or does not contain the name.
 type IDForm int
 
-// The forms.
+// The forms of physical ID. NAME marks the position of the resource's name.
 const (
-	QueueURL         IDForm = iota + 1 // https://host/account/NAME, with one of several hosts
-	ARNWithColon                       // …:NAME
-	ARNWithSlash                       // …/NAME, or the name itself
-	ARNOrPair                          // …/NAME, parent|NAME, or the name itself
-	ARNWithID                          // …/NAME/id, or the name itself
-	ARNWithRandomEnd                   // …:NAME-random
+	QueueURL         IDForm = iota + 1 // https://host/account/NAME, where the host varies
+	ARNWithColon                       // arn:…:NAME
+	ARNWithSlash                       // arn:…/NAME, or just NAME
+	ARNOrPair                          // arn:…/NAME, parent|NAME, or just NAME
+	ARNWithID                          // arn:…/NAME/id, or just NAME
+	ARNWithRandomEnd                   // arn:…:NAME-random, as for a secret
 )
 
-// An IDPart selects from an ID whose parts are separated by "|". Zero is the whole ID.
+// An IDPart selects one part of a composite physical ID, whose parts are separated by "|". The zero
+// value selects the whole ID.
 type IDPart int
 
-// The parts.
+// The parts of a composite physical ID.
 const (
 	FirstPart IDPart = iota + 1
 	LastPart
 )
 
-// An ARN has the form arn:partition:Service:region:account:PrefixID.
+// An ARN says how to build a resource's ARN: arn:<partition>:<Service>:<region>:<account>:<Prefix>,
+// followed by the physical ID or name.
 type ARN struct {
 	Service, Prefix string
-	Alias           string // an attribute besides Arn that returns it
+	Alias           string // an attribute besides Arn that returns the ARN, such as DBClusterArn
 }
 
-// A Protection is a property that prevents deletion.
+// A Protection names a type's deletion protection property, and the value that turns the protection
+// off.
 type Protection struct {
 	Property string
 	Off      JSON
-	Resends  bool // disabling it sends all properties again, which needs the permissions of an update
+	// Resends is true if turning the protection off sends all properties again, and so needs the
+	// permissions of an update.
+	Resends bool
 }
 
-// A Target is another resource, which a property names.
+// A Target identifies a related resource by its type, and by the property of this resource that
+// names it.
 type Target struct{ Type, Property string }
 
-// A Spread describes a type that attaches one item to several resources.
+// A Spread describes a type that attaches one item to several resources, as AWS::IAM::Policy
+// attaches a policy to roles, users and groups.
 type Spread struct {
-	Key     string   // property that identifies the item; "" if a target holds only one
-	Targets []string // properties that list the targets
+	// Key is the property that identifies the item, such as PolicyName. It is "" if each resource
+	// can have only one item, as a queue has only one policy.
+	Key string
+	// Targets are the properties that list the resources, such as Roles.
+	Targets []string
 }
 
 // A Slot describes a type whose create overwrites any existing resource in the same place, as a
 // bucket policy overwrites the bucket's current policy.
 type Slot struct {
-	ID        []string // the properties that, joined by "|", give the ID under which the place is read
-	Subject   []string // for a type without such an ID, the properties that identify the place
-	Exclusive bool     // CloudFormation fails the create if the place is taken
+	// ID lists the properties whose values, joined by "|", form the physical ID by which the
+	// existing resource can be read.
+	ID []string
+	// Subject lists the properties that determine which resource is overwritten, for a type whose
+	// physical ID cannot be built from properties.
+	Subject []string
+	// Exclusive is true if CloudFormation fails the create instead of overwriting an existing
+	// resource.
+	Exclusive bool
 }
 
-// Defined reports whether the type has a Slot.
+// Defined reports whether s is set, that is, whether the type's create overwrites an existing
+// resource.
 func (s Slot) Defined() bool { return s.ID != nil || s.Subject != nil }
 
-// Identical describes a type whose create succeeds if an identical resource exists.
+// Identical describes a type, such as a VPC route, whose create succeeds if an identical resource
+// already exists.
 type Identical struct {
-	Host     Target // the resource that contains it
-	Rejected bool   // CloudFormation fails that create
+	Host     Target // the containing resource, such as the route table
+	Rejected bool   // CloudFormation fails the create if an identical resource exists
 }
 
-// An InlineForm is a way to declare a resource as an entry in a list property of another resource,
-// its host.
+// An InlineForm describes how a standalone resource can also be declared as a list entry of another
+// resource, its host. For example, an AWS::IAM::Policy can be an entry in a role's Policies.
 type InlineForm struct {
-	Type         string // set by [InlineForms]
+	Type         string // the standalone type; set by [InlineForms]
 	Host         string
-	HostProperty string   // names the host in the standalone form
-	List         string   // the host's property
-	HasSettings  bool     // more than the key matters
-	Key          []string // the properties that identify it in both forms
+	HostProperty string   // the standalone resource's property that names the host
+	List         string   // the host's property that lists the entries
+	HasSettings  bool     // an entry has settings besides Key, such as a policy document
+	Key          []string // the properties that identify an entry in both forms
 }
 
-// Timeouts limit operations. Zero is the default limit.
+// Timeouts are the time limits of a type's operations. A zero field means the default limit.
 type Timeouts struct{ Create, Update, Delete time.Duration }
 
-// A Defect is a reason to move existing resources from Cloud Control to the SDK
-// provider. Both must use the same physical ID.
+// A Defect is a shortcoming of a type's Cloud Control handler. It makes resources that were
+// deployed through Cloud Control switch to the SDK provider, so set it only if both providers use
+// the same physical ID.
 type Defect int
 
-// The defects.
+// The degrees of Defect.
 const (
 	Inferior Defect = iota + 1 // resources switch if the SDK provider handles all their properties
 	Broken                     // resources always switch to the SDK provider

@@ -1,9 +1,9 @@
-// Package iosync provides locks that may be held during a request.
+// Package iosync provides locks that may be held during a network request.
 //
-// A goroutine that waits for a sync.Mutex or a sync.Once stops the virtual clock
-// of testing/synctest, so the holder's request never completes in the simulation.
-// These locks wait on a sync.Cond, which lets the clock advance. Use package sync
-// for locks that only guard memory.
+// The simulation tests run on the virtual clock of testing/synctest, which does not advance while a
+// goroutine waits for a sync.Mutex or a sync.Once. A request made by the goroutine that holds such
+// a lock would never complete. These locks wait on a sync.Cond, which lets the clock advance. Use
+// package sync for locks that only guard memory.
 package iosync
 
 import "sync"

@@ -1,9 +1,9 @@
-// Package naming chooses the physical names that a template leaves open.
+// Package naming generates physical names for resources that the template does not name.
 //
-// A generated name is <stack>-<logicalId>, followed by a suffix where that name
-// would collide. A suffix is a hash, never random: an interrupted run finds its
-// resources again, and a second deployment of the stack collides with the first.
-// Suffixes are not stored; the name of an existing resource is read from its ID.
+// A generated name is <stack>-<logicalId>, followed by a suffix if that name would collide. The
+// suffix is a hash and never random, so that a rerun can find the resources of an interrupted run,
+// and so that a second deployment of the same stack collides with the first instead of duplicating
+// it. Suffixes are not stored; the name of an existing resource is read from its physical ID.
 package naming
 
 import (
@@ -42,7 +42,9 @@ func (r Resource) Name(suffix Suffix) plan.Name {
 // split returns the parts of a generated name that precede and follow a suffix.
 func (r Resource) split(name string) (stem, ending string) {
 	stem = name
-	for _, separator := range []string{".", "--"} { // as in .fifo and --<zone>--x-s3
+	// Some endings must stay last: .fifo for queues and topics, and --<zone>--x-s3 for directory
+	// buckets.
+	for _, separator := range []string{".", "--"} {
 		stem, _, _ = strings.Cut(stem, separator)
 	}
 	ending = name[len(stem):]
@@ -76,8 +78,8 @@ func (r Resource) StackPattern() string {
 	return pattern // the stack's name is so long that the logical ID was cut off
 }
 
-// SuffixIn finds the generated name in a physical ID or name. It reports false
-// if the resource has another name, as after an import.
+// SuffixIn finds r's generated name in a physical ID or name, and returns its suffix. It reports
+// false if the resource has some other name, as it may after an import.
 func (r Resource) SuffixIn(id string) (Suffix, bool) {
 	plain := r.Name("")
 	if !plain.Generated {
@@ -99,15 +101,18 @@ func (r Resource) SuffixIn(id string) (Suffix, bool) {
 	return "", false
 }
 
-// Next returns the suffix that follows another. Next("") is the first one that
-// is specific to the account and region. Changing the hash would make resources
-// of interrupted runs, and second deployments, unrecognizable.
+// Next returns the suffix to try after previous. Next("") is the first suffix; like all suffixes,
+// it depends on the account and region.
+//
+// Do not change the hash. Runs rely on it to recognize resources that an interrupted run or another
+// deployment of the same stack created.
 func (r Resource) Next(previous Suffix) Suffix {
 	sum := sha256.Sum256([]byte(strings.Join([]string{r.Account, r.Region, r.Stack, r.LogicalID, string(previous)}, "\n")))
 	return Suffix(hex.EncodeToString(sum[:suffixLength/2]))
 }
 
-// FirstFree returns the first suffix, from start on, that none of the IDs has.
+// FirstFree returns the first suffix that none of the physical IDs uses. It tries start, then
+// Next(start), and so on.
 func (r Resource) FirstFree(start Suffix, ids []string) Suffix {
 	var used []Suffix
 	for _, id := range ids {

@@ -8,8 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Actions returns the IAM actions that the probes of a resource may need, given its
-// unevaluated properties. cloudControl is set if they also read it through Cloud Control.
+// Actions returns the IAM actions that this package's checks may need for a resource, given its
+// unevaluated properties. cloudControl reports whether the checks also read the resource through
+// Cloud Control.
 func Actions(router *provider.Router, typ, provisionedBy string, properties *value.Object) (actions []string, cloudControl bool) {
 	allow := func(needed bool, list string) {
 		if needed {

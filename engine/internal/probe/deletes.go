@@ -45,8 +45,8 @@ func isTrue(v any) bool {
 
 // A Container is a type that AWS deletes only if it is empty.
 type Container struct {
-	Content string // what it holds
-	Setting string // the CDK construct's setting that empties it on deletion
+	Content string // the contents' name in messages, such as "objects"
+	Setting string // the CDK option that empties it on deletion, such as autoDeleteObjects
 
 	tag, action string
 	count       func(context.Context, *provider.Request) (int, error)
@@ -69,7 +69,8 @@ var containers = map[string]Container{
 	}},
 }
 
-// ContainerOf reports whether a resource is a container that its delete does not empty.
+// ContainerOf reports whether a resource is a bucket or ECR repository that is not set to be
+// emptied automatically, so that deleting it fails if it has contents.
 func ContainerOf(typ string, properties *value.Object) (Container, bool) {
 	c, ok := containers[typ]
 	return c, ok && !isTrue(properties.Value("EmptyOnDelete")) && provider.TagMap(properties.Value("Tags"))[c.tag] != "true"

@@ -34,15 +34,18 @@ import (
 // that the key is free.
 type Holder struct {
 	PhysicalID string
-	// Problem and Remedy are set if it can be neither adopted nor imported as it is.
+	// Problem and Remedy are messages for the user. They are set if the resource cannot be adopted
+	// or imported, for example because it is a bucket in another account.
 	Problem, Remedy string
 }
 
-// A lookup finds the holder of the key in r.Name. d is nil for a type without an SDK provider.
+// A lookup finds the existing resource that has a unique value, such as a name. The value is in
+// r.Name. d is nil for a type without an SDK provider.
 type lookup func(ctx context.Context, d *provider.Driver, r *provider.Request) (Holder, error)
 
-// Holder returns the resource that has the key of r's properties, unless it is being deleted.
-// Among several, it skips the one with r's physical ID.
+// Holder returns the existing resource that already has the unique value declared in r's
+// properties. It ignores a resource that is being deleted. Where several resources can match, as
+// overlapping subnets can, it skips r's own physical ID.
 func (k Key) Holder(ctx context.Context, d *provider.Driver, r provider.Request) (Holder, error) {
 	if k.lookUp == nil {
 		return Holder{}, nil
@@ -58,8 +61,8 @@ func (k Key) Holder(ctx context.Context, d *provider.Driver, r provider.Request)
 	return h, err
 }
 
-// confirm returns ErrNotFound if a resource is being deleted. Its tags, by which some types
-// are looked up, can outlast it.
+// confirm returns ErrNotFound if a resource that a lookup found is deleted or being deleted. Some
+// types are looked up by reading their tags, which can remain readable after the resource is gone.
 func confirm(ctx context.Context, d *provider.Driver, r *provider.Request) error {
 	wait := d.Resource().DeleteWait
 	if wait == nil {
@@ -87,14 +90,16 @@ func byHolder(ctx context.Context, d *provider.Driver, r *provider.Request) (Hol
 	return Holder{PhysicalID: h.PhysicalID}, err
 }
 
-// byFind looks up a key with the provider's Find, for types where Find matches on the key alone.
+// byFind is a [lookup] that calls the provider's Find. It suits types whose Find matches resources
+// by the unique value alone.
 func byFind(ctx context.Context, d *provider.Driver, r *provider.Request) (Holder, error) {
 	r.PhysicalID = ""
 	id, err := d.Find(ctx, r)
 	return Holder{PhysicalID: id}, err
 }
 
-// byRead is for types whose physical ID is the key.
+// byRead is a [lookup] for types whose physical ID is the unique value, so that the resource can
+// simply be read.
 func byRead(ctx context.Context, d *provider.Driver, r *provider.Request) (Holder, error) {
 	r.PhysicalID = r.Name
 	_, err := d.Read(ctx, r)
@@ -120,7 +125,9 @@ func byIdentifier(identifier []string) lookup {
 
 func recordNamed(ctx context.Context, d *provider.Driver, r *provider.Request) (Holder, error) {
 	zone := r.Properties.String("HostedZoneId")
-	if zone == "" { // a zone that is given by name may not exist yet
+	// The record names its zone by HostedZoneName. Skip the lookup, because that zone may not exist
+	// yet.
+	if zone == "" {
 		return Holder{}, nil
 	}
 	r.Name = path.Base(zone) + "|" + r.Name + "|" + r.Properties.String("Type")
@@ -260,7 +267,8 @@ func securityGroupNamed(ctx context.Context, _ *provider.Driver, r *provider.Req
 		return Holder{}, err
 	}
 	for _, group := range out.SecurityGroups {
-		if aws.ToString(group.GroupName) == r.Name { // the filter has wildcards
+		// Compare the names exactly, because the EC2 filter treats * and ? as wildcards.
+		if aws.ToString(group.GroupName) == r.Name {
 			return Holder{PhysicalID: aws.ToString(group.GroupId)}, nil
 		}
 	}

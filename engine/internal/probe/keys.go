@@ -11,20 +11,24 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Key is a resource's unique key, with the means to find its holder in AWS.
+// A Key is a property whose value must be unique, such as a name, together with a way to find the
+// AWS resource that already has a given value.
 type Key struct {
 	catalog.Key
-	Adopts bool // a create takes over the resource that has it
+	// Adopts is true if a create takes over an existing resource with the same value instead of
+	// failing.
+	Adopts bool
 	search
 }
 
 type search struct {
-	lookUp  lookup // nil: the key is only compared with state
-	actions string // of lookUp, unless the provider's actions cover it
+	lookUp  lookup // if nil, the value is compared with state but not looked up in AWS
+	actions string // the IAM actions that lookUp needs beyond the provider's own
 }
 
-// searches says, by type, how to find the resource that has a unique key listed in the catalog.
-// Identity providers have no search, because a read returns their client secret.
+// searches says, by type, how to find the existing resource that has the value of a [catalog.Key].
+// Cognito identity providers are left out on purpose, because reading one returns its client
+// secret.
 var searches = map[string]search{
 	"AWS::ApiGateway::Method":                   {byFind, "apigateway:GET"},
 	"AWS::ApiGateway::Model":                    {byFind, "apigateway:GET"},
@@ -67,7 +71,8 @@ var searches = map[string]search{
 	"AWS::WAFv2::WebACL":                        {byHolder, ""},
 }
 
-// KeyOf returns the key that a resource declares, if any. Its value may be unresolved.
+// KeyOf returns the unique key, such as a name, that a resource's properties set, if any. The key's
+// value may still contain intrinsic functions.
 func KeyOf(router *provider.Router, typ, provisionedBy string, properties *value.Object) (k Key, ok bool) {
 	if driver := router.Driver(typ); driver != nil {
 		res := driver.Resource()
@@ -95,9 +100,10 @@ func nameKey(property string, scope []string, find lookup) Key {
 	return Key{Key: catalog.Key{Property: property, Scope: scope, IsName: true}, search: search{lookUp: find}}
 }
 
-// identifierKey returns the key of a Cloud Control type whose identifier is declared and has
-// the resource's own name. A type that is identified by its parent alone, such as a policy or
-// a setting, can be readable before it is created.
+// identifierKey derives the unique key of a Cloud Control type from its primary identifier. The
+// template must set every part of the identifier, and one part must be the resource's own name. A
+// policy or setting that is identified only by its parent gets no key, because reading it can
+// succeed before it is created.
 func identifierKey(typ string, identifier []string, properties *value.Object) Key {
 	kind := typ[strings.LastIndex(typ, ":")+1:]
 	own := slices.IndexFunc(identifier, func(part string) bool {
@@ -112,7 +118,7 @@ func identifierKey(typ string, identifier []string, properties *value.Object) Ke
 
 func (k Key) of(properties *value.Object) any { return catalog.At(properties, k.Property) }
 
-// Values returns the key's value and those of its scope.
+// Values returns the value of the key's property, followed by the values of its Scope properties.
 func (k Key) Values(properties *value.Object) []any {
 	all := []any{k.of(properties)}
 	for _, name := range k.Scope {
@@ -132,7 +138,8 @@ func (k Key) Conflicts(a, b *value.Object) bool {
 	return !slices.ContainsFunc(k.Scope, differs) && k.Shared(a, b) || k.Excludes != nil && k.Excludes(a, b)
 }
 
-// Shared reports whether two resources have the same value, whatever its scope.
+// Shared reports whether two resources have equal or overlapping values for the key. Unlike
+// Conflicts, it ignores the Scope properties.
 func (k Key) Shared(a, b *value.Object) bool {
 	if k.Overlaps != nil {
 		return k.Overlaps(k.of(a), k.of(b))
@@ -140,7 +147,7 @@ func (k Key) Shared(a, b *value.Object) bool {
 	return plan.Equal(nil, k.of(a), k.of(b))
 }
 
-// elements returns a list, or any other value as a list of one.
+// elements returns v if it is a list, and wraps any other non-nil value in a list.
 func elements(v any) []any {
 	if list, ok := v.([]any); ok || v == nil {
 		return list

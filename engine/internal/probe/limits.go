@@ -16,19 +16,22 @@ type Limit struct {
 	Remedy     string
 }
 
-// Exceeded describes a size above the limit.
+// Exceeded returns the message for a size that is above the limit.
 func (l Limit) Exceeded(size int64) string {
 	return fmt.Sprintf("%s at least %d %s; the limit is %d", l.what, size, l.unit, l.Max)
 }
 
-// See "IAM and AWS STS quotas" and "Lambda quotas".
+// These limits are from the AWS documentation pages "IAM and AWS STS quotas" and "Lambda quotas".
 var (
 	managedPolicyLimit = Limit{6144, "the policy has", "characters", "split it into several policies"}
 	environmentLimit   = Limit{4096, "the environment variables have", "bytes", "move large values to Parameter Store, Secrets Manager or the package"}
 	packageLimit       = Limit{250 << 20, "the unzipped package has", "bytes", "exclude files from the asset or from layers, which count too, or use a container image"}
 
 	identities = []struct {
-		typ, list, name string // the last two are the properties by which policies refer to it
+		// typ is the identity's resource type. list and name are the properties with which policies
+		// refer to the identity: Roles in AWS::IAM::Policy and RoleName in AWS::IAM::RolePolicy,
+		// for example.
+		typ, list, name string
 		limit           Limit
 	}{
 		{roleType, "Roles", "RoleName", inlineLimit("role", 10240)},
@@ -41,16 +44,22 @@ func inlineLimit(identity string, max int64) Limit {
 	return Limit{max, "the inline policies of the " + identity + " have", "characters", "move statements to a managed policy"}
 }
 
-// A Usage is a lower bound for what a resource counts against a limit.
+// A Usage is a lower bound on how much of a size limit one resource uses.
 type Usage struct {
 	Limit Limit
-	Of    any    // the name of, or a reference to, the resource that has the limit; nil for itself
-	Part  string // usages of the same part overwrite each other
-	Size  int64
-	Asset string // if set, the object key of the package whose size counts
+	// Of is the name of, or a reference to, the resource that the limit applies to, such as the
+	// role of an inline policy. It is nil if the limit applies to the resource itself.
+	Of any
+	// Part is the name of an inline policy. Usages with the same Part count once, because policies
+	// with the same name overwrite each other.
+	Part string
+	Size int64
+	// Asset, if set, is the S3 key of the Lambda package whose unzipped size counts.
+	Asset string
 }
 
-// Usages returns what a resource counts against limits. Unknown values count as empty.
+// Usages returns how much a resource uses of each size limit that applies to it. Values that are
+// not known yet count as empty.
 func Usages(typ string, properties *value.Object) (all []Usage) {
 	switch typ {
 	case policyType:
@@ -58,7 +67,8 @@ func Usages(typ string, properties *value.Object) (all []Usage) {
 	case "AWS::Lambda::LayerVersion":
 		return []Usage{{Limit: packageLimit, Asset: properties.Object("Content").String("S3Key")}}
 	case "AWS::Lambda::Function":
-		variables := document(knownPart(properties.Object("Environment").Value("Variables"))) // Lambda measures the JSON
+		// Lambda applies the limit to the variables' JSON encoding.
+		variables := document(knownPart(properties.Object("Environment").Value("Variables")))
 		return []Usage{{Limit: environmentLimit, Size: int64(len(variables))}, {Limit: packageLimit, Asset: properties.Object("Code").String("S3Key")}}
 	}
 	for _, identity := range identities {
@@ -82,7 +92,8 @@ func Usages(typ string, properties *value.Object) (all []Usage) {
 	return all
 }
 
-// policySize counts as IAM does, without white space.
+// policySize returns the number of characters in a policy document. Like IAM, it does not count
+// white space.
 func policySize(policy *value.Object) (size int64) {
 	for word := range strings.FieldsSeq(document(knownPart(policy.Value("PolicyDocument")))) {
 		size += int64(utf8.RuneCountInString(word))
@@ -90,7 +101,8 @@ func policySize(policy *value.Object) (size int64) {
 	return size
 }
 
-// knownPart replaces functions and secrets with the text that they are certain to contain.
+// knownPart replaces the intrinsic functions and secrets in v with the text that they are certain
+// to contain.
 func knownPart(v any) any {
 	if plan.Intrinsic(v) {
 		v, _ = plan.Joined(v, func(any) string { return "" })

@@ -21,11 +21,12 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Reference is a resource that must exist before another can be written.
+// A Reference is a resource that must exist before another resource can be created or updated, such
+// as a role that a bucket policy names.
 type Reference struct {
 	Type   string
-	ID     string // as it is looked up
-	Name   string // as an app would declare it; "" for a setting of the account
+	ID     string // the name or ARN, as the template gives it
+	Name   string // the bare name; "" for API Gateway's account settings
 	Region string
 }
 
@@ -39,7 +40,8 @@ const (
 	loggingType   = "AWS::ApiGateway::Account"
 )
 
-// resourcePolicies are the documents whose principals AWS resolves when they are written.
+// resourcePolicies maps a type to its policy document property. AWS rejects these policies if they
+// name a principal that does not exist.
 var resourcePolicies = map[string]string{
 	"AWS::ECR::Repository":                "RepositoryPolicyText",
 	"AWS::KMS::Key":                       "KeyPolicy",
@@ -50,7 +52,9 @@ var resourcePolicies = map[string]string{
 	roleType:                              "AssumeRolePolicyDocument",
 }
 
-// References returns the known references of a resource to its own account and to AWS.
+// References returns the secrets, SSM parameters, IAM entities and account settings that a
+// resource's properties require. It skips values that are not known yet, and resources of other
+// accounts except AWS managed policies.
 func References(in provider.Stack, typ string, properties *value.Object) (all []Reference) {
 	add := func(typ, id, name string) {
 		ref := Reference{Type: typ, ID: id, Name: name, Region: in.Region}
@@ -79,7 +83,9 @@ func References(in provider.Stack, typ string, properties *value.Object) (all []
 	}
 	for _, id := range texts(principals(typ, properties)) {
 		switch a, _ := arn.Parse(id); {
-		case a.Service != "iam", strings.HasPrefix(a.Resource, "role/aws-service-role/"): // services create these on demand
+		// Skip principals that are not IAM ARNs, and service-linked roles, which services create on
+		// demand.
+		case a.Service != "iam", strings.HasPrefix(a.Resource, "role/aws-service-role/"):
 		case strings.HasPrefix(a.Resource, "role/"):
 			add(roleType, id, path.Base(id))
 		case strings.HasPrefix(a.Resource, "user/"):
@@ -92,14 +98,15 @@ func References(in provider.Stack, typ string, properties *value.Object) (all []
 	return all
 }
 
-// These patterns match dynamic references and capture the ID and the name. A placeholder of Fn::Sub
-// prevents a match.
+// These patterns match dynamic references, and capture the ID and Name of a [Reference]. A
+// reference that still contains an Fn::Sub placeholder does not match.
 var (
 	secretReference    = regexp.MustCompile(`\{\{resolve:secretsmanager:((?:arn:[\w-]+:secretsmanager:[\w-]+:\d+:secret:)?([\w/+=.@!-]+))(?::[^{}]*)?\}\}`)
 	parameterReference = regexp.MustCompile(`\{\{resolve:ssm(?:-secure)?:(([\w/.-]+)(?::\d+)?)\}\}`)
 )
 
-// eachText visits the strings in v, except those that an undecided function may discard.
+// eachText visits the strings in v. It skips the arguments of unevaluated functions such as Fn::If,
+// which may not end up in the value.
 func eachText(v any, visit func(string)) {
 	switch v := v.(type) {
 	case string:
@@ -160,7 +167,8 @@ func (r Reference) Named(name string) bool {
 		r.Type == secretType && r.ID != r.Name && len(r.Name) == len(name)+suffix && strings.HasPrefix(r.Name, name+"-")
 }
 
-// Missing reads the resource through a session in its region. problem is "" if it can be used.
+// Missing checks that the referenced resource exists and is usable. If it is not, problem and
+// remedy are messages for the user. s must be a session in r.Region.
 func (r Reference) Missing(ctx context.Context, s *provider.Session) (problem, remedy string, err error) {
 	noun, where := "principal", ""
 	remedy = "correct the reference, or create it before the deploy"

@@ -41,7 +41,7 @@ func DefinitionOf(typ string, properties *value.Object) (d Definition, ok bool) 
 	return Definition{strings.NewReplacer(pairs...).Replace(document(source)), properties.String("StateMachineType")}, true
 }
 
-// document returns JSON that is given as text or as an object.
+// document returns the text of a JSON document that is given as either a string or an object.
 func document(v any) string {
 	if text, ok := v.(string); ok {
 		return text

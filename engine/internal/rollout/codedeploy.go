@@ -21,13 +21,14 @@ var codeDeploy = Strategy{
 	Triggers: []string{"FunctionVersion"},
 	Actions: []string{
 		"codedeploy:CreateDeployment", "codedeploy:GetDeployment", "codedeploy:ListDeployments", "codedeploy:StopDeployment",
-		"codedeploy:GetApplicationRevision", "codedeploy:GetDeploymentConfig", "codedeploy:RegisterApplicationRevision", // checked by CreateDeployment
+		// The next three actions are not called directly, but CreateDeployment requires them.
+		"codedeploy:GetApplicationRevision", "codedeploy:GetDeploymentConfig", "codedeploy:RegisterApplicationRevision",
 		"lambda:GetAlias", "lambda:UpdateAlias",
 	},
 	update: updateAlias,
 }
 
-// A trafficShift moves an alias to the target version.
+// A trafficShift moves a Lambda alias to the target version with a CodeDeploy deployment.
 type trafficShift struct {
 	request                 *provider.Request
 	settings                *value.Object
@@ -37,8 +38,9 @@ type trafficShift struct {
 	function, alias, target string
 }
 
-// updateAlias shifts the traffic, then updates the other properties. A rollback
-// shifts at once, because the alarm that caused it would also fail a deployment.
+// updateAlias shifts a Lambda alias's traffic with CodeDeploy, then updates its other properties. A
+// rollback switches the version directly, because an alarm that caused the rollback would also fail
+// a new CodeDeploy deployment.
 func updateAlias(ctx context.Context, p provider.Provider, r *provider.Request, settings *value.Object) (provider.Updated, error) {
 	function := text(r.Properties, "FunctionName")
 	s := trafficShift{
@@ -80,13 +82,15 @@ func (s trafficShift) run(ctx context.Context) error {
 	return err
 }
 
-// description identifies a deployment as ours; CreateDeployment takes no token or tags.
+// description returns the text by which this tool recognizes its own CodeDeploy deployments, since
+// CreateDeployment accepts neither an idempotency token nor tags.
 func (s trafficShift) description(version string) string {
 	return fmt.Sprintf("cdkd-action: shift %s:%s to version %s", s.function, s.alias, version)
 }
 
-// awaitTurn waits until the group is idle, or returns our active deployment to the
-// target version. It stops our other deployments, and nobody else's.
+// awaitTurn waits until the deployment group is idle. If this tool already has a deployment to the
+// target version in progress, awaitTurn returns its ID to be resumed, except in a rollback. It
+// stops this tool's other deployments of the alias, but only waits for anyone else's.
 func (s trafficShift) awaitTurn(ctx context.Context) (resumed string, err error) {
 	stopped := ""
 	err = wait(ctx, s.request, "CodeDeploy deployment group "+s.group, "ready", nil, func() (string, string, error) {
@@ -118,14 +122,17 @@ func (s trafficShift) active(ctx context.Context) (id, description string, err e
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if provider.HasCode(err, "ApplicationDoesNotExistException", "DeploymentGroupDoesNotExistException") {
-			break // a rollback does not need the group
+			// A missing group is not an error here, because a rollback can proceed without it.
+			break
 		} else if err != nil {
 			return "", "", err
 		}
 		if len(page.Deployments) > 0 {
 			info, err := s.deployment(ctx, page.Deployments[0])
 			if info.Creator == types.DeploymentCreatorCodeDeployRollback {
-				info.Description = nil // CodeDeploy's own rollback must not be mistaken for our deployment
+				// Drop the description, so that CodeDeploy's automatic rollback is not mistaken for
+				// a deployment that this tool started.
+				info.Description = nil
 			}
 			return page.Deployments[0], aws.ToString(info.Description), err
 		}
@@ -166,7 +173,7 @@ func (s trafficShift) start(ctx context.Context, current string) (id string, err
 		return aws.ToString(out.DeploymentId), nil
 	}
 	if id, description, _ := s.active(ctx); description == s.description(s.target) {
-		return id, nil // only the response was lost
+		return id, nil // the deployment was created, but the response was lost
 	}
 	return "", err
 }

@@ -25,8 +25,8 @@ var instanceRefresh = Strategy{
 	update: updateGroup,
 }
 
-// unmatched are the properties that start an instance refresh but that its SkipMatching option is
-// not documented to compare.
+// unmatched lists the properties that trigger an instance refresh, but that the SkipMatching option
+// is not documented to compare. SkipMatching is turned off if one of them changes.
 var unmatched = []string{"AvailabilityZones", "LaunchConfigurationName", "PlacementGroup", "VPCZoneIdentifier"}
 
 var refreshFailed = []string{"Failed", "Cancelled", "RollbackFailed", "RollbackSuccessful"}
@@ -53,8 +53,9 @@ type group struct {
 	request *provider.Request
 }
 
-// awaitIdle waits until no instance refresh is active. After an unfinished update it cancels the
-// active refresh, because AWS does not report which configuration that refresh was started for.
+// awaitIdle waits until no instance refresh is active. If an earlier update of the group did not
+// finish, awaitIdle cancels the active refresh instead of resuming it, because AWS does not report
+// which configuration a refresh was started for.
 func (g group) awaitIdle(ctx context.Context) error {
 	r := g.request
 	return wait(ctx, r, "the previous instance refresh", "finished", nil, func() (string, string, error) {
@@ -72,7 +73,8 @@ func (g group) awaitIdle(ctx context.Context) error {
 	})
 }
 
-// status reads the refresh with an ID, or else the latest one.
+// status returns the status of the instance refresh with the given ID, or of the latest refresh if
+// no ID is given.
 func (g group) status(ctx context.Context, id ...string) (status, reason string, err error) {
 	out, err := g.client.DescribeInstanceRefreshes(ctx, &autoscaling.DescribeInstanceRefreshesInput{AutoScalingGroupName: &g.request.PhysicalID, InstanceRefreshIds: id})
 	if err != nil || len(out.InstanceRefreshes) == 0 {
@@ -98,10 +100,12 @@ func (g group) refresh(ctx context.Context, policy rollingUpdate) error {
 		in.Preferences.SkipMatching = aws.Bool(false)
 		started, err = g.client.StartInstanceRefresh(ctx, in)
 	}
+	// InstanceRefreshInProgress means that an earlier attempt of this request started the refresh.
+	// Its ID is then unknown, so wait for the latest refresh.
 	var id []string
 	if err == nil {
 		id = []string{aws.ToString(started.InstanceRefreshId)}
-	} else if !provider.HasCode(err, "InstanceRefreshInProgress") { // that code means that an earlier attempt of this request started the refresh
+	} else if !provider.HasCode(err, "InstanceRefreshInProgress") {
 		return err
 	}
 	return wait(ctx, r, "the instance refresh", "Successful", refreshFailed, func() (string, string, error) { return g.status(ctx, id...) })
@@ -122,17 +126,20 @@ func parseRollingUpdate(settings *value.Object) (rollingUpdate, error) {
 	return rollingUpdate{max(int32(batchSize), 1), int32(minInService), pause}, nil
 }
 
-// preferences converts instance counts to percentages of the desired capacity.
+// preferences converts the rolling update's instance counts to the percentages of the desired
+// capacity that an instance refresh takes.
 func (u rollingUpdate) preferences(desired int32) *types.RefreshPreferences {
 	desired = max(desired, 1)
 	healthy := min(max(desired-u.batchSize, u.minInService), desired)
 	p := &types.RefreshPreferences{
 		MinHealthyPercentage: aws.Int32(100 * healthy / desired),
-		// The default for both is to wait for an hour and then fail.
+		// By default, a refresh waits an hour for protected and standby instances, and then fails.
 		ScaleInProtectedInstances: types.ScaleInProtectedInstancesRefresh,
 		StandbyInstances:          types.StandbyInstancesIgnore,
 	}
-	if healthy == desired { // launch before terminating
+	// No instance may be out of service, so allow launching new instances before terminating old
+	// ones.
+	if healthy == desired {
 		p.MaxHealthyPercentage = aws.Int32(min(100+100*u.batchSize/desired, 200))
 	}
 	if u.pause > 0 {

@@ -16,7 +16,7 @@ import (
 // predefined configuration takes 90 minutes, and each hook may take an hour.
 const Timeout = 6 * time.Hour
 
-// A Strategy implements one member of an UpdatePolicy.
+// A Strategy implements one member of an UpdatePolicy, such as AutoScalingRollingUpdate.
 type Strategy struct {
 	Member   string
 	Triggers []string // properties whose change starts a rollout
@@ -53,7 +53,8 @@ func (w wrapped) Update(ctx context.Context, r *provider.Request) (provider.Upda
 	return s.update(ctx, w.Provider, r, settings)
 }
 
-// wait polls until read returns the state ok, or fails with one of the failed states.
+// wait polls read until it returns the state named by ok. It returns an error if read returns one
+// of the states in failed.
 func wait(ctx context.Context, r *provider.Request, what, ok string, failed []string, read func() (state, detail string, err error)) error {
 	w := provider.Waiter{What: what, OK: []string{ok}, Failed: failed, Timeout: Timeout, Abortable: true,
 		Read: func(context.Context, *provider.Request) (string, string, error) { return read() }}

@@ -15,9 +15,10 @@ import (
 	"github.com/aws/smithy-go/middleware"
 )
 
-// OnDenial is an option of an S3 client, and must be the last one. The client repeats a
-// denied upload with the bucket's default algorithm and key, and then sends those with
-// later uploads to the bucket. It never guesses them, which could weaken the encryption.
+// OnDenial is an S3 client option, and must be the last option given. If an upload is denied, the
+// client repeats it with encryption headers taken from the bucket's default encryption, and on
+// success adds them to later uploads to that bucket. If the default cannot be read, the upload
+// fails, because a guess could weaken the encryption.
 func OnDenial(o *s3.Options) {
 	r := &retrier{options: o.Copy()}
 	o.APIOptions = append(o.APIOptions, func(stack *middleware.Stack) error {

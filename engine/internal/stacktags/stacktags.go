@@ -33,8 +33,8 @@ func Validate(tags map[string]string) error {
 	return nil
 }
 
-// Add returns the properties with the tags that they do not declare themselves.
-// It skips types that a change of tags would replace.
+// Add returns a resource's properties with the stack's tags added. A tag that the resource declares
+// itself takes precedence. Add skips types for which changing the tags would replace the resource.
 func Add(typ *schema.Type, properties *value.Object, tags map[string]string) *value.Object {
 	property := typ.TagProperty
 	if property == "" && slices.Contains(typ.Recent, "Tags") { // the type became taggable after its schema was embedded
@@ -76,7 +76,8 @@ func Add(typ *schema.Type, properties *value.Object, tags map[string]string) *va
 	return tagged
 }
 
-// listItem returns a tag in the shape of a list's items, or nil if they are not tags.
+// listItem returns a tag in the form that a tag list's element schema requires, such as Key and
+// Value or TagKey and TagValue. It returns nil if the form is not recognized.
 func listItem(shape *schema.Property, key, text string) *value.Object {
 	for _, names := range [][2]string{{"Key", "Value"}, {"TagKey", "TagValue"}, {"key", "value"}} {
 		if shape.Properties[names[0]] != nil && shape.Properties[names[1]] != nil {

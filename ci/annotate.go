@@ -9,8 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// Annotate creates workflow annotations for a run's errors, then for its unaddressed resources and
-// warnings. On a terminal it does nothing, because the report covers them.
+// Annotate creates workflow annotations for a run: first its errors, then the resources that still
+// need attention and the warnings. On a terminal it does nothing, because the text report already
+// lists them.
 func (s *Surface) Annotate(run *result.Run) {
 	if !s.step {
 		return
@@ -18,12 +19,15 @@ func (s *Surface) Annotate(run *result.Run) {
 	s.AnnotateErrors(run)
 	for _, st := range run.Stacks {
 		page := ""
-		if st.Message == "" { // otherwise Page belongs to the stack's error
+		// If the stack has an error message, st.Page documents that error and does not apply to the
+		// warnings below.
+		if st.Message == "" {
 			page = st.Page
 		}
 		for _, u := range st.Unaddressed {
 			title, message := st.Name+" in "+st.Place()+" needs attention", u.Reason
-			if u.LogicalID != "" { // otherwise it concerns the whole stack
+			// An entry without a logical ID is about the whole stack, and keeps the stack's title.
+			if u.LogicalID != "" {
 				title = fmt.Sprintf("%s: %s needs attention", st.Name, u.PathIn(st.Name))
 			}
 			if what := strings.TrimSpace(u.Type + " " + u.PhysicalID); what != "" {
@@ -41,7 +45,8 @@ func (s *Surface) Annotate(run *result.Run) {
 	}
 }
 
-// AnnotateErrors reports why a run failed, also on a terminal.
+// AnnotateErrors creates an error annotation for each failure in a run. On a terminal, it logs the
+// failures instead.
 func (s *Surface) AnnotateErrors(run *result.Run) {
 	fail := func(title, message, remedy string, a Annotation) {
 		if message != "" {
@@ -65,7 +70,8 @@ func withRemedy(message, remedy string) string {
 	return message + "\nWhat to do: " + remedy
 }
 
-// Locate makes the source files of a run's risks relative to the workspace, where possible.
+// Locate rewrites the source file path of each [result.Risk] (a warning about a planned change) to
+// be relative to the workspace. A path that is not found in the workspace is left unchanged.
 func (s *Surface) Locate(run *result.Run) {
 	for _, st := range run.Stacks {
 		for i, r := range st.Risks {

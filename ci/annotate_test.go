@@ -47,7 +47,7 @@ func TestAnnotationNamesOnlyFilesInTheWorkspace(t *testing.T) {
 		"/github/workspace/lib/shop.ts":         "::error file=lib/shop.ts,line=7::m\n",
 		"/home/runner/work/shop/shop/app.py":    "::error file=app.py,line=7::m\n",
 		"/home/runner/work/other/other/app.py":  "::error::m\n",
-		"/github/workspace/lib":                 "::error::m\n", // a directory
+		"/github/workspace/lib":                 "::error::m\n", // a directory is not linked
 		"/github/workspace/lib/gone.ts":         "::error::m\n",
 		"/github/workspace/../lib/shop.ts":      "::error::m\n",
 		"/github/workspace/lib/shop.ts\n::x::y": "::error::m\n",

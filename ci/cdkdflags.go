@@ -25,7 +25,8 @@ func addCdkdFlags(flags *pflag.FlagSet, g given, c Command) {
 				return errors.New("AWS_ACCESS_KEY_ID is set and would override the profile; unset it")
 			}
 			g["profile"] = []string{name}
-			return os.Setenv("AWS_PROFILE", name) // the app inherits it too
+			// Use the environment, so that the CDK app's process inherits the profile.
+			return os.Setenv("AWS_PROFILE", name)
 		})
 		setSection(flags, "profile", sectionOf(flags.Lookup("region")))
 	}

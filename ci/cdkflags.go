@@ -10,14 +10,16 @@ import (
 	"github.com/org/cdkd-action/internal/cdksupport"
 )
 
-// acceptCDKFlags adds, hidden, the cdk flags that make no difference to the result.
+// acceptCDKFlags accepts and ignores the AWS CDK CLI's flags that would not affect the result, such
+// as --no-color. They are hidden from the help.
 func acceptCDKFlags(flags *pflag.FlagSet, command Name) {
 	ignored := pflag.NewFlagSet("cdk", pflag.ContinueOnError)
 	names := []string{"ci", "color", "notices"}
 	switch command {
 	case Deploy:
 		names = append(names, "asset-parallelism")
-		ignored.BoolP("force", "f", false, "") // --force has no effect, because a deploy never skips planning a stack
+		// --force has no effect, because a deploy never skips planning a stack.
+		ignored.BoolP("force", "f", false, "")
 		ignored.FuncP("method", "m", "", func(method string) error {
 			if method != "direct" && method != "change-set" {
 				_, advice := cdksupport.Of(cdksupport.Flag, string(command), "execute")

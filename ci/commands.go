@@ -24,7 +24,7 @@ const (
 	LevelNotice  Level = "notice"
 )
 
-// The runner's limits per step. It silently drops the excess.
+// The runner's limits on the annotations of one step. It silently drops whatever exceeds them.
 const (
 	maxAnnotations     = 10   // annotations per level
 	maxAnnotationUnits = 4096 // UTF-16 units of one message
@@ -38,13 +38,14 @@ type Annotation struct {
 	// File is a source file, either relative to the repository or absolute on the machine that ran
 	// the app, or "". An absolute path that is not found in the workspace is omitted.
 	File string
-	Line int // from 1; 0 for none
+	Line int // 1-based; 0 if unknown
 	// Page is a documentation URL, or "".
 	Page string
 }
 
-// Error creates an error annotation. Text beyond the runner's limits still appears in the log. On a
-// terminal, it is only logged.
+// Error creates an error annotation, truncating a message that exceeds the runner's size limit. On
+// a terminal, or once the step has the maximum number of error annotations, it writes to the log
+// instead.
 func (s *Surface) Error(a Annotation) { s.annotate(LevelError, a) }
 
 // Warning is like [Surface.Error] for a warning.
@@ -185,16 +186,17 @@ func (s *Surface) Child() io.WriteCloser {
 	return c
 }
 
-// A child filters the output of another program. It honors add-mask but no other workflow command,
-// and hides apparent credentials as reports do.
+// A child filters the output of a child process before it is logged. It applies the process's
+// ::add-mask:: commands, and hides text that looks like a credential. Other workflow commands have
+// no effect.
 type child struct {
 	lineWriter
 	s     *Surface
 	inKey bool // between the first and the last line of a private key
 }
 
-// minChildMask is the minimum length of a value that a child may mask, so that it cannot remove a
-// common word from all output.
+// minChildMask is the minimum length of a value that a child process may mask with ::add-mask::.
+// The limit keeps the process from hiding a common word in all later output.
 const minChildMask = 8
 
 func (c *child) show(lines string) {
@@ -239,7 +241,8 @@ func (c *child) Close() error {
 	return nil
 }
 
-// command writes a workflow command, briefly lifting stop-commands if it is active.
+// command writes a workflow command. If ::stop-commands:: has suspended the runner's command
+// processing, it is resumed for this one command.
 func (s *Surface) command(name, message string, props githubactions.CommandProperties) {
 	stopped := s.resume != ""
 	s.restart()

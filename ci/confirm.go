@@ -28,7 +28,9 @@ func (s *Surface) ask(ctx context.Context, question, choice, defaultAnswer strin
 		return false
 	}
 	if terminal, ok := s.in.(*os.File); ok && discardTypeahead(int(terminal.Fd())) != nil {
-		choice, defaultAnswer = "[y/n]", "" // An earlier Enter may still be buffered, so it must not select the default.
+		// Input typed before the prompt could not be discarded. Offer no default, so that a stray
+		// Enter cannot answer the question.
+		choice, defaultAnswer = "[y/n]", ""
 	}
 	answered := false
 	release := s.live.hold()

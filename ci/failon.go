@@ -47,7 +47,8 @@ func (c FailCondition) Findings(run *result.Run) (messages []string) {
 	return messages
 }
 
-// parse combines the conditions of all entries. An entry of never cancels those before it.
+// parse combines the conditions from all entries, such as repeated --fail-on flags. The value
+// "never" discards the conditions of earlier entries.
 func (c *FailCondition) parse(i Input, entries []string) *Fault {
 	var all []string
 	for _, entry := range entries {

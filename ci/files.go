@@ -12,8 +12,10 @@ import (
 // GitHub's size limits. Outputs are counted in UTF-16 units across the whole job, which may include
 // other steps. An oversized summary is dropped entirely.
 const (
-	maxOutputUnits  = 400_000
-	maxStackUnits   = 300_000 // limit for adding stack outputs; the rest is reserved for the run's result
+	maxOutputUnits = 400_000
+	// Stack outputs are written only while the total stays within maxStackUnits. That leaves room
+	// for the outputs that describe the run, such as "outcome".
+	maxStackUnits   = 300_000
 	maxSummaryBytes = 1 << 20
 )
 
@@ -75,9 +77,11 @@ func (s *Surface) SetSummary(markdown string) error {
 	return nil
 }
 
-// record appends a name and value to the file that an environment variable names, and does nothing
-// if it is unset. Only the first write error per file is returned, because a run writes dozens of
-// values and GitHub shows ten warnings.
+// record appends a name and value to the runner's file whose path is in the given environment
+// variable, such as GITHUB_OUTPUT. It does nothing if the variable is unset.
+//
+// Only the first write error per file is returned. A run writes dozens of values, and repeated
+// errors would use up the ten warnings that GitHub shows.
 func (s *Surface) record(variable, name, value string) error {
 	path := s.Getenv(variable)
 	if path == "" {
@@ -99,8 +103,9 @@ func appendTo(path, entry string) error {
 	if err != nil {
 		return err
 	}
-	// A partial entry makes the runner fail the step. Use a single write, which a kill cannot
-	// split, and truncate it away if the disk fills up.
+	// The runner fails the step if the file ends in a partial entry. Write the entry in one call,
+	// so that killing the process cannot split it. If the write fails, as on a full disk, restore
+	// the file's previous size.
 	info, err := f.Stat()
 	if err == nil {
 		if _, err = f.WriteString(entry); err != nil {
@@ -110,8 +115,8 @@ func appendTo(path, entry string) error {
 	return errors.Join(err, f.Close())
 }
 
-// encode formats an entry for a file command. The delimiter is random, so an untrusted value cannot
-// end the entry and set other names.
+// encode formats an entry for GITHUB_OUTPUT or GITHUB_STATE. The delimiter is random, so an
+// untrusted value cannot end the entry and set other names.
 func encode(name, value string, token func() string) (string, error) {
 	if name == "" || strings.ContainsAny(name, "=<\r\n") {
 		return "", fmt.Errorf("invalid name %q", name)

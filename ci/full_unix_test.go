@@ -19,7 +19,8 @@ func TestFullDiskLeavesNoPartialEntry(t *testing.T) {
 	if err := s.SetOutput("first", "kept"); err != nil {
 		t.Fatal(err)
 	}
-	// The limit below applies to the whole process, so it must exceed the size of go test's own log.
+	// The file size limit set below applies to the whole process. Use a large file, so that the
+	// limit is too high to affect go test's own log file.
 	const size = 1 << 30 // the file is sparse, so it takes no disk space
 	if err := os.Truncate(path, size); err != nil {
 		t.Fatal(err)

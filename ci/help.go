@@ -61,8 +61,8 @@ type helpWriter struct {
 	width int
 }
 
-// helpGroups are the tasks by which the help lists commands. A command that no group names
-// is listed last.
+// helpGroups are the headings under which the help lists commands. A command that is in no group is
+// listed under "Other".
 var helpGroups = []helpGroup{
 	{"Deploy", []Name{Deploy, Diff, Check, Synth, List, Publish}},
 	{"Set up", []Name{Init, Bootstrap, Permissions, Doctor, Demo}},
@@ -82,7 +82,8 @@ func groupOf(name Name) string {
 	return helpGroups[slices.IndexFunc(helpGroups, func(g helpGroup) bool { return g.names == nil || slices.Contains(g.names, name) })].title
 }
 
-// subcommands lists each group in the order of the table, which has common commands first.
+// subcommands prints the subcommands of parent under the headings of helpGroups. Within a group it
+// keeps the order of [commands], which has common commands first.
 func (w helpWriter) subcommands(parent *cobra.Command) {
 	for _, group := range helpGroups {
 		heading := "\n" + group.title + ":\n"
@@ -168,7 +169,7 @@ func sectionOf(f *pflag.Flag) string {
 
 // usage is the input's help text for one command.
 func (i Input) usage(c Name) string {
-	// pflag would take a `quoted` word for the value's placeholder.
+	// Remove backquotes, because pflag treats a `quoted` word as the name of the flag's value.
 	text := strings.TrimSuffix(strings.ReplaceAll(i.DescriptionFor(c), "`", ""), ".")
 	if len(i.Allowed) > 0 {
 		text += ": " + strings.Join(i.Allowed, ", ")

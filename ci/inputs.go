@@ -67,7 +67,8 @@ const (
 	ApprovalAnyChange   ApprovalMode = "any-change"
 )
 
-// A PartialMode says what a partial outcome does to the step.
+// A PartialMode selects whether the step fails when the outcome is "partial", which means that the
+// run finished but some resources still need attention.
 type PartialMode string
 
 // The partial modes.
@@ -91,9 +92,13 @@ type WaitMode string
 
 // The wait modes.
 const (
-	WaitNone    WaitMode = "none"    // only resources without which the deploy cannot continue
-	WaitDefault WaitMode = "default" // resources that others need, or whose wait reveals a failure
-	WaitFull    WaitMode = "full"    // all
+	// WaitNone waits only where the deploy cannot continue without the resource.
+	WaitNone WaitMode = "none"
+	// WaitDefault waits for a resource if other resources need it, or if waiting would reveal that
+	// it failed.
+	WaitDefault WaitMode = "default"
+	// WaitFull waits for every resource.
+	WaitFull WaitMode = "full"
 )
 
 // A ProgressMode selects how operations in progress are displayed.
@@ -101,8 +106,8 @@ type ProgressMode string
 
 // The progress modes.
 const (
-	ProgressAuto  ProgressMode = "auto"  // as a table, on a terminal
-	ProgressPlain ProgressMode = "plain" // as lines
+	ProgressAuto  ProgressMode = "auto"  // a live table if the log goes to a terminal
+	ProgressPlain ProgressMode = "plain" // log lines only
 )
 
 // A TimeLimit is a timeout with overrides per resource type.
@@ -118,8 +123,8 @@ type Inputs struct {
 	// BehaviorVersion selects the defaults: 1 to 4. Versions from 2 imply CDKCompat.
 	BehaviorVersion int
 	CDKCompat       bool
-	// Explicit names the settings that cdk-compat must leave alone because the
-	// user set them: inputs with a DefaultNote, and the flag "profile".
+	// Explicit names the settings that the user set, so that cdk-compat does not replace them with
+	// its own defaults. Only inputs with an [Input.DefaultNote] and the flag "profile" are tracked.
 	Explicit []string
 
 	Stacks      []string
@@ -128,7 +133,7 @@ type Inputs struct {
 	StackRegion string
 
 	App                string
-	BaseApp            string // a directory
+	BaseApp            string // the cloud assembly directory to compare with
 	WorkingDirectory   string
 	Context            []string // key=value
 	Output             string   // the directory that the app writes its assembly to
@@ -209,9 +214,12 @@ type Inputs struct {
 	TakeOverFrom        string
 	OnPartial           PartialMode
 
-	Replace        bool
-	LoseData       []string // logical IDs, or Stack:LogicalID; "true": all
-	Recreate       []string // this and the next two have the syntax of LoseData
+	Replace bool
+	// LoseData lists the resources that the user allows to lose their data, as LogicalID or
+	// Stack:LogicalID. The entry "true" selects all resources.
+	LoseData []string
+	// The entries of the three Recreate fields have the same syntax as those of LoseData.
+	Recreate       []string
 	RecreateViaCC  []string
 	RecreateViaSDK []string
 
@@ -260,11 +268,12 @@ type Inputs struct {
 	NewBucket    string
 	RemoveLegacy bool
 
-	For         string // the purpose of the policy that permissions prints
+	// For selects the IAM policy that the permissions command prints, such as "plan".
+	For         string
 	CheckCaller bool
 
 	Run       string
-	Keep      int // 0: not given
+	Keep      int // 0 if the input is not set
 	OlderThan time.Duration
 
 	ShowNested       bool

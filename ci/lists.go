@@ -16,8 +16,9 @@ var (
 	alarmSeparator = regexp.MustCompile(`[\s,]+(["']?arn:|$)`)
 )
 
-// list parses a list input in the forms that people write in YAML: lines,
-// bullets, a JSON array and, unless entries can contain them, commas.
+// list splits a list input into items. It accepts the forms that people write in workflow YAML: one
+// item per line, "- " bullets, a JSON array and comma-separated items. Inputs whose items may
+// contain commas are special cases.
 func (i Input) list(entries []string, command Name) (items []string) {
 	for _, entry := range entries {
 		var array []string
@@ -30,7 +31,8 @@ func (i Input) list(entries []string, command Name) (items []string) {
 				items = append(items, line)
 			case i.Name == "role-arn":
 				items = append(items, lines(arnSeparator.ReplaceAllString(trailingComment.ReplaceAllString(line, ""), "\n$1"))...)
-			case i.Name == "rollback-trigger-alarm-arns": // an alarm's name is free text
+			// Split only before "arn:", because an alarm's name may contain commas and spaces.
+			case i.Name == "rollback-trigger-alarm-arns":
 				for _, item := range lines(alarmSeparator.ReplaceAllString(flowSequence.ReplaceAllString(trailingComment.ReplaceAllString(line, ""), "$1"), "\n$1")) {
 					items = append(items, unquote(item))
 				}

@@ -33,8 +33,8 @@ func newLive(s *Surface) *live {
 	return l
 }
 
-// cell masks and sanitizes text for the table. It avoids s.mu, whose holder may be blocked on the
-// terminal; the masks have their own lock.
+// cell masks and sanitizes text for the progress table. It does not lock s.mu, because another
+// goroutine may hold that lock while blocked on writing to the terminal. s.masks has its own lock.
 func (s *Surface) cell(text string) string { return report.Line(s.masks.Mask(text)) }
 
 // Live starts showing a progress table below the log, and returns it. It returns nil if the log

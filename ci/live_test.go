@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/ci/progress"
 )
 
-// A stuck terminal does not read at all.
+// A stuck is an 80x24 foreground terminal that writes to the given Writer.
 type stuck struct{ io.Writer }
 
 func (stuck) Size() (width, height int) { return 80, 24 }
@@ -32,7 +32,7 @@ func TestPausedTerminalDoesNotBlockProgressTable(t *testing.T) {
 		for range 1000 {
 			table.Begin(k, "AWS::SQS::Queue", "create", time.Now())
 			table.Note(k, "waiting")
-			synctest.Wait() // the table is drawn, or blocked while drawing
+			synctest.Wait() // wait until the outlet has drawn the table or is blocked
 			table.End(k, false)
 			o.stream(terminal).Write([]byte("done\n"))
 		}
@@ -59,7 +59,6 @@ func TestProgressTableTextIsMaskedAndSanitized(t *testing.T) {
 	}
 }
 
-// The outlet writes both the table and all other output.
 func TestClosingOutputErasesProgressTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var got strings.Builder

@@ -107,7 +107,8 @@ func (l *lineWriter) Write(p []byte) (int, error) {
 		l.rest = append(l.rest[:0], l.rest[i+1:]...)
 	}
 	if len(l.rest) > longestLine {
-		// The ellipses let masking find both parts of a known secret.
+		// Splitting the line may cut a secret in two. Put an ellipsis on both sides of the cut,
+		// because [secret.Set.Mask] looks for partial secrets next to an ellipsis.
 		i := secret.SplitPoint(l.rest)
 		l.write(string(l.rest[:i]) + "…\n")
 		l.rest = append([]byte("…"), l.rest[i:]...)

@@ -9,8 +9,8 @@ import (
 	"github.com/org/cdkd-action/ci/progress"
 )
 
-// Buffer sizes for a slow reader. A terminal's is larger, so that pausing it to read does not pause
-// the deploy.
+// The amount of output that is buffered before writes block. The limit is higher for a terminal, so
+// that a user who pauses it with Ctrl-S does not pause the deploy.
 const (
 	outletBytes   = 1 << 20
 	terminalBytes = 64 << 20
@@ -20,18 +20,19 @@ const (
 const finalFlushTimeout = 500 * time.Millisecond
 
 // An outlet buffers the process's output and forwards it in order, so that a slow reader does not
-// block the process until the buffer is full. Once hurry is closed, writes never block and any
-// excess is dropped: saving state must not hang on an unread log.
+// block the process until the buffer is full. The channel hurry is closed when the run is
+// cancelled. From then on, output that does not fit is dropped, because a blocked log write must
+// not keep the run from saving state.
 //
-// The outlet also draws the progress table below the output. Frames are drawn only when the
-// terminal is ready, and are never queued.
+// The outlet also draws the progress table below the output. Redraws are not buffered: the table is
+// drawn only when the terminal has accepted the preceding output.
 type outlet struct {
 	hurry <-chan struct{}
 	most  int
 	ended chan struct{} // closed once the outlet is closed and drained
 
 	mu     sync.Mutex
-	below  *progress.Screen // nil: no table
+	below  *progress.Screen // nil if no progress table is shown
 	around <-chan os.Signal // resize and resume signals for the table's terminal
 	parts  []part
 	held   int
@@ -86,7 +87,7 @@ func (o *outlet) add(p part) {
 			select {
 			case <-room:
 			default:
-				return // drop the output
+				return // the run is cancelled and the buffer is full, so drop p
 			}
 		}
 	}
@@ -113,7 +114,7 @@ func (o *outlet) run() {
 	var (
 		table  *progress.Screen
 		around <-chan os.Signal
-		again  <-chan time.Time // nil: no redraw is due
+		again  <-chan time.Time // fires at the next redraw; nil if none is due
 	)
 	for {
 		select {
@@ -155,8 +156,8 @@ func (o *outlet) run() {
 	}
 }
 
-// close waits until all output is forwarded. Once hurry is closed it waits at most finalFlushTimeout, and
-// may return during a write.
+// close waits until all output is forwarded. After the run is cancelled (hurry is closed), it waits
+// at most finalFlushTimeout, and may return during a write.
 func (o *outlet) close() {
 	o.mu.Lock()
 	o.closed = true

@@ -30,7 +30,7 @@ func TestBufferedOutputKeepsOrderAcrossStreams(t *testing.T) {
 	})
 }
 
-// A log that nobody reads must not hold up a save.
+// After a cancellation signal, a log that nobody reads must not keep the run from saving state.
 func TestOutputDoesNotWaitForAReaderAfterASignal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		read, write := io.Pipe() // unbuffered

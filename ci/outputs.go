@@ -53,16 +53,20 @@ func Outputs() []Output {
 	}
 }
 
-// An Ending is a run's final outcome, after applying the inputs that affect it.
+// An Ending holds a run's final outcome and exit codes, after inputs such as fail-on and on-partial
+// have been applied.
 type Ending struct {
 	Outcome result.Outcome
 	Reason  result.Reason // "" unless it failed
-	// ExitCode is the code before on-partial is applied; StepCode is the process's exit code.
+	// ExitCode is the value of the step output "exit-code", and StepCode is the process's exit
+	// code. They differ only when "on-partial: warn" sets StepCode to 0.
 	ExitCode, StepCode int
 }
 
-// End maps a run to its outcome and exit codes. allow-unaddressed sets both codes of a partial
-// outcome to 0, and "on-partial: warn" only StepCode. fail makes a diff with changes a failure.
+// End returns a run's final outcome and exit codes. These inputs affect them:
+//   - fail and fail-on turn a diff with matching changes into a failure.
+//   - allow-unaddressed sets both codes to 0 if the outcome is partial.
+//   - "on-partial: warn" sets only StepCode to 0 if the outcome is partial.
 func End(run *result.Run, in *Inputs) Ending {
 	e := Ending{Outcome: run.Outcome, Reason: run.Reason}
 	if e.Outcome == "" {
@@ -80,7 +84,8 @@ func End(run *result.Run, in *Inputs) Ending {
 	return e
 }
 
-// StepCode returns the process's exit code: code, after applying on-partial.
+// StepCode returns the process's exit code. It is 0 for a partial outcome with "on-partial: warn",
+// and code in all other cases.
 func (in *Inputs) StepCode(o result.Outcome, code int) int {
 	if o == result.Partial && in.OnPartial == PartialWarn {
 		return 0
@@ -207,8 +212,9 @@ func (n *OutputNames) Of(stack StackID, outputs []string) map[string]string {
 	return names
 }
 
-// distinct gives each item a valid, unique name. names returns an item's preferred name and the
-// identity to hash on a collision.
+// distinct gives each item a unique name that is valid for a step output. The callback names
+// returns an item's preferred name and a string that identifies the item. If preferred names
+// collide, each gets a hash of its identifying string as a suffix.
 func distinct[T comparable](items []T, names func(T) (name, identity string)) map[T]string {
 	taken := map[string]int{}
 	items = slices.Clone(items)

@@ -168,7 +168,8 @@ func TestOversizedOutputDoesNotAffectOthers(t *testing.T) {
 	}
 }
 
-// A plan can turn out to have changed after other stacks were already deployed.
+// A deploy can stop with the outcome plan-changed after it has already deployed other stacks. The
+// output "changed" must then say whether any resource was actually changed.
 func TestChangedOutputAfterPlanChanged(t *testing.T) {
 	for created, want := range []string{"false", "true"} {
 		r := &result.Run{Command: "deploy", Outcome: result.PlanChanged, Stacks: []*result.Stack{{Changed: true, Counts: result.Counts{Created: created}}}}

@@ -40,7 +40,7 @@ func parsePairs(entries []string) (p pairs, files []string, err error) {
 
 func isJSON(text string) bool { return strings.IndexAny(strings.TrimSpace(text), "{[") == 0 }
 
-// awsShorthand is how the AWS CLI takes a parameter.
+// awsShorthand matches the AWS CLI's shorthand syntax for a stack parameter.
 var awsShorthand = regexp.MustCompile(`^ParameterKey=(\w+),\s*ParameterValue=`)
 
 func (p pairs) addLine(line string) error {
@@ -119,7 +119,8 @@ func (p pairs) addItem(item any) error {
 // files override earlier ones, and inline values override all files.
 func (in *Inputs) ReadParameterFiles() error { return in.LoadParameterFiles(func(string) {}) }
 
-// LoadParameterFiles is ReadParameterFiles, and warns of empty files and ambiguous values.
+// LoadParameterFiles is like [Inputs.ReadParameterFiles], but also calls warn for empty files and
+// ambiguous values.
 func (in *Inputs) LoadParameterFiles(warn func(string)) error {
 	all := pairs{}
 	for _, file := range in.ParameterFiles {
@@ -154,8 +155,8 @@ func (in *Inputs) LoadParameterFiles(warn func(string)) error {
 
 var anotherPair = regexp.MustCompile(`[,;\s][\w:@/.-]+\s*=`)
 
-// ambiguousValues warns about key=value lines that are valid but probably do
-// not mean what they say.
+// ambiguousValues returns warnings for key=value lines that are valid but probably mistaken, such
+// as a value that ends in a comma.
 func (g given) ambiguousValues() (warnings []string) {
 	for _, row := range table {
 		if _, named := row.Field(&Inputs{}).(*map[string]string); !named && !row.pairs {
@@ -178,7 +179,9 @@ func (g given) ambiguousValues() (warnings []string) {
 					problem = "includes the text after #"
 				case strings.HasSuffix(v, ","):
 					problem = "includes the trailing comma"
-				case input != "parameters" && anotherPair.MatchString(v): // parameters are checked against the templates
+				// Skip parameters here. They are checked for a second key=value later, when the
+				// templates show whether that key is the name of a parameter.
+				case input != "parameters" && anotherPair.MatchString(v):
 					problem = "includes another key=value; put each pair on its own line"
 				default:
 					continue

@@ -86,7 +86,8 @@ func fromEnvironment(environ []string) (g given, unknown []string) {
 		}
 		name, known := byKey[key]
 		if !known {
-			// The runner itself uses these two to start the image.
+			// "entrypoint" and "args" are not our inputs. The runner uses them to start the
+			// container.
 			if key != "INPUT_ENTRYPOINT" && key != "INPUT_ARGS" {
 				unknown = append(unknown, strings.ToLower(strings.TrimPrefix(key, "INPUT_")))
 			}
@@ -101,8 +102,8 @@ func fromEnvironment(environ []string) (g given, unknown []string) {
 	return g, unknown
 }
 
-// inputVariable is the runner's rule: upper case, spaces to underscores,
-// dashes kept.
+// inputVariable returns the environment variable in which the runner passes an input. The runner
+// upper-cases the name and replaces spaces with underscores, but keeps dashes.
 func inputVariable(name string) string {
 	return "INPUT_" + strings.ReplaceAll(strings.ToUpper(name), " ", "_")
 }
@@ -186,7 +187,6 @@ func (g given) misplaced(c Command) (faults []Fault, warnings []string) {
 // assignment matches Name=value and Stack:Name=value.
 var assignment = regexp.MustCompile(`^([^=]*:)?[^=/]*=`)
 
-// checkCombinations validates combinations of inputs.
 func checkCombinations(c Command, in *Inputs, interactive bool) (faults []Fault) {
 	n := len(in.Stacks)
 	switch {
@@ -197,7 +197,9 @@ func checkCombinations(c Command, in *Inputs, interactive bool) (faults []Fault)
 	case c.MaxStacks > 0 && n > c.MaxStacks:
 		faults = append(faults, Fault{Input: "stacks", Given: strconv.Itoa(n), Want: fmt.Sprintf("%s takes %d at a time", c.Name, c.MaxStacks)})
 	}
-	if in.All && n > 0 && c.MinStacks == 0 { // otherwise "all" does not refer to stacks
+	// For a command that requires a stack name, such as "events prune", the input "all" does not
+	// select stacks and so is no conflict.
+	if in.All && n > 0 && c.MinStacks == 0 {
 		faults = append(faults, Fault{Input: "all", Want: "set either all or stacks, not both"})
 	}
 	if f := checkRoles(c, in.RoleARNs); f != nil {
@@ -337,7 +339,8 @@ func (i Input) set(field reflect.Value, entry string) error {
 	return nil
 }
 
-// Choice says how many of the allowed values the input takes.
+// Choice returns the phrase that introduces the input's allowed values: "one of" or "one or more
+// of".
 func (i Input) Choice() string {
 	if _, several := i.Field(&Inputs{}).(*FailCondition); several {
 		return "one or more of"
@@ -369,7 +372,7 @@ func (i Input) Type() string {
 		return "a duration such as 90s, 10m or 1h" + above + ", or Type=duration"
 	default:
 		if reflect.TypeOf(field).Elem().Kind() != reflect.String {
-			panic(fmt.Sprintf("input %s fills a %T", i.Name, field)) // caught by the table's test
+			panic(fmt.Sprintf("input %s fills a %T", i.Name, field)) // TestInputTableIsConsistent catches this
 		}
 		return "text"
 	}

@@ -19,10 +19,11 @@ import (
 // inputs then come from the INPUT_* variables.
 const ActionCommand = "action"
 
-// A Program is the command line, made from [Table].
+// A Program is the command-line interface. Its flags are generated from [Table].
 type Program struct {
 	Surface *Surface
-	// Run executes the command. Execute on the result of [Program.Command] returns its error.
+	// Run is called with the parsed inputs to carry out the command. Its error is returned by the
+	// cobra command's Execute method.
 	Run func(ctx context.Context, in *Inputs) error
 	// Version is shown by --version.
 	Version string
@@ -127,7 +128,7 @@ func (p Program) subcommand(c Command, name string) *cobra.Command {
 			return p.run(cmd.Context(), g, c.Name, p.Surface.Interactive())
 		},
 	}
-	cmd.Flags().SortFlags = false // the table is ordered by topic
+	cmd.Flags().SortFlags = false // keep the order of Table, which is by topic
 	for _, in := range table {
 		if in.ActionOnly || !in.Of(c.Name) {
 			continue
@@ -202,7 +203,7 @@ func (c *collector) Type() string {
 	case *time.Duration, *TimeLimit:
 		return "duration"
 	case *bool:
-		return "bool" // pflag omits this type name from the help
+		return "bool" // for this type, pflag's help shows no value placeholder
 	}
 	return "string"
 }
@@ -239,7 +240,7 @@ func (p Program) run(ctx context.Context, g given, command Name, interactive boo
 	if v := strings.TrimSpace(p.Surface.Getenv("CDKD_CDK_COMPAT")); v != "" && g["cdk-compat"] == nil {
 		if on, err := strconv.ParseBool(v); err == nil {
 			v = strconv.FormatBool(on)
-		} // 1 and 0 are common in variables
+		} // also accept 1 and 0, which are common in environment variables
 		g["cdk-compat"] = []string{v}
 	}
 	if v := strings.TrimSpace(p.Surface.Getenv("CDKD_BEHAVIOR_VERSION")); v != "" && g["behavior-version"] == nil {

@@ -247,8 +247,8 @@ func TestUnknownAndUnusedInputsCauseWarnings(t *testing.T) {
 	}
 }
 
-// Parameter values are not masked: most are not secret, and masking "prod" would remove it from all
-// output. NoEcho values are masked once the template is read.
+// Only the token is masked at startup. Most parameter values are not secret, and masking "prod"
+// would hide that word in all output. NoEcho values are masked later, once the template is read.
 func TestTheTokenIsMaskedBeforeTheCommandRuns(t *testing.T) {
 	_, out, err := start(t, []string{"GITHUB_ACTIONS=true", "INPUT_GITHUB-TOKEN=ghs_secret", "INPUT_PARAMETERS=Stage=prod"}, ActionCommand)
 	if err != nil {
@@ -282,7 +282,7 @@ func TestInputTableIsConsistent(t *testing.T) {
 	fields := map[any]string{}
 	in := &Inputs{}
 	for _, row := range Table() {
-		row.Type() // panics for a field of a type without a parser
+		row.Type() // panics if the field's type has no parser
 		p := row.Field(in)
 		if other, taken := fields[p]; taken {
 			t.Errorf("%s and %s fill the same field", row.Name, other)

@@ -17,11 +17,14 @@ type Command struct {
 	MinStacks, MaxStacks int
 	// Takes names the positional arguments if they are not stacks.
 	Takes string
-	// Consent describes the effect that needs confirmation, or is "".
+	// Consent says what the command does that the user must confirm, such as "deletes assets". It
+	// is "" if no confirmation is needed.
 	Consent string
-	// asks reports whether the inputs need that confirmation; nil means always.
+	// asks reports whether the user must confirm the command for the given inputs. If it is nil, a
+	// command with a Consent text always needs confirmation.
 	asks func(*Inputs) bool
-	// refuse, if set, validates combinations of inputs. want is "" if they are valid.
+	// refuse, if set, validates combinations of inputs. It returns the name of the invalid input
+	// and an error message, or empty strings if all are valid.
 	refuse func(*Inputs) (input, want string)
 	// TerminalOnly commands cannot be the Action's input "command".
 	TerminalOnly bool

@@ -50,7 +50,8 @@ func inputNames() (names []string) {
 	return names
 }
 
-// flagError adds the most specific advice there is to an error in the flags.
+// flagError adds advice to a flag parsing error: that the flag belongs to the cdk CLI and is
+// unsupported, or which flag was probably meant, or else a pointer to --help.
 func flagError(c *cobra.Command, err error) error {
 	message := fmt.Sprintf("%v; see %s --help", err, c.CommandPath())
 	if unknown, ok := errors.AsType[*pflag.NotExistError](err); ok {

@@ -18,26 +18,27 @@ import (
 // skipped.
 type Surface struct {
 	environ []string
-	out     io.Writer // results; in a step, everything
+	out     io.Writer // command results; in a workflow step, also the log
 	err     io.Writer // the log, on a terminal
 	in      io.Reader // answers to prompts; nil if not interactive
 	token   func() string
-	outlet  *outlet // nil: writes go straight to the streams
+	outlet  *outlet // buffers out and err; nil if they are unbuffered
 	live    *live   // nil if the terminal cannot show a progress table
 
 	mu      sync.Mutex
 	step    bool
 	written map[Level]int
-	resume  string // the token that ends stop-commands
+	resume  string // the token that ends ::stop-commands::, or "" if not stopped
 	child   int    // number of open Child writers
 	masks   *secret.Set
 	outputs map[string]string // the latest value of each step output
 
-	unwritten map[string]bool // the variables whose files could not be written to
+	unwritten map[string]bool // variables such as GITHUB_OUTPUT whose file had a write error
 }
 
-// FromEnv returns the surface of this process. Once hurry is closed, output no longer blocks on a
-// slow reader; see [Surface.Close].
+// FromEnv returns a Surface for the process's environment and standard streams. Close hurry when
+// the run is cancelled: from then on, output no longer blocks on a slow reader. See
+// [Surface.Close].
 func FromEnv(hurry <-chan struct{}) *Surface {
 	most := outletBytes
 	if isatty.IsTerminal(os.Stderr.Fd()) {
@@ -67,7 +68,9 @@ func New(environ []string, out, err io.Writer) *Surface {
 	}
 	s.masks = secret.NewSet(s.announceMask)
 	for _, v := range s.Credentials() {
-		s.mask(v) // s.step is still false, so no add-mask is sent: the runner already has these
+		// The runner already masks these credentials. s.step is not set yet, so this call does not
+		// send them in an ::add-mask:: command.
+		s.mask(v)
 	}
 	if s.step = s.Getenv("GITHUB_ACTIONS") == "true"; s.step {
 		// Use one stream for commands, the log and child output, because the runner does not

@@ -15,7 +15,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// A step is a Surface with the runner's files and sequentially numbered tokens.
+// A step is a Surface set up as in a workflow step, with temporary files for GITHUB_OUTPUT and the
+// like. Its random tokens are replaced by "token1", "token2" and so on.
 type step struct {
 	*Surface
 	dir string
@@ -49,7 +50,7 @@ func (s step) file(t *testing.T, name string) string {
 	return string(b)
 }
 
-// readEntries reads a file command as the runner does.
+// readEntries parses the text of a GITHUB_OUTPUT or GITHUB_STATE file as the runner does.
 func readEntries(t *testing.T, text string) map[string]string {
 	t.Helper()
 	got := map[string]string{}
@@ -121,7 +122,8 @@ func TestOutputsAreWrittenOnceAndWithinTheBudget(t *testing.T) {
 	if err := s.SetOutput("big2", big); !errors.Is(err, ErrOutputBudget) {
 		t.Errorf("want ErrOutputBudget, got %v", err)
 	}
-	if err := s.SetOutput("big", "replaced"); err != nil { // frees the old value's share of the budget
+	// Replacing a large value makes room for another output.
+	if err := s.SetOutput("big", "replaced"); err != nil {
 		t.Error(err)
 	}
 	if err := s.SetOutput("big2", big); err != nil {
@@ -353,7 +355,8 @@ func TestConcurrentWritersDoNotInterleaveLines(t *testing.T) {
 	}
 }
 
-// A child's secrets are hidden although its commands are stopped.
+// A child process's ::add-mask:: takes effect, even though the runner ignores its other workflow
+// commands.
 func TestChildProcessSecretsAreMasked(t *testing.T) {
 	s := newStep(t)
 	c := s.Child()
@@ -376,7 +379,8 @@ GIT_TOKEN=(hidden) at 3f4ff3c0a91b2c3d4e5f60718293a4b5c6d7e8f9
 	}
 }
 
-// The runner would remove a short mask from every word in the log.
+// If a value as short as "a" were sent in ::add-mask::, the runner would hide it inside every word
+// of the log.
 func TestShortMasksAreNotAnnounced(t *testing.T) {
 	s := newStep(t)
 	s.Mask("a")

@@ -20,18 +20,19 @@ type Input struct {
 	Allowed  []string
 	// Secret keeps the value out of messages.
 	Secret bool
-	// Positive numbers and durations must be above zero; others may be zero.
+	// Positive requires a number or duration to be above zero. Without it, zero is also valid.
 	Positive bool
-	// Restricts marks an input that limits what a command does. A command that does not support it
-	// fails instead of ignoring it.
+	// Restricts marks an input that limits what a command does, such as dry-run. A command that
+	// does not support such an input fails instead of ignoring it.
 	Restricts bool
-	// ActionOnly inputs have no flag, because the CLI takes them as a subcommand or positional
-	// arguments.
+	// ActionOnly inputs have no CLI flag. For example, the CLI takes the input "stacks" as
+	// positional arguments.
 	ActionOnly bool
 	// ActionDefault replaces Default in action.yml.
 	ActionDefault string
-	// DefaultNote says which other setting changes Default. Such an input has no
-	// default in action.yml, which the runner would pass as if it were set.
+	// DefaultNote documents another setting, such as cdk-compat, that changes Default. An input
+	// with a DefaultNote has no default in action.yml, because the runner passes those defaults as
+	// if the user had set them.
 	DefaultNote string
 	// Details follow Description in the reference.
 	Details string
@@ -49,12 +50,12 @@ var (
 	selects   = []Name{Deploy, Diff, Check, Drift, Destroy, Synth, List, Publish, Scrub, Permissions, Refactor}
 	readApp   = slices.Concat(selects, []Name{OrphanPaths, Import, Export})
 	lookAtApp = slices.Concat(readApp, byName, []Name{Doctor})
-	// byName lists the commands that work on state, and read the app only to resolve construct
-	// paths and patterns.
+	// byName lists the commands that look stacks up in state by name. They read the CDK app only to
+	// resolve a construct path or a pattern to stack names.
 	byName  = []Name{Rollback, StateShow, StateRows, StateOrphan, StateDestroy, StateRefresh, Events, EventsPrune, ForceUnlock}
 	onState = []Name{Deploy, Diff, Check, Drift, Destroy, OrphanPaths, Import, Export, Scrub, Rollback, Bootstrap, GC, StateInfo, StateList, StateShow, StateRows, StateOrphan, StateDestroy, Sweep, StateRefresh, Events, EventsPrune, ForceUnlock, Doctor, Publish, Permissions, Refactor}
-	// accounts lists the commands that support several accounts in one run. The app gives each
-	// stack's account.
+	// accounts lists the commands that support several AWS accounts in one run. The CDK app
+	// determines each stack's account.
 	accounts = []Name{Deploy, Diff, Check, Drift, Destroy, OrphanPaths, Import, Export, Scrub, Publish, Synth, List, Refactor}
 	changing = []Name{Deploy, Destroy, Rollback, StateDestroy, Sweep}
 )

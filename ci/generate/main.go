@@ -27,7 +27,8 @@ func main() {
 func files() map[string]string {
 	return map[string]string{
 		"action.yml": actionYAML("cdkd-action", "Dockerfile"),
-		// The runner cannot build a Dockerfile stage, so this uses the published image.
+		// The slim image is a stage of the Dockerfile. The runner cannot select a stage to build,
+		// so this action uses the published image.
 		"slim/action.yml":   actionYAML("cdkd-action slim", "docker://ghcr.io/org/cdkd-action:v1-slim"),
 		"docs/reference.md": reference(),
 	}

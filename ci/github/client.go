@@ -41,7 +41,8 @@ func newClient(getenv func(string) string, opt ClientOptions) (*client, error) {
 	if err != nil || base.Host == "" {
 		return nil, fmt.Errorf("GITHUB_API_URL %q is not a valid URL", api)
 	}
-	// The token is also sent after a redirect, so redirects must not leave the host.
+	// The client adds the token to every request, including redirected ones. Follow redirects only
+	// within the API's host, so that the token cannot leak.
 	rest := github.NewClient(&http.Client{
 		Transport: opt.Transport,
 		CheckRedirect: func(req *http.Request, via []*http.Request) error {

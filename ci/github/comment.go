@@ -22,7 +22,8 @@ const Limit = 30 * time.Second
 // settling is how long another job's write may take to become visible.
 const settling = time.Second
 
-// maxCommentReads is the maximum number of times that a shared comment is read and repaired.
+// maxCommentReads limits how often a job reads the comment that it shares with other jobs. It
+// rereads the comment after writing, to restore its section if another job overwrote it.
 const maxCommentReads = 6
 
 // Options configures the client, and how comments are identified and posted.
@@ -34,7 +35,8 @@ type Options struct {
 	PullRequest int
 	// Commit is the commit that was checked out for PullRequest. Default: its head.
 	Commit string
-	// PerJob gives the job its own comments, as many as its section needs.
+	// PerJob posts the job's report in comments of its own, instead of one comment that all jobs
+	// share. A long report is split over several comments.
 	PerJob bool
 	// Repost hides the previous run's comment and posts a new one at the end of the conversation.
 	// The jobs of one run share it.
@@ -43,15 +45,16 @@ type Options struct {
 	OnlyChanges bool
 	// Rest is a sentence that tells readers where to find the rest of a truncated comment.
 	Rest string
-	// Limit bounds the time that is spent; 0 is [Limit], or [TimeLimit] for a comment.
+	// Limit is the time limit for the operation. Default: [TimeLimit] when posting a comment, and
+	// [Limit] for other operations.
 	Limit time.Duration
 	// Settling overrides how long to wait for another job's concurrent write.
 	Settling time.Duration
 }
 
-// Comment posts a section in the comment on the run's pull request, and returns the comment's URL.
-// It returns "" if there is no pull request or nothing to post. It sets the section's commit and
-// run from the environment.
+// Comment posts own, this job's report, in a comment on the run's pull request, and returns the
+// comment's URL. It returns "" if there is no pull request or nothing to post. It sets own.Head and
+// own.Run from the environment.
 func Comment(ctx context.Context, getenv func(string) string, opt Options, own report.Section) (string, error) {
 	pr, ok, err := SelectPullRequest(getenv, opt.PullRequest)
 	if err != nil || !ok {
@@ -84,26 +87,26 @@ func runAttempt(getenv func(string) string) string {
 
 const markerPrefix = "<!-- cdkd-action "
 
-// marker returns the first line of a comment. The names are hashed so that they cannot close the
-// HTML comment.
+// marker returns the HTML comment that starts each of our pull request comments and identifies it.
+// app and key are hashed, so that a "-->" in them cannot end the HTML comment.
 func marker(app, key string) string {
 	sum := sha256.Sum256([]byte(app + "\x00" + key))
 	return markerPrefix + hex.EncodeToString(sum[:12]) + " -->"
 }
 
-// upsertSection adds or replaces the section own in the shared comment.
+// upsertSection adds or replaces this job's section, own, in the comment that all jobs share.
 //
-// GitHub has no conditional edit, so concurrent jobs can overwrite each other. After writing, a job
-// therefore waits for other writes to land and rereads the comment, until its section is there. The
-// same loop merges two concurrently created comments, and checks a write that returned a server
-// error but may have succeeded.
+// GitHub has no conditional edit, so concurrent jobs can overwrite each other's sections. After
+// writing, a job therefore waits, rereads the comment, and writes again if its section is missing.
+// The same loop merges two comments that were created concurrently, and finds out whether a write
+// that returned a server error took effect.
 func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options, own report.Section) (*github.IssueComment, error) {
 	mark := marker(opt.App, opt.Key) + "\n"
 	var made, last *github.IssueComment
 	var failure error // the error of the latest write
 	for look := range maxCommentReads {
 		if look > 0 && !pause(ctx, cmp.Or(opt.Settling, settling)) {
-			return last, failure // no time is left to verify the write
+			return last, failure // no time is left to reread the comment
 		}
 		ours, err := c.find(ctx, pr, strings.TrimSpace(mark))
 		if err != nil {
@@ -121,7 +124,9 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 			return nil, nil
 		}
 		anew := before == nil || opt.Repost && made == nil && !slices.ContainsFunc(sections, func(s report.Section) bool { return s.Run == own.Run })
-		if anew { // keep sections from earlier attempts of this run: only some jobs may have been rerun
+		// Carry sections from earlier attempts of this workflow run over to the new comment,
+		// because their jobs may not have been rerun.
+		if anew {
 			sections = slices.DeleteFunc(sections, func(s report.Section) bool { return runOf(s) != runOf(own) })
 		}
 		sections = report.With(sections, own)
@@ -141,7 +146,7 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 			last, failure = before, nil
 		default:
 			edited, err := c.edit(ctx, pr, before.GetID(), text)
-			if gone(err) { // deleted since it was read
+			if gone(err) { // the comment was deleted after it was read
 				made, last = nil, nil
 				continue
 			}
@@ -186,7 +191,7 @@ func pause(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// find returns our comments, oldest first.
+// find returns our comments whose first line is one of the markers, oldest first.
 func (c *client) find(ctx context.Context, pr PullRequest, markers ...string) ([]*github.IssueComment, error) {
 	return c.findFunc(ctx, pr, func(first string) bool { return slices.Contains(markers, first) })
 }
@@ -245,9 +250,11 @@ func (c *client) remove(ctx context.Context, pr PullRequest, id int64) {
 	})
 }
 
-// isOwnAuthor reports whether a comment's author can be this token. Any user can copy a marker into a
-// comment and later edit our text there, so only the token's user is trusted or, for an app's
-// token, a bot.
+// isOwnAuthor reports whether our token could have written a comment by author. self is the token's
+// user, or "" for a GitHub App's token, in which case any bot matches.
+//
+// The marker on a comment's first line is not proof enough. Any user can copy it into their own
+// comment, and could then edit the report that we write there.
 func isOwnAuthor(self string, author *github.User) bool {
 	if self != "" {
 		return author.GetLogin() == self

@@ -185,7 +185,7 @@ func TestOnlyOwnCommentsAreEdited(t *testing.T) {
 func TestCommentDeletedDuringUpdateIsRecreated(t *testing.T) {
 	l := newLab(t)
 	id := l.Add(repo, 7, githubtest.Actions, marker("cdk.out", "")+"\nold")
-	l.Next(func(http.ResponseWriter, *http.Request) bool { return false }) // the list request
+	l.Next(func(http.ResponseWriter, *http.Request) bool { return false }) // do not intercept the first request, which lists comments
 	l.Next(func(http.ResponseWriter, *http.Request) bool { l.Delete(id); return false })
 	must(t)(l.comment(t, "ghs_write", "", "new"))
 	if got := l.bodies(); len(got) != 1 || !strings.HasSuffix(got[0], ": new") {

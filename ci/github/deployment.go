@@ -49,8 +49,8 @@ func CreateDeployment(ctx context.Context, getenv func(string) string, opt Optio
 		}
 		ref = cmp.Or(pr.Head, ref)
 	}
-	// Require no status checks: that is the workflow's decision, and this run is itself an
-	// unfinished check.
+	// By default GitHub refuses a deployment until all status checks pass, but this run is itself
+	// an unfinished check. Require none, and leave it to the workflow to decide when to deploy.
 	made, err := withRetry(ctx, false, func() (*github.Deployment, error) {
 		d, _, err := c.rest.Repositories.CreateDeployment(ctx, owner, repo, &github.DeploymentRequest{
 			Ref: &ref, Environment: &environment, AutoMerge: github.Bool(false), RequiredContexts: &[]string{},
@@ -81,7 +81,7 @@ func SetDeploymentStatus(ctx context.Context, getenv func(string) string, opt Op
 	if server, run := getenv("GITHUB_SERVER_URL"), getenv("GITHUB_RUN_ID"); server != "" && run != "" {
 		in.LogURL = github.String(server + "/" + owner + "/" + repo + "/actions/runs/" + run)
 	}
-	_, err = withRetry(ctx, true, func() (*github.DeploymentStatus, error) { // a duplicate status is harmless
+	_, err = withRetry(ctx, true, func() (*github.DeploymentStatus, error) { // safe to retry: a duplicate status is harmless
 		s, _, err := c.rest.Repositories.CreateDeploymentStatus(ctx, owner, repo, id, in)
 		return s, err
 	})
@@ -118,7 +118,9 @@ func DeactivateEnvironment(ctx context.Context, getenv func(string) string, opt 
 		return fmt.Errorf("list the deployments to environment %q: %w", environment, deploymentRefused(err))
 	}
 	for _, d := range all {
-		statuses, _, _ := c.rest.Repositories.ListDeploymentStatuses(ctx, owner, repo, d.GetID(), nil) // after an error, the loop continues with older deployments
+		// If the statuses cannot be read, treat the deployment as unsuccessful and go on to older
+		// ones.
+		statuses, _, _ := c.rest.Repositories.ListDeploymentStatuses(ctx, owner, repo, d.GetID(), nil)
 		err := SetDeploymentStatus(ctx, getenv, opt, d.GetID(), DeploymentStatus{State: DeploymentInactive, Description: "Destroyed"})
 		if err != nil || slices.ContainsFunc(statuses, func(s *github.DeploymentStatus) bool { return s.GetState() == string(DeploymentSuccess) }) {
 			return err

@@ -1,14 +1,15 @@
-// Package github posts plans and results on pull requests, and reads the history that a deploy is
-// checked against.
+// Package github posts plans and results on pull requests. It also reads the commit history and the
+// posted plans, so that a deploy can reject an outdated commit or unreviewed changes.
 //
-// A comment begins with a marker for its app and key, and counts as ours only when we can have
-// written it. With [Options.PerJob], each job has its own comments. Otherwise jobs share one, and
-// each rereads it to repair concurrent edits.
+// Each comment begins with a marker: an HTML comment derived from [Options.App] and [Options.Key].
+// A comment counts as ours only if it has the marker and its author matches the token. With
+// [Options.PerJob], each job has its own comments. Without it, jobs share one comment, and each job
+// rereads it after writing in case another job overwrote its section.
 //
-// A comment must never fail or stall a run: each operation has a time limit, and returns one error
-// with a remedy. The usual cause is a read-only token, as on a pull request from a fork; see
-// [DeniedError].
+// Posting a comment must never fail or stall a run. Each operation has a time limit, and returns
+// one error that says how to fix the problem. The usual cause is a read-only token, as on a pull
+// request from a fork; see [DeniedError].
 //
 // GITHUB_API_URL and GITHUB_GRAPHQL_URL set the API's location, so that Enterprise Server and
-// ghe.com work as github.com does. The token goes to that host and to no other.
+// ghe.com work as github.com does. The token is sent only to that host.
 package github

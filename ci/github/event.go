@@ -25,8 +25,8 @@ type PullRequest struct {
 // String returns owner/repo#number.
 func (pr PullRequest) String() string { return fmt.Sprintf("%s/%s#%d", pr.Owner, pr.Repo, pr.Number) }
 
-// A trigger holds the fields used from the workflow event. GitHub sends hundreds of others, which
-// are not decoded so that they cannot fail a run.
+// A trigger holds the fields of the workflow event that this package uses. The hundreds of other
+// fields are not decoded, so that an unexpected value in one of them cannot fail a run.
 type trigger struct {
 	PullRequest struct {
 		Number     int
@@ -85,8 +85,8 @@ func SelectPullRequest(getenv func(string) string, number int) (pr PullRequest, 
 	return PullRequest{Owner: owner, Repo: repo, Number: number}, true, nil
 }
 
-// withHead completes a pull request that was given by number. The request also
-// ensures that the number is not that of an issue, which would accept the comment.
+// withHead fills in the head commit of a pull request that the user selected by number. It fails if
+// the number belongs to an issue. Without that check, GitHub would post the comment on the issue.
 func (c *client) withHead(ctx context.Context, pr PullRequest, opt Options) (PullRequest, error) {
 	if opt.PullRequest == 0 || pr.Head != "" {
 		return pr, nil

@@ -122,7 +122,8 @@ func TestPullRequestsFromForks(t *testing.T) {
 	}
 }
 
-// A merge queue's branch names the pull request; its payload does not.
+// A merge_group event has no field for the pull request's number, so the number is parsed from the
+// branch name.
 func TestMergeGroupsNameTheirPullRequest(t *testing.T) {
 	for i, payload := range examples(t, "api.github.com")["merge_group"] {
 		var e struct {

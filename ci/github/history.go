@@ -13,8 +13,9 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// A History relates the commit of a run to the commits that were deployed before it.
-// It is safe for concurrent use, and remembers GitHub's responses.
+// A History uses the GitHub API to compare a run's commit with commits that were deployed earlier,
+// and to find the pull requests merged in between. It caches responses and is safe for concurrent
+// use.
 type History struct {
 	getenv    func(string) string
 	opt       Options
@@ -28,7 +29,7 @@ type History struct {
 	merges      memo[string, *github.PullRequest] // by commit
 	pulls       memo[int, *github.PullRequest]
 	reviews     memo[int, Review]
-	queues      memo[string, map[string]string] // see queueBranches
+	queues      memo[string, map[string]string] // results of queueBranches, by ref prefix
 }
 
 type memo[K comparable, V any] map[K]func() (V, error)
@@ -53,14 +54,19 @@ func NewHistory(getenv func(string) string, opt Options) *History {
 	h.client, h.clientErr = newClient(getenv, opt.Client)
 	h.origin = state.Origin{Repository: getenv("GITHUB_REPOSITORY"), Commit: getenv("GITHUB_SHA"), Ref: getenv("GITHUB_REF")}
 	h.repo.Owner, h.repo.Repo, _ = strings.Cut(h.origin.Repository, "/")
-	pr, selected, _ := SelectPullRequest(getenv, opt.PullRequest) // an error is reported when the comment is posted
-	// A merged pull request's event has the ref and the commit of the base branch.
+	// Ignore the error here, because Comment makes the same call and reports it.
+	pr, selected, _ := SelectPullRequest(getenv, opt.PullRequest)
+	// For an open pull request, GitHub runs the workflow on a temporary merge commit under
+	// refs/pull/. Once the pull request is merged, its event has the base branch's ref and commit
+	// instead.
 	testMerge := strings.HasPrefix(h.origin.Ref, "refs/pull/")
 	otherCheckout := opt.Commit != "" && opt.Commit != h.origin.Commit
 	switch {
 	case otherCheckout:
 		h.origin.Commit, h.origin.Ref = opt.Commit, ""
-	case testMerge && pr.Head != "": // GitHub's test merges are not ancestors of each other
+	// Use the head commit. Successive temporary merge commits are not ancestors of each other, so
+	// their order could not be determined later.
+	case testMerge && pr.Head != "":
 		h.origin.Commit = pr.Head
 	}
 	if selected && (testMerge || otherCheckout) {
@@ -70,7 +76,8 @@ func NewHistory(getenv func(string) string, opt Options) *History {
 	return h
 }
 
-// Origin describes the run's commit. It has no pull request if GitHub does not name one.
+// Origin returns the repository, commit, ref and pull request that the run deploys. PullRequest is
+// 0 if neither the workflow event nor the GitHub API links the commit to a pull request.
 func (h *History) Origin(ctx context.Context) state.Origin {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -82,9 +89,11 @@ func (h *History) Origin(ctx context.Context) state.Origin {
 	return origin
 }
 
-// Older reports whether the run's commit is an ancestor of a deployed one. An error
-// means that their order is unknown. The current head of a force-pushed pull request
-// or feature branch is never older than the commit that it replaced.
+// Older reports whether the run's commit is an ancestor of the deployed commit. An error means that
+// their order is unknown.
+//
+// To allow force pushes, the current head of a pull request or non-default branch never counts as
+// older than a commit that was deployed from the same ref.
 func (h *History) Older(ctx context.Context, deployed state.Origin) (bool, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -118,7 +127,8 @@ func (h *History) headOfPreview(ctx context.Context) bool {
 		}
 	}
 	text, _ := os.ReadFile(h.getenv("GITHUB_EVENT_PATH"))
-	_ = json.Unmarshal(text, &event) // without an event, no branch is a preview
+	// If the event is unreadable, the default branch is unknown and the result is false.
+	_ = json.Unmarshal(text, &event)
 	branch, ok := strings.CutPrefix(h.origin.Ref, "refs/heads/")
 	if main := event.Repository.DefaultBranch; !ok || main == "" || branch == main {
 		return false
@@ -127,8 +137,8 @@ func (h *History) headOfPreview(ctx context.Context) bool {
 	return comparison.GetStatus() == "identical"
 }
 
-// compare lists up to 250 commits, ending with head.
-// https://docs.github.com/en/rest/commits/commits#compare-two-commits
+// compare calls GitHub's API to compare two commits. The response lists up to 250 commits, ending
+// with head. https://docs.github.com/en/rest/commits/commits#compare-two-commits
 func (h *History) compare(ctx context.Context, base, head string) (*github.CommitsComparison, error) {
 	if h.clientErr != nil {
 		return nil, h.clientErr

@@ -98,8 +98,8 @@ func issueMarker(subject string) string {
 
 const issueMark = "<!-- cdkd-action issue "
 
-// read finds the open issues that are ours. Anybody can copy a marker into an
-// issue; see isOwnAuthor.
+// read loads the open issues that this action created. It checks each issue's author, because any
+// user can copy the identifying first line into an issue; see [isOwnAuthor].
 func (k *issueSyncer) read(ctx context.Context) error {
 	opt := &github.IssueListByRepoOptions{State: "open", Sort: "created", Direction: "asc", ListOptions: github.ListOptions{PerPage: 100}}
 	k.open = nil
@@ -159,7 +159,9 @@ func (k *issueSyncer) keep(ctx context.Context, i Issue) (*github.Issue, error) 
 			return made, err
 		})
 		if err != nil || !pause(ctx, cmp.Or(k.opt.Settling, settling)) || k.read(ctx) != nil {
-			return made, err // the create failed, or the check for duplicates is not possible
+			// Either the issue was not created, or it was created but the issues cannot be listed
+			// again to look for duplicates.
+			return made, err
 		}
 		if found = k.about(marker); len(found) == 0 || found[0].GetNumber() == made.GetNumber() {
 			return made, nil

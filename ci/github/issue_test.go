@@ -107,7 +107,7 @@ func TestOwnIssueIsFoundAmongCopiesOfItsMarker(t *testing.T) {
 func TestConcurrentIssuesAreDeduplicated(t *testing.T) {
 	l := newLab(t)
 	i := Issue{Subject: "drift\x00Shop", Title: "Drift: Shop", Body: "mine"}
-	l.Next(func(w http.ResponseWriter, r *http.Request) bool { return false }) // the list request
+	l.Next(func(w http.ResponseWriter, r *http.Request) bool { return false }) // do not intercept the request that lists issues
 	l.Next(func(w http.ResponseWriter, r *http.Request) bool {                 // another job's create arrives first
 		l.AddIssue(repo, githubtest.Issue{Title: "Drift: Shop", Body: issueMarker(i.Subject) + "\ntheirs", User: githubtest.Actions})
 		return false
@@ -131,7 +131,7 @@ func TestIssuePermissionErrorsAndBodyTruncation(t *testing.T) {
 	if _, err := l.issue(t, "", Issue{Subject: "s", Title: "t", Body: "b"}); !errors.Is(err, ErrNoToken) {
 		t.Errorf("no token: %v; want ErrNoToken", err)
 	}
-	l.Next(func(w http.ResponseWriter, r *http.Request) bool { return false }) // the list is empty
+	l.Next(func(w http.ResponseWriter, r *http.Request) bool { return false }) // do not intercept the request that lists issues
 	l.Next(func(w http.ResponseWriter, r *http.Request) bool {
 		w.WriteHeader(http.StatusGone)
 		fmt.Fprint(w, `{"message": "Issues are disabled for this repo", "documentation_url": "https://docs.github.com/v3/issues/"}`)

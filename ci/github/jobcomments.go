@@ -19,8 +19,9 @@ func TimeLimit(s report.Section) time.Duration {
 	return Limit + time.Duration(len(s.Body)/report.CommentLimit)*5*time.Second
 }
 
-// jobMarker returns the first line of per-job comments. It differs from the shared comment's
-// marker, so that jobs that write the shared comment ignore them.
+// jobMarker returns the identifying first line of a comment that belongs to a single job. It
+// differs from the first line of the comment that jobs share, so that jobs without [Options.PerJob]
+// ignore per-job comments.
 func jobMarker(opt Options) string { return marker(opt.App, opt.Key+"\x00job") }
 
 // A posting is one job's report and the comments that contain it.
@@ -38,7 +39,7 @@ func (p posting) updated() (last time.Time) {
 	return last
 }
 
-// A thread holds our comments for one app and key.
+// A thread holds this action's comments on a pull request for one [Options.App] and [Options.Key].
 type thread struct {
 	shared *github.IssueComment
 	jobs   map[string][]*github.IssueComment // the comments of each job's latest report, in order
@@ -106,8 +107,9 @@ func (t thread) postings() (current []posting) {
 	return current
 }
 
-// follows reports whether p was written after o. It compares run IDs and attempts where possible,
-// because hiding an obsolete comment also advances its update time.
+// follows reports whether p was written after o. It compares workflow run IDs and attempts where
+// possible. Update times are only a fallback, because GitHub also advances a comment's update time
+// when the comment is hidden.
 func (p posting) follows(o posting) bool {
 	own, other := runOrder(p.Section), runOrder(o.Section)
 	if p.comments[0] == o.comments[0] || own == nil || other == nil || p.Run == o.Run {
@@ -127,16 +129,20 @@ func runOrder(s report.Section) []int64 {
 
 func (p posting) replaces(old report.Section) bool { return p.Job() == old.Job() || p.Supersedes(old) }
 
-// post writes a section to the job's own comments and returns the first. No job edits or
+// post writes a section to the job's own comments and returns the first comment. No job edits or
 // deletes the comments of another, so concurrent jobs cannot lose each other's sections.
 func (c *client) post(ctx context.Context, pr PullRequest, opt Options, own report.Section) (*github.IssueComment, error) {
 	var pull *github.PullRequest
 	if own.Planned {
-		// If this fails, the deploy still rejects a late or outdated plan.
+		// Read the pull request to see whether it was merged or has a newer commit. An error is
+		// safe to ignore, because a deploy checks both again before it accepts the plan as
+		// reviewed.
 		pull, _ = c.pull(ctx, pr)
 	}
 	if !pull.GetMergedAt().IsZero() {
-		opt.Key += "\x00merged" // preserve the reviewed plan
+		// Post in a separate comment, so that the plan reviewed before the merge is not
+		// overwritten.
+		opt.Key += "\x00merged"
 		own.Body = "> [!NOTE]\n> This plan was posted after the merge and does not count as reviewed.\n\n" + own.Body
 	}
 	t, err := c.thread(ctx, pr, opt)
@@ -150,9 +156,12 @@ func (c *client) post(ctx context.Context, pr PullRequest, opt Options, own repo
 		switch {
 		case !(posting{Section: own}).replaces(p.Section):
 			keepShared = keepShared || shared
-		case head != "" && p.Head == head && own.Head != head: // a rerun for an earlier commit
+		// This job was rerun for an earlier commit. Keep the plan for the current head.
+		case head != "" && p.Head == head && own.Head != head:
 			return p.comments[0], nil
-		case own.Outcome == result.Cancelled && p.Outcome != result.Cancelled && p.Run == own.Run: // keep the main step's real outcome over the post step's "cancelled"
+		// The main step of this run already posted its real outcome. Do not replace it with the
+		// "cancelled" that the Action's post step reports.
+		case own.Outcome == result.Cancelled && p.Outcome != result.Cancelled && p.Run == own.Run:
 			return p.comments[0], nil
 		case shared || opt.Repost || p.Job() != own.Job():
 			obsolete = append(obsolete, p.comments...)
@@ -174,7 +183,9 @@ func (c *client) post(ctx context.Context, pr PullRequest, opt Options, own repo
 			c.hide(ctx, comment)
 		}
 	}
-	if len(t.jobs) > 1 { // an earlier run may have hidden the reused comments as obsolete
+	// Unhide the comments that were just edited, because another job may have hidden them as
+	// obsolete.
+	if len(t.jobs) > 1 {
 		for _, comment := range written[:min(len(written), len(existing))] {
 			c.mutate(ctx, unminimize, comment)
 		}

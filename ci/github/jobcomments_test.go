@@ -51,7 +51,7 @@ func jobPlan(digest string, stacks ...string) report.Section {
 	return s
 }
 
-// Every job has read the comments before any of them writes.
+// The test forces a race: every job reads the comments before any job writes its own.
 func TestConcurrentJobsKeepTheirPlans(t *testing.T) {
 	const jobs = 10
 	l := newLab(t)

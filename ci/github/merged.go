@@ -12,15 +12,18 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// undeployed returns the pull requests that the run adds to a stack, oldest first: those
-// merged since its last successful deploy, those ahead in a merge queue, and the one that the run is for.
+// undeployed returns the pull requests whose changes this run deploys to a stack for the first
+// time, oldest first. These are the pull requests merged since the stack's last successful deploy,
+// any that are ahead in the merge queue, and the run's own.
 func (h *History) undeployed(ctx context.Context, record state.Deployments) (numbers []int, err error) {
 	add := func(number int) {
 		if number != 0 && !slices.Contains(numbers, number) {
 			numbers = append(numbers, number)
 		}
 	}
-	queued := h.queued(ctx) // read the queue first, so that a pull request merged meanwhile is found by its commit below
+	// Read the merge queue before looking up merged commits. A pull request that leaves the queue
+	// in between is then still found by its commit.
+	queued := h.queued(ctx)
 	for _, commit := range h.commitsSince(ctx, record) {
 		pull, err := h.mergeOf(ctx, commit)
 		if err != nil {
@@ -42,7 +45,9 @@ func (h *History) commitsSince(ctx context.Context, record state.Deployments) (c
 	switch {
 	case base == nil && record.LatestCommit() == nil:
 		return own
-	case base == nil: // no deploy has succeeded, so include the commit of the first attempt
+	// No deploy of the stack has succeeded. Start from the commit of the first attempt, and include
+	// that commit.
+	case base == nil:
 		for _, entry := range record.Entries {
 			if entry.Commit != "" {
 				base, commits = &entry, []string{entry.Commit}
@@ -70,7 +75,8 @@ func (h *History) commitsSince(ctx context.Context, record state.Deployments) (c
 	return commits
 }
 
-// undeployedInRun returns the pull requests that the run adds to any of its stacks.
+// undeployedInRun returns the union of [History.undeployed] for all stacks of the run, sorted by
+// number.
 func (h *History) undeployedInRun(ctx context.Context, run *result.Run) (all []int, err error) {
 	for _, s := range run.Stacks {
 		numbers, err := h.undeployed(ctx, s.Deployments)
@@ -83,20 +89,24 @@ func (h *History) undeployedInRun(ctx context.Context, run *result.Run) (all []i
 	return slices.Compact(all), nil
 }
 
-// A Review holds the plans that a pull request showed in full, for its last commit and
-// before its merge.
+// A Review holds the plans on one pull request that count as reviewed. A plan counts if it was
+// posted before the merge, is for the pull request's last commit, and was not truncated.
 type Review struct {
 	review.Shown
-	// Ignored says why other plans do not count, or that there are none.
+	// Ignored has a message for each posted plan that does not count as reviewed, or one message if
+	// no plan was posted.
 	Ignored []string
 }
 
-// Reviews returns the reviews of the pull requests that a run adds to one of its stacks.
+// Reviews returns a [Review] for each pull request whose changes the run deploys to stack s for the
+// first time.
 func (h *History) Reviews(ctx context.Context, run *result.Run, s *result.Stack) (reviews []Review, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	numbers, err := h.undeployed(ctx, s.Deployments)
-	if s.Deployments.LatestCommit() == nil { // any pull request of the run may have added this stack
+	// The stack has no recorded commit to start from. Any pull request that the run deploys to any
+	// stack may have added this stack to the app.
+	if s.Deployments.LatestCommit() == nil {
 		numbers, err = h.undeployedInRun(ctx, run)
 	}
 	for _, number := range numbers {
@@ -141,8 +151,9 @@ func (h *History) review(ctx context.Context, pr PullRequest) (Review, error) {
 // ResultKey is appended to the key of comments that report a result instead of a plan.
 const ResultKey = "\x00result"
 
-// Announce posts the result of a deploy on the merged pull requests that it includes,
-// and returns the URL of the newest one's comment. Repeating a successful deploy posts nothing.
+// Announce posts the result of a deploy on the merged pull requests whose changes it deployed, and
+// returns the URL of the comment on the newest pull request. Repeating a successful deploy posts
+// nothing.
 func (h *History) Announce(ctx context.Context, run *result.Run, own report.Section) (url string, err error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

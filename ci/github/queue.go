@@ -9,9 +9,10 @@ import (
 	"github.com/google/go-github/v60/github"
 )
 
-// queued returns the pull requests in the run's merge group, in the order of the queue. Each
-// entry's branch builds on that of the entry ahead. Entries that cannot be listed are left
-// out, so their changes count as unreviewed.
+// queued returns the run's pull request and those ahead of it in GitHub's merge queue, in queue
+// order. It follows the queue's branch names, each of which ends with the commit of the entry
+// ahead. If the branches cannot be listed, the entries ahead are left out, and their changes count
+// as unreviewed.
 func (h *History) queued(ctx context.Context) (numbers []int) {
 	for ref := h.origin.Ref; mergeGroup.MatchString(ref); {
 		m := mergeGroup.FindStringSubmatch(ref)
@@ -25,8 +26,8 @@ func (h *History) queued(ctx context.Context) (numbers []int) {
 	return numbers
 }
 
-// queueBranches returns the refs that have a prefix, by commit. GitHub does not page them.
-// https://docs.github.com/en/rest/git/refs#list-matching-references
+// queueBranches returns the Git refs that start with prefix, keyed by the commit that each points
+// to. This API is not paginated. https://docs.github.com/en/rest/git/refs#list-matching-references
 func (h *History) queueBranches(ctx context.Context, prefix string) (map[string]string, error) {
 	if h.clientErr != nil {
 		return nil, h.clientErr

@@ -12,9 +12,11 @@ import (
 	"github.com/org/cdkd-action/ci/report"
 )
 
-// ReplaceResults writes a section over the results that jobs posted for any of its stacks,
-// whatever their app and key. Plans stay. Each comment still belongs to its job, whose next
-// run edits it again. It returns the URL of one such comment, or "" if there is none.
+// ReplaceResults overwrites the pull request's per-job result comments with own, if they are about
+// any of own's stacks. It does so whatever their App and Key, and leaves plan comments unchanged.
+// Each comment keeps the identity of the job that posted it, so that job's next run edits it again.
+//
+// It returns the URL of one overwritten comment, or "" if there was none.
 func ReplaceResults(ctx context.Context, getenv func(string) string, opt Options, own report.Section) (url string, err error) {
 	pr, ok, err := SelectPullRequest(getenv, opt.PullRequest)
 	if err != nil || !ok {
@@ -58,7 +60,9 @@ func (c *client) replaceResults(ctx context.Context, pr PullRequest, own report.
 			}
 			url = written[0].GetHTMLURL()
 			for _, other := range postings {
-				if len(other.Targets) == 0 && next.Supersedes(other.Section) { // an earlier run of this job failed before it reached any stack
+				// Also hide the comment from an earlier run of the same job that failed before it
+				// reached any stack.
+				if len(other.Targets) == 0 && next.Supersedes(other.Section) {
 					c.hide(ctx, other.comments[0])
 				}
 			}

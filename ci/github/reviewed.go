@@ -45,12 +45,13 @@ func Reviewed(ctx context.Context, getenv func(string) string, opt Options) (Pul
 	return pr, sections, nil
 }
 
-// mergeGroup is the branch that a merge queue tests a pull request on. Its name ends with
-// the commit that it builds on.
+// mergeGroup matches the branch on which GitHub's merge queue tests a pull request. It captures the
+// pull request's number and the commit that the branch is based on.
 var mergeGroup = regexp.MustCompile(`^refs/heads/gh-readonly-queue/.+/pr-([0-9]+)-([0-9a-f]{40})$`)
 
-// pullRequest finds the pull request of a run: the given one, the event's, the merge group's,
-// or the one that brought the commit.
+// pullRequest finds the pull request of a run. It tries, in order: the given number, the workflow
+// event, the merge queue's branch name, and the merged pull request that introduced the run's
+// commit.
 func (c *client) pullRequest(ctx context.Context, getenv func(string) string, number int) (PullRequest, error) {
 	pr, ok, err := SelectPullRequest(getenv, number)
 	if ok || err != nil {

@@ -35,8 +35,8 @@ func TestMatrixSharesAComment(t *testing.T) {
 	}
 }
 
-// All jobs read before any writes, so they overwrite each other. They then reread one at a time, as
-// happens when each write finishes before the next read.
+// All jobs read the comment before any job writes it, so they overwrite each other's sections. The
+// test then lets one job at a time reread the comment and restore its section.
 func TestMatrixJobsRepairOverwrittenCommentSections(t *testing.T) {
 	for _, first := range []bool{true, false} {
 		t.Run(fmt.Sprintf("no comment yet: %v", first), func(t *testing.T) {
@@ -147,7 +147,9 @@ func TestChangesModeCreatesNoCommentForAnEmptyPlan(t *testing.T) {
 	}
 	failed := quiet
 	failed.Outcome, failed.Body = result.Failed, "failed\n"
-	must(t)(l.say(t, Options{OnlyChanges: true}, failed)) // silence must not be mistaken for success
+	// A failure is posted even without changes, because the absence of a comment would look like
+	// success.
+	must(t)(l.say(t, Options{OnlyChanges: true}, failed))
 	must(t)(l.say(t, Options{OnlyChanges: true}, quiet))
 	if d := cmp.Diff([]string{"github-actions[bot]: nothing"}, l.bodies()); d != "" {
 		t.Errorf("a comment that is there is kept up to date (-want +got):\n%s", d)

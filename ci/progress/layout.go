@@ -48,7 +48,7 @@ func (t *Table) frame(width, height int, now time.Time) frame {
 		return f
 	}
 	rows, hidden := t.rows, 0
-	if room := max(height-2, 0); len(rows) > room { // reserve the cursor's line and the counts
+	if room := max(height-2, 0); len(rows) > room { // leave one line for the totals and one for the cursor
 		hidden = len(rows) - max(room-1, 0)
 		rows = rows[:len(rows)-hidden]
 	}
@@ -110,7 +110,7 @@ func fit(measure *runewidth.Condition, cells [][columns]string, room int) (width
 
 // lineWidth returns the width of a line with the given columns.
 func lineWidth(widths [columns]int) int {
-	n := len(margin) - len(gap) // there is no gap after the last
+	n := len(margin) - len(gap) // no gap follows the last column
 	for _, w := range widths {
 		if w > 0 {
 			n += w + len(gap)

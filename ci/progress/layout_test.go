@@ -113,7 +113,8 @@ func TestProgressTableLayout(t *testing.T) {
 	}
 }
 
-// A line that reaches the last column, or a table taller than the terminal, could not be erased.
+// The table is erased by moving the cursor up by its number of lines. That fails if a line wraps or
+// if the table is taller than the terminal.
 func TestProgressTableFitsEveryTerminalSize(t *testing.T) {
 	table := table()
 	for i := range 12 {

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// The table is redrawn immediately after text erases it, at most once per interval after a change,
-// and once per tick to update elapsed times.
+// Redraw rates. Changes are drawn at most once per interval. Without changes, the table is redrawn
+// once per tick to update the elapsed times. A table that was erased to print text is redrawn
+// immediately.
 const (
 	interval = 100 * time.Millisecond
 	tick     = time.Second
@@ -26,8 +27,8 @@ type Terminal interface {
 	Foreground() bool
 }
 
-// A Screen is a terminal with a table below the text. All methods but Hold
-// belong to the goroutine that writes to the terminal.
+// A Screen is a terminal with a table below the text. All methods except Hold must be called from
+// the goroutine that writes to the terminal.
 type Screen struct {
 	table    *Table
 	terminal Terminal
@@ -37,10 +38,10 @@ type Screen struct {
 	drawn  time.Time
 	last   state
 	erased bool // the table was erased to write text
-	open   bool // the last text did not end its line
+	open   bool // the last text written did not end with a newline
 
 	held  atomic.Int32
-	ended atomic.Bool // the user's input ended the line
+	ended atomic.Bool // the user answered a prompt, which echoed a newline
 }
 
 // A state holds the table version and terminal size that a frame was drawn for.
@@ -121,15 +122,18 @@ func (s *Screen) Draw() (again time.Duration) {
 	return tick
 }
 
-// ECMA-48 sequences, which every terminal supports unless TERM says otherwise.
+// ECMA-48 escape sequences that erase to the end of the line and to the end of the screen. Every
+// terminal supports them unless TERM says otherwise.
 const (
 	restOfLine = "\x1b[K"
 	below      = "\x1b[J"
 )
 
-// top returns the sequence that moves the cursor to the table's first line. If a resize wrapped the
-// lines, some remain on screen. Moving further up would erase log text on terminals that do not
-// wrap.
+// top returns the escape sequence that moves the cursor to the table's first line.
+//
+// If the terminal was narrowed and rewrapped the table, the cursor stops short and some old lines
+// remain. That is accepted, because moving further up would erase log text on terminals that do not
+// rewrap.
 func (s *Screen) top() string {
 	if len(s.lines) == 0 {
 		return ""

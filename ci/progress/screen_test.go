@@ -171,7 +171,7 @@ func TestTheShellIsNotDrawnOver(t *testing.T) {
 		queue(s)
 		s.Draw()
 		old := []string{"  Shop  Queue  AWS::SQS::Queue  create  0s", "  0" + counts + "0s"}
-		f.background = true // Ctrl-Z, and bg
+		f.background = true // the user presses Ctrl-Z and runs bg
 		f.Write([]byte("$ bg\n"))
 		s.Above(f, []byte("text\n"))
 		time.Sleep(tick)
@@ -180,7 +180,7 @@ func TestTheShellIsNotDrawnOver(t *testing.T) {
 		if s.table.Shows(shop("Queue")) {
 			t.Error("Shows reports a row of a hidden table")
 		}
-		f.background = false // fg
+		f.background = false // the user runs fg
 		s.Forget()
 		s.Draw()
 		f.sees(t, append(old, "$ bg", "text", "  Shop  Queue  AWS::SQS::Queue  create  1s", "  0"+counts+"1s")...)

@@ -26,7 +26,7 @@ type Table struct {
 	stopped bool
 	done    int
 	failed  int
-	version int // counts the changes
+	version int // incremented on every change
 	shown   map[Key]bool
 	widths  [columns]int // column widths of the last frame
 }

@@ -20,7 +20,8 @@ func (t TTY) Foreground() bool {
 // Follow delivers a signal when the terminal is resized, or when the program resumes after a stop
 // and the shell may have written below the table.
 func (t TTY) Follow() (changes <-chan os.Signal, stop func()) {
-	c := make(chan os.Signal, 4) // the next draw picks up a missed resize
+	// A resize signal that is dropped does no harm, because every draw reads the terminal's size.
+	c := make(chan os.Signal, 4)
 	signal.Notify(c, syscall.SIGWINCH, syscall.SIGCONT)
 	return c, func() { signal.Stop(c) }
 }

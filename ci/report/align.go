@@ -1,7 +1,7 @@
 package report
 
-// A span holds the indexes of a run of elements in the old and new sequences. Either they match
-// pairwise, or none of them has a match.
+// A span holds the indexes of consecutive elements in the old and new sequences. If matched is set,
+// old[i] corresponds to new[i]. If not, the old elements were removed and the new ones added.
 type span struct {
 	old, new []int
 	matched  bool
@@ -10,7 +10,8 @@ type span struct {
 // A pair holds the indexes of an old and a new element.
 type pair struct{ old, new int }
 
-// maxAlignment bounds the time and memory of align. Longer sequences are matched by position.
+// maxAlignment bounds the time and memory of align. If the product of the sequences' lengths
+// exceeds it, elements are matched by position.
 const maxAlignment = 4_000_000
 
 // align matches two sequences in order, for the greatest total similarity. similarity returns 1 for

@@ -7,8 +7,8 @@ import (
 	"github.com/org/cdkd-action/engine/amount"
 )
 
-// appWarnings lists the app's annotations and policy warnings. The list is short,
-// so that hundreds of findings cannot displace the plan from a comment.
+// appWarnings writes the CDK app's annotations and policy warnings. It shows only the first few,
+// because hundreds of warnings could leave no room for the plan in a pull request comment.
 func (p *page) appWarnings(all []string) {
 	if len(all) == 0 {
 		return

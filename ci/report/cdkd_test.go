@@ -54,8 +54,8 @@ func dropAdditions(node *value.Object) {
 	node.Set("outputChanges", outputs)
 }
 
-// fromTemplate resolves Ref and Fn::GetAtt of a template against a record,
-// which is all that these templates need.
+// fromTemplate builds the planner's input from a template. It resolves only Ref and Fn::GetAtt,
+// from the stack's state, which is enough for the templates in these tests.
 func fromTemplate(template *value.Object, current *state.Record) plan.Input {
 	var in plan.Input
 	for id, v := range template.Object("Resources").All() {

@@ -14,8 +14,9 @@ const (
 	hiddenChanged = "(hidden, changed)"
 )
 
-// Plain makes text safe for a terminal or log. It escapes characters that could move the cursor,
-// hide text or reorder it as \uXXXX, which preserves the meaning of JSON.
+// Plain makes text safe for a terminal or log. Characters that could move the cursor, or hide or
+// reorder text, are escaped as \uXXXX. That form is valid in JSON strings, so JSON keeps its
+// meaning.
 func Plain(text string) string {
 	text = strings.ReplaceAll(strings.ToValidUTF8(text, "\uFFFD"), "\r\n", "\n")
 	if !strings.ContainsFunc(text, steers) {

@@ -13,18 +13,19 @@ import (
 // An edit is one difference between two values, as the log and Markdown show it.
 type edit struct {
 	path     string
-	old, new string   // "" for a side that has no value
-	lines    []string // in place of old and new: the lines of a diff
+	old, new string   // old is "" for an added value, and new for a removed one
+	lines    []string // a multi-line diff, set instead of old and new
 }
 
 // A comparison collects the edits between two redacted values.
 type comparison struct {
 	edits      []edit
-	unresolved bool // a placeholder in a new string stands for an unknown value
+	unresolved bool // the new value has parts that are unknown until the deploy
 }
 
-// compare finds the innermost differences between the sides of a change, also inside JSON
-// strings and multi-line text. shape may be nil.
+// compare returns the differences between a property's old and new values, each at the deepest path
+// possible. It also looks inside JSON strings and multi-line text. shape is the property's schema,
+// or nil.
 func compare(shape *schema.Property, p plan.PropertyChange) []edit {
 	c := comparison{unresolved: plan.Unresolved(p.New)}
 	switch path := oneLine(p.Path); {
@@ -100,7 +101,8 @@ func (c *comparison) objects(shape *schema.Property, path string, old, new *valu
 	}
 }
 
-// lists compares similar elements, so that an insertion does not make all later ones differ.
+// lists adds the differences between two lists. It pairs elements by similarity instead of by
+// index, so that inserting one element does not make all later elements appear changed.
 func (c *comparison) lists(item *schema.Property, path string, old, new []any) {
 	for _, s := range alignValues(old, new) {
 		if s.matched || len(s.old) == len(s.new) && !slices.ContainsFunc(s.new, func(j int) bool { return elementName(new[j]) != "" }) {

@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// repeated formats 200 numbered parts, which exceed the limit on one value.
+// repeated concatenates 200 numbered copies of format, to make a value that is too long to show in
+// full.
 func repeated(format string) (text string) {
 	for i := range 200 {
 		text += fmt.Sprintf(format, i)

@@ -53,7 +53,8 @@ func (c *comparison) text(path string, old, new []string) {
 
 var token = regexp.MustCompile(`\w{1,32}\W?|.`)
 
-// excerpts omits what two long lines have in common, except around their differences.
+// excerpts shortens the old and new version of a long line. It keeps the differences and some text
+// around them, and replaces the rest with ellipses.
 func excerpts(old, new string) (before, after string) {
 	if min(len(old), len(new)) <= longLine || multiline(old) || multiline(new) {
 		return shortenLines(old), shortenLines(new)

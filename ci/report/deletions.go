@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// deletionAdvice returns paragraphs on how to allow the deletion of data stores that were removed
-// from the app. Reports show them after the advice on moves, which keeps the resources instead.
+// deletionAdvice returns paragraphs that tell the user how to confirm the deletion of data stores
+// that were removed from the app. Reports show them after [moveAdvice], which explains how to keep
+// a resource that was only renamed or moved.
 func deletionAdvice(run *result.Run, quote, block func(string) string) []string {
 	var entries []string
 	condition := "the data should be deleted"

@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/state"
 )
 
-// NewResultSection renders the outcome of a deploy and its cause, for the pull requests
-// that it deploys. The plan and the outputs are only in the job summary.
+// NewResultSection renders the outcome of a deploy and any errors, for posting on the pull requests
+// whose changes it deployed. It omits the plan and the outputs, which are in the job summary.
 func NewResultSection(run *result.Run) Section {
 	p := &page{run: shown(run)}
 	heading := title(p.run, code)
@@ -47,7 +47,8 @@ func overtaken(run *result.Run) bool {
 	return refused
 }
 
-// DeployedText says which commit a stack runs, in one line. It is "" without a record.
+// DeployedText says in one line which commit is deployed to a stack. It returns "" if no deploy has
+// been recorded.
 func DeployedText(d state.Deployments) string { return deployed(d, OriginText) }
 
 // OriginText names the commit, pull request and workflow run of a deploy.

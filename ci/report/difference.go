@@ -8,7 +8,8 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// propertyEdits returns the differences in a property, and the annotations of its heading.
+// propertyEdits returns the differences in a property, and the notes to print after its name, such
+// as " [requires replacement]".
 func propertyEdits(c *plan.Change, p plan.PropertyChange) (edits []edit, marks string) {
 	marks = propertyMarks(p)
 	if p.NoEcho {

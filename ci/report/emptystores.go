@@ -8,7 +8,8 @@ import (
 
 const renamingURL = "https://github.com/org/cdkd-action/blob/main/docs/refactoring.md#renamed-and-removed-stacks"
 
-// emptyStores returns paragraphs that name the data stores with which new stacks start.
+// emptyStores returns a notice that lists the data stores that start empty because their stack is
+// new. A user who only renamed the stack may expect them to keep their data.
 func emptyStores(run *result.Run, quote func(string) string) []string {
 	var lines []string
 	for _, s := range run.Stacks {

@@ -35,7 +35,9 @@ func Fit(markdown string, limit int, rest string) string {
 			break
 		}
 		kept.WriteString(line)
-		if !opens { // a fence with nothing in it shows an empty box
+		// Never cut directly after the opening line of a code block, because GitHub would render an
+		// empty box.
+		if !opens {
 			whole, cut = kept.Len(), tail
 		}
 	}

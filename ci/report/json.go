@@ -56,7 +56,7 @@ func list[E, N any](in []E, node func(E) N) []any {
 	return out
 }
 
-// kind maps an action to one of the three change types in the JSON format.
+// kind returns an action's "changeType" in the JSON output.
 func kind(a plan.Action) string {
 	switch a {
 	case plan.Create:
@@ -159,7 +159,8 @@ func setTrue(o *value.Object, name string, is bool) {
 	}
 }
 
-// shownJSON replaces redaction marks with their display text, and sanitizes every string.
+// shownJSON prepares a redacted value for output. It replaces the [redactor]'s internal
+// placeholders with text such as "(hidden)", and sanitizes every string.
 func shownJSON(v any) any {
 	switch v := v.(type) {
 	case string:

@@ -14,7 +14,8 @@ func code(text string) string {
 	if text == "" {
 		return ""
 	}
-	// GFM splits cells before it looks for code spans.
+	// Escape "|" even in a code span, because GitHub's Markdown splits table cells before it parses
+	// code spans.
 	return ticked(strings.ReplaceAll(text, "|", `\|`))
 }
 
@@ -96,22 +97,24 @@ var (
 // references or links.
 func prose(text string) string {
 	text = awserror.Shorten(oneLine(text))
-	text = issue.ReplaceAllString(text, "GH\u2011$1") // a hyphen that GitHub does not link
+	// GitHub links "GH-123" to an issue. A non-breaking hyphen prevents that.
+	text = issue.ReplaceAllString(text, "GH\u2011$1")
 	text = punctuation.ReplaceAllStringFunc(text, func(p string) string {
 		switch p {
 		case "@", "#":
-			// GitHub finds mentions and references after rendering, so a backslash is not enough.
+			// GitHub links @mentions and #references after it has rendered the Markdown, so a
+			// backslash is not enough. A zero-width space breaks the match.
 			return `\` + p + "\u200B"
 		case "<":
 			return "&lt;"
 		case "&":
 			return "&amp;"
 		case ",", ".", "'", "\"", ";", "%", "?", "/", "(", ")", "-", "=":
-			return p // not markup in the middle of a line
+			return p // these need no escape in the middle of a line
 		}
 		return `\` + p
 	})
-	// The text may be placed at the start of a line.
+	// The caller may put the text at the start of a line, where "-" and "=" are markup.
 	if strings.HasPrefix(text, "-") || strings.HasPrefix(text, "=") {
 		text = `\` + text
 	}

@@ -51,7 +51,7 @@ func everywhere(text string) *result.Run {
 	return r
 }
 
-// An import's report is shown verbatim.
+// Block is used to show the plain-text report of the import command as Markdown.
 func TestPlainTextBecomesEscapedHeadingAndCodeBlock(t *testing.T) {
 	for _, text := range hostile {
 		checkInert(t, Block("Shop: "+text+"\n  "+text+"\n  Queue: "+text+"\n"))
@@ -244,7 +244,7 @@ func TestTruncationClosesOpenMarkdownBlocks(t *testing.T) {
 	page := "# a\n\n<details><summary>x</summary>\n\n````diff\n- 1\n```\n</details>\n+ 2\n````\n\n</details>\n\n" + strings.Repeat("end\n", 50)
 	tests := []struct {
 		name string
-		// want is the result for a limit of its own length, and of two bytes more.
+		// want is the expected result for every limit from len(want) to len(want)+2.
 		want string
 	}{
 		{"no truncation", page},

@@ -85,8 +85,9 @@ func propertyMarks(p plan.PropertyChange) string {
 	return marks
 }
 
-// sides returns a property's old and new values for display. A hidden NoEcho value is never marked
-// as changed, because it cannot be compared.
+// sides returns a property's old and new values for display, with hidden values marked as changed
+// where they differ. Values from NoEcho parameters are never marked, because they cannot be
+// compared.
 func sides(p plan.PropertyChange, old, new any) (any, any) {
 	if !p.NoEcho {
 		new = settle(old, p.HasOld, new)

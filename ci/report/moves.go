@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// MappingFile is the default name of the file that lists moves.
+// MappingFile is the default name of the file in which users list renamed and moved resources.
 const MappingFile = "cdkd-moves.json"
 
 // movesOf returns the moves of a run. A move between two stacks is in both plans, and counts once.
@@ -61,8 +61,9 @@ func possibleMovesText(run *result.Run) (text string) {
 	return text
 }
 
-// moveAdvice returns paragraphs on how to keep resources that appear to have moved. The suggested
-// mapping has no account or region, so that it also protects environments that were not planned.
+// moveAdvice returns paragraphs that tell the user how to keep resources that appear to have been
+// renamed or moved. The suggested entry for the mapping file names no account or region, so that it
+// also applies to environments that this run did not plan.
 func moveAdvice(run *result.Run, quote, block func(string) string) (paragraphs []string) {
 	join := func(locations []plan.Location) string {
 		var names []string
@@ -107,9 +108,9 @@ func moveAdvice(run *result.Run, quote, block func(string) string) (paragraphs [
 	return paragraphs
 }
 
-// stillDeleted lists the resources in the source stacks that would be deleted even after the
-// suggested moves. It omits outdated versions and deployments, which every release of an app
-// deletes.
+// stillDeleted lists the resources that the plan deletes even if the user accepts all suggested
+// moves. It covers only the stacks that resources would move out of. It omits old Lambda versions
+// and API Gateway deployments, which are routinely deleted on each release.
 func stillDeleted(run *result.Run, quote func(string) string) (lines []string) {
 	sources, covered := map[string]bool{}, map[plan.Location]bool{}
 	for _, m := range run.PossibleMoves {
@@ -137,7 +138,8 @@ func possibleMoveNode(m plan.PossibleMove) *value.Object {
 	return value.NewObject("from", list(m.From, plan.Location.String), "to", list(m.To, plan.Location.String), "resourceType", m.Type, "ambiguous", m.Ambiguous(), "guess", m.Guess)
 }
 
-// setMoves adds a stack's moves, its empty stores and the possible moves of its resources, to its JSON node.
+// setMoves adds three lists to a stack's JSON object: the resources that move, the data stores that
+// start empty, and the resources that appear to have been renamed or moved.
 func setMoves(node *value.Object, run *result.Run, s *result.Stack) *value.Object {
 	if s.Plan != nil && len(s.Plan.Moves) > 0 {
 		node.Set("moves", list(s.Plan.Moves, moveNode))

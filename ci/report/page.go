@@ -80,7 +80,7 @@ func body(run *result.Run) string {
 type page struct {
 	run    *result.Run
 	b      strings.Builder
-	listed map[*plan.Change]bool // changes already shown at the top
+	listed map[*plan.Change]bool // changes already listed in the alert on destructive changes
 	rules  map[*plan.Plan][]exposure.Rule
 }
 
@@ -145,7 +145,8 @@ func (p *page) folded(summary string, open bool, body func()) {
 	p.line("</details>")
 }
 
-// counts writes the figures that the title omits.
+// counts writes the line of figures below the title, such as the number of unchanged resources and
+// the duration.
 func (p *page) counts() {
 	var parts []string
 	switch {
@@ -185,8 +186,8 @@ func (p *page) counts() {
 	}
 }
 
-// unchanged lists the stacks without changes by name, so that readers do not mistake an unselected
-// stack for an unchanged one.
+// unchanged lists the names of the stacks without changes. Naming them tells readers that these
+// stacks were checked, and not merely left out of the run.
 func unchanged(run *result.Run) string {
 	var names []string
 	for _, s := range run.Stacks {
@@ -197,7 +198,7 @@ func unchanged(run *result.Run) string {
 	return abridged(names)
 }
 
-// message writes an error and its remedy.
+// message writes an error message and the advice on how to fix it.
 func (p *page) message(message, remedy string) {
 	if message != "" {
 		p.line(fence("text", wrap(shorten(awserror.Shorten(Clean(message)), maxValueLength), 100)))
@@ -209,13 +210,15 @@ func (p *page) message(message, remedy string) {
 
 // trouble writes everything about a stack that needs attention.
 func (p *page) trouble(s *result.Stack) {
-	warned := len(s.Warnings) > 0 && !planned(p.run) // a plan's warnings follow its destructive changes
+	// The report of a plan shows warnings later, after the destructive changes.
+	warned := len(s.Warnings) > 0 && !planned(p.run)
 	if s.Message == "" && s.Remedy == "" && s.Lock == nil && len(s.Failures) == 0 && len(s.Unaddressed) == 0 && len(s.Pending) == 0 && !warned {
 		return
 	}
 	heading, message := "#### "+code(s.Name)+" in "+code(s.Place())+ended(s), s.Message
 	switch short := message != "" && len(message) <= 120 && !strings.Contains(message, "\n"); {
-	case short && len(s.Failures) > 0: // the failures give the details
+	// Put the short message in the heading, because the failures below give the details.
+	case short && len(s.Failures) > 0:
 		p.line(heading + ": " + prose(message))
 		message = ""
 	case short:
@@ -289,8 +292,8 @@ func (p *page) warnings(stacks ...*result.Stack) {
 	}
 }
 
-// kept lists the resources that successful stacks retained by policy. They still cost money and are
-// no longer managed.
+// kept lists the resources that successful stacks retained in AWS, usually because of a
+// DeletionPolicy. They still cost money and are no longer managed.
 func (p *page) kept() {
 	var rows [][]string
 	p.eachPlan(func(s *result.Stack, pl *plan.Plan) {
@@ -356,7 +359,8 @@ func sentence(text string) string {
 	return string(unicode.ToUpper(r)) + text[n:]
 }
 
-// construct renders a construct path without the id that the CDK gives to a default child.
+// construct renders a construct path without the trailing "/Resource" that the CDK adds for a
+// construct's main resource.
 func construct(path string) string { return code(strings.TrimSuffix(path, "/Resource")) }
 
 // resource names a resource in a sentence. A deleted resource has no construct path,

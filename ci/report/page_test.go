@@ -79,7 +79,6 @@ func TestNoChangeReportIsOneLine(t *testing.T) {
 	}
 }
 
-// A stack with an incomplete rollback is not described as rolled back.
 func TestIncompleteRollbackIsNotReportedAsRolledBack(t *testing.T) {
 	r := failedRun()
 	r.Stacks[1].RolledBack, r.Stacks[1].RollbackIncomplete = false, true
@@ -104,7 +103,6 @@ func TestLongLinesWrapAtSpaces(t *testing.T) {
 	}
 }
 
-// An Fn::Join is displayed in Fn::Sub syntax.
 func TestFnJoinIsShownInFnSubSyntax(t *testing.T) {
 	for text, want := range map[string]string{
 		`{"Ref":"X"}`: `{"Ref":"X"}`,

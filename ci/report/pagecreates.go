@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// newResources renders the properties of the resources that a plan creates, folded.
+// newResources renders the properties of the resources that a plan creates, in collapsed sections.
 // They come last in a report, so that they are the first to be truncated.
 func newResources(run *result.Run) string {
 	if !planned(run) {

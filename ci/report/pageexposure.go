@@ -42,7 +42,8 @@ func (p *page) exposures() {
 		p.alert("WARNING", public.String())
 	}
 	show := func() {
-		// Construct paths come last: they do not wrap, and would push the rule out of view.
+		// The "Defined in" column is on the right, because long construct paths do not wrap and
+		// would push the columns after them out of view.
 		p.line(table([]string{"", "Principal", "Action", "Resource", "Condition", "Defined in", "Stack"}, rows))
 	}
 	var parts []string
@@ -73,8 +74,8 @@ func effect(r exposure.Rule) string {
 	return what
 }
 
-// rulesOf returns the IAM and network rule changes for each plan in shown. It computes them from
-// the unredacted run.
+// rulesOf returns the IAM and network rule changes of each plan. It computes them from run, which
+// is unredacted, and keys them by the corresponding plan in shown, the redacted copy.
 func rulesOf(run, shown *result.Run) map[*plan.Plan][]exposure.Rule {
 	out := map[*plan.Plan][]exposure.Rule{}
 	var both func(a, b *plan.Plan)

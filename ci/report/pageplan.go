@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// destructive lists the changes that can lose data or interrupt service, before
-// anything else. A long list continues in the tables of the stacks.
+// destructive writes an alert that lists the changes that can lose data or interrupt service. If
+// there are too many, the rest appear only in each stack's table of changes.
 func (p *page) destructive() {
 	byAction := map[plan.Action][]*plan.Change{}
 	lines := map[*plan.Change]string{}
@@ -161,7 +161,8 @@ func (p *page) outputChanges(pl *plan.Plan) {
 	n, made := 0, 0
 	for _, o := range pl.Outputs {
 		if madeByCDK(o.Name) {
-			if !o.Export { // count only the output, not its export too
+			// An exported output has a second entry for its export, which is not counted.
+			if !o.Export {
 				made++
 			}
 			continue

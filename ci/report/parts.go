@@ -15,7 +15,7 @@ type Part struct {
 	Index, Count int    // Index starts at 1
 
 	checksum string // covers all parts, so that parts from different runs are never joined
-	fields   string // a piece of the section's packed fields
+	fields   string // this part's share of the encoded [Section] fields
 	body     string
 }
 
@@ -46,7 +46,9 @@ func (s Section) Job() string {
 
 // Parts renders the whole section as comments of at most limit bytes.
 func (s Section) Parts(limit int) []Part {
-	const header = 120 // bytes reserved for the header line, without its fields, and the visible part number
+	// Reserve space for the "<!-- part ... -->" line (excluding the encoded fields) and the "Part 1
+	// of 2" heading.
+	const header = 120
 	s.Targets = slices.SortedFunc(slices.Values(s.Targets), Target.compare)
 	label, fields := s.label(), s.pack()
 	room := limit - header - len(label)
@@ -98,12 +100,16 @@ func Join(parts []Part) (Section, bool) {
 	return s, ok
 }
 
-// Supersedes reports whether s makes the section of an earlier run obsolete.
+// Supersedes reports whether s makes old, a section from another workflow run of the same job,
+// obsolete. It does if the two have a stack in common, and old is for another commit or did not
+// succeed.
 func (s Section) Supersedes(old Section) bool {
 	switch {
 	case old.Leg != s.Leg || old.Run == s.Run:
 		return false
-	case len(old.Targets) == 0 || old.Targets[0].Account == "": // the earlier job failed before it reached a stack, or had no credentials
+	// The earlier job failed before it reached a stack, or had no AWS credentials, so any later
+	// report replaces it.
+	case len(old.Targets) == 0 || old.Targets[0].Account == "":
 		return true
 	}
 	return (old.Head != s.Head || old.Outcome.ExitCode() != 0) &&

@@ -114,7 +114,7 @@ func TestPlanTextShowsEveryKindOfChange(t *testing.T) {
 	}
 }
 
-// A golden file covers the cases that the reference text lacks.
+// The golden file covers the cases that TestPlanTextShowsEveryKindOfChange does not.
 func TestPlanTextMatchesGoldenFile(t *testing.T) {
 	child := &plan.Plan{Stack: "S~Nested", Region: "eu-west-1", Changes: []*plan.Change{{
 		LogicalID: "T", Type: "AWS::SNS::Topic", Action: plan.Retain, DeletionPolicy: "RetainExceptOnCreate",
@@ -158,7 +158,6 @@ func TestTextWithoutChanges(t *testing.T) {
 	}
 }
 
-// The JSON output covers every kind of change.
 func TestPlanJSONShowsEveryKindOfChange(t *testing.T) {
 	in := everyRow(t)
 	in.Current.Outputs.Set("Kept", "e")

@@ -9,8 +9,8 @@ import (
 // valueMembers lists the members of a stored resource that hold property or attribute values.
 var valueMembers = []string{"properties", "attributes", "observedProperties"}
 
-// Record redacts an object from the state bucket for logging, by the same rules as reports. State
-// itself stores these values as they appear in the template.
+// Record redacts an object from the state bucket for logging, by the same rules as reports. This is
+// needed because state stores values as they appear in the template, even if they look sensitive.
 func Record(v any) any { return record("", v) }
 
 func record(resourceType string, v any) any {
@@ -48,7 +48,8 @@ func record(resourceType string, v any) any {
 	return v
 }
 
-// plainMarks replaces the redaction marks in a value with their display text.
+// plainMarks replaces the [redactor]'s internal placeholders throughout v with text such as
+// "(hidden)".
 func plainMarks(v any) any {
 	switch v := v.(type) {
 	case *value.Object:

@@ -23,8 +23,8 @@ func shownInJSON(run *result.Run) *result.Run {
 
 // A view says how values are redacted.
 type view struct {
-	show     []string // the entries of show-values
-	verbatim bool     // each string is one value, and JSON in it keeps its formatting
+	show     []string // the entries of the input show-values
+	verbatim bool     // redact each string as a whole, without reformatting JSON in it
 }
 
 func (w view) redactor(subjects ...string) *redactor {
@@ -73,7 +73,7 @@ func (w view) plan(p *plan.Plan) *plan.Plan {
 
 func (w view) change(c *plan.Change) *plan.Change {
 	out := *c
-	out.Desired = nil // unredacted, so it must not be rendered
+	out.Desired = nil // drop the unredacted properties, so that nothing can render them
 	out.Properties = slices.Clone(c.Properties)
 	for i := range out.Properties {
 		p, r := &out.Properties[i], w.redactor(c.LogicalID, c.Type)
@@ -87,16 +87,18 @@ func (w view) change(c *plan.Change) *plan.Change {
 	return &out
 }
 
-// A redactor replaces sensitive values with opaque marks. Equal values get equal marks, so redacted
-// values can still be compared. Use one redactor per comparison.
+// A redactor replaces sensitive values with marks, which are numbered placeholders. Equal values
+// get equal marks, so redacted values can still be compared. Redact the old and new values of a
+// comparison with the same redactor.
 type redactor struct {
 	seen      map[string]int
 	permitted [][]string // paths whose values are shown, sensitive or not
 	inStrings bool       // redact each line and embedded JSON value of a string separately
-	depth     int        // the number of JSON strings around the current value
+	depth     int        // how many levels of JSON-in-a-string enclose the current value
 }
 
-// Marks contain NUL, so they cannot occur in sanitized text.
+// The placeholder for a hidden value is hiddenMark, a number and markEnd. Untrusted text cannot
+// imitate a placeholder, because sanitizing removes NUL characters.
 const (
 	hiddenMark = "\x00hidden:"
 	markEnd    = "\x00"
@@ -115,8 +117,8 @@ func (r *redactor) hide(v any) string {
 	return hiddenMark + strconv.Itoa(n) + markEnd
 }
 
-// property returns the redacted value of a top-level property or output. If known is set, the value
-// is a secret and is shown only if it is a secret's expression.
+// property returns the redacted value of a top-level property or output. Set known if the value is
+// known to be a secret. It is then hidden entirely, unless it is only a {{resolve:...}} reference.
 func (r *redactor) property(resourceType, name string, v any, known bool) any {
 	if text, _ := v.(string); known && v != nil && !secret.IsExpression(text) {
 		return r.hide(v)
@@ -166,7 +168,8 @@ func isSecretFlag(v any) bool {
 	return strings.HasPrefix(flag, "--") && !strings.ContainsAny(flag, "= ") && secretName(flag)
 }
 
-// text hides credentials within a string, keeping the result comparable.
+// text replaces credentials within a string with numbered placeholders, so that a changed
+// credential still shows as a change.
 func (r *redactor) text(s string) string {
 	c := Clean(s)
 	if strings.Count(c, hidden) == strings.Count(s, hidden) {
@@ -223,8 +226,8 @@ func shows(v any) bool {
 
 var dynamicReference = regexp.MustCompile(`^\{\{resolve:[a-z-]+:[^{}]*\}\}$`)
 
-// settle marks each hidden value in new as changed if it differs from the corresponding value in
-// old. An added value is only hidden.
+// settle returns a copy of new in which hidden values that differ from those in old are displayed
+// as "(hidden, changed)". A newly added value stays "(hidden)". had reports whether old exists.
 func settle(old any, had bool, new any) any {
 	if !had {
 		return new
@@ -252,7 +255,7 @@ func settle(old any, had bool, new any) any {
 		for i, v := range new {
 			switch {
 			case slices.ContainsFunc(was, func(w any) bool { return value.Equal(v, w) }):
-				out[i] = v // unchanged, though it may have moved
+				out[i] = v // the old list has an equal element, possibly at another index
 			case i < len(was):
 				out[i] = settle(was[i], true, v)
 			default:
@@ -264,7 +267,8 @@ func settle(old any, had bool, new any) any {
 	return new
 }
 
-// These match a mark raw, as a quoted JSON string, or escaped within one.
+// These match the placeholder for a hidden value in any of its forms: raw, encoded as a whole JSON
+// string, or escaped inside a longer JSON string.
 var (
 	markedHidden  = anyForm("hidden")
 	markedChanged = anyForm("changed")
@@ -275,7 +279,7 @@ func anyForm(kind string) *regexp.Regexp {
 	return regexp.MustCompile(`"` + inJSON + `"|` + inJSON + `|\x00` + kind + `:\d+\x00`)
 }
 
-// unmark replaces redaction marks with their display text.
+// unmark replaces the [redactor]'s internal placeholders with "(hidden)" or "(hidden, changed)".
 func unmark(text string) string {
 	return markedChanged.ReplaceAllString(markedHidden.ReplaceAllString(text, hidden), hiddenChanged)
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// embedded redacts a JSON string by its structure, so that it can still be parsed and compared.
-// v is the string or the function that builds it, and content its parsed form.
+// embedded redacts a string that contains JSON, such as a state machine definition. It redacts each
+// member separately, so that the result can still be parsed and compared. v is the string, or the
+// Fn::Join or Fn::Sub that builds it, and content is the parsed JSON.
 func (r *redactor) embedded(resourceType string, path []string, v, content any) any {
 	r.depth++
 	text := value.JSON(r.at(resourceType, path, content))
@@ -19,14 +20,17 @@ func (r *redactor) embedded(resourceType string, path []string, v, content any) 
 	return value.NewObject("Fn::Sub", text)
 }
 
-// embeddedReference matches a template's placeholder, and a path in a state machine.
+// embeddedReference matches a value that only refers to another one: an Fn::Sub variable such as
+// ${Name}, or a Step Functions path such as $.token.
 var embeddedReference = regexp.MustCompile(`^(\$\{[^{}]*\}|\$\$?(\.[\w\[\]*]+)*)$`)
 
 // hides reports whether a value is hidden because of its path.
 func (r *redactor) hides(resourceType string, path []string, v any) bool {
 	if r.depth > 0 {
 		text, isText := v.(string)
-		if embeddedReference.MatchString(text) || !isText && len(path) > 1 && path[len(path)-2] == "States" { // in a state machine, a key under States is only a state's name
+		// References are safe to show. So is an object under "States" in a state machine: a key
+		// such as "GetToken" names a state, not a secret.
+		if embeddedReference.MatchString(text) || !isText && len(path) > 1 && path[len(path)-2] == "States" {
 			return false
 		}
 		// Hide the value if `key: "value"` would be hidden as a credential in plain text.

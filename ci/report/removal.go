@@ -5,7 +5,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// removalOutcome describes the value of a property after it has left the template.
+// removalOutcome describes the value that a property has in AWS after it is removed from the
+// template: unchanged, cleared or reset to its default.
 func removalOutcome(r plan.Removal) string {
 	text := oneLine(shorten(unmark(value.JSON(expand(r.Value))), maxValueLength))
 	switch {

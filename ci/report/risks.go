@@ -19,15 +19,15 @@ func riskTitle(kind result.RiskKind) string {
 	return "Likely to fail"
 }
 
-// risksOf returns a run's risks of one kind. It clears a risk's Stack if that is the run's only
-// stack.
+// risksOf returns a run's risks (warnings about planned changes) of one kind. If the run has only
+// one stack, it clears that stack's name from the risks, so that reports do not repeat it.
 func risksOf(run *result.Run, kind result.RiskKind) (all []result.Risk) {
 	for _, s := range run.Stacks {
 		for _, r := range s.Risks {
 			if r.Stack += run.Apart(s); len(run.Stacks) == 1 && r.Stack == s.Name {
 				r.Stack = ""
 			}
-			if strings.Contains(s.Remedy, r.Remedy) { // the stack's error already shows this remedy
+			if strings.Contains(s.Remedy, r.Remedy) { // the stack's error already gives this advice
 				r.Remedy = ""
 			}
 			if r.Kind == kind {
@@ -59,7 +59,8 @@ func unchecked(run *result.Run) string {
 	return strings.Join(slices.Compact(all), "; ")
 }
 
-// risks writes the first few risks of each kind. More could displace the plan from a comment.
+// risks writes the warnings about planned changes, such as "Likely to fail". It shows only the
+// first few of each kind, to leave room for the plan in a pull request comment.
 func (p *page) risks() {
 	for _, kind := range riskKinds {
 		all := risksOf(p.run, kind)
@@ -105,7 +106,8 @@ func risksText(run *result.Run) string {
 	return string(t)
 }
 
-// setRisks adds the findings of a stack's checks to its JSON.
+// setRisks adds the warnings about a stack's planned changes, and the checks that could not run, to
+// the stack's JSON object.
 func setRisks(o *value.Object, s *result.Stack) *value.Object {
 	if len(s.Risks) > 0 {
 		o.Set("risks", list(s.Risks, func(r result.Risk) *value.Object {

@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// readableRules returns the rules of one plan with their condition values, and with
-// security groups named by construct. Other plans may define those groups.
+// readableRules prepares the IAM and network rules of plan p for display. It formats their
+// conditions, and replaces security group IDs with construct paths. It looks for the groups in all
+// plans, because a rule can refer to a group in another stack.
 func readableRules(rules []exposure.Rule, p *plan.Plan, all ...*plan.Plan) []exposure.Rule {
 	groups := map[string]string{}
 	for _, root := range all {

@@ -23,11 +23,13 @@ import (
 // A Section is one job's part of a pull request's comment. The jobs of a matrix share the comment:
 // each replaces its own section and keeps the others'.
 type Section struct {
-	Leg  string `json:"leg"`            // hash of the inputs that select stacks and state
+	// Leg identifies a matrix job. It is a hash of the inputs that select stacks and state.
+	Leg  string `json:"leg"`
 	Name string `json:"name,omitempty"` // the sort key
 	Head string `json:"head,omitempty"` // the commit that the section describes
-	Run  string `json:"run,omitempty"`  // the workflow run, with its attempt, that wrote it
-	// Targets and Leg together identify the section; see [With].
+	Run  string `json:"run,omitempty"`  // the workflow run that wrote it, as "ID.attempt"
+	// Targets lists the stacks that the job worked on. A new section replaces an old one with the
+	// same Leg and Targets; see [With].
 	Targets []Target `json:"targets,omitempty"`
 
 	Title   string         `json:"title"` // the body's first line, as Markdown
@@ -39,7 +41,8 @@ type Section struct {
 	Stacks  int            `json:"stacks"`
 	// Review holds the plans that a deploy is checked against; see package review.
 	Review []review.Plan `json:"review,omitempty"`
-	// Templates is set for a template comparison, which does not count as a reviewed plan.
+	// Templates is set if the job only compared templates, without reading AWS. Such a section does
+	// not count as a reviewed plan.
 	Templates bool `json:"templates,omitempty"`
 	// Truncated is set if the body was cut to fit.
 	Truncated bool `json:"truncated,omitempty"`
@@ -57,9 +60,10 @@ func NewSection(run *result.Run) Section {
 	}
 }
 
-// A section lies between two HTML comments. The first holds the encoded fields, which cannot close
-// it. The second holds a hash of the body, so that a body cannot contain its own end marker and
-// edits are detected.
+// sectionStart matches the first of the two HTML comments that enclose a section. It holds the
+// section's fields in base64, so that no value can end the HTML comment early. The closing HTML
+// comment holds a hash of the body, so that text in the body cannot imitate it and edits are
+// detected.
 var sectionStart = regexp.MustCompile(`^<!-- section ([0-9A-Za-z_-]+) -->$`)
 
 func sectionEnd(body string) string {
@@ -109,7 +113,7 @@ func Sections(comment string) []Section {
 		if !ok {
 			continue
 		}
-		// The body ends at the first end marker that matches it.
+		// The body ends at the first "<!-- end" comment that has the hash of the text before it.
 		for at := 0; ; {
 			i := strings.Index(after[at:], "<!-- end ")
 			if i < 0 {
@@ -141,7 +145,7 @@ func Compose(sections []Section, head string, limit int, rest string) string {
 	for _, s := range sections {
 		overhead -= len(s.Body)
 	}
-	overhead += 16 * len(sections) // room for the Truncated field
+	overhead += 16 * len(sections) // the encoded fields grow when Truncated is set
 	for i, most := range shares(sections, limit-overhead) {
 		if s := &sections[i]; len(s.Body) > most {
 			s.Body, s.Truncated = Fit(s.Body, most, rest), true
@@ -150,8 +154,8 @@ func Compose(sections []Section, head string, limit int, rest string) string {
 	return compose(sections, head)
 }
 
-// shares divides room among the bodies. Short ones get their full length, and the others share the
-// remainder equally.
+// shares divides room, in bytes, among the sections' bodies. Short bodies get their full length,
+// and the others share the remainder equally.
 func shares(sections []Section, room int) []int {
 	order := make([]int, len(sections))
 	for i := range order {
@@ -190,7 +194,7 @@ func compose(sections []Section, head string) string {
 		switch {
 		case s.brief() && alone:
 			s.Body = s.heading()
-		case s.brief(): // already shown in the list above
+		case s.brief(): // the section has only a title, which the list above shows
 			s.Body = ""
 			b.WriteString(s.start() + "\n" + sectionEnd("") + "\n")
 			continue

@@ -30,7 +30,7 @@ func TestCommentSectionsRoundTrip(t *testing.T) {
 		t.Errorf("a section that somebody edited is none (-want +got):\n%s", d)
 	}
 	for i := range len(text) {
-		Sections(text[:i]) // no prefix of a comment may cause a panic
+		Sections(text[:i]) // a truncated comment must not cause a panic
 	}
 }
 
@@ -62,7 +62,7 @@ func TestHeadlineSummarizesAllJobs(t *testing.T) {
 	tests := []struct {
 		name     string
 		sections []Section
-		want     string // the first line
+		want     string // the comment's first line
 	}{
 		{"one job needs no headline", []Section{leg("a", "x\n")}, ""},
 		{"plans are added up", []Section{leg("a", "x\n"), leg("b", "x\n")}, "## This would delete 2 resources and create 4 in 2 stacks"},

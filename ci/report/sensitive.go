@@ -9,11 +9,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// blocks names the maps and name-value lists in which users often put secrets under arbitrary
-// names. Their names are shown and their values hidden.
+// blocks lists the properties, in lower case, in which users often put secrets under arbitrary
+// names, such as environment variables. Reports show the names of their entries and hide the
+// values.
 var blocks = []string{"environment", "variables", "environmentvariables", "runtimeenvironmentvariables", "buildenvironmentvariables", "connectionproperties", "optionsettings"}
 
-// notBlocks lists, by type, the block names that hold ordinary settings.
+// notBlocks lists the exceptions to blocks, by resource type. For example, the Environment of a
+// CodeBuild project holds ordinary settings, not variables.
 var notBlocks = map[string][]string{
 	"AWS::CodeBuild::Project": {"environment"},
 	"AWS::MWAA::Environment":  {"environment"},
@@ -22,7 +24,9 @@ var notBlocks = map[string][]string{
 // sensitive reports whether values at path are hidden. path has member names but no list indexes.
 func sensitive(resourceType string, path []string) bool {
 	if (resourceType == "AWS::CloudFormation::Stack" || remote.Is(resourceType)) && len(path) == 2 && path[0] == "Parameters" {
-		return true // the child's NoEcho parameters are not known here
+		// Hide all parameters of a nested stack, because it is not known here which of them are
+		// NoEcho.
+		return true
 	}
 	if resourceType == "AWS::ApiGateway::ApiKey" && len(path) == 1 && path[0] == "Value" {
 		return true
@@ -41,7 +45,8 @@ func sensitive(resourceType string, path []string) bool {
 	return secretName(last)
 }
 
-// labels lists the members that identify an entry of a block.
+// labels lists the members, in lower case, that stay visible when the values of environment
+// variables and the like are hidden, such as Name in a {Name, Value} pair.
 var labels = []string{"name", "key", "type", "namespace", "optionname", "resourcename"}
 
 // namesSecret reports whether o is a name-value pair whose name suggests a secret.
@@ -54,8 +59,8 @@ func namesSecret(o *value.Object) bool {
 	return false
 }
 
-// secretWords lists the final words of names that suggest a secret. PasswordLength, SecretArn and
-// ClientTokenTtl do not match.
+// secretWords lists the words that suggest a secret when a name ends with them. DbPassword matches,
+// but PasswordLength, SecretArn and ClientTokenTtl do not.
 var secretWords = []string{
 	"password", "passwd", "pwd", "passphrase", "passcode", "secret", "secretstring", "secretbinary", "token", "credential", "credentials",
 	"userdata", "apikey", "accesskey", "secretkey", "secretaccesskey", "privatekey", "signingkey", "encryptionkeyvalue", "sharedkey",

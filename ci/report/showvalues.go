@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// Users can reveal values at sensitive paths with entries of the form Subject:Path. The subject is
-// a logical ID, a resource type or "Outputs". The path is a dotted list of member names, in which *
-// matches any one name, and covers everything below it.
+// Users can reveal values at sensitive paths with the input show-values, whose entries have the
+// form Subject:Path. The subject is a logical ID, a resource type or "Outputs". The path is a
+// dotted list of member names, in which * matches any one name, and covers everything below it.
 //
 // Known secrets and apparent credentials stay hidden.
 
@@ -31,7 +31,8 @@ func parseShowValue(entry string) (subject string, path []string) {
 	return entry[:i], strings.Split(entry[i+1:], ".")
 }
 
-// permitted returns the paths of the entries that apply to any of the subjects.
+// permitted returns the paths of the show-values entries whose subject (a logical ID, a resource
+// type or "Outputs") is one of subjects.
 func permitted(entries []string, subjects ...string) [][]string {
 	var paths [][]string
 	for _, e := range entries {
@@ -42,7 +43,8 @@ func permitted(entries []string, subjects ...string) [][]string {
 	return paths
 }
 
-// permits reports whether the value at a path, which has no list indexes, may be shown.
+// permits reports whether the user asked, with the input show-values, to see the value at path.
+// path has member names but no list indexes.
 func (r *redactor) permits(path []string) bool {
 	return slices.ContainsFunc(r.permitted, func(p []string) bool {
 		return len(p) <= len(path) && slices.EqualFunc(p, path[:len(p)], func(want, name string) bool { return want == "*" || want == name })

@@ -8,10 +8,10 @@ import (
 // openBlocks are the Markdown blocks that enclose a line of a report.
 type openBlocks struct {
 	heading string   // the current stack's heading
-	details []string // opening lines
-	fence   string   // opening line
-	table   []string // header and delimiter rows
-	alert   string   // opening line
+	details []string // the <details> lines that are still open
+	fence   string   // the line that opened the current code block
+	table   []string // the current table's header and delimiter rows
+	alert   string   // the line that opened the current alert
 }
 
 // after returns the blocks that are open after the line.
@@ -54,7 +54,9 @@ func split(markdown string, limit int) (pages []string) {
 	var page strings.Builder
 	var open openBlocks
 	for line := range strings.Lines(markdown) {
-		if len(line) > limit/2 { // cutting it could turn a code span into markup
+		// Drop the whole line. Cutting it could leave a code span unclosed, and untrusted text in
+		// the span would then be rendered as Markdown.
+		if len(line) > limit/2 {
 			line = "(A line that is too long for a comment is in the job summary.)\n"
 		}
 		next := open.after(line)

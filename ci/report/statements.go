@@ -27,8 +27,9 @@ func unmatched(statements, others []any) (indexes []int) {
 // longStatement is the number of lines above which only the changes in a statement are shown.
 const longStatement = 12
 
-// statements lists the statements that differ, whatever their order. Each is shown whole or
-// with context, because an action means little without its effect and resources.
+// statements adds the differences between two lists of IAM policy statements, ignoring their order.
+// A changed statement is shown with its unchanged parts, because an Action means little without its
+// Effect and Resource.
 func (c *comparison) statements(path string, old, new []any) {
 	removed, added := unmatched(old, new), unmatched(new, old)
 	for _, s := range alignValues(pick(old, removed), pick(new, added)) {

@@ -9,9 +9,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// A Target is a stack in its resolved environment.
+// A Target identifies a stack by its account, region and name.
 type Target struct {
-	Account string `json:"account,omitempty"` // empty without credentials
+	Account string `json:"account,omitempty"` // "" if the job had no AWS credentials
 	Region  string `json:"region"`
 	Stack   string `json:"stack"`
 }
@@ -22,8 +22,9 @@ func (t Target) compare(o Target) int {
 
 func (t Target) sameEnvironment(o Target) bool { return t.Account == o.Account && t.Region == o.Region }
 
-// With adds own to sections and removes the sections that it makes obsolete.
-// Jobs with equal inputs keep separate sections if their targets differ.
+// With adds own, this job's section, to a copy of sections, and removes the sections that own makes
+// obsolete. Jobs with equal inputs keep separate sections if their stacks, accounts or regions
+// differ.
 func With(sections []Section, own Section) []Section {
 	own.Targets = slices.SortedFunc(slices.Values(own.Targets), Target.compare)
 	same := func(s Section) bool { return s.Leg == own.Leg && slices.Equal(s.Targets, own.Targets) }
@@ -34,14 +35,19 @@ func With(sections []Section, own Section) []Section {
 			return false
 		case same(s):
 			return true
-		case len(s.Targets) == 0 && s.Stacks > 0: // written before sections had targets
+		case len(s.Targets) == 0 && s.Stacks > 0: // written by an older release, which did not record Targets
 			return true
-		case len(s.Targets) == 0 || s.Targets[0].Account == "": // the job failed early or had no credentials; keep it only if it belongs to this run
+		// The job that wrote s failed before it reached a stack, or had no AWS credentials. Keep s
+		// only if it is from this workflow run.
+		case len(s.Targets) == 0 || s.Targets[0].Account == "":
 			return s.Run != own.Run
-		case s.Outcome == result.Cancelled: // a cancelled job may list only the stacks that it reached
+		// A cancelled job may list only the stacks that it reached, so match it by account and
+		// region instead.
+		case s.Outcome == result.Cancelled:
 			return s.Run != own.Run && s.sharesEnvironment(own)
 		}
-		// A new commit added, removed or renamed a stack.
+		// If a new commit added, removed or renamed a stack, no existing section has the same
+		// Targets as own. Replace the earlier commit's section for the same account and region.
 		return newTargets && s.Head != own.Head && s.sharesEnvironment(own)
 	})
 	out = append(out, own)
@@ -55,7 +61,7 @@ func (s Section) sharesEnvironment(o Section) bool {
 	return slices.ContainsFunc(s.Targets, func(t Target) bool { return slices.ContainsFunc(o.Targets, t.sameEnvironment) })
 }
 
-// environments describes each account and region of a section. The targets are sorted.
+// environments returns each distinct "account/region" of a section. s.Targets must be sorted.
 func (s Section) environments() []string {
 	var out []string
 	for _, t := range slices.CompactFunc(slices.Clone(s.Targets), Target.sameEnvironment) {

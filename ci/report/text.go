@@ -57,7 +57,7 @@ func stackText(s *result.Stack) string {
 		b.WriteString(indented(messageText(f.Message, f.Remedy, "")))
 	}
 	for _, u := range s.Unaddressed {
-		if u.LogicalID == "" { // the stack as a whole
+		if u.LogicalID == "" { // the problem concerns the whole stack
 			b.WriteString(messageText(u.Reason, u.Remedy, name+": "))
 			continue
 		}

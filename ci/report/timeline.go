@@ -96,9 +96,9 @@ func gantt(run *result.Run) string {
 	return text
 }
 
-// criticalPath marks the operations on a stack's critical path. It walks back from the last
-// operation through its dependencies or, if they are unknown, through the operation that ended last
-// before it started.
+// criticalPath reports, for each operation in s.Timeline, whether it is on the critical path. It
+// starts at the operation that ended last, and repeatedly steps back to the dependency that ended
+// last. If no dependency is known, it steps to whichever operation ended just before.
 func criticalPath(s *result.Stack) []bool {
 	critical := make([]bool, len(s.Timeline))
 	end := func(i int) time.Time { return s.Timeline[i].Start.Add(s.Timeline[i].Took) }

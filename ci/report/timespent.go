@@ -8,13 +8,15 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// timeSpent formats a breakdown of a run's duration. Each moment counts once: for AWS if an
-// operation was in progress, otherwise for assets if one was being built or uploaded.
+// timeSpent formats a breakdown of a run's duration. Overlapping work is counted once. Time during
+// which any resource operation was running counts as waiting for AWS, and only the remaining time
+// can count as building or uploading assets.
 func timeSpent(run *result.Run) string {
 	var operations []result.Span
 	for _, s := range run.Stacks {
 		if len(s.Pending) > 0 {
-			return "" // the timeline lacks the operations that did not end
+			// Unfinished operations are missing from the timeline, so the breakdown would be wrong.
+			return ""
 		}
 		operations = append(operations, innermost(s.Timeline)...)
 	}
@@ -35,7 +37,8 @@ func timeSpent(run *result.Run) string {
 	return "**Time:** " + strings.Join(parts, " · ")
 }
 
-// innermost omits nested stacks, whose spans include their own planning and assets.
+// innermost drops the span of each nested stack and keeps the spans of its resources. A nested
+// stack's own span includes planning and assets, which must not count as waiting for AWS.
 func innermost(spans []result.Span) []result.Span {
 	parents := map[string]bool{}
 	for _, span := range spans {

@@ -52,7 +52,9 @@ func title(run *result.Run, name func(string) string) string {
 		return capital(subject) + " drifted"
 	case result.Failed:
 		if planned(run) && run.Command == "diff" && !failed(run) {
-			break // the diff failed only because it has changes
+			// There was no error: the input fail or fail-on rejected the changes. Use the plan's
+			// normal title.
+			break
 		}
 		switch some := slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return s.Outcome != result.Failed || s.NotStarted }); {
 		case len(some) == 1:
@@ -91,7 +93,7 @@ func title(run *result.Run, name func(string) string) string {
 	return did + " " + subject
 }
 
-// retained counts the resources that successful stacks left in AWS by policy.
+// retained counts the resources that successful stacks left in AWS instead of deleting them.
 func retained(run *result.Run) (n int) {
 	for _, s := range run.Stacks {
 		if s.Outcome == result.Success {
@@ -111,15 +113,16 @@ func withLeft(run *result.Run) string {
 			}
 		}
 	}
-	left := "issues" // not about a resource
+	left := "issues" // used if all problems concern whole stacks
 	if n > 0 {
 		left = amount.Of(n, "resource")
 	}
 	return ", with " + left + " needing attention"
 }
 
-// whereDestroyed returns the title's subject for a partial destroy. Unchanged stacks were rejected
-// or had no state.
+// whereDestroyed names the stacks in the title of a partial destroy, as in "2 of 4 stacks, and 1
+// more partially". An unchanged stack does not count as destroyed, because its destroy was rejected
+// or it had no state.
 func whereDestroyed(run *result.Run, all string, name func(string) string) string {
 	whole, part := 0, 0
 	for _, s := range run.Stacks {
@@ -135,7 +138,7 @@ func whereDestroyed(run *result.Run, all string, name func(string) string) strin
 	return fmt.Sprintf("%d of %s, and %d more partially", whole, all, part)
 }
 
-// whereChanged returns the title's subject for a plan, counting only the stacks with changes.
+// whereChanged names the stacks with changes in the title of a plan, as in "2 of 5 stacks".
 func whereChanged(run *result.Run, all string, name func(string) string) string {
 	changed := slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return !s.Changed })
 	switch {
@@ -147,7 +150,8 @@ func whereChanged(run *result.Run, all string, name func(string) string) string 
 	return fmt.Sprintf("%d of %s", len(changed), all)
 }
 
-// onlyResumes reports whether a stack's planned work consists of pending operations.
+// onlyResumes reports whether a stack's plan has no changes, but a deploy would resume operations
+// that an earlier run left pending.
 func onlyResumes(s *result.Stack) bool {
 	return s.Plan != nil && !s.Plan.Changed() && len(s.Pending) > 0
 }

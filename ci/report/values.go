@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// expand replaces JSON strings with their content, and functions that build a string with that
-// string, in the notation of Fn::Sub.
+// expand rewrites a value for display and comparison. A string that contains JSON becomes the
+// parsed JSON, and an Fn::Join or Fn::Sub becomes one string with ${...} placeholders.
 func expand(v any) any {
 	if content, ok := embeddedJSON(v); ok {
 		v = content
@@ -35,7 +35,8 @@ func expand(v any) any {
 	return v
 }
 
-// templateText returns a string, or the one that Fn::Join or Fn::Sub builds.
+// templateText returns the text of v if v is a string, an Fn::Sub of a string, or an Fn::Join.
+// placeholder renders the parts of an Fn::Join that are not literal.
 func templateText(v any, placeholder func(any) string) (string, bool) {
 	if call, ok := v.(*value.Object); ok && call.Len() == 1 && call.Has("Fn::Sub") {
 		v = call.Value("Fn::Sub")
@@ -58,7 +59,9 @@ func embeddedJSON(v any) (content any, ok bool) {
 		return nil, false
 	}
 	content, err := value.Parse([]byte(text))
-	if err != nil { // a placeholder may stand for a number
+	// An unquoted ${...} placeholder, such as one for a number, is not valid JSON. Quote such
+	// placeholders and try again.
+	if err != nil {
 		content, err = value.Parse([]byte(stringOrPlaceholder.ReplaceAllStringFunc(text, func(match string) string {
 			if match[0] == '$' {
 				return `"` + match + `"`

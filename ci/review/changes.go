@@ -10,8 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// fingerprintSize is the length in bytes of the hash of one change. The hash is keyed, so readers
-// of the comment cannot compute a collision.
+// fingerprintSize is the length in bytes of a fingerprint, which is the HMAC of one planned change.
+// Someone who can read the pull request comment but lacks the key cannot compute a collision.
 const fingerprintSize = 10
 
 // Shown holds the plans that one pull request showed to its reviewers.
@@ -20,7 +20,8 @@ type Shown struct {
 	Plans []Plan
 }
 
-// WithFingerprints returns the plans of a run with their Fingerprints.
+// WithFingerprints returns a copy of plans with [Plan.Fingerprints] filled in from the run. scope
+// is the pull request, as owner/repo#number.
 func WithFingerprints(plans []Plan, run *result.Run, scope string) []Plan {
 	plans = slices.Clone(plans)
 	for _, s := range run.Stacks {
@@ -47,12 +48,14 @@ func fingerprint(s *result.Stack, scope, form string) []byte {
 	return mac.Sum(nil)[:fingerprintSize]
 }
 
-// Unreviewed lists the changes to a stack that none of the pull requests showed.
+// Unreviewed lists the planned changes to a stack that appear in none of the pull requests' plans.
 //
-// A plan that equals a reviewed one is accepted. Otherwise each change must appear in one of the
-// plans with the same new value. Old values may differ, because other pull requests were deployed
-// in between. After a deploy from outside a workflow, old values may differ for other reasons, so
-// only an equal plan is accepted.
+// If the stack's plan equals a reviewed plan, the list is empty. If not, each change must appear in
+// some reviewed plan with the same new value. The old value may differ, because other pull requests
+// may have been deployed since the review.
+//
+// If the latest deploy ran outside a workflow, only an equal plan is accepted. Ignoring old values
+// could then overwrite that deploy's changes without review.
 func Unreviewed(s *result.Stack, pulls []Shown) ([]string, error) {
 	seen := map[string]bool{}
 	for _, pull := range pulls {

@@ -11,13 +11,13 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A fact is one statement of a plan, such as the new value of a property. Comments store
-// fingerprints of facts, so their forms must stay the same between releases.
+// A fact is one reviewable detail of a plan, such as the new value of a property. Pull request
+// comments store hashes of encoded facts, so the encoding must not change between releases.
 type fact struct {
 	label string
-	// forms are the encodings of the fact that count as a match. forms[0] is this plan's. The
-	// others are those of an earlier plan, made before the resources that the value refers to
-	// existed.
+	// forms lists the encodings of the fact, any of which may match a reviewed plan. forms[0] is
+	// how the current plan encodes it. The others are how an earlier plan encoded it if the value
+	// was unknown then, such as the ARN of a resource that did not exist yet.
 	forms []string
 	parts []fact // smaller facts that together are equivalent to this one
 }
@@ -61,7 +61,9 @@ func resourceFacts(p *plan.Plan, c *plan.Change) (facts []fact) {
 		return valueAt(resource+form(name), v, p.Expressions["Resources."+c.LogicalID+"."+name])
 	}
 	switch action := string(c.Action); {
-	case c.Gone() && plan.HasHashedLogicalID(c.Type) && hasSuccessor(p, c): // not compared: which old version is deleted depends on the order of the deploys
+	// Deleting an old revision, such as a Lambda version, needs no review. Which revision is
+	// deleted depends on the order in which pull requests are deployed.
+	case c.Gone() && plan.HasHashedLogicalID(c.Type) && hasSuccessor(p, c):
 	case c.Gone():
 		add(action, action, c.PhysicalID, c.DeletionPolicy)
 	case c.Action == plan.Replace, c.Action == plan.MayReplace:
@@ -81,7 +83,7 @@ func resourceFacts(p *plan.Plan, c *plan.Change) (facts []fact) {
 	for _, change := range c.Properties {
 		switch {
 		case change.Path == "TemplateURL" && c.Type == "AWS::CloudFormation::Stack" && c.ChildChanged && !c.Untold:
-			// The nested stack's own plan has the changes.
+			// Skip the template URL, because the nested stack's own plan lists the actual changes.
 		case !change.HasNew:
 			add("the removal of "+change.Path, "unset", change.Path)
 		default:
@@ -98,7 +100,8 @@ func resourceFacts(p *plan.Plan, c *plan.Change) (facts []fact) {
 	return facts
 }
 
-// hasSuccessor reports whether the plan creates another revision of the same construct.
+// hasSuccessor reports whether the plan creates a newer revision of resource c, such as a new
+// Lambda version of the same function. Their logical IDs differ only in the trailing hash.
 func hasSuccessor(p *plan.Plan, c *plan.Change) bool {
 	const hashLength = 32 // length of the hash that the CDK appends to the logical ID
 	n := len(c.LogicalID) - hashLength
@@ -126,7 +129,8 @@ func outputFacts(p *plan.Plan) (facts []fact) {
 			facts = append(facts, v.fact(label))
 		}
 	}
-	// An export whose name is not known yet has no entry in p.Outputs.
+	// An export whose name is not known until the deploy has no entry in p.Outputs. Use the
+	// template expression for its name, which is in p.Behind.
 	for _, name := range slices.Sorted(maps.Keys(p.Behind)) {
 		if output, ok := strings.CutPrefix(name, "Exports."); ok && plan.Intrinsic(p.Behind[name]) {
 			facts = append(facts, newFact("the export name of output "+output, p.Stack, name, "name", plan.HashValue(p.Behind[name])))

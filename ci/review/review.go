@@ -1,12 +1,13 @@
 // Package review checks that a deploy's plan matches the plan reviewed on a pull request.
 //
-// The comment stores a summary and a digest of each plan; see [Of]. A deploy plans again, and
-// continues only if every stack with changes has a reviewed plan with the same digest. The listed
-// resource changes only explain a mismatch and never decide it. [Unreviewed] also accepts a plan
-// that combines several reviewed ones.
+// The pull request comment stores a summary and a digest of each plan; see [Of]. A deploy plans
+// again, and continues only if every stack with changes has a reviewed plan with the same digest.
+// The summary is used only to explain a mismatch. [Unreviewed] also accepts a plan that combines
+// the changes of several reviewed plans.
 //
-// The digest covers values, including those that the comment hides, so it is deliberately slow to
-// compute. It is salted with the pull request, so a copy on another pull request approves nothing.
+// The digest covers property values, including those that the comment hides. It is deliberately
+// slow to compute, to make guessing hidden values expensive. It is salted with the pull request, so
+// a comment copied to another pull request approves nothing.
 package review
 
 import (
@@ -30,19 +31,21 @@ type Plan struct {
 	Account string `json:"account,omitempty"`
 	Digest  string `json:"digest"`
 	Rows    []Row  `json:"rows,omitempty"`
-	// Fingerprints identify the individual changes; see [Unreviewed].
+	// Fingerprints holds a fixed-size hash of each individual change, concatenated; see
+	// [Unreviewed].
 	Fingerprints []byte `json:"fingerprints,omitempty"`
 }
 
-// A Row is a resource that changes.
+// A Row summarizes the planned change to one resource.
 type Row struct {
-	LogicalID  string      `json:"id"` // Nested/Resource in a nested stack
+	LogicalID  string      `json:"id"` // "Nested/Resource" for a resource in a nested stack
 	Type       string      `json:"type"`
 	Action     plan.Action `json:"action"`
 	Properties []string    `json:"properties,omitempty"`
 }
 
-// rounds is the PBKDF2 iteration count. Each guess at a hidden value takes about 10 ms.
+// rounds is the PBKDF2 iteration count for a plan's digest. It makes each attempt to guess a hidden
+// value from the digest take about 10 ms.
 const rounds = 50_000
 
 // Of returns the plans of the stacks that would change. scope is their pull request, or "".
@@ -50,7 +53,7 @@ func Of(run *result.Run, scope string) ([]Plan, error) {
 	var out []Plan
 	for _, s := range run.Stacks {
 		if s.Plan == nil || !s.Plan.Approvable() || s.Plan.FromTemplates {
-			continue // a template comparison does not predict a deploy
+			continue // nothing to approve, or only templates were compared
 		}
 		digest, err := pbkdf2.Key(sha256.New, s.Plan.Digest(), []byte("cdkd-action plan 1\n"+strings.ToLower(scope)), rounds, 16)
 		if err != nil {
@@ -89,8 +92,8 @@ func rows(p *plan.Plan, prefix string) []Row {
 	return out
 }
 
-// Digest returns one hash for all plans of a run. A run without changes also has one, so that an
-// empty string never approves anything.
+// Digest returns one hash for all plans of a run. The hash is non-empty even for a run without
+// changes, so that an empty string never matches as an approved digest.
 func Digest(plans []Plan) string {
 	h := sha256.New()
 	if len(plans) == 0 {

@@ -85,7 +85,6 @@ func TestMismatchWithReviewedPlanIsExplained(t *testing.T) {
 	}
 }
 
-// A template comparison does not count as a reviewed plan.
 func TestTemplateComparisonIsNotReviewable(t *testing.T) {
 	p := queue("2")
 	p.FromTemplates = true

@@ -46,15 +46,17 @@ func withFunctions(planned, written any) any {
 	return planned
 }
 
-// fact returns the fact that the property has this value. A value that is not known yet is
-// identified by its template expression and that expression's inputs.
+// fact returns the [fact] that a property or output is set to v. A value that is unknown until the
+// deploy is identified by its template expression and the values that the expression reads, such as
+// parameters.
 func (v newValue) fact(label string) fact {
 	f := fact{label: label}
 	if !v.provisional && !plan.Unresolved(v.planned) {
 		f.forms = []string{form(v.path, "value", plan.HashValue(v.planned))}
 	}
 	text, inputs := value.JSON(v.written), maps.Clone(v.inputs)
-	maps.DeleteFunc(inputs, func(name string, _ any) bool { // drop the imports that only other parts of the value use
+	// v may be only part of a property. Drop the cross-stack imports that this part does not use.
+	maps.DeleteFunc(inputs, func(name string, _ any) bool {
 		return strings.HasPrefix(name, "{") && !strings.Contains(text, name)
 	})
 	written := plan.HashValue(v.written)
@@ -64,7 +66,9 @@ func (v newValue) fact(label string) fact {
 	return f
 }
 
-// subsets lists the sets of inputs that an earlier plan may have known, starting with all.
+// subsets returns every subset of an expression's inputs, starting with the full set, because the
+// reviewed plan may have known only some of them. For more than 8 inputs, it returns only the full
+// and the empty set.
 func subsets(inputs map[string]any) []map[string]any {
 	const limit = 8
 	all := []map[string]any{inputs}
@@ -81,10 +85,12 @@ func subsets(inputs map[string]any) []map[string]any {
 	return all
 }
 
-// unordered are the lists to which several pull requests can add entries independently.
+// unordered names the list properties whose entries are reviewed one by one, so that several pull
+// requests can each add an entry.
 var unordered = []string{"Environment", "ManagedPolicyArns", "SecurityGroupEgress", "SecurityGroupIngress", "Statement", "Tags"}
 
-// edits breaks the change from old down into the members and entries that differ.
+// edits returns one fact for each object member or list entry that differs between old and v. It
+// returns nil if the value can only be compared as a whole.
 func (v newValue) edits(name string, old any) (edits []fact) {
 	part := func(path string, planned, written any) newValue {
 		return newValue{v.path + path, planned, written, v.inputs, v.provisional}

@@ -59,7 +59,7 @@ func (d *description) findRoute(r *http.Request) (*routers.Route, map[string]str
 		segments = append(strings.Split(before, "/"), "matching-refs", ref)
 	}
 	for template, operations := range d.Paths {
-		// Octokit adds {base}...{head} as an alias of GitHub's {basehead}.
+		// Skip the {base}...{head} path, which Octokit adds as an alias of GitHub's {basehead}.
 		if operations[method] == nil || strings.Contains(template, "}...{") || strings.Count(template, "/") != len(segments)-1 {
 			continue
 		}
@@ -118,8 +118,9 @@ func (d *description) extract(path, method string) (*openapi3.T, error) {
 	return openapi3.NewLoader().LoadFromData(text)
 }
 
-// examplePull returns a pull request for a handler to fill in. Only validation needs
-// the hundreds of fields in GitHub's example.
+// examplePull returns the JSON of a pull request for a handler to fill in. When responses are
+// validated, it is the example from GitHub's OpenAPI document, which has all the required fields.
+// Without validation, a minimal object is enough.
 func examplePull() map[string]any {
 	text := json.RawMessage(`{"value": [{"id": 1, "head": {"ref": "topic", "sha": "6dcb09b5b57875f334f61aebed695e2e4193db5e", "repo": {}}, "base": {"ref": "main", "repo": {}}}]}`)
 	d, err := loadDescription(Versions[0])

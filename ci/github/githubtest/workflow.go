@@ -44,7 +44,8 @@ func (w *Workflow) Granted(job string) Permissions {
 	return w.Permissions
 }
 
-// Lowered returns the permissions with one of them a level lower.
+// Lowered returns a copy of p in which scope is reduced from write to read, or from read to no
+// access.
 func (p Permissions) Lowered(scope string) Permissions {
 	out := maps.Clone(p)
 	if out[scope] == "write" {

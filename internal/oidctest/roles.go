@@ -9,9 +9,10 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// Roles is a CloudFormation template with roles, deployed to every account.
+// Roles is a parsed CloudFormation template that defines IAM roles. The roles are assumed to exist
+// in every account.
 type Roles struct {
-	repository string // as GitHub spells it
+	repository string // "owner/name", capitalized as on GitHub
 
 	Mappings  map[string]map[string]map[string][]string `yaml:"Mappings"`
 	Resources map[string]struct {
@@ -28,7 +29,8 @@ type statement struct {
 	Condition map[string]map[string]yaml.Node `yaml:"Condition"`
 }
 
-// ReadRoles reads a template and deploys it with the parameters that GitHub reports for a repository.
+// ReadRoles parses the role template in file. The template's parameters take their values from
+// repository ("owner/name"), [OwnerID] and [RepositoryID].
 func ReadRoles(t *testing.T, file, repository string) (r Roles) {
 	r.repository = repository
 	read(t, file, &r)

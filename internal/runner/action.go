@@ -71,8 +71,9 @@ func misplaced(n *yaml.Node, path string) string {
 	return ""
 }
 
-// inputs returns a step's INPUT_* variables: the values of with, declared or not, and the defaults
-// for the rest. The only supported expression in a default is ${{ github.token }}.
+// inputs returns a step's INPUT_* variables. Every entry of the step's "with" block is included,
+// even if action.yml does not declare it, and the other inputs get their defaults. The only
+// supported expression in a default is ${{ github.token }}.
 func (a *Action) inputs(with map[string]string, token string) map[string]string {
 	env := map[string]string{}
 	for name, in := range a.Inputs {

@@ -7,8 +7,8 @@ import (
 
 // The runner's limits on the annotations of one step.
 const (
-	maxAnnotations     = 10   // per level
-	maxAnnotationUnits = 4096 // UTF-16 units of one message
+	maxAnnotations     = 10   // for each of error, warning and notice
+	maxAnnotationUnits = 4096 // length of one message, in UTF-16 code units
 )
 
 // An Annotation is a message that GitHub shows on the run's page.
@@ -18,7 +18,8 @@ type Annotation struct {
 	Message    string
 }
 
-// commands holds the effects of the workflow commands in a step's log.
+// commands holds the effects of the workflow commands that a step printed, such as "::error::" and
+// "::add-mask::".
 type commands struct {
 	outputs, state map[string]string
 	annotations    []Annotation

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A pair is one entry of a file command.
+// A pair is one entry of a file such as GITHUB_OUTPUT or GITHUB_ENV.
 type pair struct{ name, value string }
 
 // readPairs parses GITHUB_OUTPUT, GITHUB_STATE or GITHUB_ENV: lines NAME=VALUE, and NAME<<DELIMITER
@@ -20,7 +20,8 @@ func readPairs(path string) ([]pair, error) {
 	return parsePairs(text)
 }
 
-// Entries returns the names and values in a file command, up to the first malformed one.
+// Entries returns the names and values in the text of a file such as GITHUB_OUTPUT. It stops at the
+// first malformed entry.
 func Entries(text string) iter.Seq2[string, string] {
 	return func(yield func(name, value string) bool) {
 		pairs, _ := parsePairs(text)
@@ -32,8 +33,8 @@ func Entries(text string) iter.Seq2[string, string] {
 	}
 }
 
-// parsePairs returns the entries before a malformed one along with the error, because the runner
-// applies them.
+// parsePairs parses the text of a file such as GITHUB_OUTPUT. If an entry is malformed, it returns
+// the earlier entries along with the error, because GitHub's runner still applies them.
 func parsePairs(text string) ([]pair, error) {
 	var pairs []pair
 	for text != "" {

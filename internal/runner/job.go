@@ -50,7 +50,7 @@ type Use struct {
 	// and RUNNER_ARCH.
 	Env   map[string]string
 	Event string // the JSON at GITHUB_EVENT_PATH; "" for {}
-	Token string // github.token
+	Token string // the value of ${{ github.token }}
 	// Network is the Docker network of a job with a container or services; "" for the default
 	// bridge.
 	Network string
@@ -65,7 +65,8 @@ type Step struct {
 	// Container is the name of the container.
 	Container string
 
-	files   map[string]string // host paths, by environment variable
+	// files maps variables such as GITHUB_OUTPUT to their files' paths on the host.
+	files   map[string]string
 	client  *exec.Cmd
 	output  *os.File
 	started time.Time
@@ -84,8 +85,8 @@ func (s *Step) Started() time.Time { return s.started }
 // Cancelled is when the first signal was sent.
 func (s *Step) Cancelled() time.Time { return s.cancelled }
 
-// fileCommands are the files that a step may write, each with the name that the
-// runner gives it.
+// fileCommands lists the files that a step may write. It maps each file's environment variable to
+// the file name prefix that GitHub's runner uses.
 var fileCommands = map[string]string{
 	"GITHUB_OUTPUT":       "set_output_",
 	"GITHUB_STATE":        "save_state_",
@@ -157,8 +158,8 @@ func (j *Job) Start(use Use) (*Step, error) {
 	return s, nil
 }
 
-// arguments is the runner's command line, in its order. There is no --init, no
-// terminal, no standard input and no user.
+// arguments returns the arguments that GitHub's runner passes to docker, in the same order. Like
+// the runner, it does not pass --init, --tty, --interactive or --user.
 func (j *Job) arguments(name string, env map[string]string, use Use) []string {
 	label := sha256.Sum256([]byte(j.Temp))
 	args := []string{
@@ -243,7 +244,6 @@ func (s *Step) Wait(ctx context.Context) (*Result, error) {
 
 // AwaitLog waits until the step prints text. It fails if the step ends first.
 func (s *Step) AwaitLog(ctx context.Context, text string) error {
-	// Poll the log file.
 	tick := time.NewTicker(20 * time.Millisecond)
 	defer tick.Stop()
 	for ended := false; ; {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// A Conclusion is how GitHub shows a step.
+// A Conclusion is a step's final status on GitHub: success, failure or cancelled.
 type Conclusion string
 
 // The conclusions of a step that ran.
@@ -18,8 +18,8 @@ const (
 
 // A Result is the runner's view of a finished step.
 type Result struct {
-	// ExitCode is the docker client's, which is the container's; -1 when the
-	// client was killed.
+	// ExitCode is the container's exit code, as the docker client reports it, or -1 if the client
+	// was killed.
 	ExitCode int
 	// Conclusion is Cancelled for a step that was cancelled, whatever it exited
 	// with.
@@ -29,9 +29,10 @@ type Result struct {
 	Path                []string
 	Summary             string
 	Annotations         []Annotation
-	Log                 string // with masks applied
+	Log                 string // masked values appear as ***
 
-	// Faults are the runner's errors in processing the step's files. Each fails the step.
+	// Faults lists the errors in files that the step wrote, such as a malformed GITHUB_OUTPUT. Any
+	// of them fails the step.
 	Faults []string
 
 	// Took is the total duration, and CancelTook the time from the first signal to the end.
@@ -50,7 +51,7 @@ func (s *Step) result() (*Result, error) {
 		Log:         said.masked(log),
 		Took:        s.ended.Sub(s.started),
 	}
-	// A summary that is too long is an annotation, not a failure.
+	// An oversized step summary produces an error annotation, but does not fail the step.
 	summary, err := readSummary(s.files["GITHUB_STEP_SUMMARY"])
 	if err != nil {
 		r.Annotations = append(r.Annotations, Annotation{Level: "error", Message: err.Error()})

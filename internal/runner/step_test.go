@@ -17,7 +17,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// probeImage makes an image that holds nothing but the probe.
+// probeImage builds a Docker image that contains only the program in testdata/probe, and returns
+// its tag.
 func probeImage(t *testing.T) string {
 	t.Helper()
 	tier.Require(t, tier.Integration)

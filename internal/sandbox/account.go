@@ -5,8 +5,8 @@ import (
 	"net/http"
 )
 
-// callerIdentity serves sts:GetCallerIdentity with the sandbox's account ID instead of the
-// upstream's.
+// callerIdentity serves sts:GetCallerIdentity with the sandbox's account ID instead of the one that
+// kumo or moto would report.
 func (s *Sandbox) callerIdentity(w http.ResponseWriter, c *call) {
 	type result struct{ Arn, UserId, Account string }
 	writeXML(w, struct {

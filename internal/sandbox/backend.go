@@ -15,8 +15,8 @@ func (s *Sandbox) backend(c *call) http.Handler {
 	case "s3":
 		return s.S3
 	case "":
-		// An unsigned request for a known bucket goes to S3, which rejects it. Others go to the
-		// upstream.
+		// The request is unsigned, so its service is unknown. If it addresses an existing bucket,
+		// it goes to S3, which rejects it. Other unsigned requests go to the upstream emulator.
 		if slices.Contains(s.S3.Buckets(), s3.ParseAddress(c.http).Bucket) {
 			return s.S3
 		}

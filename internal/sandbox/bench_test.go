@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// BenchmarkCalls measures the sandbox's own overhead, for interpreting deploy measurements.
+// BenchmarkCalls measures the sandbox's own overhead per call, which is part of any deploy time
+// measured against it.
 func BenchmarkCalls(b *testing.B) {
 	s, err := sandbox.Start(b.Context(), sandbox.Options{})
 	if err != nil {

@@ -28,7 +28,7 @@ func (s *Sandbox) forwardCBOR(w http.ResponseWriter, c *call) {
 		refuse(w, c, http.StatusBadRequest, "SerializationException", err.Error())
 		return
 	}
-	// /service/GraniteServiceVersion20100801/operation/PutMetricAlarm
+	// The path looks like /service/GraniteServiceVersion20100801/operation/PutMetricAlarm.
 	path := strings.Split(c.http.URL.Path, "/")
 	if len(path) != 5 {
 		refuse(w, c, http.StatusNotFound, "UnknownOperationException", c.http.URL.Path)

@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// launch starts a child process that exits with this one, and waits for it to print its address,
-// which the pattern's first group captures.
+// launch starts a child process that exits when this process does, and waits until the child prints
+// the address that it listens on. The first group of pattern must capture that address.
 func launch(ctx context.Context, cmd *exec.Cmd, pattern *regexp.Regexp) (address string, stop func(), err error) {
 	// The child sees EOF on stdin when this process exits.
 	stdin, err := cmd.StdinPipe()

@@ -13,20 +13,20 @@ import (
 
 const controlPath = "/_sandbox/"
 
-// control serves the sandbox's control API:
+// control serves the HTTP API with which another process controls the sandbox:
 //
-//	GET    /_sandbox/log                                      the requests so far
-//	DELETE /_sandbox/log                                      clears completed requests
-//	GET    /_sandbox/await?n=&service=&action=&mentions=&state=   waits for n of them
-//	POST   /_sandbox/faults                                   adds a Fault (JSON)
-//	DELETE /_sandbox/faults[?ID=]                             removes one or all
-//	POST   /_sandbox/release[?ID=]                            releases held requests
-//	POST   /_sandbox/latency?service=&action=&d=100ms         sets a latency
-//	POST   /_sandbox/progress?d=2s                            Cloud Control's delay
-//	POST   /_sandbox/fail                                     makes a handler of Cloud Control fail (JSON)
-//	GET    /_sandbox/resources                                lists Cloud Control's resources
+//	GET    /_sandbox/log                                         lists the requests so far
+//	DELETE /_sandbox/log                                         clears completed requests
+//	GET    /_sandbox/await?n=&service=&action=&mentions=&state=  waits for n matching requests
+//	POST   /_sandbox/faults                                      adds a Fault (JSON)
+//	DELETE /_sandbox/faults[?id=]                                removes one fault or all
+//	POST   /_sandbox/release[?id=]                               releases blocked requests
+//	POST   /_sandbox/latency?service=&action=&d=100ms            sets a latency
+//	POST   /_sandbox/progress?d=2s                               sets the duration of Cloud Control operations
+//	POST   /_sandbox/fail                                        makes a Cloud Control handler fail (JSON)
+//	GET    /_sandbox/resources                                   lists Cloud Control's resources
 //
-// Requests to it are not in the log.
+// Requests to this API are not logged.
 func (s *Sandbox) control(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	switch what := r.Method + " " + strings.TrimPrefix(r.URL.Path, controlPath); what {
@@ -94,8 +94,8 @@ func (s *Sandbox) controlAwait(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, found)
 }
 
-// readJSON decodes a request body. It rejects unknown fields, because a misspelled fault would
-// silently never apply.
+// readJSON decodes a request body. It rejects unknown fields, because a misspelled field of a
+// [Fault] would otherwise be silently ignored.
 func readJSON(w http.ResponseWriter, r *http.Request, v any) bool {
 	dec := json.NewDecoder(r.Body)
 	dec.DisallowUnknownFields()

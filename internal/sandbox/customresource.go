@@ -41,8 +41,10 @@ func Respond(ctx context.Context, event, answer map[string]any) error {
 	if err != nil {
 		return fmt.Errorf("answer custom resource %v: %w", event["LogicalResourceId"], err)
 	}
-	req.Header.Set("Content-Type", "") // the URL is signed without a content type
-	req.Close = true                   // like a handler process that exits
+	// The response URL is presigned without a content type.
+	req.Header.Set("Content-Type", "")
+	// Close the connection afterwards, as a real handler's process does when it exits.
+	req.Close = true
 	res, err := http.DefaultClient.Do(req)
 	if err != nil {
 		return fmt.Errorf("answer custom resource %v: %w", event["LogicalResourceId"], err)

@@ -14,13 +14,17 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/model"
 )
 
-// newCloudControl joins Cloud Control to the rest of the sandbox.
+// newCloudControl returns a Cloud Control emulator that has the sandbox's settings and can also
+// read resources that were created through the services' own APIs.
 func (s *Sandbox) newCloudControl() *cloudcontrol.Server {
 	o := cloudcontrol.Options{AccountID: s.account, Region: s.region, Types: s.types, Delay: s.progress, Elsewhere: s.upstreamModel}
 	if s.strict != nil {
-		o.Recordings, _ = recordings() // Start has reported any error
+		// The error can be ignored, because [Start] has already made this call and checked it.
+		o.Recordings, _ = recordings()
 		if s.kind == Moto || o.Recordings != nil {
-			o.Registry, _ = cloudcontrol.InstalledRegistry() // without cfn-lint, models are not checked against full schemas
+			// The full resource schemas come from cfn-lint. If it is not installed, validation
+			// against them is skipped.
+			o.Registry, _ = cloudcontrol.InstalledRegistry()
 		}
 	}
 	return cloudcontrol.New(o)
@@ -29,8 +33,9 @@ func (s *Sandbox) newCloudControl() *cloudcontrol.Server {
 // upstreamLimit is the timeout of the sandbox's internal requests.
 const upstreamLimit = 10 * time.Second
 
-// upstreamModel returns the Cloud Control model of a resource in moto, or nil if it does not exist
-// or package model cannot read its type.
+// upstreamModel reads a resource from moto and returns its properties in Cloud Control's format. It
+// returns nil if the resource does not exist or package model does not support its type. A result
+// from Options.Model takes precedence.
 func (s *Sandbox) upstreamModel(region, typ, id string) map[string]any {
 	if s.model != nil {
 		if m := s.model(typ); m != nil {
@@ -49,7 +54,8 @@ func (s *Sandbox) upstreamModel(region, typ, id string) map[string]any {
 	return found
 }
 
-// serveInternal serves an internal request, bypassing the log and the faults.
+// serveInternal serves a request that the sandbox itself makes. The request is not logged, and
+// injected faults do not apply to it.
 func (s *Sandbox) serveInternal(req *http.Request) (*http.Response, error) {
 	var body bytes.Buffer
 	if req.Body != nil {
@@ -63,7 +69,8 @@ func (s *Sandbox) serveInternal(req *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: out.status, Header: out.header, ContentLength: int64(out.body.Len()), Body: io.NopCloser(&out.body), Request: req}, nil
 }
 
-// upstreamConfig returns the configuration for the sandbox's own calls to the upstream.
+// upstreamConfig returns the SDK configuration for the sandbox's own calls to the upstream emulator
+// (kumo or moto).
 func (s *Sandbox) upstreamConfig(region string) aws.Config {
 	config := s.Config()
 	config.Region, config.HTTPClient, config.RetryMaxAttempts = region, s.upstream, 1

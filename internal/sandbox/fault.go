@@ -18,35 +18,38 @@ import (
 type Fault struct {
 	ID string // generated if ""
 
-	// The fault applies to Count matching calls (0 means all), starting with the Nth (0 means the
-	// first).
+	// The next four fields select the calls that match. The fault applies to Count of those calls
+	// (0 means all), starting with the Nth (0 means the first).
 	Service  string // signing name; "" matches any
 	Action   string // "" matches any
 	Mentions string // text that the path, query or body must contain
-	Changing bool   // match only mutating actions, judged by name
+	Changing bool   // skip Get*, List*, Describe* and Head* actions
 	Nth      int
 	Count    int
-	// Rate, if set, exempts that many calls per second, in bursts of up to Burst.
+	// Rate, if set, simulates throttling: Rate calls per second, in bursts of up to Burst, pass
+	// unaffected, and the fault applies only to the excess.
 	Rate  rate.Limit
 	Burst int
 
-	// After lets the call take effect first.
+	// After applies the fault after the call has taken effect, for example to simulate a lost
+	// response. By default, the fault is applied before the call is served.
 	After bool
 	Delay time.Duration
-	Hold  bool // until Release
+	Hold  bool // block the call until [Sandbox.Release]
 	Drop  bool // close the connection without a response
-	// Status, with Code and Message, is an error in the service's own protocol.
+	// Status, if set, makes the call fail with this HTTP status. Code and Message are sent in the
+	// service's own error format.
 	Status  int
 	Code    string
 	Message string
-	// Replace replaces its first string with its second in the real response.
+	// Replace, if set, edits the response body: each occurrence of Replace[0] becomes Replace[1].
 	Replace [2]string
 }
 
 type fault struct {
 	Fault
 	seen     int
-	spared   *rate.Limiter // nil without Rate
+	spared   *rate.Limiter // enforces Fault.Rate; nil if that is unset
 	released chan struct{}
 }
 
@@ -57,8 +60,8 @@ func (f *fault) matches(c *call) bool {
 
 var reading = regexp.MustCompile(`^(Get|List|Describe|Head)`)
 
-// AddFault adds a fault and returns its ID. Of several that match a call, the one added first
-// applies.
+// AddFault adds a fault and returns its ID. If several faults match a call, only the one that was
+// added first applies.
 func (s *Sandbox) AddFault(f Fault) string {
 	if f.Status == 0 && f.Code != "" {
 		f.Status = http.StatusBadRequest
@@ -77,8 +80,8 @@ func (s *Sandbox) AddFault(f Fault) string {
 	return f.ID
 }
 
-// RemoveFault removes a fault, or all faults for "", and releases their held calls. It reports
-// whether any existed.
+// RemoveFault removes a fault, or all faults if id is "", and lets the calls that they block
+// continue. It reports whether it removed any.
 func (s *Sandbox) RemoveFault(id string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,7 +96,8 @@ func (s *Sandbox) RemoveFault(id string) bool {
 	return len(s.faults) < before
 }
 
-// Release removes a Hold fault, so that its calls continue. "" releases all Hold faults.
+// Release removes a fault that has Hold set, so that the calls that it blocks continue. If id is
+// "", it removes all such faults.
 func (s *Sandbox) Release(id string) bool {
 	s.mu.Lock()
 	var held []string
@@ -109,7 +113,8 @@ func (s *Sandbox) Release(id string) bool {
 	return len(held) > 0
 }
 
-// faultFor returns the fault to apply to a call, and counts the call against every matching fault.
+// faultFor returns the fault to apply to a call, or nil. The call counts toward Nth and Count of
+// every matching fault, even those that are not applied.
 func (s *Sandbox) faultFor(c *call) *fault {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -136,8 +141,8 @@ type latency struct {
 	d               time.Duration
 }
 
-// SetLatency makes calls take longer: those of one action, of one service
-// (action ""), or all (both ""). The most specific setting counts.
+// SetLatency sets the minimum duration of calls to a service's action. An empty service or action
+// matches all. If several settings match a call, the most specific applies.
 func (s *Sandbox) SetLatency(service, action string, d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -47,11 +47,12 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		panic(http.ErrAbortHandler) // the client is gone
 	}
-	// The request takes effect even if the client disconnects.
+	// Ignore cancellation, so that the request takes effect even if the client disconnects.
 	r = r.WithContext(context.WithoutCancel(r.Context()))
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	c := identify(r, body)
-	// Select the fault before logging: a test may remove it as soon as it sees the call.
+	// Select the fault before logging the call, because a test may remove the fault as soon as the
+	// call appears in the log.
 	fault := s.faultFor(c)
 	s.edit(func() {
 		c.ID, c.State, c.Start = len(s.log)+1, Open, time.Now()
@@ -62,7 +63,8 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	})
 
 	out, dropped := s.answer(c, fault)
-	// Log before responding, so that a client with the response sees the call as done.
+	// Update the log before responding, so that the call is marked Done by the time the client has
+	// the response.
 	s.edit(func() {
 		c.State, c.End = Done, time.Now()
 		if !dropped {
@@ -78,10 +80,12 @@ func (s *Sandbox) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // answer serves a call with its configured latency and fault.
 func (s *Sandbox) answer(c *call, fault *fault) (out *answer, dropped bool) {
 	latency := s.latencyOf(c)
-	// The latency includes the emulator's processing time.
+	// The emulator's processing time counts toward the latency. Sleep for part of the latency
+	// before serving the call, and for whatever remains afterwards.
 	due := time.Now().Add(latency)
 	defer func() { s.sleep(time.Until(due)) }()
-	if s.kind == Moto { // moto's own processing takes most of the latency
+	// Moto is slow, so leave most of the latency for its processing.
+	if s.kind == Moto {
 		s.sleep(latency / 10)
 	} else {
 		s.sleep(latency / 2)

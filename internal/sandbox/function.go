@@ -14,7 +14,7 @@ import (
 type function struct {
 	Runtime     string
 	Handler     string
-	Timeout     int // seconds; 0 is 3
+	Timeout     int // in seconds; 0 means the default of 3
 	MemorySize  int // MB
 	Environment map[string]string
 	zip         []byte
@@ -30,9 +30,9 @@ type functionInput struct {
 	Timeout      *int
 	MemorySize   *int
 	Environment  *struct{ Variables map[string]string }
-	Code         *codeInput // CreateFunction
-	Content      *codeInput // PublishLayerVersion
-	codeInput               // UpdateFunctionCode
+	Code         *codeInput // set in CreateFunction requests
+	Content      *codeInput // set in PublishLayerVersion requests
+	codeInput               // set in UpdateFunctionCode requests
 }
 
 type codeInput struct {
@@ -102,7 +102,8 @@ func (s *Sandbox) trackFunction(c *call) {
 	if f == nil {
 		return
 	}
-	changed := *f // a running invocation may still use the old value
+	// Modify a copy, because a running invocation may still be reading f.
+	changed := *f
 	if in.Runtime != nil {
 		changed.Runtime = *in.Runtime
 	}

@@ -9,8 +9,8 @@ import (
 	"slices"
 )
 
-// images serves ecr:DescribeImages for an upstream that can only list images. Every push time is
-// the sandbox's start time.
+// images serves ecr:DescribeImages for kumo, which supports only ListImages. It reports the
+// sandbox's start time as every image's push time.
 func (s *Sandbox) images(w http.ResponseWriter, c *call) {
 	type id struct {
 		Digest string `json:"imageDigest,omitempty"`

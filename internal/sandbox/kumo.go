@@ -27,14 +27,16 @@ func init() {
 		return
 	}
 	fmt.Println("kumo at", kumo.NewServer().URL)
-	io.Copy(io.Discard, os.Stdin) // until the sandbox ends
+	// Keep serving until the parent process closes stdin or exits.
+	io.Copy(io.Discard, os.Stdin)
 	os.Exit(0)
 }
 
 var kumoAddress = regexp.MustCompile(`kumo at (http://\S+)`)
 
-// Kumo's services use two different account IDs. Kumo has no AWS managed policies, so they are
-// created on demand under a dedicated path.
+// These constants translate between kumo's ARNs and the sandbox's. Each kumo service uses one of
+// two fixed account IDs. Kumo also lacks AWS managed policies, so the sandbox creates them on
+// demand as customer managed policies under kumoPolicy.
 const (
 	kumoAccount  = "000000000000"
 	otherAccount = "123456789012" // used by the services in inOtherAccount
@@ -55,9 +57,11 @@ func startKumo(ctx context.Context, account string) (*upstream, error) {
 		return nil, fmt.Errorf("start kumo: %w", err)
 	}
 	cmd := exec.Command(self)
-	// Kumo would take its region, port and data directory from the user's variables.
+	// Remove the user's AWS_* and KUMO_* variables, so that they cannot change kumo's region, port
+	// or data directory.
 	env := slices.DeleteFunc(os.Environ(), func(kv string) bool { return strings.HasPrefix(kv, "AWS_") || strings.HasPrefix(kv, "KUMO_") })
-	cmd.Env = append(env, kumoChild+"=1", "GOGC=800") // no collection while packages initialize
+	// The high GOGC avoids garbage collection while the child's packages initialize.
+	cmd.Env = append(env, kumoChild+"=1", "GOGC=800")
 	at, stop, err := launch(ctx, cmd, kumoAddress)
 	if err != nil {
 		return nil, fmt.Errorf("start kumo: %w", err)
@@ -94,7 +98,8 @@ func serveKumo(proxy http.Handler, account string, w http.ResponseWriter, r *htt
 		refuse(w, c, http.StatusBadRequest, "InvalidResourceId", "")
 		return
 	}
-	if c.Service == "logs" && c.Action == "DescribeResourcePolicies" { // kumo can neither list nor create them
+	// Kumo can neither list nor create CloudWatch Logs resource policies, so report none.
+	if c.Service == "logs" && c.Action == "DescribeResourcePolicies" {
 		w.Header().Set("Content-Type", "application/x-amz-json-1.1")
 		io.WriteString(w, `{"resourcePolicies": []}`)
 		return
@@ -160,7 +165,8 @@ func managedPolicy(proxy http.Handler, r *http.Request, body []byte) []byte {
 		"Action": {"CreatePolicy"}, "Version": {"2010-05-08"}, "Path": {dir}, "PolicyName": {name},
 		"PolicyDocument": {`{"Version":"2012-10-17","Statement":[]}`},
 	}
-	// Ignore errors: the policy may exist, and otherwise the main request fails.
+	// Errors are ignored, because the policy may already exist. If the create fails for another
+	// reason, the caller's own request fails next.
 	proxy.ServeHTTP(newAnswer(), kumoRequest(r, r.URL, []byte(create.Encode())))
 	form.Set("PolicyArn", kumoPolicy+rest)
 	return []byte(form.Encode())

@@ -7,8 +7,9 @@ import (
 	"github.com/aws/smithy-go/encoding/cbor"
 )
 
-// alarmTags returns a function that applies a new alarm's tags, which kumo ignores, or nil for
-// other calls. As in AWS, an existing alarm keeps its tags.
+// alarmTags works around kumo ignoring the tags in PutMetricAlarm. If the call creates an alarm, it
+// returns a function that tags the alarm afterwards. Otherwise it returns nil: as in AWS, updating
+// an alarm does not change its tags.
 func alarmTags(proxy http.Handler, r *http.Request, c *call, body []byte, account string) (put func()) {
 	if c.Service != "monitoring" || c.Action != "PutMetricAlarm" || r.Header.Get("smithy-protocol") != "rpc-v2-cbor" {
 		return nil
@@ -30,7 +31,8 @@ func alarmTags(proxy http.Handler, r *http.Request, c *call, body []byte, accoun
 	}
 	return func() {
 		of := cbor.String("arn:aws:cloudwatch:" + c.Region + ":" + account + ":alarm:" + string(name))
-		// Kumo keeps the tags of a deleted alarm.
+		// Remove old tags first, because kumo keeps the tags of a deleted alarm that had the same
+		// name.
 		var keys cbor.List
 		old, _ := ask("ListTagsForResource", cbor.Map{"ResourceARN": of})["Tags"].(cbor.List)
 		for _, tag := range old {

@@ -5,8 +5,8 @@ import (
 	"net/http"
 )
 
-// parameterTags returns a function that applies a new SSM parameter's tags, which kumo ignores, or
-// nil for other calls.
+// parameterTags works around kumo ignoring the tags in ssm:PutParameter. It returns a function that
+// tags the parameter afterwards, or nil if the call is not a PutParameter with tags.
 func parameterTags(proxy http.Handler, r *http.Request, c *call, body []byte) (put func()) {
 	var in struct {
 		Name string

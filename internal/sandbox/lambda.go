@@ -42,8 +42,8 @@ func (s *Sandbox) handlerOf(name string) Handler {
 	return nil
 }
 
-// lambda serves Invoke, and forwards other Lambda calls to the upstream while tracking function
-// code.
+// lambda serves Invoke, and forwards other Lambda calls to the upstream emulator. It keeps a copy
+// of each function's code, so that Invoke can run it.
 func (s *Sandbox) lambda(w http.ResponseWriter, c *call) {
 	switch c.Action {
 	case "Invoke", "InvokeAsync":
@@ -129,7 +129,8 @@ func functionError(err error) map[string]any {
 	return map[string]any{"errorType": kind, "errorMessage": err.Error(), "trace": []string{}}
 }
 
-// functionExists checks Cloud Control and the upstream. Without an upstream, every function exists.
+// functionExists reports whether Cloud Control or the upstream emulator has a Lambda function. If
+// the sandbox has no upstream emulator, every function is assumed to exist.
 func (s *Sandbox) functionExists(c *call, name string) bool {
 	if s.CloudControl.Resource(c.Region, "AWS::Lambda::Function", name) != nil {
 		return true
@@ -141,7 +142,7 @@ func (s *Sandbox) functionExists(c *call, name string) bool {
 	return err == nil && out.status == http.StatusOK
 }
 
-// call runs a function.
+// call runs a Lambda function in one of the ways that [Sandbox.Handle] describes.
 func (s *Sandbox) call(ctx context.Context, region, name string, event map[string]any) (any, error) {
 	if run := s.handlerOf(name); run != nil {
 		return run(ctx, event)

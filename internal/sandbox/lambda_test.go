@@ -39,7 +39,8 @@ func zipped(t *testing.T, files map[string]string) []byte {
 	return out.Bytes()
 }
 
-// deployed makes a function in kumo and returns how to invoke it.
+// deployed creates a Lambda function in the sandbox, and returns a helper that invokes the function
+// and returns the response's payload and FunctionError.
 func deployed(t *testing.T, s *sandbox.Sandbox, name string, runtime lambdatypes.Runtime, files map[string]string) func(event any) (string, string, error) {
 	t.Helper()
 	ctx, cfg := t.Context(), once(s)
@@ -69,7 +70,8 @@ func deployed(t *testing.T, s *sandbox.Sandbox, name string, runtime lambdatypes
 	}
 }
 
-// request is a custom resource's event whose answer goes to a presigned URL.
+// request returns a custom resource Create event whose ResponseURL is presigned for the sandbox's
+// S3.
 func request(t *testing.T, s *sandbox.Sandbox) map[string]any {
 	t.Helper()
 	s.S3.AddBucket("state-1", "eu-west-1", "")
@@ -118,7 +120,8 @@ func TestInvokeRunsRegisteredGoHandler(t *testing.T) {
 	}
 }
 
-// Without a handler a custom resource succeeds.
+// If no Go handler is registered for a function, the sandbox itself reports success to a custom
+// resource request.
 func TestCustomResourceWithoutHandler(t *testing.T) {
 	s := start(t, sandbox.Options{Region: "eu-west-1"})
 	invoke := deployed(t, s, "f", lambdatypes.RuntimeNodejs22x, map[string]string{"index.js": ""})
@@ -138,7 +141,7 @@ func TestInvokeRunsLambdaCode(t *testing.T) {
 		files   map[string]string
 		payload string
 		failed  string
-		data    any // in the custom resource's answer
+		data    any // the expected Data of the custom resource response
 	}{
 		"node, result": {"node", lambdatypes.RuntimeNodejs22x, map[string]string{
 			"index.js": `exports.handler = async (event, context) => [event.RequestType, process.env.COLOUR, context.functionName];`,
@@ -186,7 +189,6 @@ func TestInvokeRunsLambdaCode(t *testing.T) {
 	}
 }
 
-// A function that Cloud Control made is run like any other.
 func TestInvokeRunsFunctionCreatedByCloudControl(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	s := start(t, sandbox.Options{Region: "eu-west-1", RunCode: true, Upstream: sandbox.None})
@@ -203,7 +205,7 @@ func TestInvokeRunsFunctionCreatedByCloudControl(t *testing.T) {
 	}
 }
 
-// Without an upstream, every function name exists.
+// Without kumo or moto, the sandbox assumes that every Lambda function exists.
 func TestAnyFunctionCanBeInvokedWithoutAnEmulator(t *testing.T) {
 	s := start(t, sandbox.Options{Region: "eu-west-1", Upstream: sandbox.None})
 	event, err := json.Marshal(request(t, s))

@@ -51,10 +51,12 @@ func (s *Sandbox) Connections() int {
 	return s.accepted
 }
 
-// Left waits until all connections after the first n are closed. Once a killed process's
-// connections are closed, all its requests have taken effect.
+// Left waits until every client connection except the first n is closed, where n is an earlier
+// result of [Sandbox.Connections]. Tests call it after killing a process, because all of the
+// process's requests have taken effect once its connections are closed.
 func (s *Sandbox) Left(ctx context.Context, n int) error {
-	// Complete a new request first, to ensure that earlier connections have been accepted.
+	// Some connections may still be in the listener's queue, and so not yet in s.open. Completing a
+	// request on a new connection ensures that they have been accepted.
 	last, err := http.NewRequestWithContext(ctx, http.MethodGet, s.URL+controlPath, nil)
 	if err != nil {
 		return err
@@ -88,7 +90,7 @@ func (s *Sandbox) connection(c net.Conn, state http.ConnState) {
 	}
 }
 
-// edit runs change under the mutex and wakes the waiters.
+// edit runs change under the mutex, and then wakes the goroutines that wait in Await or Left.
 func (s *Sandbox) edit(change func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

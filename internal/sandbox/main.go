@@ -12,9 +12,8 @@ import (
 	"time"
 )
 
-// Main runs a sandbox in a process of its own: it prints its URL, then its
-// environment as a shell would set it, and serves until SIGINT or SIGTERM. It
-// returns the exit code.
+// Main runs a standalone sandbox and returns the process's exit code. It prints the sandbox's URL
+// and the shell commands that export [Sandbox.Env], and then serves until SIGINT or SIGTERM.
 func Main(args []string) int { return run(args, os.Stdout, os.Stderr) }
 
 func run(args []string, stdout, stderr io.Writer) int {

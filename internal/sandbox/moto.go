@@ -49,7 +49,8 @@ func startMoto(ctx context.Context, args ...string) (*upstream, error) {
 // motoAccount is moto's default account.
 const motoAccount = "123456789012"
 
-// useAccount makes moto, and its later copies, answer as another account.
+// useAccount sets the account ID of the moto process and of any process that is later forked from
+// it.
 func (u *upstream) useAccount(ctx context.Context, id string) error {
 	out, err := u.ask(ctx, http.MethodPost, "/moto-api/account?"+id, "", "us-east-1", nil)
 	if err == nil && out.status >= 300 {
@@ -96,8 +97,9 @@ func waitUntilServing(ctx context.Context, address string) error {
 	}
 }
 
-// mirror creates the buckets that a call mentions in moto's S3, where moto's services validate
-// references.
+// mirror finds the sandbox's buckets whose names occur in a call's body, and creates them in moto
+// too. The sandbox serves S3 itself, but moto's services look in moto's own S3 to check that a
+// bucket exists.
 func (s *Sandbox) mirror(c *call) error {
 	for _, bucket := range s.S3.Buckets() {
 		if !bytes.Contains(c.body, []byte(bucket)) {
@@ -110,8 +112,9 @@ func (s *Sandbox) mirror(c *call) error {
 	return nil
 }
 
-// mirrorAll copies all buckets and objects to moto's S3, because a template's references are
-// unknown until it is evaluated.
+// mirrorAll copies all of the sandbox's buckets and objects to moto's own S3. It is used for
+// CloudFormation calls, because the objects that a template needs are not known until moto
+// evaluates it.
 func (s *Sandbox) mirrorAll(ctx context.Context) error {
 	for _, bucket := range s.S3.Buckets() {
 		if err := s.mirrorPut(ctx, "/"+bucket, nil); err != nil {
@@ -131,8 +134,8 @@ func (s *Sandbox) mirrorObject(ctx context.Context, bucket, key string, body []b
 	return s.mirrorPut(ctx, "/"+bucket+"/"+(&url.URL{Path: key}).EscapedPath(), body)
 }
 
-// mirrorPut creates a bucket or object in moto's S3, unless it is unchanged. Overwriting an object
-// in moto breaks concurrent reads of it.
+// mirrorPut creates a bucket or object in moto's S3. It skips content that it has already copied,
+// because overwriting an object in moto breaks concurrent reads of it.
 func (s *Sandbox) mirrorPut(ctx context.Context, path string, body []byte) error {
 	s.mirroring.Lock()
 	defer s.mirroring.Unlock()
@@ -143,7 +146,7 @@ func (s *Sandbox) mirrorPut(ctx context.Context, path string, body []byte) error
 	if done {
 		return nil
 	}
-	// In us-east-1, creating an existing bucket succeeds.
+	// Use us-east-1, where creating a bucket that already exists is not an error.
 	out, err := s.upstream.ask(ctx, http.MethodPut, path, "s3", "us-east-1", body)
 	if err == nil && out.status != http.StatusOK {
 		err = fmt.Errorf("%d %s", out.status, out.body.String())

@@ -11,16 +11,17 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 )
 
-// An Organization serves several accounts at one endpoint, as AWS does. The
-// session of an assumed role reaches the role's account.
+// An Organization serves several accounts at one endpoint, as AWS does. A request that is signed
+// with an assumed role's credentials goes to the sandbox of that role's account.
 type Organization struct {
-	Caller   *Sandbox   // answers requests without a role session
+	Caller   *Sandbox   // serves requests that do not use an assumed role
 	Accounts []*Sandbox // accounts whose roles can be assumed
 	// Trusts reports whether the caller may assume a role; nil allows all.
 	Trusts func(roleARN string) bool
 }
 
-// sessionKey and an account ID form the access key of a role session.
+// sessionKey is the prefix of an assumed role's access key ID. The rest of the key is the role's
+// account ID.
 const sessionKey = "ASIAROLE"
 
 func (o *Organization) ServeHTTP(w http.ResponseWriter, r *http.Request) {

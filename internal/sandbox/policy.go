@@ -16,7 +16,8 @@ import (
 
 var roleKey = regexp.MustCompile(`AKIDROLE\w+`)
 
-// RoleConfig is Config for a caller that may do only what the policy documents allow.
+// RoleConfig is like [Sandbox.Config], but its credentials may do only what the given IAM policy
+// documents allow.
 func (s *Sandbox) RoleConfig(documents []*value.Object) aws.Config {
 	key := "AKIDROLE" + rand.Text()
 	s.policies.Store(key, authorize.Parse(documents))
@@ -25,7 +26,8 @@ func (s *Sandbox) RoleConfig(documents []*value.Object) aws.Config {
 	return config
 }
 
-// Denials returns the logged requests that a role's policy did not allow.
+// Denials returns the distinct error messages of the logged requests that were denied by the IAM
+// policies given to [Sandbox.RoleConfig].
 func (s *Sandbox) Denials() (messages []string) {
 	for _, r := range s.Log() {
 		if r.Rejection != nil && r.Rejection.Source == authorize.Source {

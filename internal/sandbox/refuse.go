@@ -54,7 +54,7 @@ func refuse(w http.ResponseWriter, c *call, status int, code, message string) {
 	default:
 		h.Set("Content-Type", "application/x-amz-json-1.0")
 		h.Set("x-amzn-ErrorType", code)
-		// The two spellings that services use.
+		// Some services spell the field "message" and others "Message", so send both.
 		text, _ = json.Marshal(map[string]string{"__type": code, "message": message, "Message": message})
 	}
 	w.WriteHeader(status)
@@ -75,7 +75,7 @@ func writeXML(w http.ResponseWriter, v any) {
 	w.Write(marshalXML(v))
 }
 
-// Reject writes a client error in the protocol of a request.
+// Reject writes an HTTP 400 error in the format of the AWS protocol that the request uses.
 func Reject(w http.ResponseWriter, r *http.Request, body []byte, code, message string) {
 	refuse(w, identify(r, body), http.StatusBadRequest, code, message)
 }

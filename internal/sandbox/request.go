@@ -16,7 +16,7 @@ import (
 type Request struct {
 	ID      int
 	Service string // the signing name: s3, sqs, cloudcontrolapi, monitoring, …
-	Action  string // as in the API reference; "GET /path" where it is not known
+	Action  string // the API operation, or method and path if that is unknown
 	Region  string
 	// Resource is the call's target, if known: bucket/key for S3, the type for Cloud Control, and
 	// otherwise a name or ARN.
@@ -25,9 +25,10 @@ type Request struct {
 	Start, End time.Time // End is zero until the response is sent
 	State      State
 	Status     int // 0 when the connection was dropped
-	In, Out    int // bytes of the bodies
+	In, Out    int // sizes of the request and response bodies, in bytes
 	Fault      string
-	Rejection  *strict.Rejection `json:",omitempty"` // set if a strict-mode rule or a role's policy rejected the request
+	// Rejection is set if the request was rejected by a rule of package strict or by an IAM policy.
+	Rejection *strict.Rejection `json:",omitempty"`
 }
 
 // A State is the progress of a request.
@@ -36,14 +37,14 @@ type State string
 // The states of a request.
 const (
 	Open State = "open"
-	Held State = "held" // a fault holds it
+	Held State = "held" // blocked by a [Fault] with Hold set
 	Done State = "done"
 )
 
 // A call is a request that is being served.
 type call struct {
 	Request
-	http *http.Request // its Body reads from the body field
+	http *http.Request // http.Body is a reader over the bytes in body
 	body []byte
 	form url.Values // parameters of a query protocol request
 }

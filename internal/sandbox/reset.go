@@ -8,8 +8,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/s3"
 )
 
-// Reset empties the account and clears the log, faults, latencies and handlers. It replaces S3,
-// CloudControl and CloudFormation. No call may be in flight.
+// Reset empties the account and clears the log, faults, latencies and handlers. It assigns new
+// servers to the fields S3, CloudControl and CloudFormation. No call may be in flight.
 func (s *Sandbox) Reset(ctx context.Context) error {
 	switch s.kind {
 	case Moto:

@@ -22,8 +22,8 @@ func r(service, method, path, action string) route {
 	return route{service, method, regexp.MustCompile("^" + path + "/?$"), action}
 }
 
-// routes are those of the REST services that a deploy calls most. Any other
-// request is named by its method and path.
+// routes names the operations of the REST services that deploys call most often. Other REST
+// requests appear in the log under their method and path.
 var routes = []route{
 	r("lambda", "POST", "/2015-03-31/functions", "CreateFunction"),
 	r("lambda", "GET", "/2015-03-31/functions", "ListFunctions"),
@@ -118,7 +118,7 @@ func restAction(service string, req *http.Request) (action, resource string) {
 		if r.service != service || r.method != req.Method {
 			continue
 		}
-		// %2F in an ARN stays part of one segment.
+		// Match the escaped path, so that a slash in an ARN (%2F) does not split a segment.
 		if m := r.path.FindStringSubmatch(req.URL.EscapedPath()); m != nil {
 			if len(m) > 1 {
 				resource = m[1]

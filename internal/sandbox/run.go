@@ -20,9 +20,11 @@ import (
 //go:embed runtime
 var runtimes embed.FS
 
-// runFunction runs a function's own code in a process of its own, which has
-// the sandbox as its AWS. The runtimes refuse connections to other hosts.
-// Layers and container images are not run; the installed AWS CLI replaces its layer.
+// runFunction runs a Lambda function's code in a child process whose AWS calls go to the sandbox.
+// The wrapper scripts in the runtime directory block connections to other hosts.
+//
+// Layers and container images are not supported. A function that needs the AWS CLI layer uses the
+// locally installed CLI instead.
 func (s *Sandbox) runFunction(ctx context.Context, region, name string, f *function, event map[string]any) (any, error) {
 	dir, err := os.MkdirTemp("", "sandbox-function-")
 	if err != nil {
@@ -50,7 +52,8 @@ func (s *Sandbox) runFunction(ctx context.Context, region, name string, f *funct
 	env := []string{"PATH=" + os.Getenv("PATH"), "HOME=" + dir, "LAMBDA_TASK_ROOT=" + task}
 	switch {
 	case strings.HasPrefix(f.Runtime, "nodejs"):
-		// Provides the modules that the function does not bundle.
+		// NODE_PATH provides modules that functions use without bundling them, such as
+		// cfn-response.
 		env = append(env, "NODE_PATH="+opt)
 		cmd = exec.CommandContext(ctx, "node", filepath.Join(opt, "index.js"))
 	case strings.HasPrefix(f.Runtime, "python"):
@@ -62,7 +65,9 @@ func (s *Sandbox) runFunction(ctx context.Context, region, name string, f *funct
 	for k, v := range f.Environment {
 		env = append(env, k+"="+v)
 	}
-	env = append(env, s.Env()...) // last, so that a function cannot change the endpoint
+	// Add the sandbox's variables after the function's, so that the function cannot override the
+	// endpoint.
+	env = append(env, s.Env()...)
 	result := filepath.Join(dir, "result.json")
 	cmd.Env = append(env,
 		"AWS_REGION="+region, "AWS_DEFAULT_REGION="+region,

@@ -38,11 +38,12 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/strict"
 )
 
-// An Upstream is the emulator behind the sandbox.
+// An Upstream names the third-party emulator that serves the AWS services that the sandbox does not
+// implement itself.
 type Upstream string
 
-// The upstreams. Kumo is quick and needs nothing installed; Moto covers far
-// more and checks references, and needs moto_server.
+// The upstream emulators. Kumo is fast and is compiled into the binary. Moto supports far more of
+// AWS and checks that referenced resources exist, but moto_server must be installed.
 const (
 	Kumo Upstream = "kumo"
 	Moto Upstream = "moto"
@@ -51,24 +52,25 @@ const (
 
 // Options configures a sandbox. The zero value is valid.
 type Options struct {
-	AccountID string   // "" is 123456789012, which is also moto's
-	Region    string   // default region of Env and Config; "" is us-east-1
-	Addr      string   // listen address; "" is a free port on 127.0.0.1
-	Upstream  Upstream // "" is Kumo
-	// Strict adds AWS's lags, conflicts and quotas; see package strict. With Moto,
-	// requests are also validated against the API models installed with it.
+	AccountID string   // defaults to 123456789012, as in moto
+	Region    string   // the region in Env and Config; defaults to us-east-1
+	Addr      string   // listen address; defaults to a free port on 127.0.0.1
+	Upstream  Upstream // defaults to Kumo
+	// Strict simulates AWS's eventual consistency, conflicts between concurrent writes, and quotas;
+	// see package strict. With Moto, requests are also validated against botocore's API models.
 	Strict bool
-	// Stock, if not nil, supplies the moto process.
+	// Stock, if not nil, is a running moto process to fork, which is much faster than starting a
+	// new one.
 	Stock *Stock
 	// ProgressDelay is how long Cloud Control's operations take.
 	ProgressDelay time.Duration
-	// Types finds Cloud Control's schemas; nil is schema.Lookup.
+	// Types looks up resource schemas for Cloud Control. It defaults to schema.Lookup.
 	Types func(name string) (*schema.Type, bool)
-	// IAM, if not nil, supplies the permissions of Cloud Control's handlers, which
-	// DescribeType then returns and RoleConfig enforces.
+	// IAM, if not nil, lists the permissions that Cloud Control's resource handlers need.
+	// DescribeType returns them, and clients that use [Sandbox.RoleConfig] must have them.
 	IAM *authorize.Reference
-	// Model, if not nil, answers Cloud Control's reads of resources that it did
-	// not create, in place of the upstream. If it returns nil, the upstream answers.
+	// Model, if not nil, supplies the properties that Cloud Control returns for a resource that was
+	// not created through Cloud Control. If Model returns nil, the resource is read from moto.
 	Model func(typeName string) map[string]any
 	// RunCode runs the code of invoked Lambda functions under node or python3. Otherwise only
 	// handlers registered with Handle run.
@@ -97,7 +99,7 @@ type Sandbox struct {
 	runCode         bool
 	nodeModules     string
 	progress        time.Duration
-	upstream        *upstream // nil when there is none
+	upstream        *upstream // nil if Options.Upstream is None
 	kind            Upstream
 	strict          *strict.Layer // nil unless Options.Strict
 	policies        sync.Map      // access key → authorize.Policy
@@ -105,13 +107,13 @@ type Sandbox struct {
 	models          *apimodel.Models
 	server          *http.Server
 	served          chan error
-	life            context.Context // ends with the sandbox
+	life            context.Context // cancelled by Close
 	end             context.CancelFunc
 	closeOnce       sync.Once
-	background      sync.WaitGroup // event invocations
+	background      sync.WaitGroup // tracks tasks such as asynchronous Lambda invocations
 	mirroring       sync.Mutex     // held while something is copied to moto
 
-	mu         sync.Mutex // guards what follows
+	mu         sync.Mutex // guards the fields below
 	closed     bool
 	changed    chan struct{}
 	log        []*Request
@@ -127,7 +129,7 @@ type Sandbox struct {
 	denied     []string // actions that policy simulations deny
 }
 
-// Start runs a sandbox until Close. The context bounds only the start.
+// Start starts a sandbox, which runs until Close. Cancelling ctx only aborts the startup.
 func Start(ctx context.Context, o Options) (*Sandbox, error) {
 	if o.AccountID == "" {
 		o.AccountID = motoAccount
@@ -197,8 +199,8 @@ func Start(ctx context.Context, o Options) (*Sandbox, error) {
 	return s, nil
 }
 
-// Close stops the sandbox and waits for its processes and goroutines. Held calls lose their
-// connection. It is idempotent.
+// Close stops the sandbox and waits for its processes and goroutines. Calls that a fault is
+// blocking lose their connection. It is idempotent.
 func (s *Sandbox) Close() error {
 	var err error
 	s.closeOnce.Do(func() {
@@ -233,7 +235,8 @@ func (s *Sandbox) spawn(run func(context.Context)) {
 }
 
 // Env returns the environment variables that direct all of a process's AWS calls to the sandbox.
-// The caller must unset AWS_PROFILE, because some clients reject an empty value.
+// The caller must also unset AWS_PROFILE. Env cannot override it with "", because some clients
+// reject an empty value.
 func (s *Sandbox) Env() []string {
 	return []string{
 		"AWS_ENDPOINT_URL=" + s.URL,

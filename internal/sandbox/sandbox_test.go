@@ -46,7 +46,7 @@ func start(t *testing.T, o sandbox.Options) *sandbox.Sandbox {
 	return s
 }
 
-// once is a configuration whose clients do not retry.
+// once returns an SDK configuration whose clients do not retry.
 func once(s *sandbox.Sandbox) aws.Config {
 	cfg := s.Config()
 	cfg.RetryMaxAttempts = 1
@@ -90,7 +90,8 @@ func TestIdentityAndRegistry(t *testing.T) {
 	}
 }
 
-// Errors come in the protocol of each service, so that its client reads the code.
+// An injected error must use the service's own format, or the SDK client cannot parse the error
+// code.
 func TestInjectedErrorsUseEachServicesProtocol(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	cfg := once(s)
@@ -225,7 +226,8 @@ func TestBlockedRequestTakesEffectOnlyAfterRelease(t *testing.T) {
 	}
 }
 
-// A logged call keeps its fault even if the fault is removed immediately.
+// Once a call appears in the log, removing the injected fault no longer saves the call from
+// failing.
 func TestFaultIsChosenBeforeTheLogShowsTheCall(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.S3.AddBucket("b-1", "us-east-1", "")
@@ -235,7 +237,7 @@ func TestFaultIsChosenBeforeTheLogShowsTheCall(t *testing.T) {
 		key := fmt.Sprint(i)
 		id := s.AddFault(sandbox.Fault{Hold: true, Status: 403, Code: "AccessDenied"})
 		go func() {
-			// Await would take too long to wake.
+			// Spin instead of calling Await, which wakes too late to expose the race.
 			for t.Context().Err() == nil && !slices.ContainsFunc(s.Log(), func(r sandbox.Request) bool { return r.Resource == "b-1/"+key }) {
 				runtime.Gosched()
 			}
@@ -247,7 +249,7 @@ func TestFaultIsChosenBeforeTheLogShowsTheCall(t *testing.T) {
 	}
 }
 
-// A request takes effect even if its client disconnects, also in an upstream.
+// A request takes effect after its client disconnects, even if it must still be forwarded to kumo.
 func TestRequestTakesEffectAfterClientDisconnects(t *testing.T) {
 	s := start(t, sandbox.Options{})
 	s.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true})
@@ -301,7 +303,6 @@ func TestLogAndLatency(t *testing.T) {
 	}
 }
 
-// A held call does not keep the sandbox from closing.
 func TestBlockedRequestDoesNotPreventClose(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.AddFault(sandbox.Fault{Hold: true})

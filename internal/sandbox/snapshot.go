@@ -14,9 +14,11 @@ import (
 
 // A Snapshot is a copy of an account's contents. Restoring it takes milliseconds.
 type Snapshot struct {
-	s3        *s3.Server
-	control   *cloudcontrol.Server
-	moto      *upstream // frozen; nil without an upstream
+	s3      *s3.Server
+	control *cloudcontrol.Server
+	// moto is an idle process that Restore forks. It is nil if the sandbox has no upstream
+	// emulator.
+	moto      *upstream
 	functions map[functionKey]*function
 	mirrored  mirrored
 	tokens    map[string]tokenUse
@@ -43,7 +45,9 @@ func (s *Sandbox) Snapshot(ctx context.Context) (*Snapshot, error) {
 		if err != nil {
 			return nil, err
 		}
-		s.mu.Lock() // every request locks s.mu before reading s.upstream
+		// Requests read s.upstream without holding s.mu, but always acquire s.mu earlier. Locking
+		// here therefore makes the write visible to later requests.
+		s.mu.Lock()
 		s.upstream = fresh
 		s.mu.Unlock()
 	}
@@ -51,7 +55,7 @@ func (s *Sandbox) Snapshot(ctx context.Context) (*Snapshot, error) {
 }
 
 // Restore resets the account to a snapshot, which can be reused, and clears the log, faults and
-// latencies. It replaces S3 and CloudControl. No call may be in flight.
+// latencies. It assigns new servers to the fields S3 and CloudControl. No call may be in flight.
 func (s *Sandbox) Restore(ctx context.Context, to *Snapshot) error {
 	if to.moto != nil {
 		fresh, err := to.moto.divide(ctx)
@@ -77,7 +81,7 @@ func (s *Sandbox) Restore(ctx context.Context, to *Snapshot) error {
 	return nil
 }
 
-// divide starts a copy of moto.
+// divide forks the moto process. The fork starts with a copy of all its resources.
 func (u *upstream) divide(ctx context.Context) (*upstream, error) {
 	out, err := u.ask(ctx, http.MethodPost, "/moto-api/divide", "", "us-east-1", nil)
 	if err != nil {
@@ -90,7 +94,7 @@ func (u *upstream) divide(ctx context.Context) (*upstream, error) {
 	}
 	end := func() {
 		if p, err := os.FindProcess(pid); err == nil {
-			p.Kill() // it may already have exited
+			p.Kill() // ignore the error: the fork may already have exited
 		}
 	}
 	return &upstream{Handler: proxyTo(at), url: at, pid: pid, stop: u.stop, end: end}, nil

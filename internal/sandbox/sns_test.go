@@ -11,8 +11,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A custom resource whose service token is a topic gets its answer too, also
-// when a function is subscribed that moto cannot run.
+// A custom resource request that is published to an SNS topic gets a SUCCESS response from the
+// sandbox itself, so no subscriber has to run.
 func TestSNSBackedCustomResourceGetsAResponse(t *testing.T) {
 	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
 		event, err := json.Marshal(request(t, s))

@@ -22,9 +22,12 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// createStackResource creates a resource for CloudFormation and returns its ID. It covers the
-// types whose create can collide during an export, and a few to start a migration from.
-// Others only get the generated name.
+// createStackResource creates a resource for the emulated CloudFormation and returns its physical
+// ID.
+//
+// It implements the types whose create can collide with an existing resource when a stack is
+// exported to CloudFormation, and a few types for stacks that tests migrate from CloudFormation.
+// For other types it creates nothing and returns name.
 func (s *Sandbox) createStackResource(ctx context.Context, region, typ, name string, p *value.Object) (string, error) {
 	if s.upstream == nil {
 		return name, nil
@@ -37,10 +40,10 @@ func (s *Sandbox) createStackResource(ctx context.Context, region, typ, name str
 		err = createInlinePolicy(ctx, iam.NewFromConfig(config), p)
 	case "AWS::Route53::RecordSet":
 		err = adoptRecord(ctx, route53.NewFromConfig(config), p)
-	case "AWS::EC2::NetworkAclEntry": // EC2 rejects a rule number in use
+	case "AWS::EC2::NetworkAclEntry": // fails if the rule number is already in use
 		protocol, _ := value.Text(p.Value("Protocol"))
 		_, err = callWith(ctx, ec2.NewFromConfig(config).CreateNetworkAclEntry, p, "Protocol", protocol, "Egress", p.Value("Egress") == true)
-	case "AWS::CodeBuild::Project": // CodeBuild rejects a name in use
+	case "AWS::CodeBuild::Project": // fails if the project name is already in use
 		name = cmp.Or(p.String("Name"), name)
 		_, err = callWith(ctx, codebuild.NewFromConfig(config).CreateProject, p, "Name", name)
 	case "AWS::IAM::Role":
@@ -62,7 +65,8 @@ func (s *Sandbox) createStackResource(ctx context.Context, region, typ, name str
 	return name, err
 }
 
-// callWith sends properties, and then pairs of names and values, as the members of an input.
+// callWith calls an SDK operation with an input that is filled from the template properties of the
+// same names. pairs alternates field names and values, which override the properties.
 func callWith[In, Out, O any](ctx context.Context, call func(context.Context, *In, ...O) (*Out, error), properties *value.Object, pairs ...any) (*Out, error) {
 	members, in := properties.Clone(), new(In)
 	for name, v := range value.NewObject(pairs...).All() {
@@ -83,8 +87,9 @@ func createInlinePolicy(ctx context.Context, c *iam.Client, p *value.Object) err
 
 type iamCall[In, Out any] = func(context.Context, *In, ...func(*iam.Options)) (*Out, error)
 
-// putNewPolicy refuses a name in use, which IAM itself would overwrite (aws/aws-cdk#26420,
-// go-to-k/cdkd#315).
+// putNewPolicy adds an inline policy to its roles, users or groups. Like CloudFormation, it fails
+// if one of them already has a policy of that name, although IAM's own API overwrites it
+// (aws/aws-cdk#26420, go-to-k/cdkd#315).
 func putNewPolicy[GetIn, GetOut, PutIn, PutOut any](ctx context.Context, kind string, get iamCall[GetIn, GetOut], put iamCall[PutIn, PutOut], p *value.Object) error {
 	for _, principal := range p.List(kind + "s") {
 		if _, err := callWith(ctx, get, p, kind+"Name", principal); err == nil {
@@ -97,8 +102,9 @@ func putNewPolicy[GetIn, GetOut, PutIn, PutOut any](ctx context.Context, kind st
 	return nil
 }
 
-// adoptRecord accepts an existing record only if it is identical (coverage roadmap issue 560).
-// Alias targets are not compared.
+// adoptRecord fails if the DNS record to create already exists with a different TTL or different
+// values. CloudFormation accepts an existing record that is identical
+// (cloudformation-coverage-roadmap issue 560). Alias records are not checked.
 func adoptRecord(ctx context.Context, c *route53.Client, p *value.Object) error {
 	if !p.Has("HostedZoneId") || p.Has("AliasTarget") {
 		return nil

@@ -24,7 +24,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/model"
 )
 
-// newCloudFormation joins CloudFormation to the rest of the sandbox.
+// newCloudFormation returns a CloudFormation emulator that uses the sandbox's other services to
+// read templates and parameters and to create resources.
 func (s *Sandbox) newCloudFormation() *cloudformation.Server {
 	o := cloudformation.Options{
 		AccountID: s.account, Types: s.types, Exists: s.exists, Parameter: s.parameterValue, Invoke: s.requestCustomResource,
@@ -63,8 +64,9 @@ func (s *Sandbox) parameterValue(ctx context.Context, region, name string) strin
 	return *out.Parameter.Value
 }
 
-// requestCustomResource invokes a handler for CloudFormation. The handler must respond
-// before it returns.
+// requestCustomResource invokes a custom resource's Lambda function for the emulated
+// CloudFormation, and returns its response. The function must upload the response before it
+// returns.
 func (s *Sandbox) requestCustomResource(ctx context.Context, region string, event *value.Object) (*value.Object, error) {
 	bucket, key := "cdkd-sandbox-responses", event.String("RequestId")
 	if !slices.Contains(s.S3.Buckets(), bucket) {
@@ -86,7 +88,8 @@ func (s *Sandbox) requestCustomResource(ctx context.Context, region string, even
 	return value.ParseObject(response.Body)
 }
 
-// stacks serves a CloudFormation call, or forwards it if only the upstream can.
+// stacks serves a CloudFormation call. Calls that package cloudformation does not handle are
+// forwarded to the upstream emulator.
 func (s *Sandbox) stacks(w http.ResponseWriter, c *call) {
 	out, known, err := s.CloudFormation.Answer(c.http.Context(), c.Region, c.form)
 	var refusal *cloudformation.Error
@@ -124,8 +127,9 @@ func (a stackAnswer) MarshalXML(e *xml.Encoder, _ xml.StartElement) error {
 	return e.EncodeToken(outer.End())
 }
 
-// exists checks for a resource to import in Cloud Control, in S3 and, for some types, in the
-// upstream. Resources of other types are assumed to exist.
+// exists reports whether a resource that CloudFormation is asked to import exists. It looks in
+// Cloud Control, in S3 and in the upstream emulator. If there is an upstream emulator but no way to
+// look up the type in it, the resource is assumed to exist.
 func (s *Sandbox) exists(ctx context.Context, region, typ string, identifier map[string]string) bool {
 	var id string
 	if t, ok := s.types(typ); ok {

@@ -67,7 +67,7 @@ func TestInvalidCloudFormationImportsAreRejected(t *testing.T) {
 	importing(t, cfn, set, strings.Replace(good, `"group"`, `"nope"`, 1), missing, types.StackStatusImportRollbackComplete)
 	importing(t, cfn, set, good, group, types.StackStatusImportComplete)
 
-	// A resource can be in only one stack, and its DeletionPolicy retains it.
+	// A resource that belongs to one stack cannot be imported into another.
 	if _, err := cfn.CreateChangeSet(t.Context(), &cloudformation.CreateChangeSetInput{
 		StackName: aws.String("T"), ChangeSetName: aws.String("set"), ChangeSetType: types.ChangeSetTypeImport, TemplateBody: aws.String(good), ResourcesToImport: []types.ResourceToImport{group},
 	}); err == nil || !strings.Contains(err.Error(), "already exists in stack") {
@@ -124,7 +124,7 @@ func TestDeleteRetainsMotoResources(t *testing.T) {
 	if _, err := cfn.DescribeStacks(t.Context(), &cloudformation.DescribeStacksInput{StackName: aws.String("S")}); err == nil {
 		t.Error("the stack is still there")
 	}
-	// moto has the log group still: it can be imported.
+	// Import the log group into a new stack, which succeeds only if moto still has it.
 	_, err := cfn.CreateChangeSet(t.Context(), &cloudformation.CreateChangeSetInput{
 		StackName: aws.String("New"), ChangeSetName: aws.String("set"), ChangeSetType: types.ChangeSetTypeImport, TemplateBody: &retained,
 		ResourcesToImport: []types.ResourceToImport{{LogicalResourceId: aws.String("Group"), ResourceType: aws.String("AWS::Logs::LogGroup"), ResourceIdentifier: map[string]string{"LogGroupName": "kept"}}},

@@ -14,7 +14,8 @@ type Stock struct {
 	moto *upstream
 }
 
-// copy returns a moto with an empty account. Stopping it stops only it and its own forks.
+// copy returns a fork of the shared moto process, with an empty account. Stopping the fork also
+// stops any processes forked from it, but not the shared process.
 func (s *Stock) copy(ctx context.Context) (u *upstream, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// Sandboxes from one Stock are independent. Closing one stops only it and its snapshots.
+// Sandboxes that are forked from one moto process share no resources, and closing one sandbox does
+// not stop the other.
 func TestForkedMotoSandboxesAreIndependent(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	var stock Stock

@@ -21,7 +21,8 @@ import (
 
 const lenientKey = "AKIDLENIENT"
 
-// recordings returns the resources in the directory CDKD_RECORDINGS, or nil if that is not set.
+// recordings loads the resources recorded from real AWS, from the directory named by
+// CDKD_RECORDINGS. It returns nil if that variable is not set.
 var recordings = sync.OnceValues(func() (cloudcontrol.Recordings, error) {
 	dir := os.Getenv("CDKD_RECORDINGS")
 	if dir == "" {
@@ -34,23 +35,23 @@ var recordings = sync.OnceValues(func() (cloudcontrol.Recordings, error) {
 	return cloudcontrol.ReadRecordings(bytes.NewReader(body))
 })
 
-// LenientConfig is Config for clients that bypass the strict layer, such as a
-// test's own setup and assertions.
+// LenientConfig is like [Sandbox.Config], but its clients are exempt from the simulated delays and
+// rejections of Options.Strict. Tests use it for their own setup and assertions.
 func (s *Sandbox) LenientConfig() aws.Config {
 	config := s.Config()
 	config.Credentials = credentials.NewStaticCredentialsProvider(lenientKey, "sandbox", "")
 	return config
 }
 
-// Settle ends a strict sandbox's simulated eventual-consistency delays, as the time between two
-// commands would.
+// Settle ends the eventual-consistency delays that Options.Strict simulates. It stands in for the
+// time that passes between two real commands.
 func (s *Sandbox) Settle() {
 	if s.strict != nil {
 		s.strict.Settle()
 	}
 }
 
-// resetStrict replaces the strict layer, if there is one, with an empty one.
+// resetStrict discards the delays and quota usage that are tracked for Options.Strict.
 func (s *Sandbox) resetStrict() {
 	if s.strict != nil {
 		s.strict = strict.New(s.models)
@@ -65,7 +66,8 @@ func withoutBackoff() aws.Retryer {
 	})
 }
 
-// serve passes a call to its backend, through the strict layer if it applies.
+// serve passes a call to its service's handler, unless an IAM policy or a rule of package strict
+// rejects it.
 func (s *Sandbox) serve(c *call) *answer {
 	out := newAnswer()
 	if denial := s.authorize(c); denial != nil {
@@ -77,7 +79,9 @@ func (s *Sandbox) serve(c *call) *answer {
 		s.backend(c).ServeHTTP(out, c.http)
 		return out.body.Bytes(), out.status < 300
 	}
-	isObject := c.Service == "s3" && strings.Contains(c.Resource, "/") // objects are strongly consistent
+	// Requests for S3 objects skip the rules of package strict, because objects are strongly
+	// consistent.
+	isObject := c.Service == "s3" && strings.Contains(c.Resource, "/")
 	if s.strict == nil || isObject || strings.Contains(c.http.Header.Get("Authorization"), lenientKey) {
 		forward()
 		return out

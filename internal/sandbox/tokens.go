@@ -5,14 +5,15 @@ import (
 	"net/http"
 )
 
-// A tokenUse is the first create that succeeded with a client token.
+// A tokenUse holds the request and response of the first successful create that used a client
+// token, so that a retry can get the same response.
 type tokenUse struct {
 	input []byte
 	out   *answer
 }
 
-// forwardIdempotent forwards an EC2 create, or replays the first response for a repeated client
-// token, which moto ignores. See
+// forwardIdempotent forwards an EC2 create to the upstream emulator. Moto ignores client tokens, so
+// if a token is repeated, forwardIdempotent replays the first response itself. See
 // https://docs.aws.amazon.com/ec2/latest/devguide/ec2-api-idempotency.html
 func (s *Sandbox) forwardIdempotent(w http.ResponseWriter, c *call) {
 	token := c.form.Get("ClientToken")

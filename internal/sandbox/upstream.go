@@ -13,9 +13,9 @@ import (
 type upstream struct {
 	http.Handler
 	url  string
-	pid  int    // set for a fork
-	stop func() // stops the process and all its forks
-	end  func() // stops only this fork; nil for an original
+	pid  int    // set only if this is a forked moto process
+	stop func() // stops the sandbox's first emulator process and all forks of it
+	end  func() // stops only this fork; nil for the sandbox's first process
 }
 
 // proxyTo forwards to an emulator. It preserves the Host header, so that the URLs the emulator
@@ -23,7 +23,7 @@ type upstream struct {
 func proxyTo(address string) http.Handler {
 	target, err := url.Parse(address)
 	if err != nil {
-		panic(err) // the address comes from a running server
+		panic(err) // cannot happen: a running server reported the address
 	}
 	return &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
@@ -38,8 +38,8 @@ func proxyTo(address string) http.Handler {
 	}
 }
 
-// ask sends an internal request to the upstream, with just enough of a signature for the emulator
-// to route it.
+// ask sends an internal request to the upstream emulator. It adds a fake signature, from which the
+// emulator reads the service and region.
 func (u *upstream) ask(ctx context.Context, method, path, service, region string, body []byte) (*answer, error) {
 	req, err := http.NewRequestWithContext(ctx, method, u.url+path, bytes.NewReader(body))
 	if err != nil {
@@ -48,7 +48,8 @@ func (u *upstream) ask(ctx context.Context, method, path, service, region string
 	return u.signed(req, service, region), nil
 }
 
-// askForm is ask in the query protocol.
+// askForm sends an internal, form-encoded request to the upstream emulator, for services that use
+// AWS's query protocol.
 func (u *upstream) askForm(ctx context.Context, service, region string, form []byte) (*answer, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, u.url+"/", bytes.NewReader(form))
 	if err != nil {

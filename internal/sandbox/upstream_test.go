@@ -75,7 +75,8 @@ func TestCommonServicesWorkOnBothEmulators(t *testing.T) {
 			t.Errorf("table: %v", err)
 		}
 
-		// Go's CloudWatch client speaks CBOR.
+		// The Go SDK's CloudWatch client uses the CBOR protocol, which the sandbox must translate
+		// for moto.
 		alarms := cloudwatch.NewFromConfig(cfg)
 		for _, tag := range []string{"first", "second"} { // the second put must not change the tags
 			_, err = alarms.PutMetricAlarm(ctx, &cloudwatch.PutMetricAlarmInput{
@@ -102,7 +103,8 @@ func TestCommonServicesWorkOnBothEmulators(t *testing.T) {
 	})
 }
 
-// Kumo's errors are converted to the request's protocol.
+// Kumo reports an unknown action in JSON. The sandbox must convert that error to the service's own
+// format, here EC2's XML.
 func TestUnknownKumoActionIsParseable(t *testing.T) {
 	s := start(t, sandbox.Options{})
 	_, err := ec2.NewFromConfig(once(s)).DescribeFastSnapshotRestores(t.Context(), &ec2.DescribeFastSnapshotRestoresInput{})
@@ -153,8 +155,9 @@ func TestFunctionCodeFromS3(t *testing.T) {
 	})
 }
 
-// Functions that share an asset are created concurrently, and overwriting an object in moto breaks
-// its readers.
+// The sandbox copies a function's code to moto's S3. If functions that share the code are created
+// concurrently, it must be copied only once, because overwriting an object in moto breaks reads in
+// progress.
 func TestFunctionsShareTheirCode(t *testing.T) {
 	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
 		ctx, cfg := t.Context(), once(s)

@@ -5,8 +5,8 @@ import (
 	"net/http"
 )
 
-// zones answers ec2:DescribeAvailabilityZones for an upstream that cannot: every
-// region has three zones.
+// zones serves ec2:DescribeAvailabilityZones, which kumo lacks. It reports three zones in every
+// region.
 func zones(w http.ResponseWriter, c *call) {
 	type zone struct {
 		Name   string `xml:"zoneName"`

@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A VPC needs zones, whichever emulator is behind.
+// Deploying a VPC needs Availability Zones, so the sandbox must list them with both kumo and moto.
 func TestAvailabilityZones(t *testing.T) {
 	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
 		cfg := once(s)

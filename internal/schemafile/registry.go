@@ -31,7 +31,7 @@ type Registry struct {
 	} `json:"handlers"`
 }
 
-// ParseRegistry reads a schema.
+// ParseRegistry parses a resource schema in the CloudFormation registry's JSON format.
 func ParseRegistry(body []byte) (*Registry, error) {
 	r := &Registry{}
 	if err := json.Unmarshal(body, r); err != nil {
@@ -44,9 +44,10 @@ func ParseRegistry(body []byte) (*Registry, error) {
 func (r *Registry) Type() *Type {
 	c := &converter{schema: r, shapes: map[string]*Shape{}}
 	t := &Type{
-		Properties:            map[string]*Shape{},
-		Required:              Sorted(r.Required),
-		PrimaryIdentifier:     paths(r.PrimaryIdentifier), // not sorted: the order defines composite IDs
+		Properties: map[string]*Shape{},
+		Required:   Sorted(r.Required),
+		// Do not sort this list, because it gives the order of the parts of a composite identifier.
+		PrimaryIdentifier:     paths(r.PrimaryIdentifier),
 		CreateOnly:            Sorted(paths(r.CreateOnly)),
 		ConditionalCreateOnly: Sorted(paths(r.ConditionalCreateOnly)),
 		ReadOnly:              Sorted(paths(r.ReadOnly)),
@@ -101,7 +102,7 @@ func path(pointer string) string {
 	return strings.ReplaceAll(p, "/properties/", "/")
 }
 
-// Sorted returns the list without duplicates, in order; nil for an empty one.
+// Sorted returns a sorted copy of list without duplicates, or nil if list is empty.
 func Sorted(list []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(list)))
 }

@@ -1,15 +1,15 @@
 // Package schemafile defines the file format of the embedded resource schemas. Command schemagen
 // writes it, and engine/schema reads it.
 //
-// The file is a zip archive with one member per service ("AWS.SQS"), so that a reader finds and
-// inflates only the services it needs. A member is a JSON object of the service's types by the last
-// part of their names; a reader may leave those it does not need undecoded.
+// The file is a zip archive with one member per service ("AWS.SQS"), so that only the services in
+// use are decompressed. A member is a JSON object that maps the last part of a type's name
+// ("Queue") to its schema, so unused types need not be decoded either.
 //
 // JSON keys are one or two letters, because they occur about 50,000 times and shorter keys are
 // faster to decompress and parse.
 //
-// Registry reads a schema as CloudFormation publishes it, for types that are newer than the
-// archive.
+// [ParseRegistry] reads a schema in the format that CloudFormation publishes, for types that are
+// newer than the archive.
 package schemafile
 
 import (
@@ -28,26 +28,28 @@ import (
 // "*" for the elements of a list or map.
 type Type struct {
 	Properties map[string]*Shape `json:"p,omitempty"`
-	Shapes     map[string]*Shape `json:"d,omitempty"` // shared shapes, referenced by Shape.Use
-	Transforms map[string]string `json:"x,omitempty"` // propertyTransform, by path
+	Shapes     map[string]*Shape `json:"d,omitempty"` // named definitions, which Shape.Use refers to
+	Transforms map[string]string `json:"x,omitempty"` // the schema's propertyTransform expressions, by path
 
 	Required              []string `json:"q,omitempty"`
 	PrimaryIdentifier     []string `json:"i,omitempty"`
-	Ref                   []string `json:"r,omitempty"` // set if Ref is not the primary identifier
+	Ref                   []string `json:"r,omitempty"` // the properties that Ref returns, if not the primary identifier
 	CreateOnly            []string `json:"c,omitempty"`
 	ConditionalCreateOnly []string `json:"cc,omitempty"`
 	ReadOnly              []string `json:"ro,omitempty"`
 	WriteOnly             []string `json:"wo,omitempty"`
-	Attributes            []string `json:"a,omitempty"` // in addition to the read-only properties
+	Attributes            []string `json:"a,omitempty"` // Fn::GetAtt names that are not in ReadOnly
 	TagProperty           string   `json:"t,omitempty"`
 	TimeoutMinutes        int      `json:"m,omitempty"`
 	DeleteFirst           bool     `json:"df,omitempty"`
 	NotProvisionable      bool     `json:"np,omitempty"`
-	Recent                []string `json:"y,omitempty"` // properties that only the newer schema source has
+	// Recent names the properties that cfn-lint's schema lacks, which schemagen added from the
+	// newer @aws-cdk/aws-service-spec.
+	Recent []string `json:"y,omitempty"`
 }
 
-// A Shape describes one value. If Use is set, it refers to a shared shape and the other fields are
-// empty.
+// A Shape describes the type of one value. If Use is set, it names an entry of Type.Shapes, and the
+// other fields are empty.
 type Shape struct {
 	Use        string            `json:"d,omitempty"`
 	Type       string            `json:"t,omitempty"`
@@ -55,19 +57,22 @@ type Shape struct {
 	Items      *Shape            `json:"i,omitempty"`
 	Values     *Shape            `json:"v,omitempty"`
 	Unordered  bool              `json:"u,omitempty"`
-	JSON       bool              `json:"j,omitempty"` // may be given as its JSON text
-	Recent     []string          `json:"y,omitempty"` // properties that only the newer schema source has
+	JSON       bool              `json:"j,omitempty"` // accepts either an object or a string of JSON
+	// Recent names the properties that cfn-lint's schema lacks, which schemagen added from the
+	// newer @aws-cdk/aws-service-spec.
+	Recent []string `json:"y,omitempty"`
 }
 
-// Split divides a type name into the member that holds it and its name there:
-// "AWS::SQS::Queue" is "Queue" in "AWS.SQS".
+// Split returns the name of the archive member that holds a resource type, and the type's key in
+// that member. For "AWS::SQS::Queue", it returns "AWS.SQS" and "Queue".
 func Split(typeName string) (service, name string, ok bool) {
 	vendor, rest, ok1 := strings.Cut(typeName, "::")
 	service, name, ok2 := strings.Cut(rest, "::")
 	return vendor + "." + service, name, ok1 && ok2
 }
 
-// Write writes types by full name. Equal types give equal bytes.
+// Write writes an archive of types, which are keyed by full name, such as "AWS::SQS::Queue". The
+// same input always produces the same bytes.
 func Write(w io.Writer, types map[string]*Type) error {
 	services := map[string]map[string]*Type{}
 	for full, t := range types {
@@ -112,11 +117,11 @@ func Open(b []byte) (*File, error) {
 	return f, nil
 }
 
-// Services returns the names of the members, sorted.
+// Services returns the sorted names of the services in the archive, such as "AWS.SQS".
 func (f *File) Services() []string { return slices.Sorted(maps.Keys(f.members)) }
 
-// Service inflates one member and returns its types by name, undecoded; nil
-// when there is no such service.
+// Service decompresses one service's schemas and returns them as raw JSON, by short type name. It
+// returns nil if the archive lacks the service.
 func (f *File) Service(name string) (map[string]json.RawMessage, error) {
 	m, ok := f.members[name]
 	if !ok {

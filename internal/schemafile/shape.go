@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A node is the subset of JSON Schema that shapes need.
+// A node holds the JSON Schema keywords that are needed to build a [Shape].
 type node struct {
 	Ref               string           `json:"$ref"`
 	Type              oneOrMore        `json:"type"`
@@ -31,8 +31,9 @@ func (o *oneOrMore) UnmarshalJSON(b []byte) error {
 	return json.Unmarshal(b, (*[]string)(o))
 }
 
-// A converter turns the nodes of one schema into shapes. A definition becomes a
-// shared shape of its name, which is how recursive ones stay finite.
+// A converter turns the JSON Schema nodes of one resource type into [Shape] values. Each entry of
+// "definitions" is converted once and referred to by name, so that recursive definitions do not
+// expand forever.
 type converter struct {
 	schema *Registry
 	shapes map[string]*Shape
@@ -45,7 +46,8 @@ func (c *converter) shape(n *node) *Shape {
 	}
 	if name, ok := strings.CutPrefix(n.Ref, "#/definitions/"); ok {
 		if _, known := c.shapes[name]; !known {
-			c.shapes[name] = &Shape{} // register it first, because it may be recursive
+			// Register the definition before converting it, because it may refer to itself.
+			c.shapes[name] = &Shape{}
 			if d := c.schema.Definitions[name]; d != nil {
 				*c.shapes[name] = *c.shape(d)
 			}
@@ -57,8 +59,8 @@ func (c *converter) shape(n *node) *Shape {
 	return s
 }
 
-// add merges a node into s. It merges all alternatives, because a shape describes the possible
-// fields, not their valid combinations.
+// add merges a node into s. It merges all branches of allOf, anyOf and oneOf, because a shape
+// describes the possible fields, not their valid combinations.
 func (c *converter) add(s *Shape, n *node) {
 	if n == nil {
 		return
@@ -127,7 +129,8 @@ func (c *converter) alternatives(s *Shape, n *node) {
 			if s.Properties == nil {
 				s.Properties = map[string]*Shape{}
 			}
-			// Prefer the node's own definition; a branch often only marks the property as required.
+			// Keep a definition that the property already has, because an allOf, anyOf or oneOf
+			// branch often repeats a property only to mark it as required.
 			if s.Properties[name] == nil {
 				s.Properties[name] = b.Properties[name]
 			}
@@ -152,7 +155,8 @@ func (c *converter) target(ref string) *node {
 	return nil
 }
 
-// subschema returns the schema in a member that may also be a boolean or a list.
+// subschema parses the value of "items" or "additionalProperties". It returns nil if the value is
+// not a schema object, for example a boolean or a list.
 func subschema(raw json.RawMessage) *node {
 	if len(raw) == 0 || raw[0] != '{' {
 		return nil

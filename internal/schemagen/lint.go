@@ -10,7 +10,8 @@ import (
 	"github.com/org/cdkd-action/internal/schemafile"
 )
 
-// cfn-lint's provider tables are Python files with lines such as "AWS::SQS::Queue": "hash",
+// tableEntry matches a line such as `"AWS::SQS::Queue": "hash",` in the Python files with which
+// cfn-lint maps each region's types to schema files.
 var tableEntry = regexp.MustCompile(`(?m)^\s+"(\w+::\w+::\w+)": "([0-9a-f]+)",?$`)
 
 func readLint(folder string) (map[string]*schemafile.Registry, error) {
@@ -47,8 +48,9 @@ func readLint(folder string) (map[string]*schemafile.Registry, error) {
 	return types, nil
 }
 
-// lintShape converts a schema and reverts a cfn-lint patch. cfn-lint allows Lambda environment
-// variables of any type, because CloudFormation converts them, but they are strings.
+// lintShape converts one of cfn-lint's schemas. It also restores the string type of Lambda
+// environment variables, which cfn-lint widens to any type because CloudFormation converts the
+// values.
 func lintShape(name string, r *schemafile.Registry) *schemafile.Type {
 	t := r.Type()
 	if e := t.Shapes["Environment"]; name == "AWS::Lambda::Function" && e != nil && e.Properties["Variables"] != nil {

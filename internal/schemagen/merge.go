@@ -43,7 +43,7 @@ func merge(lint map[string]*schemafile.Registry, spec map[string]*specType) map[
 }
 
 // refused lists the types that Cloud Control cannot or must not manage, although the heuristic in
-// provisionable accepts them. Most have their own provider.
+// [provisionable] accepts them. The engine has a dedicated provider for most of them.
 var refused = []string{
 	"AWS::AmazonMQ::ConfigurationAssociation",
 	"AWS::ApiGatewayV2::Stage",
@@ -69,13 +69,13 @@ var refused = []string{
 	"AWS::S3::BucketPolicy",
 }
 
-// provisionable estimates whether Cloud Control supports a type. Neither source has DescribeType's
-// ProvisioningType, so it detects legacy types instead: their schemas were generated from
-// documentation, use a synthetic read-only "Id" as identifier, and have no source URL or tagging
-// section.
+// provisionable estimates whether Cloud Control supports a type. Neither cfn-lint nor the service
+// specification has DescribeType's ProvisioningType, so it rejects the types that appear to predate
+// the CloudFormation registry. Their schemas were generated from documentation, use a synthetic
+// read-only "Id" as identifier, and have no source URL or tagging section.
 //
-// A type migrated after the sources were published is wrongly rejected. A legacy type with an
-// edited schema is wrongly accepted, and AWS then rejects it.
+// A type that AWS moved to the registry after those schemas were published is wrongly rejected. An
+// old type with an edited schema is wrongly accepted, and AWS then rejects it.
 func provisionable(name string, l *schemafile.Registry, t *schemafile.Type) bool {
 	switch {
 	case !strings.HasPrefix(name, "AWS::"), strings.HasPrefix(name, "AWS::Serverless::"):

@@ -1,10 +1,13 @@
 package main
 
-// refProperty names the property that Ref returns, where the service specification omits it or
-// is wrong. Types that began in the registry return their whole primary identifier, even where
-// the template reference says otherwise. Some older types kept the Ref that they had before.
+// refProperty names the property that Ref returns, for types where @aws-cdk/aws-service-spec omits
+// it or is wrong.
+//
+// For a type that has always been in the CloudFormation registry, Ref returns the whole primary
+// identifier, even where the documentation says otherwise. Some older types kept their original Ref
+// value when AWS moved them to the registry.
 var refProperty = map[string]string{
-	// From physical ids that CloudFormation reported.
+	// These entries come from physical IDs that CloudFormation reported.
 	"AWS::ApplicationAutoScaling::ScalingPolicy":   "Arn",
 	"AWS::AutoScaling::LifecycleHook":              "LifecycleHookName",
 	"AWS::AutoScaling::ScheduledAction":            "ScheduledActionName",
@@ -17,17 +20,18 @@ var refProperty = map[string]string{
 	"AWS::Logs::MetricFilter":                      "FilterName",
 	"AWS::SES::ReceiptRule":                        "RuleName",
 
-	// From the template reference.
+	// These entries come from the CloudFormation Template Reference.
 	"AWS::GuardDuty::IPSet":                       "Id",
 	"AWS::GuardDuty::Master":                      "MasterId",
 	"AWS::GuardDuty::Member":                      "MemberId",
 	"AWS::GuardDuty::ThreatIntelSet":              "Id",
-	"AWS::SecretsManager::ResourcePolicy":         "Id", // the ARN; SecretId may be a name
+	"AWS::SecretsManager::ResourcePolicy":         "Id", // Id is always the ARN, while SecretId may be a name
 	"AWS::SecretsManager::SecretTargetAttachment": "Id",
 
-	// Inferred: the part of the identifier that is the resource's own.
+	// These entries are inferred. Each is the part of the identifier that names the resource itself
+	// and not its parent.
 	"AWS::EMR::InstanceFleetConfig":             "InstanceFleetId",
 	"AWS::EMR::InstanceGroupConfig":             "InstanceGroupId",
-	"AWS::ElastiCache::User":                    "UserId", // user names are not unique
+	"AWS::ElastiCache::User":                    "UserId", // not UserName, which need not be unique
 	"AWS::ElasticBeanstalk::ApplicationVersion": "Id",
 }

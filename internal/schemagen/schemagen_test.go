@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/internal/schemafile"
 )
 
-// sources writes a cfn-lint folder with one schema per type, and a service
-// specification, and returns what schemagen makes of them.
+// sources writes the given cfn-lint schemas and service specification to a temporary directory, and
+// returns the types that schemagen merges from them.
 func sources(t *testing.T, lint map[string]string, spec string) map[string]*schemafile.Type {
 	t.Helper()
 	folder := t.TempDir()

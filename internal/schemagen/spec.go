@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/internal/schemafile"
 )
 
-// A specType is a resource type of the service specification.
+// A specType is a resource type as @aws-cdk/aws-service-spec describes it.
 type specType struct {
 	Name              string                   `json:"cloudFormationType"`
 	PrimaryIdentifier []string                 `json:"primaryIdentifier"`
@@ -41,8 +41,8 @@ type specProperty struct {
 
 type specKind struct {
 	Kind      string     `json:"type"`
-	Element   *specKind  `json:"element"` // of arrays and maps
-	Types     []specKind `json:"types"`   // of unions
+	Element   *specKind  `json:"element"` // the element type of an array or map
+	Types     []specKind `json:"types"`   // the alternatives of a union
 	Reference struct {
 		ID string `json:"$ref"`
 	} `json:"reference"`
@@ -111,7 +111,8 @@ func (s *specType) convert() *schemafile.Type {
 	}
 	for name, p := range s.Attributes {
 		if s.Properties[name] != nil {
-			continue // both an attribute and a writable property
+			// The attribute is also a writable property, so it must not be marked read-only.
+			continue
 		}
 		top, _, dotted := strings.Cut(name, ".")
 		if t.Properties[top] == nil && !dotted {
@@ -149,7 +150,9 @@ func (s *specType) shape(shapes map[string]*schemafile.Shape, k specKind) *schem
 		}
 		if shapes[n.Name] == nil {
 			d := &schemafile.Shape{Type: "object", Properties: map[string]*schemafile.Shape{}}
-			shapes[n.Name] = d // register it first, because it may be recursive
+			// Register the nested type before converting its properties, because it may refer to
+			// itself.
+			shapes[n.Name] = d
 			for _, name := range slices.Sorted(maps.Keys(n.Properties)) {
 				d.Properties[name] = s.shape(shapes, n.Properties[name].Type)
 			}

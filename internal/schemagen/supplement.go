@@ -8,16 +8,19 @@ import (
 	"github.com/org/cdkd-action/internal/schemafile"
 )
 
-// migrated reports whether a legacy type moved to the registry between the two sources' releases,
-// and so gained a real identifier.
+// migrated reports whether AWS moved a type to the CloudFormation registry after cfn-lint published
+// its schema, t. The type then has a real primary identifier instead of the placeholder "Id" in the
+// service specification's newer schema, younger.
 func migrated(name string, l *schemafile.Registry, t, younger *schemafile.Type) bool {
 	return !provisionable(name, l, t) && provisionable(name, l, younger)
 }
 
-// supplement adds the properties, at any depth, that only the newer source has.
+// supplement copies the properties that t lacks, at any depth, from younger. t is cfn-lint's
+// schema, and younger is the newer one from the service specification.
 func supplement(t, younger *schemafile.Type) {
 	var take func(*schemafile.Shape)
-	take = func(s *schemafile.Shape) { // copies the shared shapes that s uses
+	// Copy the named definitions that s refers to from younger to t.
+	take = func(s *schemafile.Shape) {
 		if s == nil {
 			return
 		}
@@ -43,7 +46,9 @@ func supplement(t, younger *schemafile.Type) {
 		walk(old.Items, young.Items, path+"*/")
 		walk(old.Values, young.Values, path+"*/")
 		if len(old.Properties) == 0 {
-			return // a free-form object
+			// The object declares no properties, so it accepts any key. Adding properties would
+			// restrict it.
+			return
 		}
 		for _, name := range slices.Sorted(maps.Keys(young.Properties)) {
 			member, at := young.Properties[name], path+name
@@ -61,7 +66,7 @@ func supplement(t, younger *schemafile.Type) {
 	t.Recent = top.Recent
 }
 
-// shared resolves a reference to a shared shape.
+// shared returns the named definition that s refers to, or s itself if it is not a reference.
 func shared(t *schemafile.Type, s *schemafile.Shape) *schemafile.Shape {
 	if s != nil && s.Use != "" {
 		return t.Shapes[s.Use]

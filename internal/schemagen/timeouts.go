@@ -8,8 +8,8 @@ import (
 	"github.com/org/cdkd-action/internal/schemafile"
 )
 
-// laterTimeouts holds timeouts in minutes for types whose handlers are newer than the schemas that
-// addTimeouts reads.
+// laterTimeouts holds handler timeouts, in minutes, that are missing from the older schemas that
+// [addTimeouts] reads, because AWS added the type's handlers later.
 var laterTimeouts = map[string]int{"AWS::AppConfig::Deployment": 1445}
 
 // addTimeouts copies the handlers' timeouts from a directory of complete registry schemas.

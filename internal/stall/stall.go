@@ -1,7 +1,7 @@
-// Package stall cancels HTTP attempts that move no byte in either direction.
+// Package stall cancels an HTTP request when no data has been sent or received for too long.
 //
-// A stalled attempt fails like a lost connection: the request may have had its effect.
-// A transfer that makes progress has no time limit.
+// A stalled request fails like a lost connection: it may still have taken effect on the server. A
+// transfer that makes progress has no time limit.
 package stall
 
 import (
@@ -17,7 +17,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-// Limit is how long an attempt may be silent. Only tests change it.
+// Limit is how long a request may go without sending or receiving data. Only tests change it.
 var Limit = time.Minute
 
 const (
@@ -25,15 +25,17 @@ const (
 	// to 15 minutes.
 	invokeFactor = 17
 
-	// Sockets and proxies buffer the end of an upload, where its progress cannot be seen.
+	// Sockets and proxies buffer the end of an upload, so it can look stalled while it is still
+	// being sent. The timeout is therefore extended by the time needed to send the bytes uploaded
+	// so far, up to maxBuffered, at slowestRate.
 	maxBuffered = 8 << 20
-	slowestRate = 32 << 10 // bytes a second
+	slowestRate = 32 << 10 // bytes per second
 )
 
-// Transport applies the limit to an HTTP client.
+// Transport is an http.RoundTripper that cancels a request that transfers no data for [Limit].
 type Transport struct{ Base http.RoundTripper }
 
-// RoundTrip sends one attempt.
+// RoundTrip implements http.RoundTripper.
 func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := start(r.Context(), Limit)
 	r = r.WithContext(w.ctx)
@@ -44,8 +46,9 @@ func (t Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return response, w.finish(response, err)
 }
 
-// Middleware applies the limit to an AWS operation. The SDK's HTTP client cannot
-// be wrapped instead: AWS_CA_BUNDLE works only with its concrete type.
+// Middleware cancels an attempt of an AWS SDK operation that transfers no data for [Limit].
+// Wrapping the SDK's HTTP client is not an option, because the SDK supports AWS_CA_BUNDLE only with
+// its own client type.
 func Middleware(stack *middleware.Stack) error {
 	return stack.Deserialize.Add(middleware.DeserializeMiddlewareFunc("CancelStalled", send), middleware.After)
 }
@@ -69,7 +72,8 @@ func send(ctx context.Context, in middleware.DeserializeInput, next middleware.D
 	return out, metadata, w.finish(response, err)
 }
 
-// A stalledError is a net.Error and no context error, so that the SDK retries.
+// A stalledError reports that a request was cancelled for inactivity. It is a net.Error timeout,
+// because the AWS SDK retries those but does not retry a context cancellation.
 type stalledError struct{ limit time.Duration }
 
 func (e *stalledError) Error() string {
@@ -78,7 +82,7 @@ func (e *stalledError) Error() string {
 func (e *stalledError) Timeout() bool   { return true }
 func (e *stalledError) Temporary() bool { return true }
 
-// A watchdog cancels the context of one attempt.
+// A watchdog cancels the context of one HTTP request when its inactivity timer expires.
 type watchdog struct {
 	ctx    context.Context
 	cancel context.CancelCauseFunc
@@ -97,7 +101,8 @@ func start(ctx context.Context, limit time.Duration) *watchdog {
 	return w
 }
 
-// finish ends the wait for the headers, and passes the watchdog on to the body.
+// finish stops the timer once the response headers or an error have arrived. On success, it wraps
+// the response body so that each read is timed too.
 func (w *watchdog) finish(response *http.Response, err error) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -111,7 +116,7 @@ func (w *watchdog) finish(response *http.Response, err error) error {
 	return nil
 }
 
-// explain replaces an error that the watchdog caused.
+// explain returns a [stalledError] in place of err if the watchdog cancelled the request.
 func (w *watchdog) explain(err error) error {
 	if stalled, ok := errors.AsType[*stalledError](context.Cause(w.ctx)); ok && err != nil && err != io.EOF {
 		return stalled
@@ -134,7 +139,8 @@ func (b requestBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// A responseBody is timed only during a read: a slow reader is not a stall.
+// A responseBody runs the inactivity timer only during Read, so that a caller's pause between reads
+// does not count as a stall.
 type responseBody struct {
 	io.ReadCloser
 	*watchdog

@@ -22,7 +22,8 @@ import (
 	"github.com/org/cdkd-action/internal/stall"
 )
 
-// A peer serves one request in memory, in virtual time.
+// A peer is a fake server that handles one request over an in-memory connection, on synctest's fake
+// clock.
 type peer func(request io.Reader, response io.Writer)
 
 const headers = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n"
@@ -45,7 +46,8 @@ func readSlowly(request io.Reader, response io.Writer) {
 	io.WriteString(response, headers+"{}")
 }
 
-// transport connects to the peer once, and then to a healthy server.
+// transport returns a transport whose first connection is served by p. Later connections, which are
+// retries, get an immediate successful response.
 func (p peer) transport(attempts *atomic.Int32) *http.Transport {
 	return &http.Transport{DisableKeepAlives: true, DialContext: func(context.Context, string, string) (net.Conn, error) {
 		client, server := net.Pipe()

@@ -11,7 +11,8 @@ const (
 	typeLines = "application/x-ndjson"
 )
 
-// of returns a pattern for the key of a per-stack object, under any prefix.
+// of returns a pattern that matches the S3 key PREFIX/STACK/REGION/name, with any prefix. It
+// captures the stack name and the region.
 func of(name string) *regexp.Regexp {
 	return regexp.MustCompile(`^(?:.*/)?([^/]+)/([a-z]+(?:-[a-z]+)+-\d+)/` + name + `$`)
 }

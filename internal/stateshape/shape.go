@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A shape validates one value. at is its path, for error messages.
+// A shape validates one JSON value and reports problems to c. at is the value's path, for error
+// messages.
 type shape func(c *checker, at string, v any)
 
 // A member describes one key of an object.
@@ -24,7 +25,8 @@ func opt(s shape) member { return member{s, true} }
 
 func must(s shape) member { return member{s, false} }
 
-// members validates an object. An unlisted key is an error unless the previous version also had it.
+// members returns a validator for a JSON object with the given keys. Another key is an error unless
+// the previous version of the S3 object also had it.
 func members(all map[string]member) shape {
 	return func(c *checker, at string, v any) {
 		o, ok := v.(*value.Object)
@@ -49,7 +51,7 @@ func members(all map[string]member) shape {
 	}
 }
 
-// both applies two shapes to a value.
+// both returns a validator that applies a and b to the same value.
 func both(a, b shape) shape {
 	return func(c *checker, at string, v any) {
 		a(c, at, v)
@@ -99,7 +101,7 @@ func list(s shape) shape {
 	}
 }
 
-// some describes a list that must be omitted if empty.
+// some describes an optional list that must be omitted if it is empty. s validates each element.
 func some(s shape) member {
 	return opt(both(list(s), func(c *checker, at string, v any) {
 		if l, ok := v.([]any); ok && len(l) == 0 {
@@ -155,7 +157,7 @@ func one(of ...string) shape {
 	}
 }
 
-// whole is an integer within bounds, without an exponent.
+// whole requires an integer from least to most, written without an exponent.
 func whole(least, most int64) shape {
 	return func(c *checker, at string, v any) {
 		n, _ := v.(json.Number)

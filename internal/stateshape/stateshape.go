@@ -26,7 +26,8 @@ type Object struct {
 	Before []byte // the previous version, or nil
 }
 
-// Check validates an object from any writer.
+// Check validates an object's structure and formatting. Unlike [Written], it also suits objects
+// that another tool or release wrote.
 func Check(o Object) error {
 	_, err := check(o)
 	return err
@@ -34,13 +35,16 @@ func Check(o Object) error {
 
 var recordKey = regexp.MustCompile(`^(.*)/[^/]+/state\.json$`)
 
-// Written validates a put by this program: the object's structure, formatting and version, and that
-// an overwrite is conditional.
+// Written validates a PutObject request that the engine sent to the state bucket. It checks the
+// object's structure, formatting, content type and format version. For objects such as state and
+// locks, it also checks that an overwrite uses If-Match.
 func Written(p s3.Put) error {
 	o := Object{Key: p.Key, Body: p.Body, Before: p.Before(p.Key)}
 	over := o.Before != nil
 	if names := recordKey.FindStringSubmatch(p.Key); !over && names != nil {
-		o.Before = p.Before(names[1] + "/state.json") // migrated from the legacy key
+		// A new state file may have been migrated from the older key layout, which has no region.
+		// Use the file at that key as the previous version.
+		o.Before = p.Before(names[1] + "/state.json")
 	}
 	f, err := check(o)
 	if err != nil || f == nil {
@@ -66,8 +70,8 @@ func Written(p s3.Put) error {
 	return nil
 }
 
-// Watch returns a sandbox Stored callback that fails the test on an invalid write to the given
-// buckets. where prefixes the failure.
+// Watch returns a callback for sandbox.Options.Stored that fails the test if an invalid object is
+// written to one of the buckets. Failure messages begin with where.
 func Watch(t testing.TB, where string, buckets ...string) func(s3.Put) {
 	return func(p s3.Put) {
 		if !slices.Contains(buckets, p.Bucket) {
@@ -89,18 +93,21 @@ func Keys() (keys []*regexp.Regexp) {
 	return keys
 }
 
-// A family is one kind of object.
+// A family describes one kind of object in the state bucket, such as state.json or lock.json.
 type family struct {
 	key         *regexp.Regexp // captures the stack name and region, if the key has them
 	contentType string
 	lines       bool // one JSON object per line
 	shape       shape
-	named       bool // stackName and region must match the key
-	guarded     bool // overwrites must be conditional
-	newest      int  // the version to write; 0 if the shape checks it
+	named       bool // the stackName and region fields must match the S3 key
+	guarded     bool // overwrites must use If-Match
+	// newest is the value that the "version" field must have in new writes. It is 0 if shape
+	// already checks the format version.
+	newest int
 }
 
-// check validates an object and returns its family, or nil if its format is defined elsewhere.
+// check validates an object and returns the description of its kind. It returns nil for kinds whose
+// content this package does not check, such as custom resource responses.
 func check(o Object) (*family, error) {
 	i := slices.IndexFunc(families, func(f *family) bool { return f.key.MatchString(o.Key) })
 	if i < 0 {

@@ -46,7 +46,7 @@ func TestStateBucketWritesAreValidated(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		put  s3.Put
-		want string // part of the error; "" for none
+		want string // a substring of the expected error; "" if the write is valid
 	}{
 		{"valid", put(recordName, good, "", nil), ""},
 		{"an unknown member", put(recordName, future, "", nil), "resources.Queue has a member future"},

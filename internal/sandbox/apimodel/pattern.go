@@ -6,7 +6,9 @@ import (
 )
 
 var (
-	compiled      sync.Map // pattern to *regexp.Regexp, nil if unsupported
+	// compiled caches the *regexp.Regexp of each pattern. The entry is nil if Go cannot compile the
+	// pattern.
+	compiled      sync.Map
 	unicodeEscape = regexp.MustCompile(`\\u([0-9A-Fa-f]{4})`)
 )
 

@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// route returns the operation that a request calls, or nil, and the labels in its path.
+// route returns the operation that a request calls, or nil. labels holds the values of the
+// placeholders in the operation's URI template, such as {FunctionName}.
 func (s *service) route(action string, r *http.Request) (found *operation, labels url.Values) {
 	// S3 operations also depend on host and headers, so use the given action instead of matching
 	// the path.
@@ -53,12 +54,15 @@ func (op *operation) match(r *http.Request) (labels url.Values, literals int) {
 
 func segments(path string) []string { return strings.Split(strings.Trim(path, "/"), "/") }
 
-// Operation returns the name of the operation that a request calls, or else action.
+// Operation returns the name of the operation that a request calls. It returns action if no API
+// model has a matching operation.
 func (m *Models) Operation(signingName, action string, r *http.Request) string {
-	services, _ := m.load(signingName) // Validate reports the error
+	// A model that fails to load is ignored here, because [Models.Validate] reports that error.
+	services, _ := m.load(signingName)
 	for _, s := range services {
 		if op, _ := s.route(action, r); op != nil {
-			return strings.TrimRight(op.Name, "0123456789_") // CloudFront appends its API version
+			// CloudFront's model appends the API version to its operation names.
+			return strings.TrimRight(op.Name, "0123456789_")
 		}
 	}
 	return action

@@ -30,7 +30,7 @@ func (m *Models) Validate(signingName, action string, r *http.Request, body *wir
 	return nil, err
 }
 
-// unchecked lists the shapes that are not validated, by service ID.
+// unchecked lists the API model's data types (shapes) that are not validated, by service ID.
 var unchecked = map[string][]string{
 	// The emulators issue these identifiers in a different format than AWS.
 	"AppSync": {"ResourceArn"},
@@ -89,7 +89,8 @@ func (v *validator) wireName(name string, m member) string {
 	return name
 }
 
-// member checks one member. Only a flattened list is sent as several nodes.
+// member validates one field of a request. sent normally has one node. It has several if a list is
+// sent by repeating an XML element or a query string parameter.
 func (v *validator) member(path string, m member, sent ...*wire.Node) {
 	if slices.Contains(unchecked[v.Metadata.ServiceID], m.Shape) {
 		return
@@ -143,7 +144,8 @@ func (v *validator) items(m member, sent []*wire.Node) []*wire.Node {
 	case m.Location != "", flattened && v.Metadata.Protocol == "rest-xml":
 		return sent
 	case !flattened && v.Metadata.Protocol == "query" && len(children) > 0:
-		return children[0].Children // below "member" or "entry"
+		// The query protocol nests items under "member" or "entry", as in Tags.member.1.
+		return children[0].Children
 	}
 	return children
 }

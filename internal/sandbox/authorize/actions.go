@@ -2,8 +2,9 @@ package authorize
 
 import "regexp"
 
-// Actions returns the IAM actions of an operation. Most have its name, after the service's
-// signing name: https://docs.aws.amazon.com/service-authorization/latest/reference/
+// Actions returns the IAM actions that an API operation requires. Most operations require one
+// action made of the service's signing name and the operation's name, such as sqs:CreateQueue. See
+// https://docs.aws.amazon.com/service-authorization/latest/reference/
 func Actions(service, name, method string) []string {
 	if to, ok := prefixes[service]; ok {
 		service = to

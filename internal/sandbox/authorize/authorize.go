@@ -20,7 +20,8 @@ type Policy []statement
 
 type statement struct{ actions, resources *regexp.Regexp }
 
-// Parse reads documents whose actions and resources are lists.
+// Parse combines IAM policy documents into one Policy. Each statement's Action and Resource must be
+// lists.
 func Parse(documents []*value.Object) (p Policy) {
 	for _, d := range documents {
 		for _, s := range d.List("Statement") {
@@ -39,14 +40,15 @@ func anyOf(flags string, patterns []any) *regexp.Regexp {
 	return regexp.MustCompile(flags + "^(" + strings.Join(all, "|") + ")$")
 }
 
-// A need is one authorization check.
+// A need is a permission that a request requires: an IAM action on a resource ARN.
 type need struct{ action, resource string }
 
-// Source marks the rejections of this package.
+// Source is the value of strict.Rejection.Source for requests that this package denies.
 const Source = "identity policy"
 
-// Check returns the rejection of a call in an account, or nil. Without a reference, it does
-// not check Cloud Control's handlers.
+// Check returns an AccessDenied rejection if the policy does not allow a call in the given account,
+// and nil otherwise. If reference is not nil, a Cloud Control call also requires the permissions of
+// the resource handler that it runs.
 func (p Policy) Check(c strict.Call, account string, reference *Reference) *strict.Rejection {
 	for _, n := range slices.Concat(direct(c, account), indirect(c, account), reference.handlerNeeds(c, account)) {
 		if !slices.ContainsFunc(p, func(s statement) bool { return s.actions.MatchString(n.action) && s.resources.MatchString(n.resource) }) {

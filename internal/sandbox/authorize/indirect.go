@@ -9,23 +9,28 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/wire"
 )
 
-// dependents lists the additional IAM actions that some requests require. The table is by request
-// and deliberately separate from the engine's catalog, which it tests. Sources: the service
-// authorization reference, and the handler permissions in CloudFormation's schemas.
+// dependents lists the IAM actions that some requests require in addition to their own. It shares
+// no data with engine/internal/catalog, because it is used to test the permissions listed there.
+//
+// Sources: the Service Authorization Reference, and the handler permissions in CloudFormation's
+// schemas.
 var dependents = []struct {
-	calls   string // space-separated
-	member  string // the request field that triggers the check; "" for every request
+	calls string // space-separated
+	// member, if not "", limits the entry to requests that contain this field.
+	member  string
 	actions string
 }{
 	{"apigateway:CreateRestApi", "policy", "apigateway:UpdateRestApiPolicy"},
 	{"cognito-idp:CreateUserPool cognito-idp:UpdateUserPool", "UserPoolTags", "cognito-idp:TagResource"},
 	{"lambda:CreateFunction lambda:UpdateFunctionConfiguration", "Layers.*", "lambda:GetLayerVersion"},
 	{"lambda:CreateFunction lambda:UpdateFunctionConfiguration", "VpcConfig.SubnetIds.*", "ec2:DescribeSecurityGroups ec2:DescribeSubnets ec2:DescribeVpcs"},
-	{"lambda:GetFunction", "", "lambda:ListTags"}, // without ListTags, AWS succeeds but omits the tags that identify the owner
+	// Without lambda:ListTags, GetFunction succeeds in AWS but omits the tags, which the engine
+	// needs to tell which stack owns the function.
+	{"lambda:GetFunction", "", "lambda:ListTags"},
 }
 
-// tagging lists the services that do not call their tagging action TagResource.
-// "" means that the create's own action suffices.
+// tagging maps a service to its IAM action for adding tags, where that is not named TagResource. ""
+// means that creating a resource with tags needs no additional permission.
 var tagging = map[string]string{
 	"acm": "AddTagsToCertificate", "apigateway": "", "autoscaling": "CreateOrUpdateTags", "cloudformation": "", "cloudtrail": "AddTags",
 	"codebuild": "", "ec2": "CreateTags", "elasticache": "AddTagsToResource", "elasticloadbalancing": "AddTags", "firehose": "TagDeliveryStream",
@@ -68,7 +73,8 @@ func indirect(c strict.Call, account string) (needs []need) {
 	switch {
 	case c.Action == "CreateStage" && strings.HasPrefix(c.HTTP.URL.Path, "/v2/") && c.Body.Has("tags"):
 		return append(needs, need{"apigateway:TagResource", "*"})
-	case c.Action == "AddRoleToInstanceProfile": // assumes the default path
+	// The request has only the role's name, so its ARN is built with the default IAM path, "/".
+	case c.Action == "AddRoleToInstanceProfile":
 		return append(needs, need{"iam:PassRole", "arn:aws:iam::" + account + ":role/" + c.Body.Value("RoleName")})
 	case c.Service == "iam", c.Service == "sts", c.Action == "Invoke", c.Action == "PutObject":
 		return needs

@@ -14,11 +14,15 @@ import (
 
 // A Reference is the data that AWS publishes about permissions.
 type Reference struct {
-	Handlers map[string]map[string][]string // by type and operation, from the registry's schemas
-	Actions  map[string]map[string][]string // by service and access level, from the Service Authorization Reference
+	// Handlers lists the IAM actions that resource handlers need, by resource type and operation.
+	// They come from the CloudFormation registry's schemas.
+	Handlers map[string]map[string][]string
+	// Actions lists all IAM actions, by service and access level. They come from the Service
+	// Authorization Reference.
+	Actions map[string]map[string][]string
 }
 
-// ReadReference reads iam.json in a directory of recordings.
+// ReadReference reads the file iam.json in dir.
 func ReadReference(dir string) (*Reference, error) {
 	text, err := os.ReadFile(filepath.Join(dir, "iam.json"))
 	if err != nil {
@@ -28,8 +32,8 @@ func ReadReference(dir string) (*Reference, error) {
 	return r, json.Unmarshal(text, r)
 }
 
-// HasLevel reports whether an action, which can contain wildcards, covers one with an
-// access level such as Write or Tagging.
+// HasLevel reports whether an IAM action has the given access level, such as Write or Tagging. If
+// action contains wildcards, one matching action with that level is enough.
 func (r *Reference) HasLevel(action, level string) bool {
 	service, pattern, _ := strings.Cut(strings.ToLower(action), ":")
 	for levels, names := range r.Actions[service] {

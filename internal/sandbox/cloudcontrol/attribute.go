@@ -11,11 +11,11 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// fill generates the values that a handler would: attributes and missing identifier parts, such as
-// a name.
+// fill adds to model the values that AWS generates on create: the read-only attributes, and any
+// missing part of the primary identifier, such as a name.
 func (s *Server) fill(region string, t *schema.Type, model map[string]any) {
 	m := maker{s: s, region: region, t: t, unique: random(17)}
-	if t.Name == "AWS::SecretsManager::SecretTargetAttachment" { // its ID is the secret's ARN
+	if t.Name == "AWS::SecretsManager::SecretTargetAttachment" { // an attachment's ID is its secret's ARN
 		model["Id"] = model["SecretId"]
 	}
 	// The next two rules come from recorded AWS responses.
@@ -25,7 +25,7 @@ func (s *Server) fill(region string, t *schema.Type, model map[string]any) {
 	if target, _ := model["ScalingTargetId"].(string); strings.Count(target, "|") == 2 {
 		model["ScalableDimension"] = strings.Split(target, "|")[1]
 	}
-	// ARNs and addresses hold the resource's name, if it has one.
+	// If the resource has a name, use it in the generated ARNs, URLs and host names.
 	if name, ok := nameOf(t, model); ok {
 		m.unique = name
 	}
@@ -55,7 +55,7 @@ func nameOf(t *schema.Type, model map[string]any) (string, bool) {
 	return "", false
 }
 
-// A maker generates values for one resource.
+// A maker invents plausible attribute values, such as ARNs and URLs, for one resource.
 type maker struct {
 	s      *Server
 	region string
@@ -112,7 +112,7 @@ func (m maker) value(name string, p *schema.Property) any {
 }
 
 func (m maker) text(name string) string {
-	// AWS::SomeService::SomeThing
+	// Split a type name such as AWS::SQS::Queue into "sqs" and "queue".
 	service, kind := "aws", "resource"
 	if parts := strings.Split(m.t.Name, "::"); len(parts) == 3 {
 		service, kind = strings.ToLower(parts[1]), strings.ToLower(parts[2])
@@ -121,7 +121,7 @@ func (m maker) text(name string) string {
 		return slices.ContainsFunc(suffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
 	}
 	switch {
-	case has("Arn", "ARN") && service == "cloudfront": // a global service
+	case has("Arn", "ARN") && service == "cloudfront": // CloudFront ARNs have no region
 		return fmt.Sprintf("arn:aws:cloudfront::%s:%s/%s", m.s.account, kind, m.unique)
 	case has("Arn", "ARN"):
 		return fmt.Sprintf("arn:aws:%s:%s:%s:%s/%s", service, m.region, m.s.account, kind, m.unique)

@@ -10,7 +10,8 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// check validates a model against its schema. It returns a JSON Schema validator's message, or "".
+// check validates a resource's properties against its schema. It returns the first violation,
+// worded as by a JSON Schema validator, or "" if there is none.
 func check(t *schema.Type, model map[string]any) string {
 	for _, name := range t.Required {
 		if _, ok := model[name]; !ok {

@@ -12,7 +12,8 @@ func (s *Server) Clone() (*Server, error) {
 	defer s.mu.Unlock()
 	s.settle()
 	c := New(Options{AccountID: s.account, Region: s.region, Now: s.now, Types: s.types, Delay: s.delay, Elsewhere: s.elsewhere, Recordings: s.recordings, Registry: s.registry})
-	c.resources = maps.Clone(s.resources) // resources are replaced, never mutated
+	// A shallow copy is enough, because a stored resource is replaced and never modified.
+	c.resources = maps.Clone(s.resources)
 	for _, q := range s.requests {
 		if q.running() {
 			return nil, errors.New("clone Cloud Control: " + q.operation + " of " + q.t.Name + " is in progress")

@@ -1,10 +1,11 @@
 // Package cloudcontrol emulates the AWS Cloud Control API for every resource type that has a
 // schema.
 //
-// A resource is only its properties; no backing service knows about it. Resources created by other
-// means are read-only, through Options.Elsewhere. The schema is enforced: property names, scalar
-// types, and required, create-only, read-only and write-only properties. ARNs, IDs and addresses
-// are generated, and service-specific rules are not checked.
+// Only a resource's properties (its model) are stored, so a queue created here is unknown to the
+// emulated SQS. Resources created through other APIs can be read but not changed; see
+// Options.Elsewhere. The schema is enforced: property names, scalar types, and required,
+// create-only, read-only and write-only properties. ARNs, IDs and addresses are generated, and
+// service-specific rules are not checked.
 //
 // An operation takes effect after Options.Delay. There is no background work: due operations
 // complete on the next request.
@@ -24,19 +25,22 @@ import (
 
 // Options configures a Server.
 type Options struct {
-	AccountID string           // "" is 123456789012
-	Region    string           // for requests without a region; "" is us-east-1
-	Now       func() time.Time // nil is time.Now
-	// Types finds a resource type's schema; nil is schema.Lookup.
+	AccountID string           // defaults to 123456789012
+	Region    string           // for requests without a region; defaults to us-east-1
+	Now       func() time.Time // defaults to time.Now
+	// Types looks up a resource type's schema. It defaults to schema.Lookup.
 	Types func(name string) (*schema.Type, bool)
-	// Delay is how long an operation is in progress. The first answer is always
-	// IN_PROGRESS.
+	// Delay is how long an operation is in progress. Even if it is zero, the response that starts
+	// the operation reports IN_PROGRESS.
 	Delay time.Duration
-	// Elsewhere, if set, returns the model of a resource created by other means, or nil.
+	// Elsewhere, if set, returns the properties of a resource that was not created through this
+	// server, or nil if the resource does not exist.
 	Elsewhere func(region, typeName, id string) map[string]any
-	// Recordings, if any, complete models with the values that AWS adds.
+	// Recordings, if set, supplies the values that real AWS adds to a resource, such as defaults.
+	// They are added after each create and update.
 	Recordings Recordings
-	// Registry, if set, validates patched models against their complete schemas.
+	// Registry, if set, has the complete schemas against which a resource is validated after an
+	// update's patch is applied.
 	Registry *Registry
 }
 
@@ -57,14 +61,13 @@ type Server struct {
 	failures  []*Failure
 }
 
-// resourceKey is the key of a resource.
 type resourceKey struct{ region, typeName, id string }
 
 type resource struct {
-	model map[string]any // with write-only properties
+	model map[string]any // all properties, including write-only ones
 }
 
-// New returns a Cloud Control without resources.
+// New returns a Server without resources.
 func New(o Options) *Server {
 	s := &Server{account: o.AccountID, region: o.Region, now: o.Now, types: o.Types, delay: o.Delay, elsewhere: o.Elsewhere, resources: map[resourceKey]*resource{}}
 	s.recordings, s.registry = o.Recordings, o.Registry

@@ -20,7 +20,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/cloudcontrol"
 )
 
-// thing is a type that uses every schema feature.
+// thing is a fictional resource type that uses every schema feature.
 var thing = &schema.Type{
 	Name: "Acme::Shop::Thing",
 	Properties: map[string]*schema.Property{
@@ -47,7 +47,7 @@ var thing = &schema.Type{
 type world struct {
 	*cloudcontrol.Server
 	*cc.Client
-	now *atomic.Int64 // nanoseconds after the start
+	now *atomic.Int64 // fake clock, in nanoseconds since the test began
 	t   *testing.T
 }
 
@@ -261,7 +261,6 @@ func TestPatchIsValidatedAgainstSchema(t *testing.T) {
 	}
 }
 
-// A repeated client token returns the original request.
 func TestRepeatedClientTokenReturnsOriginalRequest(t *testing.T) {
 	w := start(t, time.Minute)
 	first, err := w.create(`{"Kind":"a"}`, "token")
@@ -324,7 +323,6 @@ func TestOperationIsInProgressUntilDueOrCancelled(t *testing.T) {
 	}
 }
 
-// A handler that fails may leave something behind.
 func TestFailedCreateCanLeaveAResource(t *testing.T) {
 	for _, remnant := range []bool{false, true} {
 		w := start(t, 0)
@@ -341,7 +339,8 @@ func TestFailedCreateCanLeaveAResource(t *testing.T) {
 	}
 }
 
-// Generated attributes include the name even if it is not the identifier.
+// A generated URL or ARN contains the resource's name, even if the name is not the primary
+// identifier.
 func TestGeneratedAttributesContainResourceName(t *testing.T) {
 	s := cloudcontrol.New(cloudcontrol.Options{})
 	id, err := s.Put("eu-west-1", "AWS::SQS::Queue", map[string]any{"QueueName": "orders"})

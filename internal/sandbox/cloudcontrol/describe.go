@@ -8,9 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// SchemaText returns a type's schema as JSON, as far as it is known, in the
-// form that the CloudFormation registry hands out. permissions are those of the
-// handlers, by operation; if nil, each handler gets one invented action.
+// SchemaText renders t as the JSON schema that DescribeType returns. permissions lists the IAM
+// actions of each handler, by operation, such as "create". If it is nil, each handler gets one
+// invented action.
 func SchemaText(t *schema.Type, permissions map[string][]string) (string, error) {
 	pointers := func(paths []string) []string {
 		out := make([]string, len(paths))

@@ -7,10 +7,10 @@ type Resource struct {
 	Region     string
 	TypeName   string
 	Identifier string
-	Model      map[string]any // with attributes and write-only properties
+	Model      map[string]any // all properties, including read-only and write-only ones
 }
 
-// Resources completes due operations and returns all resources.
+// Resources returns all resources, after completing the operations whose delay has elapsed.
 func (s *Server) Resources() []Resource {
 	s.mu.Lock()
 	defer s.mu.Unlock()

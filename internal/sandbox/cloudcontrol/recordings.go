@@ -10,16 +10,21 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-// Recordings are real resources by type. They show what AWS adds to a declared model.
+// Recordings holds resources recorded from real AWS, by type. Each has the properties that its
+// template declared and the properties that AWS returned, which shows the values that AWS adds.
 type Recordings map[string][]recording
 
 type recording struct {
-	Type, Source                  string
-	Declared, Live                map[string]any
-	Drifted, Unscored, Unresolved []string // properties whose live value has another origin
+	Type, Source   string
+	Declared, Live map[string]any
+	// These fields name properties whose recorded value may not have been chosen by AWS, for
+	// example because the resource had drifted. They are not used as defaults for emulated
+	// resources.
+	Drifted, Unscored, Unresolved []string
 }
 
-// ReadRecordings reads one JSON object for each resource.
+// ReadRecordings parses a stream of JSON objects, one per recorded resource. It keeps only the
+// resources that were read through Cloud Control.
 func ReadRecordings(r io.Reader) (Recordings, error) {
 	all, dec := Recordings{}, json.NewDecoder(r)
 	for dec.UseNumber(); dec.More(); {
@@ -34,7 +39,8 @@ func ReadRecordings(r io.Reader) (Recordings, error) {
 	return all, nil
 }
 
-// complete gives a model the values that AWS added to the most similar recording.
+// complete adds to model the values that AWS is likely to add, such as defaults. It copies them
+// from the recorded resource whose declared properties are most similar.
 func (all Recordings) complete(t *schema.Type, model map[string]any) {
 	if all[t.Name] == nil {
 		return
@@ -60,7 +66,8 @@ func (r recording) similarity(model map[string]any) (n int) {
 }
 
 func addRecorded(to map[string]any, name string, shape *schema.Property, declared, live any) {
-	// A recording can be newer than the schema.
+	// Use the recorded value only if it fits the schema, because the recording may come from a
+	// newer version of the resource type.
 	if live != nil && reflect.DeepEqual(to[name], declared) && checkValue("", shape, live) == "" {
 		to[name] = clone(live)
 		return

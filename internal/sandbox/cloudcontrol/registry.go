@@ -15,10 +15,12 @@ import (
 	"sync"
 )
 
-// A Registry has complete resource schemas, with the constraints that the embedded ones omit.
+// A Registry has complete resource schemas, including constraints such as minLength that the
+// schemas embedded in engine/schema omit.
 type Registry struct {
-	files  fs.FS
-	hashes map[string]string // schema file hashes, by resource type
+	files fs.FS
+	// hashes maps a resource type to the hash that names its schema file.
+	hashes map[string]string
 }
 
 // NewRegistry opens a directory with the layout of cfn-lint's data/schemas.
@@ -54,8 +56,9 @@ type constraint struct {
 	MinLength, MinItems     float64
 }
 
-// check returns a model's violations, or "". It checks required members at every depth, and
-// empty values. Other text is not matched, because it may contain IDs that the sandbox made up.
+// check returns the schema violations in model, or "". It checks required properties at every
+// depth, minimum list sizes, and whether empty strings are allowed. Other strings are not checked,
+// because IDs that the sandbox invents may not match the schema's patterns.
 func (r *Registry) check(typeName string, model map[string]any) string {
 	if r == nil || r.hashes[typeName] == "" {
 		return ""
@@ -65,13 +68,16 @@ func (r *Registry) check(typeName string, model map[string]any) string {
 	if err == nil {
 		err = json.Unmarshal(body, &root)
 	}
-	if root.Properties == nil { // err alone is ignored: it only means that a node of another form was skipped
+	// Test the result instead of err. Unmarshal also returns an error when it skips a node that
+	// does not fit the constraint struct, which is harmless.
+	if root.Properties == nil {
 		return fmt.Sprintf("unreadable schema: %v", err)
 	}
 	return strings.Join(root.violations(&root, "#", model), "\n")
 }
 
-// readOnly reports whether a value consists of attributes, which the sandbox makes up.
+// readOnly reports whether the value v at a path is a read-only property, or an object with only
+// read-only properties. Such values are not validated, because the sandbox invents them.
 func (c *constraint) readOnly(at string, v any) bool {
 	members, _ := v.(map[string]any)
 	writable := func(name string) bool { return !c.readOnly(at+"/"+name, members[name]) }

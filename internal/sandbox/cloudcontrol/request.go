@@ -18,14 +18,16 @@ const tokenLife = 36 * time.Hour
 type request struct {
 	token       string
 	clientToken string
-	input       string // to detect a client token reused with different input
-	started     time.Time
-	due         time.Time
-	finish      func() *handlerError
+	// input is the request as JSON. It is kept to detect a client token that is reused with
+	// different input.
+	input   string
+	started time.Time
+	due     time.Time
+	finish  func() *handlerError
 
 	region, operation string
 	t                 *schema.Type
-	id                string // known from the start, but reported later
+	id                string // the resource's identifier; omitted from a create's first response
 	told              bool
 
 	status  string
@@ -40,15 +42,16 @@ type handlerError struct {
 	remnant       bool // the resource exists despite the failure
 }
 
-// A Failure makes a handler fail, for tests.
+// A Failure describes a resource handler error to inject with [Server.Fail].
 type Failure struct {
 	TypeName  string // "" matches any
 	Operation string // CREATE, UPDATE or DELETE; "" matches any
 	Code      string // HandlerErrorCode: NotStabilized, Throttling, …
 	Message   string
-	// Remnant applies the operation before failing it.
+	// Remnant makes the operation take effect although it reports failure. A failed create then
+	// leaves a resource behind.
 	Remnant bool
-	Times   int // 0 is once
+	Times   int // number of operations to fail; 0 means 1
 }
 
 // Fail arranges for the next operations that match to fail.
@@ -69,8 +72,9 @@ func (s *Server) failure(q *request) *Failure {
 	return nil
 }
 
-// start begins an operation, or returns the existing one for the client token. finish applies the
-// operation when it is due.
+// start begins an asynchronous operation. If the client token was used before, it returns the
+// earlier operation's progress instead. finish is called to apply the operation once its delay has
+// elapsed.
 func (s *Server) start(region, operation string, t *schema.Type, id string, in *input, finish func() *handlerError) (any, error) {
 	text, err := json.Marshal(in)
 	if err != nil {
@@ -111,7 +115,7 @@ func (s *Server) byClientToken(region, token string, now time.Time) *request {
 
 func (q *request) running() bool { return q.status == "IN_PROGRESS" }
 
-// settle completes the operations that are due.
+// settle completes the operations whose delay has elapsed.
 func (s *Server) settle() {
 	now := s.now()
 	for _, q := range s.requests {
@@ -200,7 +204,7 @@ func (s *Server) listRequests(in *input) (any, error) {
 	}{page, next}, err
 }
 
-// pageOf returns one page of a listing. The token is the index of the page's first row.
+// pageOf returns one page of a listing. The token is the index of the page's first item.
 func pageOf[T any](all []T, in *input) (page []T, next string, err error) {
 	from, size := 0, in.MaxResults
 	if size <= 0 || size > 100 {

@@ -55,7 +55,8 @@ func (s *Server) update(region string, t *schema.Type, in *input) (any, error) {
 	if err != nil {
 		return nil, exceptionf("ValidationException", "PatchDocument is not a JSON patch: %v", err)
 	}
-	// A patch applies to the readable model, which lacks write-only properties.
+	// The patch is applied to the properties that GetResource returns, which exclude the write-only
+	// ones.
 	before, err := json.Marshal(readable(t, r.model))
 	if err != nil {
 		return nil, err
@@ -113,11 +114,13 @@ func refusePatch(t *schema.Type, document string) error {
 	return nil
 }
 
-// touches reports whether a patch of value at path sets something at or below
-// a fixed path.
+// touches reports whether a patch operation that writes value at path sets all or part of an
+// immutable property. fixed is that property's path.
 func touches(path []string, value any, fixed []string) bool {
 	for i, part := range fixed {
-		if i == len(path) { // the value is a parent of the fixed path
+		// The patch writes a parent of the immutable property, so look for the property in the new
+		// value.
+		if i == len(path) {
 			return contains(value, fixed[i:])
 		}
 		if part != "*" && part != path[i] {
@@ -208,7 +211,7 @@ func (s *Server) list(region string, t *schema.Type, in *input) (any, error) {
 	}{t.Name, page, next}, err
 }
 
-// decode reads an object and keeps numbers as they are written.
+// decode parses a JSON object, keeping numbers as json.Number.
 func decode(text string) (map[string]any, error) {
 	dec := json.NewDecoder(bytes.NewReader([]byte(text)))
 	dec.UseNumber()

@@ -17,9 +17,9 @@ type changeSet struct {
 	template       *value.Object
 	parameters     map[string]string
 	tags           map[string]string
-	execution      string // "" until it is executed
+	execution      string // the ExecutionStatus; "" until the change set is executed
 	imports        []imported
-	changes        []changeView // set for an update
+	changes        []changeView // empty for an import
 }
 
 func (c call) createChangeSet() (any, error) {

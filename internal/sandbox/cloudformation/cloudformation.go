@@ -1,14 +1,19 @@
-// Package cloudformation emulates the parts of CloudFormation that stack migration needs: resource
-// imports, updates that modify no resource, and deletes that retain resources.
+// Package cloudformation emulates the parts of CloudFormation that are needed to migrate stacks to
+// and from it: resource imports, updates that modify no resource, and deletes that retain
+// resources.
 //
-// A stack begins with an import (imports.go), a create or a seed (create.go), or is simulated
-// (simulated.go). An upstream that has CloudFormation creates the stacks that have no nested stack.
+// A stack comes into being in one of these ways:
+//   - An import change set creates it (imports.go).
+//   - CreateStack creates it. The upstream emulator (moto) does the work if it is available and the
+//     template has no nested stack; otherwise create.go does.
+//   - A test builds it from existing resources with [Server.Seed].
+//   - CreateStack only simulates it, if it has a stack policy and one resource (simulated.go).
 //
-// The rules come from AWS's documentation, the registry schemas and recordings of AWS, and name
-// their sources. Only the evaluation of templates is shared with the engine.
+// The validation rules come from AWS's documentation, the registry schemas and recorded AWS
+// responses, and comments name their sources. Only template evaluation is shared with the engine.
 //
-// An update creates the resources that it adds, and rolls back if one fails. Modifications are only
-// noted, in Modified.
+// An update creates the resources that it adds, and rolls back if a create fails. This package does
+// not apply changes to existing resources; it only lists them in Stack.Modified.
 package cloudformation
 
 import (
@@ -30,7 +35,7 @@ import (
 type Options struct {
 	AccountID string
 	Types     func(name string) (*schema.Type, bool)
-	// Exists reports whether AWS has a resource.
+	// Exists reports whether a resource that is to be imported exists.
 	Exists func(ctx context.Context, region, typeName string, identifier map[string]string) bool
 	// Object reads the S3 object of a TemplateURL.
 	Object func(bucket, key string) ([]byte, bool)
@@ -44,8 +49,8 @@ type Options struct {
 	// Stale makes the first DescribeStacks after each operation on a stack return the stack as it
 	// was before (aws/aws-cdk-cli#1802).
 	Stale bool
-	// Upstream, if set, sends a call to an emulator that creates resources. It returns the XML
-	// response, and false for an error.
+	// Upstream, if set, forwards a call to another CloudFormation emulator (moto), which creates
+	// the stack's resources. It returns the XML response and whether the call succeeded.
 	Upstream func(ctx context.Context, region string, form url.Values) ([]byte, bool)
 }
 
@@ -62,20 +67,27 @@ type Stack struct {
 	Modified         []string // properties that updates changed, as LogicalId.Property
 	Tags             map[string]string
 
-	responses   map[string]*value.Object     // custom resources' responses
-	identifiers map[string]map[string]string // imported resources' identifiers
-	seed        Seed                         // existing resources to use while the stack is created
-	rollback    *rollbackView
-	operations  int
-	stale       *stackView
-	template    *value.Object
-	stored      map[string]string // resolved values of SSM parameter types
-	upstream    bool              // the stack also exists in the upstream
+	responses   map[string]*value.Object     // custom resource responses, by logical ID
+	identifiers map[string]map[string]string // identifiers of imported resources, by logical ID
+	// seed holds existing resources that the stack uses instead of creating them. It is cleared
+	// once the stack is created.
+	seed       Seed
+	rollback   *rollbackView
+	operations int
+	stale      *stackView
+	template   *value.Object
+	// stored holds the values read from Parameter Store for parameters of type
+	// AWS::SSM::Parameter::Value.
+	stored   map[string]string
+	upstream bool // moto created the stack and has its own copy
 
-	// The remaining fields are set only for the stacks of simulated.go.
-	policy     *value.Object
-	events     []eventView // oldest first
-	inProgress string      // the status for the next DescribeStacks call
+	// The remaining fields are set only for simulated stacks, which are created with a stack policy
+	// and provision nothing (see simulated.go).
+	policy *value.Object
+	events []eventView // oldest first
+	// inProgress is an *_IN_PROGRESS status that DescribeStacks reports once before it reports
+	// Status.
+	inProgress string
 }
 
 // A Resource is a resource in a Stack.
@@ -85,13 +97,17 @@ type Resource struct{ LogicalID, Type, PhysicalID, Status string }
 type Server struct {
 	o Options
 
-	mu       sync.Mutex // guards what follows
-	n        int
-	stacks   []*Stack // deleted ones too
-	sets     map[string]*changeSet
-	failures map[string]string             // reasons by operation
+	mu     sync.Mutex // guards the fields below
+	n      int
+	stacks []*Stack // includes deleted stacks
+	sets   map[string]*changeSet
+	// failures maps CREATE, UPDATE or DELETE to the reason with which the next such operation
+	// fails. See [Server.FailNext].
+	failures map[string]string
 	parsed   map[string]*template.Template // cached templates, by their text
-	models   map[string]*value.Object      // by type and physical ID
+	// models holds each resource's properties and attributes, keyed by its type followed by its
+	// physical ID.
+	models   map[string]*value.Object
 	requests []string
 }
 
@@ -137,7 +153,8 @@ func (s *Server) SetStatus(region, name, status string) {
 	s.change(region, name, func(k *Stack) { k.Status = status })
 }
 
-// Leave adds a resource that is not in the stack's template, as after a failed delete in an update.
+// Leave adds a resource to a stack but not to its template. It simulates a resource that an update
+// removed from the template but failed to delete.
 func (s *Server) Leave(region, name string, r Resource) {
 	s.change(region, name, func(k *Stack) { k.Resources = append(k.Resources, r) })
 }
@@ -159,7 +176,8 @@ func (s *Server) find(region, name string) *Stack {
 	return nil
 }
 
-// knows reports whether the server has or had a stack. The upstream may still have a deleted one.
+// knows reports whether this server has or once had a stack. Calls about a deleted stack must not
+// go to the upstream emulator, which may still have its own copy of the stack.
 func (s *Server) knows(region, name string) bool {
 	return slices.ContainsFunc(s.stacks, func(k *Stack) bool { return k.Region == region && (k.ID == name || k.Name == name) })
 }
@@ -171,7 +189,8 @@ func (s *Server) existing(region, name string) (*Stack, error) {
 	return nil, invalid("Stack with id %s does not exist", name)
 }
 
-// Answer serves a call. known is false if the upstream must serve it.
+// Answer serves a CloudFormation API call. If known is false, the call was not handled, and the
+// caller should forward it to the upstream emulator.
 func (s *Server) Answer(ctx context.Context, region string, form url.Values) (out any, known bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -180,7 +199,9 @@ func (s *Server) Answer(ctx context.Context, region string, form url.Values) (ou
 	action := form.Get("Action")
 	if answer := answers[action]; answer != nil && (name == "" || s.knows(region, name) || s.o.Upstream == nil || form.Get("ChangeSetType") == "IMPORT" || action == "DeleteChangeSet") {
 		if form.Get("ChangeSetType") == "CREATE" || action == "GetTemplate" && form.Get("ChangeSetName") != "" {
-			return nil, false, nil // the upstream serves the calls that expand macros
+			// The engine uses CREATE change sets and their templates to expand macros. Leave those
+			// calls to the upstream emulator.
+			return nil, false, nil
 		}
 		out, err = answer(call)
 		return out, true, err
@@ -289,7 +310,7 @@ func unresolved(o *value.Object) error {
 	return nil
 }
 
-// names calls found for the target of each Ref and Fn::GetAtt.
+// names walks a template value and passes the target of each Ref and Fn::GetAtt to found.
 func names(v any, found func(string)) {
 	switch v := v.(type) {
 	case []any:
@@ -315,7 +336,8 @@ func names(v any, found func(string)) {
 	}
 }
 
-// parameters are the values of a template's parameters for a stack.
+// parameters returns the value of each parameter of the template o, from the request or else from
+// its default. before holds the stack's current values, for UsePreviousValue.
 func (c call) parameters(o *value.Object, before map[string]string) (map[string]string, error) {
 	all := map[string]string{}
 	for _, p := range c.members("Parameters") {
@@ -344,7 +366,9 @@ func (c call) parameters(o *value.Object, before map[string]string) (map[string]
 		}
 		all[name] = text
 	}
-	for name, p := range section(o, "Parameters") { // User Guide, Systems Manager parameter types
+	// A template parameter that reads from SSM must name an existing SSM parameter (CloudFormation
+	// User Guide, Systems Manager parameter types).
+	for name, p := range section(o, "Parameters") {
 		if readsSSM(p) && c.o.Parameter(c.ctx, c.region, all[name]) == "" {
 			return nil, invalid("Unable to fetch parameters [%s] from parameter store for this account.", all[name])
 		}

@@ -11,8 +11,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// A Seed describes a stack whose resources something else has created, because no emulator's
-// CloudFormation creates most types.
+// A Seed describes a stack to build from resources that already exist. Tests create the resources
+// by other means first, because the emulators' CloudFormation cannot create most types.
 type Seed struct {
 	Template  string
 	Resources map[string]Existing // by logical ID
@@ -33,7 +33,8 @@ func (s *Server) Seed(ctx context.Context, region, name string, parameters map[s
 	return call{Server: s, ctx: ctx, region: region}.createStack(&Stack{Name: name}, parameters, seed)
 }
 
-// createStack creates the resources that the seed lacks.
+// createStack adds a stack with the template in seed. Resources that seed lists as existing join
+// the stack as they are, and the others are created.
 func (c call) createStack(k *Stack, given map[string]string, seed Seed) error {
 	body, err := value.ParseObject([]byte(seed.Template))
 	if err != nil {
@@ -66,7 +67,8 @@ func readsSSM(parameter *value.Object) bool {
 	return strings.HasPrefix(parameter.String("Type"), "AWS::SSM::Parameter::Value<")
 }
 
-// createResource creates a resource that has just been added to a stack under a generated name.
+// createResource creates the resource r, which the caller has just added to the stack. On entry,
+// r.PhysicalID is a generated name, which is replaced if the resource gets a different ID.
 func (c call) createResource(k *Stack, scope *template.Scope, r *Resource) error {
 	existing, seeded := k.seed.Resources[r.LogicalID]
 	switch {

@@ -12,8 +12,9 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// A world evaluates a template against the resources of a stack. What the sandbox cannot
-// determine is unknown, and stays as written.
+// A world supplies the values that evaluating a stack's template needs, such as the results of Ref
+// and Fn::GetAtt. For a value that the sandbox cannot determine, it returns template.ErrUnknown,
+// and the expression stays unevaluated.
 type world struct {
 	call
 	stack *Stack

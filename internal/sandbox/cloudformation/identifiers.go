@@ -12,23 +12,31 @@ import (
 
 const nestedType = "AWS::CloudFormation::Stack"
 
-// withoutRead are the types that lack the read handler that an import needs, although their
-// schemas do not show it (cdkd's docs/cli-export.md, measured with list-types).
+// withoutRead lists types that cannot be imported because they have no read handler, although their
+// schemas do not show that. Source: docs/cli-export.md in go-to-k/cdkd, which checked them with
+// list-types.
 var withoutRead = []string{"AWS::EC2::NetworkAclEntry", "AWS::SNS::TopicPolicy", "AWS::SQS::QueuePolicy"}
 
-// rejectedType has an identifier, but its import fails (go-to-k/cdkd#3416).
+// rejectedType is a type that CloudFormation refuses to import, although GetTemplateSummary lists
+// an identifier for it (go-to-k/cdkd#3416).
 const rejectedType = "AWS::AppSync::GraphQLApi"
 
-// currentIdentifiers lists primary identifiers that the embedded schemas lack, or that look like a
-// legacy type's placeholder "Id".
+// currentIdentifiers overrides the embedded schemas' primary identifiers for imports. Either the
+// schema lacks the identifier that AWS uses today, or the identifier is "Id", which [Identifier]
+// would otherwise mistake for the placeholder of a type that predates the registry.
 var currentIdentifiers = map[string][]string{
-	nestedType:                 {"StackId"},            // User Guide, "Nesting an existing stack"
-	"AWS::ApiGatewayV2::Stage": {"ApiId", "StageName"}, // no longer NON_PROVISIONABLE in cdkd's measurement
-	"AWS::AppSync::ApiKey":     {"ApiId", "ApiKeyId"},  // go-to-k/cdkd#3414
-	"AWS::Route53::HostedZone": {"Id"},                 // the recordings read it through Cloud Control
+	// Source: the CloudFormation User Guide, "Nesting an existing stack".
+	nestedType: {"StackId"},
+	// The cdkd project found that AWS no longer reports this type as NON_PROVISIONABLE.
+	"AWS::ApiGatewayV2::Stage": {"ApiId", "StageName"},
+	// Source: go-to-k/cdkd#3414.
+	"AWS::AppSync::ApiKey": {"ApiId", "ApiKeyId"},
+	// Recorded AWS responses show that Cloud Control can read this type.
+	"AWS::Route53::HostedZone": {"Id"},
 }
 
-// Identifier returns the keys that GetTemplateSummary lists for a type, or nil.
+// Identifier returns the names of the properties that identify a resource in an import, as
+// GetTemplateSummary lists them. It returns nil if GetTemplateSummary omits the type.
 func Identifier(t *schema.Type) []string {
 	switch {
 	case t == nil:
@@ -37,7 +45,8 @@ func Identifier(t *schema.Type) []string {
 		return currentIdentifiers[t.Name]
 	case slices.Contains(withoutRead, t.Name), strings.HasPrefix(t.Name, "AWS::CloudFormation::"), strings.HasPrefix(t.Name, "AWS::CDK::"):
 		return nil
-	case !t.Provisionable && slices.Equal(t.PrimaryIdentifier, []string{"Id"}): // predates the registry
+	// The type predates the CloudFormation registry, and "Id" is only a placeholder.
+	case !t.Provisionable && slices.Equal(t.PrimaryIdentifier, []string{"Id"}):
 		return nil
 	}
 	return t.PrimaryIdentifier
@@ -48,8 +57,9 @@ func (s *Server) schemaOf(typ string) *schema.Type {
 	return t
 }
 
-// RandomIDs are the types whose physical ID means nothing to their service. The recordings
-// show it, except for the last three, whose references describe Ref as a generated name.
+// RandomIDs lists the types whose physical ID is a name that CloudFormation generates and that the
+// resource's service does not know. Recorded AWS responses show this for all but the last three,
+// whose documentation says that Ref returns a generated name.
 var RandomIDs = []string{
 	"AWS::ApiGateway::Account", "AWS::CloudWatch::AnomalyDetector", "AWS::EC2::NetworkAclEntry", "AWS::ElasticLoadBalancingV2::ListenerCertificate",
 	"AWS::IAM::Policy", "AWS::SQS::QueuePolicy", "AWS::IAM::UserToGroupAddition", "AWS::Route53::RecordSetGroup", "AWS::SNS::TopicPolicy",
@@ -59,15 +69,15 @@ func generatedName(stack, logicalID string) string {
 	return stack[:min(len(stack), 25)] + "-" + logicalID[:min(len(logicalID), 25)] + "-" + rand.Text()[:12]
 }
 
-// PhysicalID returns CloudFormation's ID of a resource, in the form that the recordings have.
-// model has its properties and attributes. Where the model lacks a value, it is taken from id:
-// the primary identifier, or the service's own ID or ARN.
+// PhysicalID returns the physical ID that CloudFormation gives a resource, in the format seen in
+// recorded AWS responses. It builds the ID from model, which has the resource's properties and
+// attributes, and from id, which is the primary identifier or the service's own ID or ARN.
 func PhysicalID(t *schema.Type, id string, model *value.Object) string {
 	path := strings.Split(id, "/")
 	switch t.Name {
 	case "AWS::Route53::RecordSet":
 		return strings.TrimSuffix(model.String("Name"), ".")
-	case "AWS::Events::Rule": // name, or bus|name
+	case "AWS::Events::Rule": // the ID is "name", or "bus|name" on a custom event bus
 		_, name, _ := strings.Cut(cmp.Or(model.String("Arn"), id), ":rule/")
 		return strings.ReplaceAll(name, "/", "|")
 	case "AWS::CloudTrail::Trail":

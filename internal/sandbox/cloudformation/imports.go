@@ -11,15 +11,16 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// Unless a rule names another source, it is from the User Guide's "Import AWS resources into
-// a CloudFormation stack manually".
+// This file validates and applies resource imports. Unless a comment names another source, each
+// rule comes from "Import AWS resources into a CloudFormation stack manually" in the CloudFormation
+// User Guide.
 
 type imported struct {
 	Resource
 	identifier map[string]string
 }
 
-// imports validates the resources of an import.
+// imports validates and returns the ResourcesToImport of a CreateChangeSet request.
 func (c call) imports(set *changeSet) (all []imported, err error) {
 	members := c.members("ResourcesToImport")
 	switch {
@@ -29,7 +30,8 @@ func (c call) imports(set *changeSet) (all []imported, err error) {
 		return nil, invalid("1 validation error detected: Value at 'resourcesToImport' failed to satisfy constraint: Member must have length less than or equal to 200")
 	case len(set.stack.Name) > 128: // limit from the API reference
 		return nil, invalid("Stack name cannot exceed 128 characters")
-	case !maps.Equal(c.tags(set.stack), set.stack.Tags): // error text quoted in public import scripts
+	// The wording of this error comes from published import scripts that quote AWS.
+	case !maps.Equal(c.tags(set.stack), set.stack.Tags):
 		return nil, invalid("As part of the import operation, you cannot modify or add [Tags]")
 	}
 	requested := map[string]imported{}
@@ -76,7 +78,8 @@ func (c call) checkDeclaration(i imported, r *value.Object) error {
 	return nil
 }
 
-// identify checks an identifier against the template and other stacks, and returns the physical ID.
+// identify returns the physical ID of a resource to import. It fails if the identifier contradicts
+// the resource's properties in the template, or if the resource already belongs to a stack.
 func (c call) identify(scope *template.Scope, i imported) (string, error) {
 	properties, _, err := scope.Preview(c.ctx, i.LogicalID)
 	if err != nil {
@@ -88,7 +91,8 @@ func (c call) identify(scope *template.Scope, i imported) (string, error) {
 	typ, model := c.schemaOf(i.Type), orEmpty(properties.Clone())
 	var parts []string
 	for _, key := range Identifier(typ) {
-		if declared, ok := value.Text(properties.Value(key)); ok && declared != i.identifier[key] { // This rule is from cdkd's docs/cli-export.md.
+		// This rule comes from docs/cli-export.md in go-to-k/cdkd.
+		if declared, ok := value.Text(properties.Value(key)); ok && declared != i.identifier[key] {
 			return "", invalid("The Identifier [%s] for resource [%s] does not match the identifier value for the resource in the template: %s, %s", key, i.LogicalID, i.identifier[key], declared)
 		}
 		parts = append(parts, i.identifier[key])
@@ -105,7 +109,8 @@ func (c call) identify(scope *template.Scope, i imported) (string, error) {
 	return id, nil
 }
 
-// checkNesting applies the rules of "Nesting an existing stack".
+// checkNesting checks that a stack can be imported as a nested stack, by the rules of "Nesting an
+// existing stack" in the CloudFormation User Guide.
 func (c call) checkNesting(stackID string, properties *value.Object) error {
 	child, err := c.existing(c.region, stackID)
 	if err != nil {
@@ -118,9 +123,11 @@ func (c call) checkNesting(stackID string, properties *value.Object) error {
 	switch declared, _ := value.ParseObject([]byte(body)); {
 	case child.Parent != "":
 		return invalid("Resource %s already exists in stack %s", child.ID, child.Parent)
-	case child.Status != "CREATE_COMPLETE" && child.Status != "UPDATE_COMPLETE": // go-to-k/cdkd#588
+	// This restriction is reported in go-to-k/cdkd#588.
+	case child.Status != "CREATE_COMPLETE" && child.Status != "UPDATE_COMPLETE":
 		return invalid("Stack %s is not in an importable status, current stack status is %s.", child.ID, child.Status)
-	case slices.ContainsFunc(child.Resources, func(r Resource) bool { return r.Type == nestedType }): // text: coverage roadmap issue 925
+	// The wording of this error comes from cloudformation-coverage-roadmap issue 925.
+	case slices.ContainsFunc(child.Resources, func(r Resource) bool { return r.Type == nestedType }):
 		return invalid("Stacks to be imported cannot have any child stacks.")
 	case !value.Equal(declared, child.template):
 		return invalid("The template of stack %s does not match its definition", child.ID)
@@ -139,7 +146,7 @@ func declaredTags(properties *value.Object) map[string]string {
 	return tags
 }
 
-// tags returns a stack's tags after the call.
+// tags returns the stack tags in the request, or the stack's current tags if the request has none.
 func (c call) tags(k *Stack) map[string]string {
 	tags := map[string]string{}
 	for _, m := range c.members("Tags") {

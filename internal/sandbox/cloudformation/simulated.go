@@ -9,9 +9,10 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// No emulator has the types that only CloudFormation provisions, so a stack with a
-// stack policy and one resource is simulated from the type's schema. Each
-// operation is in progress for one DescribeStacks call.
+// Some resource types can be provisioned only by CloudFormation. The engine deploys each such
+// resource in a stack of its own, with a stack policy. No emulator implements those types, so this
+// file simulates the stacks from the type's schema, without creating anything. Each operation
+// appears as in progress in one DescribeStacks response.
 
 type eventView struct {
 	LogicalResourceId, PhysicalResourceId, ResourceStatus, ResourceStatusReason string
@@ -106,8 +107,9 @@ func (c call) validateSimulated(template *value.Object, parameters map[string]st
 	return nil
 }
 
-// loadNested gives a simulated stack's nested stack its parameters and template. The
-// template of an application is in the bucket "serverlessrepo", under its name.
+// loadNested loads the template and parameters of the simulated stack's resource, if that resource
+// is a nested stack. For a Serverless Application Repository application, it reads the template
+// from the bucket "serverlessrepo", with the application's name as the key.
 func (c call) loadNested(k *Stack) {
 	child := c.find(c.region, k.Resources[0].PhysicalID)
 	if child == nil {
@@ -121,7 +123,8 @@ func (c call) loadNested(k *Stack) {
 		bucket, key = "serverlessrepo", name
 	}
 	body, _ := c.o.Object(bucket, key)
-	child.template, _ = value.ParseObject(body) // a template that the sandbox lacks has no outputs
+	// A missing template is not an error. The nested stack then has no outputs.
+	child.template, _ = value.ParseObject(body)
 	child.Parameters = map[string]string{}
 	for name, v := range properties.Object("Parameters").All() {
 		child.Parameters[name] = c.text(k, v)
@@ -160,7 +163,8 @@ func (c call) replaces(k *Stack, template *value.Object) bool {
 	})
 }
 
-// operate sets the status and adds the events of an operation, and reports whether it succeeded.
+// operate simulates a CREATE, UPDATE or DELETE by setting the stack's status and adding its events.
+// It reports whether the operation succeeded; see [Server.FailNext].
 func (c call) operate(k *Stack, operation, failedStatus string) bool {
 	resource := Resource{LogicalID: "Inner"}
 	if k.Resources != nil {

@@ -18,7 +18,8 @@ func (c call) protect() (any, error) {
 	return ids{StackId: k.ID}, nil
 }
 
-// requestedUpdate validates an update, whether it is direct or a change set.
+// requestedUpdate validates the update in an UpdateStack or CreateChangeSet request, and returns it
+// as a change set.
 func (c call) requestedUpdate() (*changeSet, error) {
 	k, err := c.existing(c.region, c.form.Get("StackName"))
 	if err != nil {
@@ -45,7 +46,8 @@ func (c call) requestedUpdate() (*changeSet, error) {
 	return set, nil
 }
 
-// update changes a stack. The upstream changes the resources of the stacks that it has.
+// update serves UpdateStack. If the upstream emulator created the stack and the update affects its
+// resources, the call is forwarded there.
 func (c call) update() (any, error) {
 	set, err := c.requestedUpdate()
 	if err != nil {
@@ -89,8 +91,9 @@ func sameValues(a, b map[string]string) bool {
 	return true
 }
 
-// samePlain reports whether an update changes only resource attributes that are internal to
-// CloudFormation.
+// samePlain reports whether the resources before and after an update differ at most in
+// DeletionPolicy, UpdateReplacePolicy and Metadata, and the parameter values p and q are equal.
+// Such an update changes no physical resource.
 func samePlain(before, after map[string]*value.Object, p, q map[string]string) bool {
 	if len(before) != len(after) || !sameValues(p, q) {
 		return false
@@ -115,7 +118,9 @@ func keeps(r *value.Object) bool {
 	return strings.HasPrefix(r.String("DeletionPolicy"), "Retain")
 }
 
-// delete deletes a stack. The upstream deletes its resources.
+// delete serves DeleteStack. This package cannot delete real resources, so it passes that work to
+// the upstream emulator, and fails if the upstream emulator did not create the stack. Retained and
+// simulated resources need no deletion.
 func (c call) delete() (any, error) {
 	k := c.find(c.region, c.form.Get("StackName"))
 	if k == nil || k.Status == "DELETE_COMPLETE" {
@@ -164,7 +169,7 @@ func (c call) remove(k *Stack) error {
 	}
 	for _, r := range k.Resources {
 		if child := c.find(c.region, r.PhysicalID); r.Type == nestedType && child != nil {
-			child.Parent = "" // the parent is deleted
+			child.Parent = "" // a retained nested stack becomes a top-level stack
 		}
 	}
 	k.Status = "DELETE_COMPLETE"
@@ -196,7 +201,8 @@ func (c call) create() (any, error) {
 
 func (c call) updateUpstream(k *Stack, text string) (any, error) { return c.upstream(k.Name, text) }
 
-// upstream forwards a call with its template inline, then loads the resulting stack.
+// upstream forwards CreateStack or UpdateStack to the upstream emulator, with the template inline,
+// and then copies the resulting stack into this server.
 func (c call) upstream(name, text string) (any, error) {
 	form := url.Values{}
 	for key, v := range c.form {
@@ -214,7 +220,7 @@ func (c call) upstream(name, text string) (any, error) {
 	return ids{StackId: k.ID}, nil
 }
 
-// learn reads a stack from the upstream.
+// learn reads a stack from the upstream emulator and stores a copy in this server.
 func (c call) learn(name string) (*Stack, error) {
 	ask := func(action string, into any) error {
 		body, ok := c.o.Upstream(c.ctx, c.region, url.Values{"Action": {action}, "StackName": {name}, "Version": {version}})
@@ -258,13 +264,14 @@ func (c call) learn(name string) (*Stack, error) {
 	for _, p := range stacks.Stack.Parameters {
 		k.Parameters[p.ParameterKey] = p.ParameterValue
 		if readsSSM(o.Object("Parameters").Object(p.ParameterKey)) {
-			// The upstream returns the resolved value in place of the parameter's name.
+			// Moto's ParameterValue is the value read from SSM, while AWS's is the SSM parameter's
+			// name. Keep both.
 			k.Parameters[p.ParameterKey], k.stored[p.ParameterKey] = given[p.ParameterKey], p.ParameterValue
 		}
 	}
 	for _, r := range resources.All {
 		if r.LogicalResourceId == "" {
-			continue // the upstream does not support the type
+			continue // moto does not support this resource's type
 		}
 		k.Resources = append(k.Resources, Resource{r.LogicalResourceId, r.ResourceType, r.PhysicalResourceId, "CREATE_COMPLETE"})
 	}

@@ -29,7 +29,8 @@ func isCustom(typ string) bool {
 	return strings.HasPrefix(typ, "Custom::") || typ == "AWS::CloudFormation::CustomResource"
 }
 
-// changes compares the resolved resources of a stack with those of an update.
+// changes returns the resource changes of an update's change set, by comparing the evaluated old
+// and new templates.
 func (c call) changes(set *changeSet) (all []changeView, _ error) {
 	k := set.stack
 	before, err := c.bind(k, k.Body, k.Parameters)
@@ -55,7 +56,9 @@ func (c call) changes(set *changeSet) (all []changeView, _ error) {
 		if old.DeletionPolicy != r.DeletionPolicy {
 			details = append(details, detailView{targetView{"DeletionPolicy", "", "Never"}, "Static", "DirectModification"})
 		}
-		if typ := c.schemaOf(r.Type); typ != nil && typ.TagProperty != "" && !maps.Equal(k.Tags, set.tags) { // User Guide, example change sets
+		// A change of the stack's tags modifies every taggable resource, as the example change sets
+		// in the CloudFormation User Guide show.
+		if typ := c.schemaOf(r.Type); typ != nil && typ.TagProperty != "" && !maps.Equal(k.Tags, set.tags) {
 			details = append(details, detailView{targetView{"Tags", "", "Never"}, "Static", ""})
 		}
 		if r.Type == nestedType {
@@ -90,8 +93,9 @@ func (c call) propertyChanges(typeName string, before, after *value.Object) (all
 	return all
 }
 
-// applyUpdate creates the added resources. If one fails, the rollback sends a Delete to each
-// custom resource that it has started, unless the policy is Retain.
+// applyUpdate creates the resources that an update adds. If a create fails, the update rolls back:
+// each custom resource that it has tried to create gets a Delete request, unless its DeletionPolicy
+// is Retain.
 func (c call) applyUpdate(set *changeSet) error {
 	k := set.stack
 	scope, err := c.bind(k, set.body, set.parameters)
@@ -114,7 +118,7 @@ func (c call) applyUpdate(set *changeSet) error {
 		if failure := c.createResource(k, scope, k.resource(r.LogicalID)); failure != nil {
 			for _, added := range slices.Backward(k.Resources[kept:]) {
 				if after[added.LogicalID].String("DeletionPolicy") != "Retain" {
-					_ = c.send(k, scope, "Delete", added.LogicalID) // the cleanup continues
+					_ = c.send(k, scope, "Delete", added.LogicalID) // a failed delete does not stop the rollback
 				}
 			}
 			k.Status, k.Reason, k.Resources = "UPDATE_ROLLBACK_COMPLETE", r.LogicalID+": "+failure.Error(), k.Resources[:kept]
@@ -134,7 +138,7 @@ func (c call) applyUpdate(set *changeSet) error {
 	return nil
 }
 
-// creationOrder sorts resources after those that they refer to, and the CDK's metadata last.
+// creationOrder returns the resources in dependency order, with AWS::CDK::Metadata last.
 func creationOrder(scope *template.Scope) (order []*template.Resource) {
 	seen := map[string]bool{}
 	var visit func(logicalID string)
@@ -176,7 +180,7 @@ func (c call) send(k *Stack, scope *template.Scope, requestType, logicalID strin
 		event.Set("PhysicalResourceId", r.PhysicalID)
 	}
 	c.requests = append(c.requests, requestType+" "+logicalID)
-	// An operation outlives the client that started it.
+	// Ignore cancellation, because a stack operation continues after its client disconnects.
 	response, err := c.o.Invoke(context.WithoutCancel(c.ctx), k.Region, event)
 	if err != nil {
 		return err

@@ -112,8 +112,9 @@ func (c call) view(k *Stack) stackView {
 	return v
 }
 
-// begin counts an operation on an existing stack and, with Options.Stale, saves the view that the
-// next DescribeStacks returns.
+// begin is called before an operation changes a stack, and advances the stack's LastUpdatedTime.
+// With Options.Stale, it also saves the stack's current description for the next DescribeStacks to
+// return.
 func (c call) begin(k *Stack) {
 	if c.o.Stale {
 		k.stale = new(c.view(k))
@@ -138,7 +139,8 @@ func (c call) listStacks() (any, error) {
 	return out, nil
 }
 
-// text evaluates a value. An attribute that the sandbox does not know yields its name.
+// text evaluates a template value to a string. An Fn::GetAtt that the sandbox cannot resolve yields
+// its own arguments as JSON.
 func (c call) text(k *Stack, v any) string {
 	if text, ok := value.Text(v); ok {
 		return text
@@ -283,7 +285,7 @@ func (c call) listExports() (any, error) {
 	return out, nil
 }
 
-// importersOf are the stacks that import an export.
+// importersOf returns the names of the stacks that import the named export.
 func (c call) importersOf(name string) (stacks []string) {
 	for _, k := range c.stacks {
 		if k.Region != c.region || k.Status == "DELETE_COMPLETE" {

@@ -1,5 +1,6 @@
-// Package model reads a resource from its service as Cloud Control's read handler would: by the
-// primary identifier of its schema, and in the schema's names.
+// Package model imitates Cloud Control's read handlers. Given a primary identifier, it calls the
+// service's own API and returns the resource's model: its properties, named as in the
+// CloudFormation schema.
 //
 // It lets the sandbox's Cloud Control read resources that SDK calls created, so that drift and
 // import can be tested for those types. It shares no code with the providers that it checks.
@@ -22,7 +23,8 @@ import (
 
 type object = map[string]any
 
-// A step adds properties to a model, which starts with only the identifier.
+// A step is one part of reading a resource, such as an API call. It adds to the properties in m,
+// which start with only the primary identifier.
 type step func(ctx context.Context, config aws.Config, m object) error
 
 // Reads reports whether Read supports a type.
@@ -49,9 +51,14 @@ func Read(ctx context.Context, config aws.Config, t *schema.Type, identifier str
 
 var errNone = errors.New("there is none")
 
-// ask returns a step that makes a call. in lists the input fields as "Field=Property"; [] after a
-// field makes a one-element list, and ' marks a literal value. out lists "Property=Path" entries
-// for the response; a bare path copies all fields at that path.
+// ask returns a step that calls an SDK operation. in and out are space-separated lists.
+//
+// An entry of in sets an input field from the properties read so far: "Field=Property", or "Field"
+// if the names are equal. "Field[]=Property" wraps the value in a list, and "Field='text" passes
+// literal text.
+//
+// An entry of out copies from the response: "Property=Path" copies one value, and "Path" copies
+// every field of the object there. The path "." is the whole response.
 func ask[C, O, In, Out any](client func(aws.Config, ...func(*O)) *C, call func(*C, context.Context, *In, ...func(*O)) (*Out, error), in, out string) step {
 	return func(ctx context.Context, config aws.Config, m object) error {
 		members := object{}
@@ -114,16 +121,18 @@ func at(v any, path string) any {
 	return pruned(each)
 }
 
-// called returns a step that copies values to their schema names.
+// called returns a step that copies values from the API's field names to the schema's property
+// names. Its argument lists "Property=Path" entries, such as "Arn=ClusterArn".
 func called(what string) step { return inEach(".", what) }
 
-// inEach is like [called], for the object at a path or each element of a list there.
+// inEach returns a step that applies "Property=Path" copies, such as "Key=TagKey", inside the
+// object at path, or inside each element if the value at path is a list.
 func inEach(path, what string) step {
 	return edit(func(m object) {
 		there := at(m, path)
 		for _, v := range append([]any{there}, list(there)...) {
 			if o, ok := v.(object); ok {
-				_ = take(o, o, what) // only a bare path can fail
+				_ = take(o, o, what) // cannot fail for "Property=Path" entries
 			}
 		}
 	})
@@ -132,7 +141,8 @@ func inEach(path, what string) step {
 // without returns a step that drops a property whose API format differs from the schema.
 func without(property string) step { return edit(func(m object) { delete(m, property) }) }
 
-// within returns a step that extracts a pattern's named groups from a property.
+// within returns a step that matches a property against a regular expression, and stores each named
+// group as a property, such as a topic's name from its ARN. The step fails if there is no match.
 func within(property, pattern string) step {
 	return goneWhen(func(m object) bool {
 		re := regexp.MustCompile(pattern)
@@ -144,8 +154,9 @@ func within(property, pattern string) step {
 	})
 }
 
-// selectBy returns a step that selects the element of the list All whose property matches the
-// model's.
+// selectBy returns a step that picks the resource out of a listing that an earlier step stored in
+// m["All"]. It finds the element by a property such as AliasName, and copies the element's fields
+// to m.
 func selectBy(property string) step {
 	return func(_ context.Context, _ aws.Config, m object) error {
 		for _, v := range list(m["All"]) {
@@ -173,7 +184,8 @@ func optional(s step) step {
 	}
 }
 
-// goneWhen returns a step that detects a deleted resource that the service still lists.
+// goneWhen returns a step that reports the resource as missing if gone returns true. Some services
+// still return deleted resources, such as an INACTIVE ECS cluster.
 func goneWhen(gone func(m object) bool) step {
 	return func(_ context.Context, _ aws.Config, m object) error {
 		if gone(m) {
@@ -262,7 +274,7 @@ func pruned(v any) any {
 func encoded(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // the value was decoded from JSON or XML
+		panic(err) // cannot happen: v was decoded from JSON or XML
 	}
 	return string(b)
 }

@@ -24,7 +24,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 )
 
-// steps defines the reads of types that the SDK providers create and Cloud Control reads.
+// steps lists the API calls and conversions that read each resource type. It covers types that the
+// engine creates through the service's own API but reads through Cloud Control.
 var steps = map[string][]step{
 	"AWS::ApiGateway::RestApi": {
 		ask(apigateway.NewFromConfig, (*apigateway.Client).GetRestApi, "RestApiId", ". ApiKeySourceType=ApiKeySource"),
@@ -73,7 +74,9 @@ var steps = map[string][]step{
 	"AWS::DynamoDB::Table": tableSteps,
 	"AWS::DynamoDB::GlobalTable": slices.Concat(tableSteps, []step{
 		within("Arn", `^arn:[^:]+:dynamodb:(?P<Region>[^:]+):`),
-		edit(func(m object) { m["Replicas"] = []any{maps.Clone(m)} }), // conform keeps only the replica's fields
+		// Use a copy of the table as its only replica. [conform] later drops the fields that a
+		// replica does not have.
+		edit(func(m object) { m["Replicas"] = []any{maps.Clone(m)} }),
 	}),
 	"AWS::ECS::Cluster": {
 		ask(ecs.NewFromConfig, (*ecs.Client).DescribeClusters, "Clusters[]=ClusterName Include[]='TAGS", "Clusters.0"),
@@ -229,7 +232,8 @@ func tableSwitches(m object) {
 	m["PointInTimeRecoverySpecification"] = object{"PointInTimeRecoveryEnabled": m["Recovery"] == "ENABLED"}
 }
 
-// method converts a method's responses from maps by status code to lists.
+// method converts an API Gateway method's responses from the API's format, maps keyed by status
+// code, to the schema's lists.
 func method(m object) {
 	listed := func(in object, name string) {
 		var all []any

@@ -15,8 +15,8 @@ type Address struct {
 }
 
 // ParseAddress parses a path-style or virtual-hosted request, with a host such as
-// b.s3.eu-west-1.amazonaws.com or b.localhost. An unknown request gets a descriptive operation
-// name.
+// b.s3.eu-west-1.amazonaws.com or b.localhost. An unknown operation gets a descriptive name, such
+// as "POST Object".
 func ParseAddress(r *http.Request) Address {
 	a := Address{Bucket: hostBucket(r.Host)}
 	path := strings.TrimPrefix(r.URL.Path, "/")

@@ -82,8 +82,8 @@ func (c *call) readBody() error {
 	return nil
 }
 
-// unchunk decodes an aws-chunked body: chunks with a hexadecimal length and
-// perhaps a signature, an empty one, then trailers.
+// unchunk decodes an aws-chunked body and its trailers. Each chunk starts with its hexadecimal
+// length and an optional signature, and the trailers follow an empty chunk.
 func unchunk(raw []byte) ([]byte, textproto.MIMEHeader, error) {
 	in := bufio.NewReader(bytes.NewReader(raw))
 	var out []byte

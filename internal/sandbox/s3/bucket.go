@@ -18,13 +18,15 @@ type bucket struct {
 	name, region, owner string
 	made                time.Time
 	objectLock          bool
-	versioning          string              // "", Enabled or Suspended
-	documents           map[string][]byte   // by query name, or query name/id
-	objects             map[string]*history // by key; none is empty
+	versioning          string // "", Enabled or Suspended
+	// documents holds the bucket's settings, keyed by their query parameter, such as "policy". For
+	// settings with IDs, the key ends in "/ID".
+	documents map[string][]byte
+	objects   map[string]*history // by object key; each has at least one version
 }
 
-// operations maps the supported operations to their handlers. The bucket is nil for ListBuckets and
-// CreateBucket; the server's mutex is held.
+// operations maps the supported operations to their handlers. A handler runs with the server's
+// mutex held, and its bucket argument is nil for ListBuckets and CreateBucket.
 var operations = withDocuments(map[string]handler{
 	"ListBuckets":             (*Server).listBuckets,
 	"CreateBucket":            (*Server).createBucket,
@@ -157,7 +159,7 @@ func (s *Server) addBucket(name, region, owner string) *bucket {
 		name: name, region: region, owner: owner, made: s.now(),
 		documents: map[string][]byte{}, objects: map[string]*history{},
 	}
-	// The defaults of new buckets since 2023.
+	// Since 2023, S3 blocks public access and disables ACLs on new buckets.
 	b.documents["publicAccessBlock"] = []byte(`<PublicAccessBlockConfiguration xmlns="` + namespace + `"><BlockPublicAcls>true</BlockPublicAcls><IgnorePublicAcls>true</IgnorePublicAcls><BlockPublicPolicy>true</BlockPublicPolicy><RestrictPublicBuckets>true</RestrictPublicBuckets></PublicAccessBlockConfiguration>`)
 	b.documents["ownershipControls"] = []byte(`<OwnershipControls xmlns="` + namespace + `"><Rule><ObjectOwnership>BucketOwnerEnforced</ObjectOwnership></Rule></OwnershipControls>`)
 	s.buckets[name] = b

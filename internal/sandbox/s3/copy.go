@@ -34,7 +34,8 @@ func (s *Server) source(c *call) (*version, error) {
 	for _, name := range []string{"If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since"} {
 		conditions.Set(name, c.r.Header.Get("x-amz-copy-source-"+name))
 	}
-	if mayRead(conditions, v) != nil { // a copy reports 304 as a failed precondition too
+	// A copy fails with 412 PreconditionFailed even where a GET would return 304 Not Modified.
+	if mayRead(conditions, v) != nil {
 		return nil, preconditionFailed
 	}
 	return v, nil

@@ -12,20 +12,24 @@ import (
 	"strings"
 )
 
-// A document describes a bucket setting that is stored verbatim.
+// A document describes a bucket setting, such as the policy or the CORS rules, whose request body
+// is stored verbatim.
 type document struct {
-	query  string // the parameter that selects it
-	noun   string // in operation names: GetBucket<noun>
-	bare   bool   // operations are named Get<noun>, without Bucket
-	root   string // element of the XML document; "" is a JSON policy
-	absent string // error code if it is unset; "" returns an empty document
-	// byID settings have many documents, each with an ID, and a listing.
+	query string // the URL query parameter for the setting, as in ?cors
+	noun  string // the end of its operation names, as "Cors" in GetBucketCors
+	bare  bool   // operation names omit "Bucket", as in GetPublicAccessBlock
+	root  string // the root XML element; "" for the policy, which is JSON
+	// absent is the error code for reading the setting while it is unset. If absent is "", the read
+	// succeeds and returns fallback.
+	absent string
+	// byID is true if a bucket can have several configurations of this kind, such as metrics, each
+	// with its own ID.
 	byID bool
 	// fallback is the inner XML returned if the setting is unset.
 	fallback string
-	// puts is the status of a put that succeeded; 0 is 200.
+	// puts is the HTTP status of a successful PUT. Zero means 200.
 	puts int
-	// fixed documents cannot be deleted.
+	// fixed is true if S3 has no operation to delete the setting.
 	fixed bool
 }
 
@@ -53,7 +57,8 @@ var documents = []document{
 	{query: "intelligent-tiering", noun: "IntelligentTieringConfiguration", root: "IntelligentTieringConfiguration", absent: "NoSuchConfiguration", byID: true},
 }
 
-// operation names a request for the setting as the API reference does.
+// operation returns the API operation, such as GetBucketCors, that a request for this setting
+// calls.
 func (d document) operation(method string, q url.Values) string {
 	if d.byID && method == http.MethodGet && !q.Has("id") {
 		return "ListBucket" + d.noun + "s"
@@ -83,7 +88,7 @@ func withDocuments(table map[string]handler) map[string]handler {
 	return table
 }
 
-// slot returns the request's key in bucket.documents.
+// slot returns the key under which bucket.documents stores the setting that a request refers to.
 func (d document) slot(c *call) string {
 	if d.byID {
 		return d.query + "/" + c.r.URL.Query().Get("id")
@@ -130,7 +135,8 @@ func (d document) put(s *Server, c *call, b *bucket) error {
 	return nil
 }
 
-// check validates a document and applies the settings that this server implements.
+// check validates the body of a PUT. For versioning and Object Lock, it also applies the setting to
+// the bucket.
 func (d document) check(c *call, b *bucket) error {
 	if d.root == "" {
 		var policy map[string]any

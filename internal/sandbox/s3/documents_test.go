@@ -10,7 +10,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// Checks the response for each unset bucket setting.
 func TestUnsetBucketSettings(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")
@@ -52,7 +51,7 @@ func TestUnsetBucketSettings(t *testing.T) {
 			_, err := c.GetBucketMetricsConfiguration(ctx, &awss3.GetBucketMetricsConfigurationInput{Bucket: b, Id: id})
 			return err
 		}, "404 NoSuchConfiguration"},
-		// These have a default.
+		// The remaining settings have a default, so reading them succeeds.
 		"encryption": {func(ctx context.Context) error {
 			_, err := c.GetBucketEncryption(ctx, &awss3.GetBucketEncryptionInput{Bucket: b})
 			return err

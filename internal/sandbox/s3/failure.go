@@ -29,7 +29,7 @@ func failf(status int, code, format string, args ...any) *failure {
 	return fail(status, code, fmt.Sprintf(format, args...))
 }
 
-// with returns a copy that also has an element of that name.
+// with returns a copy of the error whose XML body has an additional element, such as BucketName.
 func (f *failure) with(name, value string) *failure {
 	g := *f
 	g.details = append(g.details[:len(g.details):len(g.details)], detail{xml.Name{Local: name}, value})

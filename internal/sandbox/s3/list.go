@@ -18,7 +18,7 @@ type page struct {
 	prefix, delimiter string
 	encode            func(string) string
 	room              int
-	folded            string // the prefix that was last emitted, raw
+	folded            string // the last common prefix on this page, not URL-encoded
 	prefixes          []prefixRow
 	truncated         bool
 }
@@ -36,7 +36,7 @@ func newPage(q url.Values) (*page, int, error) {
 	switch q.Get("encoding-type") {
 	case "":
 	case "url":
-		// Spaces as +, slashes as they are.
+		// S3's URL encoding turns spaces into "+" and leaves slashes unescaped.
 		encode = func(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "%2F", "/") }
 	default:
 		return nil, 0, fail(http.StatusBadRequest, "InvalidArgument", "Invalid Encoding Method specified in Request").with("ArgumentName", "encoding-type")
@@ -44,8 +44,9 @@ func newPage(q url.Values) (*page, int, error) {
 	return &page{prefix: q.Get("prefix"), delimiter: q.Get("delimiter"), encode: encode, room: most}, most, nil
 }
 
-// fold reports whether to list a key, or groups it under a common prefix. after is the last row of
-// the previous page, so that its prefix is not repeated.
+// fold reports whether key should be listed on this page. It returns false if the page is full, or
+// if the key is grouped under a common prefix, which fold then adds to the page once. after is the
+// previous page's last entry, which is not repeated.
 func (p *page) fold(key, after string) (emit bool) {
 	if p.delimiter != "" {
 		if i := strings.Index(key[len(p.prefix):], p.delimiter); i >= 0 {
@@ -80,7 +81,7 @@ type objectRow struct {
 	Owner        *owner `xml:",omitempty"`
 }
 
-// listObjects answers ListObjectsV2 and its predecessor.
+// listObjects serves ListObjects and ListObjectsV2.
 func (s *Server) listObjects(c *call, b *bucket) error {
 	q := c.r.URL.Query()
 	p, most, err := newPage(q)

@@ -177,8 +177,8 @@ func mayRead(h http.Header, v *version) error {
 	return nil
 }
 
-// byteRange reads a Range header with one range. Like S3, it ignores one that
-// it cannot read.
+// byteRange parses a Range header with one range. Like S3, it ignores a header that it cannot
+// parse.
 func byteRange(header string, size int64) (from, to int64, ok bool, err error) {
 	spec, isBytes := strings.CutPrefix(header, "bytes=")
 	first, last, isRange := strings.Cut(spec, "-")

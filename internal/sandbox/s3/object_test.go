@@ -174,7 +174,7 @@ func TestPresignedURLsWorkUntilExpiry(t *testing.T) {
 	}
 }
 
-// Bodies arrive as they were sent, whichever way the SDK frames them.
+// An object's body is returned unchanged, whichever checksum algorithm the SDK uploads it with.
 func TestObjectBodiesRoundTripWithChecksums(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")

@@ -12,8 +12,8 @@ type Object struct {
 	Key          string
 	VersionID    string // "null" without versioning
 	DeleteMarker bool
-	Body         []byte // not to be changed
-	ETag         string // quoted
+	Body         []byte // shared with the server; do not modify
+	ETag         string // includes the double quotes
 	ContentType  string
 	Modified     time.Time
 }
@@ -25,7 +25,7 @@ func (v *version) object(key string) Object {
 	}
 }
 
-// Buckets returns the names of all buckets, sorted, other accounts' included.
+// Buckets returns the sorted names of all buckets, including those that other accounts own.
 func (s *Server) Buckets() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -44,7 +44,7 @@ func (s *Server) Object(bucket, key string) (Object, bool) {
 	return Object{}, false
 }
 
-// Version returns one version of an object; an empty ID is the current one.
+// Version returns one version of an object, or the current version if id is "".
 func (s *Server) Version(bucket, key, id string) (Object, bool) {
 	if id == "" {
 		return s.Object(bucket, key)
@@ -57,7 +57,8 @@ func (s *Server) Version(bucket, key, id string) (Object, bool) {
 	return Object{}, false
 }
 
-// Objects returns the current objects of a bucket by key, without those deleted.
+// Objects returns the current version of each object in a bucket, sorted by key. It omits deleted
+// objects.
 func (s *Server) Objects(bucket string) []Object {
 	s.mu.Lock()
 	defer s.mu.Unlock()

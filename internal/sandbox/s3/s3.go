@@ -18,9 +18,9 @@ import (
 
 // Options configures a Server. The zero value is valid.
 type Options struct {
-	AccountID string           // owner of all buckets; "" is 123456789012
-	Region    string           // for requests without a region; "" is us-east-1
-	Now       func() time.Time // nil is time.Now
+	AccountID string           // owner of new buckets; defaults to 123456789012
+	Region    string           // for requests without a region; defaults to us-east-1
+	Now       func() time.Time // defaults to time.Now
 
 	// Stored, if set, is called before PutObject stores an object. Calls are serialized, and must
 	// not call the server.
@@ -48,7 +48,7 @@ type Server struct {
 	uploads map[string]*upload
 }
 
-// New returns an S3 without buckets.
+// New returns a Server without buckets.
 func New(o Options) *Server {
 	s := &Server{
 		account: o.AccountID,
@@ -75,9 +75,9 @@ type call struct {
 	w        *answer
 	r        *http.Request
 	addr     Address
-	region   string // from the credential scope
+	region   string // the region that the request was signed for
 	body     []byte
-	checksum checksum // of the body, as the client declared it
+	checksum checksum // the body's checksum, if the client sent one
 }
 
 // ServeHTTP answers one S3 request.
@@ -174,7 +174,7 @@ func (s *Server) authenticate(r *http.Request) (region string, err error) {
 		}
 		credential, _, _ = strings.Cut(rest, ",")
 	}
-	// AKID/20260102/eu-west-1/s3/aws4_request
+	// The credential looks like AKID/20260102/eu-west-1/s3/aws4_request.
 	parts := strings.Split(credential, "/")
 	if len(parts) != 5 || parts[3] != "s3" {
 		return "", fail(http.StatusBadRequest, "AuthorizationHeaderMalformed", "The authorization header is malformed; the credential is not scoped to s3")

@@ -41,7 +41,8 @@ func (w world) client(region string) *awss3.Client {
 	})
 }
 
-// outcome is an error as "status code", or "ok".
+// outcome formats an error as its HTTP status and error code, such as "404 NoSuchKey". It returns
+// "ok" for nil.
 func outcome(err error) string {
 	if err == nil {
 		return "ok"
@@ -133,7 +134,7 @@ func TestIfMatchAndIfNoneMatchAreEnforced(t *testing.T) {
 	want(t, "range behind the end", err, "416 InvalidRange")
 }
 
-// Of many writers of one new key exactly one wins.
+// If many clients create the same key at once with If-None-Match, exactly one succeeds.
 func TestOnlyOneConcurrentConditionalPutWins(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")

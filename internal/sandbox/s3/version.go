@@ -13,7 +13,7 @@ type version struct {
 	id       string // "null" without versioning
 	marker   bool
 	body     []byte
-	etag     string // quoted
+	etag     string // includes the double quotes
 	modified time.Time
 	headers  http.Header // stored headers, such as Content-Type and x-amz-meta-*
 	checksum checksum
@@ -22,10 +22,11 @@ type version struct {
 
 type tag struct{ Key, Value string }
 
-// A history is the versions of one key, the latest last.
+// A history holds the versions of one object key, oldest first.
 type history struct{ versions []*version }
 
-// current returns the latest version unless there is none or it is a marker.
+// current returns an object's latest version, or nil if it has none or the latest is a delete
+// marker.
 func (b *bucket) current(key string) *version {
 	if v := b.latest(key); v != nil && !v.marker {
 		return v
@@ -33,7 +34,7 @@ func (b *bucket) current(key string) *version {
 	return nil
 }
 
-// bodyOf is the current version's body, nil when there is none.
+// bodyOf returns the body of an object's current version, or nil if there is none.
 func (b *bucket) bodyOf(key string) []byte {
 	if v := b.current(key); v != nil {
 		return v.body

@@ -9,7 +9,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/wire"
 )
 
-// checks lists the rules for requests that the API models do not express.
+// checks lists validation rules that AWS enforces but that its API models do not express, such as a
+// field that requires another field.
 var checks = []struct {
 	calls   operations
 	invalid func(in *wire.Node) bool
@@ -30,10 +31,12 @@ var checks = []struct {
 	}, Rejection{400, "ValidationError", "The name cannot be longer than '32' characters or end with a hyphen", "API, CreateLoadBalancer and CreateTargetGroup"}},
 }
 
-// ModelSource is the source of rejections by the API models.
+// ModelSource is the Rejection.Source of requests that violate a constraint in the service's API
+// model.
 const ModelSource = "API model"
 
-// validationCodes lists the services whose recorded code is not ValidationException.
+// validationCodes maps a service to the error code that it returns for an invalid request, as seen
+// in recorded AWS responses. Other services use ValidationException.
 var validationCodes = map[string]string{
 	"iam":        "ValidationError",
 	"logs":       "InvalidParameterException",

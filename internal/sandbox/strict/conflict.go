@@ -33,10 +33,13 @@ func apiID(c Call, _ []byte) string { return apiPath.FindString(c.HTTP.URL.Path)
 
 func parameterName(c Call, _ []byte) string { return c.Body.Value("Name") + c.Body.Value("ResourceId") }
 
-// writeTime makes writes that are sent together overlap, however fast the emulator is.
+// writeTime is the minimum duration of a write that can conflict. It ensures that writes that are
+// sent together overlap, however fast the emulator is.
 const writeTime = 3 * time.Millisecond
 
-// beginWrite reserves the parent that a call writes to, if any, until end is called.
+// beginWrite marks the resource that a call modifies, such as a bucket, as being written until end
+// is called. It returns a rejection if a conflicting write is already in progress. Calls that
+// [conflicts] does not list are unaffected.
 func (l *Layer) beginWrite(c Call) (end func(), r *Rejection) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

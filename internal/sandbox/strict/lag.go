@@ -15,25 +15,29 @@ type lag struct {
 	after   event
 	rejects operations
 	count   int // number of calls to reject; 0 means 1
-	// status, if set, makes one read report the resource as busy and then ends the lag, so a client
-	// that waits for the resource is never rejected.
+	// status, if set, makes the next read report the resource as busy, for example as CREATING.
+	// That read also ends the lag, so a client that polls until the resource is ready is never
+	// rejected.
 	status status
 	with   Rejection
 }
 
-// An event is a successful call, and how to get the name of its resource.
+// An event describes what starts a simulated delay ([lag]): the calls that start it when they
+// succeed, and how to get the affected resource's name from them.
 type event struct {
 	calls    operations
 	resource naming
 }
 
-// A status is the value that a member has in reads of a busy resource.
+// A status describes how read operations show that a resource is busy. For example, DescribeTable
+// (reads) returns TableStatus (member) as CREATING (value).
 type status struct {
 	reads         operations
 	member, value string
 }
 
-// A naming returns the name of a resource. The name "" stands for every resource.
+// A naming extracts a resource's name from a call or its response. The name "" stands for every
+// resource.
 type naming func(c Call, response []byte) string
 
 func input(path string) naming {
@@ -56,7 +60,8 @@ func inPath(c Call, _ []byte) string { return c.Resource }
 
 func anyResource(Call, []byte) string { return "" }
 
-// maxLag is the time after which a lag ends, even if it has rejected no call.
+// maxLag is the time after which a simulated eventual-consistency delay ends, even if it has
+// rejected no call.
 const maxLag = 30 * time.Second
 
 type activeLag struct {
@@ -79,7 +84,8 @@ func containsName(text, name string) bool {
 	return strings.Contains(text, name) && regexp.MustCompile(`(^|[^\w-])`+regexp.QuoteMeta(name)+`($|[^\w-])`).MatchString(text)
 }
 
-// Settle ends all lags, as the time between two commands would.
+// Settle ends all simulated eventual-consistency delays. It stands in for the time that passes
+// between two real commands.
 func (l *Layer) Settle() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -104,7 +110,8 @@ func (l *Layer) startLags(c Call, response []byte) {
 	}
 }
 
-// checkLags counts a call against every lag that affects it: lags elapse concurrently.
+// checkLags returns a rejection if a simulated delay affects the call. The call counts toward the
+// end of every such delay, because real delays elapse concurrently.
 func (l *Layer) checkLags(c Call) (r *Rejection) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -117,7 +124,8 @@ func (l *Layer) checkLags(c Call) (r *Rejection) {
 	return r
 }
 
-// reportBusy rewrites the status in a JSON or XML response about a busy resource.
+// reportBusy edits a JSON or XML response so that a resource that was just created or changed has a
+// status such as CREATING. It also ends that resource's simulated delay.
 func (l *Layer) reportBusy(c Call, response []byte) []byte {
 	l.mu.Lock()
 	defer l.mu.Unlock()

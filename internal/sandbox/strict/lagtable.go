@@ -33,9 +33,11 @@ func ec2NotFound(code, noun string) Rejection {
 	return Rejection{400, code + ".NotFound", "The " + noun + " '{}' does not exist", ec2Consistency}
 }
 
-// visibility lists the calls that do not find a resource right after its creation.
-// A resource's own calls and its dependents' calls have separate rows, so that
-// the first do not use up the lag of the second.
+// visibility lists the calls that fail with a not-found error right after a resource is created.
+//
+// Calls that configure the resource and calls that create its dependents have separate entries,
+// such as ModifyVpcAttribute and CreateSubnet. With a shared entry, the earlier call would use up
+// the only rejection, and the later call would never be tested.
 var visibility = []lag{
 	{after: newBucket, rejects: "s3: PutBucket* PutPublicAccessBlock",
 		with: Rejection{404, "NoSuchBucket", "The specified bucket does not exist", "S3 User Guide, consistency of bucket configurations; recorded"}},
@@ -86,7 +88,8 @@ var visibility = []lag{
 		with: Rejection{400, "InvalidParameterException", "The target group with targetGroupArn {} does not have an associated load balancer.", "Terraform, aws_ecs_service"}},
 }
 
-// propagation lists how services reject an IAM entity that has not reached them yet.
+// propagation lists the errors that services return when a new IAM role, policy or instance profile
+// has not propagated to them yet.
 var propagation = []lag{
 	{after: newRole, rejects: "lambda: CreateFunction UpdateFunctionConfiguration",
 		with: Rejection{400, "InvalidParameterValueException", "The role defined for the function cannot be assumed by Lambda.", cdkdRetries}},
@@ -132,7 +135,8 @@ const functionUpdates = "lambda: UpdateFunctionCode UpdateFunctionConfiguration"
 
 const streamUpdates = "kinesis: *StreamRetentionPeriod *StreamEncryption *EnhancedMonitoring UpdateShardCount UpdateStreamMode"
 
-// busy lists the calls that a resource rejects while it applies a change.
+// busy lists the calls that AWS rejects while an earlier create, update or delete is still taking
+// effect.
 var busy = []lag{
 	{after: event{"lambda: CreateFunction", input("FunctionName")}, rejects: functionUpdates + " PublishVersion Invoke",
 		status: status{"lambda: GetFunction GetFunctionConfiguration", "State", "Pending"},
@@ -176,7 +180,8 @@ var busy = []lag{
 		with: Rejection{400, "StateMachineDeleting", "State Machine is being deleted: '{}'", "Terraform issue 27673"}},
 }
 
-// rates lists the request rates that cannot be raised.
+// rates lists the calls that AWS rejects if they are repeated too soon. It covers only rate limits
+// that are not adjustable.
 var rates = []lag{
 	{after: event{"apigateway: CreateRestApi", anyResource}, rejects: "apigateway: CreateRestApi", count: sdkAttempts, with: apiGatewayRate},
 	{after: event{"apigateway: DeleteRestApi", anyResource}, rejects: "apigateway: DeleteRestApi", count: 5 * sdkAttempts, with: apiGatewayRate},

@@ -5,10 +5,13 @@ import (
 	"maps"
 )
 
-// A quota is a fixed limit on how many items can be added to one resource.
+// A quota is a fixed limit on how many items can be added to one resource, such as five targets per
+// EventBridge rule.
 type quota struct {
-	add, remove    operations
-	added, removed string // the paths of the children's names
+	add, remove operations
+	// added and removed locate the items' names in the bodies of add and remove requests, such as
+	// "Targets.*.Id".
+	added, removed string
 	parent         naming
 	limit          int
 	with           Rejection
@@ -25,7 +28,8 @@ func ruleName(c Call, _ []byte) string {
 	return cmp.Or(shortName(input("EventBusName"))(c, nil), "default") + "/" + c.Body.Value("Rule")
 }
 
-// childrenAfter returns the parent of a call and its children if the call succeeds.
+// childrenAfter returns the resource that a call modifies, such as an EventBridge rule, and the
+// names of the items, such as targets, that it will have if the call succeeds.
 func (l *Layer) childrenAfter(q quota, c Call) (parent, map[string]bool) {
 	p, children := parent{q.add, c.Region, q.parent(c, nil)}, map[string]bool{}
 	maps.Copy(children, l.children[p])

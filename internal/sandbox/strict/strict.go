@@ -1,18 +1,19 @@
-// Package strict rejects requests that an emulator accepts but AWS may not.
+// Package strict rejects requests that an emulator accepts but that AWS may reject.
 //
-// Each kind of behavior is a table, and each row names its source:
-//
-//   - lags: a new resource or role is not visible yet, a changed resource is
-//     busy, or a fixed request rate is used up;
-//   - conflicts: two writes to one parent overlap;
-//   - quotas: a parent has too many children;
+// The rules are in four tables:
+//   - lags: a new resource or role is not visible yet, a changed resource is busy, or a fixed
+//     request rate is exceeded;
+//   - conflicts: two writes to one resource, such as a bucket, overlap;
+//   - quotas: a resource has too many items, such as a rule's targets;
 //   - checks: the request is invalid, by the API model or by a documented rule.
 //
-// A lag is counted in requests, so a client that retries gets through however
-// briefly it pauses. In sources, "API" is the service's API reference,
-// "Terraform" is hashicorp/terraform-provider-aws, "cdkd" is go-to-k/cdkd, and
-// "recorded" is a response of AWS in LocalStack's snapshot tests.
-// The messages of the other rows approximate AWS's wording.
+// A lag lasts for a number of requests, so a client that retries succeeds however briefly it
+// pauses.
+//
+// Each rule names its source: "API" is the service's API reference, "Terraform" is
+// hashicorp/terraform-provider-aws, "cdkd" is go-to-k/cdkd, and "recorded" is a real AWS response
+// in LocalStack's snapshot tests. Error messages that were not recorded only approximate AWS's
+// wording.
 package strict
 
 import (
@@ -28,7 +29,7 @@ import (
 // A Call is one request to AWS.
 type Call struct {
 	Service, Action, Region string
-	Resource                string // the name in the path of a REST request
+	Resource                string // the target resource's name, as in a REST request's path
 	HTTP                    *http.Request
 	Body                    *wire.Node
 }
@@ -36,7 +37,7 @@ type Call struct {
 // A Rejection is the error response to a call.
 type Rejection struct {
 	Status        int
-	Code, Message string // in the tables, {} stands for the resource
+	Code, Message string // in the rule tables, {} in Message stands for the resource's name
 	Source        string
 }
 
@@ -45,7 +46,8 @@ func (r Rejection) about(resource string) *Rejection {
 	return &r
 }
 
-// A Layer holds the lags, writes in progress and quota usage of one account.
+// A Layer applies this package's rules to the calls of one account. It tracks the simulated delays,
+// the writes in progress and the quota usage.
 type Layer struct {
 	models *apimodel.Models
 
@@ -55,13 +57,14 @@ type Layer struct {
 	children map[parent]map[string]bool
 }
 
-// A parent identifies the resource that a conflict or quota rule applies to.
+// A parent identifies one resource under one conflict or quota rule, such as a bucket whose
+// settings are being written.
 type parent struct {
 	row          operations
 	region, name string
 }
 
-// New returns a layer. With nil models, requests are not validated against them.
+// New returns a Layer. If models is nil, requests are not validated against AWS's API models.
 func New(models *apimodel.Models) *Layer {
 	return &Layer{models: models, writing: map[parent]bool{}, children: map[parent]map[string]bool{}}
 }
@@ -87,7 +90,8 @@ func (l *Layer) Serve(c Call, forward func() (body []byte, succeeded bool)) ([]b
 	return body, nil
 }
 
-// operations is a signing name and patterns of its actions: "iam: GetRole List*".
+// operations selects API calls by a service's signing name and a space-separated list of action
+// patterns, as in "iam: GetRole List*".
 type operations string
 
 func (o operations) match(c Call) bool {

@@ -7,7 +7,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/wire"
 )
 
-// send serves "service Action body" and returns the error code, or "".
+// send passes a request, written as "service Action body", through l. It returns the error code if
+// l rejects the request, or "".
 func send(l *Layer, request string, respond func() string) string {
 	parts := strings.SplitN(request, " ", 3)
 	c := Call{Service: parts[0], Action: parts[1], Region: "us-east-1", Body: wire.Parse([]byte(parts[2]))}

@@ -14,8 +14,8 @@ import (
 	"strings"
 )
 
-// A Node is a member, a list element or a whole body. The elements of JSON
-// lists are named "1", "2" and so on, as in the query protocol.
+// A Node is a field, a list element or the whole body of a request or response. The elements of
+// JSON lists are named "1", "2" and so on, as in the query protocol.
 type Node struct {
 	Name     string
 	Text     string
@@ -120,7 +120,7 @@ func (n *Node) Values(path string) []string {
 	return values
 }
 
-// Value returns the first of Values, or "".
+// Value returns the text of the first node at a path, or "".
 func (n *Node) Value(path string) string { return append(n.Values(path), "")[0] }
 
 // Has reports whether a node exists at a path.

@@ -126,7 +126,7 @@ func TestShutdownPhaseTimesAfterSignals(t *testing.T) {
 	}
 }
 
-func TestPhasesAndContexts(t *testing.T) {
+func TestShutdownCancelsWaitsBeforeCallsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		in := make(chan os.Signal)
 		w := Open(Options{Actions: true, Signals: in})
@@ -348,7 +348,7 @@ func TestBrokenPipeDoesNotEndTheRun(t *testing.T) {
 	}
 }
 
-func TestFromEnv(t *testing.T) {
+func TestFromEnvDetectsGitHubActions(t *testing.T) {
 	for value, want := range map[string]bool{"true": true, "": false, "1": false} {
 		t.Setenv("GITHUB_ACTIONS", value)
 		if got := FromEnv().Actions; got != want {

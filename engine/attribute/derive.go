@@ -70,9 +70,9 @@ func (r Row) arn(service, resource string) string {
 	return strings.Join([]string{"arn", partition.Of(r.Region), service, r.Region, r.AccountID, resource}, ":")
 }
 
-// dashed are the regions whose website host has a dash before the region.
+// dashedWebsiteRegions are the regions whose website host has a dash before the region.
 // https://docs.aws.amazon.com/general/latest/gr/s3.html#s3_website_region_endpoints
-var dashed = []string{
+var dashedWebsiteRegions = []string{
 	"ap-northeast-1", "ap-southeast-1", "ap-southeast-2", "eu-west-1", "sa-east-1",
 	"us-east-1", "us-gov-west-1", "us-west-1", "us-west-2",
 }
@@ -90,7 +90,7 @@ func (r Row) bucket(name string) (string, bool) {
 		return id + ".s3.dualstack." + r.Region + "." + suffix, true
 	case "WebsiteURL":
 		between := "."
-		if slices.Contains(dashed, r.Region) {
+		if slices.Contains(dashedWebsiteRegions, r.Region) {
 			between = "-"
 		}
 		return "http://" + id + ".s3-website" + between + r.Region + "." + suffix, true

@@ -184,7 +184,7 @@ func (c *Command) watch(ctx context.Context, p *os.Process, ended <-chan struct{
 // A listener forwards the output from one pipe.
 type listener struct {
 	read, write *os.File
-	one         *sync.Mutex // serializes the writes from a child's two pipes
+	writeMu     *sync.Mutex // serializes the writes from a child's two pipes
 	to          []io.Writer
 }
 
@@ -229,8 +229,8 @@ func (l *listener) copy() {
 // pass forwards lines to each writer. After a write error it stops using that writer but carries
 // on, because the child would block if its pipe were no longer read.
 func (l *listener) pass(lines []byte) {
-	l.one.Lock()
-	defer l.one.Unlock()
+	l.writeMu.Lock()
+	defer l.writeMu.Unlock()
 	for i, w := range l.to {
 		if w == nil {
 			continue

@@ -53,13 +53,14 @@ func witness(t *testing.T) (path string, gone <-chan struct{}) {
 	return path, done
 }
 
-// An on is a writer that calls its do function whenever the written bytes contain its text.
-type on struct {
+// An outputTrigger is a writer that calls its do function whenever the written bytes contain its
+// text.
+type outputTrigger struct {
 	text string
 	do   func()
 }
 
-func (o on) Write(p []byte) (int, error) {
+func (o outputTrigger) Write(p []byte) (int, error) {
 	if strings.Contains(string(p), o.text) {
 		o.do()
 	}
@@ -75,7 +76,7 @@ func await(t *testing.T, what string, event <-chan struct{}) {
 	}
 }
 
-func TestRun(t *testing.T) {
+func TestRunUsesGivenDirectoryEnvironmentAndStreams(t *testing.T) {
 	dir := t.TempDir()
 	var out, errs bytes.Buffer
 	c := sh(`echo out; echo err >&2; pwd; printf "$GIVEN"; cat`)
@@ -182,7 +183,7 @@ func TestCancelInterruptsTheProgram(t *testing.T) {
 	var out bytes.Buffer
 	c := sh(`trap 'echo cleaned up; exit 1' INT; echo ready; while :; do sleep 0.05; done`)
 	c.Grace = time.Minute
-	c.Stdout = io.MultiWriter(&out, on{"ready", func() { cancel(why) }})
+	c.Stdout = io.MultiWriter(&out, outputTrigger{"ready", func() { cancel(why) }})
 	if err := c.Run(ctx); !errors.Is(err, why) {
 		t.Errorf("got %v; want the context's cause", err)
 	}
@@ -194,7 +195,7 @@ func TestCancelInterruptsTheProgram(t *testing.T) {
 	}
 }
 
-func TestNoProcessOutlivesRun(t *testing.T) {
+func TestRunKillsRemainingProcessesBeforeReturning(t *testing.T) {
 	for name, test := range map[string]struct {
 		script string
 		cancel bool
@@ -215,7 +216,7 @@ func TestNoProcessOutlivesRun(t *testing.T) {
 			path, gone := witness(t)
 			c := sh(test.script, path)
 			c.Grace = 100 * time.Millisecond
-			c.Stdout = on{"ready", func() {
+			c.Stdout = outputTrigger{"ready", func() {
 				if test.cancel {
 					cancel()
 				}
@@ -264,7 +265,7 @@ func TestLongLineIsSplitBetweenWords(t *testing.T) {
 	var out bytes.Buffer
 	whole := false
 	c := sh(`echo "$1"`, line)
-	c.Stdout = io.MultiWriter(&out, on{"correct-horse", func() { whole = true }})
+	c.Stdout = io.MultiWriter(&out, outputTrigger{"correct-horse", func() { whole = true }})
 	if err := c.Run(t.Context()); err != nil || !whole || out.String() != line+"\n" {
 		t.Errorf("got %v and %d of %d bytes; the word is whole: %t", err, out.Len(), len(line)+1, whole)
 	}

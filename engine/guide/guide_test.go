@@ -37,8 +37,8 @@ func TestErrorPageURL(t *testing.T) {
 	}
 }
 
-// every returns all pages that the package declares.
-func every(t *testing.T) (groups []guidetest.Group, pages []guide.Page) {
+// allPages returns all pages that the package declares.
+func allPages(t *testing.T) (groups []guidetest.Group, pages []guide.Page) {
 	t.Helper()
 	groups, err := guidetest.Groups()
 	if err != nil {
@@ -52,7 +52,7 @@ func every(t *testing.T) (groups []guidetest.Group, pages []guide.Page) {
 
 // Page constants and files in docs/errors correspond one to one.
 func TestPageNamesMatchFiles(t *testing.T) {
-	_, pages := every(t)
+	_, pages := allPages(t)
 	files, err := filepath.Glob(filepath.Join(guidetest.Docs(), "*.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -83,7 +83,7 @@ var heading = regexp.MustCompile(`(?m)^(#+ .*)$`)
 
 // All pages have the same sections.
 func TestPagesHaveTheirSections(t *testing.T) {
-	_, pages := every(t)
+	_, pages := allPages(t)
 	titles := map[string]guide.Page{}
 	for _, p := range pages {
 		text, err := guidetest.Read(p)
@@ -126,7 +126,7 @@ func anchors(text string) map[string]bool {
 }
 
 func TestLinksResolve(t *testing.T) {
-	_, pages := every(t)
+	_, pages := allPages(t)
 	for _, p := range append(pages, "README") {
 		text, err := guidetest.Read(p)
 		if err != nil {
@@ -148,7 +148,7 @@ func TestLinksResolve(t *testing.T) {
 
 // docs/errors/README.md is generated from the titles of the error pages, and must be up to date.
 func TestErrorIndexListsEveryPage(t *testing.T) {
-	groups, _ := every(t)
+	groups, _ := allPages(t)
 	var b strings.Builder
 	b.WriteString(`<!-- Written by "go test ./engine/guide -update" from the titles of the pages. -->
 

@@ -51,7 +51,7 @@ func account(t *testing.T) (*sandbox.Sandbox, aws.Config, *lookup.Source) {
 		}
 	})
 	cfg := s.Config()
-	cfg.HTTPClient = at(s.URL).Config("", "").HTTPClient
+	cfg.HTTPClient = sourceAt(s.URL).Config("", "").HTTPClient
 	return s, cfg, &lookup.Source{Region: cfg.Region, Config: func(_, region string) aws.Config {
 		c := cfg.Copy()
 		c.Region = region
@@ -128,14 +128,14 @@ func (n network) fill(text string) string {
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
-func TestVPCLookup(t *testing.T) {
+func TestVPCLookupGroupsSubnetsByType(t *testing.T) {
 	_, cfg, source := account(t)
 	n := build(t, ec2.NewFromConfig(cfg))
 	const flat = `"vpcId":"{vpc}","vpcCidrBlock":"10.0.0.0/16","ownerAccountId":"123456789012","availabilityZones":["eu-west-1a","eu-west-1b","eu-west-1c"],
 		"publicSubnetIds":["{web-a}","{web-b}"],"publicSubnetNames":["web","web"],"publicSubnetRouteTableIds":["{table main}","{table web}"],
 		"privateSubnetIds":["{app-a}"],"privateSubnetNames":["public-app"],"privateSubnetRouteTableIds":["{table app}"],
 		"isolatedSubnetIds":["{unnamed}","{db-c}"],"isolatedSubnetNames":["Isolated","db"],"isolatedSubnetRouteTableIds":["{table main}","{table main}"]`
-	for _, q := range []question{
+	for _, q := range []lookupCase{
 		{"flat lists, without gateways", "vpc-provider", `{"filter":{"tag:Name":"shop","isDefault":"false"},"returnVpnGateways":false}`, nil, "{" + flat + "}", ""},
 		{"groups with address ranges", "vpc-provider", `{"filter":{"vpc-id":"{vpc}"},"returnAsymmetricSubnets":true}`, nil, "{" + flat + `,"vpnGatewayId":"{vpn}","subnetGroups":[
 			{"name":"web","type":"Public","subnets":[
@@ -191,7 +191,7 @@ func TestLookupsUseOnlyDocumentedPermissions(t *testing.T) {
 	})
 
 	asked := map[string]map[string]bool{}
-	for _, q := range []question{
+	for _, q := range []lookupCase{
 		{"hosted zone of another VPC", "hosted-zone", `{"domainName":"internal.example","privateZone":true,"vpcId":"vpc-other"}`, nil, "", "found no hosted zone internal.example. of vpc-other"},
 		{"VPC", "vpc-provider", `{"filter":{"tag:Name":"none"}}`, nil, "", "found no VPC"},
 		{"the VPC", "vpc-provider", fmt.Sprintf(`{"filter":{"vpc-id":%q},"subnetGroupNameTag":"none"}`, n.vpc), nil, n.fill(`{"vpcId":"{vpc}","vpcCidrBlock":"10.0.0.0/16","ownerAccountId":"123456789012",

@@ -19,7 +19,7 @@ func loadBalancer(ctx context.Context, cfg aws.Config, props *value.Object) (any
 	if err != nil {
 		return nil, err
 	}
-	lb, err := sole(found, "load balancer "+described(props))
+	lb, err := sole(found, "load balancer "+describeCriteria(props))
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func listener(ctx context.Context, cfg aws.Config, props *value.Object) (any, er
 			}
 		}
 	}
-	l, err := sole(found, "listener "+described(props))
+	l, err := sole(found, "listener "+describeCriteria(props))
 	if err != nil {
 		return nil, err
 	}
@@ -150,9 +150,9 @@ func withTags(ctx context.Context, client *elb.Client, from []types.LoadBalancer
 	return kept, nil
 }
 
-// described formats the load balancer and listener criteria of a lookup for an error message. It
-// omits other properties, such as the account.
-func described(props *value.Object) string {
+// describeCriteria formats the load balancer and listener criteria of a lookup for an error
+// message. It omits other properties, such as the account.
+func describeCriteria(props *value.Object) string {
 	var by []string
 	for name, v := range props.All() {
 		if strings.HasPrefix(name, "loadBalancer") || strings.HasPrefix(name, "listener") {

@@ -58,8 +58,8 @@ func (c cloud) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.WriteHeader(http.StatusNotImplemented)
 }
 
-// at returns a Source that calls url without retries.
-func at(url string) *lookup.Source {
+// sourceAt returns a Source that calls url without retries.
+func sourceAt(url string) *lookup.Source {
 	return &lookup.Source{Region: "eu-west-1", Config: func(_, region string) aws.Config {
 		return aws.Config{
 			Region: region, BaseEndpoint: &url,
@@ -80,14 +80,14 @@ func ask(t *testing.T, s *lookup.Source, provider, props string) (any, error) {
 	return a.Value, a.Err
 }
 
-// A question is a lookup with its expected JSON value or error text.
-type question struct {
+// A lookupCase is a lookup with its expected JSON value or error text.
+type lookupCase struct {
 	name, provider, props string
 	answers               []reply
 	want, fails           string
 }
 
-func (q question) run(t *testing.T, s *lookup.Source) {
+func (q lookupCase) run(t *testing.T, s *lookup.Source) {
 	t.Helper()
 	got, err := ask(t, s, q.provider, q.props)
 	if q.fails != "" {
@@ -167,7 +167,7 @@ var (
 )
 
 func TestContextLookupResultsAndErrors(t *testing.T) {
-	for _, q := range []question{
+	for _, q := range []lookupCase{
 		{"zones: only what is available, sorted", "availability-zones", `{}`,
 			[]reply{{[]string{"Action=DescribeAvailabilityZones"}, 0, xmlOf("DescribeAvailabilityZones", `<availabilityZoneInfo>
 				<item><zoneName>eu-west-1c</zoneName><zoneState>available</zoneState></item>
@@ -287,7 +287,7 @@ func TestContextLookupResultsAndErrors(t *testing.T) {
 		t.Run(q.name, func(t *testing.T) {
 			server := httptest.NewServer(cloud{t, q.answers})
 			defer server.Close()
-			q.run(t, at(server.URL))
+			q.run(t, sourceAt(server.URL))
 		})
 	}
 }
@@ -318,7 +318,7 @@ func TestLookupResultsKeepTheirOrder(t *testing.T) {
 		questions = append(questions, assembly.Missing{Key: name, Provider: "ssm", Props: props})
 		want = append(want, fmt.Sprintf("%s: %s in %s", name, name, region))
 	}
-	for _, a := range at(server.URL).Answers(t.Context(), questions) {
+	for _, a := range sourceAt(server.URL).Answers(t.Context(), questions) {
 		if a.Err != nil {
 			t.Fatal(a.Err)
 		}
@@ -330,14 +330,14 @@ func TestLookupResultsKeepTheirOrder(t *testing.T) {
 }
 
 func TestLookupFailsWithoutARegionOrAfterCancel(t *testing.T) {
-	s := at("http://127.0.0.1:1")
+	s := sourceAt("http://127.0.0.1:1")
 	s.Region = ""
 	if _, err := ask(t, s, "availability-zones", `{}`); err == nil || !strings.Contains(err.Error(), "AWS_REGION") {
 		t.Errorf("got %v; want an error that names AWS_REGION", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	a := at("http://127.0.0.1:1").Answers(ctx, []assembly.Missing{{Key: "k", Provider: "availability-zones", Props: value.NewObject()}})
+	a := sourceAt("http://127.0.0.1:1").Answers(ctx, []assembly.Missing{{Key: "k", Provider: "availability-zones", Props: value.NewObject()}})
 	if !errors.Is(a[0].Err, context.Canceled) {
 		t.Errorf("got %v; want context.Canceled", a[0].Err)
 	}

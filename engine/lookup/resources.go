@@ -55,7 +55,9 @@ func resources(ctx context.Context, cfg aws.Config, props *value.Object) (any, e
 	default:
 		return nil, fmt.Errorf("unknown expectedMatchCount %q", want)
 	}
-	return list(found, func(model *value.Object) any { return part(model, texts(props.Value("propertiesToReturn"))) }), nil
+	return list(found, func(model *value.Object) any {
+		return selectProperties(model, texts(props.Value("propertiesToReturn")))
+	}), nil
 }
 
 func resourceByID(ctx context.Context, client *cloudcontrol.Client, typ, id string) ([]*value.Object, error) {
@@ -116,9 +118,9 @@ func matches(model, wanted *value.Object) bool {
 	return true
 }
 
-// part returns a resource's identifier and the properties at the given dotted paths. If there are
-// no paths, it returns the whole model.
-func part(model *value.Object, paths []string) *value.Object {
+// selectProperties returns a resource's identifier and the properties at the given dotted paths. If
+// there are no paths, it returns the whole model.
+func selectProperties(model *value.Object, paths []string) *value.Object {
 	if len(paths) == 0 {
 		return model
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// A formation fakes CloudFormation's change sets on empty stacks, over the query protocol.
-type formation struct {
+// A fakeCloudFormation fakes CloudFormation's change sets on empty stacks, over the query protocol.
+type fakeCloudFormation struct {
 	processed string
 	statuses  []string // one change set status per poll; the last repeats
 	reason    string
@@ -33,7 +33,7 @@ type formation struct {
 	actions []string
 }
 
-func (f *formation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+func (f *fakeCloudFormation) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = r.ParseForm() // the SDK sends a valid form
 	action := r.Form.Get("Action")
 	f.actions = append(f.actions, action)
@@ -77,13 +77,13 @@ const (
 
 type trial struct {
 	*macro.Expander
-	waited  []time.Duration
-	warned  []string
-	lent    string
-	removed bool
+	waited   []time.Duration
+	warned   []string
+	uploaded string
+	removed  bool
 }
 
-func try(t *testing.T, f *formation) *trial {
+func try(t *testing.T, f *fakeCloudFormation) *trial {
 	server := httptest.NewServer(f)
 	t.Cleanup(server.Close)
 	tr := &trial{}
@@ -93,7 +93,7 @@ func try(t *testing.T, f *formation) *trial {
 			Credentials: aws.NewCredentialsCache(credentials.NewStaticCredentialsProvider("AKID", "secret", "")),
 		}),
 		Upload: func(_ context.Context, stack string, body []byte) (string, func(), error) {
-			tr.lent = string(body)
+			tr.uploaded = string(body)
 			return "https://bucket/" + stack, func() { tr.removed = true }, nil
 		},
 		Wait: func(_ context.Context, d time.Duration) error { tr.waited = append(tr.waited, d); return nil },
@@ -117,7 +117,7 @@ func (tr *trial) expand(t *testing.T, body string) (*template.Template, error) {
 // Expansion uses a change set on a temporary stack. Every parameter gets a value, and NoEcho
 // parameters get a placeholder.
 func TestMacrosExpandOnATemporaryStack(t *testing.T) {
-	f := &formation{processed: expanded, statuses: []string{"CREATE_PENDING", "CREATE_IN_PROGRESS", "CREATE_COMPLETE"}}
+	f := &fakeCloudFormation{processed: expanded, statuses: []string{"CREATE_PENDING", "CREATE_IN_PROGRESS", "CREATE_COMPLETE"}}
 	tr := try(t, f)
 	got, err := tr.expand(t, sam)
 	if err != nil {
@@ -153,23 +153,23 @@ func TestMacrosExpandOnATemporaryStack(t *testing.T) {
 	}
 }
 
-func TestMacroExpansionErrors(t *testing.T) {
+func TestFailedExpansionGivesAdviceAndDeletesTemporaryStack(t *testing.T) {
 	for _, c := range []struct {
 		name   string
-		f      formation
+		f      fakeCloudFormation
 		body   string
 		want   string
 		remedy string
 		stacks int // the number of temporary stacks that must be created and deleted
 	}{
-		{"the change set fails", formation{statuses: []string{"FAILED"}, reason: "no such macro Nope"}, sam, "the change set failed: no such macro Nope", "fix the error", 1},
-		{"early validation keeps failing", formation{statuses: []string{"FAILED"}, reason: "AWS::EarlyValidation::PropertyValidation"}, sam, "AWS::EarlyValidation::PropertyValidation", "fix the error", 3},
-		{"the change set never finishes", formation{statuses: []string{"CREATE_IN_PROGRESS"}}, sam, "not ready after 10m0s", "fix the error", 1},
-		{"a macro is left", formation{statuses: []string{"CREATE_COMPLETE"}, processed: sam}, sam, "the expanded template still uses AWS::Serverless-2016-10-31", "fix the error", 1},
-		{"the result is not a template", formation{statuses: []string{"CREATE_COMPLETE"}, processed: "Resources: {}"}, sam, "expanded template: template sam.json: not JSON", "fix the error", 1},
-		{"Resources is not an object", formation{statuses: []string{"CREATE_COMPLETE"}, processed: `{"Resources": []}`}, sam, "Resources: expected an object", "fix the error", 1},
-		{"the template is too large", formation{}, `{"Transform": "M", "Description": "` + strings.Repeat("x", 1<<20) + `"}`, "CloudFormation limit is 1048576", "fix the error", 0},
-		{"access is denied", formation{denied: "CreateChangeSet"}, sam, "AccessDenied", "allow cloudformation:CreateChangeSet", 0},
+		{"the change set fails", fakeCloudFormation{statuses: []string{"FAILED"}, reason: "no such macro Nope"}, sam, "the change set failed: no such macro Nope", "fix the error", 1},
+		{"early validation keeps failing", fakeCloudFormation{statuses: []string{"FAILED"}, reason: "AWS::EarlyValidation::PropertyValidation"}, sam, "AWS::EarlyValidation::PropertyValidation", "fix the error", 3},
+		{"the change set never finishes", fakeCloudFormation{statuses: []string{"CREATE_IN_PROGRESS"}}, sam, "not ready after 10m0s", "fix the error", 1},
+		{"a macro is left", fakeCloudFormation{statuses: []string{"CREATE_COMPLETE"}, processed: sam}, sam, "the expanded template still uses AWS::Serverless-2016-10-31", "fix the error", 1},
+		{"the result is not a template", fakeCloudFormation{statuses: []string{"CREATE_COMPLETE"}, processed: "Resources: {}"}, sam, "expanded template: template sam.json: not JSON", "fix the error", 1},
+		{"Resources is not an object", fakeCloudFormation{statuses: []string{"CREATE_COMPLETE"}, processed: `{"Resources": []}`}, sam, "Resources: expected an object", "fix the error", 1},
+		{"the template is too large", fakeCloudFormation{}, `{"Transform": "M", "Description": "` + strings.Repeat("x", 1<<20) + `"}`, "CloudFormation limit is 1048576", "fix the error", 0},
+		{"access is denied", fakeCloudFormation{denied: "CreateChangeSet"}, sam, "AccessDenied", "allow cloudformation:CreateChangeSet", 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			tr := try(t, &c.f)
@@ -190,7 +190,7 @@ func TestMacroExpansionErrors(t *testing.T) {
 
 // A transient early validation failure is retried on a new stack.
 func TestEarlyValidationFailureIsRetried(t *testing.T) {
-	f := &formation{processed: expanded, statuses: []string{"FAILED", "FAILED", "CREATE_COMPLETE"}, reason: "AWS::EarlyValidation::X"}
+	f := &fakeCloudFormation{processed: expanded, statuses: []string{"FAILED", "FAILED", "CREATE_COMPLETE"}, reason: "AWS::EarlyValidation::X"}
 	tr := try(t, f)
 	if _, err := tr.expand(t, sam); err != nil {
 		t.Fatal(err)
@@ -206,14 +206,14 @@ func TestEarlyValidationFailureIsRetried(t *testing.T) {
 // A large template is uploaded to the state bucket temporarily. A stack that cannot be deleted is
 // named in a warning.
 func TestLargeTemplateIsUploadedToS3(t *testing.T) {
-	f := &formation{processed: expanded, statuses: []string{"CREATE_COMPLETE"}, denied: "DeleteStack"}
+	f := &fakeCloudFormation{processed: expanded, statuses: []string{"CREATE_COMPLETE"}, denied: "DeleteStack"}
 	tr := try(t, f)
 	body := strings.Replace(sam, `"Resources"`, `"Description": "`+strings.Repeat("x", 60000)+`", "Resources"`, 1)
 	if _, err := tr.expand(t, body); err != nil {
 		t.Fatal(err)
 	}
 	stack := f.created[0].Get("StackName")
-	if f.created[0].Has("TemplateBody") || f.created[0].Get("TemplateURL") != "https://bucket/"+stack || tr.lent != body || !tr.removed {
+	if f.created[0].Has("TemplateBody") || f.created[0].Get("TemplateURL") != "https://bucket/"+stack || tr.uploaded != body || !tr.removed {
 		t.Errorf("url %s, removed %t; want the template sent by URL and then removed", f.created[0].Get("TemplateURL"), tr.removed)
 	}
 	if said := strings.Join(tr.warned, "\n"); !strings.Contains(said, "aws cloudformation delete-stack --stack-name "+stack) {
@@ -227,7 +227,7 @@ func TestLargeTemplateIsUploadedToS3(t *testing.T) {
 func TestNoEchoValuesAreWithheldFromMacros(t *testing.T) {
 	const body = `{"Transform": "M", "Parameters": {"Secret": {"Type": "String", "NoEcho": true, "MinLength": 16}},
 		"Resources": {"Fn::Transform": {"Name": "AWS::Include"}, "F": {"Type": "A::B::C", "DependsOn": "FRole"}}}`
-	f := &formation{statuses: []string{"CREATE_COMPLETE"},
+	f := &fakeCloudFormation{statuses: []string{"CREATE_COMPLETE"},
 		processed: `{"Parameters": {"Secret": {"Type": "String", "NoEcho": true}}, "Resources": {"F": {"Type": "A::B::C"}}}`}
 	got, err := try(t, f).expand(t, body)
 	if err != nil || !got.Parameters[0].Declaration.Has("MinLength") || strings.Contains(f.created[0].Get("TemplateBody"), "MinLength") {

@@ -6,7 +6,7 @@ import (
 	"github.com/org/cdkd-action/engine/partition"
 )
 
-func TestPartitions(t *testing.T) {
+func TestRegionDeterminesPartitionAndURLSuffix(t *testing.T) {
 	for region, want := range map[string][2]string{
 		"eu-west-1":      {"aws", "amazonaws.com"},
 		"us-east-1":      {"aws", "amazonaws.com"},

@@ -7,7 +7,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestDependentActions(t *testing.T) {
+func TestPolicyIncludesActionsThatPropertiesRequire(t *testing.T) {
 	for _, c := range []struct {
 		typ, property, action string
 		deploy, destroy       bool

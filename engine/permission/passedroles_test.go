@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestRolesOutsideTheStack(t *testing.T) {
+func TestExternalRolesAreResolvedByNameOrReportedAsUnknown(t *testing.T) {
 	for _, c := range []struct{ typ, properties, want string }{
 		{"IAM::InstanceProfile", `{"Roles": ["host"]}`, "[arn:aws:iam::1:role/*/host arn:aws:iam::1:role/host] []"},
 		{"EC2::Instance", `{"IamInstanceProfile": "shared"}`, "[] [R.IamInstanceProfile]"},

@@ -40,7 +40,7 @@ func TestLongPoliciesAreSplit(t *testing.T) {
 	}
 }
 
-func TestRolesThatArePassed(t *testing.T) {
+func TestRolesPassedToServicesAreFoundInTemplate(t *testing.T) {
 	for name, tt := range map[string]struct {
 		properties string
 		want       []string

@@ -24,8 +24,8 @@ func (p Place) role(path, name string) string {
 	return "arn:" + p.Partition + ":iam::" + p.AccountID + ":role" + "/" + strings.TrimPrefix(path, "/") + name
 }
 
-// passes matches the names of properties that pass a role to a service.
-var passes = regexp.MustCompile(`(?i)role(s|_?arns?)?$`)
+// rolePropertyName matches the names of properties that pass a role to a service.
+var rolePropertyName = regexp.MustCompile(`(?i)role(s|_?arns?)?$`)
 
 var roleName = regexp.MustCompile(`^[\w+=,.@-]{1,64}$`)
 
@@ -69,7 +69,7 @@ func (f *finder) walk(at, name string, v any) {
 		f.untold = append(f.untold, at)
 		return
 	}
-	if declared || passes.MatchString(name) {
+	if declared || rolePropertyName.MatchString(name) {
 		switch v := v.(type) {
 		case string, *value.Object:
 			if arn, ok := f.arn(v); ok {
@@ -138,7 +138,7 @@ func (f *finder) arn(v any) (string, bool) {
 		case !ok:
 		case name == "Ref":
 			id, _ := arg.(string)
-			return f.own(id)
+			return f.declaredRoleARN(id)
 		case name == "Fn::GetAtt":
 			id := ""
 			if list, ok := arg.([]any); ok && len(list) == 2 && list[1] == "Arn" {
@@ -146,10 +146,10 @@ func (f *finder) arn(v any) (string, bool) {
 			} else if text, ok := arg.(string); ok {
 				id, _ = strings.CutSuffix(text, ".Arn")
 			}
-			return f.own(id)
+			return f.declaredRoleARN(id)
 		case name == "Fn::Sub":
 			if text, ok := arg.(string); ok {
-				return f.filled(text)
+				return f.substitutedARN(text)
 			}
 		case name == "Fn::Join":
 			list, _ := arg.([]any)
@@ -168,7 +168,7 @@ func (f *finder) arn(v any) (string, bool) {
 					b.WriteString("${" + text + "}")
 				}
 			}
-			return f.filled(b.String())
+			return f.substitutedARN(b.String())
 		}
 	}
 	return "", false
@@ -176,15 +176,15 @@ func (f *finder) arn(v any) (string, bool) {
 
 var placeholder = regexp.MustCompile(`\$\{[^}]*\}`)
 
-// filled substitutes known pseudo parameters in text, and "*" for other placeholders.
-func (f *finder) filled(text string) (string, bool) {
+// substitutedARN substitutes known pseudo parameters in text, and "*" for other placeholders.
+func (f *finder) substitutedARN(text string) (string, bool) {
 	text = strings.NewReplacer("${AWS::Partition}", f.place.Partition, "${AWS::AccountId}", f.place.AccountID,
 		"${AWS::Region}", f.place.Region, "${AWS::StackName}", f.place.Stack).Replace(text)
 	return f.arn(placeholder.ReplaceAllString(text, Anything))
 }
 
-// own returns the ARN or ARN pattern of a role that the stack declares.
-func (f *finder) own(id string) (string, bool) {
+// declaredRoleARN returns the ARN or ARN pattern of a role that the stack declares.
+func (f *finder) declaredRoleARN(id string) (string, bool) {
 	r := f.t.Resource(id)
 	if r == nil || r.Type != "AWS::IAM::Role" {
 		return "", false

@@ -60,7 +60,7 @@ func TestAvailabilityZonesExcludeLocalAndOptInZones(t *testing.T) {
 // A version stage is sent only if the reference names one, because AWS rejects a stage that does
 // not match the version ID. A secret given by ARN is read in the ARN's region, and a secret given
 // by name in the stack's region.
-func TestVersionsOfSecrets(t *testing.T) {
+func TestSecretIsReadWithReferencedVersionStageAndRegion(t *testing.T) {
 	const arn = "arn:aws:secretsmanager:us-east-2:123456789012:secret:db-AbCdEf"
 	for reference, want := range map[string]string{
 		"db":                               `eu-west-1 {"SecretId":"db"}`,
@@ -83,7 +83,7 @@ func TestVersionsOfSecrets(t *testing.T) {
 
 // A parameter's version is sent with its name. Plain decrypts nothing, and returns nothing for a
 // secret or an unknown type.
-func TestPreviewDoesNotDecryptSSMParameters(t *testing.T) {
+func TestPlanningDoesNotDecryptSSMParameters(t *testing.T) {
 	for kind, plain := range map[string]bool{"String": true, "StringList": true, "SecureString": false, "": false, "Newer": false} {
 		a := &answerer{contentType: "application/x-amz-json-1.1", body: `{"Parameter": {"Type": "` + kind + `", "Value": "text"}}`}
 		r := a.resolver()

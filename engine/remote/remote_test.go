@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestApplicationBesideOtherServerlessResources(t *testing.T) {
+func TestServerlessApplicationKeepsItsPropertiesAfterExpansion(t *testing.T) {
 	must := func(parsed *template.Template, err error) *template.Template {
 		t.Helper()
 		if err != nil {

@@ -33,7 +33,7 @@ func Compare(stack, region string, base, head *assembly.Nested) (*plan.Plan, []s
 	}
 	p.FromTemplates = true
 	p.Outputs = outputs(base.Template, head.Template)
-	notes := elsewhere(stack, base.Template, head.Template)
+	notes := otherDifferences(stack, base.Template, head.Template)
 	for _, r := range head.Template.Resources { // nested stacks, in the template's order
 		nested := head.Nested[r.LogicalID]
 		if nested == nil {
@@ -124,9 +124,9 @@ func exported(o *template.Output, action plan.Action) []plan.OutputChange {
 	return []plan.OutputChange{c}
 }
 
-// elsewhere returns a note on the template differences that a plan does not show, such as changed
-// parameters, conditions and mappings.
-func elsewhere(stack string, base, head *template.Template) []string {
+// otherDifferences returns a note on the template differences that a plan does not show, such as
+// changed parameters, conditions and mappings.
+func otherDifferences(stack string, base, head *template.Template) []string {
 	if len(base.Resources) == 0 {
 		return nil // the whole stack is new, so there is nothing to compare
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestDockerBundlingWithoutBindMounts(t *testing.T) {
+func TestBindMountBundlingIsRejectedWhenMountsAreUnavailable(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	installed := modules(t)
 	for access, rejected := range map[string]bool{"BIND_MOUNT": true, "VOLUME_COPY": false} {

@@ -17,9 +17,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// TestAgreesWithCDKCLI runs the real cdk CLI, without credentials, and checks that it passes the
-// same context to the app and selects the same stacks.
-func TestAgreesWithCDKCLI(t *testing.T) {
+// TestContextAndStackSelectionMatchCDKCLI runs the real cdk CLI, without credentials, and checks
+// that it passes the same context to the app and selects the same stacks.
+func TestContextAndStackSelectionMatchCDKCLI(t *testing.T) {
 	tier.Require(t, tier.Full)
 	installed, dir := modules(t), t.TempDir()
 	script, err := filepath.Abs("testdata/stages.js")

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestMisspelledSettingsAreNamed(t *testing.T) {
+func TestMisspelledSettingsCauseAWarning(t *testing.T) {
 	cases := map[string]string{
 		`{"context": {"cdkd": {"behaviourVersion": 3}}}`: `{"behaviourVersion": …}} is ignored`,
 		`{"context": {"cdkd": {"behavior-version": 3}}}`: `{"behavior-version": …}} is ignored`,

@@ -62,7 +62,7 @@ func TestAppEnvironmentIsFiltered(t *testing.T) {
 	}
 }
 
-func TestAppSettingPrecedence(t *testing.T) {
+func TestAppInputOverridesEnvironmentAndCDKJSON(t *testing.T) {
 	dir := t.TempDir()
 	for _, folder := range []string{"cdk.out", "other"} {
 		if err := os.Mkdir(filepath.Join(dir, folder), 0o755); err != nil {

@@ -124,7 +124,7 @@ func (r *run) parameters(t *testing.T, values map[string]string) {
 	}
 }
 
-func TestAppDirectoryAndEnvironment(t *testing.T) {
+func TestAppRunsInItsDirectoryWithCDKVariables(t *testing.T) {
 	r := newRun(t, `pwd; env | grep -e CDK_ -e CONTEXT_ | sort; cat`+finished)
 	r.Region = "eu-west-1"
 	r.Account = func(context.Context) (string, error) { return "123456789012", nil }
@@ -161,7 +161,7 @@ CDK_VALIDATION=false
 
 var json1 = value.Int(1)
 
-func TestContextMerges(t *testing.T) {
+func TestContextSourcesAreMergedByPrecedence(t *testing.T) {
 	home := t.TempDir()
 	if err := os.WriteFile(filepath.Join(home, ".cdk.json"), []byte(`{"app":"not this","context":{"h":"home","p":"home","f":"home","c":"home"}}`), 0o644); err != nil {
 		t.Fatal(err)
@@ -290,7 +290,7 @@ func TestUnwritableContextFileIsOnlyAWarning(t *testing.T) {
 	}
 }
 
-func TestAppsThatFail(t *testing.T) {
+func TestAppFailureReportsCauseAndAdvice(t *testing.T) {
 	for name, test := range map[string]struct {
 		command string
 		want    any
@@ -362,10 +362,10 @@ func TestAppOutputIsLimited(t *testing.T) {
 	}
 }
 
-// begun is a writer that calls cancel as soon as the app prints anything.
-type begun struct{ cancel func() }
+// cancelOnWrite is a writer that calls cancel as soon as the app prints anything.
+type cancelOnWrite struct{ cancel func() }
 
-func (b begun) Write(p []byte) (int, error) {
+func (b cancelOnWrite) Write(p []byte) (int, error) {
 	b.cancel()
 	return len(p), nil
 }
@@ -389,7 +389,7 @@ func TestCancelKillsTheApp(t *testing.T) {
 	}()
 	ctx, cancel := context.WithCancelCause(t.Context())
 	why := errors.New("cancelled")
-	r.Stdout, r.Grace = begun{func() { cancel(why) }}, 50*time.Millisecond
+	r.Stdout, r.Grace = cancelOnWrite{func() { cancel(why) }}, 50*time.Millisecond
 	if _, err := synth.Synthesize(ctx, r.Options); !errors.Is(err, why) {
 		t.Errorf("got %v; want the context's cause", err)
 	}

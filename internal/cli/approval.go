@@ -208,7 +208,7 @@ func broadening(run *result.Run) []string {
 	for _, s := range run.Stacks {
 		look(s.Plan)
 	}
-	return slices.Concat(few(lost), few(more))
+	return slices.Concat(truncateLines(lost), truncateLines(more))
 }
 
 // destructive names the resources that may be replaced, deleted or orphaned.
@@ -232,10 +232,10 @@ func destructive(run *result.Run) []string {
 	for _, s := range run.Stacks {
 		look(s.Plan)
 	}
-	return few(lines)
+	return truncateLines(lines)
 }
 
-func few(lines []string) []string {
+func truncateLines(lines []string) []string {
 	if len(lines) <= maxApprovalReasons {
 		return lines
 	}

@@ -23,7 +23,8 @@ func (s *step) projectVersion() int {
 	return version
 }
 
-// resolveVersion applies the behavior version in cdk.json, unless the input or the environment has one.
+// resolveVersion applies the behavior version in cdk.json, unless the input or the environment has
+// one.
 func (s *step) resolveVersion() error {
 	setting, version := s.project.Settings.Value("behaviorVersion"), s.projectVersion()
 	if setting == nil || s.explicit("behavior-version") {
@@ -41,8 +42,11 @@ func (s *step) resolveVersion() error {
 	return nil
 }
 
-// namesVersion reports whether the run's behavior version was chosen, and is not just the default.
-func (s *step) namesVersion() bool { return s.explicit("behavior-version") || s.projectVersion() > 0 }
+// hasExplicitVersion reports whether the run's behavior version was chosen, and is not just the
+// default.
+func (s *step) hasExplicitVersion() bool {
+	return s.explicit("behavior-version") || s.projectVersion() > 0
+}
 
 func setVersionAdvice(version int) string {
 	return fmt.Sprintf(`set "cdkd": {"behaviorVersion": %d} in the context of cdk.json`, version)
@@ -52,7 +56,7 @@ func setVersionAdvice(version int) string {
 // that everyone who runs the project gets the same behavior.
 func (s *step) examineVersion() []result.Finding {
 	f := result.Finding{Subject: "behavior version", Verdict: result.Warn, Remedy: setVersionAdvice(engine.LatestBehaviorVersion)}
-	if s.namesVersion() {
+	if s.hasExplicitVersion() {
 		f.Remedy = setVersionAdvice(s.in.BehaviorVersion)
 	}
 	switch version := s.projectVersion(); {

@@ -239,7 +239,7 @@ func (s *step) finish(run *result.Run) error {
 	// The post step always describes the run as cancelled, so allow that retry only if the run
 	// really was cancelled.
 	if s.comment(run) || run.Outcome != result.Cancelled {
-		s.memory.keep(keptReported, "true")
+		s.postWriter.keep(keptReported, "true")
 	}
 	return ended(end.StepCode)
 }

@@ -26,14 +26,14 @@ func (s *step) comment(run *result.Run) (over bool) {
 	if !s.commenting() || s.in.Command == ci.Check || s.in.Command == ci.Refactor {
 		return true
 	}
-	if s.announces() {
-		own := s.identified(report.NewResultSection(run), run)
+	if s.commentsAfterMerge() {
+		own := s.withJobAndTargets(report.NewResultSection(run), run)
 		own.Body += "\nSee " + s.summaryLink() + ".\n"
 		return s.send(own, func(ctx context.Context, own report.Section) (string, error) {
 			return s.history().Announce(ctx, run, own)
 		})
 	}
-	opt, own := s.commentOptions(), s.identified(report.NewSection(run), run)
+	opt, own := s.commentOptions(), s.withJobAndTargets(report.NewSection(run), run)
 	switch {
 	case !opt.PerJob:
 		own.Review = s.shown
@@ -48,9 +48,9 @@ func (s *step) comment(run *result.Run) (over bool) {
 	return s.postSection(opt, own)
 }
 
-// announces reports whether the run posts its result on the merged pull requests that it deploys.
-// That applies to a deploy in a workflow that is not itself running for a pull request.
-func (s *step) announces() bool {
+// commentsAfterMerge reports whether the run posts its result on the merged pull requests that it
+// deploys. That applies to a deploy in a workflow that is not itself running for a pull request.
+func (s *step) commentsAfterMerge() bool {
 	return s.in.Command == ci.Deploy && !s.in.DryRun && s.in.EarlierCommit == "" && s.hasCommit() && s.scope() == "" && s.githubClient().Token != ""
 }
 
@@ -58,11 +58,11 @@ func (s *step) announces() bool {
 // posted on the pull request. If the error were not posted, the comment would still show the
 // previous deploy's success.
 func (s *step) commentsOnRefusal() bool {
-	return s.announces() || s.in.BehaviorVersion >= 4 && s.in.Command == ci.Deploy && !s.in.DryRun && s.scope() != ""
+	return s.commentsAfterMerge() || s.in.BehaviorVersion >= 4 && s.in.Command == ci.Deploy && !s.in.DryRun && s.scope() != ""
 }
 
-func (s *step) identified(own report.Section, run *result.Run) report.Section {
-	own.Leg, own.Name = s.leg()
+func (s *step) withJobAndTargets(own report.Section, run *result.Run) report.Section {
+	own.Leg, own.Name = s.matrixJob()
 	for _, st := range run.Stacks {
 		own.Targets = append(own.Targets, s.target(st.Account, st.Region, st.Name))
 	}
@@ -141,10 +141,10 @@ func (s *step) githubClient() github.ClientOptions {
 // app returns a key that distinguishes the apps in a repository.
 func (s *step) app() string { return s.in.WorkingDirectory + "\x00" + s.in.App }
 
-// leg identifies one job of a workflow matrix, so that each job updates its own section of the
+// matrixJob identifies one job of a workflow matrix, so that each job updates its own section of the
 // comment. The ID is a hash of the inputs that select stacks and state. Existing comments store the
 // ID, so the way it is computed must not change.
-func (s *step) leg() (id, name string) {
+func (s *step) matrixJob() (id, name string) {
 	stacks := slices.Sorted(slices.Values(s.in.Stacks))
 	all := append(stacks, "\x00", fmt.Sprint(s.in.All, s.in.Exclusively), s.in.Region, strings.Join(s.in.RoleARNs, "\n"), s.in.StateBucket, s.in.StatePrefix)
 	sum := sha256.Sum256([]byte(strings.Join(all, "\x00")))

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/ci"
 )
 
-func TestContainerLogsNeedAPrivateLog(t *testing.T) {
+func TestJobLogIsPrivateOnlyInPrivateRepository(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "event.json")
 	for _, c := range []struct {
 		actions, event string

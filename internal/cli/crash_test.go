@@ -22,18 +22,18 @@ import (
 )
 
 var (
-	everyRequest = flag.Bool("every-request", false, "let TestCrash disturb every request, each in every way, and TestInterrupted interrupt each")
-	share        = part{1, 1}
+	everyRequest = flag.Bool("every-request", false, "inject each fault or signal at every request, instead of at a sample")
+	share        = shard{1, 1}
 )
 
 func init() { flag.Var(&share, "share", "`K/N`: with -every-request, only the Kth of N parts") }
 
-// A part selects one shard of the test cases: every nth, starting at first.
-type part struct{ first, of int }
+// A shard is a subset of the test cases: every nth, starting at first.
+type shard struct{ first, of int }
 
-func (p *part) String() string      { return fmt.Sprintf("%d/%d", p.first, p.of) }
-func (p *part) has(number int) bool { return number%p.of == p.first-1 }
-func (p *part) Set(text string) error {
+func (p *shard) String() string      { return fmt.Sprintf("%d/%d", p.first, p.of) }
+func (p *shard) has(number int) bool { return number%p.of == p.first-1 }
+func (p *shard) Set(text string) error {
 	if _, err := fmt.Sscanf(text, "%d/%d", &p.first, &p.of); err != nil || p.first < 1 || p.first > p.of {
 		return fmt.Errorf("want K/N with K from 1 to N")
 	}
@@ -48,14 +48,15 @@ func (c *tally) String() string {
 		c.tried.Load(), c.converged.Load(), c.refused.Load(), c.wrong.Load())
 }
 
-// TestCrash injects a fault into one AWS request of a run, such as killing the process or dropping
-// the response. It then lets the lock expire and runs again. The result must match that of a run
-// without faults, with no duplicate or untracked resource. The second run may first ask the user to
-// import a resource that it cannot prove belongs to the stack; such cases are counted separately.
+// TestRerunSucceedsAfterKillOrFailedRequest injects a fault into one AWS request of a run, such as
+// killing the process or dropping the response. It then lets the lock expire and runs again. The
+// result must match that of a run without faults, with no duplicate or untracked resource. The
+// second run may first ask the user to import a resource that it cannot prove belongs to the stack;
+// such cases are counted separately.
 //
 // The integration tier kills each scenario once, midway. The full tier injects a fault into the
 // first request of each kind. With -every-request, every fault is tried on every request.
-func TestCrash(t *testing.T) {
+func TestRerunSucceedsAfterKillOrFailedRequest(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	counts := make([]tally, len(crashStories))
 	lab := newCrashLab(t)
@@ -106,10 +107,11 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// TestCrashAfterRollback kills a run after it has saved the result of a rollback to state, but
-// before it has updated the rollback journal and the create-token ledger. The next deploy must
-// clean up after the rolled-back creates and end as if the run had not been killed.
-func TestCrashAfterRollback(t *testing.T) {
+// TestDeploySucceedsAfterKillAtEndOfRollback kills a run after it has saved the result of a
+// rollback to state, but before it has updated the rollback journal and the create-token ledger.
+// The next deploy must clean up after the rolled-back creates and end as if the run had not been
+// killed.
+func TestDeploySucceedsAfterKillAtEndOfRollback(t *testing.T) {
 	t.Parallel()
 	tier.Require(t, tier.Integration)
 	aws := startMoto(t)
@@ -156,7 +158,7 @@ func TestCrashedCreateIsNotDuplicatedAfterAppChanges(t *testing.T) {
 			if !listed {
 				want = append(want, "AWS::AppConfig::Application crash")
 				aws.AddFault(sandbox.Fault{Service: "cloudcontrolapi", Action: "ListResources", Status: http.StatusForbidden, Code: "AccessDeniedException"})
-				w.must(w.forgetting(destroyCrash, story.after, story.after))
+				w.must(w.wantOrphanAdvice(destroyCrash, story.after, story.after))
 			}
 			w.must(story.after)
 			var names []string
@@ -171,9 +173,9 @@ func TestCrashedCreateIsNotDuplicatedAfterAppChanges(t *testing.T) {
 	}
 }
 
-// forgetting runs the given commands. Each must fail and suggest a "state orphan --pending"
+// wantOrphanAdvice runs the given commands. Each must fail and suggest a "state orphan --pending"
 // command, which discards a pending operation. It returns the arguments of the last suggestion.
-func (w *crashWorld) forgetting(commands ...[]string) (remedy []string) {
+func (w *crashWorld) wantOrphanAdvice(commands ...[]string) (remedy []string) {
 	w.t.Helper()
 	for _, args := range commands {
 		cmd, out := w.command(args)
@@ -194,19 +196,19 @@ func TestUntrackedResourceIsDeletedAfterForceUnlock(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	w := newCrashWorld(t, startMoto(t))
 	w.must([]string{"deploy", "--app", "crash"})
-	before := sorts(made(w.t, w.aws.Sandbox))
+	before := resourceKinds(listResources(w.t, w.aws.Sandbox))
 	killed := disturbance{name: "killed after", fault: sandbox.Fault{Service: "sns", Action: "CreateTopic", Mentions: "Crash-Added", Hold: true, Drop: true, After: true}, kill: true}
 	if !w.disturb(crashStory{run: []string{"deploy", "--app", "broken"}}, killed) {
 		t.Fatal("the topic was not made")
 	}
-	if there := sorts(made(w.t, w.aws.Sandbox)); slices.Equal(there, before) {
+	if there := resourceKinds(listResources(w.t, w.aws.Sandbox)); slices.Equal(there, before) {
 		t.Fatal("the topic is not there")
 	}
 	w.must([]string{"force-unlock", "Crash"})
-	w.overdue("cdkd/Crash/us-east-1/")
+	w.expireResponses("cdkd/Crash/us-east-1/")
 	w.must([]string{"deploy", "--app", "crash"})
 	w.must([]string{"deploy", "--app", "crash"})
-	if there := sorts(made(w.t, w.aws.Sandbox)); !slices.Equal(there, before) {
+	if there := resourceKinds(listResources(w.t, w.aws.Sandbox)); !slices.Equal(there, before) {
 		t.Errorf("made:\n%s\nwant:\n%s", strings.Join(there, "\n"), strings.Join(before, "\n"))
 	}
 }
@@ -247,27 +249,27 @@ func (w *crashWorld) must(args []string) {
 	}
 }
 
-// A calmEnd is the result of running a scenario without faults. Runs with faults are compared with
-// it.
-type calmEnd struct {
+// A faultFreeResult is the result of running a scenario without faults. Runs with faults are
+// compared with it.
+type faultFreeResult struct {
 	log  []sandbox.Request // the requests into which faults can be injected
 	made []string
 	kept map[string]string
 }
 
-func (w *crashWorld) undisturbed(s crashStory) calmEnd {
+func (w *crashWorld) undisturbed(s crashStory) faultFreeResult {
 	w.t.Helper()
-	before := made(w.t, w.aws.Sandbox)
+	before := listResources(w.t, w.aws.Sandbox)
 	w.prepare(s.before)
 	w.aws.ClearLog()
 	cmd, out := w.command(s.run)
 	if err := cmd.Run(); (err != nil) != (s.name == "failed deploy") {
 		w.t.Fatalf("%s: %v; want only the failed deploy scenario to fail\n%s", strings.Join(s.run, " "), err, out)
 	}
-	end := calmEnd{log: w.aws.Log()}
+	end := faultFreeResult{log: w.aws.Log()}
 	w.must(s.after)
-	end.made = made(w.t, w.aws.Sandbox)
-	end.kept = w.kept(end.made)
+	end.made = listResources(w.t, w.aws.Sandbox)
+	end.kept = w.summarizeBucket(end.made)
 	if s.name == "destroy" && !slices.Equal(end.made, before) {
 		w.t.Fatalf("want destroy to restore the account\nbefore: %v\nafter: %v", before, end.made)
 	}
@@ -330,15 +332,15 @@ func (w *crashWorld) disturb(s crashStory, d disturbance) bool {
 		if r.Fault == "disturbed" {
 			w.t.Logf("%s: %s:%s %s", d.name, r.Service, r.Action, r.Resource)
 			w.struck = r
-			w.quiet(others)
+			w.awaitIdle(others)
 			return true
 		}
 	}
 	return false
 }
 
-// quiet waits until the process's connections are closed and all its requests are done.
-func (w *crashWorld) quiet(connections int) {
+// awaitIdle waits until the process's connections are closed and all its requests are done.
+func (w *crashWorld) awaitIdle(connections int) {
 	ctx, cancel := context.WithTimeout(w.t.Context(), 30*time.Second)
 	defer cancel()
 	if err := w.aws.Left(ctx, connections); err != nil {
@@ -352,12 +354,12 @@ func (w *crashWorld) quiet(connections int) {
 }
 
 // rerun runs the recovery command and compares the result with that of an undisturbed run.
-func (w *crashWorld) rerun(s crashStory, d disturbance, want calmEnd) bool {
+func (w *crashWorld) rerun(s crashStory, d disturbance, want faultFreeResult) bool {
 	w.t.Helper()
 	w.age()
 	cmd, out := w.command(s.after)
 	err := cmd.Run()
-	if remedy := remedies.FindAllStringSubmatch(out.String(), -1); err != nil && remedy != nil {
+	if remedy := advisedImport.FindAllStringSubmatch(out.String(), -1); err != nil && remedy != nil {
 		w.refused = true
 		for _, r := range remedy {
 			w.must([]string{"import", r[1], "--resource", r[2], "--app", s.app(), "--yes"})
@@ -369,9 +371,9 @@ func (w *crashWorld) rerun(s crashStory, d disturbance, want calmEnd) bool {
 		w.t.Errorf("%s: %v; want success\n%s", strings.Join(s.after, " "), err, out)
 		return false
 	}
-	there := made(w.t, w.aws.Sandbox)
-	kept := w.kept(there)
-	if got, want := sorts(there), sorts(want.made); !slices.Equal(got, want) {
+	there := listResources(w.t, w.aws.Sandbox)
+	kept := w.summarizeBucket(there)
+	if got, want := resourceKinds(there), resourceKinds(want.made); !slices.Equal(got, want) {
 		w.t.Errorf("made:\n%s\nwant:\n%s\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"), out)
 	}
 	for key, text := range want.kept {
@@ -413,8 +415,8 @@ func expired(lock []byte) bool {
 	return json.Unmarshal(lock, &l) == nil && time.UnixMilli(l.ExpiresAt).Before(time.Now())
 }
 
-// remedies matches the import commands that an error suggests.
-var remedies = regexp.MustCompile(`cdkd-action import (\S+) --resource (\S+=\S+)`)
+// advisedImport matches the import commands that an error suggests.
+var advisedImport = regexp.MustCompile(`cdkd-action import (\S+) --resource (\S+=\S+)`)
 
 // age edits the state bucket to simulate the passage of time, so that locks have expired and custom
 // resource responses are overdue.
@@ -426,7 +428,7 @@ func (w *crashWorld) age() {
 	for _, o := range w.aws.S3.Objects(stateBucket) {
 		if folder, ok := strings.CutSuffix(o.Key, "create-tokens.json"); ok {
 			journaled := w.journaledCreates(folder)
-			w.edit(o.Key, func(ledger map[string]any) { endArrivalWindows(ledger, journaled) })
+			w.edit(o.Key, func(ledger map[string]any) { backdateCreates(ledger, journaled) })
 		}
 		folder, held := strings.CutSuffix(o.Key, "lock.json")
 		if !held {
@@ -441,19 +443,19 @@ func (w *crashWorld) age() {
 		w.edit(folder+"create-tokens.json", func(ledger map[string]any) {
 			ledger["abandonedAt"] = expires - (28 * time.Minute).Milliseconds()
 		})
-		w.overdue(folder)
+		w.expireResponses(folder)
 	}
 }
 
 var foundByTag = regexp.MustCompile(`^(create|replace):AWS::(EC2|KMS|SSM|DynamoDB|IAM::Role|Lambda::Function)`)
 
-// endArrivalWindows backdates the creates in create-tokens.json, so that the next run does not wait
+// backdateCreates backdates the creates in create-tokens.json, so that the next run does not wait
 // in case a killed run's request is still on its way to AWS.
 //
 // It changes only types whose resources are found by ownership tag alone. For other types, the time
 // of the create is needed to prove ownership. It also skips a create that is newer than the
 // rollback journal's create of the same logical ID, because a rollback tells the two apart by time.
-func endArrivalWindows(ledger map[string]any, journaled map[string]int64) {
+func backdateCreates(ledger map[string]any, journaled map[string]int64) {
 	sent, _ := ledger["sent"].(map[string]any)
 	past := time.Now().Add(-3 * time.Minute).UnixMilli()
 	for key, v := range sent {
@@ -498,8 +500,8 @@ func (w *crashWorld) journaledCreates(folder string) map[string]int64 {
 	return times
 }
 
-// overdue expires the response deadlines of pending custom resource requests.
-func (w *crashWorld) overdue(folder string) {
+// expireResponses expires the response deadlines of pending custom resource requests.
+func (w *crashWorld) expireResponses(folder string) {
 	w.edit(folder+"pending.json", func(pending map[string]any) {
 		operations, _ := pending["operations"].([]any)
 		for _, op := range operations {
@@ -531,12 +533,12 @@ func (w *crashWorld) edit(key string, change func(map[string]any)) {
 	w.aws.S3.PutObject(stateBucket, key, text)
 }
 
-// kept summarizes the state bucket by object key, for comparing runs. It includes the resources and
-// outputs in state files, the entries in retained.json and exports.json, and only the keys of other
-// objects. Run history and custom resource responses are ignored.
+// summarizeBucket summarizes the state bucket by object key, for comparing runs. It includes the
+// resources and outputs in state files, the entries in retained.json and exports.json, and only the
+// keys of other objects. Run history and custom resource responses are ignored.
 //
 // It also fails the test if state lists any resources but lacks one of the given AWS resources.
-func (w *crashWorld) kept(resources []string) map[string]string {
+func (w *crashWorld) summarizeBucket(resources []string) map[string]string {
 	w.t.Helper()
 	ids := map[string]bool{}
 	kept := map[string]string{}
@@ -587,8 +589,8 @@ func (w *crashWorld) recorded(key string, body []byte, ids map[string]bool) stri
 	return strings.Join(lines, "\n")
 }
 
-// sorts returns the sorted resource kinds, so that counts can be compared without IDs.
-func sorts(made []string) []string {
+// resourceKinds returns the sorted resource kinds, so that counts can be compared without IDs.
+func resourceKinds(made []string) []string {
 	var out []string
 	for _, m := range made {
 		kind, _, _ := strings.Cut(m, " ")

@@ -38,7 +38,7 @@ func startMoto(t *testing.T) *crashAWS {
 	t.Cleanup(func() { aws.Close() })
 	aws.S3.AddBucket(stateBucket, "us-east-1", "")
 	// Call each service once, so that moto loads it before being forked for snapshots.
-	made(t, aws)
+	listResources(t, aws)
 	a := &crashAWS{aws, map[string]*sandbox.Snapshot{}}
 	a.keep(t, nil)
 	return a

@@ -45,7 +45,7 @@ func (s *step) assumeRole(ctx context.Context, cfg *aws.Config, roleARN string) 
 	var role aws.CredentialsProvider
 	if s.hasIDToken() {
 		token := &idToken{ctx: ctx, s: s, roleARN: roleARN}
-		role = token.explaining(stscreds.NewWebIdentityRoleProvider(sts.NewFromConfig(*cfg), roleARN, token,
+		role = token.withClaimsInErrors(stscreds.NewWebIdentityRoleProvider(sts.NewFromConfig(*cfg), roleARN, token,
 			func(o *stscreds.WebIdentityRoleOptions) {
 				o.RoleSessionName, o.Duration = s.sessionName(), sessionLength
 			}))
@@ -255,8 +255,8 @@ func (t *idToken) GetIdentityToken() ([]byte, error) {
 	return []byte(token), nil
 }
 
-// explaining adds the token's claims to the error when STS refuses it.
-func (t *idToken) explaining(role aws.CredentialsProvider) aws.CredentialsProviderFunc {
+// withClaimsInErrors adds the token's claims to the error when STS refuses it.
+func (t *idToken) withClaimsInErrors(role aws.CredentialsProvider) aws.CredentialsProviderFunc {
 	return func(ctx context.Context) (aws.Credentials, error) {
 		credentials, err := role.Retrieve(ctx)
 		t.mu.Lock()

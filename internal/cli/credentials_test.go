@@ -172,7 +172,7 @@ func TestRoleSessionIsRenewed(t *testing.T) {
 }
 
 // During a deploy that outlasts its sessions, no request uses expired credentials.
-func TestDeployOutlivesSessions(t *testing.T) {
+func TestLongDeployNeverUsesExpiredCredentials(t *testing.T) {
 	const renewed, ended = 2 * time.Second, 8 * time.Second
 	for name, byToken := range map[string]bool{"by credentials": false, "by the job's own token": true} {
 		t.Run(name, func(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestDeletionPrompt(t *testing.T) {
+func TestRemovedDataStoreIsDeletedOnlyAfterConfirmation(t *testing.T) {
 	app := t.TempDir()
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(app, name), []byte(text), 0o600); err != nil {

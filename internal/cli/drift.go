@@ -70,7 +70,7 @@ func (s *step) finishDrift(ctx context.Context, run *result.DriftRun) error {
 		s.annotateDrift(run)
 	}
 	s.commentDrift(run)
-	s.keepDriftIssues(ctx, run)
+	s.syncDriftIssues(ctx, run)
 	return ended(s.in.StepCode(run.Outcome, run.Outcome.ExitCode()))
 }
 
@@ -103,7 +103,7 @@ func (s *step) commentDrift(run *result.DriftRun) {
 		return
 	}
 	own := report.NewDriftSection(run)
-	own.Leg, own.Name = s.leg()
+	own.Leg, own.Name = s.matrixJob()
 	for _, st := range run.Stacks {
 		own.Targets = append(own.Targets, s.target(st.Account, st.Region, st.Name))
 	}
@@ -113,9 +113,9 @@ func (s *step) commentDrift(run *result.DriftRun) {
 	s.postSection(opt, own)
 }
 
-// keepDriftIssues opens, updates or closes a GitHub issue for each stack whose drift status is
+// syncDriftIssues opens, updates or closes a GitHub issue for each stack whose drift status is
 // known. A GitHub error is logged as a notice and does not fail the step.
-func (s *step) keepDriftIssues(ctx context.Context, run *result.DriftRun) {
+func (s *step) syncDriftIssues(ctx context.Context, run *result.DriftRun) {
 	if !s.in.DriftIssues || run.DryRun || s.window.Interrupted() {
 		return
 	}

@@ -10,7 +10,7 @@ import (
 
 // A signal that arrives while Go is still initializing packages cancels the run just as a later
 // signal does.
-func TestSignalBeforeMain(t *testing.T) {
+func TestSignalBeforeMainCancelsRun(t *testing.T) {
 	p := newSignalled(t, "GODEBUG=inittrace=1")
 	trace, write, err := os.Pipe()
 	if err != nil {

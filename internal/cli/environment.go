@@ -43,7 +43,7 @@ func (s *step) beginEnvironment() *environment {
 		id, err := github.CreateDeployment(ctx, s.surface.Getenv, s.commentOptions(), s.in.Environment)
 		if id != 0 {
 			e.id = id
-			s.memory.keep(keptDeployment, strconv.FormatInt(id, 10))
+			s.postWriter.keep(keptDeployment, strconv.FormatInt(id, 10))
 		}
 		s.notice(err, guide.GitHub)
 	})
@@ -92,7 +92,7 @@ func (s *step) endDeployment(id int64, status github.DeploymentStatus) {
 	err := github.SetDeploymentStatus(context.Background(), s.surface.Getenv, opt, id, status)
 	s.notice(err, guide.GitHub)
 	if err == nil {
-		s.memory.keep(keptDeployment, "")
+		s.postWriter.keep(keptDeployment, "")
 	}
 }
 

@@ -84,7 +84,7 @@ func historyText(h *engine.History) string {
 			fmt.Fprintf(&b, "  by %s\n", report.Line(c.Caller))
 		}
 		if c.Resources != nil {
-			fmt.Fprintf(&b, "  resources: %s\n", report.Line(strings.Join(few(c.Resources), ", ")))
+			fmt.Fprintf(&b, "  resources: %s\n", report.Line(strings.Join(truncateLines(c.Resources), ", ")))
 		}
 	}
 	return b.String()

@@ -55,7 +55,7 @@ func (s *step) importStack(ctx context.Context) error {
 	shown := s.show(importedJSON(i), text)
 	switch {
 	case err != nil:
-		return s.refusal(err)
+		return s.refuseAfterOutput(err)
 	case i.Declined:
 		s.surface.Print("declined: nothing was changed")
 	}

@@ -14,18 +14,19 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// TestInterrupted sends SIGINT during a request. The run must exit within a minute and release its
-// locks, which it does only after saving state. A stack that has no state must not be left in the
-// stack registry. The next run must end as if there had been no interruption.
-func TestInterrupted(t *testing.T) {
+// TestSIGINTReleasesLocksAndRerunSucceeds sends SIGINT during a request. The run must exit within a
+// minute and release its locks, which it does only after saving state. A stack that has no state
+// must not be left in the stack registry. The next run must end as if there had been no
+// interruption.
+func TestSIGINTReleasesLocksAndRerunSucceeds(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	free := make([]tally, len(crashStories))
-	everyNth(t, 40, free, func(w *crashWorld, i, n int, want calmEnd) (tried, converged bool) {
+	everyNth(t, 40, free, func(w *crashWorld, i, n int, want faultFreeResult) (tried, converged bool) {
 		story := crashStories[i]
 		if !w.interrupt(story, n) {
 			return false, false
 		}
-		if held := append(w.locks(), w.unusedNames()...); len(held) > 0 {
+		if held := append(w.locks(), w.staleRegistryKeys()...); len(held) > 0 {
 			w.t.Errorf("left behind: %s", strings.Join(held, ", "))
 		} else {
 			free[i].free.Add(1)
@@ -38,13 +39,13 @@ func TestInterrupted(t *testing.T) {
 	}
 }
 
-// TestCutOff makes all requests fail from some point in a run, to simulate a permanent outage, a
-// five-second outage, or expired credentials. If the run fails, it must tell the user what to do.
-// The next run must end as if there had been no failure.
+// TestRerunSucceedsAfterOutageOrExpiredCredentials makes all requests fail from some point in a
+// run, to simulate a permanent outage, a five-second outage, or expired credentials. If the run
+// fails, it must tell the user what to do. The next run must end as if there had been no failure.
 //
 // Without -every-request, failures start only at the first request, because later failures cause
 // long waits.
-func TestCutOff(t *testing.T) {
+func TestRerunSucceedsAfterOutageOrExpiredCredentials(t *testing.T) {
 	tier.Require(t, tier.Full)
 	for _, cut := range []disturbance{
 		{name: "no network", fault: sandbox.Fault{Drop: true}, lasts: true},
@@ -53,7 +54,7 @@ func TestCutOff(t *testing.T) {
 	} {
 		t.Run(cut.name, func(t *testing.T) {
 			counts := make([]tally, len(crashStories))
-			everyNth(t, 1000, counts, func(w *crashWorld, i, n int, want calmEnd) (tried, converged bool) {
+			everyNth(t, 1000, counts, func(w *crashWorld, i, n int, want faultFreeResult) (tried, converged bool) {
 				story, d := crashStories[i], cut
 				d.fault.Nth = n
 				if !w.disturb(story, d) {
@@ -76,7 +77,7 @@ func TestCutOff(t *testing.T) {
 
 // everyNth calls try for every nth request of each scenario, or all with -every-request, and counts
 // the outcomes.
-func everyNth(t *testing.T, step int, counts []tally, try func(w *crashWorld, story, n int, want calmEnd) (tried, converged bool)) {
+func everyNth(t *testing.T, step int, counts []tally, try func(w *crashWorld, story, n int, want faultFreeResult) (tried, converged bool)) {
 	lab := newCrashLab(t)
 	if *everyRequest {
 		step = 1
@@ -131,7 +132,7 @@ func (w *crashWorld) interrupt(s crashStory, n int) bool {
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
 	sent := w.signalAt(cmd, n, ended)
-	w.quiet(others)
+	w.awaitIdle(others)
 	return sent
 }
 
@@ -179,9 +180,9 @@ func (w *crashWorld) locks() (held []string) {
 	return held
 }
 
-// unusedNames returns the keys of stale stack registry entries: those whose stack has nothing in
-// the state bucket except run history.
-func (w *crashWorld) unusedNames() (unused []string) {
+// staleRegistryKeys returns the keys of stale stack registry entries: those whose stack has nothing
+// in the state bucket except run history.
+func (w *crashWorld) staleRegistryKeys() (unused []string) {
 	used := map[string]bool{}
 	for _, o := range w.aws.S3.Objects(stateBucket) {
 		if stack, object, ok := strings.Cut(strings.TrimPrefix(o.Key, "cdkd/"), "/us-east-1/"); ok && !strings.HasPrefix(object, "deployments/") {

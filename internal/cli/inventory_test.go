@@ -21,8 +21,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// made lists all resources of the crash app's types, as "kind physicalID".
-func made(t *testing.T, account *sandbox.Sandbox) []string {
+// listResources lists all resources of the crash app's types, as "kind physicalID".
+func listResources(t *testing.T, account *sandbox.Sandbox) []string {
 	t.Helper()
 	ctx, cfg := t.Context(), account.Config()
 	var out []string
@@ -35,55 +35,55 @@ func made(t *testing.T, account *sandbox.Sandbox) []string {
 	for _, r := range account.CloudControl.Resources() {
 		add(r.TypeName, r.Identifier)
 	}
-	for _, t := range listed(t, ctx, sns.NewFromConfig(cfg).ListTopics, &sns.ListTopicsInput{}).Topics {
+	for _, t := range mustCall(t, ctx, sns.NewFromConfig(cfg).ListTopics, &sns.ListTopicsInput{}).Topics {
 		add("topic", *t.TopicArn)
 	}
-	for _, url := range listed(t, ctx, sqs.NewFromConfig(cfg).ListQueues, &sqs.ListQueuesInput{}).QueueUrls {
+	for _, url := range mustCall(t, ctx, sqs.NewFromConfig(cfg).ListQueues, &sqs.ListQueuesInput{}).QueueUrls {
 		add("queue", url)
 	}
-	for _, a := range listed(t, ctx, cloudwatch.NewFromConfig(cfg).DescribeAlarms, &cloudwatch.DescribeAlarmsInput{}).MetricAlarms {
+	for _, a := range mustCall(t, ctx, cloudwatch.NewFromConfig(cfg).DescribeAlarms, &cloudwatch.DescribeAlarmsInput{}).MetricAlarms {
 		add("alarm", *a.AlarmName)
 	}
-	for _, name := range listed(t, ctx, dynamodb.NewFromConfig(cfg).ListTables, &dynamodb.ListTablesInput{}).TableNames {
+	for _, name := range mustCall(t, ctx, dynamodb.NewFromConfig(cfg).ListTables, &dynamodb.ListTablesInput{}).TableNames {
 		add("table", name)
 	}
-	for _, r := range listed(t, ctx, iam.NewFromConfig(cfg).ListRoles, &iam.ListRolesInput{}).Roles {
+	for _, r := range mustCall(t, ctx, iam.NewFromConfig(cfg).ListRoles, &iam.ListRolesInput{}).Roles {
 		add("role", *r.RoleName)
 	}
-	for _, p := range listed(t, ctx, ssm.NewFromConfig(cfg).DescribeParameters, &ssm.DescribeParametersInput{}).Parameters {
+	for _, p := range mustCall(t, ctx, ssm.NewFromConfig(cfg).DescribeParameters, &ssm.DescribeParametersInput{}).Parameters {
 		add("parameter", *p.Name)
 	}
-	for _, g := range listed(t, ctx, iam.NewFromConfig(cfg).ListGroups, &iam.ListGroupsInput{}).Groups {
+	for _, g := range mustCall(t, ctx, iam.NewFromConfig(cfg).ListGroups, &iam.ListGroupsInput{}).Groups {
 		add("group", *g.GroupName)
 	}
-	for _, r := range listed(t, ctx, eventbridge.NewFromConfig(cfg).ListRules, &eventbridge.ListRulesInput{}).Rules {
+	for _, r := range mustCall(t, ctx, eventbridge.NewFromConfig(cfg).ListRules, &eventbridge.ListRulesInput{}).Rules {
 		add("rule", *r.Arn)
 	}
 	networks := ec2.NewFromConfig(cfg)
-	for _, g := range listed(t, ctx, networks.DescribeSecurityGroups, &ec2.DescribeSecurityGroupsInput{}).SecurityGroups {
+	for _, g := range mustCall(t, ctx, networks.DescribeSecurityGroups, &ec2.DescribeSecurityGroupsInput{}).SecurityGroups {
 		if *g.GroupName != "default" {
 			add("security-group", *g.GroupId)
 		}
 	}
-	for _, v := range listed(t, ctx, networks.DescribeVpcs, &ec2.DescribeVpcsInput{}).Vpcs {
+	for _, v := range mustCall(t, ctx, networks.DescribeVpcs, &ec2.DescribeVpcsInput{}).Vpcs {
 		if v.IsDefault == nil || !*v.IsDefault {
 			add("vpc", *v.VpcId)
 		}
 	}
-	for _, s := range listed(t, ctx, networks.DescribeSubnets, &ec2.DescribeSubnetsInput{}).Subnets {
+	for _, s := range mustCall(t, ctx, networks.DescribeSubnets, &ec2.DescribeSubnetsInput{}).Subnets {
 		if s.DefaultForAz == nil || !*s.DefaultForAz {
 			add("subnet", *s.SubnetId)
 		}
 	}
 	keys := kms.NewFromConfig(cfg)
-	for _, k := range listed(t, ctx, keys.ListKeys, &kms.ListKeysInput{}).Keys {
-		key := listed(t, ctx, keys.DescribeKey, &kms.DescribeKeyInput{KeyId: k.KeyId}).KeyMetadata
+	for _, k := range mustCall(t, ctx, keys.ListKeys, &kms.ListKeysInput{}).Keys {
+		key := mustCall(t, ctx, keys.DescribeKey, &kms.DescribeKeyInput{KeyId: k.KeyId}).KeyMetadata
 		if key.KeyState != kmstypes.KeyStatePendingDeletion {
 			add("key", *k.KeyId)
 		}
 	}
 	functions := lambda.NewFromConfig(cfg)
-	for _, f := range listed(t, ctx, functions.ListFunctions, &lambda.ListFunctionsInput{}).Functions {
+	for _, f := range mustCall(t, ctx, functions.ListFunctions, &lambda.ListFunctionsInput{}).Functions {
 		add("function", *f.FunctionName)
 		policy, err := functions.GetPolicy(ctx, &lambda.GetPolicyInput{FunctionName: f.FunctionName})
 		if err != nil {
@@ -101,8 +101,8 @@ func made(t *testing.T, account *sandbox.Sandbox) []string {
 	return out
 }
 
-// listed makes an AWS call that must succeed.
-func listed[I, O, F any](t *testing.T, ctx context.Context, call func(context.Context, I, ...F) (O, error), in I) O {
+// mustCall makes an AWS call that must succeed.
+func mustCall[I, O, F any](t *testing.T, ctx context.Context, call func(context.Context, I, ...F) (O, error), in I) O {
 	t.Helper()
 	out, err := call(ctx, in)
 	if err != nil {

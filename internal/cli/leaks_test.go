@@ -55,9 +55,9 @@ var planted = map[string]string{
 	"drifted":      "dR4iFtEd7vAlUe0sEtBy3hAnD6oUtSiDe",
 }
 
-// recorded lists the secrets that look like ordinary properties. They may appear in state, as they
-// do in the template, but nowhere else.
-var recorded = []string{"secretString", "environment", "tag", "shaped", "drifted", "runtimeToken"}
+// allowedInState lists the secrets that look like ordinary properties. They may appear in state, as
+// they do in the template, but nowhere else.
+var allowedInState = []string{"secretString", "environment", "tag", "shaped", "drifted", "runtimeToken"}
 
 // window is the length of the substrings to search for: too long to match by chance, and short
 // enough to find a truncated secret.
@@ -87,11 +87,11 @@ func forms(text string) map[string]string {
 	return all
 }
 
-// A hunt searches for substrings of all secrets in all encodings.
-type hunt map[string]string // substring → secret name
+// A secretScanner searches for substrings of all secrets in all encodings.
+type secretScanner map[string]string // substring → secret name
 
-func newHunt(without ...string) hunt {
-	h := hunt{}
+func newSecretScanner(without ...string) secretScanner {
+	h := secretScanner{}
 	for name, text := range planted {
 		if slices.Contains(without, name) {
 			continue
@@ -107,7 +107,7 @@ func newHunt(without ...string) hunt {
 }
 
 // in returns the secrets found in a text, with context.
-func (h hunt) in(text string) []string {
+func (h secretScanner) in(text string) []string {
 	found := map[string]string{}
 	for i := range len(text) {
 		for _, size := range []int{window, len(planted["pin"])} {
@@ -135,7 +135,7 @@ type leakWorld struct {
 
 	// These search human-readable output, machine-readable output and the state bucket. The first
 	// allows no secrets. The other two allow certain values that are written in the template.
-	people, machines, record hunt
+	people, machines, record secretScanner
 
 	kept map[string]string // values that the last step saved for its post step
 
@@ -145,7 +145,7 @@ type leakWorld struct {
 
 func newLeakWorld(t *testing.T) *leakWorld {
 	t.Helper()
-	w := &leakWorld{t: t, dir: t.TempDir(), hub: githubtest.New(), people: newHunt(), machines: newHunt("shaped"), record: newHunt(recorded...)}
+	w := &leakWorld{t: t, dir: t.TempDir(), hub: githubtest.New(), people: newSecretScanner(), machines: newSecretScanner("shaped"), record: newSecretScanner(allowedInState...)}
 	t.Cleanup(w.hub.Close)
 	w.hub.Token(planted["githubToken"], githubtest.Actions, true)
 	var err error
@@ -347,7 +347,7 @@ func logged(out string) string {
 	return strings.Join(shown, "")
 }
 
-func (w *leakWorld) look(where, text string, h hunt) {
+func (w *leakWorld) look(where, text string, h secretScanner) {
 	w.t.Helper()
 	for _, found := range h.in(text) {
 		w.t.Errorf("%s leaks %s", where, found)

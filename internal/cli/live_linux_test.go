@@ -197,7 +197,7 @@ var deployStorage = []string{"deploy", "ShopStorage", "--app", "shop/cdk.out"}
 const tableRow = "\n  ShopStorage  OrdersA9B65338  "
 
 // The terminal shows completed operations above a table of those in progress.
-func TestDeployOnATerminal(t *testing.T) {
+func TestDeployShowsProgressTableOnTerminal(t *testing.T) {
 	w := watch(t, nil, deployStorage...)
 	w.sees(`((.* create started\n)*.* create done in .*\n){3}(.* create started\n)?  ShopStorage  OrdersA9B65338 +AWS::DynamoDB::Table +create +\d+s\n  3 done · 1 in progress · 0 waiting · \d+s\n$`)
 	w.size(50)
@@ -212,7 +212,7 @@ func TestDeployOnATerminal(t *testing.T) {
 }
 
 // The progress table is cleared after one or two Ctrl-Cs.
-func TestInterruptOnATerminal(t *testing.T) {
+func TestProgressTableIsClearedAfterCtrlC(t *testing.T) {
 	t.Run("once", func(t *testing.T) {
 		w := watch(t, nil, deployStorage...)
 		w.sees(tableRow)
@@ -268,14 +268,14 @@ func TestSuspendedTerminalDoesNotBlock(t *testing.T) {
 	})
 }
 
-func TestProgressTableIsDisabled(t *testing.T) {
+func TestProgressTableIsDisabledByFlagsOrEnvironment(t *testing.T) {
 	tests := []struct {
 		name    string
 		environ []string
 		args    []string
 	}{
 		{"plain progress", nil, append(deployStorage, "--progress", "plain")},
-		{"JSON is", nil, append(deployStorage, "--json")},
+		{"JSON output", nil, append(deployStorage, "--json")},
 		{"a dumb terminal", []string{"TERM=dumb"}, deployStorage},
 		{"TERM is unset", []string{"TERM="}, deployStorage},
 		{"in a workflow", []string{"GITHUB_ACTIONS=true"}, deployStorage},
@@ -320,7 +320,7 @@ func TestProgressTableSuppressesHeartbeats(t *testing.T) {
 		t.Errorf("without a table: %q; want both heartbeats", got)
 	}
 	s.table = progress.New(func(text string) string { return text }, func() {})
-	screen := progress.NewScreen(s.table, lastLine{&bytes.Buffer{}})
+	screen := progress.NewScreen(s.table, fakeTerminal{&bytes.Buffer{}})
 	started := ev
 	started.Kind = engine.ResourceStarted
 	s.observe(started)
@@ -337,8 +337,8 @@ func TestProgressTableSuppressesHeartbeats(t *testing.T) {
 	}
 }
 
-// A lastLine is a fake terminal backed by a buffer.
-type lastLine struct{ *bytes.Buffer }
+// A fakeTerminal is a fake terminal backed by a buffer.
+type fakeTerminal struct{ *bytes.Buffer }
 
-func (lastLine) Size() (width, height int) { return 80, 24 }
-func (lastLine) Foreground() bool          { return true }
+func (fakeTerminal) Size() (width, height int) { return 80, 24 }
+func (fakeTerminal) Foreground() bool          { return true }

@@ -41,8 +41,8 @@ func newLog(w io.Writer, verbose bool) zerolog.Logger {
 
 // observe logs an engine event, and writes a stack's outputs when it finishes.
 func (s *step) observe(ev engine.Event) {
-	if s.memory != nil {
-		s.memory.observe(ev, s.engine)
+	if s.postWriter != nil {
+		s.postWriter.observe(ev, s.engine)
 	}
 	s.follow(ev)
 	log, line := s.log.Info(), ""
@@ -52,7 +52,7 @@ func (s *step) observe(ev engine.Event) {
 		if bucket := report.Line(s.engine.StateBucket(ev.Account)); ev.Account != "" {
 			line += " of account " + ev.Account + "; using state bucket " + bucket
 		} else {
-			s.bucketTold.Do(func() { log.Msg("looking for state in bucket " + bucket); log = s.log.Info() })
+			s.logBucketOnce.Do(func() { log.Msg("looking for state in bucket " + bucket); log = s.log.Info() })
 		}
 	case engine.StackPlanned:
 		line = cmp.Or(ev.Text, report.Summary(ev.Plan))

@@ -71,7 +71,7 @@ func (s *step) runRecovering(command func() int) (code int) {
 	if fault == nil {
 		// Record the normal exit. After a panic this is skipped, so that the Action's post step
 		// checks for leftover locks.
-		s.memory.ended()
+		s.postWriter.ended()
 		fault = s.observing.fault()
 	}
 	if fault == nil {

@@ -75,7 +75,7 @@ func (s *step) finishMigration(r migrationReport, err error) error {
 	shown := s.show(form, r.text)
 	switch {
 	case err != nil:
-		return s.refusal(err)
+		return s.refuseAfterOutput(err)
 	case r.declined:
 		s.surface.Print("declined: nothing was changed")
 	}

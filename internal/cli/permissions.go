@@ -54,7 +54,7 @@ func (s *step) permissions(ctx context.Context) error {
 	}
 	switch {
 	case err != nil:
-		return s.refusal(err)
+		return s.refuseAfterOutput(err)
 	case len(p.Missing) > 0:
 		var missing []string
 		for _, m := range p.Missing {

@@ -62,7 +62,7 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 		return s.reportCleanup(kept, "the step's container is still running and was not stopped",
 			"wait for the lock to be released, then rerun the command", nil)
 	}
-	kept.reported = kept.reported || main.spoke
+	kept.reported = kept.reported || main.reportedOutcome
 	message, remedy := "it was killed before reporting a result", "rerun the command"
 	if !kept.interrupted.IsZero() {
 		message = "interrupted by a signal before completion"
@@ -104,9 +104,9 @@ func (s *step) post(ctx context.Context, in *ci.Inputs) error {
 
 // containerExit describes how the main step's container ended.
 type containerExit struct {
-	at      time.Time // zero if unknown
-	running bool      // still running when the wait timed out
-	spoke   bool      // exited normally and reported its outcome
+	at              time.Time // zero if unknown
+	running         bool      // still running when the wait timed out
+	reportedOutcome bool      // exited normally and reported its outcome
 }
 
 // awaitMain waits for the main step's container to exit, and prints the output that the runner
@@ -161,13 +161,13 @@ func (s *step) awaitMain(ctx context.Context, docker *container.Engine, self str
 	}
 	s.log.Info().Msgf("the step's container exited with code %d", code)
 	// A cancelled or killed container may not have reported its outcome.
-	return containerExit{at: at, spoke: code == 0 || code == result.Failed.ExitCode() || code == result.Partial.ExitCode()}
+	return containerExit{at: at, reportedOutcome: code == 0 || code == result.Failed.ExitCode() || code == result.Partial.ExitCode()}
 }
 
 // reportCleanup reports the outcome of a main step that ended before it could do so itself. The
 // left argument holds each stack's cleanup result, or is nil if the stacks' status is unknown.
 func (s *step) reportCleanup(kept postState, message, remedy string, left []engine.Aftermath) error {
-	if !reported(s.in.Command) {
+	if !hasStackReport(s.in.Command) {
 		return nil
 	}
 	run := &result.Run{Command: reportedAs(s.in.Command), RunID: kept.run, Outcome: result.Cancelled}

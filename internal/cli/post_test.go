@@ -126,7 +126,7 @@ func TestPostStepWaitsForTheContainer(t *testing.T) {
 			s.log = zerolog.Nop()
 			s.children = &children{surface: s.surface}
 			got := s.awaitMain(ctx, docker, tt.self, tt.kept)
-			if !got.at.IsZero() != tt.ended || got.running != tt.running || got.spoke != tt.spoke {
+			if !got.at.IsZero() != tt.ended || got.running != tt.running || got.reportedOutcome != tt.spoke {
 				t.Errorf("got %+v; want the ended, running and reported values of this case", got)
 			}
 			for _, want := range tt.prints {

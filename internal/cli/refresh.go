@@ -24,7 +24,7 @@ func (s *step) stateRefresh(ctx context.Context) error {
 	}
 	shown := s.show(refreshedJSON(all), refreshedText(all, s.in.DryRun))
 	if err != nil {
-		return s.refusal(err)
+		return s.refuseAfterOutput(err)
 	}
 	failed, changed := 0, false
 	for _, r := range all {
@@ -43,7 +43,7 @@ func (s *step) stateRefresh(ctx context.Context) error {
 		}
 	}
 	if err != nil {
-		return s.refusal(err)
+		return s.refuseAfterOutput(err)
 	}
 	s.done(changed && !s.in.DryRun)
 	if failed == 0 || shown != nil {

@@ -35,7 +35,7 @@ func (s *step) reviewedBeforeMerge(ctx context.Context, run *result.Run) (string
 		if err != nil {
 			return "", err
 		}
-		differences = append(differences, few(lines)...)
+		differences = append(differences, truncateLines(lines)...)
 	}
 	slices.Sort(pulls)
 	slices.Sort(ignored)

@@ -73,10 +73,10 @@ func props(pairs ...any) map[string]any {
 
 func after(ids ...string) map[string]any { return map[string]any{"DependsOn": ids} }
 
-// TestRollbackOfEachFailure makes each resource of a deploy fail in turn, with automatic and with
-// manual rollback. Afterwards, a resource must differ from before in AWS or state if and only if
-// the run reports it as not rolled back. A failed delete causes no rollback.
-func TestRollbackOfEachFailure(t *testing.T) {
+// TestRollbackRestoresOrReportsEveryResource makes each resource of a deploy fail in turn, with
+// automatic and with manual rollback. Afterwards, a resource must differ from before in AWS or
+// state if and only if the run reports it as not rolled back. A failed delete causes no rollback.
+func TestRollbackRestoresOrReportsEveryResource(t *testing.T) {
 	tier.Require(t, tier.Full)
 	w := newMixedWorld(t)
 	w.deploy("before")

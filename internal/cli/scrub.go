@@ -25,16 +25,16 @@ func (s *step) scrub(ctx context.Context) error {
 	}
 	shown := s.show(scrubbedJSON(all), scrubbedText(all, s.in.DryRun))
 	if err != nil {
-		return s.refusal(err)
+		return s.refuseAfterOutput(err)
 	}
 	if shown != nil {
 		return shown
 	}
-	return s.scrubbed(all)
+	return s.finishScrub(all)
 }
 
-// scrubbed sets the outcome of a scrub from its findings.
-func (s *step) scrubbed(all []engine.Scrubbed) error {
+// finishScrub sets the outcome of a scrub from its findings.
+func (s *step) finishScrub(all []engine.Scrubbed) error {
 	var left, named []string
 	var reason result.Reason
 	found := false

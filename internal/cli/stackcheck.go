@@ -105,7 +105,7 @@ func (s *step) checkMissing(status engine.StackStatus) (refuse bool, _ error) {
 	if status.Owner.Commit == "" && s.runs(ci.Destroy, ci.StateDestroy, ci.Sweep) {
 		return false, status.Missing
 	}
-	return s.in.BehaviorVersion >= 3 || !s.namesVersion() && status.Owner.BehaviorVersion >= 3, status.Missing
+	return s.in.BehaviorVersion >= 3 || !s.hasExplicitVersion() && status.Owner.BehaviorVersion >= 3, status.Missing
 }
 
 func (s *step) checkVersion(status engine.StackStatus) (refuse bool, _ error) {
@@ -117,7 +117,7 @@ func (s *step) checkVersion(status engine.StackStatus) (refuse bool, _ error) {
 		What: fmt.Sprintf("stack %s is deployed with behavior version %d, but this run ", status.Stack, recorded),
 		Next: fmt.Sprintf("%s, or pass --behavior-version %d", setVersionAdvice(recorded), recorded),
 	}
-	if s.namesVersion() {
+	if s.hasExplicitVersion() {
 		err.What += fmt.Sprintf("uses version %d, which has fewer safety checks", s.in.BehaviorVersion)
 		return false, err
 	}

@@ -172,7 +172,7 @@ func regionJSON(r state.Ref) any {
 // warning, not a failure.
 func (s *step) endIncomplete(err error) error {
 	if !errors.As(err, new(*state.MalformedError)) {
-		return s.refusal(err)
+		return s.refuseAfterOutput(err)
 	}
 	s.surface.Warning(ci.Annotation{Title: "State", Message: err.Error() + "\nwhat to do: " + engine.Remedy(err)})
 	return nil

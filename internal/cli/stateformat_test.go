@@ -115,7 +115,7 @@ func TestStateInfoJSON(t *testing.T) {
 	}
 }
 
-func TestLongStateList(t *testing.T) {
+func TestLongStateListShowsResourceCountsAndLocks(t *testing.T) {
 	now := time.Date(2026, 4, 29, 10, 23, 45, 0, time.UTC)
 	r := state.NewRecord("A", "eu-west-1")
 	r.Set("Q", &state.Resource{ResourceType: "AWS::SQS::Queue"})

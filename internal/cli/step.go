@@ -36,21 +36,21 @@ type step struct {
 	log         zerolog.Logger
 	secrets     *secret.Set
 	children    *children        // output of child processes
-	memory      *postStateWriter // values saved for the post step
+	postWriter  *postStateWriter // values saved for the post step
 	project     *synth.Project
 	output      *flock.Flock // lock on the assembly directory, held until the process exits
 	engine      *engine.Engine
 	environment *environment // set for a deploy
 	// shown holds the plans to embed in the pull request comment. A later deploy that requires a
 	// reviewed plan is compared with them.
-	shown       []review.Plan
-	allowed     []*assembly.Stack // the stacks that allowed-stacks selects
-	appWarnings []string
-	warnings    warningLog
-	synthesis   time.Duration   // how long the app ran
-	commits     *github.History // cached by the history method
-	observing   observerGuard
-	bucketTold  sync.Once
+	shown         []review.Plan
+	allowed       []*assembly.Stack // the stacks that allowed-stacks selects
+	appWarnings   []string
+	warnings      warningLog
+	synthesis     time.Duration   // how long the app ran
+	commits       *github.History // cached by the history method
+	observing     observerGuard
+	logBucketOnce sync.Once
 	// firstRegion maps "account/stack" to the first region logged for that stack. See
 	// [step.stackQualifier].
 	firstRegion sync.Map
@@ -62,7 +62,7 @@ func newStep(window *signals.Window, surface *ci.Surface) *step {
 	for _, v := range surface.Credentials() {
 		s.secrets.AddDerived(v)
 	}
-	s.memory = &postStateWriter{surface: surface, check: s.check}
+	s.postWriter = &postStateWriter{surface: surface, check: s.check}
 	return s
 }
 
@@ -86,8 +86,8 @@ func (s *step) run(ctx context.Context, in *ci.Inputs) error {
 	defer s.children.Close()
 
 	owner := state.NewOwner(s.surface.Getenv)
-	s.memory.begin(owner)
-	if reported(in.Command) && s.surface.InStep() && !in.JSON { // log something before the first AWS call
+	s.postWriter.begin(owner)
+	if hasStackReport(in.Command) && s.surface.InStep() && !in.JSON { // log something before the first AWS call
 		s.log.Info().Msgf("cdkd-action %s: %s", version, in.Command)
 	}
 	var err error
@@ -188,9 +188,9 @@ func (s *step) run(ctx context.Context, in *ci.Inputs) error {
 	return fmt.Errorf("command %s is not implemented", in.Command)
 }
 
-// reported reports whether a command ends with a report on stacks: in the log, the summary and the
-// comment.
-func reported(c ci.Name) bool {
+// hasStackReport reports whether a command ends with a report on stacks: in the log, the summary
+// and the comment.
+func hasStackReport(c ci.Name) bool {
 	switch c {
 	case ci.Deploy, ci.Diff, ci.Destroy, ci.Rollback, ci.StateDestroy, ci.Sweep:
 		return true
@@ -220,7 +220,7 @@ func (s *step) followSignals(done <-chan struct{}) {
 	case <-done:
 		return
 	case <-s.window.Draining():
-		s.memory.interrupted(time.Now())
+		s.postWriter.interrupted(time.Now())
 		s.set("outcome", string(result.Cancelled))
 		s.set("exit-code", fmt.Sprint(result.Cancelled.ExitCode()))
 		s.table.Stop()
@@ -304,11 +304,11 @@ func (s *step) refuse(err error) error {
 			s.surface.Print(string(b))
 		}
 	}
-	return s.refusal(err)
+	return s.refuseAfterOutput(err)
 }
 
-// refusal is like refuse, for commands that have already printed their result.
-func (s *step) refusal(err error) error {
+// refuseAfterOutput is like refuse, for commands that have already printed their result.
+func (s *step) refuseAfterOutput(err error) error {
 	outcome, reason := engine.Classify(err)
 	s.surface.Error(s.annotation("cdkd-action", err))
 	s.set("outcome", string(outcome))

@@ -18,7 +18,7 @@ func (s *step) commentSweep(run *result.Run) (over bool) {
 	runs := s.byPullRequest(run)
 	over = true
 	for _, number := range slices.Sorted(maps.Keys(runs)) {
-		opt, own := s.commentOptions(), s.identified(report.NewSection(runs[number]), runs[number])
+		opt, own := s.commentOptions(), s.withJobAndTargets(report.NewSection(runs[number]), runs[number])
 		opt.PullRequest, opt.Key = number, opt.Key+github.ResultKey
 		own.Body += "\nSee " + s.summaryLink() + ".\n"
 		over = s.send(own, func(ctx context.Context, own report.Section) (string, error) {

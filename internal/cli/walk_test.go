@@ -25,14 +25,14 @@ import (
 )
 
 var (
-	walks     = flag.Int("walks", 4, "how many walks TestWalk takes")
+	walks     = flag.Int("walks", 4, "how many random sequences TestDeployAndDestroySucceedAfterRandomFailures runs")
 	firstWalk = flag.Int("first-walk", 1, "the seed of the first of them")
 )
 
-// TestWalk runs a seeded random sequence of deploys, failed deploys, rollbacks and destroys on one
-// stack, most with injected faults. Afterwards a deploy must leave no diff or drift, and a destroy
-// must leave no resources.
-func TestWalk(t *testing.T) {
+// TestDeployAndDestroySucceedAfterRandomFailures runs a seeded random sequence of deploys, failed
+// deploys, rollbacks and destroys on one stack, most with injected faults. Afterwards a deploy must
+// leave no diff or drift, and a destroy must leave no resources.
+func TestDeployAndDestroySucceedAfterRandomFailures(t *testing.T) {
 	tier.Require(t, tier.Full)
 	lab := newCrashLab(t)
 	var runs, disturbed, advised, wrong atomic.Int64
@@ -106,7 +106,7 @@ var (
 )
 
 func (k *walk) take() {
-	empty := made(k.t, k.aws.Sandbox)
+	empty := listResources(k.t, k.aws.Sandbox)
 	if k.dice.IntN(5) > 0 {
 		k.prepare([][]string{deployCrash})
 	}
@@ -132,13 +132,13 @@ func (k *walk) take() {
 	if k.dice.IntN(4) > 0 {
 		k.vary(false)
 		k.finish(deployWalk)
-		k.kept(made(k.t, k.aws.Sandbox)) // fails the test if a resource in AWS is missing from state
+		k.summarizeBucket(listResources(k.t, k.aws.Sandbox)) // fails the test if a resource in AWS is missing from state
 		k.settleLateCreates()
 		k.finish([]string{"diff", "--app", "walk", "--fail"})
 		k.finish([]string{"drift", "--all"})
 	}
 	k.finish(destroyWalk)
-	if left := made(k.t, k.aws.Sandbox); !slices.Equal(left, empty) {
+	if left := listResources(k.t, k.aws.Sandbox); !slices.Equal(left, empty) {
 		k.t.Errorf("the destroy left %q", left)
 	}
 }
@@ -196,7 +196,7 @@ func (k *walk) writeTemplate(path, prefix string, failing bool) {
 		k.log.WriteString("# fails\n")
 		template.Resources["Added"] = &resource{Type: "AWS::SNS::Topic", Properties: map[string]any{}}
 		template.Resources["Never"] = &resource{Type: "AWS::SSM::Parameter", DependsOn: slices.Sorted(maps.Keys(template.Resources)),
-			Properties: map[string]any{"Type": "String", "Name": json.RawMessage(takenLate), "Value": "held"}}
+			Properties: map[string]any{"Type": "String", "Name": json.RawMessage(conflictingName), "Value": "held"}}
 	}
 	if nested := template.Resources["Inner"]; nested != nil { // a changed template needs a different URL
 		inner, err := os.ReadFile(filepath.Join(filepath.Dir(path), "inner.template.json"))
@@ -258,7 +258,7 @@ func (k *walk) step(args []string) {
 		k.t.Fatalf("%s is still running:\n%s", args[0], out)
 	}
 	k.aws.RemoveFault("")
-	k.quiet(others)
+	k.awaitIdle(others)
 	k.runs++
 	if i := slices.IndexFunc(k.aws.Log(), struck); i >= 0 {
 		r := k.aws.Log()[i]
@@ -272,30 +272,30 @@ func (k *walk) step(args []string) {
 		k.t.Errorf("%s panicked", args[0])
 	}
 	k.age()
-	k.overdue("cdkd/Crash/us-east-1/")
+	k.expireResponses("cdkd/Crash/us-east-1/")
 }
 
-// displaced matches the warning that a suggested import will replace a subnet's state entry and
+// untrackedSubnet matches the warning that a suggested import will replace a subnet's state entry and
 // leave the old subnet in AWS.
-var displaced = regexp.MustCompile(`(subnet-\w+), currently in state, will remain in AWS`)
+var untrackedSubnet = regexp.MustCompile(`(subnet-\w+), currently in state, will remain in AWS`)
 
 // finish runs a command that must eventually succeed. If the command fails, finish follows the
 // advice in the error and tries again.
 func (k *walk) finish(args []string) {
 	k.t.Helper()
-	said, ok := k.calmly(args)
+	said, ok := k.runWithoutFaults(args)
 	for again, irreversible := 0, false; !ok && again < 3; again++ {
-		switch imports := remedies.FindAllStringSubmatch(said, -1); {
+		switch imports := advisedImport.FindAllStringSubmatch(said, -1); {
 		case strings.Contains(said, "roll back that run") && !irreversible:
-			said, _ = k.calmly(rollBack)
+			said, _ = k.runWithoutFaults(rollBack)
 			irreversible = strings.Contains(said, "nothing was rolled back")
 		case imports != nil:
 			for _, r := range imports {
-				k.calmly([]string{"import", r[1], "--resource", r[2], "--app", "walk", "--yes", "--force"})
+				k.runWithoutFaults([]string{"import", r[1], "--resource", r[2], "--app", "walk", "--yes", "--force"})
 			}
 			// Delete the subnets that the imports left untracked, because they would block the
 			// deletion of their VPC.
-			for _, left := range displaced.FindAllStringSubmatch(said, -1) {
+			for _, left := range untrackedSubnet.FindAllStringSubmatch(said, -1) {
 				if _, err := ec2.NewFromConfig(k.aws.Config()).DeleteSubnet(k.t.Context(), &ec2.DeleteSubnetInput{SubnetId: &left[1]}); err != nil {
 					k.t.Fatal(err)
 				}
@@ -304,14 +304,14 @@ func (k *walk) finish(args []string) {
 			k.t.Fatalf("%s did not succeed", args[0])
 		}
 		k.refused = true
-		said, ok = k.calmly(args)
+		said, ok = k.runWithoutFaults(args)
 	}
 	if !ok {
 		k.t.Fatalf("%s did not succeed", args[0])
 	}
 }
 
-func (k *walk) calmly(args []string) (said string, ok bool) {
+func (k *walk) runWithoutFaults(args []string) (said string, ok bool) {
 	cmd, out := k.command(args)
 	err := cmd.Run()
 	fmt.Fprintf(&k.log, "$ %s: %s\n%s", strings.Join(args, " "), cmd.ProcessState, out)
@@ -322,7 +322,7 @@ func (k *walk) calmly(args []string) (said string, ok bool) {
 // create for two minutes, because the request could still reach AWS. Instead of waiting, it
 // backdates the create-token ledger and deploys again.
 func (k *walk) settleLateCreates() {
-	if said, _ := k.calmly([]string{"diff", "--app", "walk"}); !strings.Contains(said, "only if an earlier run created it") {
+	if said, _ := k.runWithoutFaults([]string{"diff", "--app", "walk"}); !strings.Contains(said, "only if an earlier run created it") {
 		return
 	}
 	past := time.Now().Add(-time.Hour).UnixMilli()
@@ -332,7 +332,7 @@ func (k *walk) settleLateCreates() {
 		}
 	}
 	k.finish(deployWalk)
-	said, _ := k.calmly(deployWalk)
+	said, _ := k.runWithoutFaults(deployWalk)
 	for _, command := range slices.Compact(slices.Sorted(slices.Values(advisedDiscard.FindAllString(said, -1)))) {
 		k.refused = true
 		k.finish(strings.Fields(strings.ReplaceAll(command, "'", "")))

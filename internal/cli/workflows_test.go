@@ -40,9 +40,9 @@ var uses = []use{
 		first: func(w *workflowWorld) { w.hub.Pull(repository, pullNumber, "closed") }},
 }
 
-// notOurs lists the permissions that actions/checkout and aws-actions/configure-aws-credentials
-// need.
-var notOurs = []string{"contents", "id-token"}
+// neededByOtherActions lists the permissions that actions/checkout and
+// aws-actions/configure-aws-credentials need.
+var neededByOtherActions = []string{"contents", "id-token"}
 
 // Each example workflow grants the minimum permissions. Every GitHub request succeeds with them,
 // and lowering any one permission causes a request to be denied.
@@ -79,7 +79,7 @@ func TestExampleWorkflowsGrantMinimumPermissions(t *testing.T) {
 				}
 				granted := workflow.Granted(u.job)
 				for scope := range granted {
-					needed[scope] = needed[scope] || slices.Contains(notOurs, scope) || refused(w.run(workflow, u, granted.Lowered(scope)))
+					needed[scope] = needed[scope] || slices.Contains(neededByOtherActions, scope) || refused(w.run(workflow, u, granted.Lowered(scope)))
 				}
 				// A fork's token is always read-only, so its report goes to the summary.
 				if said := w.run(workflow, u, granted); refused(said) != u.fork {

@@ -18,7 +18,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-func TestID(t *testing.T) {
+func TestContainerIDIsReadFromMounts(t *testing.T) {
 	const id = "4cf3a1b2c3d4e5f60718293a4b5c6d7e8f9012233445566778899aabbccddeef"
 	for name, tt := range map[string]struct{ mounts, want string }{
 		"a container":                         {"612 594 8:1 /data/containers/" + id + "/resolv.conf /etc/resolv.conf rw - ext4 /dev/sda1 rw\n", id},
@@ -51,7 +51,7 @@ func serve(t *testing.T, handler http.HandlerFunc) *Engine {
 	return e
 }
 
-func TestState(t *testing.T) {
+func TestStateReportsExit(t *testing.T) {
 	for name, tt := range map[string]struct {
 		status  int
 		body    string
@@ -104,7 +104,7 @@ func TestState(t *testing.T) {
 	}
 }
 
-func TestNoEngine(t *testing.T) {
+func TestMissingSocketFails(t *testing.T) {
 	e := Dial(filepath.Join(t.TempDir(), "none.sock"))
 	if _, err := e.State(t.Context(), "abc"); err == nil {
 		t.Error("want an error for a missing socket")
@@ -115,7 +115,7 @@ func TestNoEngine(t *testing.T) {
 }
 
 // A request to an unresponsive socket times out.
-func TestEngineThatHangs(t *testing.T) {
+func TestHungSocketTimesOut(t *testing.T) {
 	e := serve(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	e.timeout = time.Millisecond
 	if _, err := e.State(t.Context(), "abc"); !errors.Is(err, context.DeadlineExceeded) {
@@ -126,7 +126,7 @@ func TestEngineThatHangs(t *testing.T) {
 	}
 }
 
-func TestWait(t *testing.T) {
+func TestWaitReturnsExitCode(t *testing.T) {
 	for name, tt := range map[string]struct {
 		status int
 		body   string
@@ -156,7 +156,7 @@ func frame(stream byte, text string) []byte {
 	return append(binary.BigEndian.AppendUint32([]byte{stream, 0, 0, 0}, uint32(len(text))), text...)
 }
 
-func TestFollow(t *testing.T) {
+func TestFollowCopiesLog(t *testing.T) {
 	e := serve(t, func(w http.ResponseWriter, r *http.Request) {
 		q := r.URL.Query()
 		if r.URL.Path != "/containers/abc/logs" || q.Get("follow") != "1" || q.Get("since") != "1700000000.500000000" {
@@ -174,7 +174,7 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-func TestFollowEnds(t *testing.T) {
+func TestLogStreamEndsOnCancelRemovalOrTruncation(t *testing.T) {
 	t.Run("with its context", func(t *testing.T) {
 		began := make(chan struct{})
 		e := serve(t, func(w http.ResponseWriter, r *http.Request) {

@@ -33,7 +33,8 @@ var unexplained = map[string]string{
 const byFail = "what differs is the failure, which is what fail asks for, and it is shown"
 
 // unseen lists the error pages that no script reaches, because they need an unemulated feature, a
-// long wait or a panic. TestPagesShowEachErrorsCurrentMessage in package engine and each error's own tests cover them.
+// long wait or a panic. TestPagesShowEachErrorsCurrentMessage in package engine and each error's
+// own tests cover them.
 var unseen = []guide.Page{
 	guide.CloudFormationFailed, guide.CustomResource, guide.CustomResourceTimeout,
 	guide.FailedEarlier, guide.FinalSnapshot, guide.HandoverUnfinished, guide.ImportWithdrawn, guide.Internal, guide.LockLost, guide.Network, guide.NoContainerBuilder,
@@ -41,16 +42,17 @@ var unseen = []guide.Page{
 	guide.ResourceFailed, guide.ResourceGone, guide.UpdateNotSupported, guide.WrongRegion,
 }
 
-// shown lists the error pages whose example must appear in a script's output. TestPagesShowEachErrorsCurrentMessage in package
-// engine checks the others.
+// shown lists the error pages whose example must appear in a script's output.
+// TestPagesShowEachErrorsCurrentMessage in package engine checks the others.
 var shown = []guide.Page{
 	guide.AppDiffers, guide.Consent, guide.Drifted, guide.GitHub, guide.Inputs, guide.LeftOver, guide.NoApp, guide.NotReadable,
 	guide.NothingToRollBack, guide.OtherRepository, guide.RecordedAlready, guide.RollbackIncomplete, guide.SameName, guide.SecretsRecorded,
 	guide.UnknownParameter, guide.UnknownResource, guide.UnknownStack, guide.WrongAccount,
 }
 
-// told collects the output of the scripts' failing commands and the error pages that they link to.
-type told struct {
+// scriptLogs collects the output of the scripts' failing commands and the error pages that they
+// link to.
+type scriptLogs struct {
 	mu      sync.Mutex
 	scripts map[string]bool
 	skipped bool              // a script was skipped
@@ -59,16 +61,16 @@ type told struct {
 	lines   map[string]bool // all logged messages, without prefixes
 }
 
-func newTold() *told {
-	return &told{scripts: map[string]bool{}, without: map[string]string{}, pages: map[guide.Page]bool{}, lines: map[string]bool{}}
+func newScriptLogs() *scriptLogs {
+	return &scriptLogs{scripts: map[string]bool{}, without: map[string]string{}, pages: map[guide.Page]bool{}, lines: map[string]bool{}}
 }
 
 var pageLink = regexp.MustCompile(`https://github\.com/org/cdkd-action/blob/main/docs/errors/([a-z-]+)\.md`)
 
 var annotation = regexp.MustCompile(`(?m)^::(?:error|warning|notice) [^\n]*?::`)
 
-// hear records a script's log.
-func (l *told) hear(script, log string) {
+// record records a script's log.
+func (l *scriptLogs) record(script, log string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.scripts[script] = true
@@ -88,7 +90,7 @@ func (l *told) hear(script, log string) {
 }
 
 // check requires an error page for every failure that is not in unexplained.
-func (l *told) check(t *testing.T) {
+func (l *scriptLogs) check(t *testing.T) {
 	for _, failure := range slices.Sorted(maps.Keys(l.without)) {
 		if unexplained[failure] == "" {
 			t.Errorf("%s: no page of docs/errors is named:\n%s", failure, l.without[failure])
@@ -136,25 +138,25 @@ func (l *told) check(t *testing.T) {
 // scripted captures script logs, which testscript discards on success.
 type scripted struct {
 	*testing.T
-	told *told
+	logs *scriptLogs
 }
 
 func (s scripted) Run(name string, play func(testscript.T)) {
-	s.T.Run(name, func(t *testing.T) { play(scripted{t, s.told}) })
+	s.T.Run(name, func(t *testing.T) { play(scripted{t, s.logs}) })
 }
 
 func (scripted) Verbose() bool { return true }
 
 func (s scripted) Skip(why ...any) {
-	s.told.mu.Lock()
-	s.told.skipped = true
-	s.told.mu.Unlock()
+	s.logs.mu.Lock()
+	s.logs.skipped = true
+	s.logs.mu.Unlock()
 	s.T.Skip(why...)
 }
 
 func (s scripted) Log(args ...any) {
 	log := fmt.Sprint(args...)
-	s.told.hear(filepath.Base(s.Name()), log)
+	s.logs.record(filepath.Base(s.Name()), log)
 	if s.Failed() || testing.Verbose() {
 		s.T.Log(log)
 	}

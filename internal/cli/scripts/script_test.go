@@ -48,7 +48,7 @@ func (s suite) Run() int {
 // Scripts can use testscript's commands and scriptCommands. The sandbox has the state bucket
 // "state" and the CDK's asset bucket; the order shop's assemblies are in shop/.
 func TestScripts(t *testing.T) {
-	said := newTold()
+	said := newScriptLogs()
 	t.Cleanup(func() { said.check(t) }) // runs after the parallel scripts finish
 	testscript.RunT(scripted{t, said}, testscript.Params{
 		Dir:   "testdata/script",
@@ -344,8 +344,8 @@ func recallState(ts *testscript.TestScript, _ bool, _ []string) {
 // value is used.
 func entries(text string) map[string]string { return maps.Collect(runner.Entries(text)) }
 
-// unreasoned reports whether the outputs show a failure without a failure-reason.
-func unreasoned(text string) bool {
+// lacksFailureReason reports whether the outputs show a failure without a failure-reason.
+func lacksFailureReason(text string) bool {
 	failed := false
 	for name, value := range runner.Entries(text) {
 		switch {
@@ -363,7 +363,7 @@ func unreasoned(text string) bool {
 // output NAME REGEXP checks a step output in the file that GITHUB_OUTPUT names.
 func output(ts *testscript.TestScript, neg bool, args []string) {
 	text := ts.ReadFile(ts.Getenv("GITHUB_OUTPUT"))
-	if unreasoned(text) {
+	if lacksFailureReason(text) {
 		ts.Fatalf("a failure has no reason:\n%s", text)
 	}
 	v, found := entries(text)[args[0]]

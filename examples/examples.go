@@ -4,8 +4,8 @@ package examples
 
 import "embed"
 
-// Shop is the order shop: shop/cdk.out is its first deploy, shop/cdk.out.changed
-// changes two properties, shop/cdk.out.broken cannot be deployed.
+// Shop holds three assemblies of the example shop app. shop/cdk.out is the first version,
+// shop/cdk.out.changed changes two properties, and shop/cdk.out.broken fails to deploy.
 //
 //go:embed all:shop/cdk.out all:shop/cdk.out.changed all:shop/cdk.out.broken
 var Shop embed.FS

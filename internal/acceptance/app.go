@@ -74,7 +74,8 @@ func Assembly(t testing.TB, context ...string) string {
 		return err
 	}))
 	return cached(t, key, func(dir string) {
-		// The CDK's template validation takes most of the time and changes no template.
+		// Turn off the CDK's template validation, which takes most of the synthesis time and does
+		// not affect the templates.
 		execute(t, Project(t), []string{"PATH=" + os.Getenv("PATH"), "CDK_OUTDIR=" + dir, "CDK_VALIDATION=false", variable}, "node", "app.js")
 	})
 }
@@ -101,7 +102,8 @@ func cached(t testing.TB, key []byte, fill func(dir string)) string {
 	check(t, err)
 	defer os.RemoveAll(partial)
 	fill(partial)
-	if err := os.Rename(partial, dir); !os.IsExist(err) { // another test may have been first
+	// A concurrent test may have filled the cache directory first, which is not an error.
+	if err := os.Rename(partial, dir); !os.IsExist(err) {
 		check(t, err)
 	}
 	return dir

@@ -20,10 +20,14 @@ import (
 type appCopy string
 
 const (
-	dev     appCopy = "dev"     // the deployment that the test's commits change
-	prod    appCopy = "prod"    // shares dev's state bucket, mapping file and stack Ci
-	preview appCopy = "preview" // has another state bucket
-	legacy  appCopy = "legacy"  // is managed by CloudFormation, and has only the named resources
+	// dev is the deployment that the test's commits change.
+	dev appCopy = "dev"
+	// prod shares its state bucket, its mapping file and the stack named Ci with dev.
+	prod appCopy = "prod"
+	// preview keeps its state in a different bucket from dev's.
+	preview appCopy = "preview"
+	// legacy is managed by CloudFormation, and has only the resources in named.json.
+	legacy appCopy = "legacy"
 )
 
 var bystanders = []appCopy{prod, preview, legacy}
@@ -37,17 +41,19 @@ func (c appCopy) stateBucket() string {
 	return otherStateBucket
 }
 
-// A baseline is the account before dev's first deploy.
+// A baseline records the account's contents before the dev copy of the app is first deployed. Later
+// comparisons with it show whether a command changed another copy's resources.
 type baseline struct {
 	assemblies  map[appCopy]string
-	resources   map[string]bool // by liveResource.key
+	resources   map[string]bool // keyed by [liveResource.key]
 	description description
 }
 
 func (r liveResource) key() string { return r.typ + " " + r.ids[0] }
 
-// deployBystanders deploys the copies of the app that dev must never affect, each with all
-// resources of named.json, and records the baseline.
+// deployBystanders deploys the copies of the app that commands on the dev copy must never affect.
+// Each copy also gets all resources in named.json. The resulting contents of the account are saved
+// in e.baseline.
 func (e *environment) deployBystanders(t *testing.T) {
 	e.S3.AddBucket(otherStateBucket, EdgeRegion, "")
 	call(t, ssm.NewFromConfig(e.Config()).PutParameter, &ssm.PutParameterInput{Name: new("/cdk-bootstrap/hnb659fds/version"), Value: new("30"), Type: "String"})
@@ -64,9 +70,11 @@ func (e *environment) deployBystanders(t *testing.T) {
 		}
 		e.baseline.assemblies[c] = withNamed(t, e.app.assembly(c, nil), c, owners)
 		u.runAs(c, append([]string{"deploy", "--all", "--yes", fmt.Sprint("--ownership-tag=", c != legacy)}, e.app.DeployFlags...)...)
-		e.itemsOf(t, c) // fills the empty stores
+		// Reading the test data also writes an item to each data store that is still empty.
+		e.itemsOf(t, c)
 	}
-	// The sandbox's CloudFormation creates few types, but imports many.
+	// Hand the legacy copy to CloudFormation with the export command. The emulated CloudFormation
+	// can import many resource types, but can create only a few.
 	u.runAs(legacy, "export", "Named-legacy", "--yes", "--include-non-importable")
 	resources := e.read(t)
 	for _, r := range resources {
@@ -85,7 +93,8 @@ func (u *user) runAs(c appCopy, args ...string) {
 	}
 }
 
-// itemsOf describes the test data in the data stores of a copy other than dev.
+// itemsOf returns, as text, the test data in the tables, queues and other data stores of a copy of
+// the app other than dev.
 func (e *environment) itemsOf(t *testing.T, c appCopy) string {
 	queue := call(t, sqs.NewFromConfig(e.Config()).GetQueueUrl, &sqs.GetQueueUrlInput{QueueName: new(fixedName(c, "Queue"))})
 	return fmt.Sprint(c, " has the items ", e.items(t, c), []string{
@@ -93,8 +102,8 @@ func (e *environment) itemsOf(t *testing.T, c appCopy) string {
 	})
 }
 
-// describeBystanders describes the resources of the copies other than dev. It keeps IDs and times,
-// so that a recreated resource differs.
+// describeBystanders describes the resources of all copies of the app except dev. The description
+// includes IDs and timestamps, so that it changes if a resource is recreated.
 func (e *environment) describeBystanders(t *testing.T, resources []liveResource) (d description) {
 	f := flattener{strings.NewReplacer(), regexp.MustCompile(`\.LatestRestorableTime$`)} // ignored because it advances with the clock
 	found := map[string]bool{}
@@ -103,7 +112,9 @@ func (e *environment) describeBystanders(t *testing.T, resources []liveResource)
 			found[r.key()], d = true, append(d, f.resource(t, r.key(), r)...)
 		}
 	}
-	if len(found) == len(e.baseline.resources) { // reading a deleted store would fail
+	// Read the test data only if all resources still exist, because reading a deleted data store
+	// would abort the test.
+	if len(found) == len(e.baseline.resources) {
 		for _, c := range bystanders {
 			d = append(d, e.itemsOf(t, c))
 		}
@@ -118,9 +129,9 @@ func (e *environment) describeBystanders(t *testing.T, resources []liveResource)
 
 var readAction = regexp.MustCompile(`^(Get|List|Describe|Head|GET )`)
 
-// checkBystanders runs after each command on dev. The other copies' settings and items must be
-// unchanged, and their plans empty. A command that sent only reads has changed neither the account
-// nor state.
+// checkBystanders checks that a command on the dev copy of the app left the other copies alone:
+// their settings and data must be unchanged, and their plans empty. It does nothing if sent, the
+// command's requests, contains only reads.
 func (u *user) checkBystanders(sent []sandbox.Request) {
 	if !slices.ContainsFunc(sent, func(r sandbox.Request) bool { return !readAction.MatchString(r.Action) }) {
 		return

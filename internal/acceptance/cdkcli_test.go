@@ -18,7 +18,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// startProject starts a Cloud whose directory is a project with the files of testdata.
+// startProject starts a [Cloud] whose working directory is a CDK project, with the named files from
+// testdata added.
 func startProject(t *testing.T, files ...string) *Cloud {
 	tier.Require(t, tier.Full)
 	c := Start(t)
@@ -57,8 +58,9 @@ func TestLookupsAndAssetsMatchTheCDKCLI(t *testing.T) {
 	}
 }
 
-// takeResults returns the template, the published assets and the archive's files, and removes
-// the assets and the saved lookups.
+// takeResults returns the results of a publish-assets command: the synthesized template, the
+// uploaded objects, and the files in the uploaded zip archive. It then deletes the uploaded objects
+// and cdk.context.json, so that the next command must repeat the uploads and context lookups.
 func takeResults(t *testing.T, c *Cloud, output string) map[string]string {
 	t.Helper()
 	check(t, os.Remove(filepath.Join(c.Dir, "cdk.context.json")))
@@ -71,7 +73,7 @@ func takeResults(t *testing.T, c *Cloud, output string) map[string]string {
 	archive, err := zip.NewReader(bytes.NewReader(object.Body), int64(len(object.Body)))
 	check(t, err)
 	for _, file := range archive.File {
-		body, _ := fs.ReadFile(archive, file.Name) // reading a directory fails and gives no body
+		body, _ := fs.ReadFile(archive, file.Name) // a directory cannot be read, so its body is empty
 		results[file.Name] = fmt.Sprintf("%s %q", file.Mode(), body)
 	}
 	for _, object := range c.Dev.S3.Objects(bucket) {

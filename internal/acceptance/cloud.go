@@ -15,14 +15,14 @@ import (
 	"github.com/org/cdkd-action/internal/stateshape"
 )
 
-// The app's environments.
+// The accounts and regions to which the app deploys.
 const (
 	DevAccount  = "123456789012"
 	ProdAccount = "222222222222"
 	Region      = "eu-west-1"
 	EdgeRegion  = "us-east-1"
 
-	// Roles is the value of role-arn for a run in both accounts.
+	// Roles is the value of --role-arn for a command that covers both accounts.
 	Roles = "arn:aws:iam::" + DevAccount + ":role/deploy,arn:aws:iam::" + ProdAccount + ":role/deploy"
 )
 
@@ -37,7 +37,7 @@ type Cloud struct {
 	t testing.TB
 }
 
-// An Account is a sandbox that runs the code of its functions.
+// An Account is an emulated AWS account that runs the real code of its Lambda functions.
 type Account struct {
 	*sandbox.Sandbox
 	StateBucket string
@@ -56,7 +56,9 @@ func Start(t testing.TB) *Cloud {
 		Trusts: func(role string) bool { return slices.Contains(strings.Split(Roles, ","), role) },
 	})
 	t.Cleanup(func() {
-		c.Dev.Release("") // Close waits for held requests
+		// Release the requests that an injected fault is blocking, because endpoint.Close waits for
+		// them.
+		c.Dev.Release("")
 		c.Prod.Release("")
 		endpoint.Close()
 	})
@@ -88,7 +90,8 @@ func (c *Cloud) Command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-// Run runs cdkd-action, requires the exit code, and returns all its output.
+// Run runs cdkd-action and returns its combined output. It fails the test if the exit code differs
+// from exitCode.
 func (c *Cloud) Run(exitCode int, args ...string) string {
 	c.t.Helper()
 	cmd := c.Command(args...)

@@ -10,11 +10,12 @@ import (
 	"testing"
 )
 
-// A description has the settings of an account's resources, as sorted lines.
-// Generated IDs are replaced with locations, so that two accounts can be compared.
+// A description lists the settings of an account's resources as sorted lines. To make two separate
+// deploys comparable, [environment.describe] replaces generated IDs with Stack.LogicalID.
 type description []string
 
-// without returns the lines that other lacks, or has fewer times.
+// without returns the lines of d that are not in other. A line that d has more often than other is
+// also returned.
 func (d description) without(other description) string {
 	rest := slices.Clone(d)
 	for _, line := range other {
@@ -25,8 +26,9 @@ func (d description) without(other description) string {
 	return strings.Join(rest, "\n")
 }
 
-// locator returns a function that finds a resource's Stack.LogicalID, or "". The test uses state
-// only for these labels. A wrong label can cause a false failure, but not a false pass.
+// locator returns a function that looks up a resource in the state files by type and physical ID,
+// and returns its Stack.LogicalID, or "" if it is not in state. The test relies on state only to
+// label resources, so wrong state can make the test fail but cannot make it pass.
 func (e *environment) locator(t *testing.T) func(typ, id string) string {
 	type row struct{ ResourceType, PhysicalID string }
 	rows := map[string]row{}
@@ -53,8 +55,9 @@ func (e *environment) locator(t *testing.T) func(typ, id string) string {
 	}
 }
 
-// describe describes dev's resources, without those of other copies and retained ones. A reference
-// to an omitted resource keeps its raw ID, so it shows up as a difference.
+// describe describes the resources of the dev copy of the app. It omits the resources of other
+// copies, and retained resources that are no longer in state. The IDs of omitted resources are not
+// replaced with labels, so a stray reference to such a resource shows up as a difference.
 func (e *environment) describe(t *testing.T, resources []liveResource) description {
 	locate, labelled := e.locator(t), map[string]liveResource{}
 	var labels [][2]string
@@ -102,8 +105,8 @@ func (f flattener) resource(t *testing.T, label string, r liveResource) []string
 	return append(f.lines(r.typ, label, settings), label)
 }
 
-// lines returns name=value for each setting below a path. Empty values count as absent, and
-// lists as sets.
+// lines flattens the value v into a name=value line for each setting. It omits empty values, and
+// ignores the order of lists.
 func (f flattener) lines(path, name string, v any) (lines []string) {
 	if f.ignored.MatchString(path) {
 		return nil

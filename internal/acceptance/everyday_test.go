@@ -17,10 +17,13 @@ var (
 	behavior     = flag.String("behavior-version", "4", "behavior version of the histories")
 )
 
-// TestEverydayWork edits the apps in testdata/everyday and follows all advice. After each exit code
-// 0, the account must equal a fresh deploy of the commit, and have the app's data. Each commit
-// sequence then declares resource names that other copies of the app use, and ends with a destroy.
-// No command may affect those copies.
+// TestEverydayWork deploys random sequences of commits to the apps in testdata/everyday, as a user
+// who follows all the advice that the program prints. After each successful deploy, the resources
+// must match a first deploy of the same commit, and no data may be lost without the user's
+// approval.
+//
+// The account also holds other copies of the app, which no command may affect. Each sequence ends
+// by declaring resources with names that those copies already use, and then destroying the app.
 func TestEverydayWork(t *testing.T) {
 	tier.Require(t, tier.Full)
 	apps := everydayApps(t)
@@ -48,10 +51,14 @@ func TestEverydayWork(t *testing.T) {
 // An environment is the account in which one app's commit sequences run in turn.
 type environment struct {
 	*sandbox.Sandbox
-	app            *everydayApp
-	baseline       baseline
-	empty, initial *sandbox.Snapshot      // before and after dev's first deploy
-	fresh          map[string]description // the result of a first deploy, by assembly
+	app      *everydayApp
+	baseline baseline
+	// empty and initial are snapshots of the account before and after the first deploy of the app's
+	// dev copy.
+	empty, initial *sandbox.Snapshot
+	// fresh maps an assembly's directory to the resources that result from deploying it from
+	// scratch.
+	fresh map[string]description
 }
 
 const everydayStateBucket = "cdkd-state-" + DevAccount
@@ -75,7 +82,8 @@ func startEnvironment(t *testing.T, app *everydayApp) *environment {
 	return e
 }
 
-// deployFresh records the result of deploying an assembly to the account without dev.
+// deployFresh deploys an assembly from scratch, and saves a description of its resources in
+// e.fresh. It first resets the account to before the dev copy of the app was deployed.
 func (e *environment) deployFresh(t *testing.T, assembly string) {
 	if e.fresh[assembly] != nil {
 		return
@@ -96,8 +104,10 @@ func (e *environment) replay(t *testing.T, h history) {
 	check(t, e.Restore(t.Context(), e.initial))
 	e.AddFault(sandbox.Fault{Service: "ssm", Mentions: "REJECTED-BY-AWS", Code: "ValidationException", Message: injected})
 	u, items := newUser(t, e), e.items(t, dev)
-	earlier := map[string]bool{} // the items that the app has had
-	var pending []editKind       // edits since the last successful deploy
+	// earlier holds the content of every test item that the app's data stores have contained so
+	// far.
+	earlier := map[string]bool{}
+	var pending []editKind // edits since the last successful deploy
 	for _, c := range h.commits {
 		t.Logf("commit: toggle %v, which gives %v", c.toggled, c.edits)
 		pending = append(pending, e.app.kinds(c)...)

@@ -14,30 +14,34 @@ import (
 
 const everydaySource = "testdata/everyday"
 
-// An editKind says what an edit does, as the app's owner sees it.
+// An editKind classifies an edit to a test app's source, such as adding or removing a resource.
 type editKind string
 
-// The remaining kind is "rename", which includes moves between stacks.
+// The kinds of edit that the test refers to. The apps also use the kind "rename", which includes
+// moves between stacks.
 const (
-	editChange  editKind = "change" // of code or a setting
+	editChange  editKind = "change" // changes code or a setting
 	editAdd     editKind = "add"
 	editRemove  editKind = "remove"
-	editReplace editKind = "replace" // of a data store
+	editReplace editKind = "replace" // replaces a data store
 )
 
-// mistake is an edit of every app that fails its deploy.
+// mistake names an edit that makes the deploy fail. It can be applied to every app.
 const mistake = "mistake"
 
-// An everydayApp is a file in testdata/everyday/apps. synth.js describes the exported fields.
+// An everydayApp is a test app, defined by a file in testdata/everyday/apps. The exported fields
+// are documented in testdata/everyday/synth.js.
 type everydayApp struct {
 	Name, Service string
 	Edits         map[string]editKind
 	DeployFlags   []string
 	RunCode       bool
 
-	cache           string
-	types, retained map[string]bool // resource types that any commit declares, and those that any commit retains
-	templates       string          // the text of all commits
+	cache string
+	// types holds the resource types that any commit declares, and retained the types that any
+	// commit declares with DeletionPolicy: Retain.
+	types, retained map[string]bool
+	templates       string // the templates of all commits, concatenated
 }
 
 type history struct {
@@ -46,13 +50,13 @@ type history struct {
 }
 
 type commit struct {
-	toggled []string // the edits that it makes or reverts
-	edits   []string // those in effect, sorted
-	reject  bool     // the app's service rejects one request of the deploy
+	toggled []string // the edits that this commit applies or reverts
+	edits   []string // all edits in effect after this commit, sorted
+	reject  bool     // AWS rejects one write request of this commit's deploy
 }
 
-// history returns the app's nth random commit sequence. Successive sequences start with each edit
-// in turn.
+// history returns the app's nth random sequence of commits. The first commit applies the app's nth
+// edit, wrapping around, so that enough sequences cover every edit.
 func (a *everydayApp) history(seed, n int) history {
 	random := rand.New(rand.NewPCG(uint64(seed), 0))
 	names := slices.Sorted(maps.Keys(a.Edits))
@@ -75,7 +79,8 @@ func (a *everydayApp) history(seed, n int) history {
 			}
 		}
 		h.commits = append(h.commits, c)
-		if random.IntN(5) > 0 { // otherwise the next commit reverts this one
+		// One time in five, toggled stays the same, so that the next commit reverts this commit.
+		if random.IntN(5) > 0 {
 			toggled = []string{pick()}
 		}
 	}
@@ -117,7 +122,8 @@ func (a *everydayApp) assembly(c appCopy, edits []string) string {
 	return filepath.Join(a.cache, strings.Join(append([]string{a.Name, string(c)}, edits...), "+"))
 }
 
-// synthesize adds the missing assemblies of the histories to the cache, and reads their templates.
+// synthesize synthesizes the app at each commit of the given sequences, unless that assembly is
+// cached, and reads the resulting templates.
 func (a *everydayApp) synthesize(t *testing.T, histories []history) {
 	type request struct {
 		App, Dir string

@@ -13,14 +13,16 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 )
 
-// An item is what the test finds in a data store.
+// An item is a piece of test data in a data store, such as a message in a queue. location is the
+// data store's Stack.LogicalID.
 type item struct{ location, content string }
 
 const itemKey = "uploaded-by-a-customer"
 
-// items reads the test item in each data store that a copy lists in SSM, keyed by the store's
-// purpose. An empty store gets a random item. The emulator's databases and instances store nothing,
-// so their IDs stand in.
+// items reads the test data in each data store of one copy of the app, and writes a random item to
+// any store that is empty. The app lists its data stores in SSM parameters, whose names are the
+// keys of the result. Emulated RDS clusters and EC2 instances cannot hold data, so their IDs serve
+// as their content.
 func (e *environment) items(t *testing.T, c appCopy) map[string]item {
 	items, locate := map[string]item{}, e.locator(t)
 	for _, p := range call(t, ssm.NewFromConfig(e.Config()).GetParametersByPath, &ssm.GetParametersByPathInput{Path: new("/stores-" + string(c)), Recursive: new(true)}).Parameters {

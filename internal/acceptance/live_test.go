@@ -34,8 +34,10 @@ import (
 
 // A liveResource is a resource as its service reports it, with the resources attached to it.
 type liveResource struct {
-	typ      string
-	ids      []string // the physical ID or its last part, then other generated names
+	typ string
+	// ids starts with the physical ID or its last segment. Other generated identifiers, such as a
+	// load balancer's DNS name, follow.
+	ids      []string
 	settings any
 }
 
@@ -47,7 +49,8 @@ type reader struct {
 	found []liveResource
 }
 
-// read lists the resources of the app's services. It uses no code of the providers.
+// read lists the resources in the AWS services that the app uses. It calls AWS itself, so that the
+// result does not depend on the providers under test.
 func (e *environment) read(t *testing.T) []liveResource {
 	r := &reader{environment: e, t: t}
 	for typ, read := range map[string]func(){

@@ -14,7 +14,7 @@ import (
 
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) != "cdkd-action" {
-		signal.Stop(early.Signals) // Ctrl-C ends the tests
+		signal.Stop(early.Signals) // restore the default, so that Ctrl-C ends the tests
 	}
 	testscript.Main(m, map[string]func(){"cdkd-action": func() { cli.Main("") }})
 }

@@ -18,8 +18,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// The sandbox's CloudFormation creates few types, so the app first gets there
-// by an export. Its assets are in the CDK's buckets, as after cdk deploy.
+// The test must start with stacks that CloudFormation manages. The emulated CloudFormation can
+// create only a few resource types, so the test deploys the app and exports it to CloudFormation
+// first. The assets are then in the CDK's bootstrap buckets, as they are after cdk deploy.
 func TestAppMigratesFromCloudFormationAndBack(t *testing.T) {
 	tier.Require(t, tier.Full)
 	c := Start(t)
@@ -27,7 +28,8 @@ func TestAppMigratesFromCloudFormationAndBack(t *testing.T) {
 	whole := func(args ...string) []string { return append(args, "**", "--app", app, "--role-arn", Roles) }
 	accounts := map[string]Account{"Dev": c.Dev, "Prod": c.Prod}
 	c.Run(0, whole("deploy", "--yes")...)
-	for _, s := range placedStacks(c) { // create the parameter that cdk bootstrap would
+	// Create the version parameter that cdk bootstrap normally creates.
+	for _, s := range placedStacks(c) {
 		client := ssm.NewFromConfig(s.account.Config(), func(o *ssm.Options) { o.Region = s.region })
 		_, err := client.PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/cdk-bootstrap/hnb659fds/version"), Value: new("30"), Type: "String", Overwrite: new(true)})
 		check(t, err)
@@ -38,13 +40,17 @@ func TestAppMigratesFromCloudFormationAndBack(t *testing.T) {
 		a.S3.PutObject(a.Parameter(Region, "/"+stage+"/bucket"), "uploads/order", []byte("data"))
 		_, err := dynamodb.NewFromConfig(a.Config()).PutItem(t.Context(), &dynamodb.PutItemInput{TableName: new(a.Parameter(Region, "/"+stage+"/table")), Item: order})
 		check(t, err)
-		a.AddFault(sandbox.Fault{ID: "delete", Action: "Invoke", Mentions: `"RequestType":"Delete"`, Delay: time.Nanosecond}) // only marks custom resource Delete requests in the log
+		// This fault has no real effect. It labels Delete requests to custom resource handlers in
+		// the request log, where checkExported looks for them.
+		a.AddFault(sandbox.Fault{ID: "delete", Action: "Invoke", Mentions: `"RequestType":"Delete"`, Delay: time.Nanosecond})
 	}
 	before := importedIDs(c)
 	if len(before) == 0 {
 		t.Fatal("CloudFormation has no resources")
 	}
-	c.Run(0, "bootstrap", "--region", Region) // only Dev's assets will move
+	// Bootstrap only the Dev account, so that Dev's assets move to cdkd-action's asset bucket while
+	// Prod's stay in the CDK's.
+	c.Run(0, "bootstrap", "--region", Region)
 
 	if output := c.Run(1, whole("deploy", "--yes")...); !strings.Contains(output, "Dev-Data in eu-west-1 was not deployed: it is managed by CloudFormation") {
 		t.Fatal("the deploy failed for another reason")
@@ -72,7 +78,8 @@ func TestAppMigratesFromCloudFormationAndBack(t *testing.T) {
 	back := whole("export", "--yes", "--include-non-importable")
 	killMigration(t, c, "ExecuteChangeSet", back)
 	c.Run(0, back...)
-	for name, id := range before { // the deploy published a new layer version from the new location
+	// Dev's assets moved to another bucket, so the deploy published version 2 of its Lambda layers.
+	for name, id := range before {
 		if strings.Contains(id, DevAccount+":layer:") {
 			before[name] = strings.TrimSuffix(id, "1") + "2"
 		}
@@ -138,8 +145,8 @@ func importedIDs(c *Cloud) map[string]string {
 	return ids
 }
 
-// killMigration kills a command once its second call of an action in Prod has taken effect,
-// and releases its locks.
+// killMigration starts a command, and kills it once its second call of a CloudFormation action in
+// the Prod account has taken effect. It then removes the locks that the command left.
 func killMigration(t *testing.T, c *Cloud, action string, args []string) {
 	t.Helper()
 	fault := c.Prod.AddFault(sandbox.Fault{Service: "cloudformation", Action: action, Nth: 2, Count: 1, After: true, Hold: true})

@@ -11,8 +11,9 @@ import (
 	"testing"
 )
 
-// namedResources returns named.json, whose resources have fixed names. OWNER is the copy that
-// the name belongs to, and COPY the one that declares it.
+// namedResources returns the resources in named.json, which have explicit physical names. They
+// contain two placeholders: OWNER for the copy of the app that a name belongs to, and COPY for the
+// copy that declares the resource.
 func namedResources(t *testing.T) (all map[string]json.RawMessage) {
 	check(t, json.Unmarshal(readFile(t, filepath.Join(everydaySource, "named.json")), &all))
 	return all
@@ -22,7 +23,9 @@ func fixedName(owner appCopy, id string) string {
 	return "named-" + string(owner) + "-" + strings.ToLower(id)
 }
 
-// withNamed returns an assembly in which one stack of a copy also declares resources of named.json.
+// withNamed copies an assembly, and adds resources from named.json to one of declarer's stacks. The
+// keys of owners select the resources. Each resource gets the physical name that belongs to the app
+// copy in its value.
 func withNamed(t *testing.T, assembly string, declarer appCopy, owners map[string]appCopy) string {
 	dir := t.TempDir()
 	check(t, os.CopyFS(dir, os.DirFS(assembly)))
@@ -39,8 +42,9 @@ func withNamed(t *testing.T, assembly string, declarer appCopy, owners map[strin
 	return dir
 }
 
-// takenNames picks three resources of named.json, each with a name that a different copy of the app
-// uses. Nine successive seeds cover every pair.
+// takenNames chooses the name conflicts for a commit sequence. It maps three resources in
+// named.json to the three other copies of the app, whose physical names they will use. Nine
+// consecutive seeds cover every combination of resource and copy.
 func (h history) takenNames(t *testing.T) map[string]appCopy {
 	ids := slices.Sorted(maps.Keys(namedResources(t)))
 	owners := map[string]appCopy{}
@@ -52,8 +56,9 @@ func (h history) takenNames(t *testing.T) map[string]appCopy {
 
 var renameAdvice = regexp.MustCompile(`(?i)\b(?:another name|rename the resource)\b`)
 
-// addNamed deploys resources whose names are taken, without reading a plan first. The user
-// changes a name only if a refusal mentions it and advises that.
+// addNamed deploys new resources whose physical names other copies of the app already use, without
+// running diff first. The deploy must fail until all of them are renamed. The simulated user
+// renames a resource only if the error mentions its name and suggests renaming.
 func (u *user) addNamed(c commit, owners map[string]appCopy) {
 	u.t.Logf("commit: add resources with the names of %v", owners)
 	for {

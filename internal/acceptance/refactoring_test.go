@@ -21,7 +21,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// The user only copies printed entries into the mapping file.
+// Renaming a construct, moving it to another stack and reverting both changes keep the data. The
+// user's only manual step is to copy the entries that the program suggests into the mapping file,
+// cdkd-moves.json.
 func TestRenameMoveAndRevertKeepAllData(t *testing.T) {
 	tier.Require(t, tier.Full)
 	c := Start(t)
@@ -65,7 +67,9 @@ func TestRenameMoveAndRevertKeepAllData(t *testing.T) {
 	wantIntact()
 	run(0, original, "diff", "--fail")
 
-	// Without its entry, the old notifications resource is deleted after the new one is created.
+	// Move the bucket, but leave its notifications custom resource out of the mapping file. The old
+	// custom resource is then deleted after the new one is created, and the bucket must still have
+	// its notifications afterwards.
 	moved = Assembly(t, "storeStack=Archive")
 	entries = printedEntries(run(1, moved, "diff"))
 	maps.DeleteFunc(entries, func(from, _ string) bool { return strings.Contains(from, ".StoreBucketNotifications") })
@@ -75,7 +79,7 @@ func TestRenameMoveAndRevertKeepAllData(t *testing.T) {
 	wantIntact()
 }
 
-// printedEntries returns the entries of the mapping file in a command's output.
+// printedEntries returns the mapping file entries that a command's output suggests.
 func printedEntries(output string) map[string]string {
 	entries := map[string]string{}
 	for _, m := range regexp.MustCompile(`(?m)^ +"(Dev-\w+\.\w+)": "(Dev-\w+\.\w+)",?$`).FindAllStringSubmatch(output, -1) {
@@ -84,8 +88,9 @@ func printedEntries(output string) map[string]string {
 	return entries
 }
 
-// fillStore writes an item, a message and an object. It returns a check that the stores
-// that Dev/Api refers to have them, and that the bucket has its site, policy and notifications.
+// fillStore writes test data to the table, queue and bucket that the stack Dev/Api uses. The
+// returned function checks that the data is still there, and that the bucket still has its website
+// files, policy and notifications.
 func fillStore(t *testing.T, a Account) (wantData func()) {
 	ctx, config := t.Context(), a.In(Region)
 	tables, queues := dynamodb.NewFromConfig(config), sqs.NewFromConfig(config)

@@ -50,7 +50,8 @@ func TestRelease(t *testing.T) {
 		}
 	}
 
-	// Prod/Api fails to switch to the new queue, so it still needs the old one.
+	// Replace a queue, and make Prod/Api fail to switch to the new queue. The old queue must
+	// survive, because Prod/Api still uses it.
 	app = Assembly(t, "jobsName=jobs")
 	const consent = "--force-stateful-recreation=JobsDF1CC2D4"
 	c.Prod.AddFault(sandbox.Fault{Action: "UpdateFunctionConfiguration", Count: 1, Code: "InvalidParameterValueException"})
@@ -82,7 +83,8 @@ func TestRelease(t *testing.T) {
 	checkEmpty(t, c.Prod)
 }
 
-// checkStage checks the effect of each handler and reference.
+// checkStage checks that each custom resource of a deployed stage has done its work, and that the
+// references between its stacks point to existing resources.
 func checkStage(t *testing.T, account Account, stage string) {
 	t.Helper()
 	published := func(region, name string) string { return account.Parameter(region, "/"+stage+"/"+name) }

@@ -50,7 +50,8 @@ func complaints(args ...string) string {
 	return output.String()
 }
 
-// Exactly the commands, flags and values that are classed as reported cause a complaint.
+// Package cdksupport must classify every command, flag and flag value of the cdk CLI. Using one of
+// them must cause an error or warning if and only if its class is Reported.
 func TestSupportTableCoversCDKCommandsAndFlags(t *testing.T) {
 	type options map[string]struct{ Choices []string }
 	var registry struct {
@@ -87,8 +88,8 @@ func TestSupportTableCoversCDKCommandsAndFlags(t *testing.T) {
 	}
 }
 
-// cdk.json has no schema, so the names come from the CLI's code: those that it
-// reads, and those that its flags override.
+// cdk.json has no schema, so the test extracts the names of settings from the cdk CLI's source: the
+// settings that the CLI reads, and the settings that its flags override.
 func TestSupportTableCoversCDKSettings(t *testing.T) {
 	code := string(installed(t, "aws-cdk/lib/index.js"))
 	read := regexp.MustCompile(`ettings\d*\??\.get\(\["(\w+)"`).FindAllStringSubmatch(code, -1)
@@ -103,7 +104,8 @@ func TestSupportTableCoversCDKSettings(t *testing.T) {
 	}
 }
 
-// Every manifest field that is reachable through supported fields is listed in package cdksupport.
+// Package cdksupport must classify every field in the CDK's manifest schemas. Fields nested in an
+// ignored or unsupported field are exempt.
 func TestSupportTableCoversManifestFields(t *testing.T) {
 	reference := regexp.MustCompile(`#/definitions/(\w+)`)
 	for _, file := range []string{"cloud-assembly", "assets", "validation-report"} {

@@ -17,23 +17,31 @@ import (
 // injected is the message of the AWS errors that the test injects.
 const injected = "rejected by the test"
 
-// rejection is the ID of a fault that lasts for one command.
+// rejection is the ID of the injected fault that makes AWS reject one request of a deploy.
+// [user.execute] removes the fault after each command.
 const rejection = "rejection"
 
-// A user knows only what the program prints, and does what it advises. Given the choice,
-// the user keeps the data.
+// A user simulates a person who knows only what the program prints, and follows its advice. Given a
+// choice between keeping and deleting data, the user keeps it.
 type user struct {
 	t    *testing.T
 	env  *environment
 	dir  string
 	live []liveResource // the account's resources after the last command that wrote anything
 
-	moves     map[string]string   // the mapping file's "resources" entries
-	deletions []string            // the mapping file's "delete" entries
-	addedWith map[string][]string // keys of moves and deletions, by the edit that they were committed with
-	forced    []string            // force-stateful-recreation, until the next success
-	consented []string            // resources whose data the user agreed to lose, until the next success
-	imported  bool                // a retained data store was imported since the last success
+	moves     map[string]string // the mapping file's "resources" entries
+	deletions []string          // the mapping file's "delete" entries
+	// addedWith maps an edit to the keys of the mapping file entries that were committed with it,
+	// so that reverting the edit can remove them.
+	addedWith map[string][]string
+	// forced lists the resources to pass in --force-stateful-recreation until a deploy succeeds.
+	forced []string
+	// consented lists the resources whose data the user has agreed to lose since the last
+	// successful deploy.
+	consented []string
+	// imported is true if the user has imported a retained data store since the last successful
+	// deploy.
+	imported bool
 }
 
 func newUser(t *testing.T, env *environment) *user {
@@ -54,7 +62,8 @@ func (u *user) deploy(assembly string) (output string, exitCode int) {
 	return u.run(assembly, append([]string{"deploy", "--yes"}, u.env.app.DeployFlags...)...)
 }
 
-// execute runs a command on dev, then checks that the other copies are unchanged.
+// execute runs a command on the dev copy of the app, then checks that the other copies are
+// unchanged.
 func (u *user) execute(assembly string, args []string) (output string, exitCode int) {
 	earlier := len(u.env.Log())
 	output, exitCode = u.start(dev, assembly, args)
@@ -75,10 +84,13 @@ func (u *user) start(c appCopy, assembly string, args []string) (output string, 
 	return fmt.Sprintf("$ cdkd-action %s\n%s", strings.Join(args, " "), text), cmd.ProcessState.ExitCode()
 }
 
-// release amends a commit until its plan passes without new advice, and deploys it. It
-// reports whether the deploy succeeded. A routine commit renames and removes nothing.
+// release runs diff on a commit and follows the printed advice until the diff succeeds with no
+// advice left to follow. It then deploys the commit, and reports whether the deploy succeeded.
+// routine means that the commit only adds resources or changes settings, so it should cause no
+// warnings.
 func (u *user) release(c commit, routine bool) bool {
-	if len(c.toggled) == 1 && c.reverts(c.toggled[0]) { // git revert includes the mapping file
+	// Like git revert, remove the mapping file entries that were committed with the edit.
+	if len(c.toggled) == 1 && c.reverts(c.toggled[0]) {
 		edit := c.toggled[0]
 		u.remove(u.addedWith[edit]...)
 		delete(u.addedWith, edit)
@@ -124,7 +136,9 @@ var (
 	warning       = regexp.MustCompile(`(?m)^.*\b(?:WARN|warning)\b.*(?:\n *cdkd-action .*)?`)
 )
 
-// follow takes the first kind of advice that changes something, and reports whether there was one.
+// follow acts on the advice in a diff's output, and reports whether it did anything. It takes only
+// the first of these steps that applies: update the mapping file, import a retained data store,
+// destroy a stack, or, if the diff failed, approve a loss of data.
 func (u *user) follow(c commit, output string, refused bool) bool {
 	moves, deletions := maps.Clone(u.moves), len(u.deletions)
 	added := func(key string) {
@@ -186,7 +200,8 @@ func (u *user) remove(keys ...string) {
 	u.deletions = slices.DeleteFunc(u.deletions, func(key string) bool { return slices.Contains(keys, key) })
 }
 
-// wantQuiet allows no mapping advice, and only the warnings that the user can follow.
+// wantQuiet fails the test if the output reports a renamed resource or contains a warning. It
+// allows only warnings that suggest an import command or the removal of a mapping file entry.
 func (u *user) wantQuiet(output string) {
 	if strings.Contains(output, "renamed or moved") {
 		u.t.Error("the commit renames nothing, but got mapping advice")

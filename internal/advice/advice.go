@@ -1,8 +1,9 @@
 // Package advice builds the commands that errors and reports tell users to run.
 //
 // The code that creates an error calls [Command] with the stacks and resources. The code that
-// reports it calls [Inputs.Complete] to add the run's flags, such as --app. In a sentence, a
-// command ends at punctuation, a backtick or a line break.
+// reports it calls [Inputs.Complete] to add the run's flags, such as --app. Complete finds the
+// commands in the message's text, and assumes that each ends at punctuation, a backtick or a line
+// break.
 package advice
 
 import (
@@ -24,7 +25,7 @@ var (
 // Command returns a command line, such as Command("state orphan", stack, "--resource", id).
 func Command(name string, args ...string) string { return "cdkd-action " + name + Words(args...) }
 
-// Words quotes arguments for a shell, each after a space.
+// Words quotes arguments for a shell and joins them, with a space before each argument.
 func Words(args ...string) string {
 	var b strings.Builder
 	for _, arg := range args {
@@ -43,7 +44,8 @@ type Inputs struct {
 	State [][2]string // flags that select the state bucket and prefix
 }
 
-// The commands that Complete knows.
+// The commands to which [Inputs.Complete] adds flags. Only the commands in onApp get the flags that
+// select the app.
 var (
 	onApp   = []string{"deploy", "diff", "destroy", "import", "export", "refactor", "orphan", "scrub"}
 	onState = []string{"rollback", "drift", "events", "force-unlock", "state list", "state show", "state resources", "state orphan", "state destroy"}
@@ -52,7 +54,8 @@ var (
 	withoutRole = []string{"bootstrap"}
 )
 
-// Complete adds the inputs to each command in text that accepts them and lacks them.
+// Complete finds the suggested commands in text, and appends the run's flags to each. It skips
+// flags that the command does not accept or already has.
 func (in Inputs) Complete(text string) string {
 	if !strings.Contains(text, "cdkd") {
 		return text
@@ -70,7 +73,9 @@ func (in Inputs) Complete(text string) string {
 		if in.Role != "" && !slices.Contains(withoutRole, name) {
 			flags = append(flags, [2]string{"--role-arn", in.Role})
 		}
-		if !slices.Contains(args, "--state-bucket") { // a command that names its bucket may also mean a different prefix
+		// If the command already names a state bucket, add no state flags, because this run's
+		// prefix may not apply to that bucket.
+		if !slices.Contains(args, "--state-bucket") {
 			flags = append(flags, in.State...)
 		}
 		for _, flag := range flags {

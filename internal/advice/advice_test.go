@@ -34,8 +34,8 @@ func TestSuggestedCommandsGetTheRunsFlags(t *testing.T) {
 	}
 }
 
-// Every command that the product's source can print is accepted by the command line,
-// with all inputs added.
+// The test finds every suggested cdkd-action command in the source code. Each must parse after
+// Inputs.Complete has added all possible flags.
 func TestPrintedCommandsParse(t *testing.T) {
 	in := advice.Inputs{
 		App:   [][2]string{{"--app", "cdk.out"}, {"--working-directory", "infra"}, {"--context", "a=b"}, {"--region", "eu-west-1"}, {"--behavior-version", "3"}},
@@ -73,7 +73,8 @@ var (
 	verb    = regexp.MustCompile(`%(\[\d\])?[sv]`)
 )
 
-// commandsIn returns the commands of a string literal or a call of advice.Command.
+// commandsIn returns the cdkd-action commands that a string literal mentions, or that a call of
+// advice.Command builds.
 func commandsIn(node ast.Node) (all []string) {
 	switch node := node.(type) {
 	case *ast.BasicLit:
@@ -94,7 +95,7 @@ func commandsIn(node ast.Node) (all []string) {
 func sample(e ast.Expr) string {
 	switch e := e.(type) {
 	case *ast.BasicLit:
-		text, _ := strconv.Unquote(e.Value) // "" for a number
+		text, _ := strconv.Unquote(e.Value) // a number literal gives ""
 		return text
 	case *ast.BinaryExpr:
 		return sample(e.X) + sample(e.Y)
@@ -118,7 +119,8 @@ func parse(line string) error {
 	command := ci.Program{Surface: ci.New(nil, io.Discard, io.Discard), Run: func(context.Context, *ci.Inputs) error { return nil }}.Command()
 	command.SetArgs(strings.Fields(line)[1:])
 	err := command.Execute()
-	if in, ok := err.(*ci.InputError); ok && in.Page() == guide.Consent { // on a terminal, the command would prompt instead of failing
+	// Missing confirmation is not a parse error: on a terminal, the command prompts for it.
+	if in, ok := err.(*ci.InputError); ok && in.Page() == guide.Consent {
 		return nil
 	}
 	return err

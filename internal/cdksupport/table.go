@@ -1,7 +1,7 @@
 package cdksupport
 
-// A row lists scopes and names separated by spaces. The first matching row applies,
-// and one without scopes matches all.
+// A row assigns a class to a group of CDK features. scopes and names are space-separated lists, and
+// empty scopes match any scope. [Of] uses the first row that matches.
 type row struct {
 	class                 Class
 	scopes, names, advice string
@@ -96,7 +96,8 @@ var table = map[Kind][]row{
 	},
 
 	Field: {
-		// The run's own credentials replace the bootstrap stack and its roles.
+		// These fields name the CDK's bootstrap stack and its roles. cdkd-action ignores them,
+		// because it calls AWS with the run's own credentials.
 		{Harmless, "", `assumeRoleAdditionalOptions assumeRoleArn assumeRoleExternalId bootstrapStackVersionSsmParameter
 			cloudFormationExecutionRoleArn lookupRole lookupRoleArn lookupRoleExternalId requiresBootstrapStackVersion`, ""},
 
@@ -114,7 +115,8 @@ var table = map[Kind][]row{
 		{Harmless, "TreeArtifactProperties FeatureFlagReportProperties PropertyMutationMetadataEntry", "file flags module propertyName stackTrace", ""},
 		{Applied, "MetadataEntry Tag", "data key trace type value", ""},
 		{Applied, "FileAssetMetadataEntry", "artifactHashParameter id packaging path s3BucketParameter s3KeyParameter sourceHash", ""},
-		// The images of the legacy synthesizer get one warning each.
+		// Container image assets of the CDK's legacy stack synthesizer are not supported. These
+		// fields need no advice, because the image as a whole gets a warning.
 		{Reported, "ContainerImageAssetMetadataEntry", `buildArgs buildContexts buildSecrets buildSsh cacheDisabled cacheFrom cacheTo file id
 			imageNameParameter imageTag networkMode outputs packaging path platform repositoryName sourceHash target`, ""},
 

@@ -40,16 +40,19 @@ type account struct {
 	t        *testing.T
 	dir, url string
 	behavior behavior
-	consent  bool // commands may replace and delete data stores
+	consent  bool // deploy and diff get --force-stateful-recreation
 	env      []string
 
-	mu        sync.Mutex
-	changes   []request
-	stacks    []url.Values
-	interrupt func(request) bool // if it returns true, the request is never answered
+	mu      sync.Mutex
+	changes []request
+	stacks  []url.Values
+	// interrupt is called after each write request has taken effect. If it returns true, the client
+	// gets no response.
+	interrupt func(request) bool
 }
 
-// A request changes a queue or a parameter.
+// A request is an API call that changes an SQS queue or an SSM parameter. Requests are recorded so
+// that a later test can replay them to recreate the resources.
 type request struct {
 	Target string
 	Body   json.RawMessage
@@ -87,7 +90,7 @@ func newAccount(t *testing.T, b behavior) *account {
 func (a *account) serve(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		return // the client is gone
+		return // the client has disconnected
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	if form, err := url.ParseQuery(string(body)); err == nil && slices.Contains([]string{"CreateStack", "CreateChangeSet", "ExecuteChangeSet"}, form.Get("Action")) {
@@ -169,7 +172,8 @@ func (a *account) wantExit(want int, line string) {
 	}
 }
 
-// runInterrupted sends a signal once a request that contains text has taken effect.
+// runInterrupted runs a command, and sends it a signal once a request that contains text has taken
+// effect. That request gets no response.
 func (a *account) runInterrupted(line string, signal os.Signal, text string) ([]byte, int) {
 	a.t.Helper()
 	var stdout bytes.Buffer
@@ -227,7 +231,7 @@ func (a *account) restore(archive []byte) {
 		if f.Name == cloudFile {
 			check(a.t, json.Unmarshal(f.Data, &cloud))
 		} else if strings.HasPrefix(f.Name, "cdkd-password-hashes/") {
-			a.S3.PutObject(bucket, f.Name, bytes.TrimSpace(f.Data)) // txtar adds a newline
+			a.S3.PutObject(bucket, f.Name, bytes.TrimSpace(f.Data)) // remove the newline that txtar added
 		} else {
 			a.S3.PutObject(bucket, f.Name, backdated(f.Data))
 		}
@@ -240,7 +244,8 @@ func (a *account) restore(archive []byte) {
 	for _, form := range cloud.Stacks {
 		_, _, err := a.CloudFormation.Answer(a.t.Context(), region, form)
 		check(a.t, err)
-		form.Set("Action", "DescribeStacks") // ends CREATE_IN_PROGRESS
+		// An emulated stack stays CREATE_IN_PROGRESS until it is polled, so describe it once.
+		form.Set("Action", "DescribeStacks")
 		_, _, err = a.CloudFormation.Answer(a.t.Context(), region, form)
 		check(a.t, err)
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/sqs"
 )
 
-// In this bucket, the stack has created the queue Own and adopted the queue Jobs.
+// adopted is a scenario in which an earlier release created the queue Own, and silently adopted the
+// queue Jobs because a queue with that name already existed.
 var adopted = scenario{name: "adopted", since: fourthRelease, marker: "state.json --", write: func(a *account) {
 	create := request{"AmazonSQS.CreateQueue", []byte(`{"QueueName": "jobs"}`)}
 	a.send(create)
@@ -24,7 +25,8 @@ func TestAdoptedResourceStaysInState(t *testing.T) {
 	})
 }
 
-// These are the steps of the upgrade guide.
+// The test follows the upgrade guide: find a silently adopted resource by its ownership tag, remove
+// it from state, and give the stack's own resource another name.
 func TestAdoptedResourceCanBeFoundAndReleased(t *testing.T) {
 	adopted.forEachBucket(t, func(a *account) {
 		a.consent = false

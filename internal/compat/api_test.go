@@ -18,7 +18,8 @@ import (
 
 const module = "github.com/org/cdkd-action"
 
-// TestGoAPIStaysCompatible compares the public packages with each release's export data.
+// TestGoAPIStaysCompatible uses apidiff to compare the public packages with the API that was
+// recorded for each release.
 func TestGoAPIStaysCompatible(t *testing.T) {
 	t.Parallel()
 	files := token.NewFileSet()
@@ -60,9 +61,9 @@ func incompatibilities(released, current []*types.Package) (messages []string) {
 	return messages
 }
 
-// adoptInternalTypes attributes internal types to the public package that aliases
-// them, which is the only name that users have for them. apidiff would otherwise
-// reject a move behind an alias and not compare the type's fields and methods.
+// adoptInternalTypes makes each internal type that p exports through an alias look as if p declared
+// it, since users know the type only by the alias. Without this, apidiff reports moving a type to
+// an internal package as a breaking change, and does not compare the type's fields and methods.
 func adoptInternalTypes(p *types.Package) {
 	for _, name := range p.Scope().Names() {
 		alias, ok := p.Scope().Lookup(name).(*types.TypeName)
@@ -126,7 +127,8 @@ func publicPackages(t *testing.T, files *token.FileSet) (public []*types.Package
 	}
 	config := &packages.Config{Mode: packages.NeedName | packages.NeedTypes, Fset: files}
 	if *record != "" {
-		config.BuildFlags = []string{"-trimpath"} // export data contains file names
+		// Keep local paths out of the recorded API, which includes source file names.
+		config.BuildFlags = []string{"-trimpath"}
 	}
 	loaded, err := packages.Load(config, paths...)
 	check(t, err)

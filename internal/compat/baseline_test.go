@@ -13,7 +13,7 @@ import (
 
 var record = flag.String("record", "", "write testdata/`COMMIT`; for record.sh only")
 
-// A release is a released commit.
+// A release identifies an earlier release of the program by its commit hash.
 type release string
 
 const (
@@ -25,10 +25,11 @@ const (
 
 var releases = []release{firstRelease, secondRelease, thirdRelease, fourthRelease}
 
-// A behavior is a behavior version; "" leaves it unset.
+// A behavior is a value of --behavior-version, or "" for a run that does not set one.
 type behavior string
 
-// behaviors returns the behavior versions under which the release was recorded.
+// behaviors returns the behavior versions with which the release's files in testdata were
+// generated.
 func (r release) behaviors() []behavior {
 	switch r {
 	case thirdRelease:
@@ -39,10 +40,11 @@ func (r release) behaviors() []behavior {
 	return []behavior{""}
 }
 
-// upgrades maps a recorded version to the next one.
+// upgrades maps a behavior version to the next one. State that was written under the first version
+// is also tested under the second.
 var upgrades = map[behavior]behavior{"2": "3", "3": "4"}
 
-// qualify adds the version to the name of a file or test.
+// qualify appends the behavior version to the name of a file or test, as in "failed-v2".
 func (b behavior) qualify(name string) string {
 	if b == "" {
 		return name
@@ -50,7 +52,8 @@ func (b behavior) qualify(name string) string {
 	return name + "-v" + string(b)
 }
 
-// releasesSince returns a release and the later ones, or only the one being recorded.
+// releasesSince returns first and all later releases. With -record, it omits all but the release
+// that is being recorded.
 func releasesSince(first release) []release {
 	since := slices.Clone(releases[slices.Index(releases, first):])
 	return slices.DeleteFunc(since, func(r release) bool { return *record != "" && *record != string(r) })
@@ -62,7 +65,8 @@ func forReleases(t *testing.T, since release, test func(*testing.T, release)) {
 	}
 }
 
-// baseline returns a file written by the release. With -record, it writes the file first.
+// baseline returns the contents of a file in the release's testdata directory. With -record, it
+// first writes the result of generate to that file.
 func (r release) baseline(t *testing.T, name string, generate func() []byte) []byte {
 	t.Helper()
 	file := filepath.Join("testdata", string(r), name)
@@ -75,14 +79,16 @@ func (r release) baseline(t *testing.T, name string, generate func() []byte) []b
 	return data
 }
 
-// A surface lists, by subject, the features that users can depend on.
+// A surface lists the parts of the program's interface that users can depend on. It maps a subject,
+// such as a command, to its features, such as flags.
 type surface map[string][]string
 
 func (s surface) add(subject string, features ...string) {
 	s[subject] = append(s[subject], features...)
 }
 
-// wantSuperset fails for every feature of a release that s lacks.
+// wantSuperset fails the test if s lacks a feature that an earlier release had. since is the oldest
+// release to check, and name is the file in testdata that lists a release's features.
 func (s surface) wantSuperset(t *testing.T, since release, name string) {
 	forReleases(t, since, func(t *testing.T, r release) { s.compare(t, r, name) })
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// deployed are the resources of each app. A key includes the flags that plan the app.
+// deployed lists the resources that must exist after each app is deployed. Each key is the app's
+// directory, followed by the flags that diff needs to report no changes.
 var deployed = map[string][]string{
 	"v1":     {"App-Pointer=App-Queue", "App-Queue", "settings-1"},
 	"v2":     {"App-Added=added", "App-Pointer=renamed", "renamed", "settings-2"},
@@ -27,8 +28,9 @@ var deployed = map[string][]string{
 	"shared --all --parameters Name=new": {"Web-Pointer=new", "new"},
 }
 
-// A continuation is a command of the current program and the app that must be deployed afterwards.
-// A command that starts with "!" must fail.
+// A continuation is a command that the current program runs on an earlier release's state bucket. A
+// command that starts with "!" must fail. app is the key in [deployed] of the resources expected
+// afterwards, or "" for none.
 type continuation struct{ command, app string }
 
 var (
@@ -39,10 +41,14 @@ var (
 )
 
 type scenario struct {
-	name          string
-	since         release
-	write         func(*account) // creates the bucket's contents; runs only when a release is recorded
-	marker        string         // text that the recorded bucket must contain
+	name  string
+	since release
+	// write runs the commands that fill the state bucket. It is called only with -record, when an
+	// earlier release runs those commands.
+	write func(*account)
+	// marker is text that the recorded bucket must contain, to show that write had the intended
+	// result.
+	marker        string
 	continuations []continuation
 }
 
@@ -127,14 +133,17 @@ func scenarioNamed(name string) scenario {
 	return scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == name })]
 }
 
-// A releasedBucket is a scenario's result, and the behavior version that continues from it.
+// A releasedBucket is a state bucket that an earlier release wrote for a scenario, with the
+// behavior version under which the current program is tested on it.
 type releasedBucket struct {
 	name     string
 	behavior behavior
 	archive  []byte
 }
 
-// buckets returns the bucket of each release and behavior version, and again under the next version.
+// buckets returns the scenario's recorded state buckets, one for each release and behavior version.
+// A bucket whose version is in [upgrades] is returned a second time with the next version, to test
+// that upgrade.
 func (s scenario) buckets(t *testing.T) (all []releasedBucket) {
 	for _, r := range releasesSince(s.since) {
 		for _, b := range r.behaviors() {
@@ -169,7 +178,8 @@ func (s scenario) forEachBucket(t *testing.T, test func(*account)) {
 	}
 }
 
-// TestStateFromEarlierReleasesStillWorks continues from state buckets that the releases wrote.
+// TestStateFromEarlierReleasesStillWorks runs the current program's commands on state buckets that
+// earlier releases wrote.
 func TestStateFromEarlierReleasesStillWorks(t *testing.T) {
 	t.Parallel()
 	for _, s := range scenarios {
@@ -186,7 +196,9 @@ func TestStateFromEarlierReleasesStillWorks(t *testing.T) {
 
 func (c continuation) run(a *account) {
 	if c == update && a.behavior != "" {
-		c.command += " --parameters Value=added" // an omitted parameter would keep its value
+		// From behavior version 2, an omitted parameter keeps its previous value, so pass the value
+		// that the test expects.
+		c.command += " --parameters Value=added"
 	}
 	if command, fails := strings.CutPrefix(c.command, "! "); fails {
 		a.consent = false

@@ -82,7 +82,8 @@ func TestSetupAndSlimActionsStayCompatible(t *testing.T) {
 			action := readAction(t, "../../"+dir+"/action.yml")
 			for name, in := range action.Inputs {
 				s.add(dir, fmt.Sprintf("input %s, required %t, default %q", name, in.Required, in.Default))
-				// Without a declared default, the program applies its own.
+				// If slim/action.yml declares no default for an input, the program's built-in
+				// default applies, so that value counts as the default too.
 				for _, own := range ci.Table() {
 					if dir == "slim" && own.Name == name && in.Default == "" {
 						s.add(dir, fmt.Sprintf("input %s, required %t, default %q", name, in.Required, own.Default))

@@ -83,7 +83,8 @@ type session struct {
 	surface
 }
 
-// useTemplateInS3 gives the nested stack a URL to which an export can upload its template.
+// useTemplateInS3 points the nested stack's template URL at an S3 bucket, so that the export
+// command can upload the template there.
 func (s *session) useTemplateInS3() {
 	file := filepath.Join(s.dir, "nested", "App.json")
 	text, err := os.ReadFile(file)
@@ -132,7 +133,9 @@ func (s *session) addMembers(subject, path string, v any) {
 	switch v := v.(type) {
 	case map[string]any:
 		s.add(subject, path+" object")
-		if name == "observedProperties" { // its members come from the emulator
+		// The fields of observedProperties depend on the AWS emulator rather than on the program,
+		// so they are not compared.
+		if name == "observedProperties" {
 			return
 		}
 		for member, value := range v {
@@ -145,7 +148,8 @@ func (s *session) addMembers(subject, path string, v any) {
 		}
 	case string:
 		switch name {
-		case "outcome", "failureReason", "changeType", "action", "stage": // scripts branch on these
+		// Users' scripts branch on these fields, so compare their values and not only their types.
+		case "outcome", "failureReason", "changeType", "action", "stage":
 			s.add(subject, fmt.Sprintf("%s %q", path, v))
 		default:
 			s.add(subject, path+" string")

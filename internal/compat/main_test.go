@@ -15,7 +15,7 @@ import (
 // TestMain puts the current program on PATH. record.sh replaces it with the released one.
 func TestMain(m *testing.M) {
 	if filepath.Base(os.Args[0]) != program {
-		signal.Stop(early.Signals) // so that Ctrl-C ends the tests
+		signal.Stop(early.Signals) // restore the default, so that Ctrl-C ends the tests
 	}
 	testscript.Main(m, map[string]func(){program: func() { cli.Main("") }})
 }

@@ -47,7 +47,8 @@ func TestAlarmMonitoringResumesAfterUpgrade(t *testing.T) {
 	})
 }
 
-// The monitored deploy has served traffic, so its new queue may hold messages.
+// The earlier release was killed while it monitored alarms after a deploy. The deploy's new queue
+// was already in use and may hold messages, so a rollback must not delete it.
 func TestRollbackOfAMonitoredReleaseRetainsItsQueue(t *testing.T) {
 	scenarioNamed("monitored").forEachBucket(t, func(a *account) {
 		a.wantExit(2, rollback.command)

@@ -18,8 +18,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// TestIAMPoliciesFromEarlierReleasesStillSuffice runs the demo app under the policies that a release printed for it.
-// Any other request is denied, as it would be for a role created then.
+// TestIAMPoliciesFromEarlierReleasesStillSuffice runs the demo app under the policies that a
+// release printed for it. Requests that those policies do not allow are denied, as they are for a
+// user who has not updated the role.
 func TestIAMPoliciesFromEarlierReleasesStillSuffice(t *testing.T) {
 	t.Parallel()
 	forReleases(t, secondRelease, func(t *testing.T, r release) {
@@ -49,7 +50,7 @@ func testPolicies(t *testing.T, r release, b behavior) {
 		exit          int
 	}{
 		{"plan", "diff --app shop/cdk.out", 0},
-		{"plan", "deploy --app shop/cdk.out", 1}, // the policy is enforced
+		{"plan", "deploy --app shop/cdk.out", 1}, // must fail, which shows that the policy is enforced
 		{"deploy", "deploy --app shop/cdk.out", 0},
 		{"deploy", "deploy --app shop/cdk.out.changed", 0},
 		{"plan", "diff --app shop/cdk.out.changed --fail", 0},
@@ -71,7 +72,7 @@ func (ro role) enforce(t *testing.T, next http.Handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		body, err := io.ReadAll(r.Body)
 		if err != nil {
-			return // the client is gone
+			return // the client has disconnected
 		}
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		request := sandbox.Identify(r, body)
@@ -92,7 +93,8 @@ type forbidden struct{ http.ResponseWriter }
 
 func (w forbidden) WriteHeader(int) { w.ResponseWriter.WriteHeader(http.StatusForbidden) }
 
-// allows checks the action. It checks the resource only for S3, where the request determines the ARN.
+// allows reports whether the role's policies allow a request. It checks the resource only for S3,
+// where the ARN follows from the request. For other services it checks only the action.
 func (ro role) allows(r sandbox.Request) bool {
 	for _, policy := range ro.Policies {
 		for _, s := range policy.Statement {
@@ -101,7 +103,8 @@ func (ro role) allows(r sandbox.Request) bool {
 			}
 		}
 	}
-	return r.Service == "" || r.Action == "GetCallerIdentity" // neither needs a permission
+	// Unsigned requests, which have no service, and GetCallerIdentity need no permission.
+	return r.Service == "" || r.Action == "GetCallerIdentity"
 }
 
 func matchesAny(patterns []string, text string) bool {
@@ -110,7 +113,8 @@ func matchesAny(patterns []string, text string) bool {
 	})
 }
 
-// IAM's names, where they differ from the API's.
+// These maps translate API service and operation names to their names in IAM policies, where the
+// two differ.
 var (
 	iamServices = map[string]string{"monitoring": "cloudwatch", "cloudcontrolapi": "cloudformation", "tagging": "tag"}
 	iamActions  = map[string]string{
@@ -131,6 +135,8 @@ var (
 )
 
 func iamAction(r sandbox.Request) string {
-	route, _ := path.Split(r.Action) // the sandbox has no name for some REST operations
+	// For some REST operations, Action is a method and path such as "GET /schedules/NAME". Remove
+	// the resource's name.
+	route, _ := path.Split(r.Action)
 	return cmp.Or(iamServices[r.Service], r.Service) + ":" + cmp.Or(iamActions[r.Action], iamActions[route], r.Action)
 }

@@ -10,12 +10,14 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// forBuckets runs test on each bucket that the releases since f6be3eb7 wrote with write.
+// forBuckets runs test on each recorded state bucket of a scenario, for release f6be3eb7 and later.
+// name, marker and write are the fields of the [scenario].
 func forBuckets(t *testing.T, name, marker string, write, test func(*account)) {
 	scenario{name: name, since: thirdRelease, write: write, marker: marker}.forEachBucket(t, test)
 }
 
-// inWorkflow runs the next commands for a commit of the history c1, c2, c3.
+// inWorkflow makes later commands run as if in a GitHub workflow for the given commit. The fake
+// repository has the commits c1, c2 and c3, in that order.
 func (a *account) inWorkflow(commit string) {
 	hub := githubtest.New()
 	a.t.Cleanup(hub.Close)

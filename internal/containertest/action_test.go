@@ -67,7 +67,7 @@ func TestAction(t *testing.T) {
 	}
 
 	if !*built {
-		build(t, full) // without a target, as the runner builds it
+		build(t, full) // no --target, as when GitHub's runner builds the image
 	}
 	t.Run("the full image can synthesize and build images", func(t *testing.T) {
 		for _, program := range []string{"cdkd-action", "/cdkd-action-post", "node", "npm", "git", "docker"} {
@@ -114,7 +114,7 @@ func testDeploy(t *testing.T) {
 	a.wantRecorded(t, "ShopStorage", "AWS::DynamoDB::Table", "AWS::S3::Bucket", "AWS::SNS::Topic", "AWS::SSM::Parameter")
 	a.wantRecorded(t, "ShopOrders", "AWS::SQS::Queue", "AWS::Lambda::Function", "AWS::Scheduler::Schedule")
 
-	again := a.step(t, "cdk.out", map[string]string{"all": "true"}) // deploy is the default
+	again := a.step(t, "cdk.out", map[string]string{"all": "true"}) // the default command is deploy
 	a.wantResult(t, again, runner.Success, 0, map[string]string{"outcome": "no-change", "changed": "false", "created": "0"})
 
 	unknown := a.step(t, "cdk.out", map[string]string{"stacks": "NoSuchStack"})
@@ -147,7 +147,8 @@ func testPullRequest(t *testing.T) {
 
 func testCancel(t *testing.T) {
 	a := newAccount(t)
-	// Held calls are dropped in the end, so they have no effect.
+	// Block all CreateQueue calls. They are dropped when they are released, so they never create a
+	// queue.
 	held := a.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true, Drop: true})
 	step := a.start(t, "cdk.out", map[string]string{"all": "true"})
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -163,7 +164,7 @@ func testCancel(t *testing.T) {
 	if running, err := step.Running(t.Context()); err != nil || running {
 		t.Errorf("the container runs: %t, %v; want it stopped", running, err)
 	}
-	// Completed creates are in state; the held one is not.
+	// The resources that were created are in state, but the queue whose create was blocked is not.
 	a.wantRecorded(t, "ShopStorage", "AWS::DynamoDB::Table", "AWS::S3::Bucket", "AWS::SNS::Topic", "AWS::SSM::Parameter")
 	if types := a.recorded(t, "ShopOrders"); slices.Contains(types, "AWS::SQS::Queue") {
 		t.Errorf("the state of ShopOrders has a queue that was never created: %q", types)
@@ -175,8 +176,8 @@ func testCancel(t *testing.T) {
 	a.wantRecorded(t, "ShopOrders", "AWS::SQS::Queue", "AWS::Lambda::Function", "AWS::Scheduler::Schedule")
 }
 
-// An awsAccount is a sandbox that is bootstrapped for the CDK, and a job that
-// has the example in its workspace.
+// An awsAccount combines an emulated account that is bootstrapped for the CDK with a GitHub job
+// whose workspace contains the example app.
 type awsAccount struct {
 	*sandbox.Sandbox
 	action *runner.Action
@@ -227,7 +228,7 @@ func newAccountWith(t *testing.T, opt sandbox.Options, region string) *awsAccoun
 		"GITHUB_RUN_ID":      "1",
 		"GITHUB_RUN_ATTEMPT": "1",
 		"GITHUB_SERVER_URL":  "https://github.example",
-		"GITHUB_API_URL":     "http://127.0.0.1:9", // a push has no comment to write
+		"GITHUB_API_URL":     "http://127.0.0.1:9", // unused, because a run for a push posts no comment
 		"RUNNER_OS":          "Linux",
 	}}
 	for _, entry := range s.Env() {
@@ -260,7 +261,8 @@ func (a *awsAccount) start(t *testing.T, app string, with map[string]string) *ru
 	return a.startUse(t, a.use(slim, app, with))
 }
 
-// use is a step that uses the Action.
+// use returns the definition of a workflow step that runs the Action with the given image, app and
+// inputs.
 func (a *awsAccount) use(image, app string, with map[string]string) runner.Use {
 	with = maps.Clone(with)
 	with["app"], with["state-bucket"] = app, bucket
@@ -328,7 +330,7 @@ func (a *awsAccount) wantResult(t *testing.T, r *runner.Result, conclusion runne
 	}
 }
 
-// recorded returns the resource types in a stack's record.
+// recorded returns the resource types in a stack's state file.
 func (a *awsAccount) recorded(t *testing.T, stack string) []string {
 	t.Helper()
 	o, ok := a.S3.Object(bucket, "cdkd/"+stack+"/"+region+"/state.json")

@@ -19,7 +19,8 @@ var (
 	artifactsDir = flag.String("artifacts-dir", "", "the directory with the release's archives")
 )
 
-// TestRelease deploys the example with each of a release's three actions.
+// TestRelease deploys the example app with each of a release's three actions: the default action,
+// slim and setup.
 func TestRelease(t *testing.T) {
 	if *released == "" {
 		t.Skip("runs with -released")

@@ -68,8 +68,9 @@ func testInit(t *testing.T) {
 	}
 }
 
-// initialize runs init and bootstrap. Jobs then get an endpoint and an OIDC token that is
-// checked against the generated roles, but no credentials and no region.
+// initialize runs the init and bootstrap commands in repo. Later jobs get no AWS credentials or
+// region. They must assume one of the generated roles with an OIDC token, which is checked against
+// the role's trust policy.
 func (w *workflows) initialize(t *testing.T, repo checkout, flags ...string) {
 	program := binary(t)
 	for _, args := range [][]string{append([]string{"init", "--region", region, "--account", account}, flags...), {"bootstrap", "--region", region}} {

@@ -9,8 +9,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// The post step waits for a container whose client was killed, shows the rest of its log, and does
-// not wrongly report a cancellation.
+// If the runner's docker client is killed, the Action's container keeps running. The post step must
+// wait for the container, show the rest of its log, and not report that the deploy was cancelled.
 func testOutlived(t *testing.T) {
 	s := &scene{awsAccount: newAccountWith(t, sandbox.Options{}, place), t: t}
 	w := work{queues: 4}

@@ -11,7 +11,8 @@ import (
 // runnerUID owns the workspace. As on a hosted runner, it is never root.
 var runnerUID = cmp.Or(os.Geteuid(), 1001)
 
-// mountedDir is t.TempDir for a directory in which containers create files as root.
+// mountedDir returns a temporary directory to mount in containers. Unlike with plain t.TempDir, its
+// cleanup can also remove the files that containers created as root.
 func mountedDir(t *testing.T) string {
 	dir := t.TempDir()
 	t.Cleanup(func() {

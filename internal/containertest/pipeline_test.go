@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// testPipeline takes the generated workflows through three merges, a failed deploy and a
-// rerun of the first job. act has neither queues nor environment reviewers.
+// testPipeline runs the workflows that init generates through three merges, a failed deploy and a
+// rerun of the first commit's deploy. It cannot test concurrency queues or required reviewers,
+// because nektos/act supports neither.
 func testPipeline(t *testing.T) {
 	w := newWorkflows(t)
 	w.write(t, "app/package-lock.json", "{}")
@@ -61,7 +62,9 @@ func testPipeline(t *testing.T) {
 	}
 
 	unlock := `{"inputs": {"environment": "prod", "command": "force-unlock", "stack": "Prod-Shop"}}`
-	w.jobEnv = append(w.jobEnv, "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=manual-prod&ref=refs/heads/main") // set here because this job skips the download stub, which normally sets it
+	// The download-artifact stub normally sets the URL for OIDC tokens. This job skips that step,
+	// so set the URL here.
+	w.jobEnv = append(w.jobEnv, "ACTIONS_ID_TOKEN_REQUEST_URL="+w.issuer+"/token?job=manual-prod&ref=refs/heads/main")
 	unnamed := `{"inputs": {"environment": "dev", "command": "rollback"}}`
 	if log, err := w.act(t, repo, "cdkd-manual.yml", "workflow_dispatch", unnamed); err == nil || !strings.Contains(log, "Failure - Main Require a stack name") {
 		t.Errorf("a rollback without a stack name: %v\n%s", err, log)

@@ -21,15 +21,21 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// testPreviews runs the workflow and the lines from init --previews, with the real CDK and
-// its handlers. CloudFormation has production in the same account, and a stack that both use.
+// testPreviews tests pull request previews with the workflow and the app code that init --previews
+// generates, using the real CDK and its custom resource handlers. In the same account,
+// CloudFormation manages the production stacks and a stack that production shares with the
+// previews. Those stacks must not change.
 func testPreviews(t *testing.T) {
 	p := newPreviews(t)
 	before, firstRequest := p.resources(), len(p.Log())
 	for _, name := range []string{"Prod-", "prod-", "Shared-"} {
 		for _, service := range []string{"dynamodb", "sqs", "sns", "s3", "iam", "lambda", "cloudformation"} {
-			if name != "Shared-" || service == "sns" { // previews pass the topic's ARN to other services
-				p.AddFault(sandbox.Fault{ID: "production " + name + service, Service: service, Mentions: name, Changing: true, Delay: time.Nanosecond}) // only marks writes to production in the log
+			// For the shared stack, watch only SNS, because previews legitimately mention the
+			// shared topic's ARN in requests to other services.
+			if name != "Shared-" || service == "sns" {
+				// This fault has no real effect. It labels writes to production resources in the
+				// request log, which is checked below.
+				p.AddFault(sandbox.Fault{ID: "production " + name + service, Service: service, Mentions: name, Changing: true, Delay: time.Nanosecond})
 			}
 		}
 	}
@@ -63,7 +69,9 @@ func testPreviews(t *testing.T) {
 	p.succeed(p.act(t, p.repo, previewWorkflow, "schedule", "{}"))
 	p.wantState(7, "Deployed 3 stacks")
 	p.closeAtOnce(7)
-	live := map[string]bool{} // whether each environment's latest successful deployment is active; GitHub deactivates earlier ones
+	// live records whether the latest successful deployment of each GitHub environment is still
+	// active. GitHub itself deactivates the earlier deployments.
+	live := map[string]bool{}
 	for _, d := range p.hub.Deployments() {
 		if d.Statuses[1].State == "success" {
 			live[d.Environment] = d.Statuses[len(d.Statuses)-1].State != "inactive"
@@ -106,7 +114,8 @@ func newPreviews(t *testing.T) *previews {
 	p := &previews{t: t, cloud: acceptance.Start(t).Dev, program: binary(t), heads: map[int]string{}}
 	p.workflows = newWorkflowsIn(t, &awsAccount{Sandbox: p.cloud.Sandbox, env: map[string]string{}})
 	p.check(os.Remove(filepath.Join(p.home, "bin/npx")))
-	p.check(os.Symlink(acceptance.Modules(t), filepath.Join(p.home, "node_modules"))) // in a parent directory of every checkout, where Node.js finds it
+	// Put node_modules in a parent directory of every checkout, where Node.js finds it.
+	p.check(os.Symlink(acceptance.Modules(t), filepath.Join(p.home, "node_modules")))
 	app := readTrimmed(t, "testdata/previews.js")
 	p.write(t, "app/app.js", app)
 	p.write(t, "app/.gitignore", "cdk.out")
@@ -115,7 +124,8 @@ func newPreviews(t *testing.T) *previews {
 	p.edit("")
 	p.repo = newCheckout(t, filepath.Join(p.home, "app"))
 
-	// The sandbox's CloudFormation creates few types, so production gets there by an export.
+	// CloudFormation must manage the production stacks. The emulated CloudFormation can create only
+	// a few resource types, so deploy the stacks and then export them to CloudFormation.
 	_, err := ssm.NewFromConfig(p.Config()).PutParameter(t.Context(), &ssm.PutParameterInput{Name: new("/cdk-bootstrap/hnb659fds/version"), Value: new("30"), Type: "String"})
 	p.check(err)
 	p.cli("deploy ** --behavior-version 4 --yes")
@@ -133,7 +143,9 @@ func newPreviews(t *testing.T) *previews {
 	p.issuer = oidctest.Start(t, p.repo.dir, repository, p.URL)
 	p.jobEnv = []string{
 		"AWS_ENDPOINT_URL=" + p.URL, "AWS_ENDPOINT_URL_STS=" + p.issuer, "ISSUER=" + p.issuer, "ACTIONS_ID_TOKEN_REQUEST_TOKEN=request-token",
-		"ACTIONS_ID_TOKEN_REQUEST_URL=" + p.issuer + "/token?job=sweep&ref=refs/heads/main", // the download step replaces it in other jobs
+		// This OIDC token URL is for the sweep job. In the other jobs, the download-artifact stub
+		// overrides it.
+		"ACTIONS_ID_TOKEN_REQUEST_URL=" + p.issuer + "/token?job=sweep&ref=refs/heads/main",
 		"CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true", "npm_config_offline=true",
 	}
 	return p
@@ -195,8 +207,8 @@ func (p *previews) closeAtOnce(numbers ...int) {
 	runs.Wait()
 }
 
-// wantState checks that a pull request has exactly one comment, so that no outdated result is
-// shown, and that it contains the texts.
+// wantState checks that a pull request has exactly one comment, and that the comment contains all
+// of texts. A second comment would show an outdated result.
 func (p *previews) wantState(number int, texts ...string) {
 	p.t.Helper()
 	if comments := p.hub.Comments(repository, number); len(comments) != 1 {
@@ -207,7 +219,8 @@ func (p *previews) wantState(number int, texts ...string) {
 	p.wantComment(p.t, number, texts...)
 }
 
-// resources omits the log groups that Lambda creates.
+// resources lists the account's resources and API Gateway's logging role. It omits the log groups
+// that Lambda creates by itself.
 func (p *previews) resources() []string {
 	all := slices.DeleteFunc(p.cloud.Resources(), func(r string) bool { return strings.HasPrefix(r, "log-group /aws/lambda/") })
 	client := apigateway.NewFromConfig(p.Config())

@@ -43,7 +43,9 @@ func testRepairs(t *testing.T) {
 		}
 		return *out.Configuration.CodeSha256
 	}
-	// manual wants success, or a failure whose log matches the expression.
+	// manual runs the manually triggered workflow with the given name-value pairs as inputs. If
+	// failure is "", the workflow must succeed. Otherwise it must fail with a log that matches
+	// failure as a regular expression.
 	manual := func(failure string, inputs ...string) string {
 		t.Helper()
 		form := map[string]string{"environment": "prod", "command": "deploy", "stack": "Prod-Shop"}

@@ -72,7 +72,7 @@ func testSetup(t *testing.T) {
 	}))
 	defer releases.Close()
 
-	// The actions as a release commit has them.
+	// Install the setup action as a release has it, with a pinned version and checksums.
 	if err := os.CopyFS(filepath.Join(w.home, "cdkd-action/setup"), os.DirFS(filepath.Join(root, "setup"))); err != nil {
 		t.Fatal(err)
 	}

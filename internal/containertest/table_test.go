@@ -23,7 +23,8 @@ var (
 // A manner is a way to interrupt a deploy.
 type manner struct {
 	name string
-	// lives means that the container gets the full shutdown window.
+	// lives is true if the container gets time to shut down cleanly, and false if it is killed at
+	// once.
 	lives bool
 	do    func(context.Context, *runner.Step) error
 }
@@ -36,7 +37,8 @@ var manners = []manner{
 	{"step timeout", true, func(_ context.Context, s *runner.Step) error { s.TimeOut(); return nil }},
 }
 
-// sample selects one kind of interruption for each entry of works, unless all combinations run.
+// sample gives, for each operation, the index of the one kind of interruption to test it with. The
+// -table flag tests all combinations instead.
 var sample = []int{0, 1, 1, 2, 2, 4, 3, 1, 0}
 
 // windowLimit is the guaranteed time from the first signal to the lock's release.
@@ -47,15 +49,18 @@ type row struct {
 	work, manner string
 	exit         int
 	conclusion   runner.Conclusion
-	free         time.Duration // from the first signal to the lock's release; -1 without a lock
-	byPost       bool
-	complete     bool
-	verdict      string // of the post step
-	next         string // outcome of the next run
+	// free is the time from the first signal until the lock was released, or -1 if the deploy held
+	// no lock.
+	free     time.Duration
+	byPost   bool
+	complete bool
+	verdict  string // a summary of the post step's log
+	next     string // outcome of the next run
 }
 
-// For each kind of work and interruption, all created resources are tracked, the lock is released,
-// and the next run succeeds.
+// testTable interrupts deploys in several ways and during several kinds of operation. Each time,
+// the state bucket must track every resource that was created, the lock must be released, and the
+// next run must succeed.
 func testTable(t *testing.T) {
 	var mu sync.Mutex
 	rows := map[string]row{}
@@ -96,7 +101,7 @@ func play(t *testing.T, w work, m manner) row {
 	if w.arrange != nil {
 		w.arrange(s)
 	}
-	// The runner's user is not root.
+	// As on a hosted runner, the workspace belongs to a user other than root.
 	if err := os.Chown(s.job.Workspace, runnerUID, -1); err != nil {
 		t.Fatal(err)
 	}
@@ -170,8 +175,9 @@ func play(t *testing.T, w work, m manner) row {
 	return r
 }
 
-// wantToldOf checks that the summary and comment report the cancellation and pending operations,
-// from either step.
+// wantToldOf checks that the job summary and the pull request comment both report the cancellation,
+// and list the given resource, if any, as pending. Either the main step or the post step may have
+// written them.
 func (s *scene) wantToldOf(open string, main, post *runner.Result, comments []githubtest.Comment) {
 	s.t.Helper()
 	if len(comments) != 1 {
@@ -191,7 +197,7 @@ func (s *scene) wantToldOf(open string, main, post *runner.Result, comments []gi
 	}
 }
 
-// awaitWork waits until the deploy is in the middle of w.
+// awaitWork waits until the deploy has started the operation that the test will interrupt.
 func (s *scene) awaitWork(step *runner.Step, w work) {
 	s.t.Helper()
 	deadline := time.Now().Add(3 * time.Minute)
@@ -227,8 +233,8 @@ func (s *scene) watchLock(ctx context.Context) <-chan time.Time {
 	return at
 }
 
-// wantOwned wants everything in the workspace to belong to the workspace's owner,
-// except what the test wrote there itself.
+// wantOwned checks that every file in the workspace belongs to the runner's user, except the file
+// named "go", which the test itself writes.
 func (s *scene) wantOwned() {
 	s.t.Helper()
 	err := filepath.WalkDir(s.job.Workspace, func(path string, _ os.DirEntry, err error) error {

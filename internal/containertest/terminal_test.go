@@ -16,18 +16,19 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// Outside a workflow, each command handles a second signal in its own way.
+// testSecondSignal checks how deploy, destroy and rollback react to a second Ctrl-C when they run
+// on a terminal rather than in a workflow.
 func testSecondSignal(t *testing.T) {
 	var mu sync.Mutex
 	rows := map[string]string{}
 	cases := []struct {
 		command string
-		action  string // SQS action that is held during the signals
+		action  string // the SQS call that is blocked while the signals are sent
 		args    []string
 		before  func(*scene)
 		says    string
 		exit    int
-		locked  bool // the lock stays
+		locked  bool // whether the stack is still locked after the exit
 	}{
 		{command: "deploy", action: "CreateQueue", args: []string{"--app", "cdk.out"},
 			says: "locks were not released and will expire automatically", exit: 130, locked: true},
@@ -95,7 +96,8 @@ func testSecondSignal(t *testing.T) {
 	t.Logf("\n%s", text)
 }
 
-// A terminal is the program in a container without workflow variables.
+// A terminal is a run of the program in a container that lacks GitHub's environment variables, as
+// if a user had started it from a terminal.
 type terminal struct {
 	s      *scene
 	client *exec.Cmd
@@ -136,7 +138,8 @@ func (s *scene) startTerminal(args ...string) *terminal {
 		_ = p.client.Wait() // the exit code is in ProcessState
 	}()
 	s.t.Cleanup(func() {
-		_ = exec.CommandContext(context.Background(), "docker", "rm", "--force", name).Run() // needed only after a failure
+		// The container still exists only if the test failed, so an error is expected here.
+		_ = exec.CommandContext(context.Background(), "docker", "rm", "--force", name).Run()
 		<-p.done
 	})
 	return p

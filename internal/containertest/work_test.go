@@ -19,39 +19,43 @@ import (
 // A work is an operation during which a deploy is interrupted.
 type work struct {
 	name      string
-	resources object // in addition to the queues
+	resources object // the stack's resources other than its queues
 	queues    int    // how many queues the stack has
 	others    int    // number of Cloud Control resources
 	assets    object // the asset manifest, nil for none
 	options   sandbox.Options
-	app       string            // "" for cdk.out
-	arrange   func(*scene)      // before the deploy
+	app       string            // the app input; "" means cdk.out
+	arrange   func(*scene)      // sets up faults and files before the deploy starts
 	begun     func(*scene) bool // reports whether the operation is in progress
 	release   func(*scene)      // unblocks the operation for the next run
-	noLock    bool              // the deploy holds no lock at that point
-	open      string            // the resource that is pending at that point
-	recorded  bool              // already in state, so it is not reported as pending after a kill
-	once      [2]string         // a service and action that both runs together must call only once
+	noLock    bool              // the deploy holds no lock when it is interrupted
+	open      string            // logical ID of the resource that must be reported as pending
+	// recorded is true if the pending resource is already in state at the interruption. It is then
+	// not reported as pending if the container is killed.
+	recorded bool
+	// once is the service and action of a call that the next run must not repeat.
+	once [2]string
 }
 
 type object = map[string]any
 
-// A scene is one interrupted deploy.
+// A scene is the account and test setup for one interrupted deploy.
 type scene struct {
 	*awsAccount
 	t     *testing.T
-	faded chan struct{} // closed to unblock the operation
+	faded chan struct{} // closed to let the custom resource handler respond
 	ids   []string      // IDs of the injected faults
 }
 
 const (
 	stack = "Work"
-	place = "us-east-1" // the emulator supports functions only in this region
+	place = "us-east-1" // the emulator supports Lambda only in this region
 )
 
 func (s *scene) fault(f sandbox.Fault) { s.ids = append(s.ids, s.AddFault(f)) }
 
-// asked reports whether at least n matching calls are in one of the states.
+// asked reports whether the sandbox has logged at least n calls of an action that are in one of the
+// given states, such as sandbox.Done.
 func (s *scene) asked(n int, service, action string, states ...sandbox.State) bool {
 	for _, r := range s.Log() {
 		if r.Service == service && r.Action == action && slices.Contains(states, r.State) {
@@ -78,7 +82,8 @@ func (s *scene) write(name, text string) {
 	}
 }
 
-// writeApp lays out the cloud assembly of a work.
+// writeApp writes a cloud assembly to dir, with one stack that has the queues, other resources and
+// assets of w.
 func (s *scene) writeApp(w work, dir string) {
 	s.t.Helper()
 	resources := object{}
@@ -108,7 +113,7 @@ func (s *scene) writeApp(w work, dir string) {
 	}
 }
 
-// live are the logical IDs of the queues that AWS has.
+// live returns the logical IDs of the queues that exist in the account.
 func (s *scene) live() []string {
 	s.t.Helper()
 	var ids []string
@@ -147,7 +152,7 @@ const (
 var trust = object{"Version": "2012-10-17", "Statement": []any{
 	object{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": object{"Service": "lambda.amazonaws.com"}}}}
 
-// works lists the operations to interrupt. Each has an observable moment at which to do so.
+// works lists the operations during which deploys are interrupted.
 var works = []work{
 	{
 		name: "idle, waiting for another run's lock", queues: 2, noLock: true,
@@ -159,7 +164,8 @@ var works = []work{
 			if o, ok := s.S3.Object(bucket, lockKey); !ok || !strings.Contains(string(o.Body), "somebody-else") {
 				s.t.Errorf("the lock of another run was touched: %s", o.Body)
 			}
-			s.S3.PutObject(bucket, lockKey, []byte(`{"owner":"somebody-else","timestamp":1,"expiresAt":2}`)) // it has expired by then
+			// Make the other owner's lock expire, so that the next run can take it.
+			s.S3.PutObject(bucket, lockKey, []byte(`{"owner":"somebody-else","timestamp":1,"expiresAt":2}`))
 		},
 	},
 	{
@@ -175,7 +181,7 @@ var works = []work{
 			"AttributeDefinitions": []any{object{"AttributeName": "id", "AttributeType": "S"}},
 			"BillingMode":          "PAY_PER_REQUEST",
 		}}},
-		// The table stays CREATING for this run.
+		// DescribeTable reports the table as CREATING until the interrupted run has ended.
 		arrange: func(s *scene) {
 			s.fault(sandbox.Fault{Service: "dynamodb", Action: "DescribeTable", Replace: [2]string{`"ACTIVE"`, `"CREATING"`}})
 		},

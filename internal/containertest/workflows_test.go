@@ -63,7 +63,7 @@ func testWorkflows(t *testing.T) {
 	group := fmt.Sprintf(`{"merge_group": {"head_ref": "refs/heads/gh-readonly-queue/main/pr-7-%s"}}`, strings.Repeat("0", 40))
 	w.run(t, reviewed, "merge-queue.yml", "merge_group", group)
 
-	// Only a reviewed plan is deployed.
+	// A merged commit whose plan differs from the reviewed plan must not be deployed.
 	other := w.repository(t, "cdk.out.changed")
 	w.hub.Merge(repository, other.commit, 7)
 	if log, err := w.act(t, other, "deploy-reviewed.yml", "push", "{}"); err == nil || !strings.Contains(log, "differs from the plan reviewed on "+repository+"#7") {
@@ -85,7 +85,8 @@ func testWorkflows(t *testing.T) {
 	}
 
 	all, err := filepath.Glob(filepath.Join(root, "examples", "workflows", "*.yml"))
-	w.ran = append(w.ran, "pull-request-environments.yml") // init generates it, and testPreviews runs that
+	// Count this workflow as tested, because init generates the same file and testPreviews runs it.
+	w.ran = append(w.ran, "pull-request-environments.yml")
 	if err != nil || len(all) != len(w.ran) {
 		t.Errorf("of %d workflows %d ran: %q, %v; want all", len(all), len(w.ran), w.ran, err)
 	}
@@ -130,8 +131,8 @@ func newWorkflowsIn(t *testing.T, a *awsAccount) *workflows {
 	w.hub = w.onPullRequest(t)
 	w.S3.AddBucket("my-cdk-state", region, "")
 	w.write(t, "bin/npm", "#!/bin/sh\nexit 0\n")
-	// Stub for npx cdk synth … --output DIR: it copies the assembly that the
-	// checkout names.
+	// This stub of "npx cdk synth … --output DIR" copies a prepared assembly to DIR. The file
+	// "assembly" in the checkout says which.
 	w.write(t, "bin/npx", `#!/bin/sh
 for word; do
 	case $last in --output) to=$word ;; esac
@@ -144,7 +145,8 @@ cp -r "`+w.home+`/assemblies/$(cat assembly)" "$to"
 inputs: {node-version: {}, cache: {}, package-manager-cache: {}, key: {}, path: {}}
 runs: {using: composite, steps: [{run: "true", shell: sh}]}
 `)
-	// act copies the working tree itself, unless the step has a ref.
+	// This stub of actions/checkout runs only for steps that set ref. For other checkout steps, act
+	// copies the working tree itself.
 	w.write(t, "checkout/action.yml", `name: checkout
 inputs: {ref: {}, persist-credentials: {}}
 runs: {using: composite, steps: [{run: 'git clone --quiet "`+w.home+`/app" . && git checkout --quiet "${{ inputs.ref || github.sha }}"', shell: sh}]}
@@ -153,7 +155,8 @@ runs: {using: composite, steps: [{run: 'git clone --quiet "`+w.home+`/app" . && 
 inputs: {name: {}, path: {}, overwrite: {}, retention-days: {}}
 runs: {using: composite, steps: [{run: 'install -D -m 644 -t "`+w.home+`/artifacts/${{ inputs.name }}" "${{ inputs.path }}"', shell: sh}]}
 `)
-	// act issues no OIDC tokens, so this step also tells the job where to request its own.
+	// act issues no OIDC tokens, so this stub of actions/download-artifact also points the job at
+	// the test's token issuer.
 	w.write(t, "download/action.yml", `name: download
 inputs: {name: {}, path: {}}
 runs:
@@ -186,7 +189,8 @@ runs:
 	return w
 }
 
-// pinImage installs one of our actions with the image under test.
+// pinImage copies one of this repository's action.yml files to where act finds it, and points the
+// copy at the image under test.
 func (w *workflows) pinImage(t *testing.T, name string) {
 	t.Helper()
 	action, err := os.ReadFile(filepath.Join(root, name))
@@ -292,7 +296,8 @@ func (w *workflows) act(t *testing.T, c checkout, workflow, event, payload strin
 	}
 	w.mu.Unlock()
 	w.write(t, id+"/event.json", payload)
-	// act does not enforce permissions, so give the fake GitHub those that the workflow declares.
+	// act ignores a workflow's permissions, so read them here and have the fake GitHub server
+	// enforce them.
 	text, err := os.ReadFile(filepath.Join(c.dir, ".github", "workflows", workflow))
 	if err != nil {
 		t.Fatal(err)
@@ -306,7 +311,8 @@ func (w *workflows) act(t *testing.T, c checkout, workflow, event, payload strin
 	}
 	// act names containers after the workflow, so concurrent runs need different names.
 	text = bytes.Replace(text, []byte("\nname: "), []byte("\nname: "+id+" "), 1)
-	w.write(t, id+"/"+workflow, regexp.MustCompile(`(?m)^ +queue: max.*\n`).ReplaceAllString(string(text), "")) // act does not know the queue key
+	// Remove "queue: max" from concurrency groups, because act does not support that key.
+	w.write(t, id+"/"+workflow, regexp.MustCompile(`(?m)^ +queue: max.*\n`).ReplaceAllString(string(text), ""))
 	w.hub.Grant(token, githubtest.Actions, file.Permissions)
 	// Give the steps a minimal environment.
 	cache := filepath.Join(w.home, ".cache", "act")

@@ -16,7 +16,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ssm"
 )
 
-// A change is a manual change to a resource, and the property that it makes drift.
+// A change modifies a resource outside a deploy, to cause drift. property is the property that must
+// then be reported as drifted.
 type change struct {
 	property string
 	do       func(ctx context.Context, config aws.Config, id string) error

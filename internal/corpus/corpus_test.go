@@ -14,10 +14,10 @@ import (
 
 const account = "123456789012"
 
-// An entry is one assembly, as the corpus's index has it.
+// An entry describes one cloud assembly in the corpus.
 type entry struct {
 	Name          string
-	Kind          string // snapshot, synthesized, fixture
+	Kind          string // "snapshot", "synthesized" or "fixture"
 	ResourceTypes map[string]int
 
 	dir string
@@ -47,11 +47,13 @@ func bundledApps(t *testing.T) []entry {
 	return apps
 }
 
-// assetBucket holds the assets that a template takes as parameters and its assembly does not list.
+// assetBucket holds a placeholder asset for templates that take an asset's location as parameters,
+// but whose assembly does not list the asset.
 const assetBucket = "corpus-assets"
 
-// given returns a value for every parameter that has no default, or whose default
-// a rule of the template refuses. CloudFormation would ask for them as well.
+// given makes up values for the template parameters that a user would have to supply, as with
+// CloudFormation: parameters without a default, and parameters whose default the template's Rules
+// reject.
 func given(stacks []*assembly.Stack) map[string]string {
 	values := map[string]string{}
 	for _, s := range stacks {

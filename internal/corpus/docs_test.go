@@ -20,7 +20,8 @@ var update = flag.Bool("update", false, "write docs/corpus.md from the lists, an
 // assemblies is the size of the whole corpus.
 const assemblies = 578
 
-// docs/corpus.md must match the lists of exceptions.
+// docs/corpus.md is generated from the lists of exceptions in lists_test.go, and must be up to
+// date.
 func TestDocs(t *testing.T) {
 	path := filepath.Join("..", "..", "docs", "corpus.md")
 	want := page(t)

@@ -13,8 +13,9 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// drift checks for drift right after a deploy, first against the template and then against the
-// baseline. It returns the false positives.
+// drift runs drift detection right after a deploy, when nothing has drifted, and returns the false
+// positives. It runs twice: first comparing with the template, and then with a newly saved drift
+// baseline.
 func (l *lab) drift(t *testing.T, ctx context.Context, assembly string, selection engine.Selection) (faults []string) {
 	t.Helper()
 	all := engine.DriftOptions{Recorded: engine.RecordSelection{All: true}, Concurrency: 8}
@@ -32,10 +33,12 @@ func (l *lab) drift(t *testing.T, ctx context.Context, assembly string, selectio
 				own, sdk := readers[r.Type]
 				switch {
 				case sdk && !own && baseline == "declared" && r.Drift == result.DriftFound:
-					// The sandbox's Cloud Control only approximates the models of SDK-created
-					// resources.
+					// Ignore this drift. The resource was created through the SDK but is read
+					// through Cloud Control, and the emulator only approximates the properties of
+					// such resources.
 				case r.Type == "AWS::AutoScaling::LifecycleHook" && baseline == "declared" && r.Drift == result.DriftFound:
-					// moto returns example ARNs for the hook's target and role.
+					// Ignore this drift, because moto returns example ARNs for the hook's target
+					// and role.
 				case r.Drift == result.DriftFound:
 					for _, d := range r.Differences {
 						if baseline == "declared" && notAsDeclared[assembly] == d.Path.Property() {
@@ -58,15 +61,16 @@ func (l *lab) drift(t *testing.T, ctx context.Context, assembly string, selectio
 	return faults
 }
 
-// notAsDeclared lists the assemblies with a property that shows drift until a baseline is saved.
+// notAsDeclared maps an assembly to a property whose live value differs from the template right
+// after a deploy. The property shows as drifted until a drift baseline is saved.
 var notAsDeclared = map[string]string{
 	"cdk-aws-dynamodb-global": "ManagedPolicyArns", // a stack attaches a policy to a nested stack's role
 
-	// Several stacks set the one role that API Gateway has in a region.
+	// API Gateway has one logging role per region, and several stacks of these apps set it.
 	"cp-the-lambda-trilogy-typescript":                   "CloudWatchRoleArn",
 	"sc-aws-restaurant-management-demo-basic-deployment": "CloudWatchRoleArn",
 
-	// moto does not report it if it was set at launch.
+	// moto does not report DisableApiTermination if it was set when the instance was launched.
 	"cdkd-ec2-instance":      "DisableApiTermination",
 	"cdkd-remove-protection": "DisableApiTermination",
 

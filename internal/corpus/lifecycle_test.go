@@ -33,7 +33,9 @@ func TestLifecycle(t *testing.T) {
 	tier.Require(t, tier.Full)
 	corpus := entries(t)
 	if *enforce {
-		outside.Recordings(t) // skip here if there are no recordings, because worker goroutines cannot skip the test
+		// This call skips the test if the recordings are missing. The worker goroutines need them
+		// too, but cannot skip the test.
+		outside.Recordings(t)
 	}
 	var tally tally
 	var mu sync.Mutex
@@ -157,15 +159,18 @@ func leftOut(e entry) string {
 	return ""
 }
 
-// bootstrapped matches the names of asset storage.
+// bootstrapped matches the names of the asset buckets and image repositories that bootstrapping
+// creates.
 var bootstrapped = regexp.MustCompile(`^cdkd?-(.*-)?assets-\d`)
 
-// A lab is an account for testing assemblies sequentially.
+// A lab is an emulated account in which assemblies are tested one after another.
 type lab struct {
 	s     *sandbox.Sandbox
 	cli   *awsCLI
-	dirty bool     // the account needs a reset
-	notes []string // notes of the IAM policies printed for the current assembly
+	dirty bool // the account needs a reset
+	// notes collects the notes that came with the IAM policies generated for the current assembly,
+	// such as which actions a policy omits.
+	notes []string
 }
 
 func startLab(t *testing.T) *lab {
@@ -177,7 +182,8 @@ func startLab(t *testing.T) *lab {
 	return &lab{s: s, cli: startCLI(t, s), dirty: true}
 }
 
-// clean empties the account where that is needed, for another assembly.
+// clean prepares the account for the next assembly. It resets the account only if the previous
+// assembly may have left resources behind.
 func (l *lab) clean(t *testing.T, ctx context.Context) {
 	t.Helper()
 	if l.dirty {
@@ -215,7 +221,8 @@ func (l *lab) setUp(t *testing.T, ctx context.Context, e entry) (stacks []*assem
 	}, seeded
 }
 
-// lifecycle runs an assembly's lifecycle and returns the resources that it created.
+// lifecycle deploys, verifies, updates and destroys an assembly, and returns the resources that the
+// deploy created.
 func (l *lab) lifecycle(t *testing.T, e entry) []resource {
 	ctx, cancel := context.WithTimeout(timescale.Faster(t.Context(), 100), 6*time.Minute)
 	defer cancel()
@@ -293,8 +300,9 @@ func (l *lab) lifecycle(t *testing.T, e entry) []resource {
 	return made
 }
 
-// checkResourceStacks checks that each existing resource provisioned through CloudFormation has a
-// stack, and that there are no others.
+// checkResourceStacks checks the resources that the engine deploys through CloudFormation, each in
+// a stack of its own. Every such resource for which exists returns true must have its stack, and no
+// other such stacks may exist.
 func (l *lab) checkResourceStacks(t *testing.T, all []resource, exists func(resource) bool) {
 	t.Helper()
 	want, got := map[string]bool{}, map[string]bool{}
@@ -326,7 +334,8 @@ func (l *lab) checkRejections(t *testing.T) {
 	t.Logf("rejected by the strict sandbox: %v", counts)
 }
 
-// unlike describes an unexpected outcome, or returns "".
+// unlike returns "" if a run ended with the wanted outcome, and a description of its failures and
+// changes if not.
 func unlike(run *result.Run, err error, want result.Outcome) string {
 	if err == nil && run.Outcome == want {
 		return ""
@@ -368,7 +377,7 @@ func recorded(t *testing.T, ctx context.Context, e *engine.Engine) (all []resour
 		for _, id := range shown.Record.LogicalIDs() {
 			r := resource{ref.Stack, ref.Region, id, shown.Record.Row(id)}
 			if elsewhere := r.text("Region"); elsewhere != "" && r.row.ResourceType == "AWS::SNS::Subscription" {
-				r.region = elsewhere // where its topic is
+				r.region = elsewhere // a cross-region subscription is in its topic's region
 			}
 			if r.made() {
 				all = append(all, r)
@@ -386,7 +395,7 @@ func mutates(r sandbox.Request) bool {
 			return false
 		}
 	}
-	if r.Action == "DeleteObjects" && r.Resource == bucket { // prunes the history
+	if r.Action == "DeleteObjects" && r.Resource == bucket { // the deploy deletes old entries of the run history
 		return false
 	}
 	own := r.Service == "s3" && strings.HasPrefix(r.Resource, bucket+"/")

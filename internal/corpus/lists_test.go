@@ -22,8 +22,8 @@ var macros = map[string]string{
 
 // unsupported are the assemblies with types that no provider supports.
 var unsupported = map[string][]string{
-	"ex-resource-overrides":                           {"AWS::S3::Bucketeer"},      // does not exist
-	"cdk-pipelines-pipeline-with-assets":              {"AWS::Test::SomeResource"}, // does not exist
+	"ex-resource-overrides":                           {"AWS::S3::Bucketeer"},      // no such resource type exists
+	"cdk-pipelines-pipeline-with-assets":              {"AWS::Test::SomeResource"}, // no such resource type exists
 	"cdka-example-construct-library-example-resource": {"AWS::CloudFormation::WaitCondition"},
 }
 
@@ -39,19 +39,18 @@ var broken = map[string]string{
 	"app-automated-security-response-on-aws-source-solution_deploy": "nested stacks are given parameters that their templates do not have",
 }
 
-// invalid are the fixtures that must be refused, with what the error has to
-// say.
+// invalid maps each test fixture that must be rejected to text that the error must contain.
 var invalid = map[string]string{
 	"fixture-invalid-depends":            "artifact StackC depends on StackX: artifact not found",
 	"fixture-invalid-env-format":         `environment "awsx://37736633/us-region-1" is not of the form aws://account/region`,
 	"fixture-invalid-manifest-type-tree": "more than one construct tree",
-	// These two are valid only to a loader that ignores templates, which diff and deploy need.
+	// These two fixtures lack a usable template. A loader that reads only manifests accepts them,
+	// but diff and deploy need the templates.
 	"fixture-stack-without-params": "stack MyStackName has no templateFile",
 	"fixture-nested-assemblies":    "topLevelStack.template.json: not JSON",
 }
 
-// undeployed are the assemblies that can be planned and that are not deployed
-// here, each with the reason.
+// undeployed lists the assemblies that the tests plan but do not deploy, with the reason.
 var undeployed = map[string]string{
 	"app-automated-security-response-on-aws-source-blueprints-servicenow-cdk": content,
 	"app-automated-security-response-on-aws-source-playbooks-SC":              preexisting,

@@ -80,11 +80,11 @@ type listing struct {
 	args   []string
 	region string
 	key    string
-	want   map[string]any // by ID
+	want   map[string]any // the expected fields of each listed resource, by ID
 }
 
-// listings returns the queries that cover the resources, and expects those for which there returns
-// true.
+// listings returns one AWS CLI list query for each type and region among the resources. The
+// predicate selects the resources that each query is expected to find.
 func listings(all []resource, there func(resource) bool) []*listing {
 	var lists []*listing
 	for _, r := range all {
@@ -115,7 +115,8 @@ func listings(all []resource, there func(resource) bool) []*listing {
 	return lists
 }
 
-// look runs the listings and returns the differences from their expected results.
+// look runs AWS CLI list queries, and returns how the listed resources differ from the expected
+// ones.
 func (c *awsCLI) look(lists []*listing, foreign func(id string) bool) (faults []string) {
 	for _, l := range lists {
 		got, err := c.run(l.region, l.args)
@@ -143,7 +144,9 @@ func (l *listing) compare(got any, foreign func(id string) bool) error {
 	}
 	ids, want := slices.Sorted(maps.Keys(things)), slices.Sorted(maps.Keys(l.want))
 	if l.args[0] == "cloudcontrol" && len(ids) == len(want) {
-		return nil // for some types, the ID in state is not the primary identifier
+		// Compare only the counts, because for some types the ID in state differs from the
+		// identifier that Cloud Control lists.
+		return nil
 	}
 	if !slices.Equal(ids, want) {
 		return fmt.Errorf("it lists %q, want %q", ids, want)
@@ -156,10 +159,12 @@ func (l *listing) compare(got any, foreign func(id string) bool) error {
 	return nil
 }
 
-// most limits the resources per type and assembly that are inspected in detail.
+// most is the number of resources of each type in an assembly that [awsCLI.inspect] checks in
+// detail.
 const most = 2
 
-// inspect asks for the details of resources and returns the faults.
+// inspect describes individual resources with the AWS CLI, and returns the differences from their
+// properties in state.
 func (c *awsCLI) inspect(all []resource) (faults []string) {
 	seen := map[string]int{}
 	for _, r := range all {

@@ -28,8 +28,9 @@ var migrationSeed = flag.Int("migration-seed", 1, "selects the assemblies of Tes
 
 const migrationSample = 50
 
-// Each app starts in CloudFormation, is imported, has nothing to deploy, and is exported. A dry run
-// may refuse it; after a clean one, nothing may fail.
+// Each app in a sample of the corpus is imported from CloudFormation, deployed without changes, and
+// exported back. A dry run may reject the app because of a documented limitation, but if the dry
+// run passes, the real command must succeed.
 func TestMigrationSample(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Setenv("CDKD_CORPUS_ALL", "true")
@@ -53,7 +54,8 @@ func TestMigrationSample(t *testing.T) {
 	t.Logf("completed %d of %d", completed, len(corpus))
 }
 
-// migrationLimits matches the refusals that docs/cloudformation.md explains.
+// migrationLimits matches the errors for the limitations of import and export that
+// docs/cloudformation.md explains.
 var migrationLimits = regexp.MustCompile(`a CloudFormation stack of its own|cannot import it, and|which the export changes|has nested stacks|no resource that CloudFormation can import`)
 
 var publicAttributes = regexp.MustCompile(`--public-attributes '([^']+)'`)
@@ -111,17 +113,20 @@ func (l *lab) migrate(t *testing.T, e entry) error {
 	return nil
 }
 
-// twoIDs are the types whose provider accepts CloudFormation's ID as well as its own.
+// twoIDs lists the types whose physical ID may differ after an import, because their provider
+// accepts CloudFormation's form of the ID as well as its own.
 var twoIDs = []string{
 	"AWS::CloudWatch::AnomalyDetector", "AWS::EC2::SecurityGroupIngress", "AWS::ElasticLoadBalancingV2::ListenerCertificate",
 	"AWS::IAM::UserToGroupAddition",
 }
 
-// startInCloudFormation deploys an app, gives its resources to the sandbox's CloudFormation,
-// which assigns its own forms of ID, and empties the state bucket.
+// startInCloudFormation makes an app look as if cdk deploy had created it. It deploys the app,
+// registers the resources with the emulated CloudFormation, and empties the state bucket. The
+// emulator gives the resources physical IDs in CloudFormation's formats.
 func (l *lab) startInCloudFormation(t *testing.T, ctx context.Context, e entry) (engine.DeployOptions, []resource) {
 	stacks, deploy, _ := l.setUp(t, ctx, e)
-	stacks = slices.DeleteFunc(stacks, func(s *assembly.Stack) bool { return resources(s) == 0 }) // cdk deploy skips them
+	// Skip stacks without resources, as cdk deploy does.
+	stacks = slices.DeleteFunc(stacks, func(s *assembly.Stack) bool { return resources(s) == 0 })
 	deploy.Selection = only(deploy.Assembly, stacks...)
 	deploy.Exclusively, deploy.ResourceTimeout = true, 5*time.Minute
 	run, err := newEngine(t, l.s, nil).Deploy(ctx, deploy)
@@ -172,7 +177,8 @@ func (l *lab) seed(t *testing.T, ctx context.Context, stack, region string, n *a
 	return seed
 }
 
-// cdkBootstrap creates the parameter that CloudFormation reads for every stack of the CDK.
+// cdkBootstrap creates the SSM parameter with the CDK's bootstrap version, which the stack's
+// BootstrapVersion parameter refers to.
 func (l *lab) cdkBootstrap(t *testing.T, ctx context.Context, s *assembly.Stack) {
 	name := s.Template.Body.Object("Parameters").Object("BootstrapVersion").String("Default")
 	if name == "" {

@@ -29,8 +29,8 @@ import (
 
 const bucket = "corpus-state"
 
-// Every corpus assembly plans as a first deploy, except those listed. Unlisted errors and warnings
-// fail the test.
+// Every corpus assembly can be planned against an empty account, except the assemblies in
+// lists_test.go. Any error or warning that is not listed as expected fails the test.
 func TestCorpusAssembliesPlanAsFirstDeploy(t *testing.T) { planEach(t, entries(t)) }
 
 func TestPlanBundledApps(t *testing.T) { planEach(t, bundledApps(t)) }
@@ -79,7 +79,8 @@ func listed() iter.Seq[string] {
 	}
 }
 
-// judge checks an assembly's result against the lists, and returns its category.
+// judge checks the error from planning an assembly against the expected failures in lists_test.go.
+// It returns the category under which the assembly is counted in the test's log.
 func judge(t *testing.T, e entry, err error) string {
 	says := ""
 	if err != nil {
@@ -101,7 +102,8 @@ func judge(t *testing.T, e entry, err error) string {
 		}
 		return "refused: missing lookups"
 	case hasMacro:
-		// The macro's resource types may be rejected first.
+		// Also accept an error about unsupported types, because the plan may reject the macro's
+		// resource types before it rejects the macro.
 		if want := "uses " + macro + ", which only CloudFormation can expand"; !strings.Contains(says, want) && unsupportedTypes(says) == nil {
 			t.Errorf("got error %q, want one that says %q", says, want)
 		}
@@ -133,13 +135,13 @@ func judge(t *testing.T, e entry, err error) string {
 	return "planned"
 }
 
-// expected matches the accepted warnings: properties in no schema version, and features that only
-// CloudFormation supports.
+// expected matches the warnings that do not fail the test: about properties that are in no version
+// of a type's schema, and about features that only CloudFormation supports.
 var expected = regexp.MustCompile(`has no property \S+; it is not sent|^stack tags Environment, Repository are not applied to|^(EC2Instance|OSCluster)\S+ \(AWS::EC2::Instance\): (ResourceSignal in its CreationPolicy|AWS::CloudFormation::Init is not supported)`)
 
 var notSupported = regexp.MustCompile(`type (\S+) is not supported: `)
 
-// unsupportedTypes are those that an error names.
+// unsupportedTypes returns the resource types that an error message reports as unsupported.
 func unsupportedTypes(message string) (types []string) {
 	for _, m := range notSupported.FindAllStringSubmatch(message, -1) {
 		types = append(types, m[1])
@@ -162,7 +164,9 @@ func planAll(t *testing.T, accounts *accounts, e entry) error {
 	for _, id := range slices.Sorted(maps.Keys(byAccount)) {
 		stacks := byAccount[id]
 		if id == "" && len(byAccount) == 2 {
-			continue // planned with the other account's stacks
+			// Stacks without an account are planned together with the stacks of the assembly's only
+			// explicit account.
+			continue
 		}
 		for _, s := range byAccount[""] {
 			if id != "" && len(byAccount) == 2 {
@@ -211,7 +215,7 @@ type stackError struct{ stack, message, remedy string }
 
 func (e *stackError) Error() string { return e.stack + ": " + e.message + " → " + e.remedy }
 
-// accounts has a sandbox for each account that assemblies are made for.
+// accounts holds a sandbox for each AWS account ID that the assemblies target.
 type accounts struct {
 	t       *testing.T
 	mu      sync.Mutex
@@ -254,7 +258,9 @@ func newEngine(t *testing.T, s *sandbox.Sandbox, observe func(engine.Event)) *en
 }
 
 func engineAs(t *testing.T, s *sandbox.Sandbox, caller aws.Config, observe func(engine.Event)) *engine.Engine {
-	s.Settle() // each engine stands for a separate command
+	// Each engine represents a separate command that runs some time later, so end the sandbox's
+	// simulated eventual-consistency delays first.
+	s.Settle()
 	window := signals.Open(signals.Options{Signals: make(chan os.Signal)})
 	t.Cleanup(window.Close)
 	return engine.New(engine.Config{
@@ -305,7 +311,7 @@ func putParameters(t *testing.T, s *sandbox.Sandbox, stacks []*assembly.Stack, v
 	return put
 }
 
-// makes reports whether one of the stacks has a parameter of that name.
+// makes reports whether one of the stacks declares an SSM parameter resource with the given name.
 func makes(stacks []*assembly.Stack, name string) bool {
 	for _, s := range stacks {
 		for _, r := range s.Template.Resources {
@@ -317,7 +323,7 @@ func makes(stacks []*assembly.Stack, name string) bool {
 	return false
 }
 
-// A tally counts how assemblies fared.
+// A tally counts results by category, for the test's log.
 type tally struct {
 	mu sync.Mutex
 	n  map[string]int

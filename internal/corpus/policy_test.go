@@ -29,7 +29,8 @@ import (
 
 var enforce = flag.Bool("enforce-policy", false, "run each command under the policy that the permissions command prints, and add a killed deploy and a removal")
 
-// enforcedHandlers returns the handlers' real permissions if policies are enforced.
+// enforcedHandlers returns the recorded IAM permissions that AWS's Cloud Control handlers need.
+// Without -enforce-policy, it returns nil.
 func enforcedHandlers(t *testing.T) *authorize.Reference {
 	if !*enforce {
 		return nil
@@ -41,7 +42,8 @@ func enforcedHandlers(t *testing.T) *authorize.Reference {
 	return reference
 }
 
-// bootstrap prepares the stacks' regions as Getting started does, if policies are enforced.
+// bootstrap runs the bootstrap command in the stacks' regions, as the getting started guide does.
+// It does nothing without -enforce-policy.
 func (l *lab) bootstrap(t *testing.T, stacks []*assembly.Stack) {
 	if !*enforce {
 		return
@@ -55,7 +57,8 @@ func (l *lab) bootstrap(t *testing.T, stacks []*assembly.Stack) {
 	}
 }
 
-// plan runs a diff under the plan policy, if policies are enforced.
+// plan runs a diff with only the permissions of the generated IAM policy for plans. It does nothing
+// without -enforce-policy.
 func (l *lab) plan(t *testing.T, ctx context.Context, deploy engine.DeployOptions) {
 	t.Helper()
 	if !*enforce {
@@ -66,7 +69,8 @@ func (l *lab) plan(t *testing.T, ctx context.Context, deploy engine.DeployOption
 	}
 }
 
-// caller returns the credentials for one command, limited to its printed policy if that is enforced.
+// caller returns the AWS configuration for one command. With -enforce-policy, its credentials have
+// only the IAM policy that the permissions command generates for that purpose.
 func (l *lab) caller(t *testing.T, selection engine.Selection, purpose permission.Purpose) aws.Config {
 	if !*enforce {
 		return l.s.Config()
@@ -81,8 +85,10 @@ func (l *lab) caller(t *testing.T, selection engine.Selection, purpose permissio
 
 var dataRead = regexp.MustCompile(`(?i)secretsmanager:GetSecretValue|ssm:GetParameter |s3:GetObject`)
 
-// withheld reports whether a denial is expected: the request read a secret value or an object, and
-// a read-only policy's notes said that it omits that action for this type or parameter.
+// withheld reports whether an access denial is expected. The generated read-only policies
+// deliberately omit actions that read data, such as secretsmanager:GetSecretValue. A denial is
+// expected if a policy's notes name both the action and subject, which is a resource type or an SSM
+// parameter.
 func (l *lab) withheld(subject, denial string) bool {
 	action := dataRead.FindString(denial)
 	subject = strings.TrimRight(subject, ":0123456789") // strip an SSM parameter's version
@@ -95,8 +101,9 @@ func (l *lab) restricted(t *testing.T, selection engine.Selection, purpose permi
 	return engineAs(t, l.s, l.caller(t, selection, purpose), nil)
 }
 
-// recoverAndRemove kills a first deploy at its nth write, plans and completes it, and then
-// deploys the stacks without their resources. It reports false if moto prevents the recovery.
+// recoverAndRemove kills a first deploy at its nth write request, and recovers with a diff and
+// another deploy. It then removes all resources from the templates and deploys again. It returns
+// false if a limitation of moto prevents the recovery.
 func (l *lab) recoverAndRemove(t *testing.T, e entry, nth int) bool {
 	ctx, cancel := context.WithTimeout(timescale.Faster(t.Context(), 100), 6*time.Minute)
 	defer cancel()
@@ -128,7 +135,9 @@ func (l *lab) recoverAndRemove(t *testing.T, e entry, nth int) bool {
 	for _, stack := range stacks {
 		removeResources(t, stack.TemplateFile)
 	}
-	deploy.GiveUpExports = true // producers are deployed before their consumers
+	// Allow removing exports that are still imported, because an exporting stack is emptied before
+	// the stacks that import from it.
+	deploy.GiveUpExports = true
 	run, err = l.restricted(t, deploy.Selection, permission.Deploy).Deploy(ctx, deploy)
 	if fault := unlike(run, err, result.Success); fault != "" {
 		t.Errorf("removal: %s", fault)
@@ -167,8 +176,9 @@ func writes(s *sandbox.Sandbox) []sandbox.Request {
 	})
 }
 
-// A dyingClient simulates a kill. Once the sandbox has seen a number of writes, no request
-// gets a response, including those that have taken effect.
+// A dyingClient is an HTTP client that simulates killing the process. Once the sandbox has logged
+// the given number of writes, every request fails, even a request in flight that has already taken
+// effect.
 type dyingClient struct {
 	s      *sandbox.Sandbox
 	writes int

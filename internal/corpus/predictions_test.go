@@ -12,11 +12,15 @@ import (
 // resources that apps refer to.
 var ofTheAccount = regexp.MustCompile(`does not exist|^logging needs a CloudWatch role`)
 
-// checkPredictions fails if the first plan of a working app predicts a failure of the app's own making.
+// checkPredictions fails the test if a plan predicts that a deploy will fail, since the apps are
+// known to work. Predicted failures that are caused by the test's account rather than by the app
+// are only logged.
 func checkPredictions(t *testing.T, e entry, s *result.Stack) {
 	for _, r := range s.Risks {
 		report := t.Errorf
-		if ofTheAccount.MatchString(r.Message) || r.Type == "AWS::SSM::Parameter" { // see putParameters
+		// An SSM parameter's name may be reported as taken, because putParameters also creates
+		// parameters that the app itself declares.
+		if ofTheAccount.MatchString(r.Message) || r.Type == "AWS::SSM::Parameter" {
 			report = t.Logf
 		}
 		report("%s: %s: %s.%s: %s", r.Kind, e.Name, r.Stack, r.LogicalID, r.Message)

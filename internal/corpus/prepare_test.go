@@ -67,7 +67,7 @@ func move(t *testing.T, files []string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text[file] = []byte(strings.ReplaceAll(string(b), "test-region", "us-east-1")) // the CDK's placeholder
+		text[file] = []byte(strings.ReplaceAll(string(b), "test-region", "us-east-1")) // the placeholder region of the CDK's integration tests
 		for _, m := range environment.FindAllSubmatch(b, -1) {
 			if id := string(m[1]); id != account && !slices.Contains(others, id) {
 				others = append(others, id)
@@ -104,7 +104,9 @@ func fill(t *testing.T, s *sandbox.Sandbox, manifest string) {
 		if path == "" {
 			continue
 		}
-		if filepath.IsAbs(path) || strings.HasPrefix(path, "..") { // synthesized without bundling
+		// An app that was synthesized without bundling refers to files outside the assembly. Use a
+		// path inside the assembly for the placeholder.
+		if filepath.IsAbs(path) || strings.HasPrefix(path, "..") {
 			path = "asset." + id
 			source["path"] = path
 		}
@@ -223,7 +225,7 @@ func attributes(v any, asked map[string]map[string]any) {
 	}
 }
 
-// sample is a value that an attribute of that name could have.
+// sample returns a plausible value for a custom resource attribute, based on its name.
 func sample(name string) any {
 	if strings.HasSuffix(name, "Keys") {
 		return []any{"corpus-key"}

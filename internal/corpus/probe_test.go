@@ -10,19 +10,20 @@ import (
 
 // A probe defines how to verify a type's resources with the AWS CLI.
 type probe struct {
-	// list prints all resources of the type in a region, except account defaults. Types without it
-	// are children that are deleted with their parent.
+	// list is the AWS CLI command that lists all resources of the type in a region, except the
+	// account's defaults. It is nil for types such as bucket policies, which are deleted with their
+	// parent resource.
 	list []string
 	// key is the identifying field of a listed item, or "" if items are strings.
 	key string
-	// global types are the same in all regions.
+	// global is true for types such as IAM roles, whose listing is the same in all regions.
 	global bool
 	// id returns a resource's key in the listing, or "" if it is not listed. The default is the
 	// physical ID.
 	id func(resource) string
 	// want returns the expected fields of the listed item.
 	want func(resource) any
-	// show asks for one resource's details.
+	// show returns the commands that check the details of one resource.
 	show func(resource) []check
 }
 
@@ -179,7 +180,7 @@ var probes = map[string]probe{
 		list: args("events list-rules --query Rules"), key: "Arn",
 		id: func(r resource) string {
 			if bus, _ := ruleName(r); bus != "default" {
-				return "" // the list is of the default bus
+				return "" // list-rules returns only the default bus's rules
 			}
 			return r.id()
 		},
@@ -215,7 +216,8 @@ var probes = map[string]probe{
 		list: args("secretsmanager list-secrets --query SecretList"), key: "ARN",
 		want: picks("Name", "Description", "KmsKeyId"),
 	},
-	// Keys stay listed while pending deletion.
+	// KMS keys have no list command here, because a deleted key stays listed until its waiting
+	// period ends.
 	"AWS::KMS::Key": {show: func(r resource) []check {
 		return []check{{args("kms get-key-policy --policy-name default --query Policy --key-id", r.id()), r.property("KeyPolicy")}}
 	}},
@@ -225,7 +227,7 @@ var probes = map[string]probe{
 // lastOf returns the last part of a composite ID.
 func lastOf(id string) string { return id[strings.LastIndexByte(id, '|')+1:] }
 
-// ruleName splits the ARN of a rule.
+// ruleName returns the event bus and name in an EventBridge rule's ARN.
 func ruleName(r resource) (bus, name string) {
 	_, name, _ = strings.Cut(r.id(), ":rule/")
 	if bus, name, ok := strings.Cut(name, "/"); ok {
@@ -234,7 +236,8 @@ func ruleName(r resource) (bus, name string) {
 	return "default", name
 }
 
-// args splits words and appends more unchanged.
+// args builds a command line from the space-separated words, followed by the arguments in more,
+// which are not split.
 func args(words string, more ...string) []string { return append(strings.Fields(words), more...) }
 
 // cloudControl is the probe of a type that Cloud Control provisions.
@@ -242,13 +245,15 @@ func cloudControl(typ string) probe {
 	return probe{list: args("cloudcontrol list-resources --query ResourceDescriptions[].Identifier --type-name", typ)}
 }
 
-// picks expects the named properties to match state.
+// picks returns a want function for a [probe], which expects the named properties to have the
+// values that they have in state.
 func picks(names ...string) func(resource) any {
 	return func(r resource) any { return r.pick(names...) }
 }
 
-// holds describes the first part of want that got lacks, or returns "". Lists are compared in any
-// order, and scalars as text because APIs differ in their types. A document may be a JSON string.
+// holds returns "" if got contains everything in want, and otherwise describes the first mismatch.
+// Lists may be in any order. Scalars are compared as text, because APIs differ in the types they
+// use. A JSON string in got, such as a policy document, is parsed if want is an object or list.
 func holds(want, got any) string {
 	if want == nil {
 		return ""

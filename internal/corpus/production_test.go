@@ -23,27 +23,30 @@ var reportsDir = flag.String("reports", "", "write the plan of each production u
 // limitation matches the warnings about resources and outputs that need CloudFormation.
 var limitation = regexp.MustCompile(`needs a CloudFormation stack: |^output \S+ is withheld`)
 
-// limitations counts those warnings, by production stack or assembly.
+// limitations is the expected number of warnings about features that need CloudFormation, for each
+// production stack or assembly that has any.
 var limitations = map[string]int{
-	// Self-mutating pipelines.
+	// These apps have a self-mutating CDK pipeline.
 	"baseline/gov-base-ct-via-cdk-pipelines":           1,
 	"baseline/guest-ecs-app-sample-pipeline":           1,
 	"liflig/cdk-pipeline-cdk-source":                   1,
 	"liflig/cdk-pipeline-cloud-assembly":               1,
 	"cdk-pipelines-newpipeline":                        1,
 	"cdk-pipelines-newpipeline-with-codebuild-logging": 1,
-	// AppRegistry associations.
+	// These apps associate their CloudFormation stack with an AppRegistry application.
 	"construct-hub/devapp":                                 1,
 	"cdka-aws-servicecatalogappregistry-alpha-application": 1,
-	// Handlers that describe their stack, and a rule for a stack's events.
+	// These stacks have custom resource handlers that look up their own CloudFormation stack, or a
+	// rule that matches a stack's events.
 	"landing-zone/prepare-stack":  2,
 	"landing-zone/security-stack": 1,
-	// Secret outputs.
+	// These apps have an output that is withheld because it contains a secret.
 	"cdk-aws-apigatewayv2-authorizers-http-iam":      1,
 	"cdk-aws-apigatewayv2-authorizers-websocket-iam": 1,
 }
 
-// checkLimitations compares an app's warnings with the list.
+// checkLimitations checks that an app has as many warnings about features that need CloudFormation
+// as [limitations] expects.
 func checkLimitations(t *testing.T, name string, warnings []string) {
 	found := slices.DeleteFunc(slices.Clone(warnings), func(w string) bool { return !limitation.MatchString(w) })
 	for _, w := range found {
@@ -54,7 +57,8 @@ func checkLimitations(t *testing.T, name string, warnings []string) {
 	}
 }
 
-// The newest version of every stack plans as a first deploy, without a false warning.
+// The newest version of every production stack can be planned as a first deploy, and causes no
+// incorrect warning.
 func TestProductionPlans(t *testing.T) {
 	tier.Require(t, tier.Full)
 	for _, stack := range outside.Production(t) {
@@ -66,7 +70,8 @@ func TestProductionPlans(t *testing.T) {
 				t.Fatal(fault)
 			}
 			s := run.Stacks[0]
-			// One template does give two launch templates the same name, and another puts two listeners on one port.
+			// Ignore two predicted failures that are correct: one template gives two launch
+			// templates the same name, and another puts two listeners on one port.
 			s.Risks = slices.DeleteFunc(s.Risks, func(r result.Risk) bool {
 				return strings.Contains(r.Message, "firewall-lt conflicts") || r.Message == "Port 80 conflicts with App.ListenerNetworkEndpointsappANlb01appAListener1"
 			})
@@ -81,7 +86,8 @@ func TestProductionPlans(t *testing.T) {
 	}
 }
 
-// Each real update shows its differences, deploys, and leaves an empty plan.
+// The test deploys consecutive versions of each production stack. For each update, the plan must
+// show the changed values, the deploy must succeed, and the next plan must be empty.
 func TestProductionUpdates(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Setenv("MOTO_ACM_VALIDATION_WAIT", "0")
@@ -107,7 +113,7 @@ func replay(t *testing.T, stack outside.Stack, tally *tally) {
 		a.checkOut(t, step, slices.Concat(standIns, extraStandIns[stack.Name]))
 		planned, err := a.diff(t)
 		outcome := result.Success
-		if stack.Name == "landing-zone/installer" && i == 3 { // only metadata changes
+		if stack.Name == "landing-zone/installer" && i == 3 { // this version changes only metadata
 			outcome = result.NoChange
 		}
 		want("diff", planned, err, outcome)
@@ -138,8 +144,9 @@ var (
 	signedLine  = regexp.MustCompile(`(?m)^ {10}([-+] .*)$`)
 )
 
-// checkDifferences renders each changed property alone. Its old and new text must differ, neither
-// may be cut off, and the Markdown report must have the lines of the log.
+// checkDifferences checks that the plan shows each changed property readably. The old and new
+// values must print differently and must not be truncated. The Markdown report must contain the
+// same diff lines as the text plan.
 func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 	markdown := report.Markdown(run)
 	for _, c := range run.Stacks[0].Plan.Changes {
@@ -157,7 +164,9 @@ func checkDifferences(t *testing.T, run *result.Run, tally *tally) {
 				t.Errorf("the difference is not shown:%s", text)
 			}
 			for _, line := range lines(signedLine) {
-				if !property.Propagated && !strings.Contains(markdown, line) { // Markdown only names a propagated property
+				// If a property changes only because a resource that it refers to is replaced, the
+				// Markdown report shows its name but no values.
+				if !property.Propagated && !strings.Contains(markdown, line) {
 					t.Errorf("%s: the Markdown report lacks %s", c.LogicalID, line)
 				}
 			}

@@ -35,19 +35,23 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-// standIns are the types that moto cannot create or update. A replay deploys them as private
-// types with the same schemas, which the sandbox's Cloud Control stores.
+// standIns lists the types that moto cannot create or update. [replay] rewrites them in the
+// template to private types with the same schemas, such as StandIn::CodeBuild::Project, which the
+// emulated Cloud Control can store.
 var standIns = []string{
 	"CloudFront::CloudFrontOriginAccessIdentity", "CloudWatch::CompositeAlarm", "CodeBuild::Project",
 }
 
-// extraStandIns adds to standIns for individual stacks. One property routes this ECS service to
-// Cloud Control, whose emulator cannot update moto's resources.
+// extraStandIns lists further types that are rewritten like [standIns], but only in one stack. This
+// stack's ECS service has a property that makes the engine use Cloud Control, and the emulated
+// Cloud Control cannot update a resource that moto created.
 var extraStandIns = map[string][]string{"dotcom-rendering/renderingstack": {"ECS::Service", "ApplicationAutoScaling::ScalableTarget"}}
 
 const standInPrefix = "StandIn::"
 
-// productionTypes adds the stand-ins, and a private type of one app, to the registry.
+// productionTypes looks up a schema for the sandbox's CloudFormation registry. Besides AWS's types,
+// it knows the StandIn:: copies of those types (see [standIns]) and a private type that one app
+// uses.
 func productionTypes(name string) (*schema.Type, bool) {
 	if name == "Guardian::DNS::RecordSet" {
 		typ, err := schema.Parse(name, []byte(`{"primaryIdentifier": ["/properties/Name"], "createOnlyProperties": ["/properties/Name"],
@@ -64,15 +68,18 @@ func productionTypes(name string) (*schema.Type, bool) {
 	return typ, ok
 }
 
-// stackNames has the stacks whose templates spell their own name.
+// stackNames gives the stack name for templates that have their own stack's name hard-coded. All
+// other templates are deployed as "App".
 var stackNames = map[string]string{"landing-zone/prepare-stack": "AWSAccelerator-PrepareStack-" + account + "-us-east-1"}
 
 // A productionAccount holds one production stack and the resources that it reads.
 type productionAccount struct {
 	*sandbox.Sandbox
-	stack    outside.Stack
-	opt      engine.DeployOptions
-	network  map[string]string // values of SSM parameters, by the type of the template's parameter
+	stack outside.Stack
+	opt   engine.DeployOptions
+	// network holds the VPC and subnet IDs to store in SSM for template parameters, keyed by
+	// parameter type, such as "<AWS::EC2::VPC::Id>".
+	network  map[string]string
 	supplied map[string]bool
 }
 
@@ -80,7 +87,8 @@ func startProduction(t *testing.T, stack outside.Stack, upstream sandbox.Upstrea
 	a := &productionAccount{Sandbox: start(t, sandbox.Options{Upstream: upstream, Types: productionTypes}), stack: stack, supplied: map[string]bool{}}
 	engine.ApplyBehaviorVersion(&a.opt, engine.LatestBehaviorVersion)
 	a.opt.Assembly, a.opt.All, a.opt.LoseData = t.TempDir(), true, []string{"true"}
-	a.opt.Wait = provider.WaitDefault // moto runs no ECS tasks
+	// Do not wait for ECS services to become stable, because moto runs no tasks.
+	a.opt.Wait = provider.WaitDefault
 	a.opt.ResourceTimeout, a.opt.Concurrency, a.opt.StackConcurrency = time.Minute, 8, 1
 	return a
 }
@@ -159,7 +167,8 @@ func (a *productionAccount) checkOut(t *testing.T, step outside.Step, standIns [
 	}
 }
 
-// lacks is true the first time that it sees a name.
+// lacks reports whether the named secret, export, parameter or layer still has to be created, and
+// marks it as created.
 func (a *productionAccount) lacks(name string) bool {
 	defer func() { a.supplied[name] = true }()
 	return !a.supplied[name]
@@ -175,7 +184,9 @@ func (a *productionAccount) diff(t *testing.T) (*result.Run, error) {
 func (a *productionAccount) deploy(t *testing.T, p *plan.Plan) (*result.Run, error) {
 	for _, c := range p.Changes {
 		for _, m := range publicLayer.FindAllStringSubmatch(value.JSON(c.Desired.Value("Layers")), -1) {
-			for version := range noError(strconv.Atoi(m[3]))(t) { // moto ignores a layer's account
+			// Imitate another account's layer by publishing versions up to the referenced one. This
+			// works because moto ignores the account in a layer's ARN.
+			for version := range noError(strconv.Atoi(m[3]))(t) {
 				if m[1] != account && a.lacks(fmt.Sprint(m[2], ":", version)) {
 					in := &lambda.PublishLayerVersionInput{LayerName: &m[2], Content: &lambdatypes.LayerVersionContentInput{ZipFile: archive(t)}}
 					noError(lambda.NewFromConfig(a.Config()).PublishLayerVersion(t.Context(), in))(t)
@@ -197,7 +208,9 @@ func (a *productionAccount) deploy(t *testing.T, p *plan.Plan) (*result.Run, err
 	return engineAs(t, a.Sandbox, config, nil).Deploy(ctx, a.opt)
 }
 
-// busUpdates accepts UpdateEventBus, which moto lacks. A stand-in type would hide the bus from its rules.
+// busUpdates is an HTTP client that fakes a successful UpdateEventBus, which moto does not
+// implement. Event buses cannot go in [standIns], because moto would then not find the bus when
+// rules are added to it.
 type busUpdates struct{ aws.HTTPClient }
 
 func (c busUpdates) Do(r *http.Request) (*http.Response, error) {

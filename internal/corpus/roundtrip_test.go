@@ -41,30 +41,36 @@ var roundTrips = []string{
 	"sp-sqs-lambda-dynamodb-message-aggregator-cdk-src",
 }
 
-// sampled is the subset that runs without -update or the whole corpus. All ten take a minute or
-// two.
+// sampled is the subset of [roundTrips] that is tested by default, because all ten take a minute or
+// two. With -update or CDKD_CORPUS_ALL=true, all are tested.
 var sampled = []string{"cdk-aws-iam-managed-policy", "cdk-aws-lambda-event-sources-kinesiswithdlq", "cdk-aws-ssm-import-parameter", "sp-sfn-sns-cdk-src"}
 
 // A round counts the results of migrating one assembly from CloudFormation and back.
 type round struct {
 	stacks, resources int
-	taken, reverted   int // imported; drifted and reverted
-	imported, anew    int // imported and recreated by CloudFormation on export
+	// taken counts the resources imported from CloudFormation. reverted counts the resources whose
+	// drift was found and reverted.
+	taken, reverted int
+	// During the export, CloudFormation imports some resources and recreates the others. imported
+	// and anew count the two groups.
+	imported, anew int
 }
 
 func (r round) line(name string) string {
 	return fmt.Sprintf("| %s | %d | %d | %d | %d | %d | %d |", name, r.stacks, r.resources, r.taken, r.reverted, r.imported, r.anew)
 }
 
-// Stacks migrate from CloudFormation without resource changes, and then have nothing to deploy.
-// Exactly the manual changes are detected and reverted. The stacks then migrate back unchanged.
+// Stacks are imported from CloudFormation without changing any resource, and a deploy then has no
+// changes. The test modifies resources directly, and drift detection must find and revert exactly
+// those modifications. The stacks are then exported back to CloudFormation unchanged.
 func TestRoundTrip(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	corpus, names := entries(t), sampled
 	if outside.WholeCorpus() || *update {
 		names = roundTrips
 	}
-	// Not strict: moto's CloudFormation generates role names that are too long for IAM.
+	// The sandbox's strict validation is off, because moto's CloudFormation generates role names
+	// that are too long for IAM.
 	lab := &lab{s: start(t, sandbox.Options{Upstream: sandbox.Moto}), dirty: true}
 	var all round
 	lines := []string{"| Assembly | Stacks | Resources | Imported | Drift found and reverted | Exported | Recreated by CloudFormation |", "| --- | ---:| ---:| ---:| ---:| ---:| ---:|"}
@@ -95,7 +101,8 @@ func TestRoundTrip(t *testing.T) {
 	}
 }
 
-// roundTripped is the golden file of the counts.
+// roundTripped is the golden file with the number of imported, reverted and exported resources of
+// each assembly.
 var roundTripped = filepath.Join("testdata", "roundtrips.md")
 
 func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
@@ -148,7 +155,8 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
 		l.untouched(t, "a deploy of what was there")
 	}
 	deployed()
-	if e.Name == "cdk-aws-iam-managed-policy" { // moto's CloudFormation does not attach a user's policies
+	// moto's CloudFormation does not attach a user's managed policies, so revert that drift first.
+	if e.Name == "cdk-aws-iam-managed-policy" {
 		l.drifted(t, ctx, result.DriftRevert, map[string][]string{"aws-cdk-iam-managed-policy MyUserDC45028B": {"ManagedPolicyArns"}})
 	}
 	l.drifted(t, ctx, result.DriftDetect, nil)
@@ -191,7 +199,7 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
 		r.imported += x.Count(engine.ExportImported)
 		r.anew += x.Count(engine.ExportCreated)
 	}
-	l.untouched(t, "the export", "PutRolePolicy", "DeleteRolePolicy") // inline policies are recreated
+	l.untouched(t, "the export", "PutRolePolicy", "DeleteRolePolicy") // the export recreates inline policies
 	if refs, err := newEngine(t, l.s, nil).StateList(ctx); err != nil || len(refs) > 0 {
 		t.Errorf("still recorded: %v, %v", refs, err)
 	}
@@ -239,7 +247,7 @@ func (l *lab) form(t *testing.T, ctx context.Context, s *assembly.Stack, values 
 	}
 }
 
-// untouched fails when one of the requests so far changed a resource.
+// untouched fails the test if a logged request changed a resource, unless its action is in except.
 func (l *lab) untouched(t *testing.T, what string, except ...string) {
 	t.Helper()
 	for _, r := range l.s.Log() {

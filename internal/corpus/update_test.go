@@ -49,12 +49,15 @@ const addedTag = "corpus-update"
 
 // untaggable are the types whose tags the sandbox cannot change.
 var untaggable = []string{
-	"AWS::ACMPCA::CertificateAuthority", // the emulator requires Subject, which a patch may not contain
+	// The emulator requires Subject in an update, but a Cloud Control patch may not contain that
+	// property.
+	"AWS::ACMPCA::CertificateAuthority",
 	"AWS::ApiGateway::ApiKey", "AWS::ApiGateway::DomainName", "AWS::ApiGateway::RestApi", "AWS::ApiGateway::Stage", "AWS::ApiGateway::UsagePlan",
 	"AWS::ApiGatewayV2::Stage",
 }
 
-// tagsOf is the property in which a type has tags that change in place, "" for none.
+// tagsOf returns the name and schema of a type's tags property, or "" if the type has no tags that
+// the test can update in place.
 func tagsOf(resourceType string) (name string, shape *schema.Property) {
 	typ, known := schema.Lookup(resourceType)
 	if !known || typ.Properties[typ.TagProperty] == nil || typ.Replaces(typ.TagProperty) != schema.InPlace || slices.Contains(untaggable, resourceType) {

@@ -1,8 +1,8 @@
 // Package demo runs an offline demonstration of plan, deploy, update, rollback, cancel, resume and
 // destroy.
 //
-// It needs only Go: AWS and GitHub are emulated in this process. Each chapter starts the real
-// binary as a workflow step, with the inputs, files and signals that a runner provides.
+// It needs only Go: AWS and GitHub are emulated in this process. Each part of the demo starts the
+// real binary as a workflow step, with the inputs, files and signals that a runner provides.
 package demo
 
 import (
@@ -173,7 +173,8 @@ func (s *show) cancelled(ctx context.Context) error {
 	}
 	waiting, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	// Wait until only the functions and their dependents remain.
+	// Wait until both CreateFunction calls are blocked. Only the functions and the resources that
+	// depend on them are then left to create.
 	if _, err := s.aws.Await(waiting, 2, func(r sandbox.Request) bool { return r.State == sandbox.Held }); err != nil {
 		running.wait()
 		return fmt.Errorf("wait for the deploy to be in the middle: %w", err)
@@ -182,7 +183,8 @@ func (s *show) cancelled(ctx context.Context) error {
 	if err := running.cmd.Process.Signal(syscall.SIGINT); err != nil {
 		return fmt.Errorf("cancel the deploy: %w", err)
 	}
-	time.AfterFunc(400*time.Millisecond, func() { s.aws.Release(hold) }) // AWS responds during shutdown
+	// Let the blocked calls complete while the program is shutting down.
+	time.AfterFunc(400*time.Millisecond, func() { s.aws.Release(hold) })
 	r, err := s.check(running.wait(), want{exit: 130, outcome: "cancelled"})
 	if err != nil {
 		return err

@@ -15,7 +15,9 @@ func TestMain(m *testing.M) {
 	if len(os.Args) == 2 && os.Args[1] == "action" {
 		cli.Main("test")
 	}
-	os.Setenv("AWS_DEFAULT_REGION", "eu-west-1") // the user's region must not reach the emulator
+	// Set another region, to check that the demo does not pass the user's region on to the
+	// emulator.
+	os.Setenv("AWS_DEFAULT_REGION", "eu-west-1")
 	os.Exit(m.Run())
 }
 

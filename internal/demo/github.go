@@ -33,7 +33,8 @@ type user struct {
 	Type  string `json:"type"`
 }
 
-// https://docs.github.com/en/rest/issues/comments
+// openPullRequest starts a server for the endpoints that list, create and update comments. See
+// https://docs.github.com/en/rest/issues/comments.
 func openPullRequest() *pullRequest {
 	p := &pullRequest{}
 	mux := http.NewServeMux()

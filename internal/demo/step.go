@@ -16,7 +16,7 @@ import (
 // A want is a step's expected result. Any other result fails the demo.
 type want struct {
 	exit    int
-	outcome string // "" matches any
+	outcome string // "" accepts any outcome
 }
 
 // An ending is a step's actual result.
@@ -28,13 +28,13 @@ type ending struct {
 	err      error
 }
 
-// A running step.
+// A running is a workflow step whose process has been started.
 type running struct {
 	s       *show
 	cmd     *exec.Cmd
 	outputs string
 	before  int
-	log     strings.Builder // empty when verbose
+	log     strings.Builder // empty in verbose mode, which prints the log directly
 	copied  sync.WaitGroup
 }
 

@@ -53,8 +53,9 @@ func checkStep(t *testing.T, source string, s step) {
 	}
 }
 
-// checkSynthesis requires the account and region in a workflow that synthesizes. Without
-// them the CDK builds another app: a default VPC gets two zones instead of three.
+// checkSynthesis checks that a workflow that runs cdk synth sets the account and region. Without
+// them the CDK synthesizes different templates. For example, a VPC with default settings gets two
+// availability zones instead of three.
 func checkSynthesis(t *testing.T, source, text string) {
 	t.Helper()
 	if !strings.Contains(text, "jobs:") || !strings.Contains(text, "cdk synth") {

@@ -25,11 +25,12 @@ import (
 
 const stateBucket = "state"
 
-// eachObject calls do for the objects of a bucket folder by key.
+// eachObject calls do with the key and content of each object in a bucket that was saved as a
+// directory.
 func eachObject(t *testing.T, bucket string, do func(key string, body []byte)) {
 	t.Helper()
 	err := fs.WalkDir(os.DirFS(bucket), ".", func(key string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || key == "keys.txt" { // a listing, not an object
+		if err != nil || d.IsDir() || key == "keys.txt" { // keys.txt lists the objects and is not one of them
 			return err
 		}
 		body, err := os.ReadFile(filepath.Join(bucket, key))
@@ -52,8 +53,8 @@ func buckets(t *testing.T) []string {
 	return all
 }
 
-// cdkd's objects pass the format checks, and are unchanged by a read and write, except for the
-// state's version.
+// Every object that the cdkd CLI wrote passes this project's format checks. Parsing and rewriting
+// an object changes nothing except a state file's schema version.
 func TestCdkdObjectsRoundTrip(t *testing.T) {
 	kinds := map[string]int{}
 	for _, bucket := range buckets(t) {
@@ -123,7 +124,8 @@ func deploy(t *testing.T, e *engine.Engine, assemblyDir string) *result.Run {
 	return run
 }
 
-// withOutput is a copy of an assembly whose first template has one output more.
+// withOutput copies an assembly, adds an output to the named template, and returns the copy's
+// directory.
 func withOutput(t *testing.T, dir, template string) string {
 	t.Helper()
 	to := t.TempDir()
@@ -146,8 +148,8 @@ func withOutput(t *testing.T, dir, template string) string {
 	return to
 }
 
-// An unchanged stack that the cdkd CLI deployed has no changes. Saving its state, with or without a
-// new output, preserves its content.
+// Redeploying a stack that the cdkd CLI deployed reports no changes. Its state keeps the same
+// content, even after a deploy that adds an output rewrites the state file.
 func TestDeployContinuesFromCdkdState(t *testing.T) {
 	root := outside.Interop(t)
 	for _, tt := range []struct{ bucket, assembly, stack string }{
@@ -203,7 +205,9 @@ func sameObjects(t *testing.T, aws *sandbox.Sandbox, app, bucket string, added m
 			outputs := outputNames(t, app)
 			isOutput := func(name string, _ any) bool { return outputs[name] }
 			maps.DeleteFunc(was["exports"].(map[string]any), isOutput)
-			if added == nil { // a deploy without changes or exports leaves the index alone
+			// A deploy without changes or exports does not rewrite the export index, so the index
+			// may still list non-exported outputs.
+			if added == nil {
 				maps.DeleteFunc(is["exports"].(map[string]any), isOutput)
 			}
 			if d := cmp.Diff(was, is); d != "" {
@@ -229,12 +233,15 @@ func sameObjects(t *testing.T, aws *sandbox.Sandbox, app, bucket string, added m
 	})
 }
 
-// outputNames are the logical ids of an app's outputs, which cdkd indexes beside the export names.
+// outputNames returns the logical IDs of an app's outputs. The cdkd CLI lists them in its export
+// index along with the real export names.
 func outputNames(t *testing.T, app string) map[string]bool {
 	t.Helper()
 	names := map[string]bool{}
 	eachObject(t, app, func(name string, body []byte) {
-		if strings.HasSuffix(name, ".template.json") && !strings.Contains(name, ".nested.") { // an unchanged nested stack is not visited
+		// Skip nested stacks. A deploy does not visit an unchanged nested stack, so its outputs
+		// stay in the export index.
+		if strings.HasSuffix(name, ".template.json") && !strings.Contains(name, ".nested.") {
 			outputs, _ := object(t, body)["Outputs"].(map[string]any)
 			for output := range outputs {
 				names[output] = true

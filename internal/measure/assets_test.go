@@ -25,7 +25,8 @@ import (
 //
 //	go test -tags integration -run '^$' -bench Asset -benchtime 5x -timeout 0 ./internal/measure
 
-// BenchmarkAssetArchive publishes a directory of npm packages, as the cdk CLI does.
+// BenchmarkAssetArchive compares how fast cdkd-action and the cdk CLI zip and upload a directory of
+// npm packages.
 func BenchmarkAssetArchive(b *testing.B) {
 	modules, g := acceptance.Modules(b), assetGround(b)
 	endpoint, received := discardUploads(b, g.aws)
@@ -44,7 +45,7 @@ func BenchmarkAssetArchive(b *testing.B) {
 			received.Store(0)
 			var samples []sample
 			for b.Loop() {
-				must(b, os.RemoveAll(filepath.Join(dir, ".cache"))) // the cdk CLI keeps its archive there
+				must(b, os.RemoveAll(filepath.Join(dir, ".cache"))) // the cdk CLI caches its zip archive there
 				samples = append(samples, timed(b, dir, env, append(c.command, "--app", dir)...))
 			}
 			m := median(samples)
@@ -57,7 +58,9 @@ func BenchmarkAssetArchive(b *testing.B) {
 	}
 }
 
-// BenchmarkAssetAfterSlowStack deploys a stack that takes 30 s, then one whose image takes as long.
+// BenchmarkAssetAfterSlowStack deploys a stack that takes 30 s, and a dependent stack whose
+// container image takes 30 s to build. The total time shows whether the build overlaps the first
+// stack's deploy.
 func BenchmarkAssetAfterSlowStack(b *testing.B) {
 	const slow = 30 * time.Second
 	program := assetGround(b).program
@@ -96,8 +99,8 @@ func assetGround(b *testing.B) *testbed {
 	return g
 }
 
-// discardUploads serves the sandbox, but only counts the bytes of archives: storing
-// them would take processor time from the program.
+// discardUploads starts a proxy for the sandbox that counts the bytes of uploaded zip archives and
+// discards them. Storing the archives would take CPU time from the measured program.
 func discardUploads(b *testing.B, aws *sandbox.Sandbox) (endpoint string, received *atomic.Int64) {
 	target, err := url.Parse(aws.URL)
 	must(b, err)
@@ -116,8 +119,8 @@ func discardUploads(b *testing.B, aws *sandbox.Sandbox) (endpoint string, receiv
 	return server.URL, received
 }
 
-// packageAsset writes an assembly with one directory asset, which has as many files of
-// modules as requested. It repeats them as needed, as hard links.
+// packageAsset writes an assembly with one directory asset that has the given number of files. The
+// files come from the modules directory, and are repeated as hard links to reach that number.
 func packageAsset(b *testing.B, modules string, files int) (dir string, size int64) {
 	dir = b.TempDir()
 	must(b, layOut(dir, map[string]string{

@@ -15,8 +15,9 @@ import (
 // the minimum time from that start to the end of the deploy.
 type span struct{ head, tail time.Duration }
 
-// lowerBound is the shortest first deploy that the model allows, where a resource takes one request
-// plus its provisioning time. The model must have seen the deploy, to know each type's provider.
+// lowerBound returns the shortest time that a first deploy of app can take under the simulated AWS
+// timings, if each resource needs one request plus its provisioning time. m must already have
+// observed a deploy of app, because that tells which types go through Cloud Control.
 func lowerBound(t *testing.T, app source, m *awsModel) (bound time.Duration) {
 	scope := bindTemplate(t, app)
 	takes := func(r *template.Resource) time.Duration {
@@ -71,9 +72,10 @@ func createQuota(typ string, m *awsModel) string {
 	return ""
 }
 
-// rateBound returns the minimum deploy time for creates that share a rate limit. Any subset needs
-// its earliest start, plus the time to send the requests beyond the burst, plus its shortest
-// remaining time.
+// rateBound returns the minimum deploy time that a rate limit imposes on the creates that share it.
+// For any subset of the creates, the deploy must wait until the first can start, then until the
+// limit lets all of them through, and then for the shortest tail (see [span]) among them. The
+// result is the largest such sum.
 func rateBound(creates []span, perSecond int) (bound time.Duration) {
 	for _, first := range creates {
 		for _, last := range creates {
@@ -94,7 +96,7 @@ func rateBound(creates []span, perSecond int) (bound time.Duration) {
 func TestMinimumDeployTimeIncludesProvisioningAndRateLimits(t *testing.T) {
 	for each, want := range map[int]time.Duration{
 		8:  latency + 7*time.Second,  // a DynamoDB table is the slowest resource
-		33: latency + 10*time.Second, // three parameters at once, then three per second
+		33: latency + 10*time.Second, // SSM accepts 3 parameters at once, then 3 per second
 	} {
 		if got := lowerBound(t, app{each: each}, newAWSModel(1)); got != want {
 			t.Errorf("%d resources of each type: got %s, want %s", each, got, want)
@@ -102,7 +104,8 @@ func TestMinimumDeployTimeIncludesProvisioningAndRateLimits(t *testing.T) {
 	}
 }
 
-// existingParameters also gives every SSM parameter a value.
+// existingParameters resolves references like [existingResources], and also as if every SSM
+// parameter existed.
 type existingParameters struct{ existingResources }
 
 func (existingParameters) SSMParameters(_ context.Context, names []string) (map[string]string, error) {

@@ -6,45 +6,56 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A budget limits a run's requests and sequential round trips, counted after [needed] filters the
-// log. Budgets without a set target are the measured values; raise one only with a reason.
+// A budget limits the number of a run's AWS requests, and of its sequential round trips (chain).
+// [needed] first removes the requests that depend on timing. Where no performance target was set, a
+// budget is the measured value. Do not raise a budget without a reason.
 type budget struct{ requests, chain int }
 
-// Round trips are checked in virtual time, by TestRoundTripBudgets, without the drift
-// baseline: its reads are spaced by a rate limit.
+// budgets holds the limits for each run, by name. TestRoundTripBudgets checks the round trips on a
+// virtual clock. It turns off the reads for the drift baseline, because a rate limit spaces them
+// out, which makes them look sequential.
 var budgets = map[string]budget{
-	first.name: {requests: 183, chain: 13}, // 11 round trips, or up to 13 if state saves are in progress when the last resource finishes
+	// A first deploy takes 11 round trips, or up to 13 if state saves are still in progress when
+	// the last resource finishes.
+	first.name: {requests: 183, chain: 13},
 	same.name:  {requests: 10, chain: 3},
-	eight.name: {requests: 42, chain: 8}, // includes two concurrent requests for old lock versions
+	// Two of the requests, which run concurrently with others, clean up old S3 versions of the lock
+	// file.
+	eight.name: {requests: 42, chain: 8},
 	one.name:   {requests: 21, chain: 8},
-	gone.name:  {requests: 120, chain: 11}, // 40 requests verify the lock before a data store is deleted
+	// 40 of the requests check that the run still holds its lock, before it deletes a data store.
+	gone.name: {requests: 120, chain: 11},
 
-	cancel.name: {requests: 13, chain: 6}, // the journal is written twice if the first write was incomplete
+	// The budget allows for a second write of the rollback journal, which is needed if the first
+	// write was incomplete.
+	cancel.name: {requests: 13, chain: 6},
 
 	"serverless, first deploy": {requests: 67, chain: 15},
 	"serverless, no change":    {requests: 9, chain: 5},
-	"serverless, destroy":      {requests: 58, chain: 19}, // 4 requests verify the lock
+	"serverless, destroy":      {requests: 58, chain: 19}, // 4 requests check that the lock is still held
 	"webapp, first deploy":     {requests: 94, chain: 40},
 	"ecs, first deploy":        {requests: 85, chain: 40},
 	"ec2, first deploy":        {requests: 79, chain: 40},
 	"cloudfront, first deploy": {requests: 27, chain: 12},
-	"cloudfront, destroy":      {requests: 35, chain: 19}, // 2 requests verify the lock
-	"nested, no change":        {requests: 62, chain: 6},  // reads each nested stack's state concurrently
+	"cloudfront, destroy":      {requests: 35, chain: 19}, // 2 requests check that the lock is still held
+	"nested, no change":        {requests: 62, chain: 6},  // the nested stacks' state files are read concurrently
 
-	// Each of the other state files is downloaded once.
+	// These runs download the state file of each of the bucket's 300 unrelated stacks once.
 	crowdedBucket[1].name: {requests: 380, chain: 29},
 	crowdedBucket[3].name: {requests: 430, chain: 40},
 
-	"5,000 resources, plan":                      {requests: 8, chain: 6}, // one request lists the other stacks, and one checks the managed policy of all roles
+	// One of the requests lists the other stacks, and one checks the managed policy that all roles
+	// share.
+	"5,000 resources, plan":                      {requests: 8, chain: 6},
 	"5,000 resources, plan of a change of 1,000": {requests: 4, chain: 3},
 	"150 resources, no change":                   {requests: 10, chain: 4},
 }
 
 func hasBudget(c chapter) bool { return budgets[c.name] != budget{} }
 
-// lastLedgerWrite removes all but the last write of create-tokens.json from a log, because their
-// number depends on the machine's load. The round-trip budgets, checked in virtual time, still
-// count them.
+// lastLedgerWrite returns log with only the last write of the create-token ledger,
+// create-tokens.json, because the number of those writes depends on the machine's load. The
+// round-trip budgets are checked on a virtual clock, so they still count every write.
 func lastLedgerWrite(log []sandbox.Request) []sandbox.Request {
 	isWrite := func(r sandbox.Request) bool { return purpose(r) == "PutObject create-tokens.json" }
 	kept := slices.DeleteFunc(slices.Clone(log), isWrite)

@@ -42,8 +42,7 @@ func TestBudgets(t *testing.T) {
 }
 
 func testWideBudgets(t *testing.T, program string) {
-	// Slow enough for requests that do not wait for each other to overlap, on a
-	// busy machine too.
+	// The latency is high enough that concurrent requests overlap in time even on a busy machine.
 	const latency = 200 * time.Millisecond
 	g, err := prepare(t.Context(), program, t.TempDir(), latency, wide.upstream())
 	if err != nil {
@@ -75,7 +74,8 @@ func testWideBudgets(t *testing.T, program string) {
 			t.Errorf("%s: %s %s looks a name up", c.name, s.log[i].Service, s.log[i].Action)
 		}
 	}
-	// Most deploys find a full history of 20 runs and delete the oldest.
+	// In practice, most deploys find the run history full at 20 entries and must delete the oldest.
+	// Fill the history to measure that case.
 	g.aws.SetLatency("", "", 0)
 	for range 20 {
 		play(same)

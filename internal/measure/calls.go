@@ -13,8 +13,9 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// commands lists the runs for the request tables, in dependency order. Unnamed runs are not shown:
-// the failed update only prepares the rollback.
+// commands lists the runs whose requests -calls prints. Each run starts from the state that the
+// previous run left. A run without a name is not printed, such as the failed update that only sets
+// up the rollback.
 var commands = []chapter{
 	{name: "deploy, first", command: "deploy", app: wide},
 	{name: "deploy, no change", command: "deploy", app: wide},
@@ -105,7 +106,8 @@ const (
 	changes = "changes of resources"
 )
 
-// purpose returns the category of a request.
+// purpose returns the label under which a request is counted, such as "PutObject state.json" or
+// "reads of resources".
 func purpose(r sandbox.Request) string {
 	key, own := strings.CutPrefix(r.Resource, bucket+"/")
 	switch {
@@ -131,7 +133,7 @@ func purpose(r sandbox.Request) string {
 	return reads
 }
 
-// isNameLookup reports whether a request checks that a resource name is already in use.
+// isNameLookup reports whether a request checks whether a resource name is already in use.
 func isNameLookup(r sandbox.Request) bool {
 	return slices.Contains([]string{"HeadBucket", "GetQueueUrl", "GetTopicAttributes", "DescribeLogGroups", "DescribeAlarms", "DescribeRule"}, r.Action)
 }
@@ -154,9 +156,9 @@ func change(r sandbox.Request) bool {
 	return true
 }
 
-// overheadRoundTrips counts the sequential requests before the first change and after the last. It
-// excludes GetCallerIdentity and GetBucketLocation, which are unnecessary if the account and the
-// bucket's region are known.
+// overheadRoundTrips counts the sequential round trips before a run first changes a resource, and
+// after its last change. It does not count GetCallerIdentity and GetBucketLocation, because a run
+// can skip them if it knows its account and the state bucket's region.
 func overheadRoundTrips(log []sandbox.Request) (before, after int) {
 	log = slices.DeleteFunc(slices.Clone(log), func(r sandbox.Request) bool {
 		return r.Action == "GetCallerIdentity" || r.Action == "GetBucketLocation"

@@ -10,8 +10,8 @@ import (
 // chain returns the critical path: the longest sequence of requests in which each started after the
 // previous one ended. With equal latencies, it determines a run's duration.
 //
-// Independent requests count as a sequence if they were sent sequentially, because the goal is to
-// detect that.
+// Requests that were sent one after another count as a sequence even if they do not depend on each
+// other, because the purpose is to find missed concurrency.
 func chain(log []sandbox.Request) []sandbox.Request {
 	answered := slices.Clone(log)
 	slices.SortStableFunc(answered, func(a, b sandbox.Request) int { return a.End.Compare(b.End) })

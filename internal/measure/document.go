@@ -12,13 +12,13 @@ import (
 // document is where the figures are published.
 const document = "docs/performance.md"
 
-// publish writes the table to the document.
+// publish writes the table of results to docs/performance.md.
 func publish(chapters []chapter, samples map[string][]sample) error {
 	listed := slices.DeleteFunc(slices.Clone(chapters), func(c chapter) bool { return c.unlisted })
 	return rewrite(document, "measured", summary(listed, samples))
 }
 
-// summary renders the published table.
+// summary renders the results as the Markdown table for docs/performance.md.
 func summary(chapters []chapter, samples map[string][]sample) string {
 	t := table.NewWriter()
 	t.AppendHeader(table.Row{"Scenario", "Time", "Requests", "CPU", "Memory"})

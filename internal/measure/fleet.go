@@ -12,7 +12,9 @@ import (
 type fleet struct {
 	stacks   int
 	noOutput bool
-	others   int // unrelated stacks of 60 resources in the same state bucket
+	// others is the number of unrelated stacks, with 60 resources each, to put in the same state
+	// bucket.
+	others int
 }
 
 var crowdedBucket = []chapter{

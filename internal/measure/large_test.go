@@ -41,8 +41,8 @@ func BenchmarkLargeDeploy(b *testing.B) {
 	}
 }
 
-// BenchmarkThrottledDeploy deploys against a rate-limited service. Fewer throttled calls let the
-// account's limit recover sooner.
+// BenchmarkThrottledDeploy counts the throttled calls of a deploy against a rate-limited service.
+// The fewer there are, the sooner the account's rate limit recovers.
 func BenchmarkThrottledDeploy(b *testing.B) {
 	e, deploy, _, aws := largeSandbox(b)
 	aws.SetLatency("", "", latency)

@@ -93,7 +93,8 @@ func report(ctx context.Context, out io.Writer, o options) error {
 	return nil
 }
 
-// byAction counts requests by category, with the number not in kept in parentheses.
+// byAction returns the number of requests of each kind in log, such as "5 DescribeTable (3)". The
+// number in parentheses says how many of them are not in kept.
 func byAction(log, kept []sandbox.Request) (all []string) {
 	sent, needed := map[string]int{}, map[string]int{}
 	for _, what := range purposes(log) {

@@ -16,7 +16,9 @@ import (
 // previous group's topic.
 type mesh struct {
 	resources int
-	recorded  bool // state exists, and every fifth resource has changed
+	// recorded is true if the stack already has state, from which every fifth resource in the
+	// template differs.
+	recorded bool
 }
 
 func (mesh) stack() string { return "Web" }

@@ -14,13 +14,16 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// The figures of the realistic profile. docs/performance.md has their sources.
+// This file simulates AWS's provisioning times, IAM propagation and rate limits.
+// docs/performance.md gives the source of each figure.
 
 // provisioning lists the types that are not ready when their create returns.
 var provisioning = map[string]struct {
 	takes        time.Duration
 	create, read string
-	status, busy string // a pattern for the text before the status in a response, and the status while provisioning
+	// status is a regular expression for the text that precedes the resource's status in a
+	// response. busy is the status to report until the resource is ready.
+	status, busy string
 }{
 	"AWS::DynamoDB::Table":                      {7 * time.Second, "CreateTable", "DescribeTable", `"TableStatus":\s*"`, "CREATING"},
 	"AWS::EC2::Instance":                        {12 * time.Second, "RunInstances", "DescribeInstances", `(?s)<instanceState>.*?<name>`, "pending"},
@@ -42,8 +45,9 @@ var propagation = map[string]struct{ create, entityType, entityCreate, code, mes
 		"InvalidParameterValue", "Value for parameter iamInstanceProfile.name is invalid. Invalid IAM Instance Profile name"},
 }
 
-// requestsPerSecond is keyed by action, or by service for its other actions.
-// The burst is assumed to be one second's requests.
+// requestsPerSecond holds AWS's rate limits, by action or by service. A service's limit applies to
+// its actions that have no limit of their own. Each limit is assumed to allow a burst of one
+// second's requests.
 var requestsPerSecond = map[string]int{"cloudcontrolapi": 30, "lambda": 15, "GetFunction": 100, "Invoke": 10000, "DescribeLogGroups": 10, "PutParameter": 3}
 
 // An awsModel simulates AWS's provisioning times, IAM propagation and rate limits for one run.
@@ -51,7 +55,7 @@ type awsModel struct {
 	scale float64 // multiplies every duration
 
 	mu       sync.Mutex
-	accepted []sandbox.Request // End is when the request took effect
+	accepted []sandbox.Request // the successful calls; End is when each took effect
 	limiters map[string]*rate.Limiter
 	due      map[string]time.Time // when each Cloud Control request completes, by token
 }
@@ -66,7 +70,8 @@ func newAWSModel(scale float64) *awsModel {
 
 func (m *awsModel) scaled(d time.Duration) time.Duration { return time.Duration(float64(d) * m.scale) }
 
-// recent reports whether a resource that text names was created within d.
+// recent reports whether text mentions a resource that the given create action created less than d
+// ago.
 func (m *awsModel) recent(create, text string, d time.Duration) bool {
 	for _, r := range m.accepted {
 		if r.Action == create && strings.Contains(text, r.Resource) && time.Since(r.End) < m.scaled(d) {
@@ -100,7 +105,8 @@ func (m *awsModel) usedCloudControl(typ string) bool {
 
 var requestToken = regexp.MustCompile(`"RequestToken":\s*"[^"]+"`)
 
-// observe notes a successful call, and reports a new resource as busy in its response.
+// observe records a successful call and returns its response. If the resource or Cloud Control
+// operation would not be ready yet on AWS, observe rewrites the status in the response to say so.
 func (m *awsModel) observe(call sandbox.Request, response []byte) []byte {
 	if m == nil {
 		return response

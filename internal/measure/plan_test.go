@@ -15,9 +15,10 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// BenchmarkPlan plans stacks of 500 to 5,000 resources that refer to each other, as a first deploy
-// and against state in which every fifth differs: reading the assembly and state, evaluating,
-// ordering, routing and comparing.
+// BenchmarkPlan plans stacks of 500 to 5,000 resources that refer to each other. Each is planned as
+// a first deploy, and as an update of every fifth resource. The time includes reading the assembly
+// and state, evaluating the template, ordering the resources, choosing providers and comparing
+// properties.
 //
 //	go test -run '^$' -bench Plan/ ./internal/measure
 func BenchmarkPlan(b *testing.B) {
@@ -43,7 +44,7 @@ func BenchmarkPlan(b *testing.B) {
 	}
 }
 
-// A plan's memory use is linear in the number of resources. The benchmark covers time.
+// A plan's memory use is linear in the number of resources. BenchmarkPlan measures its time.
 func TestPlanMemoryIsLinear(t *testing.T) {
 	each := func(n int) float64 {
 		e, diff := web(t, n, true)

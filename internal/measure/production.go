@@ -20,16 +20,17 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// largestStacks are the largest production stacks that the sandbox deploys with their own resource
-// types. Four larger ones need types that moto lacks, or other stacks' networks.
+// largestStacks are the largest production stacks that the sandbox can deploy without substituting
+// resource types. Four larger stacks need types that moto lacks, or networks that other stacks
+// create.
 var largestStacks = []struct{ name, stack string }{
 	{"security", "landing-zone/security-resources-stack"},
 	{"logging", "landing-zone/logging-stack"},
 	{"scheduler", "instance-scheduler/instance-scheduler-stack"},
 }
 
-// A preview is a production stack as a pull request deploys it: no resource is retained, and
-// each function has its own asset.
+// A preview is a production stack, adapted to be deployed as a pull request's preview environment.
+// No resource is retained on deletion, and each function has its own code asset.
 type preview struct {
 	name     string
 	step     outside.Step
@@ -48,7 +49,8 @@ func previews(stacks []outside.Stack) (all []preview, err error) {
 	return all, nil
 }
 
-// previewStories returns the scenarios of the production stacks in a directory, or none for "".
+// previewStories returns a benchmark scenario for each of [largestStacks], whose templates are in
+// dir. It returns none if dir is "".
 func previewStories(dir string) (all [][]chapter, err error) {
 	if dir == "" {
 		return nil, nil
@@ -74,8 +76,9 @@ func (p preview) chapters() []chapter {
 	}
 }
 
-// previewInputs are those of examples/workflows/pull-request-environments.yml, by command,
-// without those for the role, images, comments and the GitHub environment.
+// previewInputs holds, for each command, the Action inputs that
+// examples/workflows/pull-request-environments.yml sets. The inputs for the role, images, comments
+// and the GitHub environment are left out.
 var previewInputs = map[string][]string{
 	"deploy": {
 		"INPUT_EXCLUSIVELY=true", "INPUT_ALLOWED-STACKS=Preview-1-*", "INPUT_FORCE-STATEFUL-RECREATION=true",
@@ -86,8 +89,9 @@ var previewInputs = map[string][]string{
 
 func commitOf(revision int) string { return fmt.Sprintf("%040d", revision+1) }
 
-// publishTo gives GitHub the preview's commits and a closed pull request to sweep. It returns the
-// environment variables of a step that uses them.
+// publishTo adds the preview's commits to the fake GitHub server, and a closed pull request whose
+// stack the sweep command will destroy. It returns the environment variables that point a workflow
+// step at that server.
 func (p preview) publishTo(hub *githubtest.Server) []string {
 	hub.Token("ghs_measure", githubtest.Actions, true)
 	hub.Push("feature", commitOf(0), "")
@@ -142,8 +146,9 @@ var (
 	getAtt       = regexp.MustCompile(`"Fn::GetAtt":\s*\[\s*"(\w+)",\s*"([^"]+)"`)
 )
 
-// supply creates the SSM parameters and the bucket that the stacks expect. The ID and attributes
-// of a custom resource are the ARN of a key.
+// supply creates the SSM parameters and the bucket that the stack expects to exist. It also
+// installs a custom resource handler that returns a KMS key's ARN as the physical ID and as every
+// attribute.
 func (p preview) supply(ctx context.Context, aws *sandbox.Sandbox) error {
 	text, err := os.ReadFile(p.step.Template)
 	if err != nil {

@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// codePushBudgets limits the serial round trips of a deploy that changes one function's code.
-// Template parameters and types without an embedded schema add some.
+// codePushBudgets limits, for each production stack, the sequential round trips of a deploy that
+// changes one function's code. The limits differ because resolving template parameters and fetching
+// schemas that are not embedded take extra round trips.
 var codePushBudgets = map[string]int{"security": 20, "logging": 17, "scheduler": 18}
 
 func productionPreviews(t *testing.T) []preview {

@@ -54,7 +54,9 @@ type testbed struct {
 	program string
 	dir     string
 	aws     *sandbox.Sandbox
-	models  atomic.Pointer[map[string]object] // see declaredModels
+	// models holds the fixed response to a Cloud Control read, by resource type. See
+	// [declaredModels].
+	models atomic.Pointer[map[string]object]
 }
 
 // prepare starts a sandbox with the given request latency. The caller must call close.
@@ -70,7 +72,8 @@ func prepare(ctx context.Context, program, dir string, latency time.Duration, up
 	}
 	g.aws.S3.AddBucket(bucket, "us-east-1", "")
 	g.aws.S3.AddBucket(assetBucket, "us-east-1", "")
-	// State buckets are versioned, which adds requests.
+	// Real state buckets have versioning enabled, which causes extra requests that must be measured
+	// too.
 	_, err = s3.NewFromConfig(g.aws.Config(), func(o *s3.Options) { o.UsePathStyle = true }).PutBucketVersioning(ctx, &s3.PutBucketVersioningInput{
 		Bucket: aws.String(bucket), VersioningConfiguration: &types.VersioningConfiguration{Status: types.BucketVersioningStatusEnabled},
 	})
@@ -111,8 +114,8 @@ type sample struct {
 	peak  int64         // peak memory in bytes; 0 if unavailable
 }
 
-// run runs the program as a workflow step with rollback disabled, and fails on an unexpected
-// outcome.
+// run runs the program as a workflow step, and returns an error if the outcome is unexpected.
+// Rollback is disabled for runs that are meant to fail.
 func (g *testbed) run(ctx context.Context, c chapter, app string) (sample, error) {
 	files, err := os.MkdirTemp(g.dir, "step-")
 	if err != nil {

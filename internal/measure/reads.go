@@ -8,12 +8,14 @@ import (
 	"github.com/org/cdkd-action/engine/provider/awssdk"
 )
 
-// declaredModels returns the properties of one resource of each type in an assembly that has an
-// SDK provider. The sandbox stores the other types itself.
+// declaredModels returns sample properties, taken from an assembly's templates, for each resource
+// type that has an SDK provider. The sandbox returns them when a deploy reads such a resource
+// through Cloud Control for its drift baseline. Other types need no sample, because the emulated
+// Cloud Control stores them itself.
 //
-// They answer the Cloud Control reads of the drift baseline with a model of a
-// typical size. Reading the emulator's services instead would take longer than
-// the latency allows, on the processors that the measured program uses.
+// A sample gives a response of typical size at little cost. Building the response from the emulated
+// services would take longer than the simulated latency, and would take CPU time from the measured
+// program.
 func declaredModels(dir string) (map[string]object, error) {
 	files, err := filepath.Glob(filepath.Join(dir, "*.template.json"))
 	if err != nil {
@@ -24,7 +26,9 @@ func declaredModels(dir string) (map[string]object, error) {
 	for _, r := range awssdk.Resources() {
 		direct[r.Type] = true
 	}
-	delete(direct, "AWS::Logs::MetricFilter") // a deploy checks that it does not exist yet
+	// A deploy checks that a new metric filter does not exist yet. With a fixed response to reads,
+	// the filter would always seem to exist.
+	delete(direct, "AWS::Logs::MetricFilter")
 	for _, file := range files {
 		text, err := os.ReadFile(file)
 		if err != nil {

@@ -12,10 +12,12 @@ import (
 
 var update = flag.Bool("update", false, "write the figures in virtual time to "+document)
 
-// scales vary the durations, so that no polling schedule meets them by luck.
+// scales are factors for the simulated provisioning times. Results are averaged over them, so that
+// a poll that happens to come just as a resource is ready does not skew the result.
 var scales = []float64{0.85, 1, 1.15}
 
-// A profileRow is the first deploy of an app with AWS's provisioning times.
+// A profileRow holds the duration of an app's first deploy under simulated AWS provisioning times,
+// and the theoretical minimum.
 type profileRow struct {
 	App         string
 	Time, Bound time.Duration
@@ -57,7 +59,8 @@ func profile(t *testing.T, name string, app source) profileRow {
 	return row
 }
 
-// publishProfile logs figures, and with -update writes them to their section of the document.
+// publishProfile logs figures, and with -update writes them to their section of
+// docs/performance.md.
 func publishProfile(t *testing.T, section, figures string) {
 	t.Log("\n" + figures)
 	if *update && !t.Failed() {
@@ -67,13 +70,14 @@ func publishProfile(t *testing.T, section, figures string) {
 	}
 }
 
-// chart draws each deploy as a bar that shows the share of its lower bound.
+// chart draws a text bar for each deploy. The filled part is the theoretical minimum time, and the
+// rest is the engine's overhead.
 func chart(rows []profileRow) string {
 	const width = 40
 	var b strings.Builder
 	fmt.Fprintf(&b, "```text\n%-11s%-*s%10s%10s%7s\n", "", width, "█ lower bound  ░ overhead", "time", "bound", "ratio")
 	for _, r := range rows {
-		if r.Time == 0 { // not selected by -run
+		if r.Time == 0 { // -run skipped this app
 			continue
 		}
 		ratio := r.Time.Seconds() / r.Bound.Seconds()

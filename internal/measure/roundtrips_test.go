@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/signals"
 )
 
-// playAll runs the chapters in order, in virtual time, and returns their measurements.
+// playAll performs the runs in order on a virtual clock, and returns their measurements.
 func playAll(t *testing.T, chapters ...chapter) (samples []sample) {
 	t.Helper()
 	g := virtualGround(t, chapters[0].app)
@@ -69,8 +69,9 @@ func TestNameLookupsAddFewRoundTrips(t *testing.T) {
 	}
 }
 
-// Behavior version 2 is the baseline: it does not check whether a name is taken for types whose
-// create adopts an existing resource.
+// Some create calls, such as CreateQueue, succeed on an existing resource with the same name.
+// Behavior version 4 first checks that the name is free, and version 2 does not, so comparing them
+// gives the cost of that check.
 func TestRejectingAdoptionAddsOneRoundTripToCreates(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	named := wide

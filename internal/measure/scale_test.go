@@ -12,7 +12,8 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-// fleetCommands handle several stacks, and run in this order.
+// fleetCommands lists commands that work on many stacks, in the order in which the scaling test
+// runs them.
 var fleetCommands = []string{
 	"diff --all --app v1",
 	"deploy --all --app v1",

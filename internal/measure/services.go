@@ -10,11 +10,12 @@ import (
 
 const assetBucket = "measure-assets"
 
-// services is an app of ten stacks: nine have a function, and import a table
-// from the tenth. The function that changes is in the stack that starts last.
+// services is an app of ten stacks. One exports a table, and the other nine import the table and
+// have a Lambda function each. Only the function in the stack that is deployed last changes between
+// revisions.
 type services struct {
 	revision int    // version of the changing function's code
-	selected string // a stack pattern
+	selected string // the pattern that selects the stacks to deploy
 }
 
 func (s services) stack() string { return s.selected }

@@ -14,10 +14,11 @@ import (
 //go:embed all:apps/cdk.out
 var assemblies embed.FS
 
-// A shape is an app of apps/apps.ts, as the CDK synthesized it.
+// A shape names one of the sample apps in apps/apps.ts, whose synthesized assemblies are embedded.
 type shape string
 
-// shapes lists the typical apps that are measured in addition to the wide stack.
+// shapes lists the typical apps that are measured in addition to [wide], the stack of 48
+// independent resources.
 var shapes = []shape{"serverless", "webapp", "ecs", "ec2", "cloudfront", "nested"}
 
 func (s shape) write(dir string) error {
@@ -35,7 +36,7 @@ func (shape) stack() string { return "Measured" }
 
 func (s shape) upstream() sandbox.Upstream {
 	if slices.Contains([]shape{"webapp", "ecs", "ec2"}, s) {
-		return sandbox.Moto // kumo does not emulate VPC networking
+		return sandbox.Moto // the default emulator, kumo, lacks VPC networking
 	}
 	return sandbox.Kumo
 }

@@ -11,7 +11,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// The wide stack, before and after changes of some of its resources.
+// Three successive versions of a stack with 48 independent resources. The second version changes
+// eight queues, and the third changes one of them back.
 var (
 	wide    = app{each: 8}
 	changed = app{each: 8, changed: 8}
@@ -20,14 +21,14 @@ var (
 
 const latency = 100 * time.Millisecond
 
-// A source is an app that can be laid out as a cloud assembly.
+// A source is an app that can write itself to a directory as a cloud assembly.
 type source interface {
 	write(dir string) error
 	stack() string
-	upstream() sandbox.Upstream // the emulator that has all of its types
+	upstream() sandbox.Upstream // returns an emulator that supports all of the app's types
 }
 
-// A chapter is one run of the program on an app.
+// A chapter describes one measured run of the program: a command, an app, and any injected faults.
 type chapter struct {
 	version  int // behavior version; 0 is the newest
 	name     string
@@ -35,8 +36,10 @@ type chapter struct {
 	app      source
 	unlisted bool // left out of the published table
 
-	denied     bool // Cloud Control denies reads
-	fails      bool // one queue update fails
+	denied bool // Cloud Control denies reads
+	// fails means that the run must not succeed. Unless the run is interrupted, an injected fault
+	// fails one queue update.
+	fails      bool
 	throttled  bool // SQS throttles the stack's calls
 	noBaseline bool // capture-observed-state is off
 	// interrupt, if set, selects the request after which the process is signalled. The measurement
@@ -88,7 +91,8 @@ func stories() [][]chapter {
 	return all
 }
 
-// story runs the chapters in order against one sandbox.
+// story performs the runs of one scenario in order, against one sandbox, and passes the
+// measurements of each run to the callback.
 func story(ctx context.Context, program string, chapters []chapter, tell func(chapter, sample)) error {
 	dir, err := os.MkdirTemp("", "cdkd-action-measure-")
 	if err != nil {
@@ -110,7 +114,7 @@ func story(ctx context.Context, program string, chapters []chapter, tell func(ch
 	return nil
 }
 
-// play runs the program on the chapter's app.
+// play sets up and performs one run, and returns its measurements.
 func (g *testbed) play(ctx context.Context, c chapter) (sample, error) {
 	dir, undo, err := g.stage(ctx, c)
 	if err != nil {
@@ -124,7 +128,8 @@ func (g *testbed) play(ctx context.Context, c chapter) (sample, error) {
 	return s, nil
 }
 
-// stage writes the chapter's app and adds its faults, which undo removes.
+// stage prepares a run: it writes the app's assembly to dir and injects the run's faults into the
+// sandbox. undo removes the faults.
 func (g *testbed) stage(ctx context.Context, c chapter) (dir string, undo func(), err error) {
 	if dir, err = os.MkdirTemp(g.dir, "app-"); err != nil {
 		return "", nil, err

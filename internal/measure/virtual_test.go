@@ -27,8 +27,9 @@ import (
 // it. The virtual clock stands still during socket I/O, so every request takes
 // exactly the latency, however busy the machine is.
 type virtualNetwork struct {
-	model *awsModel // nil: resources are ready at once, and nothing is throttled
-	// interrupt selects the request during which SIGINT is sent. A write then gets no response.
+	model *awsModel // if nil, resources are ready at once and nothing is throttled
+	// interrupt selects the request during which SIGINT is sent. If that request changes a
+	// resource, it never gets a response.
 	interrupt func(sandbox.Request) bool
 	signals   chan os.Signal
 
@@ -119,8 +120,8 @@ func virtualGround(t *testing.T, app source) *testbed {
 	return g
 }
 
-// playVirtual runs a chapter in virtual time, with the CLI's defaults. The sample of an
-// interrupted run starts at the signal.
+// playVirtual performs a run in this process on a virtual clock, with the CLI's default options. An
+// interrupted run is measured from the moment of the signal.
 func (g *testbed) playVirtual(t *testing.T, c chapter, model *awsModel) (s sample) {
 	t.Helper()
 	dir, undo, err := g.stage(t.Context(), c)
@@ -131,7 +132,9 @@ func (g *testbed) playVirtual(t *testing.T, c chapter, model *awsModel) (s sampl
 	today := time.Now()
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(today))
-		defer regexp2.StopTimeoutClock() // its goroutine must end with the bubble
+		// Stop regexp2's background goroutine, because synctest requires all goroutines of the test
+		// to exit.
+		defer regexp2.StopTimeoutClock()
 		network := &virtualNetwork{model: model, interrupt: c.interrupt, signals: make(chan os.Signal, 1)}
 		config := g.aws.Config()
 		config.HTTPClient = network
@@ -143,7 +146,9 @@ func (g *testbed) playVirtual(t *testing.T, c chapter, model *awsModel) (s sampl
 		opt := engine.DeployOptions{ResourceTimeout: 30 * time.Minute, StackConcurrency: 4}
 		opt.Assembly, opt.Patterns = dir, []string{c.app.stack()}
 		engine.ApplyBehaviorVersion(&opt, c.behaviorVersion())
-		if p, ok := c.app.(preview); ok { // see previewInputs
+		// Set the engine options that correspond to the preview workflow's inputs, in
+		// previewInputs.
+		if p, ok := c.app.(preview); ok {
 			opt.Revision.Commit = commitOf(p.revision)
 			opt.Revision.MayFollow = func(context.Context, string, state.Deployment) error { return nil }
 			opt.Exclusively, opt.LoseData, opt.SkipFinalSnapshot, opt.GiveUpExports, opt.LockWait = true, []string{"true"}, true, true, 30*time.Minute
@@ -166,7 +171,8 @@ func (g *testbed) playVirtual(t *testing.T, c chapter, model *awsModel) (s sampl
 			if err != nil {
 				t.Fatal(err)
 			}
-			e.Status(t.Context(), refs[0]) // the command checks the stack's repository
+			// The real sweep command makes this call to check which repository deployed the stack.
+			e.Status(t.Context(), refs[0])
 			check(t)(e.StateDestroy(t.Context(), engine.RecordSelection{Refs: refs},
 				engine.DestroyOptions{RemoveProtection: true, SkipFinalSnapshot: true, ResourceTimeout: 30 * time.Minute, StackConcurrency: 4}))
 		default:

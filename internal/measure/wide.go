@@ -12,13 +12,13 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// stackName is the stack of the wide app.
+// stackName is the name of the only stack in an [app].
 const stackName = "Wide"
 
 // An app is a stack of independent resources, so that its deploy time reflects the engine and not
 // dependencies.
 type app struct {
-	each    int  // resources of each of the six types
+	each    int  // number of resources of each of the six types
 	changed int  // number of queues with a longer retention period
 	named   bool // every resource declares its name
 }
@@ -87,7 +87,8 @@ func layOut(dir string, files map[string]string) error {
 
 var tags = []any{object{"Key": "service", "Value": "wide"}, object{"Key": "team", "Value": "platform"}}
 
-// Half of the resources have typical settings; the rest use AWS's defaults.
+// kinds lists the resource types of an [app]. Half of each type's resources have typical settings,
+// and the rest use AWS's defaults.
 var kinds = []struct {
 	id, typ    string
 	properties func(a app, i int) object

@@ -12,7 +12,8 @@ import (
 	"testing"
 )
 
-// dir skips the test if the variable is not set. .ci/skipped.py recognizes the message.
+// dir returns the directory that an environment variable names, or skips the test if it is not set.
+// .ci/skipped.py depends on the wording of the skip message.
 func dir(t testing.TB, variable string) string {
 	t.Helper()
 	path := os.Getenv(variable)
@@ -22,7 +23,8 @@ func dir(t testing.TB, variable string) string {
 	return path
 }
 
-// Octokit returns node_modules/@octokit of the packages in .ci/octokit, or skips the test.
+// Octokit returns the node_modules/@octokit directory in which the npm packages of .ci/octokit are
+// installed, or skips the test.
 func Octokit(t testing.TB) string {
 	t.Helper()
 	return dir(t, "CDKD_OCTOKIT")

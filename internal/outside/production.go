@@ -10,16 +10,16 @@ import (
 	"testing"
 )
 
-// A Stack is a stack of a public production app: bare templates, without assets.
+// A Stack is a stack from an open-source production app. It has only templates, without assets.
 type Stack struct {
-	Name       string            // app/stack
-	Parameters map[string]string // made-up values for the required parameters of the last step
+	Name       string            // in the form "app/stack"
+	Parameters map[string]string // made-up values for the newest version's required parameters
 	Steps      []Step            // consecutive versions, oldest first
 }
 
 // A Step is one version of a [Stack].
 type Step struct {
-	Template string // the path of its file
+	Template string // path of the template file
 }
 
 // Production returns the production stacks, or skips the test.
@@ -50,19 +50,22 @@ func ReadProduction(root string) (stacks []Stack, err error) {
 	return stacks, nil
 }
 
-// A template's own account and region are those of its asset bucket, or else the most frequent ones.
+// These patterns find the account and region that a template was synthesized for. The first pattern
+// of each list looks at the asset bucket's name. If it does not match, the most frequent value in
+// the template's ARNs is used.
 var (
 	accountPatterns = []*regexp.Regexp{regexp.MustCompile(`-assets-(\d{12})-`), regexp.MustCompile(`:(?:logs|ssm):[a-z0-9-]+:(\d{12}):`)}
 	regionPatterns  = []*regexp.Regexp{regexp.MustCompile(`-assets-[^-"]+-([a-z]{2}-[a-z]+-\d)`), regexp.MustCompile(`arn:[^"]*?:([a-z]{2}-[a-z]+-\d):|":[a-z0-9-]+:([a-z]{2}-[a-z]+-\d):`)}
 )
 
-// WriteAssembly writes a cloud assembly with the step as its only stack, moved to an account and region.
+// WriteAssembly writes a cloud assembly whose only stack has this version's template. The
+// template's original account and region are replaced with the given ones.
 func (s Step) WriteAssembly(dir, stack, account, region string) error {
 	body, err := os.ReadFile(s.Template)
 	if err != nil {
 		return err
 	}
-	// JSON keys are not replaced, because a mapping can list every region.
+	// JSON keys are left unchanged, because a template's Mappings can have a key for every region.
 	text := replaceOwn(replaceOwn(string(body), accountPatterns, account), regionPatterns, region)
 	file := stack + ".template.json"
 	manifest := fmt.Sprintf(`{"version": "36.0.0", "artifacts": {%q: {"type": "aws:cloudformation:stack", "environment": "aws://%s/%s", "properties": {"templateFile": %q}}}}`,
@@ -73,7 +76,8 @@ func (s Step) WriteAssembly(dir, stack, account, region string) error {
 	return os.WriteFile(filepath.Join(dir, "manifest.json"), []byte(manifest), 0o644)
 }
 
-// replaceOwn replaces the most frequent capture of the first pattern that matches, except as a JSON key.
+// replaceOwn replaces a template's own account or region everywhere except in JSON keys. The value
+// to replace is the most frequent capture of the first pattern that matches.
 func replaceOwn(text string, patterns []*regexp.Regexp, replacement string) string {
 	for _, pattern := range patterns {
 		own, counts := "", map[string]int{}

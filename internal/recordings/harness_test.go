@@ -47,7 +47,8 @@ func load[T any](t *testing.T, name string) (all []T) {
 	return all
 }
 
-// A replay is a sandbox whose GetResource is answered by model, if that is set.
+// A replay is a sandbox that can serve recorded responses. If model is set, it supplies the
+// properties that Cloud Control's GetResource returns.
 type replay struct {
 	*sandbox.Sandbox
 	model func(identifier string) *value.Object
@@ -73,7 +74,7 @@ func (r *replay) Do(req *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{}, ContentLength: -1, Body: io.NopCloser(strings.NewReader(value.JSON(body)))}, nil
 }
 
-// engine returns the engine of one command.
+// engine returns a new engine, for running one command.
 func (r *replay) engine(t *testing.T) *engine.Engine {
 	window := signals.Open(signals.Options{Signals: make(chan os.Signal)})
 	t.Cleanup(window.Close)

@@ -27,7 +27,8 @@ type resource struct {
 	Drifted, Unscored, Unresolved []string
 }
 
-// models returns the resources that Cloud Control read and can manage.
+// models returns the recorded resources whose live properties were read through Cloud Control, and
+// whose types Cloud Control can provision.
 func models(t *testing.T) []resource {
 	return slices.DeleteFunc(load[resource](t, "resources.jsonl"), func(r resource) bool {
 		typ, ok := schema.Lookup(r.Type)
@@ -83,7 +84,7 @@ func TestAlteredValueIsDrift(t *testing.T) {
 				return
 			}
 			if slices.Contains(typ.PrimaryIdentifier, path[1:]) && r.Live.Value(path[1:]) == "" {
-				return // an identifier cannot be empty
+				return // skip this impossible case: an identifier is never empty
 			}
 			if altered++; len(drift.Compare(r.row(), r.Live).Differences) > 0 {
 				found++
@@ -95,7 +96,8 @@ func TestAlteredValueIsDrift(t *testing.T) {
 	t.Logf("altered values found: %d of %d", found, altered)
 }
 
-// alterEach changes one member of live at a time that has its declared value, and calls visit.
+// alterEach simulates drift in one value at a time. For each scalar in live that equals its
+// counterpart in declared, it changes the value, calls visit with its path, and restores it.
 func alterEach(path string, declared, live any, visit func(path string)) {
 	wanted, _ := declared.([]any)
 	elements, _ := live.([]any)
@@ -147,7 +149,9 @@ func TestRefAndImportIDMatchRecordings(t *testing.T) {
 			t.Errorf("%s: Ref = %s, want %s", r.Name, got, r.PhysicalID)
 		}
 		if attribute.RefSource(r.Type, r.Declared) == "GroupName" {
-			continue // only EC2 can tell a security group's id from its name
+			// Skip the import check, because turning a security group's name into its ID takes an
+			// EC2 call.
+			continue
 		}
 		req.PhysicalID = r.PhysicalID
 		if got := cloudcontrol.Identifier(req); got != r.Identifier {
@@ -160,7 +164,8 @@ func TestRefAndImportIDMatchRecordings(t *testing.T) {
 // randomIDs are the types for which CloudFormation invents a physical id that means nothing to the service.
 var randomIDs = []string{"AWS::ApiGateway::Account", "AWS::EC2::NetworkAclEntry", "AWS::IAM::Policy", "AWS::SNS::TopicPolicy", "AWS::SQS::QueuePolicy"}
 
-// SDK providers store other ids than CloudFormation. Ref must convert them back.
+// For some types, the SDK provider stores a different physical ID than CloudFormation does. Ref
+// must still return the value that CloudFormation returns.
 func TestRefOfSDKTypesMatchesCloudFormation(t *testing.T) {
 	resources, aws := load[resource](t, "resources.jsonl"), start(t, sandbox.None)
 	session := &provider.Session{Config: aws.Config()}
@@ -175,7 +180,8 @@ func TestRefOfSDKTypesMatchesCloudFormation(t *testing.T) {
 				Stack: provider.Stack{Partition: "aws", Region: r.Region, AccountID: "123456789012"}}
 			id, err := driver.Adopt(t.Context(), req)
 			if provider.HasCode(err, "NotImplemented") {
-				continue // it needs a call that was not recorded
+				// Converting this ID takes an AWS call for which there is no recorded response.
+				continue
 			}
 			check(t, err)
 			req.PhysicalID = id

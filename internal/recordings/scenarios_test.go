@@ -97,7 +97,8 @@ func changeSet(p *plan.Plan) map[string]string {
 
 var placeholder = regexp.MustCompile(`<[^<>]+>`)
 
-// matches compares scalars as text. A word in angle brackets matches any text.
+// matches reports whether got equals the recorded value want, comparing scalars as text. In want, a
+// placeholder in angle brackets matches any text.
 func matches(want, got any) bool {
 	switch want := want.(type) {
 	case *value.Object:
@@ -131,7 +132,8 @@ func TestDiffRejectsWhatDeployRejects(t *testing.T) {
 			}
 		})
 	}
-	// Accepted on purpose: two null outputs, an output of an unknown attribute, and no resources.
+	// The engine deliberately accepts four templates that CloudFormation rejects: two with a null
+	// output, one with an output of an unknown attribute, and one without resources.
 	if t.Logf("invalid templates rejected: %d of %d", rejected, invalid); invalid-rejected > 4 {
 		t.Error("more than 4 invalid templates are accepted")
 	}

@@ -19,8 +19,9 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-// For each recorded resource, an update succeeds despite the values that AWS added. And if AWS
-// refuses every update, the reverted app deploys, whether or not the failure was rolled back.
+// Each recorded resource must be updatable, even though its live properties include values that AWS
+// added. The test then makes AWS reject every update. After a failed deploy, with or without a
+// rollback, deploying the previous template must still succeed.
 func TestRevertedAppDeploysAfterFailedUpdate(t *testing.T) {
 	tier.Require(t, tier.Full)
 	router := provider.NewRouter(provider.RouterOptions{}, nil, nil, nil, awssdk.Resources())
@@ -37,7 +38,9 @@ func TestRevertedAppDeploysAfterFailedUpdate(t *testing.T) {
 				declared.Set(name, r.Live.Value(name))
 			}
 		}
-		if r.Type == "AWS::DataBrew::Recipe" { // its template spells a member in another case than the schema
+		// Use the live value, because the recorded template capitalizes a nested property
+		// differently from the schema.
+		if r.Type == "AWS::DataBrew::Recipe" {
 			declared.Set("Steps", r.Live.Value("Steps"))
 		}
 		if edited := edit(typ, declared); edited != nil {
@@ -51,8 +54,10 @@ func TestRevertedAppDeploysAfterFailedUpdate(t *testing.T) {
 	t.Logf("updated %d resources, of %d of %d types", resources, len(tested), len(all))
 }
 
-// inconclusive lists the types whose live model cannot show that the edit had no effect, so AWS must accept the
-// previous values again. The first renames a member; the others have a default for the added description.
+// inconclusive lists the types for which the engine cannot tell from the live properties that a
+// failed update changed nothing. The engine then sends the previous values again, so the test must
+// let that update succeed. GuardDuty returns a property under another name, and the other types
+// have a default for the description that the test adds.
 var inconclusive = []string{"AWS::GuardDuty::Filter", "AWS::ApplicationSignals::ServiceLevelObjective", "AWS::ElastiCache::ServerlessCache"}
 
 func refuseAndRevert(t *testing.T, typ string, declared, edited *value.Object) {
@@ -85,11 +90,13 @@ func refuseAndRevert(t *testing.T, typ string, declared, edited *value.Object) {
 	deploy("revert without a rollback", declared, false, result.Success)
 }
 
-// edit changes the readable values that are updated in place, and adds tags and a description
-// if they are missing. It returns nil if nothing can change.
+// edit returns a copy of declared with changes to the values that can be read back and updated in
+// place. It also adds tags and a description if they are missing. It returns nil if nothing can be
+// changed.
 func edit(typ *schema.Type, declared *value.Object) *value.Object {
 	fixed := slices.Concat(typ.CreateOnly, typ.ConditionalCreateOnly, typ.ReadOnly, typ.WriteOnly, typ.PrimaryIdentifier)
-	if typ.Name == "AWS::EC2::Volume" { // CloudFormation rejects these changes, despite the schema
+	// CloudFormation rejects changes to these properties, although the schema allows them.
+	if typ.Name == "AWS::EC2::Volume" {
 		fixed = append(fixed, "AvailabilityZone", "Encrypted")
 	}
 	var change func(path string, v any) any

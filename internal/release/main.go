@@ -1,17 +1,18 @@
 // Command release implements the steps of the release workflow, except image builds, so that they
 // can be tested without GitHub.
 //
-//	release check VERSION REPOSITORY      prints the inputs of the other jobs
-//	release notes VERSION                 prints the changelog's section
+//	release check VERSION REPOSITORY      prints the major tag and image name for later jobs
+//	release notes VERSION                 prints the version's section of the changelog
 //	release tag VERSION IMAGE DIRECTORY   pins the artifacts in DIRECTORY and pushes the tag
-//	release newest VERSION                reports whether the major version's tags move
-//	release move VERSION                  moves the major version's git tag
+//	release newest VERSION                reports whether VERSION is the newest of its major version
+//	release move VERSION                  points the major version's git tag, such as v1, at VERSION
 //
 // It runs at the root of a checkout. Every command is idempotent, so a failed job can be rerun.
 //
-// The released commit is not on main. It adds the pinned artifacts to main's commit and reuses its
-// timestamp, so its hash is reproducible. Version tags never move. A major version's tag follows
-// its newest release, even if an older minor version gets a fix later.
+// The tagged commit is not on main. It is a child of main's commit that adds the image digests and
+// binary checksums, and it reuses its parent's timestamp so that a rerun produces the same hash.
+// Tags such as v1.2.3 never move. A major version's tag follows its highest release, even if an
+// older minor version gets a fix later.
 package main
 
 import (

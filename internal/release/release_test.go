@@ -90,7 +90,7 @@ func TestPinnedActionChangesOnlyImage(t *testing.T) {
 	}
 }
 
-// origin makes a bare repository with main's action.yml in it.
+// origin creates a bare repository whose main branch has this project's action files.
 func origin(t *testing.T) (bare string) {
 	t.Helper()
 	if _, err := exec.LookPath("git"); err != nil {
@@ -201,7 +201,7 @@ func TestRelease(t *testing.T) {
 		if at("v1") != at("v1.10.0") {
 			t.Error("v1 is not the newest")
 		}
-		release(version{1, 9, 1}) // a fix to an older minor version, which sorts higher as text
+		release(version{1, 9, 1}) // older than 1.10.0, although it sorts higher as text
 		if at("v1") != at("v1.10.0") {
 			t.Error("v1 went back")
 		}

@@ -13,8 +13,8 @@ type repository struct {
 	env []string // additional environment variables
 }
 
-// pin writes the image digests and binary checksums from the artifacts directory
-// into the three actions, and stages the files.
+// pin writes the image digests and binary checksums from the artifacts directory into the files of
+// the default, slim and setup actions, and stages the files.
 func (r repository) pin(v version, image, artifacts string) error {
 	checksums, err := os.ReadFile(filepath.Join(artifacts, "checksums.txt"))
 	if err != nil {
@@ -45,8 +45,8 @@ func (r repository) pin(v version, image, artifacts string) error {
 	return nil
 }
 
-// tag commits the pinned artifacts and pushes the tag. An existing tag must point
-// to the same commit.
+// tag commits the image digests and binary checksums, and pushes the version's tag. If the tag
+// already exists, it must point to the same commit.
 func (r repository) tag(v version, image, artifacts string) error {
 	if err := r.pin(v, image, artifacts); err != nil {
 		return err

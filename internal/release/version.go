@@ -34,7 +34,7 @@ func (v version) compare(o version) int {
 	return cmp.Or(cmp.Compare(v[0], o[0]), cmp.Compare(v[1], o[1]), cmp.Compare(v[2], o[2]))
 }
 
-// notes is the changelog's section of a version, without its heading.
+// notes returns a version's section of the changelog, without its heading.
 func notes(path string, v version) (string, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -75,7 +75,8 @@ func imageOf(repository string) (string, error) {
 	return "ghcr.io/" + name, nil
 }
 
-// pinned is action.yml with an image by its digest in place of a Dockerfile or tag.
+// pinned returns the text of an action.yml with its Dockerfile or image tag replaced by image,
+// which must include a digest.
 func pinned(action, image string) (string, error) {
 	if !pinForm.MatchString(image) {
 		return "", fmt.Errorf("image %q must look like registry/owner/name@sha256:…", image)

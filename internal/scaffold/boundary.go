@@ -31,7 +31,8 @@ func boundaryOf(context *value.Object) (string, error) {
 	return arn, nil
 }
 
-// boundaryText returns the value of a role's PermissionsBoundary, and the step that explains it.
+// boundaryText returns the YAML value of the generated roles' PermissionsBoundary property, and the
+// sentence about permissions boundaries in the next steps that init prints.
 func (p project) boundaryText() (property, step string) {
 	fallback, step := "!Ref AWS::NoValue", "To limit the roles with a permissions boundary"
 	if p.boundary != "" {

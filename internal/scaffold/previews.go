@@ -11,12 +11,15 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// previewSynth selects the preview for cdk synth. Without the feature flag, each REST API
-// would replace the logging role of the whole region, and the sweep would delete it.
+// previewSynth holds the cdk synth arguments for a pull request's preview Stage. Without the
+// disableCloudWatchRole feature flag, each REST API in a preview would replace API Gateway's
+// logging role for the whole region, and destroying the preview would delete that role.
 const previewSynth = `"$PREVIEW/**" --exclusively --context "preview=$PREVIEW" --context @aws-cdk/aws-apigateway:disableCloudWatchRole=true`
 
-// previewName precedes the pull request's number in the name of a Stage. It has no hyphen,
-// so that the sweep of one app cannot match the stacks of another, as with api and api-2.
+// previewName returns the part of a preview Stage's name before the pull request number, such as
+// "PreviewApi2" for an app in the directory api-2. It contains no hyphen, because the sweep command
+// for an app in api could otherwise mistake the "-2" for a pull request number and destroy api-2's
+// stacks.
 func (p project) previewName() string {
 	name := "Preview"
 	for _, word := range strings.Fields(strings.ReplaceAll(slug(p.Dir), "-", " ")) {
@@ -40,13 +43,15 @@ func (p project) fillPreview(text string) string {
 	).Replace(text)
 }
 
-// previewsDeployElsewhere reports whether the existing workflow lacks the requested account or region.
+// previewsDeployElsewhere reports whether the existing previews workflow deploys to a different
+// account or region than init was given.
 func (p project) previewsDeployElsewhere(root *os.Root) bool {
 	text, err := root.ReadFile(p.file("previews"))
 	return err != nil || !strings.Contains(string(text), p.accounts()[0]) || !strings.Contains(string(text), p.opt.Region)
 }
 
-// warnOfNeighbors describes what the previews could change beside their own stacks.
+// warnOfNeighbors returns warnings about the app's other stacks that a pull request's preview could
+// affect, such as stacks in the same account.
 func (p project) warnOfNeighbors(app *assembly.Assembly) (text string) {
 	if app == nil {
 		return "\nTo see which of the app's stacks are in that account, run cdk synth and then this command again.\n"

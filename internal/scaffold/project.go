@@ -19,8 +19,8 @@ type project struct {
 	opt       Options
 	toolchain toolchain
 	stages    []stage
-	boundary  string // see boundaryOf
-	warnings  string // see warnOfNeighbors
+	boundary  string // ARN of the permissions boundary in cdk.json, or ""
+	warnings  string // warnings about stacks that previews could affect
 
 	mayBuildAssets bool
 }
@@ -76,8 +76,9 @@ func buildsAssets(s *assembly.Stack) bool {
 	return s.Assets != nil && (len(s.Assets.Images) > 0 || slices.ContainsFunc(s.Assets.Files, generated))
 }
 
-// file returns where a template is written. Each app has its own roles, which trust only
-// its workflows.
+// file returns the path of the file generated from a template. The name includes the app's
+// directory, because each app in a repository has its own workflows, and its own roles that trust
+// only those workflows.
 func (p project) file(name string) string {
 	if name == "roles" || name == "preview-role" {
 		return ".github/" + slug("cdkd-"+name+"-"+p.Dir) + ".yml"

@@ -17,7 +17,9 @@ var (
 	eachStage = regexp.MustCompile(`(?s)\[\[EachStage]]\n(.*?)\[\[End]]\n`)
 )
 
-// Parts of the manual workflow. rollback and force-unlock must work while the app is broken.
+// These fragments are used in the manually triggered workflow. needsApp is the condition for the
+// steps that need the app. It excludes rollback and force-unlock, because those commands must work
+// even if the app does not synthesize.
 const (
 	needsApp     = "inputs.command != 'rollback' && inputs.command != 'force-unlock'"
 	chosenCommit = "ref: ${{ inputs.commit }}"
@@ -93,8 +95,8 @@ func (p project) render(name string) (string, error) {
 	).Replace(text), err
 }
 
-// diffCommand returns the inputs of the diff step. A merge queue run posts no comment, which would
-// replace the reviewed plan.
+// diffCommand returns the inputs of the diff step. Runs in a merge queue post no comment, because
+// it would overwrite the plan that was reviewed on the pull request.
 func (p project) diffCommand() string {
 	if p.opt.RequireReview {
 		return "command: ${{ github.event_name == 'merge_group' && 'check' || 'diff' }}"
@@ -110,8 +112,9 @@ func (p project) roles(kind string, accounts ...string) string {
 	return strings.Join(arns, "\n            ")
 }
 
-// environmentsByAccount returns the template mapping and trust condition that keep the jobs of one
-// Stage out of the other Stages' accounts.
+// environmentsByAccount returns a Mappings section and a trust policy condition for the roles'
+// CloudFormation template. Together they stop the jobs of one Stage from assuming the role in
+// another Stage's account.
 func (p project) environmentsByAccount() (mappings, condition string) {
 	if len(p.opt.Accounts) < 2 {
 		return "", ""

@@ -14,7 +14,7 @@ import (
 // A repository is the git checkout that contains the app.
 type repository struct {
 	Root        string
-	Dir         string // of the app, relative to Root, with forward slashes
+	Dir         string // the app's directory, relative to Root, with forward slashes
 	Owner, Name string
 	Branch      string
 }
@@ -30,7 +30,8 @@ func findRepository(ctx context.Context, dir, branch string) (repository, error)
 	if _, err := exec.LookPath("git"); err != nil {
 		return repository{}, fmt.Errorf("init requires git: %w", err)
 	}
-	// git returns "" for a value that is not set.
+	// git returns the output of a git command, or "" if it fails, as it does when asked for a value
+	// that is not set.
 	git := func(args ...string) string {
 		out, err := exec.CommandContext(ctx, "git", append([]string{"-C", dir}, args...)...).Output()
 		if err != nil {
@@ -56,7 +57,8 @@ func findRepository(ctx context.Context, dir, branch string) (repository, error)
 	r.Owner, r.Name = remote[1], remote[2]
 
 	r.Branch = cmp.Or(branch, strings.TrimPrefix(git("symbolic-ref", "refs/remotes/origin/HEAD"), "refs/remotes/origin/"))
-	// Only a clone has origin/HEAD. Never guess a feature branch: it would be trusted to deploy.
+	// A repository that was not cloned has no origin/HEAD, so fall back to main or master. Never
+	// fall back to another branch, because the generated role would let that branch deploy.
 	for _, name := range []string{"main", "master"} {
 		if r.Branch == "" && (git("show-ref", "refs/heads/"+name, "refs/remotes/origin/"+name) != "" || git("branch", "--show-current") == name) {
 			r.Branch = name

@@ -19,21 +19,24 @@ var templates embed.FS
 
 // Options describe the app and where it is deployed.
 type Options struct {
-	Dir         string // contains cdk.json
+	Dir         string // the directory that contains cdk.json
 	App         string // the app command in cdk.json
-	StateBucket string // from cdk.json, if set
+	StateBucket string // the state bucket in cdk.json, if set
 	Output      string // the assembly directory in cdk.json, if set
 	Region      string
 	// Context is the context in cdk.json.
 	Context *value.Object
-	// Stacks are patterns in deployment order. Default: all Stages of the assembly.
+	// Stacks lists stack name patterns, in the order in which the workflow deploys them. The
+	// default is all Stages of the synthesized app.
 	Stacks []string
-	// Accounts start with the default account. If there are none, the workflows
-	// read the repository variable AWS_ACCOUNT_ID.
+	// Accounts lists the IDs of the AWS accounts to deploy to. The first is used for stacks that
+	// name no account. If the list is empty, the workflows read the repository variable
+	// AWS_ACCOUNT_ID.
 	Accounts []string
-	// DefaultBranch is detected if it is empty.
+	// DefaultBranch is the branch that deploys. If it is empty, it is read from the git checkout.
 	DefaultBranch string
-	// RequireReview deploys only plans that were posted on a pull request.
+	// RequireReview makes the generated workflow deploy only plans that were posted on a pull
+	// request.
 	RequireReview bool
 	// Previews generates only the workflow and the role for pull request previews.
 	Previews bool
@@ -92,7 +95,8 @@ func create(root *os.Root, name, text string) error {
 	}
 	_, err = f.WriteString(text)
 	if err = errors.Join(err, f.Close()); err != nil {
-		return errors.Join(err, root.Remove(name)) // the next run would skip a partial file
+		// Remove the partial file, because init never overwrites a file and a rerun would keep it.
+		return errors.Join(err, root.Remove(name))
 	}
 	return nil
 }

@@ -88,7 +88,8 @@ func TestWorkflowsInstallDependencies(t *testing.T) {
 
 func TestOutputPassesLinters(t *testing.T) {
 	tier.Require(t, tier.Full)
-	ignore := []string{"-ignore", `unexpected key "queue" for "concurrency"`} // actionlint does not know the queue key
+	// actionlint does not recognize GitHub's "queue" key for concurrency groups.
+	ignore := []string{"-ignore", `unexpected key "queue" for "concurrency"`}
 	stages := stagesApp(t)
 	check(t, Write(t.Context(), stages, io.Discard))
 	initPreviews(t, stages, devAccount)

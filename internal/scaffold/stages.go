@@ -12,21 +12,24 @@ import (
 	"github.com/org/cdkd-action/engine/assembly"
 )
 
-// A stage is a group of stacks with its own job, GitHub environment and queue.
+// A stage is a group of stacks that gets its own workflow job, GitHub environment and concurrency
+// group.
 type stage struct {
-	name     string // of the CDK Stage; "" for other stacks
+	name     string // the CDK Stage's name; "" for stacks outside a Stage
 	id       string // used in job IDs and as the GitHub environment's name
 	patterns []string
 	accounts []string
 }
 
 var (
-	// These characters are safe in a double-quoted YAML string and cannot start an expression.
+	// These characters are safe in a double-quoted YAML string and cannot start a ${{ }}
+	// expression.
 	stackPattern = regexp.MustCompile(`^[\w./*?-]+$`)
-	stageName    = regexp.MustCompile(`^[A-Za-z][\w.-]*$`) // as the CDK requires
+	stageName    = regexp.MustCompile(`^[A-Za-z][\w.-]*$`) // the CDK's rule for Stage names
 )
 
-// readAssembly returns the app as it was last synthesized, or nil if it was not.
+// readAssembly returns the app's existing cloud assembly, or nil if the app has not been
+// synthesized.
 func readAssembly(opt Options) (*assembly.Assembly, error) {
 	dir := cmp.Or(opt.Output, "cdk.out")
 	if !filepath.IsAbs(dir) {
@@ -42,8 +45,8 @@ func readAssembly(opt Options) (*assembly.Assembly, error) {
 	return app, nil
 }
 
-// allStages returns a pattern for each Stage in the app's order, after one for the
-// top-level stacks.
+// allStages returns stack patterns that cover the app: "*" for any top-level stacks, followed by a
+// pattern such as "Prod/**" for each Stage, in the app's order.
 func allStages(app *assembly.Assembly) (patterns []string) {
 	if app == nil {
 		return []string{"**"}
@@ -95,8 +98,8 @@ func (p project) findStages(app *assembly.Assembly) (stages []stage, err error) 
 	return stages, nil
 }
 
-// accountsOf returns the accounts of the stacks and their dependencies, or all accounts
-// if the assembly does not tell.
+// accountsOf returns the accounts of the stacks that match patterns, and of their dependencies. If
+// the assembly does not show which accounts those are, it returns all configured accounts.
 func (p project) accountsOf(app *assembly.Assembly, patterns []string) ([]string, error) {
 	all := p.accounts()
 	if app == nil || len(app.Stacks) == 0 {
@@ -106,7 +109,9 @@ func (p project) accountsOf(app *assembly.Assembly, patterns []string) ([]string
 	if err != nil {
 		return nil, err
 	}
-	used := map[string]bool{all[0]: p.opt.StateBucket != ""} // a configured state bucket is in the first account
+	// A state bucket that cdk.json names is in the first account, so every stage then needs that
+	// account.
+	used := map[string]bool{all[0]: p.opt.StateBucket != ""}
 	for _, s := range stacks {
 		account := cmp.Or(s.AccountID, all[0])
 		if !slices.Contains(all, account) {

@@ -63,7 +63,7 @@ func TestRolesTrustOnlyTheirOwnJobs(t *testing.T) {
 	for _, tt := range []struct {
 		name, job, ref string
 		claims         oidctest.Claims
-		want           string // the role in the production account
+		want           string // the production account's role that must trust the job, or ""
 	}{
 		{"deploy", "deploy-prod", trunk, nil, "deploy"},
 		{"manual", "manual-prod", trunk, nil, "deploy"},

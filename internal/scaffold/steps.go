@@ -53,8 +53,10 @@ func checkoutSteps(inputs ...string) *steps {
 }
 
 // synthSteps returns the YAML steps that run the app and upload its assembly. A template can append
-// inputs to the upload step. Only pull requests cache packages: another workflow could write the
-// cache that a deploy reads.
+// inputs to the upload step.
+//
+// cache adds a package cache, and is only for pull request workflows. A deploy must not use the
+// cache, because another workflow could have tampered with it.
 func (p project) synthSteps(cache bool, checkout ...string) string {
 	s, t := checkoutSteps(checkout...), p.toolchain
 	s.uses("actions/setup-node@v5", "node-version: 24", "package-manager-cache: false")
@@ -77,7 +79,8 @@ func (p project) synthSteps(cache bool, checkout ...string) string {
 	return s.String()
 }
 
-// restoreSteps check out cdk.json and the mapping file, and unpack the assembly.
+// restoreSteps returns the YAML steps that check out the repository, for cdk.json and the mapping
+// file, and then download and unpack the synthesized assembly.
 func (p project) restoreSteps(condition string, checkout ...string) string {
 	s := checkoutSteps(checkout...)
 	s.condition = condition

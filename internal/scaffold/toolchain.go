@@ -12,8 +12,8 @@ import (
 
 // A toolchain is how a workflow prepares the app for synthesis.
 type toolchain struct {
-	marker  string // glob for the lock file or manifest that selects it
-	Dir     string // where the marker was found
+	marker  string // glob for the file that indicates this toolchain, such as yarn.lock
+	Dir     string // the directory in which the marker file was found
 	Setup   setupStep
 	Install []string
 	Build   []string
@@ -30,8 +30,8 @@ type setupStep struct {
 type language struct {
 	command    *regexp.Regexp // matches the app command in cdk.json
 	setup      setupStep
-	toolchains []toolchain // lock files
-	unlocked   []toolchain // manifests, used if no directory has a lock file
+	toolchains []toolchain // toolchains that are detected by their lock file
+	unlocked   []toolchain // fallbacks if there is no lock file, such as package.json alone
 }
 
 const (
@@ -46,7 +46,7 @@ var languages = []language{
 		command: regexp.MustCompile(`\b(node|tsx|npx|npm|pnpm|yarn|bunx?)\s`),
 		toolchains: []toolchain{
 			{marker: "pnpm-lock.yaml", Cache: []string{"~/.local/share/pnpm/store"}, Install: []string{"corepack enable", "pnpm install --frozen-lockfile"}},
-			// Yarn 2 and later accept the flag as an alias of --immutable.
+			// Yarn 2 and later accept --frozen-lockfile as an alias of --immutable.
 			{marker: "yarn.lock", Cache: []string{"~/.cache/yarn", "~/.yarn/berry/cache"}, Install: []string{"corepack enable", "yarn install --frozen-lockfile"}, CDK: "yarn cdk"},
 			{marker: "bun.lock*", Cache: []string{"~/.bun/install/cache"}, Install: []string{"npm install --global bun", "bun install --frozen-lockfile"}},
 			{marker: "package-lock.json", Cache: []string{"~/.npm"}, Install: []string{"npm ci"}},
@@ -105,7 +105,8 @@ func detectToolchain(repo fs.FS, dir, app string) (toolchain, error) {
 	return toolchain{}, errors.New("cannot determine how to install the app's dependencies; add a lock file or manifest such as package-lock.json or requirements.txt")
 }
 
-// nearest searches from dir up to the repository root, where a workspace has its lock file.
+// nearest returns the toolchain whose lock file or manifest is closest to dir. It searches up to
+// the repository root, because a monorepo keeps its lock file there.
 func nearest(repo fs.FS, dir string, toolchains []toolchain) (toolchain, bool) {
 	for ; ; dir = path.Dir(dir) {
 		for _, t := range toolchains {

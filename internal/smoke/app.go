@@ -10,8 +10,9 @@ import (
 	"github.com/org/cdkd-action/examples"
 )
 
-// writeApp copies the assemblies with this run's names. Generated
-// resource names and export names derive from the stack names.
+// writeApp copies the test apps' assemblies to s.dir, and puts this run's unique name into their
+// stack names. That also makes generated resource names and export names unique, because they
+// derive from the stack names.
 func (s smokeTest) writeApp() error {
 	return errors.Join(s.copyApp(examples.Shop, "shop"), s.copyApp(migrationApp, "migration"), s.copyApp(questionsApp, "questions"))
 }

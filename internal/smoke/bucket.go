@@ -13,7 +13,7 @@ func (s smokeTest) bucket() string { return "cdkd-" + s.name }
 
 func (s smokeTest) createBucket(ctx context.Context) error {
 	client, in := s3.NewFromConfig(s.aws), &s3.CreateBucketInput{Bucket: new(s.bucket())}
-	if s.aws.Region != "us-east-1" { // S3 rejects this region as a constraint
+	if s.aws.Region != "us-east-1" { // S3 rejects us-east-1 as a LocationConstraint
 		in.CreateBucketConfiguration = &types.CreateBucketConfiguration{LocationConstraint: types.BucketLocationConstraint(s.aws.Region)}
 	}
 	if _, err := client.CreateBucket(ctx, in); err != nil {

@@ -50,7 +50,9 @@ func (s smokeTest) checkLeftovers(ctx context.Context) error {
 	}
 }
 
-// listResources asks the services, not the state, so it also finds untracked resources.
+// listResources returns the resources whose names contain this run's unique name. It lists them
+// with each service's API rather than from state, so it also finds resources that state does not
+// track.
 func (s smokeTest) listResources(ctx context.Context) (found []string, err error) {
 	c := s.aws
 	for kind, list := range map[string]lister{
@@ -87,7 +89,8 @@ func (s smokeTest) listResources(ctx context.Context) (found []string, err error
 
 type lister func(context.Context) ([]string, error)
 
-// pages lists the values at a path in every page of a paginator.
+// pages returns a function that reads all pages of an SDK paginator, and collects the values at a
+// path such as "Roles.*.RoleName".
 func pages[Page, Options any](path string, p interface {
 	HasMorePages() bool
 	NextPage(context.Context, ...func(*Options)) (*Page, error)
@@ -113,7 +116,8 @@ func (s smokeTest) listType(typ string, filter *string) lister {
 	return pages("ResourceDescriptions.*.Identifier", cloudcontrol.NewListResourcesPaginator(cloudcontrol.NewFromConfig(s.aws), in))
 }
 
-// listRules filters by prefix because the SDK has no paginator for rules.
+// listRules lists this run's EventBridge rules. The SDK has no paginator for rules, so it filters
+// by name prefix to fit the result on one page.
 func (s smokeTest) listRules(ctx context.Context) (names []string, err error) {
 	out, err := eventbridge.NewFromConfig(s.aws).ListRules(ctx, &eventbridge.ListRulesInput{NamePrefix: &s.name})
 	if err != nil {

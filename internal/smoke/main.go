@@ -24,7 +24,8 @@ import (
 	"github.com/org/cdkd-action/internal/cli"
 )
 
-// childVariable makes this program act as cdkd-action, which saves a second build.
+// childVariable is the environment variable that makes this program act as cdkd-action. The smoke
+// test runs itself that way, so no second binary has to be built.
 const childVariable = "CDKD_SMOKE_CHILD"
 
 func main() {
@@ -48,7 +49,9 @@ func main() {
 func run(account string) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(ctx, stop) // a second signal ends the cleanup too
+	// After the first signal, restore the default handling, so that a second signal kills the
+	// process even during cleanup.
+	context.AfterFunc(ctx, stop)
 	cfg, err := config.LoadDefaultConfig(ctx)
 	if err != nil {
 		return fmt.Errorf("load the AWS configuration: %w", err)

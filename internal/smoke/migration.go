@@ -26,8 +26,9 @@ const (
 
 func (s smokeTest) migrationStack() string { return s.name + "Migration" }
 
-// migrate takes a stack that CloudFormation created through an import and an export. A second
-// import covers the IDs that CloudFormation gives to imported resources.
+// migrate creates a stack with CloudFormation, imports it, and exports it back. It then imports the
+// stack again, to test the physical IDs that CloudFormation reports for resources that it imported
+// rather than created.
 func (s smokeTest) migrate(ctx context.Context) error {
 	if err := s.createStack(ctx); err != nil {
 		return errors.Join(fmt.Errorf("create CloudFormation stack %s: %w", s.migrationStack(), err), s.deleteStack(ctx))

@@ -21,14 +21,15 @@ import (
 //go:embed questions
 var questionsApp embed.FS
 
-// readLag is the time allowed for reads to show an update.
+// readLag is how long to wait after an update, so that eventually consistent reads show it.
 const readLag = 10 * time.Second
 
 func (s smokeTest) questionsStack() string { return s.name + "Questions" }
 
-// ask deploys updates whose effect no emulator can predict, and prints how AWS handled them. The
-// stack also has two Cloud Control resources: a rule with a new role, and an IP set whose live
-// model violates its schema.
+// ask tests assumptions about AWS that no emulator can confirm, such as whether removing a property
+// turns its setting off. It deploys such updates and prints the results. The stack also has two
+// difficult Cloud Control resources: an IoT rule that uses a newly created role, and a WAF IP set
+// whose live properties violate its own schema.
 func (s smokeTest) ask(ctx context.Context) error {
 	const deploy = "deploy --app questions --yes --behavior-version 4"
 	if err := s.each(ctx, deploy, deploy+" --parameters Step=second --outputs-file outputs.json"); err != nil {

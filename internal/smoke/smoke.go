@@ -81,7 +81,8 @@ func (s smokeTest) each(ctx context.Context, commands ...string) error {
 	return nil
 }
 
-// cleanUp keeps the bucket unless everything else is gone: a second attempt needs the state.
+// cleanUp destroys the stacks, and then deletes the state bucket. If any resource remains, it keeps
+// the bucket, because a second destroy needs the state.
 func (s smokeTest) cleanUp(ctx context.Context) error {
 	if err := errors.Join(s.cdkd(ctx, "destroy --app shop/cdk.out.changed --yes"), s.cdkd(ctx, "destroy --app migration --yes"),
 		s.cdkd(ctx, "destroy --app questions --yes --behavior-version 4"), s.checkLeftovers(ctx)); err != nil {
@@ -97,8 +98,9 @@ func (s smokeTest) cleanupCommand() string {
 	return fmt.Sprintf("cdkd-action state destroy --all --state-bucket %s --region %s", s.bucket(), s.aws.Region)
 }
 
-// cdkd runs a command on all stacks. Cancellation lets a running command finish,
-// so that it saves its state; Ctrl-C reaches it directly from the terminal.
+// cdkd runs a cdkd-action command on all stacks. Cancelling ctx does not kill a running command,
+// because the command must save its state. The command still gets Ctrl-C directly from the
+// terminal.
 func (s smokeTest) cdkd(ctx context.Context, command string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -110,7 +112,8 @@ func (s smokeTest) cdkd(ctx context.Context, command string) error {
 	fmt.Fprintf(s.out, "\n$ cdkd-action %s\n", command)
 	args := strings.Fields(command)
 	cmd := exec.Command(self, append(args, "--all", "--state-bucket", s.bucket(), "--region", s.aws.Region)...)
-	// A variable such as CDKD_ROLE_ARN would select an account that was not checked.
+	// Remove all CDKD_ variables, because one such as CDKD_ROLE_ARN could send the command to a
+	// different account than -account names.
 	env := slices.DeleteFunc(slices.Clone(s.env), func(v string) bool { return strings.HasPrefix(v, "CDKD_") })
 	cmd.Dir, cmd.Env, cmd.Stdout, cmd.Stderr = s.dir, append(env, childVariable+"=1"), s.out, s.out
 	if err := cmd.Run(); err != nil {

@@ -53,13 +53,14 @@ func TestPassingRunLeavesNothing(t *testing.T) {
 func TestFailedDestroyListsLeftovers(t *testing.T) {
 	tier.Require(t, tier.Full)
 	s, cloud := start(t, sandbox.Moto)
-	cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"destroy"`, Status: 403, Code: "AccessDenied"}) // denies the destroy its lock
+	// Make destroy fail by denying the write of its lock file.
+	cloud.AddFault(sandbox.Fault{Action: "PutObject", Mentions: `"destroy"`, Status: 403, Code: "AccessDenied"})
 	err := s.run(timescale.Faster(t.Context(), 1000), account)
 	if err == nil {
 		t.Fatal("the run passed")
 	}
-	// The example has 23 resources, of which 4 policies are not listed. The migration stack adds 3,
-	// and the questions stack 6.
+	// Expect 28 leftovers: the example app's 23 resources minus 4 policies that listResources does
+	// not list, plus 3 in the migration stack and 6 in the questions stack.
 	_, listed, _ := strings.Cut(err.Error(), "left over:\n")
 	listed, advice, _ := strings.Cut(listed, "Bucket "+s.bucket()+" was kept")
 	if strings.Count(listed, "\n") != 28 || !strings.Contains(advice, s.cleanupCommand()) {

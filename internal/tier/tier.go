@@ -25,7 +25,7 @@ const (
 	Full
 )
 
-// String returns the tier's name. Above Unit, that is also its build tag.
+// String returns the tier's name. For Integration and Full, the name is also the build tag.
 func (t Tier) String() string { return [...]string{"unit", "integration", "full"}[t] }
 
 // Enabled reports whether this run includes the tier.
@@ -40,8 +40,8 @@ func Require(t testing.TB, tier Tier) {
 	}
 }
 
-// DefaultParallel changes the default of -parallel, the number of processors,
-// for a package whose tests mostly wait. Call it from TestMain before m.Run.
+// DefaultParallel sets the default of go test's -parallel flag, which is normally the number of
+// processors. It is for packages whose tests mostly wait. Call it from TestMain before m.Run.
 func DefaultParallel(n int) {
 	if err := flag.Set("test.parallel", strconv.Itoa(n)); err != nil {
 		panic(err)

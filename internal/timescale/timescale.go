@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// LateArrivalFactor divides the time that a run waits for an earlier run's create to
-// arrive. Tests that kill runs on the real clock set it in TestMain.
+// LateArrivalFactor shortens one wait for tests. A create request from a killed run can still reach
+// AWS afterwards, so the next run waits before it concludes that nothing was created. That wait is
+// divided by this factor. Tests that kill runs and use the real clock set it in TestMain.
 var LateArrivalFactor = 1
 
 type factorKey struct{}

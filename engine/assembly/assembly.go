@@ -115,15 +115,15 @@ func bestMatch(stacks []*Stack, region, accountID string) *Stack {
 	var best *Stack
 	most := -1
 	for _, s := range stacks {
-		said := 0
+		matches := 0
 		if s.Region == region {
-			said++
+			matches++
 		}
 		if s.AccountID == accountID {
-			said++
+			matches++
 		}
-		if canMatch(s.Region, region) && canMatch(s.AccountID, accountID) && said > most {
-			best, most = s, said
+		if canMatch(s.Region, region) && canMatch(s.AccountID, accountID) && matches > most {
+			best, most = s, matches
 		}
 	}
 	return best

@@ -72,7 +72,7 @@ func readAssets(root, dir, file string) (*AssetManifest, error) {
 			} `json:"source"`
 			Destinations *value.Object `json:"destinations"`
 		}
-		if err := member(written.Files, id, &f); err != nil {
+		if err := decodeMember(written.Files, id, &f); err != nil {
 			return nil, fmt.Errorf("files.%s: %w", id, err)
 		}
 		a := FileAsset{ID: id, DisplayName: f.DisplayName, Path: f.Source.Path, Packaging: f.Source.Packaging, Executable: f.Source.Executable}
@@ -93,7 +93,7 @@ func readAssets(root, dir, file string) (*AssetManifest, error) {
 				Key    string `json:"objectKey"`
 				Region string `json:"region"`
 			}
-			if err := member(f.Destinations, name, &d); err != nil {
+			if err := decodeMember(f.Destinations, name, &d); err != nil {
 				return nil, fmt.Errorf("files.%s: destinations.%s: %w", id, name, err)
 			}
 			if d.Bucket == "" || d.Key == "" {
@@ -109,7 +109,7 @@ func readAssets(root, dir, file string) (*AssetManifest, error) {
 			Source       *value.Object `json:"source"`
 			Destinations *value.Object `json:"destinations"`
 		}
-		if err := member(written.Images, id, &i); err != nil {
+		if err := decodeMember(written.Images, id, &i); err != nil {
 			return nil, fmt.Errorf("dockerImages.%s: %w", id, err)
 		}
 		a := ImageAsset{ID: id, DisplayName: i.DisplayName, Source: i.Source}
@@ -119,7 +119,7 @@ func readAssets(root, dir, file string) (*AssetManifest, error) {
 				Tag        string `json:"imageTag"`
 				Region     string `json:"region"`
 			}
-			if err := member(i.Destinations, name, &d); err != nil {
+			if err := decodeMember(i.Destinations, name, &d); err != nil {
 				return nil, fmt.Errorf("dockerImages.%s: destinations.%s: %w", id, name, err)
 			}
 			if d.Repository == "" || d.Tag == "" {
@@ -132,8 +132,8 @@ func readAssets(root, dir, file string) (*AssetManifest, error) {
 	return m, nil
 }
 
-// member decodes one member of a parsed object.
-func member(o *value.Object, name string, into any) error {
+// decodeMember decodes one member of a parsed object.
+func decodeMember(o *value.Object, name string, into any) error {
 	body, err := value.Marshal(o.Value(name))
 	if err != nil {
 		return err

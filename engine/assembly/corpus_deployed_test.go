@@ -12,32 +12,32 @@ import (
 	"github.com/org/cdkd-action/internal/outside"
 )
 
-// made is a fake template.World in which every resource and secret exists. Its values contain many
-// separators, so that templates can apply Fn::Split and Fn::Select to them.
-type made struct{ unmade }
+// deployedWorld is a fake template.World in which every resource and secret exists. Its values
+// contain many separators, so that templates can apply Fn::Split and Fn::Select to them.
+type deployedWorld struct{ emptyWorld }
 
 const plaintext = "pl41nt3xt"
 
-// ending is a suffix for fake values. It contains the separators at which templates split URLs,
-// role and OIDC provider ARNs, and generated names.
-const ending = "-1:7:8/1/2/3/4/5/out/6//x:oidc-provider/y:role/z-1-2"
+// splittableSuffix is a suffix for fake values. It contains the separators at which templates split
+// URLs, role and OIDC provider ARNs, and generated names.
+const splittableSuffix = "-1:7:8/1/2/3/4/5/out/6//x:oidc-provider/y:role/z-1-2"
 
-func (made) Ref(_ context.Context, id string) (any, error) {
-	return "arn:aws:ref:us-east-1:123456789012:t/" + id + "/n:n-" + id + ending, nil
+func (deployedWorld) Ref(_ context.Context, id string) (any, error) {
+	return "arn:aws:ref:us-east-1:123456789012:t/" + id + "/n:n-" + id + splittableSuffix, nil
 }
-func (made) Attribute(_ context.Context, id, name string) (any, error) {
+func (deployedWorld) Attribute(_ context.Context, id, name string) (any, error) {
 	switch name {
 	case "NameServers", "Ipv6CidrBlocks", "DnsIpAddresses", "DnsEntries":
 		return []any{"2001:db8::/56", "2001:db8:1::/56"}, nil
 	case "CidrBlock":
 		return "10.0.0.0/16", nil
 	}
-	return "arn:aws:att:us-east-1:123456789012:t/" + id + "/n:https://" + name + ending, nil
+	return "arn:aws:att:us-east-1:123456789012:t/" + id + "/n:https://" + name + splittableSuffix, nil
 }
-func (made) Import(_ context.Context, name string) (any, error) {
-	return "arn:aws:export:us-east-1:123456789012:t/" + name + "/n:n" + ending, nil
+func (deployedWorld) Import(_ context.Context, name string) (any, error) {
+	return "arn:aws:export:us-east-1:123456789012:t/" + name + "/n:n" + splittableSuffix, nil
 }
-func (made) Dynamic(_ context.Context, service, reference string) (string, bool, error) {
+func (deployedWorld) Dynamic(_ context.Context, service, reference string) (string, bool, error) {
 	if service == "ssm" {
 		return "arn:aws:ssm:us-east-1:123456789012:" + reference, false, nil
 	}
@@ -63,7 +63,7 @@ func TestCorpusTemplatesEvaluateOnceResourcesExist(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, s := range asm.Stacks {
-				if unsound[s.Name] != "" {
+				if invalidStacks[s.Name] != "" {
 					continue
 				}
 				secrets += evaluate(t, s.Template, template.Environment{
@@ -88,7 +88,7 @@ func evaluate(t *testing.T, tmpl *template.Template, env template.Environment) (
 		}
 	}
 	set := &secret.Set{}
-	s, err := tmpl.Bind(t.Context(), env, params, made{}, template.Secrets(set))
+	s, err := tmpl.Bind(t.Context(), env, params, deployedWorld{}, template.Secrets(set))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +101,7 @@ func evaluate(t *testing.T, tmpl *template.Template, env template.Environment) (
 			continue
 		}
 		clear, stored := value.JSON(v.Clear), value.JSON(v.Stored)
-		if open(v.Clear) {
+		if hasUnresolved(v.Clear) {
 			t.Errorf("stack %s: %s still holds functions: %s", env.StackName, r.LogicalID, clear)
 		}
 		if strings.Contains(stored, plaintext) {

@@ -14,28 +14,28 @@ import (
 	"github.com/org/cdkd-action/internal/outside"
 )
 
-// unmade is a fake template.World in which no resource exists yet.
-type unmade struct{}
+// emptyWorld is a fake template.World in which no resource exists yet.
+type emptyWorld struct{}
 
-func (unmade) Ref(context.Context, string) (any, error) { return nil, template.ErrUnknown }
-func (unmade) Attribute(context.Context, string, string) (any, error) {
+func (emptyWorld) Ref(context.Context, string) (any, error) { return nil, template.ErrUnknown }
+func (emptyWorld) Attribute(context.Context, string, string) (any, error) {
 	return nil, template.ErrUnknown
 }
-func (unmade) Import(context.Context, string) (any, error) { return nil, template.ErrUnknown }
-func (unmade) StackOutput(context.Context, template.StackOutput) (any, error) {
+func (emptyWorld) Import(context.Context, string) (any, error) { return nil, template.ErrUnknown }
+func (emptyWorld) StackOutput(context.Context, template.StackOutput) (any, error) {
 	return nil, template.ErrUnknown
 }
-func (unmade) AvailabilityZones(_ context.Context, region string) ([]string, error) {
+func (emptyWorld) AvailabilityZones(_ context.Context, region string) ([]string, error) {
 	return []string{region + "a", region + "b", region + "c"}, nil
 }
-func (unmade) SSMParameters(_ context.Context, names []string) (map[string]string, error) {
+func (emptyWorld) SSMParameters(_ context.Context, names []string) (map[string]string, error) {
 	values := map[string]string{}
 	for _, name := range names {
 		values[name] = "ami-00000000"
 	}
 	return values, nil
 }
-func (unmade) Dynamic(_ context.Context, service, reference string) (string, bool, error) {
+func (emptyWorld) Dynamic(_ context.Context, service, reference string) (string, bool, error) {
 	if service != "ssm" {
 		return "", false, fmt.Errorf("a preview asked for %s:%s", service, reference)
 	}
@@ -106,9 +106,9 @@ func previewNested(t *testing.T, stack string, nested map[string]*assembly.Neste
 	}
 }
 
-// unsound lists stacks that reference undefined resources, which CloudFormation would reject. A
-// diff shows them, and a deploy fails.
-var unsound = map[string]string{
+// invalidStacks lists stacks that reference undefined resources, which CloudFormation would reject.
+// A diff shows them, and a deploy fails.
+var invalidStacks = map[string]string{
 	"CdkdLocalStartApiFixture": `undefined resource "ImportedAuthFn"`,
 }
 
@@ -131,13 +131,13 @@ func preview(t *testing.T, stack string, tmpl *template.Template, env template.E
 		}
 	}
 	before := value.JSON(tmpl.Body)
-	s, err := tmpl.Bind(ctx, env, params, unmade{}, options...)
-	if want, ok := unsound[env.StackName]; ok {
+	s, err := tmpl.Bind(ctx, env, params, emptyWorld{}, options...)
+	if want, ok := invalidStacks[env.StackName]; ok {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("stack %s: want an error with %q, got %v", stack, want, err)
 		}
 		warned := 0
-		s, err = tmpl.Bind(ctx, env, params, unmade{}, template.Tolerant(func(error) { warned++ }))
+		s, err = tmpl.Bind(ctx, env, params, emptyWorld{}, template.Tolerant(func(error) { warned++ }))
 		if warned == 0 {
 			t.Errorf("stack %s: a diff does not warn", stack)
 		}
@@ -152,7 +152,7 @@ func preview(t *testing.T, stack string, tmpl *template.Template, env template.E
 			continue
 		}
 		for _, name := range props.Keys() {
-			holds := open(props.Value(name))
+			holds := hasUnresolved(props.Value(name))
 			if holds != slices.Contains(unresolved, name) {
 				t.Errorf("stack %s: %s.%s: unresolved list %v disagrees with the value (has intrinsics: %v): %s", stack, r.LogicalID, name, unresolved, holds, value.JSON(props.Value(name)))
 			}
@@ -195,26 +195,26 @@ func placeholderFor(p *template.Parameter) string {
 	return "a1b2c3||file.zip"
 }
 
-func open(v any) bool {
+func hasUnresolved(v any) bool {
 	switch v := v.(type) {
 	case *value.Object:
 		if name, _, ok := v.Sole(); ok && (name == "Ref" || strings.HasPrefix(name, "Fn::")) {
 			return true
 		}
 		for _, member := range v.All() {
-			if open(member) {
+			if hasUnresolved(member) {
 				return true
 			}
 		}
 	case []any:
-		return slices.ContainsFunc(v, open)
+		return slices.ContainsFunc(v, hasUnresolved)
 	case string:
 		return strings.Contains(v, "{{resolve:ssm:")
 	}
 	return false
 }
 
-func TestFixtureAssembliesAreReadOrRejected(t *testing.T) {
+func TestValidFixturesAreReadAndInvalidOnesRejected(t *testing.T) {
 	refused := map[string]string{
 		"fixture-invalid-depends":            "artifact StackC depends on StackX: artifact not found",
 		"fixture-invalid-env-format":         `environment "awsx://37736633/us-region-1" is not of the form aws://account/region`,

@@ -18,8 +18,8 @@ import (
 const ManifestFile = "manifest.json"
 
 type manifest struct {
-	Version   string  `json:"version"`
-	Artifacts ordered `json:"artifacts"`
+	Version   string           `json:"version"`
+	Artifacts orderedArtifacts `json:"artifacts"`
 	Missing   []struct {
 		Key      string        `json:"key"`
 		Provider string        `json:"provider"`
@@ -27,10 +27,10 @@ type manifest struct {
 	} `json:"missing"`
 }
 
-// ordered holds the artifacts in manifest order.
-type ordered struct{ *value.Object }
+// orderedArtifacts holds the artifacts in manifest order.
+type orderedArtifacts struct{ *value.Object }
 
-func (o *ordered) UnmarshalJSON(b []byte) (err error) {
+func (o *orderedArtifacts) UnmarshalJSON(b []byte) (err error) {
 	if o.Object, err = value.ParseObject(b); err != nil {
 		return fmt.Errorf("artifacts: %w", err)
 	}
@@ -144,12 +144,12 @@ func decode(body []byte, into any) error {
 		if wrong.Field != "" { // Field is empty if the top-level value has the wrong type
 			where = wrong.Field + ": "
 		}
-		return fmt.Errorf("%sexpected %s, got %s", where, shape(wrong.Type.String()), wrong.Value)
+		return fmt.Errorf("%sexpected %s, got %s", where, describeJSONType(wrong.Type.String()), wrong.Value)
 	}
 	return err
 }
 
-func shape(goType string) string {
+func describeJSONType(goType string) string {
 	switch {
 	case goType == "string":
 		return "a string"

@@ -84,7 +84,7 @@ func TestReadRejectsInvalidAssemblies(t *testing.T) {
 		{"nested assembly out of the assembly", map[string]string{"manifest.json": manifest(`"N": {"type": "cdk:cloud-assembly", "properties": {"directoryName": ".."}}`)}, []string{"points outside the assembly"}},
 		{"assembly nested in itself", map[string]string{"manifest.json": manifest(`"N": {"type": "cdk:cloud-assembly", "properties": {"directoryName": "."}}`)}, []string{"is already in the assembly"}},
 		{"dependency on an unknown artifact", map[string]string{"manifest.json": manifest(stack("A", `, "dependencies": ["B"]`)), "A.json": empty}, []string{"artifact A depends on B: artifact not found"}},
-		{"environment", map[string]string{"manifest.json": manifest(`"A": {"type": "aws:cloudformation:stack", "environment": "aws:x", "properties": {"templateFile": "A.json"}}`), "A.json": empty}, []string{`environment "aws:x" is not of the form aws://account/region`}},
+		{"malformed environment", map[string]string{"manifest.json": manifest(`"A": {"type": "aws:cloudformation:stack", "environment": "aws:x", "properties": {"templateFile": "A.json"}}`), "A.json": empty}, []string{`environment "aws:x" is not of the form aws://account/region`}},
 		{"truncated assets", map[string]string{
 			"manifest.json": manifest(stack("A", `, "dependencies": ["A.assets"]`) + `, "A.assets": {"type": "cdk:asset-manifest", "properties": {"file": "A.assets.json"}}`),
 			"A.json":        empty, "A.assets.json": `{"files":`}, []string{"A.assets.json: assets of stack A: not JSON"}},
@@ -139,7 +139,7 @@ func TestSymlinksCannotEscapeTheAssembly(t *testing.T) {
 	}
 }
 
-func TestReadCloudAssembly(t *testing.T) {
+func TestReadLoadsStacksStagesAssetsAndAnnotations(t *testing.T) {
 	a := read(t, map[string]string{
 		"manifest.json": `{"version": "36.0.0", "artifacts": {
 			"First": {"type": "aws:cloudformation:stack", "environment": "aws://unknown-account/unknown-region", "displayName": "First",
@@ -204,7 +204,7 @@ func TestReadCloudAssembly(t *testing.T) {
 	}
 }
 
-func TestNestedTemplates(t *testing.T) {
+func TestNestedTemplatesAreFoundByMetadataAssetKeyOrParameter(t *testing.T) {
 	nested := func(properties, metadata string) string {
 		return `{"Resources": {"N": {"Type": "AWS::CloudFormation::Stack", "Properties": {` + properties + `}, "Metadata": {` + metadata + `}}}}`
 	}
@@ -250,7 +250,7 @@ func FuzzRead(f *testing.F) {
 	})
 }
 
-func TestTemplateSizeLimit(t *testing.T) {
+func TestOversizedTemplateIsRejected(t *testing.T) {
 	dir := folder(t, map[string]string{"manifest.json": manifest(stack("A", "")), "A.json": "{}"})
 	if err := os.Truncate(filepath.Join(dir, "A.json"), assembly.MaxTemplateSize+1); err != nil {
 		t.Fatal(err)

@@ -36,7 +36,7 @@ func app(t *testing.T) *assembly.Assembly {
 
 // A stack name can repeat across regions and accounts. Such stacks are selected and ordered by
 // their display names.
-func TestSameStackNameInSeveralEnvironments(t *testing.T) {
+func TestSameNamedStacksInDifferentEnvironmentsStayDistinct(t *testing.T) {
 	in := func(id, env, more string) string {
 		return `"` + id + `": {"type": "aws:cloudformation:stack", "environment": "aws://` + env + `", "displayName": "` + id + `"` + more + `, "properties": {"templateFile": "` + id + `.json", "stackName": "Shop"}}`
 	}
@@ -93,7 +93,7 @@ func TestSameStackNameInSeveralEnvironments(t *testing.T) {
 	}
 }
 
-func TestStackSelection(t *testing.T) {
+func TestSelectReturnsMatchingStacksAndTheirDependencies(t *testing.T) {
 	a := app(t)
 	for _, c := range []struct {
 		name string
@@ -104,10 +104,10 @@ func TestStackSelection(t *testing.T) {
 		{"all", assembly.Selection{All: true}, []string{"Log", "Job", "Web", "Net", "Net.v2", "Prod-Db"}},
 		{"several patterns, in the assembly's order, once", assembly.Selection{Patterns: []string{"Net", "Net*"}}, []string{"Net", "Net.v2"}},
 		{"a dot is literal", assembly.Selection{Patterns: []string{"Net.*"}}, []string{"Net.v2"}},
-		{"anchored", assembly.Selection{Patterns: []string{"et"}}, []string{"error: no stack matches et"}},
+		{"a pattern must match the whole name", assembly.Selection{Patterns: []string{"et"}}, []string{"error: no stack matches et"}},
 		{"display name with a slash", assembly.Selection{Patterns: []string{"Prod/*"}}, []string{"Prod-Db"}},
 		{"* matches a slash", assembly.Selection{Patterns: []string{"*/*"}}, []string{"Prod-Db"}},
-		{"dependencies, manifest and import", assembly.Selection{Patterns: []string{"Job"}}, []string{"Job", "Web", "Net"}},
+		{"declared dependencies and exporting stacks are added", assembly.Selection{Patterns: []string{"Job"}}, []string{"Job", "Web", "Net"}},
 		{"reading an output adds nothing", assembly.Selection{Patterns: []string{"Log"}}, []string{"Log"}},
 		{"exclusively", assembly.Selection{Patterns: []string{"Job"}, Exclusively: true}, []string{"Job"}},
 		{"no selection with several stacks", assembly.Selection{}, []string{"error: name the stacks, or use --all"}},

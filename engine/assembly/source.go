@@ -43,7 +43,7 @@ func (m metadata) sources() map[string]Source {
 			if o.String("type") == "aws:cdk:creationStack" {
 				calls = o.List("data")
 			}
-			if at, ok := caller(calls); ok {
+			if at, ok := appFrame(calls); ok {
 				found[strings.Trim(path, "/")] = at
 				break
 			}
@@ -56,8 +56,8 @@ func (m metadata) sources() map[string]Source {
 // the column.
 var frameLocation = regexp.MustCompile(`^(?:file://)?(.+?):(\d+)(?::\d+)?$`)
 
-// caller returns the innermost stack frame that is in the app rather than a library.
-func caller(calls []any) (Source, bool) {
+// appFrame returns the innermost stack frame that is in the app rather than a library.
+func appFrame(calls []any) (Source, bool) {
 	for _, c := range calls {
 		text, _ := c.(string)
 		// A frame looks like "new Shop (/app/lib/shop.ts:12:5)" or "at /app/bin/shop.ts:3:1".

@@ -111,7 +111,7 @@ func (c violatingConstruct) source() (Source, bool) {
 	for call := range strings.Lines(strings.Join(c.StackTraces, "\n")) {
 		calls = append(calls, strings.TrimSpace(call))
 	}
-	return caller(calls)
+	return appFrame(calls)
 }
 
 // stacksAt returns the innermost stack that contains a construct. For a construct

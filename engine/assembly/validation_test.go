@@ -28,7 +28,7 @@ func readWithReport(t *testing.T, report string) (*assembly.Assembly, error) {
 	return assembly.Read(dir)
 }
 
-func TestValidationReport(t *testing.T) {
+func TestPolicyViolationsBecomeMessagesOfTheirStacks(t *testing.T) {
 	for name, test := range map[string]struct {
 		plugin, conclusion string
 		violations         string // space-separated severity@constructPath pairs
@@ -67,7 +67,7 @@ func TestValidationReport(t *testing.T) {
 	}
 }
 
-func TestUnreadableValidationReport(t *testing.T) {
+func TestMalformedValidationReportIsAnError(t *testing.T) {
 	if _, err := readWithReport(t, `{"pluginReports": [`); !strings.Contains(fmt.Sprint(err), "validation-report.json: not JSON") {
 		t.Errorf("got %v", err)
 	}

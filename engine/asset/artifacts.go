@@ -13,9 +13,9 @@ import (
 	"golang.org/x/sync/semaphore"
 )
 
-// prebuiltArchives is the number of zip assets that Prebuild looks up in S3 or compresses
+// concurrentArchives is the number of zip assets that Prebuild looks up in S3 or compresses
 // concurrently. It is small because compressing a single archive already uses every core.
-const prebuiltArchives = 4
+const concurrentArchives = 4
 
 // Artifacts holds the images and archives that a run builds, so that each is built once
 // for all destinations. The zero value is ready to use, and must be closed.
@@ -49,7 +49,7 @@ func (p *Publisher) artifacts() *Artifacts {
 	a := cmp.Or(p.Artifacts, &p.images)
 	a.setup.Do(func() {
 		a.images = semaphore.NewWeighted(int64(cmp.Or(max(p.Builds, 0), defaultBuilds)))
-		a.archives = semaphore.NewWeighted(prebuiltArchives)
+		a.archives = semaphore.NewWeighted(concurrentArchives)
 	})
 	return a
 }
@@ -104,7 +104,7 @@ func (f *File) prebuild(ctx context.Context, p *Publisher) error {
 		return context.Cause(ctx)
 	}
 	defer slots.Release(1)
-	switch there, err := f.there(ctx, p); {
+	switch there, err := f.inBucket(ctx, p); {
 	case err != nil:
 		// Ignore the failed lookup, because a stack that deploys earlier may yet grant access to
 		// the bucket. If the error persists, Publish reports it.

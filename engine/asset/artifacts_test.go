@@ -13,7 +13,7 @@ import (
 )
 
 func TestAnArchiveIsBuiltOnceForAllDestinations(t *testing.T) {
-	first, second := newUploadLab(t, 100, denyNothing), newUploadLab(t, 0, denyNothing)
+	first, second := newUploadFixture(t, 100, denyNothing), newUploadFixture(t, 0, denyNothing)
 	temp, artifacts := t.TempDir(), &asset.Artifacts{}
 	t.Setenv("TMPDIR", temp)
 	first.Artifacts, second.Artifacts = artifacts, artifacts
@@ -25,7 +25,7 @@ func TestAnArchiveIsBuiltOnceForAllDestinations(t *testing.T) {
 	first.wantCalls(t, map[string]int{"HeadObject": 1, "PutObject": 0})
 
 	write(t, first.dir, "src/data", "changed after the build")
-	for _, l := range []*uploadLab{first, second} {
+	for _, l := range []*uploadFixture{first, second} {
 		if err := l.Publish(t.Context(), first.file); err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +46,7 @@ func TestAnArchiveIsBuiltOnceForAllDestinations(t *testing.T) {
 }
 
 func TestAPublishedArchiveIsNotBuilt(t *testing.T) {
-	l := newUploadLab(t, 100, denyNothing)
+	l := newUploadFixture(t, 100, denyNothing)
 	l.Artifacts, l.Worked = &asset.Artifacts{}, func(time.Time, time.Duration) { t.Error("the archive was built") }
 	l.s3.PutObject(l.file.Bucket, l.file.Key, make([]byte, 23))
 	if err := l.Prebuild(t.Context(), l.file); err != nil {
@@ -59,7 +59,7 @@ func TestAPublishedArchiveIsNotBuilt(t *testing.T) {
 }
 
 func TestAnEmptyArchiveIsOverwritten(t *testing.T) {
-	l := newUploadLab(t, 100, denyNothing)
+	l := newUploadFixture(t, 100, denyNothing)
 	l.s3.PutObject(l.file.Bucket, l.file.Key, make([]byte, 22))
 	if err := l.Publish(t.Context(), l.file); err != nil {
 		t.Fatal(err)
@@ -68,7 +68,7 @@ func TestAnEmptyArchiveIsOverwritten(t *testing.T) {
 }
 
 func TestAnArchiveIsStreamedWithoutATemporaryDirectory(t *testing.T) {
-	l := newUploadLab(t, 100, denyNothing)
+	l := newUploadFixture(t, 100, denyNothing)
 	l.Artifacts = &asset.Artifacts{}
 	t.Setenv("TMPDIR", filepath.Join(l.dir, "missing"))
 	if err := l.Publish(t.Context(), l.file); err != nil {

@@ -97,14 +97,14 @@ func Files(m *assembly.AssetManifest, env Environment) ([]*File, error) {
 			continue
 		}
 		for _, d := range a.Destinations {
-			region := fill(d.Region, env.AccountID, env.Region)
+			region := fillPlaceholders(d.Region, env.AccountID, env.Region)
 			if region == "" {
 				region = env.Region
 			}
 			files = append(files, &File{
 				Stack: env.Stack, ID: a.ID, DisplayName: a.DisplayName,
-				Bucket:   fill(d.Bucket, env.AccountID, region),
-				Key:      fill(d.Key, env.AccountID, region),
+				Bucket:   fillPlaceholders(d.Bucket, env.AccountID, region),
+				Key:      fillPlaceholders(d.Key, env.AccountID, region),
 				Region:   region,
 				Owned:    d.Owned,
 				manifest: m, path: a.Path, packaging: a.Packaging, executable: a.Executable,
@@ -114,8 +114,8 @@ func Files(m *assembly.AssetManifest, env Environment) ([]*File, error) {
 	return files, nil
 }
 
-// fill substitutes the placeholders in a manifest value.
-func fill(text, account, region string) string {
+// fillPlaceholders substitutes the placeholders in a manifest value.
+func fillPlaceholders(text, account, region string) string {
 	return strings.NewReplacer(
 		"${AWS::AccountId}", account,
 		"${AWS::Region}", region,

@@ -174,7 +174,7 @@ func TestPublishUploadsMissingAssets(t *testing.T) {
 	}
 }
 
-func TestPublishSharesOneUpload(t *testing.T) {
+func TestConcurrentPublishesOfAnAssetUploadItOnce(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "f.txt", "text")
 	b := &buckets{}
@@ -226,7 +226,7 @@ func TestCancelledPublishDoesNotFailOtherCallers(t *testing.T) {
 	}
 }
 
-func TestPublishErrors(t *testing.T) {
+func TestPublishErrorsNameTheAssetAndTheCause(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "f.txt", "text")
 	for _, c := range []struct {
@@ -277,7 +277,7 @@ func TestPublishRunsTheCommandThatMakesAnAsset(t *testing.T) {
 	}
 }
 
-func TestContentType(t *testing.T) {
+func TestUploadSetsContentTypeFromExtensionAndPackaging(t *testing.T) {
 	for _, c := range []struct{ path, packaging, want string }{
 		{"logo.SVG", "file", "image/svg+xml"},
 		{"index.html", "file", "text/html"},
@@ -293,7 +293,7 @@ func TestContentType(t *testing.T) {
 	}
 }
 
-func TestZip(t *testing.T) {
+func TestZipIsReproducibleAndRejectsUnsafeSymlinks(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "src/b.txt", "b")
 	write(t, dir, "src/a/deep.txt", "deep")

@@ -139,14 +139,14 @@ func (p *Publisher) Builder(ctx context.Context) (string, error) {
 	asking := Publisher{Secrets: p.Secrets}
 	// Leave stdout out of the error message, because the client prints its own version there even
 	// if the daemon is down.
-	c := child.Command{Args: []string{builder(env), "version"}, Env: env, Stderr: masked{&asking, said}}
+	c := child.Command{Args: []string{builder(env), "version"}, Env: env, Stderr: maskingWriter{&asking, said}}
 	return builder(env), runBuilder(ctx, &c, said)
 }
 
 // docker runs the container builder.
 func (p *Publisher) docker(ctx context.Context, dir string, env []string, stdin *strings.Reader, args ...string) error {
 	said := &secret.Tail{}
-	c := child.Command{Args: append([]string{builder(env)}, args...), Dir: dir, Env: env, Stdout: masked{p, said}, Stderr: masked{p, said}}
+	c := child.Command{Args: append([]string{builder(env)}, args...), Dir: dir, Env: env, Stdout: maskingWriter{p, said}, Stderr: maskingWriter{p, said}}
 	if stdin != nil {
 		c.Stdin = stdin
 	}
@@ -165,13 +165,13 @@ func runBuilder(ctx context.Context, c *child.Command, said *secret.Tail) error 
 	return err
 }
 
-// masked forwards the builder's output with secrets masked.
-type masked struct {
+// maskingWriter forwards the builder's output with secrets masked.
+type maskingWriter struct {
 	p    *Publisher
 	said *secret.Tail // the end of stdout and stderr together, because builders report errors on either
 }
 
-func (m masked) Write(b []byte) (int, error) {
+func (m maskingWriter) Write(b []byte) (int, error) {
 	text := m.p.Secrets.Mask(string(b))
 	m.said.Write([]byte(text))
 	if m.p.Log != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestTheAppsCacheSettingsWin(t *testing.T) {
+func TestAppCacheSettingsOverrideTheAutomaticLayerCache(t *testing.T) {
 	for settings, want := range map[string]string{
 		`"dockerBuildArgs": {"A": "b"}`:  "--build-arg A=b --build-arg BUILDKIT_INLINE_CACHE=1 --cache-from type=registry,ref=deployed",
 		`"cacheDisabled": true`:          "--no-cache",
@@ -39,7 +39,7 @@ func TestTheAppsCacheSettingsWin(t *testing.T) {
 // Each build must reuse the dependency layer of the image pushed before it, although the local
 // cache is pruned in between, as on a fresh runner. The first build names a cache image that does
 // not exist. The last build is a control: it names no cache image, so it must rebuild the layer.
-func TestLayerCacheWithDocker(t *testing.T) {
+func TestDockerReusesLayersOfTheDeployedImage(t *testing.T) {
 	tier.Require(t, tier.Full)
 	host, run := startRegistry(t), strings.ToLower(rand.Text())
 	deployed, firstLayer := host+"/assets:missing", ""

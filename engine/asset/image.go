@@ -44,14 +44,14 @@ func Images(m *assembly.AssetManifest, env Environment) ([]*Image, error) {
 			return nil, fmt.Errorf("stack %s: image %s in %s has neither a build directory nor an executable", env.Stack, a.ID, m.File)
 		}
 		for _, d := range a.Destinations {
-			region := fill(d.Region, env.AccountID, env.Region)
+			region := fillPlaceholders(d.Region, env.AccountID, env.Region)
 			if region == "" {
 				region = env.Region
 			}
 			images = append(images, &Image{
 				Stack: env.Stack, ID: a.ID, DisplayName: a.DisplayName,
-				Repository: fill(d.Repository, env.AccountID, region),
-				Tag:        fill(d.Tag, env.AccountID, region),
+				Repository: fillPlaceholders(d.Repository, env.AccountID, region),
+				Tag:        fillPlaceholders(d.Tag, env.AccountID, region),
 				Region:     region,
 				Registry:   fmt.Sprintf("%s.dkr.ecr.%s.%s", env.AccountID, region, partition.URLSuffix(region)),
 				manifest:   m, source: a.Source,

@@ -316,7 +316,7 @@ func TestEveryBuildOptionReachesDocker(t *testing.T) {
 	}
 }
 
-func TestACommandThatMakesAnImage(t *testing.T) {
+func TestImageProducedByAnAssetCommandIsTaggedWithoutABuild(t *testing.T) {
 	b := newBuilder(t)
 	b.publish(t, b.image(t, "h1", `{"executable":["sh","-c","echo made-$(basename $PWD)"],"directory":"web"}`, "one")...)
 	body, err := os.ReadFile(filepath.Join(b.state, "calls"))
@@ -331,7 +331,7 @@ func TestConcurrentPushOfTheSameImageSucceeds(t *testing.T) {
 	b.publish(t, b.image(t, "h1", `{"directory":"web"}`, "one")...)
 }
 
-func TestImagesThatCannotBePublished(t *testing.T) {
+func TestImagePublishErrorsNameTheImageAndTheCause(t *testing.T) {
 	for name, test := range map[string]struct {
 		source string
 		alter  func(*builder)
@@ -370,7 +370,7 @@ func TestImagesThatCannotBePublished(t *testing.T) {
 	}
 }
 
-func TestImagePublishingAgainstAnECREmulator(t *testing.T) {
+func TestOnlyImagesMissingFromEmulatedECRAreBuilt(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	s, err := sandbox.Start(t.Context(), sandbox.Options{Region: "eu-west-1", Upstream: sandbox.Moto})
 	if err != nil {

@@ -24,8 +24,8 @@ import (
 // authFailure matches registry errors for missing or rejected credentials.
 var authFailure = regexp.MustCompile(`(?i)no basic auth credentials|unauthorized|authentication required|denied|\b40[13]\b`)
 
-// refused reports whether the builder failed with an authentication error that mentions name.
-func refused(err error, name string) bool {
+// isAuthFailure reports whether the builder failed with an authentication error that mentions name.
+func isAuthFailure(err error, name string) bool {
 	failed, ok := errors.AsType[*ContainerError](err)
 	return ok && authFailure.MatchString(failed.Tail) && strings.Contains(failed.Tail, name)
 }
@@ -33,7 +33,7 @@ func refused(err error, name string) bool {
 func (p *Publisher) push(ctx context.Context, i *Image) error {
 	push := func(env []string) error { return p.docker(ctx, "", env, nil, "push", i.URL()) }
 	if p.loginDir(i.Registry) == "" {
-		if err := push(p.env()); !refused(err, "") {
+		if err := push(p.env()); !isAuthFailure(err, "") {
 			return err
 		}
 	}
@@ -49,7 +49,7 @@ func (p *Publisher) buildWithLogin(ctx context.Context, i *Image, build func(env
 	_, config := p.configuration()
 	known := config.Object("auths").Has(i.Registry) || config.Object("auths").Has("https://"+i.Registry) || config.Object("credHelpers").Has(i.Registry)
 	if known || !strings.Contains(caches, i.Registry) {
-		if err := build(p.env()); !refused(err, i.Registry) {
+		if err := build(p.env()); !isAuthFailure(err, i.Registry) {
 			return err
 		}
 	}

@@ -118,7 +118,7 @@ func (p *Publisher) CheckBuckets(ctx context.Context, assets []Asset) error {
 }
 
 func (f *File) publish(ctx context.Context, p *Publisher) error {
-	if there, err := f.there(ctx, p); there || err != nil {
+	if there, err := f.inBucket(ctx, p); there || err != nil {
 		return err
 	}
 	body, err := p.open(ctx, f)
@@ -139,9 +139,9 @@ func (f *File) publish(ctx context.Context, p *Publisher) error {
 // emptyArchiveSize is the size of a zip file without entries.
 const emptyArchiveSize = 22
 
-// there reports whether the file is already in its bucket. As in the cdk CLI, an empty zip file
+// inBucket reports whether the file is already in its bucket. As in the cdk CLI, an empty zip file
 // counts as missing, because an interrupted build may have produced it.
-func (f *File) there(ctx context.Context, p *Publisher) (bool, error) {
+func (f *File) inBucket(ctx context.Context, p *Publisher) (bool, error) {
 	out, err := p.Client(f.Region).HeadObject(ctx, &s3.HeadObjectInput{Bucket: &f.Bucket, Key: &f.Key, ExpectedBucketOwner: p.owner(f)})
 	if status(err) == http.StatusNotFound || err == nil && f.packaging == "zip" && out.ContentLength != nil && *out.ContentLength <= emptyArchiveSize {
 		return false, nil

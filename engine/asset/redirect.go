@@ -23,12 +23,12 @@ type Storage struct{ Bucket, Repository string }
 // keys and image tags are unchanged.
 type Redirection struct {
 	env   Environment
-	names []redirected // the names to replace, longest first
+	names []nameForm // the names to replace, longest first
 }
 
-// A redirected is the name of a CDK bootstrap bucket or repository in one of the forms that a
+// A nameForm is the name of a CDK bootstrap bucket or repository in one of the forms that a
 // template can use: with or without placeholders for the account and region.
-type redirected struct {
+type nameForm struct {
 	from       string
 	repository bool
 }
@@ -45,24 +45,24 @@ func Redirect(m *assembly.AssetManifest, env Environment) *Redirection {
 			continue
 		}
 		for _, d := range f.Destinations {
-			r.consider(d.Bucket, d.Region, false)
+			r.addNameForms(d.Bucket, d.Region, false)
 		}
 	}
 	for _, i := range m.Images {
 		for _, d := range i.Destinations {
-			r.consider(d.Repository, d.Region, true)
+			r.addNameForms(d.Repository, d.Region, true)
 		}
 	}
 	if r.names == nil {
 		return nil
 	}
-	slices.SortStableFunc(r.names, func(a, b redirected) int { return cmp.Compare(len(b.from), len(a.from)) })
+	slices.SortStableFunc(r.names, func(a, b nameForm) int { return cmp.Compare(len(b.from), len(a.from)) })
 	return r
 }
 
-// consider adds a destination's name to r.names, in every form that a template may use, if the
+// addNameForms adds a destination's name to r.names, in every form that a template may use, if the
 // destination is the CDK bootstrap bucket or repository.
-func (r *Redirection) consider(name, region string, repository bool) {
+func (r *Redirection) addNameForms(name, region string, repository bool) {
 	flat, ok := r.bootstrapName(name, region, repository)
 	if !ok {
 		return
@@ -73,7 +73,7 @@ func (r *Redirection) consider(name, region string, repository bool) {
 		stem + "${AWS::AccountId}-" + r.env.Region,
 		stem + r.env.AccountID + "-${AWS::Region}",
 	} {
-		if n := (redirected{form, repository}); !slices.Contains(r.names, n) {
+		if n := (nameForm{form, repository}); !slices.Contains(r.names, n) {
 			r.names = append(r.names, n)
 		}
 	}
@@ -86,10 +86,10 @@ func (r *Redirection) bootstrapName(name, region string, repository bool) (flat 
 	if repository {
 		kind = "container-assets"
 	}
-	if region != "" && fill(region, r.env.AccountID, r.env.Region) != r.env.Region {
+	if region != "" && fillPlaceholders(region, r.env.AccountID, r.env.Region) != r.env.Region {
 		return "", false
 	}
-	flat = fill(name, r.env.AccountID, r.env.Region)
+	flat = fillPlaceholders(name, r.env.AccountID, r.env.Region)
 	ok, _ = regexp.MatchString(fmt.Sprintf("^cdk-[a-z0-9]+-%s-%s-%s$", kind, r.env.AccountID, r.env.Region), flat)
 	return flat, ok
 }

@@ -25,7 +25,7 @@ func bootstrapped() *assembly.AssetManifest {
 	}
 }
 
-func TestOnlyBootstrapDestinationsAreRedirected(t *testing.T) {
+func TestCdkdStorageReplacesOnlyTheCDKBootstrapBucket(t *testing.T) {
 	bucket := func(name, region, path string) *assembly.AssetManifest {
 		return &assembly.AssetManifest{Files: []assembly.FileAsset{{ID: "f", Path: path, Destinations: []assembly.FileDestination{{Bucket: name, Key: "k", Region: region}}}}}
 	}
@@ -50,7 +50,7 @@ func TestOnlyBootstrapDestinationsAreRedirected(t *testing.T) {
 	}
 }
 
-func TestRedirectManifest(t *testing.T) {
+func TestAssetManifestIsRewrittenToUseCdkdStorage(t *testing.T) {
 	m := bootstrapped()
 	got := Redirect(m, at).Manifest(m, own)
 	want := bootstrapped()
@@ -64,7 +64,7 @@ func TestRedirectManifest(t *testing.T) {
 	}
 }
 
-func TestRedirectTemplate(t *testing.T) {
+func TestBootstrapNamesInTemplatesAreRewrittenToCdkdStorage(t *testing.T) {
 	r := Redirect(bootstrapped(), at)
 	for _, c := range []struct{ rule, in, want string }{
 		{"every spelling",
@@ -117,7 +117,7 @@ func TestRedirectTemplate(t *testing.T) {
 	}
 }
 
-func TestUnredirectedNameIsReported(t *testing.T) {
+func TestLeftoverReferenceToTheCDKBootstrapBucketIsAnError(t *testing.T) {
 	r := Redirect(bootstrapped(), at)
 	props, _ := value.Parse([]byte(`{"Code": {"S3Bucket": "cdk-hnb659fds-assets-123456789012-eu-west-1"}, "Other": ["x"]}`))
 	err, _ := r.Missed(props).(*MissedError)

@@ -86,13 +86,13 @@ func (p *Publisher) output(ctx context.Context, dir string, command []string) (s
 		return "", fmt.Errorf("run %w", err)
 	}
 	text := strings.TrimSpace(string(out.kept))
-	if text == "" || strings.ContainsAny(text, "\r\n") || out.size > startBytes {
+	if text == "" || strings.ContainsAny(text, "\r\n") || out.size > headBufferSize {
 		return "", fmt.Errorf("run %s: expected one line of output that identifies the asset, got %d bytes", command[0], out.size)
 	}
 	return text, nil
 }
 
-const startBytes = 4096
+const headBufferSize = 4096
 
 // A headBuffer is a writer that keeps only the beginning of its input.
 type headBuffer struct {
@@ -101,7 +101,7 @@ type headBuffer struct {
 }
 
 func (s *headBuffer) Write(b []byte) (int, error) {
-	s.kept = append(s.kept, b[:min(len(b), startBytes-len(s.kept))]...)
+	s.kept = append(s.kept, b[:min(len(b), headBufferSize-len(s.kept))]...)
 	s.size += len(b)
 	return len(b), nil
 }

@@ -38,8 +38,8 @@ func clientFor(t testing.TB, handler http.HandlerFunc) func(string) *s3.Client {
 
 const twoParts = 9 << 20
 
-// An uploadLab publishes one incompressible asset to a bucket that defaults to a KMS key.
-type uploadLab struct {
+// An uploadFixture publishes one incompressible asset to a bucket that defaults to a KMS key.
+type uploadFixture struct {
 	*asset.Publisher
 	file     *asset.File
 	dir      string
@@ -51,8 +51,8 @@ type uploadLab struct {
 	calls map[string]int
 }
 
-func newUploadLab(t *testing.T, size int, deny func(operation string, h http.Header) bool) *uploadLab {
-	l := &uploadLab{dir: t.TempDir(), data: make([]byte, size), calls: map[string]int{}, s3: fakes3.New(fakes3.Options{AccountID: env.AccountID})}
+func newUploadFixture(t *testing.T, size int, deny func(operation string, h http.Header) bool) *uploadFixture {
+	l := &uploadFixture{dir: t.TempDir(), data: make([]byte, size), calls: map[string]int{}, s3: fakes3.New(fakes3.Options{AccountID: env.AccountID})}
 	rand.NewChaCha8([32]byte{}).Read(l.data)
 	write(t, l.dir, "src/data", string(l.data))
 	l.file = one(t, manifest(l.dir, file("src", "zip")))
@@ -80,7 +80,7 @@ func newUploadLab(t *testing.T, size int, deny func(operation string, h http.Hea
 	return l
 }
 
-func (l *uploadLab) wantCalls(t *testing.T, want map[string]int) {
+func (l *uploadFixture) wantCalls(t *testing.T, want map[string]int) {
 	t.Helper()
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -98,7 +98,7 @@ func denyUnencrypted(operation string, h http.Header) bool {
 		(h.Get("X-Amz-Server-Side-Encryption") != "aws:kms" || h.Get("X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id") != "key")
 }
 
-func TestUpload(t *testing.T) {
+func TestUploadAdaptsToSizeEncryptionPolicyAndDeniedParts(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		size    int
@@ -113,7 +113,7 @@ func TestUpload(t *testing.T) {
 			map[string]int{"AbortMultipartUpload": 1, "PutObject": 1, "GetBucketEncryption": 1}, "kms:Decrypt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newUploadLab(t, tt.size, tt.deny)
+			l := newUploadFixture(t, tt.size, tt.deny)
 			if err := l.Publish(t.Context(), l.file); err != nil {
 				t.Fatal(err)
 			}
@@ -129,8 +129,8 @@ func TestUpload(t *testing.T) {
 	}
 }
 
-func TestEncryptionIsNotGuessed(t *testing.T) {
-	l := newUploadLab(t, 100, func(op string, h http.Header) bool { return op == "GetBucketEncryption" || denyUnencrypted(op, h) })
+func TestDeniedUploadFailsIfBucketEncryptionIsUnreadable(t *testing.T) {
+	l := newUploadFixture(t, 100, func(op string, h http.Header) bool { return op == "GetBucketEncryption" || denyUnencrypted(op, h) })
 	if err := l.Publish(t.Context(), l.file); err == nil || !strings.Contains(err.Error(), "s3:GetEncryptionConfiguration") {
 		t.Errorf("got %v, want the missing permission", err)
 	}
@@ -140,7 +140,7 @@ func TestEncryptionIsNotGuessed(t *testing.T) {
 func TestCancelAbortsTheUploadAndADeniedAbortWarns(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	l := newUploadLab(t, twoParts, func(op string, _ http.Header) bool {
+	l := newUploadFixture(t, twoParts, func(op string, _ http.Header) bool {
 		if op == "UploadPart" {
 			cancel()
 		}
@@ -156,7 +156,7 @@ func TestCancelAbortsTheUploadAndADeniedAbortWarns(t *testing.T) {
 // never replace it.
 func TestAFailedArchiveIsNotPublished(t *testing.T) {
 	for size, aborts := range map[int]int{1 << 20: 0, twoParts: 1} {
-		l := newUploadLab(t, size, denyNothing)
+		l := newUploadFixture(t, size, denyNothing)
 		// Add enough files that the upload starts before zipping reaches the invalid symlink.
 		for i := range 32 + 2*runtime.GOMAXPROCS(0) {
 			write(t, l.dir, fmt.Sprint("src/empty", i), "")

@@ -19,7 +19,7 @@ func mustOpen(t testing.TB) *schemafile.File {
 }
 
 // The archive round-trips, is reproducible, and supports recursive shapes.
-func TestRoundTrip(t *testing.T) {
+func TestSchemaArchiveIsReproducibleAndReadsBackUnchanged(t *testing.T) {
 	text := &schemafile.Shape{Type: "string"}
 	types := map[string]*schemafile.Type{
 		"AWS::A::Tree": {

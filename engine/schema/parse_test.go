@@ -6,7 +6,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestParse(t *testing.T) {
+func TestParseReadsARegistrySchemaAndRejectsAnInvalidOne(t *testing.T) {
 	typ, err := Parse("Vendor::A::B", []byte(`{
 		"typeName": "Vendor::A::B",
 		"handlers": {"create": {"permissions": ["a:Create"]}},

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestKnownTypes(t *testing.T) {
+func TestCommonTypesHaveExpectedIdentifiersAndCreateOnlyPaths(t *testing.T) {
 	for _, c := range []struct {
 		name          string
 		identifier    []string
@@ -51,7 +51,7 @@ func TestKnownTypes(t *testing.T) {
 	}
 }
 
-func TestPropertyTypesAndListOrdering(t *testing.T) {
+func TestSchemaGivesPropertyTypesAndWhetherListOrderMatters(t *testing.T) {
 	for _, c := range []struct {
 		typ, path string
 		kind      string
@@ -159,7 +159,7 @@ func TestEveryEmbeddedSchemaIsConsistent(t *testing.T) {
 	}
 }
 
-func TestRecursiveShapes(t *testing.T) {
+func TestPathsResolveThroughRecursivePropertyDefinitions(t *testing.T) {
 	typ, _ := Lookup("AWS::WAFv2::WebACL")
 	p := typ.At("Rules/*/Statement/NotStatement/Statement/NotStatement/Statement/ByteMatchStatement/SearchString")
 	if p == nil || p.Type != "string" {
@@ -175,7 +175,7 @@ func TestUnknownResourceTypesAreNotFound(t *testing.T) {
 	}
 }
 
-func TestSettable(t *testing.T) {
+func TestReadOnlyAndUnknownPropertiesAreNotSettable(t *testing.T) {
 	typ, _ := Lookup("AWS::SQS::Queue")
 	for property, want := range map[string]bool{"QueueName": true, "Arn": false, "Nope": false} {
 		if got := typ.Settable(property); got != want {
@@ -188,7 +188,7 @@ func TestSettable(t *testing.T) {
 }
 
 // Concurrent first lookups of a type return the same *Type. Run with -race.
-func TestLookupConcurrently(t *testing.T) {
+func TestConcurrentLookupsReturnTheSameType(t *testing.T) {
 	c := newCatalogue(mustOpen(t), decode)
 	var g sync.WaitGroup
 	got := make([]*Type, 32)

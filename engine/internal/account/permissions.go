@@ -119,9 +119,9 @@ type policyBuilder struct {
 	policy   permission.Policy
 	buckets  map[string]string // the region of each state and asset bucket, by name
 	optional permission.Policy // reads that a run skips if they are denied
-	// spare holds permissions that the stacks may never use. They are part of the policy, but the
+	// unchecked holds permissions that the stacks may never use. They are part of the policy, but the
 	// Check option does not test them.
-	spare          permission.Policy
+	unchecked      permission.Policy
 	passedRoles    []string
 	notes, unknown []string
 
@@ -170,7 +170,7 @@ func (b *policyBuilder) addState(ctx context.Context) {
 	bucket := bucketARN(region, choice.Bucket)
 	objects := []string{bucket + "/" + strings.TrimRight(b.env.Config.Prefix, "/") + "/*", bucket + "/_cdkd-registry/*"}
 	reads, lists := []string{"s3:GetObject"}, []string{"s3:ListBucket", "s3:GetBucketLocation"}
-	if !b.reading() {
+	if !b.readOnly() {
 		reads = append(reads, "s3:PutObject", "s3:DeleteObject", "s3:DeleteObjectVersion")
 		lists = append(lists, "s3:ListBucketVersions", "s3:GetEncryptionConfiguration")
 	}
@@ -238,7 +238,7 @@ func (b *policyBuilder) addAssetStorage(ctx context.Context, store *state.Store,
 	// Ignore the error. If any stack has assets for this storage, RedirectAssets has already made
 	// the same read and reported its failure.
 	if storage, _ := store.AssetStorage(ctx, region); storage != nil {
-		allowUploads(&b.spare, region, storage.AssetBucket)
+		allowUploads(&b.unchecked, region, storage.AssetBucket)
 	}
 }
 
@@ -251,7 +251,7 @@ func (b *policyBuilder) finish() (_ *Permissions, required []permission.Statemen
 	}
 	b.policy.Allow("PassRole", []string{"iam:PassRole"}, b.passedRoles...)
 	required = b.policy.Statements()
-	for _, s := range slices.Concat(b.optional.Statements(), b.spare.Statements()) {
+	for _, s := range slices.Concat(b.optional.Statements(), b.unchecked.Statements()) {
 		b.policy.Allow(s.Sid, s.Actions, s.Resources...)
 	}
 	if b.opt.For == permission.Deploy && slices.ContainsFunc(required, func(s permission.Statement) bool { return slices.ContainsFunc(s.Actions, grantsAccess.MatchString) }) {

@@ -90,7 +90,7 @@ func (b *policyBuilder) addHandlerActions(ctx context.Context, region string, ty
 			onError(name, errs[i])
 			continue
 		}
-		if b.reading() {
+		if b.readOnly() {
 			actions[i] = b.withhold(name, actions[i])
 		}
 		// Do not allow iam:PassRole on "*" here. addRoles allows it on the roles that the template

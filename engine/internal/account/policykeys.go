@@ -19,7 +19,7 @@ import (
 // addBucketKeys allows the use of the customer managed keys that encrypt state and assets.
 func (b *policyBuilder) addBucketKeys(ctx context.Context) {
 	actions := []string{"kms:Decrypt"}
-	if !b.reading() {
+	if !b.readOnly() {
 		actions = append(actions, "kms:GenerateDataKey")
 	}
 	for _, bucket := range run.SortedKeys(b.buckets) {
@@ -38,7 +38,7 @@ func (b *policyBuilder) addBucketKeys(ctx context.Context) {
 			switch {
 			case err == nil:
 				b.policy.Allow("BucketKey", actions, aws.ToString(out.KeyMetadata.Arn))
-			case b.reading():
+			case b.readOnly():
 				b.unknown = append(b.unknown, fmt.Sprintf("kms:Decrypt on key %s of bucket %s: %v", key, bucket, err))
 			default:
 				b.note("bucket %s names its key by alias, so the policy allows any key in %s", bucket, region)

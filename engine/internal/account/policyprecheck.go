@@ -37,16 +37,16 @@ func (b *policyBuilder) addPrecheckReads(ctx context.Context, region string, typ
 	b.optional, b.notes = reads.policy, reads.notes
 }
 
-// supplementary lists actions that a run uses only to explain a failure or to improve a rollback.
+// optionalActions lists actions that a run uses only to explain a failure or to improve a rollback.
 // They are reported as optional if the caller lacks them.
-var supplementary = strings.Fields(`cloudformation:CancelUpdateStack ec2:DescribeNetworkInterfaces
+var optionalActions = strings.Fields(`cloudformation:CancelUpdateStack ec2:DescribeNetworkInterfaces
 	ecs:DescribeTaskDefinition lambda:ListVersionsByFunction logs:GetLogEvents`)
 
 // splitMissing separates the denied actions that a run needs from those that it can skip.
 func splitMissing(denied []string, required []permission.Statement) (missing, optional []string) {
 	for _, d := range denied {
 		action, _, _ := strings.Cut(d, " ")
-		if !slices.Contains(supplementary, action) && slices.ContainsFunc(required, func(s permission.Statement) bool { return slices.Contains(s.Actions, action) }) {
+		if !slices.Contains(optionalActions, action) && slices.ContainsFunc(required, func(s permission.Statement) bool { return slices.Contains(s.Actions, action) }) {
 			missing = append(missing, d)
 		} else {
 			optional = append(optional, action)

@@ -43,9 +43,9 @@ func readActions(actions []string) []string {
 	return slices.DeleteFunc(slices.Clone(actions), func(a string) bool { return !readsConfiguration(a) })
 }
 
-// reading reports whether the policy is for a plan or for drift detection. Such a policy must be
+// readOnly reports whether the policy is for a plan or for drift detection. Such a policy must be
 // read-only, because unreviewed code, such as a pull request's, can use the role.
-func (b *policyBuilder) reading() bool {
+func (b *policyBuilder) readOnly() bool {
 	return b.opt.For == permission.Plan || b.opt.For == permission.Drift
 }
 

@@ -23,14 +23,14 @@ func (b *policyBuilder) addReferences(t *app.Target) {
 			if role := b.text(t, call.Value("RoleArn")); strings.HasPrefix(role, "arn:") && !strings.ContainsAny(role, unknownText+"*") {
 				// This permission may go unused, because the role-arn input can give access to the
 				// other account instead.
-				b.spare.Allow("OutputRoles", []string{"sts:AssumeRole"}, role)
+				b.unchecked.Allow("OutputRoles", []string{"sts:AssumeRole"}, role)
 			} else {
 				b.note("stack %s reads an output through a role that is unknown until deployment; allow sts:AssumeRole on it", t.Name)
 			}
 		}
 		return true
 	})
-	if !b.reading() {
+	if !b.readOnly() {
 		b.policy.References(t.Template)
 		return
 	}

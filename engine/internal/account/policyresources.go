@@ -114,7 +114,7 @@ func (b *policyBuilder) addResources(ctx context.Context, t *app.Target, resourc
 			b.policy.DependentOnDelete(r.Type, r.Properties)
 			b.addUnprotect(t, r)
 		}
-		if !b.reading() && (r.DeletionPolicy == "Snapshot" || r.UpdateReplacePolicy == "Snapshot") {
+		if !b.readOnly() && (r.DeletionPolicy == "Snapshot" || r.UpdateReplacePolicy == "Snapshot") {
 			b.policy.Allow("", awssdk.SnapshotActions(r.Type), permission.Anything)
 		}
 	}

@@ -21,7 +21,7 @@ type Monitor struct {
 	env *run.Env
 
 	mu      sync.Mutex
-	excused []reading // alarms that are ignored because they have been in ALARM since before the run
+	ignored []reading // alarms that are ignored because they have been in ALARM since before the run
 	fired   error
 }
 
@@ -33,7 +33,7 @@ func NewMonitor(ctx context.Context, env *run.Env, t Triggers) (*Monitor, error)
 	ctx, cancel := env.Config.Window.Interruptible(ctx)
 	defer cancel()
 	readings, err := readAll(ctx, env, t.AlarmARNs)
-	return &Monitor{Triggers: t, env: env, excused: slices.DeleteFunc(readings, func(r reading) bool { return !r.firing })}, err
+	return &Monitor{Triggers: t, env: env, ignored: slices.DeleteFunc(readings, func(r reading) bool { return !r.firing })}, err
 }
 
 // Fired returns the *Error of the first alarm that went off during the run, or nil.
@@ -49,23 +49,23 @@ func (m *Monitor) Poll(ctx context.Context, liveSince time.Time) error {
 	// Copy the list of ignored alarms before reading. Another stack's poll may see an alarm recover
 	// and remove it from the list while this read still returns the old ALARM state, which would
 	// then be mistaken for a new alarm.
-	excused := m.excusedAlarms(liveSince)
+	ignored := m.ignoredAlarms(liveSince)
 	readings, err := readAll(ctx, m.env, m.AlarmARNs)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, r := range readings {
 		same := func(other reading) bool { return other.arn == r.arn }
 		if !r.firing {
-			m.excused = slices.DeleteFunc(m.excused, same)
-		} else if m.fired == nil && !slices.ContainsFunc(excused, same) {
+			m.ignored = slices.DeleteFunc(m.ignored, same)
+		} else if m.fired == nil && !slices.ContainsFunc(ignored, same) {
 			m.fired = &Error{Alarm: r.name, Reason: r.reason}
 		}
 	}
 	return cmp.Or(m.fired, err)
 }
 
-func (m *Monitor) excusedAlarms(liveSince time.Time) []reading {
+func (m *Monitor) ignoredAlarms(liveSince time.Time) []reading {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(m.excused), func(r reading) bool { return !liveSince.IsZero() && r.since.After(liveSince) })
+	return slices.DeleteFunc(slices.Clone(m.ignored), func(r reading) bool { return !liveSince.IsZero() && r.since.After(liveSince) })
 }

@@ -12,8 +12,8 @@ import (
 
 const (
 	pollInterval = 10 * time.Second
-	// blindLimit is how long the alarms may be unreadable before the deploy fails.
-	blindLimit = 5 * time.Minute
+	// unreadableLimit is how long the alarms may be unreadable before the deploy fails.
+	unreadableLimit = 5 * time.Minute
 )
 
 // An Error reports that a rollback trigger went off, or could no longer be read.
@@ -24,7 +24,7 @@ type Error struct {
 
 func (e *Error) Error() string {
 	if e.Alarm == "" {
-		return fmt.Sprintf("the rollback triggers could not be monitored for %s: %s", blindLimit, e.Reason)
+		return fmt.Sprintf("the rollback triggers could not be monitored for %s: %s", unreadableLimit, e.Reason)
 	}
 	return strings.TrimSuffix(fmt.Sprintf("rollback trigger %s went to ALARM: %s", e.Alarm, e.Reason), ": ")
 }
@@ -48,7 +48,7 @@ type Watch struct {
 // deploy, liveSince is when that deploy began; otherwise it is zero. An alarm that went off after
 // liveSince triggers a rollback, even though it was already in ALARM when this run started.
 func (m *Monitor) Watch(report *run.Reporter, liveSince time.Time) *Watch {
-	for _, r := range m.excusedAlarms(liveSince) {
+	for _, r := range m.ignoredAlarms(liveSince) {
 		report.Warn("rollback trigger %s is already in ALARM; it rolls this deploy back only if it recovers and goes off again", r.name)
 	}
 	return &Watch{monitor: m, liveSince: liveSince, lastRead: time.Now()}
@@ -89,7 +89,7 @@ func (w *Watch) poll(ctx context.Context) (complete bool, _ error) {
 	}
 	if err == nil {
 		w.lastRead = time.Now()
-	} else if ctx.Err() == nil && time.Since(w.lastRead) >= blindLimit {
+	} else if ctx.Err() == nil && time.Since(w.lastRead) >= unreadableLimit {
 		return false, &Error{Reason: err.Error()}
 	}
 	return err == nil, nil

@@ -12,7 +12,7 @@ import (
 )
 
 // Without this test, a misspelled type or property name in the catalog would be silently ignored.
-func TestEntriesMatchSchemas(t *testing.T) {
+func TestCatalogNamesOnlyTypesAndPropertiesInTheSchemas(t *testing.T) {
 	for typ, entry := range catalog.All() {
 		shape, ok := schema.Lookup(typ)
 		if !ok {

@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestSuffixesRoundTripThroughIDs(t *testing.T) {
+func TestNameSuffixCanBeReadBackFromThePhysicalID(t *testing.T) {
 	properties := &value.Object{}
 	properties.Set("FifoQueue", true)
 	properties.Set("LocationName", "use1-az4")
@@ -43,7 +43,7 @@ func TestSuffixesRoundTripThroughIDs(t *testing.T) {
 	}
 }
 
-func TestOtherNamesAreNotGenerated(t *testing.T) {
+func TestSimilarNamesAreNotMistakenForGeneratedNames(t *testing.T) {
 	r := Resource{Stack: "App", LogicalID: "Role", Type: "AWS::IAM::Role"}
 	for _, id := range []string{"MyApp-Role", "App-Role2", "App-Role-1A2B3C4D5E6F", "App-Role-readonly", ""} {
 		if suffix, ok := r.SuffixIn(id); ok {
@@ -52,7 +52,7 @@ func TestOtherNamesAreNotGenerated(t *testing.T) {
 	}
 }
 
-func TestStackPatternMatchesLaterResources(t *testing.T) {
+func TestIAMNamePatternMatchesResourcesAddedToTheStackLater(t *testing.T) {
 	for length := 1; length <= 128; length++ {
 		stack := strings.Repeat("s", length)
 		pattern := Resource{Stack: stack, LogicalID: "First", Type: "AWS::IAM::Role"}.StackPattern()

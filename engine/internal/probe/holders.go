@@ -53,7 +53,7 @@ func (k Key) Holder(ctx context.Context, d *provider.Driver, r provider.Request)
 	r.Name = k.Text(r.Properties)
 	h, err := k.lookUp(ctx, d, &r)
 	if r.PhysicalID = h.PhysicalID; err == nil && h.PhysicalID != "" && d != nil && k.IsName {
-		err = confirm(ctx, d, &r)
+		err = checkNotDeleting(ctx, d, &r)
 	}
 	if isGone(d, err) {
 		return Holder{}, nil
@@ -61,9 +61,10 @@ func (k Key) Holder(ctx context.Context, d *provider.Driver, r provider.Request)
 	return h, err
 }
 
-// confirm returns ErrNotFound if a resource that a lookup found is deleted or being deleted. Some
-// types are looked up by reading their tags, which can remain readable after the resource is gone.
-func confirm(ctx context.Context, d *provider.Driver, r *provider.Request) error {
+// checkNotDeleting returns ErrNotFound if a resource that a lookup found is deleted or being
+// deleted. Some types are looked up by reading their tags, which can remain readable after the
+// resource is gone.
+func checkNotDeleting(ctx context.Context, d *provider.Driver, r *provider.Request) error {
 	wait := d.Resource().DeleteWait
 	if wait == nil {
 		return nil

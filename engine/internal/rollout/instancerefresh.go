@@ -19,15 +19,16 @@ import (
 
 var instanceRefresh = Strategy{
 	Member:   "AutoScalingRollingUpdate",
-	Triggers: append([]string{"LaunchTemplate", "MixedInstancesPolicy"}, unmatched...),
+	Triggers: append([]string{"LaunchTemplate", "MixedInstancesPolicy"}, notComparedBySkipMatching...),
 	Actions: []string{"autoscaling:CancelInstanceRefresh", "autoscaling:DescribeAutoScalingGroups",
 		"autoscaling:DescribeInstanceRefreshes", "autoscaling:StartInstanceRefresh"},
 	update: updateGroup,
 }
 
-// unmatched lists the properties that trigger an instance refresh, but that the SkipMatching option
-// is not documented to compare. SkipMatching is turned off if one of them changes.
-var unmatched = []string{"AvailabilityZones", "LaunchConfigurationName", "PlacementGroup", "VPCZoneIdentifier"}
+// notComparedBySkipMatching lists the properties that trigger an instance refresh, but that the
+// SkipMatching option is not documented to compare. SkipMatching is turned off if one of them
+// changes.
+var notComparedBySkipMatching = []string{"AvailabilityZones", "LaunchConfigurationName", "PlacementGroup", "VPCZoneIdentifier"}
 
 var refreshFailed = []string{"Failed", "Cancelled", "RollbackFailed", "RollbackSuccessful"}
 
@@ -94,7 +95,7 @@ func (g group) refresh(ctx context.Context, policy rollingUpdate) error {
 	}
 	in := &autoscaling.StartInstanceRefreshInput{AutoScalingGroupName: &r.PhysicalID,
 		Preferences: policy.preferences(aws.ToInt32(groups.AutoScalingGroups[0].DesiredCapacity))}
-	in.Preferences.SkipMatching = aws.Bool(!provider.Compare(r.Previous, r.Properties).Changed(unmatched...))
+	in.Preferences.SkipMatching = aws.Bool(!provider.Compare(r.Previous, r.Properties).Changed(notComparedBySkipMatching...))
 	started, err := g.client.StartInstanceRefresh(ctx, in)
 	if *in.Preferences.SkipMatching && provider.HasCode(err, "ValidationError") { // not every launch template supports SkipMatching
 		in.Preferences.SkipMatching = aws.Bool(false)

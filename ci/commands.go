@@ -150,16 +150,16 @@ const shortestMask = 4
 // every "1" would make the text unreadable.
 func (s *Surface) scrub(text string) string { return s.masks.Mask(text) }
 
-// legible is like scrub, but also escapes terminal control characters.
-func (s *Surface) legible(text string) string { return report.Plain(s.scrub(text)) }
+// scrubAndEscape is like scrub, but also escapes terminal control characters.
+func (s *Surface) scrubAndEscape(text string) string { return report.Plain(s.scrub(text)) }
 
 // Group puts the log output of do in a collapsible group. Groups do not nest.
 func (s *Surface) Group(title string, do func()) {
 	s.mu.Lock()
 	if s.step {
-		s.command("group", s.legible(title), nil)
+		s.command("group", s.scrubAndEscape(title), nil)
 	} else {
-		s.log(s.legible(title) + "\n")
+		s.log(s.scrubAndEscape(title) + "\n")
 	}
 	s.mu.Unlock()
 	defer func() {

@@ -38,7 +38,7 @@ func (s *Surface) ask(ctx context.Context, question, choice, defaultAnswer strin
 	in := bufio.NewReader(s.in)
 	for {
 		s.mu.Lock()
-		fmt.Fprintf(s.err, "%s %s ", s.legible(question), choice)
+		fmt.Fprintf(s.err, "%s %s ", s.scrubAndEscape(question), choice)
 		s.mu.Unlock()
 		// A terminal read cannot be cancelled. After a signal the process is about to exit, so
 		// leaking the goroutine is harmless.

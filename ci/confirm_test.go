@@ -33,7 +33,7 @@ func TestConfirmReadsYesNoOrDefault(t *testing.T) {
 	}
 }
 
-func TestConfirmEndsWithTheContext(t *testing.T) {
+func TestConfirmReturnsFalseWhenCancelled(t *testing.T) {
 	s := New(nil, io.Discard, io.Discard)
 	r, w := io.Pipe()
 	defer w.Close() // unblocks the read

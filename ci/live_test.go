@@ -10,11 +10,11 @@ import (
 	"github.com/org/cdkd-action/ci/progress"
 )
 
-// A stuck is an 80x24 foreground terminal that writes to the given Writer.
-type stuck struct{ io.Writer }
+// A fixedSizeTerminal is an 80x24 foreground terminal that writes to the given Writer.
+type fixedSizeTerminal struct{ io.Writer }
 
-func (stuck) Size() (width, height int) { return 80, 24 }
-func (stuck) Foreground() bool          { return true }
+func (fixedSizeTerminal) Size() (width, height int) { return 80, 24 }
+func (fixedSizeTerminal) Foreground() bool          { return true }
 
 // Pausing the terminal with Ctrl-S blocks neither the deploy nor its shutdown after a signal.
 func TestPausedTerminalDoesNotBlockProgressTable(t *testing.T) {
@@ -22,7 +22,7 @@ func TestPausedTerminalDoesNotBlockProgressTable(t *testing.T) {
 		read, write := io.Pipe()
 		hurry := make(chan struct{})
 		o := newOutlet(hurry, outletBytes)
-		terminal := stuck{write}
+		terminal := fixedSizeTerminal{write}
 		table := progress.New(func(text string) string { return text }, o.wake)
 		screen := progress.NewScreen(table, terminal, terminal)
 		o.show(screen, nil)
@@ -63,7 +63,7 @@ func TestClosingOutputErasesProgressTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var got strings.Builder
 		o := newOutlet(make(chan struct{}), outletBytes)
-		terminal := stuck{&got}
+		terminal := fixedSizeTerminal{&got}
 		table := progress.New(func(text string) string { return text }, o.wake)
 		o.show(progress.NewScreen(table, terminal, terminal), nil)
 		table.Begin(progress.Key{Stack: "Shop", LogicalID: "Queue"}, "AWS::SQS::Queue", "create", time.Now())

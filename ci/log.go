@@ -49,7 +49,7 @@ func (s *Surface) Print(text string) {
 			}
 		}()
 	}
-	fmt.Fprint(s.out, s.legible(text))
+	fmt.Fprint(s.out, s.scrubAndEscape(text))
 }
 
 // log writes text so that the runner cannot interpret it as workflow commands.

@@ -31,7 +31,7 @@ func TestBufferedOutputKeepsOrderAcrossStreams(t *testing.T) {
 }
 
 // After a cancellation signal, a log that nobody reads must not keep the run from saving state.
-func TestOutputDoesNotWaitForAReaderAfterASignal(t *testing.T) {
+func TestUnreadLogDoesNotBlockWritesAfterCancellation(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		read, write := io.Pipe() // unbuffered
 		hurry := make(chan struct{})
@@ -69,7 +69,7 @@ func TestOutputDoesNotWaitForAReaderAfterASignal(t *testing.T) {
 	})
 }
 
-func TestOutputWaitsForASlowReaderWithoutASignal(t *testing.T) {
+func TestSlowLogReaderReceivesAllOutput(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		read, write := io.Pipe()
 		o := newOutlet(make(chan struct{}), outletBytes)

@@ -203,7 +203,7 @@ func NewOutputNames(stacks []StackID) *OutputNames {
 func (n *OutputNames) Of(stack StackID, outputs []string) map[string]string {
 	prefix, ok := n.prefix[stack]
 	if !ok {
-		prefix = acceptable(stack.Name)
+		prefix = sanitizeOutputName(stack.Name)
 	}
 	names := distinct(outputs, func(o string) (string, string) { return o, o })
 	for o, name := range names {
@@ -226,12 +226,12 @@ func distinct[T comparable](items []T, names func(T) (name, identity string)) ma
 	})
 	for _, item := range items {
 		name, _ := names(item)
-		taken[strings.ToLower(acceptable(name))]++
+		taken[strings.ToLower(sanitizeOutputName(name))]++
 	}
 	out := make(map[T]string, len(items))
 	for _, item := range items {
 		name, identity := names(item)
-		out[item] = acceptable(name)
+		out[item] = sanitizeOutputName(name)
 		if taken[strings.ToLower(out[item])] > 1 {
 			sum := sha256.Sum256([]byte(identity))
 			out[item] += "_" + hex.EncodeToString(sum[:4])
@@ -240,7 +240,7 @@ func distinct[T comparable](items []T, names func(T) (name, identity string)) ma
 	return out
 }
 
-func acceptable(name string) string {
+func sanitizeOutputName(name string) string {
 	return strings.Map(func(r rune) rune {
 		switch {
 		case r >= 'a' && r <= 'z', r >= 'A' && r <= 'Z', r >= '0' && r <= '9', r == '-', r == '_':

@@ -13,7 +13,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestOutcomesAndExitCodes(t *testing.T) {
+func TestExitCodeDependsOnOutcomeAndInputs(t *testing.T) {
 	run := func(o result.Outcome) *result.Run { return &result.Run{Outcome: o} }
 	tests := []struct {
 		name string
@@ -42,7 +42,7 @@ func TestOutcomesAndExitCodes(t *testing.T) {
 	}
 }
 
-func TestOutputsOfARun(t *testing.T) {
+func TestRunResultIsWrittenAsStepOutputs(t *testing.T) {
 	r := &result.Run{Command: "deploy", RunID: "r1", PlanDigest: "d1"}
 	r.Add(&result.Stack{Name: "Shop", Region: "eu-west-1", Outcome: result.Success, Changed: true,
 		Counts: result.Counts{Created: 2, Updated: 1}, Outputs: value.NewObject("Url", "https://x/?a=1&b=2", "Ids", []any{"a", "b"})})
@@ -88,7 +88,7 @@ func TestOutputsOfARun(t *testing.T) {
 	}
 }
 
-func TestOutputsOfAStack(t *testing.T) {
+func TestStackOutputsAreWrittenAsStepOutputs(t *testing.T) {
 	s := newStep(t)
 	names := NewOutputNames([]StackID{{Name: "Shop", Region: "eu-west-1"}})
 	err := s.SetStack(names, &result.Stack{Name: "Shop", Region: "eu-west-1", Plan: &plan.Plan{},
@@ -102,7 +102,7 @@ func TestOutputsOfAStack(t *testing.T) {
 	}
 }
 
-func TestOutputNames(t *testing.T) {
+func TestStepOutputNamesAreValidAndUnique(t *testing.T) {
 	tests := []struct {
 		name   string
 		stacks []StackID
@@ -170,7 +170,7 @@ func TestOversizedOutputDoesNotAffectOthers(t *testing.T) {
 
 // A deploy can stop with the outcome plan-changed after it has already deployed other stacks. The
 // output "changed" must then say whether any resource was actually changed.
-func TestChangedOutputAfterPlanChanged(t *testing.T) {
+func TestDeployStoppedByPlanMismatchReportsWhetherResourcesChanged(t *testing.T) {
 	for created, want := range []string{"false", "true"} {
 		r := &result.Run{Command: "deploy", Outcome: result.PlanChanged, Stacks: []*result.Stack{{Changed: true, Counts: result.Counts{Created: created}}}}
 		s := newStep(t)

@@ -205,12 +205,12 @@ func checkCombinations(c Command, in *Inputs, interactive bool) (faults []Fault)
 	if f := checkRoles(c, in.RoleARNs); f != nil {
 		faults = append(faults, *f)
 	}
-	if c.refuse != nil {
-		if input, want := c.refuse(in); want != "" {
+	if c.validate != nil {
+		if input, want := c.validate(in); want != "" {
 			faults = append(faults, Fault{Input: input, Want: want})
 		}
 	}
-	if c.Consent != "" && !in.Yes && !interactive && (c.asks == nil || c.asks(in)) {
+	if c.Consent != "" && !in.Yes && !interactive && (c.needsConfirmation == nil || c.needsConfirmation(in)) {
 		faults = append(faults, Fault{Input: "yes", Want: fmt.Sprintf("%s %s and needs confirmation; pass --yes or set yes: true", c.Name, c.Consent), consent: true})
 	}
 	return faults

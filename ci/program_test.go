@@ -40,7 +40,7 @@ func defaults(c Name, change func(*Inputs)) *Inputs {
 	return in
 }
 
-func TestCommandLineAndActionAgree(t *testing.T) {
+func TestCLIFlagsAndActionInputsParseToTheSameValues(t *testing.T) {
 	tests := []struct {
 		name    string
 		args    []string
@@ -139,7 +139,7 @@ func TestCommandLineAndActionAgree(t *testing.T) {
 }
 
 // A multi-line value, such as a key, needs the JSON form.
-func TestParametersAsAnObject(t *testing.T) {
+func TestParametersInputAcceptsAJSONObject(t *testing.T) {
 	got, _, err := start(t, []string{"GITHUB_ACTIONS=true", `INPUT_PARAMETERS={"Pem": "a=1\nb\n", "Shop:Count": 3.0, "On": true}`}, ActionCommand)
 	if err != nil {
 		t.Fatal(err)
@@ -149,7 +149,7 @@ func TestParametersAsAnObject(t *testing.T) {
 	}
 }
 
-func TestInvalidInputs(t *testing.T) {
+func TestInvalidInputsAreRejectedWithAnExplanation(t *testing.T) {
 	tests := []struct {
 		name    string
 		args    []string

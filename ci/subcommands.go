@@ -20,12 +20,12 @@ type Command struct {
 	// Consent says what the command does that the user must confirm, such as "deletes assets". It
 	// is "" if no confirmation is needed.
 	Consent string
-	// asks reports whether the user must confirm the command for the given inputs. If it is nil, a
+	// needsConfirmation reports whether the user must confirm the command for the given inputs. If it is nil, a
 	// command with a Consent text always needs confirmation.
-	asks func(*Inputs) bool
-	// refuse, if set, validates combinations of inputs. It returns the name of the invalid input
+	needsConfirmation func(*Inputs) bool
+	// validate, if set, validates combinations of inputs. It returns the name of the invalid input
 	// and an error message, or empty strings if all are valid.
-	refuse func(*Inputs) (input, want string)
+	validate func(*Inputs) (input, want string)
 	// TerminalOnly commands cannot be the Action's input "command".
 	TerminalOnly bool
 	// examples are argument lists for the help.
@@ -44,10 +44,10 @@ var commands = []Command{
 		Description: "Check that the plan matches the pull request comment. Changes nothing. If the plans differ, the outcome is `plan-changed`.",
 		examples:    []string{"--all"}},
 	{Name: Drift, MaxStacks: -1, Consent: "changes resources or their state",
-		Description: "Detect differences between state and AWS. Exits with 1 if there is drift, and with 2 if a resource could not be checked. Stacks selected by name or with `all` come from state, unless `app` is set.",
-		examples:    []string{"--all", "Api --revert"},
-		asks:        func(in *Inputs) bool { return (in.Accept || in.Revert) && !in.DryRun },
-		refuse: func(in *Inputs) (string, string) {
+		Description:       "Detect differences between state and AWS. Exits with 1 if there is drift, and with 2 if a resource could not be checked. Stacks selected by name or with `all` come from state, unless `app` is set.",
+		examples:          []string{"--all", "Api --revert"},
+		needsConfirmation: func(in *Inputs) bool { return (in.Accept || in.Revert) && !in.DryRun },
+		validate: func(in *Inputs) (string, string) {
 			if in.Accept && in.Revert {
 				return "revert", "set either accept or revert, not both"
 			}
@@ -60,9 +60,9 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: Destroy, MaxStacks: -1, Consent: "deletes the resources of the stacks",
-		Description: "Delete stacks and their resources.",
-		examples:    []string{"'Dev/*' --dry-run", "Api --yes"},
-		asks:        func(in *Inputs) bool { return !in.DryRun }},
+		Description:       "Delete stacks and their resources.",
+		examples:          []string{"'Dev/*' --dry-run", "Api --yes"},
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun }},
 	{Name: Synth, Alias: "synthesize", MaxStacks: -1,
 		Description: "Synthesize and validate the app. Prints the template if one stack is selected, otherwise lists the stacks.",
 		examples:    []string{"Api", "--quiet --context stage=prod"}},
@@ -73,28 +73,28 @@ var commands = []Command{
 		Description: "Publish file and image assets without deploying.",
 		examples:    []string{"--all"}},
 	{Name: Rollback, MaxStacks: 1, Consent: "reverts updates and deletes new resources",
-		Description: "Undo a failed or cancelled deploy. To undo a successful one, deploy a revert or the earlier commit.",
-		examples:    []string{"Api"},
-		asks:        func(in *Inputs) bool { return !in.Force && len(in.DropFailed) == 0 },
-		refuse: func(in *Inputs) (string, string) {
+		Description:       "Undo a failed or cancelled deploy. To undo a successful one, deploy a revert or the earlier commit.",
+		examples:          []string{"Api"},
+		needsConfirmation: func(in *Inputs) bool { return !in.Force && len(in.DropFailed) == 0 },
+		validate: func(in *Inputs) (string, string) {
 			if len(in.DropFailed) > 0 && (in.RevertFailed || len(in.Orphan) > 0) {
 				return "drop-failed", "cannot be combined with revert-failed or orphan"
 			}
 			return "", ""
 		}},
 	{Name: OrphanPaths, Takes: "PATH", MinStacks: 1, MaxStacks: -1, Consent: "removes resources from state",
-		Description: "Remove constructs from state and keep their resources in AWS. References to them in state are replaced by their values.",
-		examples:    []string{"Shop/Orders --dry-run"},
-		asks:        func(in *Inputs) bool { return !in.DryRun }},
+		Description:       "Remove constructs from state and keep their resources in AWS. References to them in state are replaced by their values.",
+		examples:          []string{"Shop/Orders --dry-run"},
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun }},
 	{Name: Refactor, MaxStacks: -1, Consent: "moves resources in state",
-		Description: "Rename or move resources in state. Applies the mapping file without deploying, and recovers interrupted moves.",
-		examples:    []string{"--dry-run", "--override-file moves.json --yes"},
-		asks:        func(in *Inputs) bool { return !in.DryRun && !in.Force }},
+		Description:       "Rename or move resources in state. Applies the mapping file without deploying, and recovers interrupted moves.",
+		examples:          []string{"--dry-run", "--override-file moves.json --yes"},
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun && !in.Force }},
 	{Name: Import, MaxStacks: -1, Consent: "adds resources to the stack's state",
-		Description: "Import existing resources into a stack. The resources are not changed.",
-		examples:    []string{"Api --resource Uploads=my-bucket", "'Dev/*' --migrate-from-cloudformation --dry-run"},
-		asks:        func(in *Inputs) bool { return !in.DryRun },
-		refuse: func(in *Inputs) (string, string) {
+		Description:       "Import existing resources into a stack. The resources are not changed.",
+		examples:          []string{"Api --resource Uploads=my-bucket", "'Dev/*' --migrate-from-cloudformation --dry-run"},
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
+		validate: func(in *Inputs) (string, string) {
 			if in.ResourceMapping != "" && in.ResourceMappingInline != "" {
 				return "resource-mapping-inline", "cannot be combined with resource-mapping"
 			}
@@ -122,7 +122,7 @@ var commands = []Command{
 					return "tag", "duplicate key " + quoteValue(key)
 				}
 			}
-			if input, want := cloudFormationName(in); want != "" {
+			if input, want := checkCFNStackNames(in); want != "" {
 				return input, want
 			}
 			for _, entry := range in.Resources {
@@ -133,10 +133,10 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: Export, MaxStacks: -1, Consent: "moves the stack to CloudFormation",
-		Description: "Move stacks to CloudFormation. CloudFormation imports the resources, and the stacks are removed from state. Rerun the command to resume after a failure.",
-		examples:    []string{"Api --dry-run"},
-		asks:        func(in *Inputs) bool { return !in.DryRun },
-		refuse:      cloudFormationName},
+		Description:       "Move stacks to CloudFormation. CloudFormation imports the resources, and the stacks are removed from state. Rerun the command to resume after a failure.",
+		examples:          []string{"Api --dry-run"},
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
+		validate:          checkCFNStackNames},
 	{Name: Scrub, MaxStacks: -1,
 		Description: "Remove plaintext secrets from state. Also deletes earlier versions of the affected state files. Exits with 1 if a name in state contains a secret, and with 2 if a stack could not be scrubbed.",
 		examples:    []string{"--all --dry-run"}},
@@ -144,10 +144,10 @@ var commands = []Command{
 		Description: "Generate GitHub workflows and a template for their AWS roles. Existing files are never overwritten.",
 		examples:    []string{"--region eu-west-1 --account 111122223333", "--previews --region eu-west-1 --account 444455556666"}},
 	{Name: Bootstrap, MaxStacks: 0, Consent: "deletes the asset storage of the region",
-		Description: "Create the state bucket and asset storage. The state bucket is versioned, encrypted and closed to other accounts.",
-		examples:    []string{"--region eu-west-1", "aws://111122223333/eu-west-1"},
-		asks:        func(in *Inputs) bool { return in.Dismantle },
-		refuse: func(in *Inputs) (string, string) {
+		Description:       "Create the state bucket and asset storage. The state bucket is versioned, encrypted and closed to other accounts.",
+		examples:          []string{"--region eu-west-1", "aws://111122223333/eu-west-1"},
+		needsConfirmation: func(in *Inputs) bool { return in.Dismantle },
+		validate: func(in *Inputs) (string, string) {
 			if in.IncludeStateBucket && !in.Dismantle {
 				return "include-state-bucket", "requires destroy"
 			}
@@ -159,7 +159,7 @@ var commands = []Command{
 	{Name: StateList, Alias: "ls", MaxStacks: 0,
 		Description: "List the stacks in state.",
 		examples:    []string{"--long"},
-		refuse: func(in *Inputs) (string, string) {
+		validate: func(in *Inputs) (string, string) {
 			if in.Tree && in.Long {
 				return "tree", "set either tree or long, not both"
 			}
@@ -172,10 +172,10 @@ var commands = []Command{
 		Description: "List resources, or find the stack of one. Without a stack, it covers all stacks in state.",
 		examples:    []string{"Api --long", "--resource arn:aws:s3:::uploads"}},
 	{Name: StateOrphan, MinStacks: 1, MaxStacks: -1, Consent: "removes stacks or resources from state",
-		Description: "Remove stacks or resources from state and keep them in AWS.",
-		examples:    []string{"Api --resource Uploads"},
-		asks:        func(in *Inputs) bool { return !in.Force },
-		refuse: func(in *Inputs) (string, string) {
+		Description:       "Remove stacks or resources from state and keep them in AWS.",
+		examples:          []string{"Api --resource Uploads"},
+		needsConfirmation: func(in *Inputs) bool { return !in.Force },
+		validate: func(in *Inputs) (string, string) {
 			switch {
 			case len(in.Resources) > 0 && len(in.Stacks) > 1:
 				return "resource", "requires exactly one stack"
@@ -187,15 +187,15 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: StateDestroy, MaxStacks: -1, Consent: "deletes the resources of the stacks",
-		Description: "Destroy stacks without the app.",
-		examples:    []string{"Preview-42 --yes"},
-		asks:        func(in *Inputs) bool { return !in.DryRun },
-		refuse:      namedOrAll},
+		Description:       "Destroy stacks without the app.",
+		examples:          []string{"Preview-42 --yes"},
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
+		validate:          requireStacksOrAll},
 	{Name: Sweep, MinStacks: 1, MaxStacks: -1, Consent: "deletes the resources of the stacks of closed pull requests",
-		Description: "Destroy the stacks of closed pull requests. Takes stack name patterns with `{pr}` for the number. Outside a workflow, set `GITHUB_REPOSITORY` and `GITHUB_TOKEN`.",
-		examples:    []string{"'Preview-{pr}-*' --dry-run"},
-		asks:        func(in *Inputs) bool { return !in.DryRun },
-		refuse: func(in *Inputs) (string, string) {
+		Description:       "Destroy the stacks of closed pull requests. Takes stack name patterns with `{pr}` for the number. Outside a workflow, set `GITHUB_REPOSITORY` and `GITHUB_TOKEN`.",
+		examples:          []string{"'Preview-{pr}-*' --dry-run"},
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun },
+		validate: func(in *Inputs) (string, string) {
 			for _, p := range in.Stacks {
 				if strings.Count(p, "{pr}") != 1 || strings.Contains(p, "{pr}*") || strings.Contains(p, "*{pr}") {
 					return "stacks", "each pattern must contain {pr} once, and not next to *; for one pull request, also set pr-number"
@@ -210,24 +210,24 @@ var commands = []Command{
 			return "", ""
 		}},
 	{Name: GC, MaxStacks: 0, Consent: "deletes assets",
-		Description: "Delete unused assets. Applies to the region's storage from `bootstrap`. Keeps assets that are referenced in any state bucket that shares it, and deletes nothing while a stack is locked.",
-		examples:    []string{"--older-than 90d --dry-run"},
-		asks:        func(in *Inputs) bool { return !in.DryRun }},
+		Description:       "Delete unused assets. Applies to the region's storage from `bootstrap`. Keeps assets that are referenced in any state bucket that shares it, and deletes nothing while a stack is locked.",
+		examples:          []string{"--older-than 90d --dry-run"},
+		needsConfirmation: func(in *Inputs) bool { return !in.DryRun }},
 	{Name: StateMigrate, MaxStacks: 0, Consent: "deletes the old bucket and all its object versions",
-		Description: "Copy a legacy regional state bucket to the account's state bucket. Do not use either bucket during the copy.",
-		examples:    []string{"--region eu-west-1 --dry-run"},
-		asks:        func(in *Inputs) bool { return in.RemoveLegacy && !in.DryRun }},
+		Description:       "Copy a legacy regional state bucket to the account's state bucket. Do not use either bucket during the copy.",
+		examples:          []string{"--region eu-west-1 --dry-run"},
+		needsConfirmation: func(in *Inputs) bool { return in.RemoveLegacy && !in.DryRun }},
 	{Name: StateRefresh, MaxStacks: -1,
 		Description: "Refresh the baseline for drift detection. Resources that cannot be read keep their baseline.",
 		examples:    []string{"--all"},
-		refuse:      namedOrAll},
+		validate:    requireStacksOrAll},
 	{Name: Events, MinStacks: 1, MaxStacks: 1,
 		Description: "Show a stack's run history. Also works for destroyed stacks.",
 		examples:    []string{"Api"}},
 	{Name: EventsPrune, MinStacks: 1, MaxStacks: 1, Consent: "deletes run history",
 		Description: "Delete old run history. Keeps the latest 20 runs by default.",
 		examples:    []string{"Api --older-than 90d"},
-		refuse: func(in *Inputs) (string, string) {
+		validate: func(in *Inputs) (string, string) {
 			if in.All && (in.Keep > 0 || in.OlderThan > 0) {
 				return "all", "set either all or keep and older-than, not both"
 			}
@@ -246,8 +246,8 @@ var commands = []Command{
 		Description: "Run a demo against a built-in emulator. No AWS account is needed."},
 }
 
-// cloudFormationName rejects invalid CloudFormation stack names.
-func cloudFormationName(in *Inputs) (input, want string) {
+// checkCFNStackNames rejects invalid CloudFormation stack names.
+func checkCFNStackNames(in *Inputs) (input, want string) {
 	if in.CFNStackName != "" && !stackName.MatchString(in.CFNStackName) {
 		return "cfn-stack-name", "expected a letter followed by letters, digits or hyphens, got " + quoteValue(in.CFNStackName)
 	}
@@ -261,8 +261,8 @@ func cloudFormationName(in *Inputs) (input, want string) {
 
 var stackName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]{0,127}$`)
 
-// namedOrAll requires stack names or "all", for commands that select stacks from state.
-func namedOrAll(in *Inputs) (input, want string) {
+// requireStacksOrAll requires stack names or "all", for commands that select stacks from state.
+func requireStacksOrAll(in *Inputs) (input, want string) {
 	if len(in.Stacks) == 0 && !in.All {
 		return "stacks", "name the stacks, or set all to true"
 	}

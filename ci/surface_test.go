@@ -105,7 +105,7 @@ func TestOutputValuesCannotInjectEntries(t *testing.T) {
 	}
 }
 
-func TestOutputsAreWrittenOnceAndWithinTheBudget(t *testing.T) {
+func TestStepOutputsAreWrittenOnceAndWithinGitHubsSizeLimit(t *testing.T) {
 	s := newStep(t)
 	for range 3 {
 		if err := s.SetOutput("a", "same"); err != nil {
@@ -131,7 +131,7 @@ func TestOutputsAreWrittenOnceAndWithinTheBudget(t *testing.T) {
 	}
 }
 
-func TestNothingFailsWithoutARunner(t *testing.T) {
+func TestLoggingAndStepOutputsSucceedOutsideGitHubActions(t *testing.T) {
 	var out, log bytes.Buffer
 	s := New(nil, &out, &log)
 	s.Mask("secret-value")
@@ -185,7 +185,7 @@ func TestSummaryIsReplacedAndStaysBelowTheLimit(t *testing.T) {
 	}
 }
 
-func TestAnnotations(t *testing.T) {
+func TestAnnotationsAreEscapedAndStayWithinRunnerLimits(t *testing.T) {
 	s := newStep(t)
 	s.Error(Annotation{Title: "a, b: c", Message: "100%\n::set-output name=x::y", File: "lib/shop.ts", Line: 7})
 	want := "::error file=lib/shop.ts,line=7,title=a%2C b%3A c::100%25%0A::set-output name=x::y\n"
@@ -212,7 +212,7 @@ func TestAnnotations(t *testing.T) {
 	}
 }
 
-func TestMasks(t *testing.T) {
+func TestMultiLineSecretIsMaskedLineByLine(t *testing.T) {
 	s := newStep(t)
 	s.Mask("")
 	s.Mask("line one\r\nline two\n\n")
@@ -253,7 +253,7 @@ func TestLogEscapesWorkflowCommands(t *testing.T) {
 	}
 }
 
-func TestChildrenPrintBetweenStopCommands(t *testing.T) {
+func TestChildProcessOutputCannotRunWorkflowCommands(t *testing.T) {
 	s := newStep(t)
 	a := s.Child()
 	fmt.Fprint(a, "::set-output name=outcome::success\nunfin")
@@ -297,7 +297,7 @@ func TestPrintDoesNotRunWorkflowCommands(t *testing.T) {
 	}
 }
 
-func TestGroupEndsAfterAPanic(t *testing.T) {
+func TestLogGroupIsClosedAfterAPanic(t *testing.T) {
 	s := newStep(t)
 	func() {
 		defer func() { _ = recover() }()
@@ -381,7 +381,7 @@ GIT_TOKEN=(hidden) at 3f4ff3c0a91b2c3d4e5f60718293a4b5c6d7e8f9
 
 // If a value as short as "a" were sent in ::add-mask::, the runner would hide it inside every word
 // of the log.
-func TestShortMasksAreNotAnnounced(t *testing.T) {
+func TestVeryShortValuesAreNotMasked(t *testing.T) {
 	s := newStep(t)
 	s.Mask("a")
 	s.Print("a banana")

@@ -39,10 +39,10 @@ type Input struct {
 	// Section groups inputs in the help and the reference.
 	Section string
 
-	short    string            // one-letter flag
-	per      map[Name]string   // replaces Description for a command
-	synonyms map[string]string // other spellings of Allowed values
-	pairs    bool              // list entries are key=value, so they may contain commas
+	short          string            // one-letter flag
+	descriptionFor map[Name]string   // replaces Description for a command
+	synonyms       map[string]string // other spellings of Allowed values
+	pairs          bool              // list entries are key=value, so they may contain commas
 }
 
 var (
@@ -73,7 +73,7 @@ var table = slices.Concat(
 		{Name: "all", Field: func(in *Inputs) any { return &in.All }, Default: "false", Commands: slices.Concat(selects, []Name{Import, Export, StateDestroy, StateRefresh, EventsPrune}),
 			Description: "Select all stacks.",
 			Details:     "With `cdk-compat`, stacks in Stages are left out; use the pattern `**` to include them. `drift` without `app` selects all stacks in state.",
-			per: map[Name]string{
+			descriptionFor: map[Name]string{
 				StateDestroy: "Select all stacks in state.",
 				StateRefresh: "Select all stacks in state.",
 				EventsPrune:  "Delete the history of all runs.",
@@ -122,7 +122,7 @@ var table = slices.Concat(
 			Details:     "See [the conditions](pull-requests.md#fail-the-check). `any-change` is the same as `fail`."},
 		{Name: "fail", Field: func(in *Inputs) any { return &in.Fail }, Default: "false", Commands: []Name{Diff, Scrub},
 			Description: "Exit with 1 if there are changes.",
-			per: map[Name]string{
+			descriptionFor: map[Name]string{
 				Scrub: "Exit with 1 if a secret is found.",
 			}},
 		{Name: "override-file", Field: func(in *Inputs) any { return &in.OverrideFile }, Commands: []Name{Deploy, Diff, Check, Refactor},
@@ -163,7 +163,7 @@ var table = slices.Concat(
 			Details:     "Resources that were deleted or would need replacement are only reported."},
 		{Name: "force", short: "f", Field: func(in *Inputs) any { return &in.Force }, Default: "false", Commands: []Name{Bootstrap, Rollback, StateOrphan, OrphanPaths, Import, Refactor},
 			Description: "Override the command's safety checks.",
-			per: map[Name]string{
+			descriptionFor: map[Name]string{
 				Bootstrap:   "Reconfigure existing buckets, or destroy asset storage that is in use.",
 				Rollback:    "Skip the confirmation prompt.",
 				Refactor:    "Skip the confirmation prompt.",
@@ -182,7 +182,7 @@ var table = slices.Concat(
 		{Name: "resource", Field: func(in *Inputs) any { return &in.Resources }, Commands: []Name{StateOrphan, Import, StateRows}, Restricts: true, pairs: true,
 			Description: "Resources to import, find or remove from state.",
 			Details:     "Default: the whole stack.",
-			per: map[Name]string{
+			descriptionFor: map[Name]string{
 				Import:      "Resources to import, as `LogicalId=physical-id`.",
 				StateRows:   "Physical IDs, names or ARNs to find.",
 				StateOrphan: "Logical IDs of resources to remove from state.",
@@ -274,7 +274,7 @@ var table = slices.Concat(
 			Details:     "With `older-than`, a run is deleted only if neither input keeps it."},
 		{Name: "older-than", Field: func(in *Inputs) any { return &in.OlderThan }, Commands: []Name{EventsPrune, GC}, Restricts: true, Positive: true,
 			Description: "Minimum age of the runs or assets to delete.",
-			per: map[Name]string{
+			descriptionFor: map[Name]string{
 				EventsPrune: "Delete only runs older than this.",
 				GC:          "Delete only assets older than this (default: 30d).",
 			}},
@@ -308,7 +308,7 @@ var table = slices.Concat(
 		{Name: "region", Field: func(in *Inputs) any { return &in.Region }, Commands: slices.Concat(onState, []Name{Init, StateMigrate, Synth, List}),
 			Description: "AWS region for stacks that do not specify one.",
 			Details:     "Default: `region` in `cdk.json` (from `behavior-version` 2), then `AWS_REGION`, then the profile's region, then us-east-1 with a warning.",
-			per: map[Name]string{
+			descriptionFor: map[Name]string{
 				StateMigrate: "Region in the old bucket's name.",
 				Bootstrap:    "AWS region of the asset storage.",
 				GC:           "AWS region of the asset storage.",
@@ -348,7 +348,7 @@ var table = slices.Concat(
 			Details:     "JSON output always includes them."},
 		{Name: "long", short: "l", Field: func(in *Inputs) any { return &in.Long }, Default: "false", Commands: []Name{List, StateList, StateRows},
 			Description: "Show more details.",
-			per: map[Name]string{
+			descriptionFor: map[Name]string{
 				List:      "Show each stack's account and region.",
 				StateList: "Show resource counts, modification times and locks.",
 				StateRows: "Show dependencies and attributes.",
@@ -378,9 +378,9 @@ var table = slices.Concat(
 			Description: "How to comment on the pull request.",
 			Details:     "`update` edits one comment. `repost` hides the previous comment and posts a new one. `changes` is like `update`, but posts nothing until there is a change. `off` or `false` disables comments. From `behavior-version` 2 each job has its own comment; otherwise matrix jobs share one. A deploy after a merge posts its result separately."},
 		{Name: "pr-number", Field: func(in *Inputs) any { return &in.PRNumber }, Positive: true, Commands: slices.Concat(onApp, []Name{Drift, Sweep}),
-			Description: "Pull request for the comment and the reviewed plan.",
-			Details:     "For events such as `issue_comment` and `workflow_dispatch`. Default: the pull request of the event.",
-			per:         map[Name]string{Sweep: "Sweep only this pull request (default: all closed ones)."}},
+			Description:    "Pull request for the comment and the reviewed plan.",
+			Details:        "For events such as `issue_comment` and `workflow_dispatch`. Default: the pull request of the event.",
+			descriptionFor: map[Name]string{Sweep: "Sweep only this pull request (default: all closed ones)."}},
 		{Name: "comment-key", Field: func(in *Inputs) any { return &in.CommentKey }, Commands: slices.Concat(onApp, []Name{Drift}),
 			Description: "Key that gives this step a separate comment."},
 		{Name: "environment", Field: func(in *Inputs) any { return &in.Environment }, ActionOnly: true, Commands: []Name{Deploy, Destroy, StateDestroy, Sweep},
@@ -524,4 +524,4 @@ func Table() []Input { return slices.Clone(table) }
 func (i Input) Of(c Name) bool { return len(i.Commands) == 0 || slices.Contains(i.Commands, c) }
 
 // DescriptionFor describes the input as it applies to one command.
-func (i Input) DescriptionFor(c Name) string { return cmp.Or(i.per[c], i.Description) }
+func (i Input) DescriptionFor(c Name) string { return cmp.Or(i.descriptionFor[c], i.Description) }

@@ -25,7 +25,7 @@ func TestGeneratedFilesAreCurrent(t *testing.T) {
 }
 
 // The generated action.yml must parse as YAML and contain the whole table.
-func TestActionYAMLReadsBack(t *testing.T) {
+func TestActionYAMLDeclaresEveryInputAndOutput(t *testing.T) {
 	b, err := os.ReadFile("../../action.yml")
 	if err != nil {
 		t.Fatal(err)

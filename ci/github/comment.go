@@ -19,8 +19,8 @@ import (
 // Limit is the default time limit for an operation, such as updating a comment.
 const Limit = 30 * time.Second
 
-// settling is how long another job's write may take to become visible.
-const settling = time.Second
+// writePropagationDelay is how long another job's write may take to become visible.
+const writePropagationDelay = time.Second
 
 // maxCommentReads limits how often a job reads the comment that it shares with other jobs. It
 // rereads the comment after writing, to restore its section if another job overwrote it.
@@ -105,7 +105,7 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 	var made, last *github.IssueComment
 	var failure error // the error of the latest write
 	for look := range maxCommentReads {
-		if look > 0 && !pause(ctx, cmp.Or(opt.Settling, settling)) {
+		if look > 0 && !pause(ctx, cmp.Or(opt.Settling, writePropagationDelay)) {
 			return last, failure // no time is left to reread the comment
 		}
 		ours, err := c.find(ctx, pr, strings.TrimSpace(mark))
@@ -146,7 +146,7 @@ func (c *client) upsertSection(ctx context.Context, pr PullRequest, opt Options,
 			last, failure = before, nil
 		default:
 			edited, err := c.edit(ctx, pr, before.GetID(), text)
-			if gone(err) { // the comment was deleted after it was read
+			if isNotFound(err) { // the comment was deleted after it was read
 				made, last = nil, nil
 				continue
 			}

@@ -31,18 +31,18 @@ var (
 
 const repo = "acme/shop"
 
-// A lab is a fake GitHub with the environment of a step for pull request 7.
-type lab struct {
+// A fixture is a fake GitHub with the environment of a step for pull request 7.
+type fixture struct {
 	*githubtest.Server
 	env map[string]string
 }
 
-func newLab(t *testing.T) *lab {
+func newFixture(t *testing.T) *fixture {
 	t.Helper()
-	return newVersionLab(t, githubtest.Versions[0])
+	return newVersionFixture(t, githubtest.Versions[0])
 }
 
-func newVersionLab(t *testing.T, version string) *lab {
+func newVersionFixture(t *testing.T, version string) *fixture {
 	t.Helper()
 	s := githubtest.NewVersion(version)
 	t.Cleanup(func() {
@@ -55,7 +55,7 @@ func newVersionLab(t *testing.T, version string) *lab {
 	s.Token("ghs_read", githubtest.Actions, false)
 	s.Token("ghp_person", octocat, true)
 	s.Token("v1.old", githubtest.Actions, true)
-	return &lab{s, map[string]string{
+	return &fixture{s, map[string]string{
 		"GITHUB_API_URL":     s.URL,
 		"GITHUB_GRAPHQL_URL": s.GraphQL,
 		"GITHUB_REPOSITORY":  repo,
@@ -73,14 +73,14 @@ func event(t *testing.T, text string) string {
 	return path
 }
 
-func (l *lab) getenv(name string) string { return l.env[name] }
+func (l *fixture) getenv(name string) string { return l.env[name] }
 
-func (l *lab) comment(t *testing.T, token, key, body string) (string, error) {
+func (l *fixture) comment(t *testing.T, token, key, body string) (string, error) {
 	t.Helper()
-	return l.say(t, Options{Client: ClientOptions{Token: token}, Key: key}, report.Section{Leg: "a", Body: body + "\n"})
+	return l.postSection(t, Options{Client: ClientOptions{Token: token}, Key: key}, report.Section{Leg: "a", Body: body + "\n"})
 }
 
-func (l *lab) say(t *testing.T, opt Options, s report.Section) (string, error) {
+func (l *fixture) postSection(t *testing.T, opt Options, s report.Section) (string, error) {
 	t.Helper()
 	opt.App, opt.Rest, opt.Settling = "cdk.out", "See the summary.", time.Millisecond
 	if opt.Client.Token == "" {
@@ -89,7 +89,7 @@ func (l *lab) say(t *testing.T, opt Options, s report.Section) (string, error) {
 	return Comment(t.Context(), l.getenv, opt, s)
 }
 
-func (l *lab) bodies() []string {
+func (l *fixture) bodies() []string {
 	var out []string
 	for _, c := range l.Comments(repo, 7) {
 		said := []string{}
@@ -115,7 +115,7 @@ func must(t *testing.T) func(string, error) string {
 }
 
 func TestCommentIsUpdatedInPlace(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	first := must(t)(l.comment(t, "ghs_write", "", "one"))
 	second := must(t)(l.comment(t, "ghs_write", "", "two"))
 	if first != second || !strings.Contains(first, "/acme/shop/pull/7#issuecomment-") {
@@ -138,7 +138,7 @@ func TestCommentIsUpdatedInPlace(t *testing.T) {
 }
 
 func TestOwnCommentIsFoundPastTheFirstPage(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	for i := range 250 {
 		l.Add(repo, 7, mallory, fmt.Sprint("comment ", i))
 	}
@@ -170,7 +170,7 @@ func TestOnlyOwnCommentsAreEdited(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newLab(t)
+			l := newFixture(t)
 			l.Add(repo, 7, tt.author, copied)
 			l.Add(repo, 7, tt.author, "quoted: "+copied) // a marker counts only on the first line
 			must(t)(l.comment(t, tt.token, "", "new"))
@@ -183,7 +183,7 @@ func TestOnlyOwnCommentsAreEdited(t *testing.T) {
 }
 
 func TestCommentDeletedDuringUpdateIsRecreated(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	id := l.Add(repo, 7, githubtest.Actions, marker("cdk.out", "")+"\nold")
 	l.Next(func(http.ResponseWriter, *http.Request) bool { return false }) // do not intercept the first request, which lists comments
 	l.Next(func(http.ResponseWriter, *http.Request) bool { l.Delete(id); return false })
@@ -193,7 +193,7 @@ func TestCommentDeletedDuringUpdateIsRecreated(t *testing.T) {
 	}
 }
 
-func TestCommentPermissionErrors(t *testing.T) {
+func TestDeniedCommentErrorExplainsTheTokenProblem(t *testing.T) {
 	tests := []struct {
 		name, token string
 		fork        bool
@@ -208,7 +208,7 @@ func TestCommentPermissionErrors(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newLab(t)
+			l := newFixture(t)
 			if tt.fork {
 				l.env["GITHUB_EVENT_PATH"] = event(t, `{"pull_request":{"number":7,"head":{"repo":{"full_name":"mallory/shop"}},"base":{"repo":{"full_name":"acme/shop"}}}}`)
 			}
@@ -218,14 +218,14 @@ func TestCommentPermissionErrors(t *testing.T) {
 			}
 		})
 	}
-	l := newLab(t)
+	l := newFixture(t)
 	if _, err := Comment(t.Context(), l.getenv, Options{}, report.Section{}); err == nil || !strings.Contains(err.Error(), "github-token") || len(l.Requests()) > 0 {
 		t.Errorf("no token: %v, %q; want an error that names github-token, and no requests", err, l.Requests())
 	}
 }
 
 func TestLongCommentIsTruncated(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	must(t)(l.comment(t, "ghs_write", "", strings.Repeat("ä😀\n", 20_000)))
 	body := l.Comments(repo, 7)[0].Body
 	if s := report.Sections(body); len(s) != 1 || !s[0].Truncated || !strings.Contains(body, "See the summary.") || len(body) < report.CommentLimit/2 {
@@ -234,7 +234,7 @@ func TestLongCommentIsTruncated(t *testing.T) {
 }
 
 func TestOnlyPullRequestEventsGetAComment(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	for _, name := range []string{"push", "issue_comment", "merge_group", "schedule", ""} {
 		l.env["GITHUB_EVENT_NAME"] = name
 		if got, err := l.comment(t, "ghs_write", "", "x"); got != "" || err != nil {
@@ -257,7 +257,7 @@ func TestOnlyPullRequestEventsGetAComment(t *testing.T) {
 	}
 }
 
-func TestRateLimitsAndServerErrors(t *testing.T) {
+func TestRateLimitsAndServerErrorsAreRetriedWithinTheTimeLimit(t *testing.T) {
 	limited := func(after string) func(http.ResponseWriter, *http.Request) bool {
 		return func(w http.ResponseWriter, _ *http.Request) bool {
 			w.Header().Set("Retry-After", after)
@@ -267,7 +267,7 @@ func TestRateLimitsAndServerErrors(t *testing.T) {
 		}
 	}
 	t.Run("a short rate limit is retried", func(t *testing.T) {
-		l := newLab(t)
+		l := newFixture(t)
 		l.Next(limited("0"))
 		must(t)(l.comment(t, "ghs_write", "", "x"))
 	})
@@ -276,7 +276,7 @@ func TestRateLimitsAndServerErrors(t *testing.T) {
 		"429 until the reset":     {"X-RateLimit-Reset", fmt.Sprint(time.Now().Add(-time.Second).Unix())},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLab(t)
+			l := newFixture(t)
 			l.Next(func(w http.ResponseWriter, _ *http.Request) bool {
 				w.Header().Set("X-RateLimit-Remaining", "0")
 				w.Header().Set(header[0], header[1])
@@ -291,7 +291,7 @@ func TestRateLimitsAndServerErrors(t *testing.T) {
 		})
 	}
 	t.Run("a long rate limit fails without a DeniedError", func(t *testing.T) {
-		l := newLab(t)
+		l := newFixture(t)
 		l.Next(limited("600"))
 		_, err := l.comment(t, "ghs_write", "", "x")
 		if _, denied := errors.AsType[*DeniedError](err); err == nil || denied || len(l.Requests()) != 1 {
@@ -299,7 +299,7 @@ func TestRateLimitsAndServerErrors(t *testing.T) {
 		}
 	})
 	t.Run("an unresponsive server fails at the time limit", func(t *testing.T) {
-		l := newLab(t)
+		l := newFixture(t)
 		release := make(chan struct{})
 		l.Next(func(w http.ResponseWriter, r *http.Request) bool {
 			select {
@@ -315,9 +315,9 @@ func TestRateLimitsAndServerErrors(t *testing.T) {
 			t.Errorf("want the deadline, got %v", err)
 		}
 	})
-	for name, effect := range map[string]bool{"a first comment that GitHub failed to write is written": false, "one that was written all the same is not written twice": true} {
+	for name, effect := range map[string]bool{"a failed create is retried": false, "a create that succeeded despite an error is not repeated": true} {
 		t.Run(name, func(t *testing.T) {
-			l := newLab(t)
+			l := newFixture(t)
 			l.Next(func(http.ResponseWriter, *http.Request) bool { return false })
 			l.Next(func(w http.ResponseWriter, r *http.Request) bool {
 				var in struct{ Body string }
@@ -337,7 +337,7 @@ func TestRateLimitsAndServerErrors(t *testing.T) {
 		})
 	}
 	t.Run("persistent server errors are reported", func(t *testing.T) {
-		l := newLab(t)
+		l := newFixture(t)
 		for range 2 * maxCommentReads {
 			l.Next(func(w http.ResponseWriter, r *http.Request) bool {
 				if r.Method != http.MethodPost {
@@ -357,7 +357,7 @@ func TestTokenIsNotSentToOtherHosts(t *testing.T) {
 	reached := false
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, _ *http.Request) { reached = true }))
 	defer elsewhere.Close()
-	l := newLab(t)
+	l := newFixture(t)
 	l.Next(func(w http.ResponseWriter, r *http.Request) bool {
 		http.Redirect(w, r, elsewhere.URL+r.URL.Path, http.StatusTemporaryRedirect)
 		return true

@@ -45,7 +45,7 @@ func asDenied(err error, pr PullRequest) error {
 	return err
 }
 
-func gone(err error) bool {
+func isNotFound(err error) bool {
 	r, ok := errors.AsType[*github.ErrorResponse](err)
 	return ok && r.Response != nil && r.Response.StatusCode == http.StatusNotFound
 }

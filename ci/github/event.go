@@ -92,7 +92,7 @@ func (c *client) withHead(ctx context.Context, pr PullRequest, opt Options) (Pul
 		return pr, nil
 	}
 	pull, err := c.pull(ctx, pr)
-	if gone(err) {
+	if isNotFound(err) {
 		return pr, fmt.Errorf("pull request %s was not found; check pr-number and the token's access", pr)
 	}
 	if err != nil {

@@ -33,8 +33,8 @@ func examples(t *testing.T, host string) map[string][]json.RawMessage {
 	return all
 }
 
-// started returns the environment of a run triggered by the payload.
-func started(t *testing.T, event string, payload []byte) func(string) string {
+// eventEnv returns the environment of a run triggered by the payload.
+func eventEnv(t *testing.T, event string, payload []byte) func(string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "event.json")
 	if err := os.WriteFile(path, payload, 0o600); err != nil {
@@ -46,12 +46,12 @@ func started(t *testing.T, event string, payload []byte) func(string) string {
 }
 
 // Every event's payload is accepted, and only pull request events yield a pull request.
-func TestEventsAsGitHubSendsThem(t *testing.T) {
+func TestOnlyPullRequestEventPayloadsYieldAPullRequest(t *testing.T) {
 	for _, host := range []string{"api.github.com", "ghes-35"} {
 		pulls, others := 0, 0
 		for event, payloads := range examples(t, host) {
 			for i, payload := range payloads {
-				pr, ok, err := PullRequestFromEnv(started(t, event, payload))
+				pr, ok, err := PullRequestFromEnv(eventEnv(t, event, payload))
 				if event != "pull_request" {
 					others++
 					if ok || err != nil {
@@ -60,12 +60,12 @@ func TestEventsAsGitHubSendsThem(t *testing.T) {
 					continue
 				}
 				pulls++
-				want := seen(t, payload)
+				want := expectedPullRequest(t, payload)
 				if d := cmp.Diff(want, pr); d != "" || !ok || err != nil {
 					t.Errorf("%s: %s %d: %t, %v (-want +got):\n%s", host, event, i, ok, err, d)
 				}
 				// pull_request_target has the same payload.
-				if got, ok, err := PullRequestFromEnv(started(t, "pull_request_target", payload)); !ok || err != nil || got != want {
+				if got, ok, err := PullRequestFromEnv(eventEnv(t, "pull_request_target", payload)); !ok || err != nil || got != want {
 					t.Errorf("%s: pull_request_target %d is %v, %t, %v; want the same result as for pull_request", host, i, got, ok, err)
 				}
 			}
@@ -76,8 +76,8 @@ func TestEventsAsGitHubSendsThem(t *testing.T) {
 	}
 }
 
-// seen decodes a payload independently of the code under test.
-func seen(t *testing.T, payload []byte) PullRequest {
+// expectedPullRequest decodes a payload independently of the code under test.
+func expectedPullRequest(t *testing.T, payload []byte) PullRequest {
 	t.Helper()
 	var all map[string]any
 	if err := json.Unmarshal(payload, &all); err != nil {
@@ -96,7 +96,7 @@ func seen(t *testing.T, payload []byte) PullRequest {
 	}
 }
 
-func TestPullRequestsFromForks(t *testing.T) {
+func TestPullRequestFromAForkIsDetected(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		repo string // the head repository
@@ -111,11 +111,11 @@ func TestPullRequestsFromForks(t *testing.T) {
 				"head": {"sha": "c0ffee", "repo": ` + tt.repo + `}, "base": {"repo": {"full_name": "acme/shop"}}}}`)
 			want := PullRequest{Owner: "acme", Repo: "shop", Number: 7, Head: "c0ffee", Fork: tt.want}
 			for _, event := range []string{"pull_request", "pull_request_target"} {
-				if pr, ok, err := PullRequestFromEnv(started(t, event, payload)); !ok || err != nil || pr != want {
+				if pr, ok, err := PullRequestFromEnv(eventEnv(t, event, payload)); !ok || err != nil || pr != want {
 					t.Errorf("%s: got %+v, %t, %v; want %+v", event, pr, ok, err, want)
 				}
 			}
-			if _, ok, err := PullRequestFromEnv(started(t, "pull_request_review", payload)); ok || err != nil {
+			if _, ok, err := PullRequestFromEnv(eventEnv(t, "pull_request_review", payload)); ok || err != nil {
 				t.Errorf("a review counts as a pull request: %t, %v", ok, err)
 			}
 		})
@@ -124,7 +124,7 @@ func TestPullRequestsFromForks(t *testing.T) {
 
 // A merge_group event has no field for the pull request's number, so the number is parsed from the
 // branch name.
-func TestMergeGroupsNameTheirPullRequest(t *testing.T) {
+func TestPullRequestNumberIsParsedFromMergeQueueBranch(t *testing.T) {
 	for i, payload := range examples(t, "api.github.com")["merge_group"] {
 		var e struct {
 			Group struct {

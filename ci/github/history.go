@@ -106,7 +106,7 @@ func (h *History) Older(ctx context.Context, deployed state.Origin) (bool, error
 	switch status := comparison.GetStatus(); {
 	case status == "ahead" || status == "identical":
 		return false, nil
-	case deployed.Ref == h.origin.Ref && h.headOfPreview(ctx):
+	case deployed.Ref == h.origin.Ref && h.isHeadOfFeatureBranch(ctx):
 		return false, nil
 	case err != nil:
 		return false, fmt.Errorf("compare the commits, which needs contents: read: %w", err)
@@ -116,7 +116,7 @@ func (h *History) Older(ctx context.Context, deployed state.Origin) (bool, error
 	return true, nil
 }
 
-func (h *History) headOfPreview(ctx context.Context) bool {
+func (h *History) isHeadOfFeatureBranch(ctx context.Context) bool {
 	if strings.HasPrefix(h.origin.Ref, "refs/pull/") {
 		pull, _ := h.pull(ctx, h.origin.PullRequest)
 		return pull.GetHead().GetSHA() == h.origin.Commit

@@ -9,7 +9,7 @@ import (
 )
 
 func TestCommitOlderThanTheDeployedOneIsDetected(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	l.Push("main", "c1", "")
 	l.Push("main", "c2", "c1")
 	l.Push("main", "c3", "c2")

@@ -44,7 +44,7 @@ func Issues(ctx context.Context, getenv func(string) string, opt Options, issues
 	var urls []string
 	var errs []error
 	for _, i := range issues {
-		kept, err := k.keep(ctx, i)
+		kept, err := k.syncIssue(ctx, i)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("update issue %q of %s/%s: %w", report.Line(i.Title), owner, repo, issuesDenied(err)))
 		}
@@ -127,8 +127,8 @@ func (k *issueSyncer) read(ctx context.Context) error {
 	}
 }
 
-// about returns our issues about a subject, oldest first.
-func (k *issueSyncer) about(marker string) (found []*github.Issue) {
+// withMarker returns our issues about a subject, oldest first.
+func (k *issueSyncer) withMarker(marker string) (found []*github.Issue) {
 	for _, i := range k.open {
 		if first, _, _ := strings.Cut(i.GetBody(), "\n"); strings.TrimSpace(first) == marker {
 			found = append(found, i)
@@ -137,13 +137,13 @@ func (k *issueSyncer) about(marker string) (found []*github.Issue) {
 	return found
 }
 
-// keep opens, updates or closes the issue for a subject, and returns it if it is open.
+// syncIssue opens, updates or closes the issue for a subject, and returns it if it is open.
 //
 // Two jobs may each open an issue at the same time. After opening one, a job therefore waits, lists
 // the issues again and closes all but the oldest.
-func (k *issueSyncer) keep(ctx context.Context, i Issue) (*github.Issue, error) {
+func (k *issueSyncer) syncIssue(ctx context.Context, i Issue) (*github.Issue, error) {
 	marker := issueMarker(i.Subject)
-	found := k.about(marker)
+	found := k.withMarker(marker)
 	if i.Over {
 		for _, f := range found {
 			if err := k.close(ctx, f, i.Body, "completed"); err != nil {
@@ -158,12 +158,12 @@ func (k *issueSyncer) keep(ctx context.Context, i Issue) (*github.Issue, error) 
 			made, _, err := k.rest.Issues.Create(ctx, k.owner, k.repo, &github.IssueRequest{Title: &i.Title, Body: &text})
 			return made, err
 		})
-		if err != nil || !pause(ctx, cmp.Or(k.opt.Settling, settling)) || k.read(ctx) != nil {
+		if err != nil || !pause(ctx, cmp.Or(k.opt.Settling, writePropagationDelay)) || k.read(ctx) != nil {
 			// Either the issue was not created, or it was created but the issues cannot be listed
 			// again to look for duplicates.
 			return made, err
 		}
-		if found = k.about(marker); len(found) == 0 || found[0].GetNumber() == made.GetNumber() {
+		if found = k.withMarker(marker); len(found) == 0 || found[0].GetNumber() == made.GetNumber() {
 			return made, nil
 		}
 	}

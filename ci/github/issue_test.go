@@ -13,13 +13,13 @@ import (
 	"github.com/org/cdkd-action/ci/github/githubtest"
 )
 
-func (l *lab) issue(t *testing.T, token string, issues ...Issue) ([]string, error) {
+func (l *fixture) issue(t *testing.T, token string, issues ...Issue) ([]string, error) {
 	t.Helper()
 	return Issues(t.Context(), l.getenv, Options{Client: ClientOptions{Token: token}, Rest: "See the summary.", Settling: time.Millisecond}, issues)
 }
 
 // issues lists the repository's issues: number, author, state, title and the body after the marker.
-func (l *lab) issues() (out []string) {
+func (l *fixture) issues() (out []string) {
 	for _, i := range l.Issues(repo) {
 		state := "open"
 		if i.Closed {
@@ -32,10 +32,10 @@ func (l *lab) issues() (out []string) {
 }
 
 // Each subject has one issue, which is opened, updated and closed.
-func TestIssueLifecycle(t *testing.T) {
+func TestDriftIssueIsOpenedUpdatedAndClosed(t *testing.T) {
 	for _, version := range githubtest.Versions {
 		t.Run(version, func(t *testing.T) {
-			l := newVersionLab(t, version)
+			l := newVersionFixture(t, version)
 			drifted := Issue{Subject: "drift\x00Shop", Title: "Drift: Shop", Body: "one"}
 			urls, err := l.issue(t, "ghs_write", drifted, Issue{Subject: "drift\x00Clean", Title: "Drift: Clean", Body: "clean", Over: true})
 			if err != nil || len(urls) != 1 || !strings.HasSuffix(urls[0], "/acme/shop/issues/100") {
@@ -79,8 +79,8 @@ func TestIssueLifecycle(t *testing.T) {
 }
 
 // Our issue is found past the first page, among user issues and pull requests that copy its marker.
-func TestOwnIssueIsFoundAmongCopiesOfItsMarker(t *testing.T) {
-	l := newLab(t)
+func TestOnlyIssuesCreatedByTheActionAreUpdated(t *testing.T) {
+	l := newFixture(t)
 	i := Issue{Subject: "drift\x00Shop", Title: "Drift: Shop", Body: "new"}
 	text := issueMarker(i.Subject) + "\nold"
 	l.AddIssue(repo, githubtest.Issue{Title: "copied", Body: text, User: mallory})
@@ -105,7 +105,7 @@ func TestOwnIssueIsFoundAmongCopiesOfItsMarker(t *testing.T) {
 
 // If two jobs open an issue at the same time, the older one remains.
 func TestConcurrentIssuesAreDeduplicated(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	i := Issue{Subject: "drift\x00Shop", Title: "Drift: Shop", Body: "mine"}
 	l.Next(func(w http.ResponseWriter, r *http.Request) bool { return false }) // do not intercept the request that lists issues
 	l.Next(func(w http.ResponseWriter, r *http.Request) bool {                 // another job's create arrives first
@@ -122,8 +122,8 @@ func TestConcurrentIssuesAreDeduplicated(t *testing.T) {
 }
 
 // The error for a read-only token names the missing permission. A long body is truncated.
-func TestIssuePermissionErrorsAndBodyTruncation(t *testing.T) {
-	l := newLab(t)
+func TestIssueErrorsGiveAdviceAndLongBodiesAreTruncated(t *testing.T) {
+	l := newFixture(t)
 	_, err := l.issue(t, "ghs_read", Issue{Subject: "s", Title: "t", Body: "b"})
 	if denied := (*IssuesDeniedError)(nil); !errors.As(err, &denied) || !strings.Contains(err.Error(), "issues: write") {
 		t.Errorf("read-only: %v; want an IssuesDeniedError that names the permission", err)

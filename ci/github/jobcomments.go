@@ -197,7 +197,7 @@ func (c *client) post(ctx context.Context, pr PullRequest, opt Options, own repo
 // second attempt finds whatever the first one wrote.
 func (c *client) postWithRetry(ctx context.Context, pr PullRequest, opt Options, own report.Section) (*github.IssueComment, error) {
 	comment, err := c.post(ctx, pr, opt, own)
-	if (gone(err) || isServerError(err)) && pause(ctx, cmp.Or(opt.Settling, settling)) {
+	if (isNotFound(err) || isServerError(err)) && pause(ctx, cmp.Or(opt.Settling, writePropagationDelay)) {
 		return c.post(ctx, pr, opt, own)
 	}
 	return comment, err

@@ -16,23 +16,23 @@ import (
 )
 
 // runFor starts a new workflow run for a commit of pull request 7.
-func (l *lab) runFor(t *testing.T, head string) {
+func (l *fixture) runFor(t *testing.T, head string) {
 	l.env["GITHUB_RUN_ID"] += "1"
 	l.env["GITHUB_RUN_ATTEMPT"] = "1"
 	l.env["GITHUB_SHA"], l.env["GITHUB_REF"] = "test-merge", "refs/pull/7/merge"
 	l.env["GITHUB_EVENT_PATH"] = event(t, `{"pull_request":{"number":7,"head":{"sha":"`+head+`"}}}`)
 }
 
-func (l *lab) pushHead(t *testing.T, head string) {
+func (l *fixture) pushHead(t *testing.T, head string) {
 	l.Open(repo, 7, head)
 	l.runFor(t, head)
 }
 
-func (l *lab) history() *History {
+func (l *fixture) history() *History {
 	return NewHistory(l.getenv, Options{App: "cdk.out", Client: ClientOptions{Token: "ghs_read"}})
 }
 
-func (l *lab) review(t *testing.T) Review {
+func (l *fixture) review(t *testing.T) Review {
 	t.Helper()
 	stack := &result.Stack{}
 	reviews, err := l.history().Reviews(t.Context(), &result.Run{Stacks: []*result.Stack{stack}}, stack)
@@ -54,7 +54,7 @@ func jobPlan(digest string, stacks ...string) report.Section {
 // The test forces a race: every job reads the comments before any job writes its own.
 func TestConcurrentJobsKeepTheirPlans(t *testing.T) {
 	const jobs = 10
-	l := newLab(t)
+	l := newFixture(t)
 	for _, head := range []string{"first", "second"} {
 		l.pushHead(t, head)
 		var writing, all sync.WaitGroup
@@ -70,7 +70,7 @@ func TestConcurrentJobsKeepTheirPlans(t *testing.T) {
 		}
 		for i := range jobs {
 			all.Go(func() {
-				if _, err := l.say(t, Options{PerJob: true}, jobPlan(head, fmt.Sprint(i))); err != nil {
+				if _, err := l.postSection(t, Options{PerJob: true}, jobPlan(head, fmt.Sprint(i))); err != nil {
 					t.Error(err)
 				}
 			})
@@ -83,13 +83,13 @@ func TestConcurrentJobsKeepTheirPlans(t *testing.T) {
 }
 
 func TestLargePlanSpansComments(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	l.pushHead(t, "head")
 	large := jobPlan("large", "Shop")
 	large.Body = "<details><summary>All</summary>\n\n| Name |\n| --- |\n" + strings.Repeat("| ä😀 row |\n", 9000) + "\n```diff\n" + strings.Repeat("+ line\n", 9000) + "```\n\n</details>\n"
 	large.Review[0].Fingerprints = make([]byte, 120_000)
 	rand.Read(large.Review[0].Fingerprints)
-	must(t)(l.say(t, Options{PerJob: true}, large))
+	must(t)(l.postSection(t, Options{PerJob: true}, large))
 	rows := 0
 	for i, c := range l.Comments(repo, 7) {
 		count := func(text string) int { return strings.Count(c.Body, text) }
@@ -105,14 +105,14 @@ func TestLargePlanSpansComments(t *testing.T) {
 	if len(l.review(t).Plans) > 0 {
 		t.Error("a plan with a missing part counts")
 	}
-	must(t)(l.say(t, Options{PerJob: true}, jobPlan("small", "Shop")))
+	must(t)(l.postSection(t, Options{PerJob: true}, jobPlan("small", "Shop")))
 	if n := len(l.Comments(repo, 7)); n != 1 || len(l.review(t).Plans) != 1 {
 		t.Errorf("a small plan has %d comments", n)
 	}
 }
 
 func TestObsoletePlansAreHidden(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	for i, tt := range []struct {
 		opt    Options
 		stacks string
@@ -121,7 +121,7 @@ func TestObsoletePlansAreHidden(t *testing.T) {
 	} {
 		name := fmt.Sprint("plan", i)
 		l.pushHead(t, name)
-		must(t)(l.say(t, tt.opt, jobPlan(name, strings.Fields(tt.stacks)...)))
+		must(t)(l.postSection(t, tt.opt, jobPlan(name, strings.Fields(tt.stacks)...)))
 		for _, c := range l.Comments(repo, 7) {
 			if c.Minimized == strings.Contains(c.Body, name) {
 				t.Errorf("after %s, hidden is %t for:\n%s", name, c.Minimized, c.Body)
@@ -133,8 +133,8 @@ func TestObsoletePlansAreHidden(t *testing.T) {
 	}
 }
 
-func TestOnlyPlansBeforeTheMergeCount(t *testing.T) {
-	l := newLab(t)
+func TestOnlyFinalPlanPostedBeforeMergeCountsAsReviewed(t *testing.T) {
+	l := newFixture(t)
 	want := func(text string) {
 		t.Helper()
 		if r := l.review(t); len(r.Plans)+len(r.Ignored) != 1 || !strings.Contains(fmt.Sprint(r), text) {
@@ -142,18 +142,18 @@ func TestOnlyPlansBeforeTheMergeCount(t *testing.T) {
 		}
 	}
 	l.pushHead(t, "first")
-	must(t)(l.say(t, Options{PerJob: true}, jobPlan("draft", "A")))
+	must(t)(l.postSection(t, Options{PerJob: true}, jobPlan("draft", "A")))
 	l.pushHead(t, "last")
 	want("not for its last commit")
-	must(t)(l.say(t, Options{PerJob: true}, jobPlan("final", "A")))
+	must(t)(l.postSection(t, Options{PerJob: true}, jobPlan("final", "A")))
 	l.runFor(t, "first")
-	must(t)(l.say(t, Options{PerJob: true}, jobPlan("rerun", "A")))
+	must(t)(l.postSection(t, Options{PerJob: true}, jobPlan("rerun", "A")))
 	want("final")
 
 	l.Merge(repo, "merged", 7)
 	l.runFor(t, "last")
-	must(t)(l.say(t, Options{PerJob: true}, jobPlan("late", "A")))
+	must(t)(l.postSection(t, Options{PerJob: true}, jobPlan("late", "A")))
 	want("final")
-	must(t)(l.say(t, Options{}, jobPlan("late", "A")))
+	must(t)(l.postSection(t, Options{}, jobPlan("late", "A")))
 	want("after the merge")
 }

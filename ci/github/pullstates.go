@@ -49,7 +49,7 @@ func PullStates(ctx context.Context, getenv func(string) string, opt Options, nu
 				})
 				state := PullState(pull.GetState())
 				switch {
-				case gone(err):
+				case isNotFound(err):
 					state = PullNone
 				case err != nil:
 					return fmt.Errorf("read pull request %s/%s#%d: %w", owner, repo, n, err)

@@ -9,7 +9,7 @@ import (
 )
 
 func TestMergeGroupIncludesThePullRequestsAhead(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	sha := func(n int) string { return fmt.Sprintf("%040d", n) }
 	branch := func(n int) string { return fmt.Sprintf("gh-readonly-queue/release/1/pr-%d-%s", n, sha(n-1)) }
 	l.Push("release/1", sha(0), "")

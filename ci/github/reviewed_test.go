@@ -11,7 +11,7 @@ import (
 )
 
 // The reviewed plan is found for every event that can start a deploy.
-func TestReviewedPlanIsFound(t *testing.T) {
+func TestReviewedPlanIsFoundForPullRequestPushAndMergeQueueEvents(t *testing.T) {
 	const sha = "0123456789012345678901234567890123456789"
 	tests := []struct {
 		name string
@@ -25,9 +25,9 @@ func TestReviewedPlanIsFound(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			l := newLab(t)
+			l := newFixture(t)
 			want := section("a", "plan a")
-			must(t)(l.say(t, Options{}, want))
+			must(t)(l.postSection(t, Options{}, want))
 			l.Add(repo, 7, mallory, strings.Replace(l.Comments(repo, 7)[0].Body, "plan", "evil", 1)) // other users' comments are ignored
 			l.Merge(repo, sha, 7)
 			for k, v := range tt.env {
@@ -48,7 +48,7 @@ func TestReviewedPlanIsFound(t *testing.T) {
 			}
 		})
 	}
-	l := newLab(t)
+	l := newFixture(t)
 	if pr, got, err := Reviewed(t.Context(), l.getenv, Options{App: "cdk.out", Client: ClientOptions{Token: "ghs_read"}}); err != nil || got != nil || pr.Number != 7 {
 		t.Errorf("without a comment: %v %v %v; want pull request 7 and no sections", pr, got, err)
 	}

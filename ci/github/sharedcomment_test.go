@@ -21,15 +21,15 @@ func section(leg, text string) report.Section {
 }
 
 // Matrix jobs share a comment. Each ends up with its section, regardless of order and overwrites.
-func TestMatrixSharesAComment(t *testing.T) {
-	l := newLab(t)
+func TestMatrixJobsEachKeepASectionInOneComment(t *testing.T) {
+	l := newFixture(t)
 	for _, leg := range []string{"b", "a", "c"} {
-		must(t)(l.say(t, Options{}, section(leg, "plan "+leg)))
+		must(t)(l.postSection(t, Options{}, section(leg, "plan "+leg)))
 	}
 	if d := cmp.Diff([]string{"github-actions[bot]: plan a, plan b, plan c"}, l.bodies()); d != "" {
 		t.Errorf("one after the other (-want +got):\n%s", d)
 	}
-	must(t)(l.say(t, Options{}, section("b", "plan B")))
+	must(t)(l.postSection(t, Options{}, section("b", "plan B")))
 	if d := cmp.Diff([]string{"github-actions[bot]: plan a, plan B, plan c"}, l.bodies()); d != "" {
 		t.Errorf("a section is replaced (-want +got):\n%s", d)
 	}
@@ -40,9 +40,9 @@ func TestMatrixSharesAComment(t *testing.T) {
 func TestMatrixJobsRepairOverwrittenCommentSections(t *testing.T) {
 	for _, first := range []bool{true, false} {
 		t.Run(fmt.Sprintf("no comment yet: %v", first), func(t *testing.T) {
-			l := newLab(t)
+			l := newFixture(t)
 			if !first {
-				must(t)(l.say(t, Options{}, section("z", "plan z")))
+				must(t)(l.postSection(t, Options{}, section("z", "plan z")))
 			}
 			const jobs = 4
 			var looked, wrote sync.WaitGroup
@@ -92,7 +92,7 @@ func TestMatrixJobsRepairOverwrittenCommentSections(t *testing.T) {
 				l.Token(token, githubtest.Actions, true)
 				all.Go(func() {
 					defer pass("Bearer " + token)
-					if _, err := l.say(t, Options{Client: ClientOptions{Token: token}}, section(fmt.Sprint(i), fmt.Sprint("plan ", i))); err != nil {
+					if _, err := l.postSection(t, Options{Client: ClientOptions{Token: token}}, section(fmt.Sprint(i), fmt.Sprint("plan ", i))); err != nil {
 						t.Error(err)
 					}
 				})
@@ -110,11 +110,11 @@ func TestMatrixJobsRepairOverwrittenCommentSections(t *testing.T) {
 }
 
 func TestRepostHidesThePreviousRunsComment(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	run := func(run, leg string) {
 		s := section(leg, run+leg)
 		l.env["GITHUB_RUN_ID"], l.env["GITHUB_RUN_ATTEMPT"] = run[:1], run[2:]
-		must(t)(l.say(t, Options{Repost: true}, s))
+		must(t)(l.postSection(t, Options{Repost: true}, s))
 	}
 	run("1.1", "a")
 	run("1.1", "b")
@@ -139,18 +139,18 @@ func TestRepostHidesThePreviousRunsComment(t *testing.T) {
 }
 
 func TestChangesModeCreatesNoCommentForAnEmptyPlan(t *testing.T) {
-	l := newLab(t)
+	l := newFixture(t)
 	quiet := section("a", "nothing")
 	quiet.Changed, quiet.Outcome = false, result.NoChange
-	if url := must(t)(l.say(t, Options{OnlyChanges: true}, quiet)); url != "" || len(l.bodies()) > 0 {
+	if url := must(t)(l.postSection(t, Options{OnlyChanges: true}, quiet)); url != "" || len(l.bodies()) > 0 {
 		t.Errorf("a comment without changes: %q %q", url, l.bodies())
 	}
 	failed := quiet
 	failed.Outcome, failed.Body = result.Failed, "failed\n"
 	// A failure is posted even without changes, because the absence of a comment would look like
 	// success.
-	must(t)(l.say(t, Options{OnlyChanges: true}, failed))
-	must(t)(l.say(t, Options{OnlyChanges: true}, quiet))
+	must(t)(l.postSection(t, Options{OnlyChanges: true}, failed))
+	must(t)(l.postSection(t, Options{OnlyChanges: true}, quiet))
 	if d := cmp.Diff([]string{"github-actions[bot]: nothing"}, l.bodies()); d != "" {
 		t.Errorf("a comment that is there is kept up to date (-want +got):\n%s", d)
 	}
@@ -160,7 +160,7 @@ func TestChangesModeCreatesNoCommentForAnEmptyPlan(t *testing.T) {
 func TestCommentsWorkOnEnterpriseServer(t *testing.T) {
 	for _, version := range githubtest.Versions {
 		t.Run(version, func(t *testing.T) {
-			l := newVersionLab(t, version)
+			l := newVersionFixture(t, version)
 			for _, token := range []string{"ghs_write", "ghp_person"} {
 				for _, text := range []string{"one", "two"} {
 					must(t)(l.comment(t, token, token, text))

@@ -58,7 +58,7 @@ func (t *Table) frame(width, height int, now time.Time) frame {
 		f.shown[r.key] = true
 		cells[i] = [columns]string{r.stack, r.id, r.typ, r.action, elapsed(now.Sub(r.began)), r.note}
 	}
-	t.widths = steady(fit(measure, cells, width-1), t.widths, width-1)
+	t.widths = keepPreviousWidths(fit(measure, cells, width-1), t.widths, width-1)
 	for _, c := range cells {
 		f.lines = append(f.lines, line(measure, c, t.widths, width-1))
 	}
@@ -119,9 +119,9 @@ func lineWidth(widths [columns]int) int {
 	return n
 }
 
-// steady keeps columns at their previous widths where there is room, because shifting columns are
+// keepPreviousWidths keeps columns at their previous widths where there is room, because shifting columns are
 // hard to read.
-func steady(widths, before [columns]int, room int) [columns]int {
+func keepPreviousWidths(widths, before [columns]int, room int) [columns]int {
 	left := room - lineWidth(widths)
 	for i := range noteColumn {
 		if more := min(before[i]-widths[i], left); more > 0 && widths[i] > 0 {

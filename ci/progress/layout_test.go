@@ -31,7 +31,7 @@ func busy() *Table {
 	return t
 }
 
-func TestProgressTableLayout(t *testing.T) {
+func TestProgressTableShrinksColumnsAndRowsToFit(t *testing.T) {
 	failed := busy()
 	failed.End(shop("Worker"), true)
 	planning := table()
@@ -137,7 +137,7 @@ func TestProgressTableFitsEveryTerminalSize(t *testing.T) {
 	}
 }
 
-func TestColumnsDoNotJump(t *testing.T) {
+func TestColumnsKeepTheirWidthWhenAnOperationEnds(t *testing.T) {
 	table := table()
 	table.Begin(shop("AVeryLongLogicalID"), "AWS::DynamoDB::Table", "create", begin)
 	table.Begin(shop("Queue"), "AWS::SQS::Queue", "create", begin)

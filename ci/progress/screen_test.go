@@ -31,8 +31,8 @@ func (f *fake) Write(p []byte) (int, error) {
 func (f *fake) Size() (width, height int) { return f.vt.Size() }
 func (f *fake) Foreground() bool          { return !f.background }
 
-// sees checks that the terminal shows exactly the given lines.
-func (f *fake) sees(t *testing.T, want ...string) {
+// wantLines checks that the terminal shows exactly the given lines.
+func (f *fake) wantLines(t *testing.T, want ...string) {
 	t.Helper()
 	var got []string
 	for line := range strings.Lines(f.vt.String()) {
@@ -65,16 +65,16 @@ func TestTextScrollsAboveTheTable(t *testing.T) {
 	screen(t, 60, 6, func(t *testing.T, s *Screen, f *fake) {
 		say := func(text string) { s.Above(f, []byte(text)); s.Draw() }
 		say("one\n")
-		f.sees(t, "one")
+		f.wantLines(t, "one")
 		queue(s)
 		s.Draw()
-		f.sees(t, "one", "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
+		f.wantLines(t, "one", "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
 		say("two\nthree\n")
 		say("four\n")
-		f.sees(t, "two", "three", "four", "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
+		f.wantLines(t, "two", "three", "four", "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
 		s.table.End(shop("Queue"), false)
 		say("five\n")
-		f.sees(t, "two", "three", "four", "five")
+		f.wantLines(t, "two", "three", "four", "five")
 	})
 }
 
@@ -98,7 +98,7 @@ func TestRedrawsAreRateLimited(t *testing.T) {
 		}
 		time.Sleep(interval)
 		s.Draw()
-		f.sees(t, "  Shop  Queue  AWS::SQS::Queue  create  0s  busy", "  0"+counts+"0s")
+		f.wantLines(t, "  Shop  Queue  AWS::SQS::Queue  create  0s  busy", "  0"+counts+"0s")
 		before := f.writes
 		time.Sleep(tick - time.Millisecond)
 		if s.Draw(); f.writes != before {
@@ -106,7 +106,7 @@ func TestRedrawsAreRateLimited(t *testing.T) {
 		}
 		time.Sleep(time.Millisecond)
 		s.Draw()
-		f.sees(t, "  Shop  Queue  AWS::SQS::Queue  create  1s  busy", "  0"+counts+"1s")
+		f.wantLines(t, "  Shop  Queue  AWS::SQS::Queue  create  1s  busy", "  0"+counts+"1s")
 	})
 }
 
@@ -123,7 +123,7 @@ func TestTableAdaptsToResize(t *testing.T) {
 		}
 		time.Sleep(interval)
 		s.Draw()
-		f.sees(t, "text", "  Shop  One    create  0s", "  Shop  Two    create  0s", "  Shop  Three  create  0s", "  0 done · 3 in progress · 0…")
+		f.wantLines(t, "text", "  Shop  One    create  0s", "  Shop  Two    create  0s", "  Shop  Three  create  0s", "  0 done · 3 in progress · 0…")
 		f.vt.Resize(30, 4)
 		time.Sleep(interval)
 		s.Draw()
@@ -143,7 +143,7 @@ func TestPromptsAreNotDrawnOver(t *testing.T) {
 		release := s.Hold()
 		s.Above(f, []byte("Delete? [y/N] "))
 		s.Draw()
-		f.sees(t, "Delete? [y/N]")
+		f.wantLines(t, "Delete? [y/N]")
 		if s.table.Shows(shop("Queue")) {
 			t.Error("Shows reports a row of a hidden table")
 		}
@@ -151,22 +151,22 @@ func TestPromptsAreNotDrawnOver(t *testing.T) {
 		release(true)
 		time.Sleep(interval)
 		s.Draw()
-		f.sees(t, "Delete? [y/N] y", "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
+		f.wantLines(t, "Delete? [y/N] y", "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
 
 		release = s.Hold()
 		s.Above(f, []byte("Delete? [y/N] "))
 		f.Write([]byte("^C"))
 		release(false)
 		s.Draw()
-		f.sees(t, "Delete? [y/N] y", "Delete? [y/N] ^C")
+		f.wantLines(t, "Delete? [y/N] y", "Delete? [y/N] ^C")
 		s.Above(f, []byte("interrupted\n"))
 		s.Draw()
-		f.sees(t, "Delete? [y/N] y", "Delete? [y/N] ^Cinterrupted", "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
+		f.wantLines(t, "Delete? [y/N] y", "Delete? [y/N] ^Cinterrupted", "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
 	})
 }
 
 // In the background, the shell owns the cursor and its output is not erased.
-func TestTheShellIsNotDrawnOver(t *testing.T) {
+func TestBackgroundProcessDoesNotEraseShellOutput(t *testing.T) {
 	screen(t, 60, 8, func(t *testing.T, s *Screen, f *fake) {
 		queue(s)
 		s.Draw()
@@ -176,22 +176,22 @@ func TestTheShellIsNotDrawnOver(t *testing.T) {
 		s.Above(f, []byte("text\n"))
 		time.Sleep(tick)
 		s.Draw()
-		f.sees(t, append(old, "$ bg", "text")...)
+		f.wantLines(t, append(old, "$ bg", "text")...)
 		if s.table.Shows(shop("Queue")) {
 			t.Error("Shows reports a row of a hidden table")
 		}
 		f.background = false // the user runs fg
 		s.Forget()
 		s.Draw()
-		f.sees(t, append(old, "$ bg", "text", "  Shop  Queue  AWS::SQS::Queue  create  1s", "  0"+counts+"1s")...)
+		f.wantLines(t, append(old, "$ bg", "text", "  Shop  Queue  AWS::SQS::Queue  create  1s", "  0"+counts+"1s")...)
 		f.Write([]byte("$ fg\n")) // stopped and resumed between two draws
 		s.Forget()
 		s.Clear()
-		f.sees(t, append(old, "$ bg", "text", "  Shop  Queue  AWS::SQS::Queue  create  1s", "  0"+counts+"1s", "$ fg")...)
+		f.wantLines(t, append(old, "$ bg", "text", "  Shop  Queue  AWS::SQS::Queue  create  1s", "  0"+counts+"1s", "$ fg")...)
 	})
 }
 
-func TestOtherStreamsHaveNoTable(t *testing.T) {
+func TestWritingToAFileLeavesTheProgressTableOnScreen(t *testing.T) {
 	screen(t, 60, 8, func(t *testing.T, s *Screen, f *fake) {
 		queue(s)
 		s.Draw()
@@ -200,8 +200,8 @@ func TestOtherStreamsHaveNoTable(t *testing.T) {
 		if file.String() != "a result" {
 			t.Errorf("in the file: %q; want only the result", file.String())
 		}
-		f.sees(t, "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
+		f.wantLines(t, "  Shop  Queue  AWS::SQS::Queue  create  0s", "  0"+counts+"0s")
 		s.Clear()
-		f.sees(t)
+		f.wantLines(t)
 	})
 }

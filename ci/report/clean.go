@@ -19,12 +19,12 @@ const (
 // meaning.
 func Plain(text string) string {
 	text = strings.ReplaceAll(strings.ToValidUTF8(text, "\uFFFD"), "\r\n", "\n")
-	if !strings.ContainsFunc(text, steers) {
+	if !strings.ContainsFunc(text, isUnsafeControl) {
 		return text
 	}
 	var b strings.Builder
 	for _, r := range text {
-		if steers(r) {
+		if isUnsafeControl(r) {
 			fmt.Fprintf(&b, `\u%04x`, r)
 		} else {
 			b.WriteRune(r)
@@ -33,7 +33,7 @@ func Plain(text string) string {
 	return b.String()
 }
 
-func steers(r rune) bool {
+func isUnsafeControl(r rune) bool {
 	return r != '\n' && r != '\t' && (unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) || r == '\u2028' || r == '\u2029')
 }
 

@@ -50,9 +50,9 @@ func (c *comparison) values(shape *schema.Property, path string, old, new any) {
 	} else if ok {
 		c.lists(shape.Member("*"), path, a, b)
 	} else if a, b, ok := both[string](old, new); ok && (multiline(a) || multiline(b)) {
-		c.text(path, strings.Split(a, "\n"), strings.Split(settle(a, true, b).(string), "\n"))
+		c.text(path, strings.Split(a, "\n"), strings.Split(markChanged(a, true, b).(string), "\n"))
 	} else {
-		before, after := excerpts(formatted(old), formatted(settle(old, true, new)))
+		before, after := excerpts(formatted(old), formatted(markChanged(old, true, new)))
 		c.edits = append(c.edits, edit{path: path, old: before, new: after + c.unknownMark(new)})
 	}
 }

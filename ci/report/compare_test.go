@@ -27,7 +27,7 @@ func diffRunOf(c *plan.Change) *result.Run {
 	return run
 }
 
-func TestDifferenceIsFoundBeforeShortening(t *testing.T) {
+func TestDiffOfALongValueShowsThePartThatChanged(t *testing.T) {
 	quoted := func(text string) string { return value.JSON(text) }
 	for _, tt := range []struct{ name, old, from, to, want string }{
 		{"a JSON string", quoted(`{"States":{` + repeated(`"S%d":{"Type":"Pass"},`) + `"Rotate secret":{"Seconds":10}}}`), ":10}", ":20}", `
@@ -102,7 +102,7 @@ func TestSecretsStayHiddenInsideStrings(t *testing.T) {
 	}
 }
 
-func TestJSONKeepsStringsAndExpressions(t *testing.T) {
+func TestJSONReportKeepsStringsAndIntrinsicFunctionsVerbatim(t *testing.T) {
 	p := changed("P", `"{ \"a\": 1 }"`, `{"Fn::Sub":"${A}${B}"}`)
 	p.Partial = "partial"
 	got, err := JSON(diffRunOf(&plan.Change{Action: plan.Update, Properties: []plan.PropertyChange{p}}))
@@ -111,7 +111,7 @@ func TestJSONKeepsStringsAndExpressions(t *testing.T) {
 	}
 }
 
-func TestReferencesInVariablesAreShown(t *testing.T) {
+func TestStackReferencesInEnvironmentVariablesAreNotHidden(t *testing.T) {
 	const output = `{"Fn::GetStackOutput":{"StackName":"Data","OutputName":"Table"}}`
 	for text, visible := range map[string]bool{
 		output: true, `{"Fn::Select":[0,{"Fn::Split":["||",` + output + `]}]}`: true,
@@ -124,7 +124,7 @@ func TestReferencesInVariablesAreShown(t *testing.T) {
 	}
 }
 
-func TestAssignmentNamesItsPermissionSetAndAccount(t *testing.T) {
+func TestPlanShowsPermissionSetAndAccountOfAnSSOAssignment(t *testing.T) {
 	c := &plan.Change{LogicalID: "A", Type: "AWS::SSO::Assignment", Action: plan.Create,
 		Desired: object(`{"PrincipalId":"group","PermissionSetArn":{"Ref":"Admin"},"TargetId":"111122223333"}`)}
 	if got := Text(diffRunOf(c)); !strings.Contains(got, "${Admin}, 111122223333") {

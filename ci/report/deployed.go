@@ -15,7 +15,7 @@ import (
 func NewResultSection(run *result.Run) Section {
 	p := &page{run: shown(run)}
 	heading := title(p.run, code)
-	if overtaken(run) {
+	if laterCommitDeployed(run) {
 		heading = "Included in the deploy of a later commit"
 		p.line("### " + heading)
 		p.line("That deploy started first and reports its own result. This run changed nothing.")
@@ -26,15 +26,15 @@ func NewResultSection(run *result.Run) Section {
 		}
 		p.message(run.Message, run.Remedy)
 		for _, s := range p.run.Stacks {
-			p.trouble(s)
+			p.problems(s)
 		}
 	}
 	p.see(pagesOf(run))
 	return Section{Title: heading, Outcome: run.Outcome, Changed: run.Changed(), Stacks: len(run.Stacks), Body: p.b.String()}
 }
 
-// overtaken reports whether a run was refused only because a later commit was deployed first.
-func overtaken(run *result.Run) bool {
+// laterCommitDeployed reports whether a run was refused only because a later commit was deployed first.
+func laterCommitDeployed(run *result.Run) bool {
 	older := func(page string) bool { return strings.HasSuffix(page, "/"+string(guide.OlderCommit)+".md") }
 	refused := older(run.Page)
 	for _, s := range run.Stacks {

@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestAlertIsForLossOfDataOrService(t *testing.T) {
+func TestOnlyChangesThatLoseDataOrServiceAreFlaggedDestructive(t *testing.T) {
 	const version, task, table = "AWS::Lambda::Version", "AWS::ECS::TaskDefinition", "AWS::DynamoDB::Table"
 	retention := []plan.PropertyChange{{Path: "RetentionInDays", New: "7", HasNew: true}}
 	for _, tt := range []struct {

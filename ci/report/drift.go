@@ -42,7 +42,7 @@ func driftTitle(run *result.DriftRun, name func(string) string) string {
 		return "Drift detection was cancelled"
 	case run.Message != "":
 		return "Drift detection failed"
-	case found == 0 && unread(run.Stacks):
+	case found == 0 && noStackCompared(run.Stacks):
 		return strings.ToUpper(subject[:1]) + subject[1:] + " could not be compared"
 	case found == 0 && run.Outcome == result.NoChange:
 		return "No drift in " + subject
@@ -56,8 +56,8 @@ func driftTitle(run *result.DriftRun, name func(string) string) string {
 	return fmt.Sprintf("%s %s drifted in %s", amount.Of(found, "resource"), amount.Form(found, "has", "have"), subject)
 }
 
-// unread reports whether no stack could be compared.
-func unread(stacks []*result.DriftedStack) bool {
+// noStackCompared reports whether no stack could be compared.
+func noStackCompared(stacks []*result.DriftedStack) bool {
 	return len(stacks) > 0 && !slices.ContainsFunc(stacks, func(s *result.DriftedStack) bool { return s.Message == "" || s.Resources != nil })
 }
 
@@ -101,7 +101,7 @@ func differences(w view, r *result.DriftedResource) []shownDifference {
 		if !d.Hidden {
 			red, at := w.redactor(r.LogicalID, r.Type), members(d.Path)
 			s.expected = red.at(r.Type, at, d.Expected)
-			s.actual = settle(s.expected, d.Expected != nil, red.at(r.Type, at, d.Actual))
+			s.actual = markChanged(s.expected, d.Expected != nil, red.at(r.Type, at, d.Actual))
 		}
 		out = append(out, s)
 	}

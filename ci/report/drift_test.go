@@ -12,8 +12,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// compared returns the drift result for the given stored and live properties.
-func compared(id, typ, recorded, read string) result.DriftedResource {
+// driftResult returns the drift result for the given stored and live properties.
+func driftResult(id, typ, recorded, read string) result.DriftedResource {
 	row := &state.Resource{ResourceType: typ, Properties: parse(recorded).(*value.Object), Observed: parse(recorded).(*value.Object)}
 	r := result.DriftedResource{LogicalID: id, Type: typ, PhysicalID: strings.ToLower(id), Drift: result.InSync, Observed: true,
 		Comparison: drift.Compare(row, parse(read).(*value.Object))}
@@ -26,25 +26,25 @@ func compared(id, typ, recorded, read string) result.DriftedResource {
 func driftRun() *result.DriftRun {
 	run := &result.DriftRun{Duration: 1300 * time.Millisecond}
 	run.Add(&result.DriftedStack{Name: "ShopOrders", Region: "eu-west-1", Outcome: result.Drifted, Resources: []result.DriftedResource{
-		compared("Queue", "AWS::SQS::Queue", `{"VisibilityTimeout":30,"Tags":[{"Key":"team","Value":"shop"}]}`, `{"VisibilityTimeout":90,"Tags":[{"Key":"team","Value":"shop"},{"Key":"owner","Value":"bob"}]}`),
-		compared("Handler", "AWS::Lambda::Function",
+		driftResult("Queue", "AWS::SQS::Queue", `{"VisibilityTimeout":30,"Tags":[{"Key":"team","Value":"shop"}]}`, `{"VisibilityTimeout":90,"Tags":[{"Key":"team","Value":"shop"},{"Key":"owner","Value":"bob"}]}`),
+		driftResult("Handler", "AWS::Lambda::Function",
 			`{"Timeout":3,"Environment":{"Variables":{"TABLE":"orders","DB":"{{resolve:secretsmanager:db}}"}}}`,
 			`{"Timeout":3,"Environment":{"Variables":{"TABLE":"other","DB":"hunter2","API_TOKEN":"hunter3"}}}`),
-		compared("Policy", "AWS::IAM::ManagedPolicy",
+		driftResult("Policy", "AWS::IAM::ManagedPolicy",
 			`{"PolicyDocument":{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"}]}}`,
 			`{"PolicyDocument":{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:GetObject"],"Resource":"*"},{"Effect":"Allow","Action":"s3:*","Resource":"*"}]}}`),
-		compared("Topic", "AWS::SNS::Topic", `{"TopicName":"t"}`, `{"TopicName":"t"}`),
+		driftResult("Topic", "AWS::SNS::Topic", `{"TopicName":"t"}`, `{"TopicName":"t"}`),
 		{LogicalID: "Uploads", Type: "AWS::S3::Bucket", PhysicalID: "shop-uploads", Drift: result.DriftDeleted},
 		{LogicalID: "Seed", Type: "Custom::Seed", PhysicalID: "seed-1", Drift: result.DriftUnsupported, Reason: "Seed (Custom::Seed) cannot be read back: what it made is not known to AWS as one resource"},
 	}})
 	run.Add(&result.DriftedStack{Name: "ShopData", Region: "eu-west-1", Outcome: result.NoChange, Resources: []result.DriftedResource{
-		compared("Table", "AWS::DynamoDB::Table", `{"BillingMode":"PAY_PER_REQUEST"}`, `{"BillingMode":"PAY_PER_REQUEST"}`),
+		driftResult("Table", "AWS::DynamoDB::Table", `{"BillingMode":"PAY_PER_REQUEST"}`, `{"BillingMode":"PAY_PER_REQUEST"}`),
 	}})
 	return run
 }
 
 // The report shows each property's expected and actual value, and hides possible secrets.
-func TestDriftReport(t *testing.T) {
+func TestDriftReportShowsDifferencesAndHidesSecrets(t *testing.T) {
 	run := driftRun()
 	text := DriftText(run)
 	json, err := DriftJSON(run)
@@ -84,7 +84,7 @@ func TestDriftHonorsShowValues(t *testing.T) {
 	}
 }
 
-func TestDriftTitle(t *testing.T) {
+func TestDriftTitleSummarizesTheOutcome(t *testing.T) {
 	clean := result.DriftedResource{Drift: result.InSync}
 	drifted := result.DriftedResource{Drift: result.DriftFound}
 	settled := result.DriftedResource{Drift: result.DriftFound, Settled: true}
@@ -117,8 +117,8 @@ func TestDriftTitle(t *testing.T) {
 	}
 }
 
-// everywhereDrifted returns a drift result with text in every text field.
-func everywhereDrifted(text string) *result.DriftRun {
+// driftRunFilledWith returns a drift result with text in every text field.
+func driftRunFilledWith(text string) *result.DriftRun {
 	run := &result.DriftRun{Mode: result.DriftRevert, Message: text, Remedy: text}
 	r := result.DriftedResource{LogicalID: text, Type: text, PhysicalID: text, Reason: text, Left: text, Comparison: drift.Comparison{
 		Differences: []drift.Difference{
@@ -139,12 +139,12 @@ func everywhereDrifted(text string) *result.DriftRun {
 func TestDriftEscapesUntrustedText(t *testing.T) {
 	for _, text := range hostile {
 		t.Run(fmt.Sprintf("%q", text), func(t *testing.T) {
-			run := everywhereDrifted(text)
+			run := driftRunFilledWith(text)
 			section := NewDriftSection(run)
 			for _, markdown := range []string{DriftMarkdown(run), DriftIssue(run, run.Stacks[0], ""), section.Title + "\n\n" + section.Body} {
 				checkInert(t, markdown)
 				for limit := 200; limit < 2000; limit += 177 {
-					live(t, Fit(markdown, limit, "See there."))
+					unescapedMarkdown(t, Fit(markdown, limit, "See there."))
 				}
 			}
 			for line := range strings.Lines(DriftText(run) + DriftIssueTitle(run.Stacks[0])) {
@@ -155,7 +155,7 @@ func TestDriftEscapesUntrustedText(t *testing.T) {
 		})
 	}
 	const secret = "AKIAIOSFODNN7EXAMPLE"
-	run := everywhereDrifted("before " + secret + " after")
+	run := driftRunFilledWith("before " + secret + " after")
 	json, err := DriftJSON(run)
 	if err != nil {
 		t.Fatal(err)

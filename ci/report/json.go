@@ -112,7 +112,7 @@ func attributeNode(a plan.AttributeChange) *value.Object {
 }
 
 func propertyNode(p plan.PropertyChange) *value.Object {
-	old, new := sides(p, p.Old, p.New)
+	old, new := displayValues(p, p.Old, p.New)
 	o := value.NewObject("path", p.Path)
 	if p.HasOld {
 		o.Set("oldValue", old)
@@ -140,7 +140,7 @@ func outputNode(c plan.OutputChange) *value.Object {
 		o.Set("oldValue", c.Old)
 	}
 	if c.HasNew && !c.Unresolved {
-		o.Set("newValue", settle(c.Old, c.HasOld, c.New))
+		o.Set("newValue", markChanged(c.Old, c.HasOld, c.New))
 	}
 	o.Set("export", c.Export)
 	setTrue(o, "unresolved", c.Unresolved)

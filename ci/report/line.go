@@ -13,7 +13,7 @@ func Line(text string) string { return oneLine(text) }
 func Summary(p *plan.Plan) string {
 	n := countsOf(p)
 	unchanged := amount.Of(n[plan.NoChange], "resource") + " unchanged"
-	text := toDo(n)
+	text := plannedCountsText(n)
 	switch {
 	case text == "" && len(p.Moves) > 0:
 		return amount.Of(len(p.Moves), "resource") + " to move"

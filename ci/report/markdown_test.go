@@ -22,8 +22,8 @@ var hostile = []string{
 	"~~~\nx\n~~~", "1. one", "    indented", "[ref]: https://evil.example", "</code>@octocat", "\\`@octocat\\`", "",
 }
 
-// everywhere returns a run with text in every text field.
-func everywhere(text string) *result.Run {
+// runFilledWith returns a run with text in every text field.
+func runFilledWith(text string) *result.Run {
 	p := plan.PropertyChange{Path: text, Old: text, New: value.NewObject(text, []any{text}), HasOld: true, HasNew: true, Replaces: true}
 	policy := value.NewObject("Statement", []any{value.NewObject("Effect", "Allow", "Principal", value.NewObject("AWS", []any{text, "*"}), "Action", text, "Resource", []any{text},
 		"Condition", value.NewObject(text, value.NewObject(text, text)))})
@@ -61,9 +61,9 @@ func TestPlainTextBecomesEscapedHeadingAndCodeBlock(t *testing.T) {
 	}
 }
 
-// live returns what is left of Markdown when code spans, fences and escapes
+// unescapedMarkdown returns what is left of Markdown when code spans, fences and escapes
 // are taken out: everything that GitHub would act on.
-func live(t *testing.T, markdown string) string {
+func unescapedMarkdown(t *testing.T, markdown string) string {
 	t.Helper()
 	var out strings.Builder
 	fence := ""
@@ -145,7 +145,7 @@ var (
 
 func checkInert(t *testing.T, markdown string) {
 	t.Helper()
-	rest := entities.ReplaceAllString(ownTags.ReplaceAllString(live(t, markdown), ""), "")
+	rest := entities.ReplaceAllString(ownTags.ReplaceAllString(unescapedMarkdown(t, markdown), ""), "")
 	for _, bad := range []string{"@o", "#1", "#3", "GH-2", "<", "&", "](", "![", "https:", "www.", "*b*", "~s~", "[x]"} {
 		if strings.Contains(rest, bad) {
 			t.Errorf("%q is unescaped in\n%s", bad, rest)
@@ -165,10 +165,10 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 	for _, text := range hostile {
 		t.Run(fmt.Sprintf("%q", text), func(t *testing.T) {
 			for _, command := range []string{"diff", "deploy"} {
-				run := everywhere(text)
+				run := runFilledWith(text)
 				run.Command = command
 				checkInert(t, StepSummary(run))
-				for line := range strings.Lines(pictures(run)) {
+				for line := range strings.Lines(diagrams(run)) {
 					if !diagram.MatchString(line) {
 						t.Errorf("a diagram line contains untrusted text: %q", line)
 					}
@@ -177,7 +177,7 @@ func TestUntrustedTextIsEscaped(t *testing.T) {
 					if cut := Comment(run, limit, "See there."); len(cut) > limit {
 						t.Errorf("limit %d exceeded: %d bytes", limit, len(cut))
 					} else {
-						live(t, cut)
+						unescapedMarkdown(t, cut)
 					}
 				}
 			}
@@ -190,9 +190,9 @@ func FuzzTextFromOutside(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		run := everywhere(text)
+		run := runFilledWith(text)
 		markdown := Markdown(run)
-		live(t, markdown)
+		unescapedMarkdown(t, markdown)
 		if !utf8.ValidString(markdown) {
 			t.Error("not UTF-8")
 		}
@@ -217,7 +217,7 @@ func TestReportsLeakNoSecrets(t *testing.T) {
 		"-----BEGIN PRIVATE KEY-----\nMIIEvQIBADANBg\n-----END PRIVATE KEY-----", "xoxb-123456789012-abcdefghijkl",
 		"eyJhbGciOiJIUzI1NiJ9.eyJzdWIiOiIxMjM0In0.c2lnbmF0dXJl",
 	} {
-		run := everywhere("before " + secret + " after")
+		run := runFilledWith("before " + secret + " after")
 		json, err := DiffJSON(run)
 		if err != nil {
 			t.Fatal(err)

@@ -85,12 +85,12 @@ func propertyMarks(p plan.PropertyChange) string {
 	return marks
 }
 
-// sides returns a property's old and new values for display, with hidden values marked as changed
+// displayValues returns a property's old and new values for display, with hidden values marked as changed
 // where they differ. Values from NoEcho parameters are never marked, because they cannot be
 // compared.
-func sides(p plan.PropertyChange, old, new any) (any, any) {
+func displayValues(p plan.PropertyChange, old, new any) (any, any) {
 	if !p.NoEcho {
-		new = settle(old, p.HasOld, new)
+		new = markChanged(old, p.HasOld, new)
 	}
 	return old, new
 }

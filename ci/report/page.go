@@ -51,7 +51,7 @@ func body(run *result.Run) string {
 	p.counts()
 	p.message(run.Message, run.Remedy)
 	for _, s := range run.Stacks {
-		p.trouble(s)
+		p.problems(s)
 	}
 	p.see(pagesOf(run))
 	if planned(run) {
@@ -163,7 +163,7 @@ func (p *page) counts() {
 			longest = max(longest, chainTime(s))
 		}
 		if longest >= minShownEstimate {
-			parts = append(parts, "estimated time: "+roughly(longest)+" or more")
+			parts = append(parts, "estimated time: "+estimateText(longest)+" or more")
 		}
 		if p.run.DryRun {
 			parts = append(parts, "dry run: nothing was written")
@@ -174,7 +174,7 @@ func (p *page) counts() {
 		if p.run.Outcome == result.Success {
 			c = result.Counts{Unchanged: c.Unchanged} // the title already has the other counts
 		}
-		if text := done(c); text != "" {
+		if text := resultCountsText(c); text != "" {
 			parts = append(parts, text)
 		}
 		if d := p.run.Duration.Round(100 * time.Millisecond); d > 0 {
@@ -208,14 +208,14 @@ func (p *page) message(message, remedy string) {
 	}
 }
 
-// trouble writes everything about a stack that needs attention.
-func (p *page) trouble(s *result.Stack) {
+// problems writes everything about a stack that needs attention.
+func (p *page) problems(s *result.Stack) {
 	// The report of a plan shows warnings later, after the destructive changes.
 	warned := len(s.Warnings) > 0 && !planned(p.run)
 	if s.Message == "" && s.Remedy == "" && s.Lock == nil && len(s.Failures) == 0 && len(s.Unaddressed) == 0 && len(s.Pending) == 0 && !warned {
 		return
 	}
-	heading, message := "#### "+code(s.Name)+" in "+code(s.Place())+ended(s), s.Message
+	heading, message := "#### "+code(s.Name)+" in "+code(s.Place())+outcomeSuffix(s), s.Message
 	switch short := message != "" && len(message) <= 120 && !strings.Contains(message, "\n"); {
 	// Put the short message in the heading, because the failures below give the details.
 	case short && len(s.Failures) > 0:
@@ -325,7 +325,7 @@ func (p *page) unawaited() {
 	}
 }
 
-func ended(s *result.Stack) string {
+func outcomeSuffix(s *result.Stack) string {
 	if s.NotStarted {
 		return " was skipped"
 	}

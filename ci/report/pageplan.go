@@ -79,7 +79,7 @@ func (p *page) stack(s *result.Stack) {
 			p.outputChanges(pl)
 		}
 		if !planned(p.run) {
-			p.folded("Plan for "+htmlCode(pl.Stack+p.run.Apart(s))+": "+cmp.Or(toDo(pl.Counts()), "only outputs"), false, show)
+			p.folded("Plan for "+htmlCode(pl.Stack+p.run.Apart(s))+": "+cmp.Or(plannedCountsText(pl.Counts()), "only outputs"), false, show)
 			return
 		}
 		heading := "#### " + code(pl.Stack) + " in " + code(s.Place())
@@ -112,7 +112,7 @@ func (p *page) rows(changes []*plan.Change) {
 	show := func() { p.line(table([]string{"", "Resource", "Type", "Note"}, rows)) }
 	switch {
 	case len(rows) > maxExpandedLines && planned(p.run):
-		p.folded(amount.Of(len(rows), "resource")+": "+toDo(n), false, show)
+		p.folded(amount.Of(len(rows), "resource")+": "+plannedCountsText(n), false, show)
 	case len(rows) > 0:
 		show()
 	}

@@ -14,8 +14,8 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// everyRow returns plan input that produces every kind of change.
-func everyRow(t testing.TB) plan.Input {
+// everyKindOfChange returns plan input that produces every kind of change.
+func everyKindOfChange(t testing.TB) plan.Input {
 	current := recordOf(t,
 		"Q", "AWS::SQS::Queue", `{"QueueName":"a","Tags":[{"Key":"k","Value":"1"}]}`,
 		"P", "AWS::SQS::QueuePolicy", `{"Queues":["https://q"]}`,
@@ -54,7 +54,7 @@ func everyRow(t testing.TB) plan.Input {
 	}
 }
 
-// reference is the exact text expected for the plan of everyRow.
+// reference is the exact text expected for the plan of everyKindOfChange.
 const reference = `
 Stack S:
   [~] Q (AWS::SQS::Queue)
@@ -101,7 +101,7 @@ Stack S:
 `
 
 func TestPlanTextShowsEveryKindOfChange(t *testing.T) {
-	in := everyRow(t)
+	in := everyKindOfChange(t)
 	in.Current.Outputs.Set("Kept", "e")
 	p := compute(t, in)
 	if d := cmp.Diff(reference, planText(p)); d != "" {
@@ -151,7 +151,7 @@ func TestPlanTextMatchesGoldenFile(t *testing.T) {
 	golden(t, "text.golden", got)
 }
 
-func TestTextWithoutChanges(t *testing.T) {
+func TestEmptyPlanPrintsNoChangesDetected(t *testing.T) {
 	p := compute(t, plan.Input{Current: recordOf(t, "A", "AWS::SNS::Topic", `{}`), Desired: []plan.Resource{{LogicalID: "A", Type: "AWS::SNS::Topic"}}})
 	if d := cmp.Diff("✓ No changes detected for stack S\n", PlanText(p)); d != "" {
 		t.Errorf("(-want +got)\n%s", d)
@@ -159,7 +159,7 @@ func TestTextWithoutChanges(t *testing.T) {
 }
 
 func TestPlanJSONShowsEveryKindOfChange(t *testing.T) {
-	in := everyRow(t)
+	in := everyKindOfChange(t)
 	in.Current.Outputs.Set("Kept", "e")
 	in.Desired[0].Secret = []string{"Tags"}
 	p := compute(t, in)

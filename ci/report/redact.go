@@ -139,7 +139,7 @@ func (r *redactor) at(resourceType string, path []string, v any) any {
 	case *value.Object:
 		out := value.NewObject()
 		for k, m := range v.All() {
-			if k == "Value" && namesSecret(v) && !shows(m) && !r.permits(append(slices.Clone(path), k)) {
+			if k == "Value" && namesSecret(v) && !safeToShow(m) && !r.permits(append(slices.Clone(path), k)) {
 				out.Set(r.text(k), r.hide(m))
 				continue
 			}
@@ -149,7 +149,7 @@ func (r *redactor) at(resourceType string, path []string, v any) any {
 	case []any:
 		out := make([]any, len(v))
 		for i, m := range v {
-			if i > 0 && isSecretFlag(v[i-1]) && !shows(m) && !r.permits(path) {
+			if i > 0 && isSecretFlag(v[i-1]) && !safeToShow(m) && !r.permits(path) {
 				out[i] = r.hide(m)
 				continue
 			}
@@ -185,9 +185,9 @@ func (r *redactor) text(s string) string {
 	return strings.Join(cleaned, "\n")
 }
 
-// shows reports whether a value is safe to show at a sensitive path: it is empty, a boolean, or
+// safeToShow reports whether a value is safe to show at a sensitive path: it is empty, a boolean, or
 // only a reference to a secret.
-func shows(v any) bool {
+func safeToShow(v any) bool {
 	switch v := v.(type) {
 	case nil, bool:
 		return true
@@ -213,10 +213,10 @@ func shows(v any) bool {
 			return true
 		case "Fn::Select", "Fn::Split":
 			args, _ := arg.([]any)
-			return len(args) == 2 && plan.Intrinsic(args[1]) && shows(args[1])
+			return len(args) == 2 && plan.Intrinsic(args[1]) && safeToShow(args[1])
 		case "Fn::Join":
 			text, ok := plan.Joined(v, func(any) string { return "X" })
-			return ok && shows(text)
+			return ok && safeToShow(text)
 		}
 	case []any:
 		return len(v) == 0
@@ -226,9 +226,9 @@ func shows(v any) bool {
 
 var dynamicReference = regexp.MustCompile(`^\{\{resolve:[a-z-]+:[^{}]*\}\}$`)
 
-// settle returns a copy of new in which hidden values that differ from those in old are displayed
+// markChanged returns a copy of new in which hidden values that differ from those in old are displayed
 // as "(hidden, changed)". A newly added value stays "(hidden)". had reports whether old exists.
-func settle(old any, had bool, new any) any {
+func markChanged(old any, had bool, new any) any {
 	if !had {
 		return new
 	}
@@ -246,7 +246,7 @@ func settle(old any, had bool, new any) any {
 		out := value.NewObject()
 		for k, v := range new.All() {
 			w, had := was.Get(k)
-			out.Set(k, settle(w, had, v))
+			out.Set(k, markChanged(w, had, v))
 		}
 		return out
 	case []any:
@@ -257,7 +257,7 @@ func settle(old any, had bool, new any) any {
 			case slices.ContainsFunc(was, func(w any) bool { return value.Equal(v, w) }):
 				out[i] = v // the old list has an equal element, possibly at another index
 			case i < len(was):
-				out[i] = settle(was[i], true, v)
+				out[i] = markChanged(was[i], true, v)
 			default:
 				out[i] = v
 			}

@@ -8,7 +8,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestRedactionRules(t *testing.T) {
+func TestRedactionHidesSecretsAndKeepsReferencesAndSettings(t *testing.T) {
 	const S = "sup3r-s3cret-v4lue"
 	tests := []struct {
 		name, typ, property, value string
@@ -68,7 +68,7 @@ func TestRedactionRules(t *testing.T) {
 	}
 }
 
-func TestHiddenValuesAreCompared(t *testing.T) {
+func TestDiffShowsWhetherAHiddenValueChanged(t *testing.T) {
 	tests := []struct{ name, old, new, want string }{
 		{"changed", `{"Variables":{"A":"1","B":"2"}}`, `{"Variables":{"A":"1","B":"3"}}`,
 			"- Environment.Variables.B: (hidden)\n+ Environment.Variables.B: (hidden, changed)\n"},
@@ -137,7 +137,7 @@ func TestShowValuesRevealsPathsButNotSecrets(t *testing.T) {
 	}
 }
 
-func TestCheckShowValues(t *testing.T) {
+func TestMalformedShowValuesEntriesAreRejected(t *testing.T) {
 	for entry, fine := range map[string]bool{
 		"Fn:Environment": true, "AWS::Lambda::Function:Environment.Variables": true, "Outputs:ApiToken": true,
 		"": false, "Fn": false, ":Environment": false, "Fn:": false, "AWS::Lambda::Function": false, "Fn:A..B": false, "Fn:*": true,

@@ -34,9 +34,9 @@ func (r *redactor) hides(resourceType string, path []string, v any) bool {
 			return false
 		}
 		// Hide the value if `key: "value"` would be hidden as a credential in plain text.
-		if isText && !shows(v) && strings.HasSuffix(Discreet(path[len(path)-1]+`: "value"`), hidden) {
+		if isText && !safeToShow(v) && strings.HasSuffix(Discreet(path[len(path)-1]+`: "value"`), hidden) {
 			return true
 		}
 	}
-	return sensitive(resourceType, path) && !shows(v) && !r.permits(path)
+	return sensitive(resourceType, path) && !safeToShow(v) && !r.permits(path)
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestRemovedPropertyShowsItsOutcome(t *testing.T) {
+func TestPlanShowsWhetherARemovedPropertyIsKeptOrReset(t *testing.T) {
 	for _, c := range []struct{ typ, by, property, old, text, diff string }{
 		{"RDS::DBInstance", state.BySDK, "BackupRetentionPeriod", "35", "new: stays 35", "# BackupRetentionPeriod: stays 35"},
 		{"RDS::DBCluster", state.BySDK, "BackupRetentionPeriod", "35", "new: 1 (default)", "+ BackupRetentionPeriod: 1 (default)"},
@@ -35,7 +35,7 @@ func TestRemovedPropertyShowsItsOutcome(t *testing.T) {
 	}
 }
 
-func TestRemovedAttributesShowTheirOutcomes(t *testing.T) {
+func TestPlanShowsWhetherRemovedLoadBalancerAttributesAreKeptOrReset(t *testing.T) {
 	const old = `[{"Key": "deletion_protection.enabled", "Value": "true"}, {"Key": "access_logs.s3.bucket", "Value": "logs"},
 		{"Key": "load_balancing.cross_zone.enabled", "Value": "true"}, {"Key": "client_keep_alive.seconds", "Value": "90"}]`
 	render := func(new string) string {

@@ -244,7 +244,7 @@ func TestReportsMatchGoldenFiles(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			golden(t, name+".md", Markdown(run))
 			golden(t, name+".txt", Text(run))
-			if g := pictures(run); g != "" {
+			if g := diagrams(run); g != "" {
 				golden(t, name+".pictures.md", g)
 			}
 		})
@@ -259,7 +259,7 @@ func TestReportsMatchGoldenFiles(t *testing.T) {
 }
 
 // Golden files for whole comments: the sections of matrix jobs, and a truncated section.
-func TestGoldenComments(t *testing.T) {
+func TestMatrixAndTruncatedCommentsMatchGoldenFiles(t *testing.T) {
 	of := func(name string, run *result.Run) Section {
 		s := NewSection(run)
 		s.Leg, s.Name, s.Head = name, name, "4f2a9c1"
@@ -282,10 +282,10 @@ func TestPlanExplainsProviderChoice(t *testing.T) {
 		{"recorded on Cloud Control", plan.Update, plan.Route{Sticky: true}, " [via CC API: sticky]"},
 		{"returning has no via prefix", plan.Update, plan.Route{Sticky: true, Returning: true}, " [returning to SDK provider]"},
 		{"a property takes precedence", plan.Update, plan.Route{Unhandled: []string{"A"}, Sticky: true, Returning: true}, " [via CC API: A]"},
-		{"a replacement is an update row", plan.Replace, plan.Route{Sticky: true}, " [via CC API: sticky]"},
-		{"none on deletes", plan.Delete, plan.Route{Sticky: true}, ""},
+		{"a replacement has the same note as an update", plan.Replace, plan.Route{Sticky: true}, " [via CC API: sticky]"},
+		{"no note on deletes", plan.Delete, plan.Route{Sticky: true}, ""},
 		{"retained resources show only their policy", plan.Retain, plan.Route{Sticky: true}, " [kept in AWS: DeletionPolicy Retain]"},
-		{"none on unchanged rows", plan.NoChange, plan.Route{Sticky: true}, ""},
+		{"no note on unchanged resources", plan.NoChange, plan.Route{Sticky: true}, ""},
 		{"the SDK needs no note", plan.Create, plan.Route{}, ""},
 	}
 	for _, tt := range tests {

@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-func TestReviewerSeesValuesButNoSecrets(t *testing.T) {
+func TestPlanShowsPolicyConditionsAndPropertiesButNoSecrets(t *testing.T) {
 	create := func(id, resourceType, properties string) *plan.Change {
 		desired, err := value.ParseObject([]byte(properties))
 		if err != nil {

@@ -9,14 +9,14 @@ import (
 	"github.com/org/cdkd-action/engine/value"
 )
 
-// blocks lists the properties, in lower case, in which users often put secrets under arbitrary
+// secretContainers lists the properties, in lower case, in which users often put secrets under arbitrary
 // names, such as environment variables. Reports show the names of their entries and hide the
 // values.
-var blocks = []string{"environment", "variables", "environmentvariables", "runtimeenvironmentvariables", "buildenvironmentvariables", "connectionproperties", "optionsettings"}
+var secretContainers = []string{"environment", "variables", "environmentvariables", "runtimeenvironmentvariables", "buildenvironmentvariables", "connectionproperties", "optionsettings"}
 
-// notBlocks lists the exceptions to blocks, by resource type. For example, the Environment of a
+// notSecretContainers lists the exceptions to secretContainers, by resource type. For example, the Environment of a
 // CodeBuild project holds ordinary settings, not variables.
-var notBlocks = map[string][]string{
+var notSecretContainers = map[string][]string{
 	"AWS::CodeBuild::Project": {"environment"},
 	"AWS::MWAA::Environment":  {"environment"},
 }
@@ -34,9 +34,9 @@ func sensitive(resourceType string, path []string) bool {
 	last := path[len(path)-1]
 	if len(path) > 1 {
 		in := strings.ToLower(path[len(path)-2])
-		if slices.Contains(blocks, in) && !slices.Contains(notBlocks[resourceType], in) {
+		if slices.Contains(secretContainers, in) && !slices.Contains(notSecretContainers[resourceType], in) {
 			lower := strings.ToLower(last)
-			return !slices.Contains(blocks, lower) && !slices.Contains(labels, lower)
+			return !slices.Contains(secretContainers, lower) && !slices.Contains(entryNameMembers, lower)
 		}
 	}
 	if len(path) > 1 && path[len(path)-2] == "TokenValidityUnits" {
@@ -45,9 +45,9 @@ func sensitive(resourceType string, path []string) bool {
 	return secretName(last)
 }
 
-// labels lists the members, in lower case, that stay visible when the values of environment
+// entryNameMembers lists the members, in lower case, that stay visible when the values of environment
 // variables and the like are hidden, such as Name in a {Name, Value} pair.
-var labels = []string{"name", "key", "type", "namespace", "optionname", "resourcename"}
+var entryNameMembers = []string{"name", "key", "type", "namespace", "optionname", "resourcename"}
 
 // namesSecret reports whether o is a name-value pair whose name suggests a secret.
 func namesSecret(o *value.Object) bool {

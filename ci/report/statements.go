@@ -52,7 +52,7 @@ func (c *comparison) statement(path string, old, new any) {
 	a, b, ok := both[*value.Object](old, new)
 	if !ok || strings.Count(formatted(old), "\n") < longStatement {
 		c.removed(path, old)
-		c.added(path, settle(old, true, new))
+		c.added(path, markChanged(old, true, new))
 		return
 	}
 	for name, v := range b.All() {

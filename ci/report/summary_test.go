@@ -11,7 +11,7 @@ import (
 
 // The summary shows each stack's resource counts, duration and outputs. The log shows the same for
 // the run.
-func TestSummaryOfEachStack(t *testing.T) {
+func TestDeployResultShowsCountsDurationAndOutputs(t *testing.T) {
 	run := &result.Run{Command: "deploy", Duration: 2500 * time.Millisecond}
 	run.Add(&result.Stack{Name: "Net", Region: "eu-west-1", Outcome: result.Success, Changed: true, Duration: 1250 * time.Millisecond,
 		Counts: result.Counts{Created: 1, Updated: 2}, Outputs: value.NewObject("VpcId", "vpc-1")})

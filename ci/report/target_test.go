@@ -50,7 +50,7 @@ func TestJobReplacesOnlyObsoleteCommentSections(t *testing.T) {
 	}
 }
 
-func TestLabeledComment(t *testing.T) {
+func TestPlanCommentNamesItsEnvironmentStacksAndCommit(t *testing.T) {
 	run := &result.Run{Command: "diff"}
 	run.Add(&result.Stack{Name: "Shop", Region: "eu-west-1", Outcome: result.Success, Changed: true, Plan: &plan.Plan{Stack: "Shop", Changes: []*plan.Change{
 		{LogicalID: "CartsF4B7D8A1", Type: "AWS::DynamoDB::Table", Action: plan.Delete},

@@ -25,7 +25,7 @@ func TestPermissionTableListsEveryAction(t *testing.T) {
 	}
 }
 
-func TestAWSErrorsAreShortenedOnlyForPeople(t *testing.T) {
+func TestAWSErrorsAreShortenedInTextAndMarkdownButNotJSON(t *testing.T) {
 	const full = "operation error S3: DeleteBucket, https response error StatusCode: 409, RequestID: R1, HostID: H, api error BucketNotEmpty: no"
 	run := &result.Run{Command: "destroy"}
 	run.Add(&result.Stack{Name: "A", Outcome: result.Failed,

@@ -21,10 +21,10 @@ const (
 // StepSummary renders a run for the step summary: [Markdown], plus a timeline and a graph of the
 // resources that a failure blocked.
 func StepSummary(run *result.Run) string {
-	return body(run) + pictures(run) + newResources(run) + footer(run)
+	return body(run) + diagrams(run) + newResources(run) + footer(run)
 }
 
-func pictures(run *result.Run) string {
+func diagrams(run *result.Run) string {
 	p := &page{run: run}
 	for _, s := range run.Stacks {
 		if g := failureGraph(s); g != "" {
@@ -83,7 +83,7 @@ func gantt(run *result.Run) string {
 				name = "✗ " + name
 			}
 			at := span.Start.Sub(start).Milliseconds()
-			lines = append(lines, fmt.Sprintf("    %s (%s) :%s%d, %d\n", name, brief(span.Took), tag, at, at+max(span.Took.Milliseconds(), 1)))
+			lines = append(lines, fmt.Sprintf("    %s (%s) :%s%d, %d\n", name, shortDuration(span.Took), tag, at, at+max(span.Took.Milliseconds(), 1)))
 		}
 		if len(lines) > 0 {
 			b.WriteString("    section " + caption(s.Name) + "\n" + strings.Join(lines, ""))
@@ -220,8 +220,8 @@ func caption(text string) string {
 	return cmp.Or(text, "_")
 }
 
-// brief rounds and formats a duration.
-func brief(d time.Duration) string {
+// shortDuration rounds and formats a duration.
+func shortDuration(d time.Duration) string {
 	switch {
 	case d < time.Second:
 		return d.Round(time.Millisecond).String()
@@ -244,18 +244,18 @@ func (p *page) chain(s *result.Stack) {
 		case len(s.Chain) <= 2*ends || i < ends || i >= len(s.Chain)-ends:
 			text := code(l.LogicalID)
 			if l.Expected >= minShownEstimate {
-				text += " (" + roughly(l.Expected) + ")"
+				text += " (" + estimateText(l.Expected) + ")"
 			}
 			parts = append(parts, text)
 		case i == ends:
 			parts = append(parts, fmt.Sprintf("%d more", len(s.Chain)-2*ends))
 		}
 	}
-	p.line("Critical path, about " + roughly(expected) + ": " + strings.Join(parts, " → "))
+	p.line("Critical path, about " + estimateText(expected) + ": " + strings.Join(parts, " → "))
 }
 
-// roughly formats an estimate in whole seconds or minutes.
-func roughly(d time.Duration) string {
+// estimateText formats an estimate in whole seconds or minutes.
+func estimateText(d time.Duration) string {
 	if d < time.Minute {
 		return fmt.Sprintf("%d s", int(d.Seconds()))
 	}

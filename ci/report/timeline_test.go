@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-func TestCriticalPath(t *testing.T) {
+func TestCriticalPathIsTracedBackFromTheLastOperation(t *testing.T) {
 	at := func(id string, start, took int) result.Span {
 		return result.Span{LogicalID: id, Action: plan.Create, Start: time.Unix(int64(start), 0), Took: time.Duration(took) * time.Second}
 	}
@@ -53,7 +53,7 @@ func TestDiagramsStayWithinLimits(t *testing.T) {
 		s.After[fmt.Sprint("Held", i)] = []string{"Failed"}
 	}
 	s.Failures = []result.Failure{{LogicalID: "Failed"}}
-	got := pictures(&result.Run{Stacks: []*result.Stack{s}})
+	got := diagrams(&result.Run{Stacks: []*result.Stack{s}})
 	for _, block := range strings.Split(got, "```mermaid")[1:] {
 		if len(block) > 50_000 {
 			t.Errorf("a picture of %d characters; want at most 50000", len(block))
@@ -69,7 +69,7 @@ func TestDiagramsStayWithinLimits(t *testing.T) {
 
 func TestNoDiagramWithoutOperations(t *testing.T) {
 	for _, run := range []*result.Run{diffRun(), unchangedRun("deploy"), lockedRun()} {
-		if got := pictures(run); got != "" {
+		if got := diagrams(run); got != "" {
 			t.Errorf("got %s; want no diagram", got)
 		}
 	}

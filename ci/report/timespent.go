@@ -18,16 +18,16 @@ func timeSpent(run *result.Run) string {
 			// Unfinished operations are missing from the timeline, so the breakdown would be wrong.
 			return ""
 		}
-		operations = append(operations, innermost(s.Timeline)...)
+		operations = append(operations, withoutNestedStackSpans(s.Timeline)...)
 	}
-	aws, busy := covered(operations), covered(slices.Concat(operations, run.AssetWork))
+	aws, busy := busyTime(operations), busyTime(slices.Concat(operations, run.AssetWork))
 	if busy == 0 && run.Synthesis == 0 || run.Duration < busy {
 		return ""
 	}
 	var parts []string
 	add := func(name string, d time.Duration) {
 		if d >= time.Millisecond {
-			parts = append(parts, name+" "+brief(d))
+			parts = append(parts, name+" "+shortDuration(d))
 		}
 	}
 	add("synthesis", run.Synthesis)
@@ -37,9 +37,9 @@ func timeSpent(run *result.Run) string {
 	return "**Time:** " + strings.Join(parts, " · ")
 }
 
-// innermost drops the span of each nested stack and keeps the spans of its resources. A nested
+// withoutNestedStackSpans drops the span of each nested stack and keeps the spans of its resources. A nested
 // stack's own span includes planning and assets, which must not count as waiting for AWS.
-func innermost(spans []result.Span) []result.Span {
+func withoutNestedStackSpans(spans []result.Span) []result.Span {
 	parents := map[string]bool{}
 	for _, span := range spans {
 		if i := strings.LastIndex(span.LogicalID, "/"); i >= 0 {
@@ -49,8 +49,8 @@ func innermost(spans []result.Span) []result.Span {
 	return slices.DeleteFunc(slices.Clone(spans), func(span result.Span) bool { return parents[span.LogicalID] })
 }
 
-// covered returns how long at least one of the spans was in progress. It sorts them.
-func covered(spans []result.Span) (total time.Duration) {
+// busyTime returns how long at least one of the spans was in progress. It sorts them.
+func busyTime(spans []result.Span) (total time.Duration) {
 	slices.SortFunc(spans, func(a, b result.Span) int { return a.Start.Compare(b.Start) })
 	var reached time.Time
 	for _, span := range spans {

@@ -33,7 +33,7 @@ func TestRunTimeIsSplitIntoSynthesisAssetsAndAWS(t *testing.T) {
 
 func TestDurationFormatDropsOnlyZeroSeconds(t *testing.T) {
 	for d, want := range map[time.Duration]string{70 * time.Second: "1m10s", 2 * time.Minute: "2m"} {
-		if got := brief(d); got != want {
+		if got := shortDuration(d); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

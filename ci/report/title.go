@@ -68,16 +68,16 @@ func title(run *result.Run, name func(string) string) string {
 			return command + " of " + subject + " was rejected; nothing was changed"
 		}
 		if run.Command == "destroy" {
-			subject = whereDestroyed(run, subject, name)
+			subject = destroyedStacksText(run, subject, name)
 		}
-		return did + " " + subject + withLeft(run)
+		return did + " " + subject + attentionSuffix(run)
 	}
 	if planned(run) {
-		return wouldChange(run, whereChanged(run, subject, name))
+		return wouldChange(run, changedStacksText(run, subject, name))
 	}
 	c := run.Counts()
 	c.Unchanged = 0
-	text := done(c)
+	text := resultCountsText(c)
 	if n := len(movesOf(run)); n > 0 {
 		text = strings.TrimPrefix(fmt.Sprintf("%s · %d moved", text, n), " · ")
 	}
@@ -103,8 +103,8 @@ func retained(run *result.Run) (n int) {
 	return n
 }
 
-// withLeft returns the title suffix that counts the resources needing attention.
-func withLeft(run *result.Run) string {
+// attentionSuffix returns the title suffix that counts the resources needing attention.
+func attentionSuffix(run *result.Run) string {
 	n := 0
 	for _, s := range run.Stacks {
 		for _, u := range s.Unaddressed {
@@ -120,10 +120,10 @@ func withLeft(run *result.Run) string {
 	return ", with " + left + " needing attention"
 }
 
-// whereDestroyed names the stacks in the title of a partial destroy, as in "2 of 4 stacks, and 1
+// destroyedStacksText names the stacks in the title of a partial destroy, as in "2 of 4 stacks, and 1
 // more partially". An unchanged stack does not count as destroyed, because its destroy was rejected
 // or it had no state.
-func whereDestroyed(run *result.Run, all string, name func(string) string) string {
+func destroyedStacksText(run *result.Run, all string, name func(string) string) string {
 	whole, part := 0, 0
 	for _, s := range run.Stacks {
 		if s.Changed && s.Outcome == result.Partial {
@@ -133,13 +133,13 @@ func whereDestroyed(run *result.Run, all string, name func(string) string) strin
 		}
 	}
 	if whole == 0 || part == 0 {
-		return whereChanged(run, all, name)
+		return changedStacksText(run, all, name)
 	}
 	return fmt.Sprintf("%d of %s, and %d more partially", whole, all, part)
 }
 
-// whereChanged names the stacks with changes in the title of a plan, as in "2 of 5 stacks".
-func whereChanged(run *result.Run, all string, name func(string) string) string {
+// changedStacksText names the stacks with changes in the title of a plan, as in "2 of 5 stacks".
+func changedStacksText(run *result.Run, all string, name func(string) string) string {
 	changed := slices.DeleteFunc(slices.Clone(run.Stacks), func(s *result.Stack) bool { return !s.Changed })
 	switch {
 	case len(changed) == 0 || len(changed) == len(run.Stacks):
@@ -256,7 +256,7 @@ func rolledBack(run *result.Run) string {
 	case n == 0:
 		return ""
 	case n == len(run.Stacks) && slices.ContainsFunc(run.Stacks, func(s *result.Stack) bool { return len(s.Unaddressed) > 0 }):
-		return " and was rolled back" + withLeft(run)
+		return " and was rolled back" + attentionSuffix(run)
 	case n == len(run.Stacks):
 		return " and was rolled back"
 	}

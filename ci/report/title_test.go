@@ -9,7 +9,7 @@ import (
 )
 
 // The title counts only the locked stacks.
-func TestTitleOfLockedStacks(t *testing.T) {
+func TestTitleCountsOnlyLockedStacks(t *testing.T) {
 	held, done := result.Stack{Name: "Held", Outcome: result.Locked}, result.Stack{Name: "Done", Outcome: result.Success}
 	for _, tt := range []struct {
 		stacks []*result.Stack
@@ -25,7 +25,7 @@ func TestTitleOfLockedStacks(t *testing.T) {
 	}
 }
 
-func TestTitleOfAPartialDestroy(t *testing.T) {
+func TestTitleCountsFullyAndPartiallyDestroyedStacks(t *testing.T) {
 	run := &result.Run{Command: "destroy", Outcome: result.Partial, Stacks: []*result.Stack{
 		{Name: "Shop", Outcome: result.Partial, Changed: true, Unaddressed: []result.Unaddressed{{LogicalID: "Bucket"}}},
 		{Name: "Never", Outcome: result.NoChange},
@@ -39,7 +39,7 @@ func TestTitleOfAPartialDestroy(t *testing.T) {
 	}
 }
 
-func TestTitleOfAnIncompleteRollback(t *testing.T) {
+func TestTitleCountsResourcesNeedingAttentionAfterRollback(t *testing.T) {
 	run := &result.Run{Command: "deploy", Outcome: result.Failed, Stacks: []*result.Stack{
 		{Name: "Shop", Outcome: result.Failed, RolledBack: true, Unaddressed: []result.Unaddressed{{LogicalID: "Rule"}}},
 	}}
@@ -73,7 +73,7 @@ func TestTitleCountsFailedStacks(t *testing.T) {
 func TestTitleNamesTheStackThatBlockedOthers(t *testing.T) {
 	skipped := &result.Stack{Name: "B", Outcome: result.Failed, NotStarted: true}
 	run := &result.Run{Command: "deploy", Outcome: result.Failed, Stacks: []*result.Stack{{Name: "A", Outcome: result.Failed, RolledBack: true}, skipped}}
-	if got, want := title(run, code)+"; B"+ended(skipped), "Deploy of `A` failed and was rolled back; B was skipped"; got != want {
+	if got, want := title(run, code)+"; B"+outcomeSuffix(skipped), "Deploy of `A` failed and was rolled back; B was skipped"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

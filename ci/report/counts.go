@@ -47,8 +47,8 @@ func PlannedCounts(run *result.Run) plan.Counts {
 	return n
 }
 
-// toDo formats planned counts, such as "1 to delete · 2 to create".
-func toDo(n plan.Counts) string {
+// plannedCountsText formats planned counts, such as "1 to delete · 2 to create".
+func plannedCountsText(n plan.Counts) string {
 	var parts []string
 	for _, a := range actions {
 		if n[a] > 0 {
@@ -82,8 +82,8 @@ func outputsToDo(run *result.Run) []string {
 	return parts
 }
 
-// done formats result counts, such as "1 failed · 2 created".
-func done(c result.Counts) string {
+// resultCountsText formats result counts, such as "1 failed · 2 created".
+func resultCountsText(c result.Counts) string {
 	var parts []string
 	for _, p := range []struct {
 		n    int

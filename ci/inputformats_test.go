@@ -72,7 +72,7 @@ func TestCDKFlagsAreAccepted(t *testing.T) {
 	wantInputs(t, defaults(Bootstrap, func(in *Inputs) { in.BootstrapAccount, in.Region = "111122223333", "eu-west-1" }), nil, "bootstrap", "aws://111122223333/eu-west-1")
 }
 
-func TestParameterFileFormats(t *testing.T) {
+func TestParameterFilesAcceptLinesJSONAndAWSCLIFormats(t *testing.T) {
 	dir := t.TempDir()
 	for _, body := range []string{
 		"# sizes\r\nEnv = prod\r\nSize=1\r\n",
@@ -98,7 +98,7 @@ func TestParameterFileFormats(t *testing.T) {
 	}
 }
 
-func TestParameterFilesWarn(t *testing.T) {
+func TestEmptyOrAmbiguousParameterFileCausesWarning(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "params")
 	for body, want := range map[string]string{`Env="hunter2"`: "its quotes", "": "no values", "# none\n": "no values", "{}": "", "Env=hunter2": ""} {
 		if err := os.WriteFile(file, []byte(body), 0o600); err != nil {
@@ -112,7 +112,7 @@ func TestParameterFilesWarn(t *testing.T) {
 	}
 }
 
-func TestAmbiguousValuesWarn(t *testing.T) {
+func TestAmbiguousKeyValueInputCausesWarning(t *testing.T) {
 	for flag, want := range map[string]string{
 		"--context=stage=hunter2,count=2": "another key=value",
 		"--tags=Team=hunter2 Stage=prod":  "another key=value",

@@ -40,7 +40,7 @@ func ReadAction(path string) (*Action, error) {
 	if err := yaml.Unmarshal(text, &all); err != nil {
 		return nil, fmt.Errorf("read %s: %w", path, err)
 	}
-	if at := misplaced(&all, ""); at != "" {
+	if at := findDisallowedExpression(&all, ""); at != "" {
 		return nil, fmt.Errorf("read %s: %s: an expression is not allowed here", path, at)
 	}
 	if a.Runs.Using != "docker" {
@@ -49,9 +49,9 @@ func ReadAction(path string) (*Action, error) {
 	return &a, nil
 }
 
-// misplaced returns the path of the first disallowed expression, or "". The runner allows them in
-// input defaults, runs.args and runs.env.
-func misplaced(n *yaml.Node, path string) string {
+// findDisallowedExpression returns the path of the first disallowed expression, or "". The runner
+// allows them in input defaults, runs.args and runs.env.
+func findDisallowedExpression(n *yaml.Node, path string) string {
 	allowed := strings.HasPrefix(path, "inputs.") && strings.HasSuffix(path, ".default") || strings.HasPrefix(path, "runs.args") || strings.HasPrefix(path, "runs.env")
 	if n.Kind == yaml.ScalarNode && strings.Contains(n.Value, "${{") && !allowed {
 		return path
@@ -64,7 +64,7 @@ func misplaced(n *yaml.Node, path string) string {
 			}
 			at = strings.TrimPrefix(path+"."+n.Content[i-1].Value, ".")
 		}
-		if found := misplaced(child, at); found != "" {
+		if found := findDisallowedExpression(child, at); found != "" {
 			return found
 		}
 	}

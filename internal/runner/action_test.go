@@ -8,7 +8,7 @@ import (
 )
 
 // ReadAction accepts the repository's action.yml, and rejects an expression in a description.
-func TestReadAction(t *testing.T) {
+func TestReadActionRejectsExpressionsInDescriptions(t *testing.T) {
 	ours := filepath.Join("..", "..", "action.yml")
 	if _, err := ReadAction(ours); err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 
 // Interrupt sends only SIGINT, without the later signals of Cancel.
 func (s *Step) Interrupt() {
-	s.signalled()
+	s.markCancelled()
 	s.client.Process.Signal(syscall.SIGINT)
 }
 
@@ -19,7 +19,7 @@ func (s *Step) TimeOut() {
 
 // Kill kills the container, as a machine that runs out of memory does.
 func (s *Step) Kill(ctx context.Context) error {
-	s.signalled()
+	s.markCancelled()
 	_, err := docker(ctx, "kill", "--signal", "KILL", s.Container)
 	return err
 }
@@ -27,7 +27,7 @@ func (s *Step) Kill(ctx context.Context) error {
 // KillClient kills the docker client, as the out-of-memory killer might. The container keeps
 // running.
 func (s *Step) KillClient() {
-	s.signalled()
+	s.markCancelled()
 	s.client.Process.Kill()
 	<-s.done
 }
@@ -35,7 +35,7 @@ func (s *Step) KillClient() {
 // Stop stops the container as an administrator does: SIGTERM, and SIGKILL ten
 // seconds later.
 func (s *Step) Stop(ctx context.Context) error {
-	s.signalled()
+	s.markCancelled()
 	_, err := docker(ctx, "stop", s.Container)
 	return err
 }

@@ -17,7 +17,7 @@ func TestParseOutputFileEntries(t *testing.T) {
 		{name: "nothing was written"},
 		{name: "name and value", text: "a=b\n", want: []pair{{"a", "b"}}},
 		{name: "the value may hold an equals sign", text: "a=b=c\n", want: []pair{{"a", "b=c"}}},
-		{name: "the last line needs no end", text: "a=b", want: []pair{{"a", "b"}}},
+		{name: "the last line needs no newline", text: "a=b", want: []pair{{"a", "b"}}},
 		{name: "empty lines are skipped", text: "\n\na=b\n\n", want: []pair{{"a", "b"}}},
 		{name: "an empty value", text: "a=\n", want: []pair{{"a", ""}}},
 		{name: "a value of several lines", text: "a<<E\nb\n\nc\nE\nd=e\n", want: []pair{{"a", "b\n\nc"}, {"d", "e"}}},
@@ -25,14 +25,14 @@ func TestParseOutputFileEntries(t *testing.T) {
 		{name: "the value may look like an entry", text: "a<<E\nb=c\nd<<F\nE\n", want: []pair{{"a", "b=c\nd<<F"}}},
 		{name: "a carriage return belongs to the value", text: "a<<E\nb\r\nE\n", want: []pair{{"a", "b\r"}}},
 		{name: "the delimiter is the whole line", text: "a<<E\n E\nE \nE\n", want: []pair{{"a", " E\nE "}}},
-		{name: "an equals sign before the mark makes it a value", text: "a=<<E\n", want: []pair{{"a", "<<E"}}},
-		{name: "an equals sign after the mark belongs to the delimiter", text: "a<<E=\nb\nE=\n", want: []pair{{"a", "b"}}},
+		{name: "an equals sign before << makes it part of the value", text: "a=<<E\n", want: []pair{{"a", "<<E"}}},
+		{name: "an equals sign after << belongs to the delimiter", text: "a<<E=\nb\nE=\n", want: []pair{{"a", "b"}}},
 		{name: "a guessed delimiter ends the value and starts an entry", text: "a<<E\nb\nE\nevil=1\nE\n",
 			want: []pair{{"a", "b"}, {"evil", "1"}}, fault: `invalid format "E"`},
 		{name: "the delimiter is missing", text: "a=b\nc<<E\nd\n", want: []pair{{"a", "b"}}, fault: "was not found"},
 		{name: "no name", text: "<<E\nE\n", fault: "may be empty"},
 		{name: "no delimiter", text: "a<<\n", fault: "may be empty"},
-		{name: "neither form", text: "a\n", fault: `invalid format "a"`},
+		{name: "a line without = or <<", text: "a\n", fault: `invalid format "a"`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got, err := parsePairs(tt.text)
@@ -61,7 +61,7 @@ func TestWorkflowCommandsAreReadFromLog(t *testing.T) {
 		{name: "stopped commands do nothing until the token",
 			log:  "::stop-commands::tok\n::set-output name=a::1\n::other::\n::tok::\n::set-output name=b::2\n",
 			want: commands{outputs: map[string]string{"b": "2"}}},
-		{name: "an annotation with its place", log: "::warning file=a%3Ab,line=3,title=T::m\n",
+		{name: "an annotation with a file and line", log: "::warning file=a%3Ab,line=3,title=T::m\n",
 			want: commands{annotations: []Annotation{{"warning", map[string]string{"file": "a:b", "line": "3", "title": "T"}, "m"}}}},
 		{name: "a mask", log: "::add-mask::s3cret\n::add-mask::\n", want: commands{masks: []string{"s3cret"}}},
 	} {

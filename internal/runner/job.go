@@ -77,7 +77,7 @@ type Step struct {
 	timedOut  bool
 }
 
-func (s *Step) signalled() { s.cancelled = time.Now() }
+func (s *Step) markCancelled() { s.cancelled = time.Now() }
 
 // Started is when the docker client was started.
 func (s *Step) Started() time.Time { return s.started }
@@ -207,18 +207,18 @@ func socket() string {
 
 // The runner's delays between cancellation signals.
 const (
-	toTerminate = 7500 * time.Millisecond
-	toKill      = 2500 * time.Millisecond
+	sigtermDelay = 7500 * time.Millisecond
+	sigkillDelay = 2500 * time.Millisecond
 )
 
 // Cancel cancels the step and waits for the docker client to exit, at most ten seconds. The
 // container may outlive it.
 func (s *Step) Cancel() {
-	s.signalled()
+	s.markCancelled()
 	for _, rung := range []struct {
 		signal syscall.Signal
 		wait   time.Duration
-	}{{syscall.SIGINT, toTerminate}, {syscall.SIGTERM, toKill}} {
+	}{{syscall.SIGINT, sigtermDelay}, {syscall.SIGTERM, sigkillDelay}} {
 		s.client.Process.Signal(rung.signal)
 		select {
 		case <-s.done:

@@ -146,7 +146,7 @@ func TestContainerStepRunsAsOnGitHub(t *testing.T) {
 		if r.Conclusion != Cancelled || r.ExitCode != 130 || !strings.Contains(r.Log, "got interrupt") {
 			t.Errorf("conclusion %s, exit %d; want cancelled and 130; log:\n%s", r.Conclusion, r.ExitCode, r.Log)
 		}
-		if r.CancelTook >= toTerminate {
+		if r.CancelTook >= sigtermDelay {
 			t.Errorf("cancelling took %v, although the process ended at once", r.CancelTook)
 		}
 	})
@@ -168,7 +168,7 @@ func TestContainerStepRunsAsOnGitHub(t *testing.T) {
 		if r.ExitCode != -1 || !strings.Contains(r.Log, "got interrupt\ngot terminated") {
 			t.Errorf("exit %d, want -1 after both signals; log:\n%s", r.ExitCode, r.Log)
 		}
-		if r.CancelTook < toTerminate+toKill {
+		if r.CancelTook < sigtermDelay+sigkillDelay {
 			t.Errorf("the client was gone after %v, want the whole ladder", r.CancelTook)
 		}
 		if running, err := step.Running(t.Context()); err != nil || !running {

@@ -49,16 +49,16 @@ type Fault struct {
 type fault struct {
 	Fault
 	seen     int
-	spared   *rate.Limiter // enforces Fault.Rate; nil if that is unset
+	limiter  *rate.Limiter // enforces Fault.Rate; nil if that is unset
 	released chan struct{}
 }
 
 func (f *fault) matches(c *call) bool {
 	return (f.Service == "" || f.Service == c.Service) && (f.Action == "" || f.Action == c.Action) &&
-		(f.Mentions == "" || c.mentions(f.Mentions)) && !(f.Changing && reading.MatchString(c.Action))
+		(f.Mentions == "" || c.mentions(f.Mentions)) && !(f.Changing && readOnlyAction.MatchString(c.Action))
 }
 
-var reading = regexp.MustCompile(`^(Get|List|Describe|Head)`)
+var readOnlyAction = regexp.MustCompile(`^(Get|List|Describe|Head)`)
 
 // AddFault adds a fault and returns its ID. If several faults match a call, only the one that was
 // added first applies.
@@ -74,7 +74,7 @@ func (s *Sandbox) AddFault(f Fault) string {
 	}
 	added := &fault{Fault: f, released: make(chan struct{})}
 	if f.Rate > 0 {
-		added.spared = rate.NewLimiter(f.Rate, max(f.Burst, 1))
+		added.limiter = rate.NewLimiter(f.Rate, max(f.Burst, 1))
 	}
 	s.faults = append(s.faults, added)
 	return f.ID
@@ -125,7 +125,7 @@ func (s *Sandbox) faultFor(c *call) *fault {
 		}
 		f.seen++
 		first := max(f.Nth, 1)
-		if strikes == nil && f.seen >= first && (f.Count == 0 || f.seen < first+f.Count) && (f.spared == nil || !f.spared.Allow()) {
+		if strikes == nil && f.seen >= first && (f.Count == 0 || f.seen < first+f.Count) && (f.limiter == nil || !f.limiter.Allow()) {
 			strikes = f
 		}
 	}

@@ -51,8 +51,8 @@ func (in *functionInput) source() *codeInput {
 	return &in.codeInput
 }
 
-// takeCode checks that the code's S3 object exists, as Lambda does, and copies it to moto's S3.
-func (s *Sandbox) takeCode(c *call) error {
+// checkAndMirrorCode checks that the code's S3 object exists, as Lambda does, and copies it to moto's S3.
+func (s *Sandbox) checkAndMirrorCode(c *call) error {
 	var in functionInput
 	if err := json.Unmarshal(c.body, &in); err != nil {
 		return err
@@ -151,16 +151,16 @@ func (s *Sandbox) code(region, name string) *function {
 	}
 	f = &function{Runtime: in.Runtime, Handler: in.Handler, Timeout: in.Timeout, MemorySize: in.MemorySize, Environment: in.Environment.Variables}
 	if in.Code.ZipFile != "" {
-		f.zip = inline(in.Runtime, in.Code.ZipFile)
+		f.zip = zipInlineCode(in.Runtime, in.Code.ZipFile)
 	} else if o, ok := s.S3.Version(in.Code.S3Bucket, in.Code.S3Key, in.Code.S3ObjectVersion); ok {
 		f.zip = o.Body
 	}
 	return f
 }
 
-// inline packs a template's inline code as CloudFormation does: one file named
+// zipInlineCode packs a template's inline code as CloudFormation does: one file named
 // index.
-func inline(runtime, source string) []byte {
+func zipInlineCode(runtime, source string) []byte {
 	name := "index.js"
 	if strings.HasPrefix(runtime, "python") {
 		name = "index.py"

@@ -50,7 +50,7 @@ func (s *Sandbox) lambda(w http.ResponseWriter, c *call) {
 		s.invoke(w, c)
 		return
 	case "CreateFunction", "UpdateFunctionCode", "PublishLayerVersion":
-		if err := s.takeCode(c); err != nil {
+		if err := s.checkAndMirrorCode(c); err != nil {
 			refuse(w, c, http.StatusBadRequest, "InvalidParameterValueException", err.Error())
 			return
 		}

@@ -39,11 +39,11 @@ func zipped(t *testing.T, files map[string]string) []byte {
 	return out.Bytes()
 }
 
-// deployed creates a Lambda function in the sandbox, and returns a helper that invokes the function
+// createFunction creates a Lambda function in the sandbox, and returns a helper that invokes the function
 // and returns the response's payload and FunctionError.
-func deployed(t *testing.T, s *sandbox.Sandbox, name string, runtime lambdatypes.Runtime, files map[string]string) func(event any) (string, string, error) {
+func createFunction(t *testing.T, s *sandbox.Sandbox, name string, runtime lambdatypes.Runtime, files map[string]string) func(event any) (string, string, error) {
 	t.Helper()
-	ctx, cfg := t.Context(), once(s)
+	ctx, cfg := t.Context(), noRetryConfig(s)
 	_, err := iam.NewFromConfig(cfg).CreateRole(ctx, &iam.CreateRoleInput{RoleName: &name, AssumeRolePolicyDocument: aws.String(trust)})
 	if err != nil {
 		t.Fatal(err)
@@ -101,7 +101,7 @@ func response(t *testing.T, s *sandbox.Sandbox) map[string]any {
 
 func TestInvokeRunsRegisteredGoHandler(t *testing.T) {
 	s := start(t, sandbox.Options{Region: "eu-west-1"})
-	invoke := deployed(t, s, "shop-handler", lambdatypes.RuntimeNodejs22x, map[string]string{"index.js": ""})
+	invoke := createFunction(t, s, "shop-handler", lambdatypes.RuntimeNodejs22x, map[string]string{"index.js": ""})
 	s.Handle("shop-*", func(_ context.Context, event map[string]any) (any, error) {
 		if event["fail"] == true {
 			return nil, errors.New("no such order")
@@ -114,7 +114,7 @@ func TestInvokeRunsRegisteredGoHandler(t *testing.T) {
 	if payload, failed, err := invoke(map[string]any{"fail": true}); !strings.Contains(payload, `"errorMessage":"no such order"`) || failed != "Unhandled" || err != nil {
 		t.Errorf("a handler that fails: %s, %s, %v; want an Unhandled error with its message", payload, failed, err)
 	}
-	_, err := lambda.NewFromConfig(once(s)).Invoke(t.Context(), &lambda.InvokeInput{FunctionName: aws.String("shop-other")})
+	_, err := lambda.NewFromConfig(noRetryConfig(s)).Invoke(t.Context(), &lambda.InvokeInput{FunctionName: aws.String("shop-other")})
 	if code(err) != "ResourceNotFoundException" {
 		t.Errorf("a function that is not there: %v; want ResourceNotFoundException", err)
 	}
@@ -122,9 +122,9 @@ func TestInvokeRunsRegisteredGoHandler(t *testing.T) {
 
 // If no Go handler is registered for a function, the sandbox itself reports success to a custom
 // resource request.
-func TestCustomResourceWithoutHandler(t *testing.T) {
+func TestCustomResourceSucceedsIfNoHandlerIsRegistered(t *testing.T) {
 	s := start(t, sandbox.Options{Region: "eu-west-1"})
-	invoke := deployed(t, s, "f", lambdatypes.RuntimeNodejs22x, map[string]string{"index.js": ""})
+	invoke := createFunction(t, s, "f", lambdatypes.RuntimeNodejs22x, map[string]string{"index.js": ""})
 	if payload, failed, err := invoke(request(t, s)); payload != "null" || failed != "" || err != nil {
 		t.Fatalf("got %s, %s, %v; want a null payload", payload, failed, err)
 	}
@@ -152,10 +152,10 @@ func TestInvokeRunsLambdaCode(t *testing.T) {
 		"node, error": {"node", lambdatypes.RuntimeNodejs22x, map[string]string{
 			"index.js": `exports.handler = async () => { throw new TypeError('broken'); };`,
 		}, `{"errorMessage":"broken","errorType":"TypeError","trace":[]}`, "Unhandled", nil},
-		"node, answer by the inline module": {"node", lambdatypes.RuntimeNodejs22x, map[string]string{
+		"node, response through the cfn-response module": {"node", lambdatypes.RuntimeNodejs22x, map[string]string{
 			"index.js": `const r = require('cfn-response'); exports.handler = (event, context) => { r.send(event, context, r.SUCCESS, {Got: event.ResourceProperties.Name}, 'id'); };`,
 		}, "null", "", map[string]any{"Got": "n"}},
-		"node, answer over https": {"node", lambdatypes.RuntimeNodejs22x, map[string]string{
+		"node, response over https": {"node", lambdatypes.RuntimeNodejs22x, map[string]string{
 			"index.js": `const https = require('https'); exports.handler = async (event) => {
 				const u = new URL(event.ResponseURL);
 				const body = JSON.stringify({Status: 'SUCCESS', Data: {Got: 'https'}});
@@ -168,14 +168,14 @@ func TestInvokeRunsLambdaCode(t *testing.T) {
 		"python, error": {"python3", lambdatypes.RuntimePython312, map[string]string{
 			"index.py": "def handler(event, context):\n    raise ValueError('broken')\n",
 		}, `{"errorMessage":"broken","errorType":"ValueError","trace":[]}`, "Unhandled", nil},
-		"python, answer by the inline module": {"python3", lambdatypes.RuntimePython312, map[string]string{
+		"python, response through the cfn-response module": {"python3", lambdatypes.RuntimePython312, map[string]string{
 			"index.py": "import cfnresponse\ndef handler(event, context):\n    cfnresponse.send(event, context, cfnresponse.SUCCESS, {'Got': 'py'})\n",
 		}, "null", "", map[string]any{"Got": "py"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			tier.Require(t, tier.Integration)
 			s := start(t, sandbox.Options{Region: "eu-west-1", RunCode: true})
-			invoke := deployed(t, s, "f", tc.runtime, tc.files)
+			invoke := createFunction(t, s, "f", tc.runtime, tc.files)
 			payload, failed, err := invoke(request(t, s))
 			if payload != tc.payload || failed != tc.failed || err != nil {
 				t.Errorf("got %s, %q, %v; want %s, %q", payload, failed, err, tc.payload, tc.failed)
@@ -199,20 +199,20 @@ func TestInvokeRunsFunctionCreatedByCloudControl(t *testing.T) {
 	if err != nil || id != "f" {
 		t.Fatal(id, err)
 	}
-	out, err := lambda.NewFromConfig(once(s)).Invoke(t.Context(), &lambda.InvokeInput{FunctionName: aws.String("f")})
+	out, err := lambda.NewFromConfig(noRetryConfig(s)).Invoke(t.Context(), &lambda.InvokeInput{FunctionName: aws.String("f")})
 	if err != nil || string(out.Payload) != `"eu-west-1"` {
 		t.Errorf("got %+v, %v; want eu-west-1", out, err)
 	}
 }
 
 // Without kumo or moto, the sandbox assumes that every Lambda function exists.
-func TestAnyFunctionCanBeInvokedWithoutAnEmulator(t *testing.T) {
+func TestAnyFunctionNameCanBeInvokedWithoutKumoOrMoto(t *testing.T) {
 	s := start(t, sandbox.Options{Region: "eu-west-1", Upstream: sandbox.None})
 	event, err := json.Marshal(request(t, s))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = lambda.NewFromConfig(once(s)).Invoke(t.Context(), &lambda.InvokeInput{
+	_, err = lambda.NewFromConfig(noRetryConfig(s)).Invoke(t.Context(), &lambda.InvokeInput{
 		FunctionName: aws.String("any"), InvocationType: lambdatypes.InvocationTypeEvent, Payload: event,
 	})
 	if err != nil {

@@ -34,7 +34,7 @@ func program(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
-func TestStandaloneProcess(t *testing.T) {
+func TestStandaloneSandboxPrintsItsEnvironmentAndStopsOnSIGTERM(t *testing.T) {
 	cmd := program(t, "-region", "eu-west-1")
 	stdout, err := cmd.StdoutPipe()
 	if err != nil {
@@ -69,7 +69,7 @@ func TestStandaloneProcess(t *testing.T) {
 	}
 }
 
-func TestProcessRefusesBadFlags(t *testing.T) {
+func TestStandaloneSandboxRejectsInvalidFlags(t *testing.T) {
 	for _, args := range []string{"-upstream=localstack", "-addr=256.0.0.1:0", "-nonsense"} {
 		cmd := program(t, strings.Fields(args)...)
 		cmd.Stderr = nil

@@ -90,25 +90,25 @@ func identify(r *http.Request, body []byte) *call {
 		c.Action, c.Resource = restAction(c.Service, r)
 	}
 	if c.Resource == "" {
-		c.Resource = c.named()
+		c.Resource = c.resourceName()
 	}
 	return c
 }
 
-// naming lists the request fields that identify a call's target, in order of preference.
-var naming = []string{
+// resourceNameFields lists the request fields that identify a call's target, in order of preference.
+var resourceNameFields = []string{
 	"TypeName", "QueueName", "QueueUrl", "TopicArn", "TableName", "FunctionName", "RoleName", "InstanceProfileName",
 	"PolicyName", "PolicyArn", "AlarmName", "StackName", "SecretId", "logGroupName", "stateMachineArn", "Rule",
 	"ResourceArn", "ResourceARN", "resourceArn", "RequestToken", "Name", "name",
 }
 
-// named returns the target named in a call's body, or "".
-func (c *call) named() string {
+// resourceName returns the target named in a call's body, or "".
+func (c *call) resourceName() string {
 	var members map[string]any
 	if c.form == nil && (len(c.body) == 0 || json.Unmarshal(c.body, &members) != nil) {
 		return ""
 	}
-	for _, member := range naming {
+	for _, member := range resourceNameFields {
 		if text, ok := members[member].(string); ok {
 			return text
 		}

@@ -14,8 +14,8 @@ import (
 )
 
 func TestResetEmptiesAccountAndLog(t *testing.T) {
-	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
-		ctx, roles := t.Context(), iam.NewFromConfig(once(s))
+	forEachEmulator(t, func(t *testing.T, s *sandbox.Sandbox) {
+		ctx, roles := t.Context(), iam.NewFromConfig(noRetryConfig(s))
 		make := func() error {
 			s.S3.AddBucket("some-bucket", "us-east-1", "")
 			_, err := roles.CreateRole(ctx, &iam.CreateRoleInput{RoleName: aws.String("r"), AssumeRolePolicyDocument: aws.String(trust)})
@@ -45,7 +45,7 @@ func TestResetEmptiesAccountAndLog(t *testing.T) {
 	})
 }
 
-func TestResetKeepsWatchingS3(t *testing.T) {
+func TestS3PutCallbackIsStillCalledAfterReset(t *testing.T) {
 	var stored []string
 	s, err := sandbox.Start(t.Context(), sandbox.Options{
 		Upstream: sandbox.None,

@@ -12,7 +12,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestCodeReachesOnlyTheSandbox(t *testing.T) {
+func TestLambdaCodeCannotConnectToHostsOutsideTheSandbox(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	other, err := net.Listen("tcp", "127.0.0.2:0")
 	if err != nil {
@@ -23,7 +23,7 @@ func TestCodeReachesOnlyTheSandbox(t *testing.T) {
 	url := "'http://" + other.Addr().String() + "'"
 	s := start(t, sandbox.Options{Region: "eu-west-1", RunCode: true})
 	for name, runtime := range map[string]lambdatypes.Runtime{"node": lambdatypes.RuntimeNodejs22x, "python": lambdatypes.RuntimePython312} {
-		payload, _, err := deployed(t, s, name, runtime, map[string]string{
+		payload, _, err := createFunction(t, s, name, runtime, map[string]string{
 			"index.js": "exports.handler = () => new Promise((ok, no) => require('http').get(" + url + ", () => ok()).on('error', no));",
 			"index.py": "from urllib.request import urlopen\ndef handler(event, context):\n    urlopen(" + url + ")\n",
 		})(map[string]any{})

@@ -46,8 +46,8 @@ func start(t *testing.T, o sandbox.Options) *sandbox.Sandbox {
 	return s
 }
 
-// once returns an SDK configuration whose clients do not retry.
-func once(s *sandbox.Sandbox) aws.Config {
+// noRetryConfig returns an SDK configuration whose clients do not retry.
+func noRetryConfig(s *sandbox.Sandbox) aws.Config {
 	cfg := s.Config()
 	cfg.RetryMaxAttempts = 1
 	return cfg
@@ -63,13 +63,13 @@ func code(err error) string {
 	return "ok"
 }
 
-func TestIdentityAndRegistry(t *testing.T) {
+func TestCallerIdentityAndCloudFormationReadsWorkWithoutKumoOrMoto(t *testing.T) {
 	s := start(t, sandbox.Options{AccountID: "111122223333", Upstream: sandbox.None})
-	id, err := sts.NewFromConfig(once(s)).GetCallerIdentity(t.Context(), nil)
+	id, err := sts.NewFromConfig(noRetryConfig(s)).GetCallerIdentity(t.Context(), nil)
 	if err != nil || *id.Account != "111122223333" || *id.Arn != "arn:aws:iam::111122223333:user/sandbox" {
 		t.Errorf("caller: %+v, %v; want the sandbox user in account 111122223333", id, err)
 	}
-	cfn := cloudformation.NewFromConfig(once(s))
+	cfn := cloudformation.NewFromConfig(noRetryConfig(s))
 	typ, err := cfn.DescribeType(t.Context(), &cloudformation.DescribeTypeInput{Type: cfntypes.RegistryTypeResource, TypeName: aws.String("AWS::SQS::Queue")})
 	if err != nil || typ.ProvisioningType != cfntypes.ProvisioningTypeFullyMutable || !strings.Contains(*typ.Schema, `"/properties/QueueName"`) {
 		t.Errorf("DescribeType: %+v, %v; want the mutable queue schema", typ, err)
@@ -85,7 +85,7 @@ func TestIdentityAndRegistry(t *testing.T) {
 	if out, err := cfn.ListExports(t.Context(), &cloudformation.ListExportsInput{}); err != nil || len(out.Exports) != 0 {
 		t.Errorf("ListExports: %v, %v; want none", out, err)
 	}
-	if _, err := sqs.NewFromConfig(once(s)).ListQueues(t.Context(), nil); code(err) != "NotImplemented" {
+	if _, err := sqs.NewFromConfig(noRetryConfig(s)).ListQueues(t.Context(), nil); code(err) != "NotImplemented" {
 		t.Errorf("without an upstream: %v; want NotImplemented", err)
 	}
 }
@@ -94,7 +94,7 @@ func TestIdentityAndRegistry(t *testing.T) {
 // code.
 func TestInjectedErrorsUseEachServicesProtocol(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
-	cfg := once(s)
+	cfg := noRetryConfig(s)
 	s.AddFault(sandbox.Fault{Status: 400, Code: "ThrottlingException", Message: "Rate exceeded"})
 	ctx := t.Context()
 	name := aws.String("x")
@@ -131,7 +131,7 @@ func TestFaultRewritesResponse(t *testing.T) {
 	s.S3.AddBucket("b-1", "us-east-1", "")
 	s.S3.PutObject("b-1", "k", []byte("ready, ready"))
 	id := s.AddFault(sandbox.Fault{Service: "s3", Action: "GetObject", Replace: [2]string{"ready", "being made"}})
-	c := awss3.NewFromConfig(once(s))
+	c := awss3.NewFromConfig(noRetryConfig(s))
 	for _, want := range []string{"being made, being made", "ready, ready"} {
 		out, err := c.GetObject(t.Context(), &awss3.GetObjectInput{Bucket: aws.String("b-1"), Key: aws.String("k")})
 		if err != nil {
@@ -144,7 +144,7 @@ func TestFaultRewritesResponse(t *testing.T) {
 	}
 }
 
-func TestInjectedFaultsApplyBeforeOrAfterTheEffect(t *testing.T) {
+func TestInjectedFaultFailsACallBeforeOrAfterItTakesEffect(t *testing.T) {
 	type outcome struct {
 		Codes []string
 		Keys  []string // keys that exist afterwards
@@ -182,7 +182,7 @@ func TestInjectedFaultsApplyBeforeOrAfterTheEffect(t *testing.T) {
 			s := start(t, sandbox.Options{Upstream: sandbox.None})
 			s.S3.AddBucket("b-1", "us-east-1", "")
 			s.AddFault(tc.fault)
-			c := awss3.NewFromConfig(once(s))
+			c := awss3.NewFromConfig(noRetryConfig(s))
 			var got outcome
 			for i := range 3 {
 				_, err := c.PutObject(t.Context(), &awss3.PutObjectInput{Bucket: aws.String("b-1"), Key: aws.String(fmt.Sprintf("k%d", i+1)), Body: strings.NewReader("x")})
@@ -202,7 +202,7 @@ func TestBlockedRequestTakesEffectOnlyAfterRelease(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.S3.AddBucket("b-1", "us-east-1", "")
 	id := s.AddFault(sandbox.Fault{Service: "s3", Action: "PutObject", Hold: true})
-	c := awss3.NewFromConfig(once(s))
+	c := awss3.NewFromConfig(noRetryConfig(s))
 	answered := make(chan error, 1)
 	go func() {
 		_, err := c.PutObject(t.Context(), &awss3.PutObjectInput{Bucket: aws.String("b-1"), Key: aws.String("k"), Body: strings.NewReader("x")})
@@ -228,10 +228,10 @@ func TestBlockedRequestTakesEffectOnlyAfterRelease(t *testing.T) {
 
 // Once a call appears in the log, removing the injected fault no longer saves the call from
 // failing.
-func TestFaultIsChosenBeforeTheLogShowsTheCall(t *testing.T) {
+func TestFaultStillAppliesIfRemovedAfterTheCallIsLogged(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.S3.AddBucket("b-1", "us-east-1", "")
-	c := awss3.NewFromConfig(once(s))
+	c := awss3.NewFromConfig(noRetryConfig(s))
 	for i := range 300 {
 		s.ClearLog()
 		key := fmt.Sprint(i)
@@ -253,7 +253,7 @@ func TestFaultIsChosenBeforeTheLogShowsTheCall(t *testing.T) {
 func TestRequestTakesEffectAfterClientDisconnects(t *testing.T) {
 	s := start(t, sandbox.Options{})
 	s.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Hold: true})
-	queues := sqs.NewFromConfig(once(s))
+	queues := sqs.NewFromConfig(noRetryConfig(s))
 	ctx, die := context.WithCancel(t.Context())
 	gone := make(chan error, 1)
 	go func() {
@@ -276,14 +276,14 @@ func TestRequestTakesEffectAfterClientDisconnects(t *testing.T) {
 	}
 }
 
-func TestLogAndLatency(t *testing.T) {
+func TestRequestIsLoggedAndDelayedByMostSpecificLatency(t *testing.T) {
 	s := start(t, sandbox.Options{Upstream: sandbox.None})
 	s.S3.AddBucket("b-1", "eu-west-1", "")
 	s.SetLatency("", "", time.Hour)
 	s.SetLatency("s3", "", time.Hour)
 	s.SetLatency("s3", "GetObject", 20*time.Millisecond)
 	s.S3.PutObject("b-1", "a/b c.json", []byte("12345"))
-	cfg := once(s)
+	cfg := noRetryConfig(s)
 	cfg.Region = "eu-west-1"
 	if _, err := awss3.NewFromConfig(cfg).GetObject(t.Context(), &awss3.GetObjectInput{Bucket: aws.String("b-1"), Key: aws.String("a/b c.json")}); err != nil {
 		t.Fatal(err)
@@ -308,7 +308,7 @@ func TestBlockedRequestDoesNotPreventClose(t *testing.T) {
 	s.AddFault(sandbox.Fault{Hold: true})
 	answered := make(chan error, 1)
 	go func() {
-		_, err := sts.NewFromConfig(once(s)).GetCallerIdentity(t.Context(), nil)
+		_, err := sts.NewFromConfig(noRetryConfig(s)).GetCallerIdentity(t.Context(), nil)
 		answered <- err
 	}()
 	if _, err := s.Await(t.Context(), 1, func(r sandbox.Request) bool { return r.State == sandbox.Held }); err != nil {
@@ -350,7 +350,7 @@ func TestSandboxIsControlledOverHTTP(t *testing.T) {
 	}
 	answered := make(chan error, 1)
 	go func() {
-		_, err := sts.NewFromConfig(once(s)).GetCallerIdentity(t.Context(), nil)
+		_, err := sts.NewFromConfig(noRetryConfig(s)).GetCallerIdentity(t.Context(), nil)
 		answered <- err
 	}()
 	if got := send("GET", "await?n=1&service=sts&state=held", ""); !strings.Contains(got, `"GetCallerIdentity"`) {
@@ -369,7 +369,7 @@ func TestSandboxIsControlledOverHTTP(t *testing.T) {
 		t.Errorf("fail: %s; want 200", got)
 	}
 	queue := aws.String("AWS::SQS::Queue")
-	cc := cloudcontrol.NewFromConfig(once(s))
+	cc := cloudcontrol.NewFromConfig(noRetryConfig(s))
 	made, err := cc.CreateResource(t.Context(), &cloudcontrol.CreateResourceInput{TypeName: queue, DesiredState: aws.String("{}")})
 	if err != nil {
 		t.Fatal(err)

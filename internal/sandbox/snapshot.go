@@ -41,7 +41,7 @@ func (s *Sandbox) Snapshot(ctx context.Context) (*Snapshot, error) {
 	}
 	s.mu.Unlock()
 	if kept.moto != nil {
-		fresh, err := kept.moto.divide(ctx)
+		fresh, err := kept.moto.fork(ctx)
 		if err != nil {
 			return nil, err
 		}
@@ -58,7 +58,7 @@ func (s *Sandbox) Snapshot(ctx context.Context) (*Snapshot, error) {
 // latencies. It assigns new servers to the fields S3 and CloudControl. No call may be in flight.
 func (s *Sandbox) Restore(ctx context.Context, to *Snapshot) error {
 	if to.moto != nil {
-		fresh, err := to.moto.divide(ctx)
+		fresh, err := to.moto.fork(ctx)
 		if err != nil {
 			return err
 		}
@@ -81,8 +81,8 @@ func (s *Sandbox) Restore(ctx context.Context, to *Snapshot) error {
 	return nil
 }
 
-// divide forks the moto process. The fork starts with a copy of all its resources.
-func (u *upstream) divide(ctx context.Context) (*upstream, error) {
+// fork forks the moto process. The fork starts with a copy of all its resources.
+func (u *upstream) fork(ctx context.Context) (*upstream, error) {
 	out, err := u.ask(ctx, http.MethodPost, "/moto-api/divide", "", "us-east-1", nil)
 	if err != nil {
 		return nil, fmt.Errorf("copy moto: %w", err)

@@ -22,7 +22,7 @@ func TestSnapshotCanBeRestoredRepeatedly(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	topics := sns.NewFromConfig(once(s))
+	topics := sns.NewFromConfig(noRetryConfig(s))
 	add := func(name string) {
 		t.Helper()
 		if _, err := topics.CreateTopic(ctx, &sns.CreateTopicInput{Name: &name}); err != nil {
@@ -59,7 +59,7 @@ func TestSnapshotCanBeRestoredRepeatedly(t *testing.T) {
 	// Cloud Control can also read moto's resources.
 	read := func(name string) {
 		t.Helper()
-		_, err := cloudcontrol.NewFromConfig(once(s)).GetResource(ctx, &cloudcontrol.GetResourceInput{
+		_, err := cloudcontrol.NewFromConfig(noRetryConfig(s)).GetResource(ctx, &cloudcontrol.GetResourceInput{
 			TypeName: aws.String("AWS::SNS::Topic"), Identifier: aws.String("arn:aws:sns:us-east-1:123456789012:" + name)})
 		if err != nil {
 			t.Error(err)
@@ -100,7 +100,7 @@ func TestSnapshotCanBeRestoredRepeatedly(t *testing.T) {
 	}
 }
 
-func TestKumoHasNoSnapshots(t *testing.T) {
+func TestSnapshotFailsWithKumoEmulator(t *testing.T) {
 	s, err := sandbox.Start(context.Background(), sandbox.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -14,12 +14,12 @@ import (
 // A custom resource request that is published to an SNS topic gets a SUCCESS response from the
 // sandbox itself, so no subscriber has to run.
 func TestSNSBackedCustomResourceGetsAResponse(t *testing.T) {
-	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
+	forEachEmulator(t, func(t *testing.T, s *sandbox.Sandbox) {
 		event, err := json.Marshal(request(t, s))
 		if err != nil {
 			t.Fatal(err)
 		}
-		topics := sns.NewFromConfig(once(s))
+		topics := sns.NewFromConfig(noRetryConfig(s))
 		topic, err := topics.CreateTopic(t.Context(), &sns.CreateTopicInput{Name: aws.String("answers"), Tags: []snstypes.Tag{{Key: aws.String("a"), Value: aws.String("one")}}})
 		if err != nil {
 			t.Fatal(err)

@@ -39,7 +39,7 @@ func (s *Sandbox) createStackResource(ctx context.Context, region, typ, name str
 	case "AWS::IAM::Policy":
 		err = createInlinePolicy(ctx, iam.NewFromConfig(config), p)
 	case "AWS::Route53::RecordSet":
-		err = adoptRecord(ctx, route53.NewFromConfig(config), p)
+		err = checkExistingRecord(ctx, route53.NewFromConfig(config), p)
 	case "AWS::EC2::NetworkAclEntry": // fails if the rule number is already in use
 		protocol, _ := value.Text(p.Value("Protocol"))
 		_, err = callWith(ctx, ec2.NewFromConfig(config).CreateNetworkAclEntry, p, "Protocol", protocol, "Egress", p.Value("Egress") == true)
@@ -102,10 +102,10 @@ func putNewPolicy[GetIn, GetOut, PutIn, PutOut any](ctx context.Context, kind st
 	return nil
 }
 
-// adoptRecord fails if the DNS record to create already exists with a different TTL or different
+// checkExistingRecord fails if the DNS record to create already exists with a different TTL or different
 // values. CloudFormation accepts an existing record that is identical
 // (cloudformation-coverage-roadmap issue 560). Alias records are not checked.
-func adoptRecord(ctx context.Context, c *route53.Client, p *value.Object) error {
+func checkExistingRecord(ctx context.Context, c *route53.Client, p *value.Object) error {
 	if !p.Has("HostedZoneId") || p.Has("AliasTarget") {
 		return nil
 	}

@@ -19,7 +19,7 @@ func startStacks(t *testing.T, upstream sandbox.Upstream) (*sandbox.Sandbox, *cl
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { s.Close() })
-	return s, cloudformation.NewFromConfig(once(s))
+	return s, cloudformation.NewFromConfig(noRetryConfig(s))
 }
 
 // The sandbox rejects the same imports as CloudFormation.
@@ -64,8 +64,8 @@ func TestInvalidCloudFormationImportsAreRejected(t *testing.T) {
 	// A missing resource is detected when the change set is executed.
 	missing := group
 	missing.ResourceIdentifier = map[string]string{"Name": "nope"}
-	importing(t, cfn, set, strings.Replace(good, `"group"`, `"nope"`, 1), missing, types.StackStatusImportRollbackComplete)
-	importing(t, cfn, set, good, group, types.StackStatusImportComplete)
+	executeImport(t, cfn, set, strings.Replace(good, `"group"`, `"nope"`, 1), missing, types.StackStatusImportRollbackComplete)
+	executeImport(t, cfn, set, good, group, types.StackStatusImportComplete)
 
 	// A resource that belongs to one stack cannot be imported into another.
 	if _, err := cfn.CreateChangeSet(t.Context(), &cloudformation.CreateChangeSetInput{
@@ -87,7 +87,7 @@ func TestInvalidCloudFormationImportsAreRejected(t *testing.T) {
 	}
 }
 
-func importing(t *testing.T, cfn *cloudformation.Client, set func(string, ...types.ResourceToImport) (string, error), template string, r types.ResourceToImport, want types.StackStatus) {
+func executeImport(t *testing.T, cfn *cloudformation.Client, set func(string, ...types.ResourceToImport) (string, error), template string, r types.ResourceToImport, want types.StackStatus) {
 	t.Helper()
 	id, err := set(template, r)
 	if err != nil {
@@ -103,7 +103,7 @@ func importing(t *testing.T, cfn *cloudformation.Client, set func(string, ...typ
 }
 
 // Deleting a stack that moto created keeps its resources only if all have DeletionPolicy Retain.
-func TestDeleteRetainsMotoResources(t *testing.T) {
+func TestDeleteStackLeavesRetainedResourcesInMoto(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	s, cfn := startStacks(t, sandbox.Moto)
 	const template = `{"Resources": {"Group": {"Type": "AWS::Logs::LogGroup", "Properties": {"LogGroupName": "kept"}}}}`

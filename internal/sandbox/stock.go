@@ -24,7 +24,7 @@ func (s *Stock) copy(ctx context.Context) (u *upstream, err error) {
 			return nil, err
 		}
 	}
-	if u, err = s.moto.divide(ctx); err != nil {
+	if u, err = s.moto.fork(ctx); err != nil {
 		return nil, err
 	}
 	leader, err := os.FindProcess(u.pid)

@@ -21,7 +21,7 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestStrictTableIsInvisibleThenBusy(t *testing.T) {
+func TestStrictModeReportsNewTableAsMissingThenCreatingThenActive(t *testing.T) {
 	s := start(t, sandbox.Options{Strict: true})
 	_, err := dynamodb.NewFromConfig(s.Config()).CreateTable(t.Context(), &dynamodb.CreateTableInput{
 		TableName: new("orders"), BillingMode: "PAY_PER_REQUEST",
@@ -50,7 +50,7 @@ func TestStrictTableIsInvisibleThenBusy(t *testing.T) {
 
 func errorOf[T any](_ T, err error) error { return err }
 
-func TestStrictValidatesEveryProtocol(t *testing.T) {
+func TestStrictModeRejectsInvalidRequestsInEveryAWSProtocol(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	config, ctx := start(t, sandbox.Options{Upstream: sandbox.Moto, Strict: true}).Config(), t.Context()
 	for protocol, c := range map[string]struct {

@@ -25,8 +25,8 @@ import (
 
 const trust = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"Service":"lambda.amazonaws.com"},"Action":"sts:AssumeRole"}]}`
 
-// upstreams runs a test on kumo, and on moto where it is installed.
-func upstreams(t *testing.T, test func(t *testing.T, s *sandbox.Sandbox)) {
+// forEachEmulator runs a test on kumo, and on moto where it is installed.
+func forEachEmulator(t *testing.T, test func(t *testing.T, s *sandbox.Sandbox)) {
 	t.Run("kumo", func(t *testing.T) { test(t, start(t, sandbox.Options{Region: "eu-west-1", RunCode: true})) })
 	t.Run("moto", func(t *testing.T) {
 		tier.Require(t, tier.Integration)
@@ -35,8 +35,8 @@ func upstreams(t *testing.T, test func(t *testing.T, s *sandbox.Sandbox)) {
 }
 
 func TestCommonServicesWorkOnBothEmulators(t *testing.T) {
-	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
-		ctx, cfg := t.Context(), once(s)
+	forEachEmulator(t, func(t *testing.T, s *sandbox.Sandbox) {
+		ctx, cfg := t.Context(), noRetryConfig(s)
 
 		q := sqs.NewFromConfig(cfg)
 		made, err := q.CreateQueue(ctx, &sqs.CreateQueueInput{QueueName: aws.String("orders")})
@@ -105,18 +105,18 @@ func TestCommonServicesWorkOnBothEmulators(t *testing.T) {
 
 // Kumo reports an unknown action in JSON. The sandbox must convert that error to the service's own
 // format, here EC2's XML.
-func TestUnknownKumoActionIsParseable(t *testing.T) {
+func TestActionThatKumoLacksReturnsAnErrorTheSDKCanParse(t *testing.T) {
 	s := start(t, sandbox.Options{})
-	_, err := ec2.NewFromConfig(once(s)).DescribeFastSnapshotRestores(t.Context(), &ec2.DescribeFastSnapshotRestoresInput{})
+	_, err := ec2.NewFromConfig(noRetryConfig(s)).DescribeFastSnapshotRestores(t.Context(), &ec2.DescribeFastSnapshotRestoresInput{})
 	if c := code(err); c != "UnknownAction" && c != "InvalidAction" {
 		t.Errorf("got %s (%v); want UnknownAction or InvalidAction", c, err)
 	}
 }
 
 // Lambda reads code from the sandbox's S3, and rejects a missing object.
-func TestFunctionCodeFromS3(t *testing.T) {
-	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
-		ctx, cfg := t.Context(), once(s)
+func TestCreateFunctionReadsCodeFromS3AndRejectsMissingObject(t *testing.T) {
+	forEachEmulator(t, func(t *testing.T, s *sandbox.Sandbox) {
+		ctx, cfg := t.Context(), noRetryConfig(s)
 		role, err := iam.NewFromConfig(cfg).CreateRole(ctx, &iam.CreateRoleInput{RoleName: aws.String("r"), AssumeRolePolicyDocument: aws.String(trust)})
 		if err != nil {
 			t.Fatal(err)
@@ -158,9 +158,9 @@ func TestFunctionCodeFromS3(t *testing.T) {
 // The sandbox copies a function's code to moto's S3. If functions that share the code are created
 // concurrently, it must be copied only once, because overwriting an object in moto breaks reads in
 // progress.
-func TestFunctionsShareTheirCode(t *testing.T) {
-	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
-		ctx, cfg := t.Context(), once(s)
+func TestFunctionsWithTheSameS3CodeCanBeCreatedConcurrently(t *testing.T) {
+	forEachEmulator(t, func(t *testing.T, s *sandbox.Sandbox) {
+		ctx, cfg := t.Context(), noRetryConfig(s)
 		role, err := iam.NewFromConfig(cfg).CreateRole(ctx, &iam.CreateRoleInput{RoleName: aws.String("r"), AssumeRolePolicyDocument: aws.String(trust)})
 		if err != nil {
 			t.Fatal(err)

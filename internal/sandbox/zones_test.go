@@ -11,9 +11,9 @@ import (
 )
 
 // Deploying a VPC needs Availability Zones, so the sandbox must list them with both kumo and moto.
-func TestAvailabilityZones(t *testing.T) {
-	upstreams(t, func(t *testing.T, s *sandbox.Sandbox) {
-		cfg := once(s)
+func TestDescribeAvailabilityZonesReturnsAtLeastThreeZones(t *testing.T) {
+	forEachEmulator(t, func(t *testing.T, s *sandbox.Sandbox) {
+		cfg := noRetryConfig(s)
 		cfg.Region = "eu-west-1"
 		out, err := ec2.NewFromConfig(cfg).DescribeAvailabilityZones(t.Context(), &ec2.DescribeAvailabilityZonesInput{})
 		if err != nil {

@@ -152,7 +152,7 @@ func TestCfnLintAndServiceSpecAreMerged(t *testing.T) {
 	}
 }
 
-func TestNewerSourceAddsProperties(t *testing.T) {
+func TestServiceSpecAddsPropertiesMissingFromCfnLintSchema(t *testing.T) {
 	got := sources(t, map[string]string{
 		"AWS::A::Grown": `{"properties": {"List": {"type": "array", "items": {"type": "object", "properties": {"Old": {"type": "string"}}}}}, "primaryIdentifier": ["/properties/Name"]}`,
 		"AWS::A::Moved": `{"properties": {"Id": {"type": "string"}}, "primaryIdentifier": ["/properties/Id"]}`,
@@ -199,9 +199,9 @@ func TestCloudControlSupportIsInferredFromSchema(t *testing.T) {
 		{"a registry schema", "AWS::A::B", parse(`{"sourceUrl":"x"}`), id, true},
 		{"a schema with a tagging section", "AWS::A::B", parse(`{"tagging":{"taggable":false}}`), id, true},
 		{"a real identifier", "AWS::A::B", parse(`{}`), name, true},
-		{"a made-up identifier", "AWS::A::B", parse(`{}`), id, false},
+		{"a placeholder identifier", "AWS::A::B", parse(`{}`), id, false},
 		{"no identifier", "AWS::A::B", parse(`{"sourceUrl":"x"}`), nil, false},
-		{"listed", "AWS::IAM::Role", parse(`{"sourceUrl":"x"}`), name, false},
+		{"an explicitly excluded type", "AWS::IAM::Role", parse(`{"sourceUrl":"x"}`), name, false},
 		{"another vendor's", "Vendor::A::B", parse(`{"sourceUrl":"x"}`), name, false},
 		{"made by a macro", "AWS::Serverless::Function", nil, name, false},
 		{"only in the service specification", "AWS::A::B", nil, id, true},
@@ -214,7 +214,7 @@ func TestCloudControlSupportIsInferredFromSchema(t *testing.T) {
 	}
 }
 
-func TestInvalidSourcesAreRejected(t *testing.T) {
+func TestEmptyCfnLintDirectoryAndUncompressedSpecAreRejected(t *testing.T) {
 	folder := t.TempDir()
 	if _, err := readLint(folder); err == nil {
 		t.Error("want an error for an empty cfn-lint directory")

@@ -122,7 +122,7 @@ func TestOnlyStalledRequestsAreCancelled(t *testing.T) {
 	}
 }
 
-func TestInvocationMayBeSilentWhileTheFunctionRuns(t *testing.T) {
+func TestLambdaInvokeMayWaitFifteenMinutesForAResponse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for finishes, p := range map[bool]peer{true: answer(15*time.Minute, headers+"{}"), false: answer(0)} {
 			_, err := provider.OnceClient(p.session(new(atomic.Int32)), lambda.NewFromConfig).Invoke(t.Context(), &lambda.InvokeInput{FunctionName: new("f")})

@@ -11,9 +11,9 @@ const (
 	typeLines = "application/x-ndjson"
 )
 
-// of returns a pattern that matches the S3 key PREFIX/STACK/REGION/name, with any prefix. It
+// stackKey returns a pattern that matches the S3 key PREFIX/STACK/REGION/name, with any prefix. It
 // captures the stack name and the region.
-func of(name string) *regexp.Regexp {
+func stackKey(name string) *regexp.Regexp {
 	return regexp.MustCompile(`^(?:.*/)?([^/]+)/([a-z]+(?:-[a-z]+)+-\d+)/` + name + `$`)
 }
 
@@ -22,64 +22,64 @@ var families = []*family{
 		"prefix": must(matching(`[^<>[:cntrl:]]*`)),
 	})},
 	{key: regexp.MustCompile(`^cdkd-bootstrap/[^/]+\.json$`), contentType: typeJSON, shape: members(map[string]member{
-		"assetBucket": must(filled), "containerRepo": must(filled), "assetSupportVersion": must(whole(1, 1)), "createdAt": must(iso),
+		"assetBucket": must(nonEmpty), "containerRepo": must(nonEmpty), "assetSupportVersion": must(integer(1, 1)), "createdAt": must(iso),
 	})},
 	{key: regexp.MustCompile(`^_cdkd-migrating/[^/]+$`)},
 	{key: regexp.MustCompile(`^custom-resource-responses/[^/]+\.json(\.upload)?$`)},
 	{key: regexp.MustCompile(`^cdkd-password-hashes/[^/]+/[0-9a-f]{64}$`)},
 	{key: regexp.MustCompile(`^cdkd-migrate-tmp/[^/]+/\d+\.json$`)},
 	{key: regexp.MustCompile(`(?:^|/)_index/[^/]+/exports\.json$`), contentType: typeJSON, guarded: true, shape: exports},
-	{key: of(`state\.json`), contentType: typeJSON, named: true, guarded: true, newest: 11, shape: record},
-	{key: of(`lock\.json`), contentType: typeJSON, guarded: true, shape: members(map[string]member{
-		"owner": must(filled), "timestamp": must(saved), "expiresAt": must(saved), "operation": opt(filled),
+	{key: stackKey(`state\.json`), contentType: typeJSON, named: true, guarded: true, newest: 11, shape: record},
+	{key: stackKey(`lock\.json`), contentType: typeJSON, guarded: true, shape: members(map[string]member{
+		"owner": must(nonEmpty), "timestamp": must(unixMillis), "expiresAt": must(unixMillis), "operation": opt(nonEmpty),
 	})},
-	{key: of(`rollback-journal\.json`), contentType: typeJSON, named: true, shape: members(map[string]member{
-		"journalVersion": must(whole(1, 1)), "stackName": must(filled), "region": must(filled), "segments": must(list(segment)),
+	{key: stackKey(`rollback-journal\.json`), contentType: typeJSON, named: true, shape: members(map[string]member{
+		"journalVersion": must(integer(1, 1)), "stackName": must(nonEmpty), "region": must(nonEmpty), "segments": must(list(segment)),
 	})},
-	{key: of(`create-tokens\.json`), contentType: typeJSON, shape: members(map[string]member{
-		"ledgerVersion": must(whole(1, 1)), "nonce": must(filled), "stateRecorded": opt(yes), "abandonedAt": opt(millis),
+	{key: stackKey(`create-tokens\.json`), contentType: typeJSON, shape: members(map[string]member{
+		"ledgerVersion": must(integer(1, 1)), "nonce": must(nonEmpty), "stateRecorded": opt(onlyTrue), "abandonedAt": opt(millis),
 		"sent": must(each(members(map[string]member{
-			"base": must(matching(`(?:adopt-by-name|create):.+|replace:.+:[0-9a-f]{8}`)), "token": must(filled),
+			"base": must(matching(`(?:adopt-by-name|create):.+|replace:.+:[0-9a-f]{8}`)), "token": must(nonEmpty),
 			"firstSentAt": must(millis), "failedAt": opt(millis),
 		}))),
 	})},
-	{key: of(`deployed\.json`), contentType: typeJSON, shape: members(map[string]member{
-		"deployedVersion": must(whole(1, 1)), "reviewKey": must(filled),
+	{key: stackKey(`deployed\.json`), contentType: typeJSON, shape: members(map[string]member{
+		"deployedVersion": must(integer(1, 1)), "reviewKey": must(nonEmpty),
 		"deployments": must(list(members(map[string]member{
-			"repository": opt(filled), "commit": opt(filled), "ref": opt(filled), "pullRequest": opt(whole(1, 1<<30)), "runUrl": opt(filled),
-			"runId": must(filled), "startedAt": must(filled), "planDigest": opt(filled),
-			"repositoryId": opt(filled), "behaviorVersion": opt(whole(1, 4)), "unchanged": opt(yes),
+			"repository": opt(nonEmpty), "commit": opt(nonEmpty), "ref": opt(nonEmpty), "pullRequest": opt(integer(1, 1<<30)), "runUrl": opt(nonEmpty),
+			"runId": must(nonEmpty), "startedAt": must(nonEmpty), "planDigest": opt(nonEmpty),
+			"repositoryId": opt(nonEmpty), "behaviorVersion": opt(integer(1, 4)), "unchanged": opt(onlyTrue),
 			"outcome": must(matching(`started|succeeded|partial|failed|rolled-back`)),
 		}))),
 	})},
-	{key: of(`deployments/commands\.json`), contentType: typeJSON, shape: members(map[string]member{
-		"commandsVersion": must(whole(1, 1)),
-		"commands":        must(list(members(map[string]member{"runId": must(runID), "command": must(filled), "caller": must(filled), "resources": some(filled)}))),
+	{key: stackKey(`deployments/commands\.json`), contentType: typeJSON, shape: members(map[string]member{
+		"commandsVersion": must(integer(1, 1)),
+		"commands":        must(list(members(map[string]member{"runId": must(runID), "command": must(nonEmpty), "caller": must(nonEmpty), "resources": omitEmptyList(nonEmpty)}))),
 	})},
-	{key: of(`retained\.json`), contentType: typeJSON, shape: members(map[string]member{
-		"retainedVersion": must(whole(1, 1)),
+	{key: stackKey(`retained\.json`), contentType: typeJSON, shape: members(map[string]member{
+		"retainedVersion": must(integer(1, 1)),
 		"resources": must(list(members(map[string]member{
-			"logicalId": must(filled), "resourceType": must(filled), "physicalId": must(filled), "keptAt": opt(millis), "ownerTag": opt(filled),
+			"logicalId": must(nonEmpty), "resourceType": must(nonEmpty), "physicalId": must(nonEmpty), "keptAt": opt(millis), "ownerTag": opt(nonEmpty),
 		}))),
 	})},
-	{key: of(`parameters\.json`), contentType: typeJSON, shape: members(map[string]member{
-		"parametersVersion": must(whole(1, 1)), "values": must(each(text)), "unfinished": opt(each(yes)),
+	{key: stackKey(`parameters\.json`), contentType: typeJSON, shape: members(map[string]member{
+		"parametersVersion": must(integer(1, 1)), "values": must(each(text)), "unfinished": opt(each(onlyTrue)),
 	})},
-	{key: of(`pending\.json`), contentType: typeJSON, named: true, guarded: true, shape: pending},
-	{key: of(`handover\.json`), contentType: typeJSON, named: true, guarded: true, shape: members(map[string]member{
-		"handoverVersion": must(whole(1, 1)), "stackName": must(filled), "region": must(filled),
-		"direction": must(one("from-cloudformation", "to-cloudformation")), "step": must(one("recording", "retaining", "retiring", "importing", "forgetting")),
-		"cloudFormationStack": must(filled), "cloudFormationStackId": opt(filled), "cloudFormationStacks": opt(list(filled)),
-		"since": must(millis), "owner": must(filled),
+	{key: stackKey(`pending\.json`), contentType: typeJSON, named: true, guarded: true, shape: pending},
+	{key: stackKey(`handover\.json`), contentType: typeJSON, named: true, guarded: true, shape: members(map[string]member{
+		"handoverVersion": must(integer(1, 1)), "stackName": must(nonEmpty), "region": must(nonEmpty),
+		"direction": must(oneOf("from-cloudformation", "to-cloudformation")), "step": must(oneOf("recording", "retaining", "retiring", "importing", "forgetting")),
+		"cloudFormationStack": must(nonEmpty), "cloudFormationStackId": opt(nonEmpty), "cloudFormationStacks": opt(list(nonEmpty)),
+		"since": must(millis), "owner": must(nonEmpty),
 	})},
-	{key: of(`deployments/index\.json`), contentType: typeJSON, named: true, shape: members(map[string]member{
-		"indexVersion": must(whole(1, 1)), "stackName": must(filled), "region": must(filled), "lastModified": must(saved),
+	{key: stackKey(`deployments/index\.json`), contentType: typeJSON, named: true, shape: members(map[string]member{
+		"indexVersion": must(integer(1, 1)), "stackName": must(nonEmpty), "region": must(nonEmpty), "lastModified": must(unixMillis),
 		"runs": must(both(atMost(20), list(members(map[string]member{
 			"runId": must(runID), "command": must(command), "cdkdVersion": must(text), "startedAt": must(iso), "finishedAt": must(iso),
 			"result": must(outcome), "eventCount": must(count),
 		})))),
 	})},
-	{key: of(`deployments/\d{8}T\d{9}Z-[0-9a-f]{8}\.jsonl`), contentType: typeLines, lines: true, shape: event},
+	{key: stackKey(`deployments/\d{8}T\d{9}Z-[0-9a-f]{8}\.jsonl`), contentType: typeLines, lines: true, shape: event},
 }
 
 func atMost(n int) shape {
@@ -91,11 +91,11 @@ func atMost(n int) shape {
 }
 
 var (
-	policy  = one("Delete", "Retain", "Snapshot", "RetainExceptOnCreate")
-	layer   = one("sdk", "cc-api", "cloudformation")
-	change  = one("CREATE", "UPDATE", "DELETE")
-	command = one("deploy", "destroy", "rollback")
-	outcome = one("SUCCEEDED", "FAILED")
+	policy  = oneOf("Delete", "Retain", "Snapshot", "RetainExceptOnCreate")
+	layer   = oneOf("sdk", "cc-api", "cloudformation")
+	change  = oneOf("CREATE", "UPDATE", "DELETE")
+	command = oneOf("deploy", "destroy", "rollback")
+	outcome = oneOf("SUCCEEDED", "FAILED")
 	path    = list(func(c *checker, at string, v any) {
 		if _, ok := v.(string); !ok {
 			count(c, at, v)
@@ -104,34 +104,34 @@ var (
 )
 
 var resource = members(map[string]member{
-	"physicalId": must(text), "resourceType": must(filled), "properties": must(object),
-	"observedProperties": opt(object), "attributes": opt(object), "dependencies": opt(list(filled)), "metadata": opt(object),
+	"physicalId": must(text), "resourceType": must(nonEmpty), "properties": must(object),
+	"observedProperties": opt(object), "attributes": opt(object), "dependencies": opt(list(nonEmpty)), "metadata": opt(object),
 	"deletionPolicy": opt(policy), "updateReplacePolicy": opt(policy), "provisionedBy": opt(layer),
-	"observedBaselineRefused":       opt(yes),
-	"observedBaselineRefusalReason": opt(one("unverifiable-parameter", "incomplete-resolution")),
-	"noEchoLeaves":                  some(path), "noEchoAttributeNames": some(filled), "noEchoExactEchoLeaves": opt(list(filled)),
-	"acceptedCreateOnlyDrops":    opt(list(filled)),
-	"maskedPropertyFingerprints": opt(each(filled)), "maskedPropertyInputFingerprints": opt(each(filled)),
+	"observedBaselineRefused":       opt(onlyTrue),
+	"observedBaselineRefusalReason": opt(oneOf("unverifiable-parameter", "incomplete-resolution")),
+	"noEchoLeaves":                  omitEmptyList(path), "noEchoAttributeNames": omitEmptyList(nonEmpty), "noEchoExactEchoLeaves": opt(list(nonEmpty)),
+	"acceptedCreateOnlyDrops":    opt(list(nonEmpty)),
+	"maskedPropertyFingerprints": opt(each(nonEmpty)), "maskedPropertyInputFingerprints": opt(each(nonEmpty)),
 })
 
 var record = both(members(map[string]member{
-	"version": must(whole(1, 11)), "stackName": must(filled), "region": must(filled),
-	"resources": must(each(resource)), "outputs": opt(object), "lastModified": must(saved),
-	"imports":     some(members(map[string]member{"sourceStack": must(filled), "sourceRegion": must(filled), "exportName": must(filled)})),
-	"outputReads": some(members(map[string]member{"sourceStack": must(filled), "sourceRegion": must(filled), "outputName": must(filled)})),
-	"exportNames": opt(list(filled)), "skippedOutputs": opt(each(filled)),
-	"orphans":           some(members(map[string]member{"logicalId": must(filled), "orphanedAt": must(millis), "state": must(resource)})),
-	"conditionVerdicts": opt(each(members(map[string]member{"verdict": must(boolean), "fingerprint": must(filled)}))),
-	"parentStack":       opt(filled), "parentLogicalId": opt(filled), "parentRegion": opt(filled),
+	"version": must(integer(1, 11)), "stackName": must(nonEmpty), "region": must(nonEmpty),
+	"resources": must(each(resource)), "outputs": opt(object), "lastModified": must(unixMillis),
+	"imports":     omitEmptyList(members(map[string]member{"sourceStack": must(nonEmpty), "sourceRegion": must(nonEmpty), "exportName": must(nonEmpty)})),
+	"outputReads": omitEmptyList(members(map[string]member{"sourceStack": must(nonEmpty), "sourceRegion": must(nonEmpty), "outputName": must(nonEmpty)})),
+	"exportNames": opt(list(nonEmpty)), "skippedOutputs": opt(each(nonEmpty)),
+	"orphans":           omitEmptyList(members(map[string]member{"logicalId": must(nonEmpty), "orphanedAt": must(millis), "state": must(resource)})),
+	"conditionVerdicts": opt(each(members(map[string]member{"verdict": must(boolean), "fingerprint": must(nonEmpty)}))),
+	"parentStack":       opt(nonEmpty), "parentLogicalId": opt(nonEmpty), "parentRegion": opt(nonEmpty),
 	"terminationProtection": opt(boolean),
 	"cloudFormationStackId": opt(text),
-	"movedFrom":             opt(each(list(filled))),
-	"siblingStacks":         opt(list(filled)),
-	"crossAccountReads":     some(members(map[string]member{"sourceAccount": must(filled), "sourceStack": must(filled), "sourceRegion": must(filled), "outputName": must(filled)})),
-	"cleanupAwaits":         some(members(map[string]member{"account": must(filled), "region": must(filled), "stack": must(filled)})),
-	"movedTo":               opt(each(filled)),
-	"valuesRead": opt(members(map[string]member{"lastModified": must(saved), "values": must(list(members(map[string]member{
-		"account": opt(filled), "region": opt(filled), "stack": opt(filled), "parameter": opt(filled), "value": opt(filled),
+	"movedFrom":             opt(each(list(nonEmpty))),
+	"siblingStacks":         opt(list(nonEmpty)),
+	"crossAccountReads":     omitEmptyList(members(map[string]member{"sourceAccount": must(nonEmpty), "sourceStack": must(nonEmpty), "sourceRegion": must(nonEmpty), "outputName": must(nonEmpty)})),
+	"cleanupAwaits":         omitEmptyList(members(map[string]member{"account": must(nonEmpty), "region": must(nonEmpty), "stack": must(nonEmpty)})),
+	"movedTo":               opt(each(nonEmpty)),
+	"valuesRead": opt(members(map[string]member{"lastModified": must(unixMillis), "values": must(list(members(map[string]member{
+		"account": opt(nonEmpty), "region": opt(nonEmpty), "stack": opt(nonEmpty), "parameter": opt(nonEmpty), "value": opt(nonEmpty),
 	})))})),
 }), together("parentStack", "parentLogicalId", "parentRegion"))
 
@@ -152,8 +152,8 @@ func together(names ...string) shape {
 }
 
 var operation = map[string]member{
-	"logicalId": must(filled), "resourceType": must(filled), "changeType": must(change),
-	"physicalId": opt(filled), "previousState": opt(resource), "provisionedBy": opt(layer), "existingResources": some(object),
+	"logicalId": must(nonEmpty), "resourceType": must(nonEmpty), "changeType": must(change),
+	"physicalId": opt(nonEmpty), "previousState": opt(resource), "provisionedBy": opt(layer), "existingResources": omitEmptyList(object),
 }
 
 func with(base, more map[string]member) map[string]member {
@@ -167,59 +167,59 @@ func with(base, more map[string]member) map[string]member {
 }
 
 var segment = members(map[string]member{
-	"runId": opt(runID), "timestamp": must(millis), "live": opt(yes), "initialDeploy": must(boolean),
-	"reason":  must(one("no-rollback-failure", "interrupted", "auto-rollback-started", "auto-rollback-clean", "nested-pending-parent")),
-	"roleArn": opt(filled), "cdkdVersion": opt(filled),
+	"runId": opt(runID), "timestamp": must(millis), "live": opt(onlyTrue), "initialDeploy": must(boolean),
+	"reason":  must(oneOf("no-rollback-failure", "interrupted", "auto-rollback-started", "auto-rollback-clean", "nested-pending-parent")),
+	"roleArn": opt(nonEmpty), "cdkdVersion": opt(nonEmpty),
 	"operations": must(list(members(with(operation, map[string]member{
-		"properties": opt(object), "oldResourceRetained": opt(boolean), "previousResourceType": opt(filled),
+		"properties": opt(object), "oldResourceRetained": opt(boolean), "previousResourceType": opt(nonEmpty),
 		"oldDeletedBeforeCreate": opt(boolean), "wasReplaced": opt(boolean),
 	})))),
-	"failedOperations": some(members(with(operation, map[string]member{
+	"failedOperations": omitEmptyList(members(with(operation, map[string]member{
 		"attemptedProperties": opt(object), "physicalIdRecoveredFromError": opt(boolean), "deletionPolicy": opt(policy),
-		"replacedPhysicalId": opt(filled), "replacedResourceType": opt(filled), "replacedResourceDeleted": opt(boolean),
-		"replacementOrphaned": opt(one("create-first", "delete-first")),
+		"replacedPhysicalId": opt(nonEmpty), "replacedResourceType": opt(nonEmpty), "replacedResourceDeleted": opt(boolean),
+		"replacementOrphaned": opt(oneOf("create-first", "delete-first")),
 	}))),
-	"previousOutputs":         opt(members(map[string]member{"outputs": opt(object), "exportNames": opt(list(filled))})),
+	"previousOutputs":         opt(members(map[string]member{"outputs": opt(object), "exportNames": opt(list(nonEmpty))})),
 	"previousCrossStackReads": opt(members(map[string]member{"imports": opt(list(object)), "outputReads": opt(list(object)), "crossAccountReads": opt(list(object))})),
-	"supersededLogicalIds":    opt(list(filled)),
+	"supersededLogicalIds":    opt(list(nonEmpty)),
 	"importedResources": opt(list(members(map[string]member{
-		"logicalId": must(filled), "physicalId": must(filled), "resourceType": must(filled),
+		"logicalId": must(nonEmpty), "physicalId": must(nonEmpty), "resourceType": must(nonEmpty),
 	}))),
 })
 
 var event = members(map[string]member{
-	"timestamp": must(iso), "stackName": must(filled),
-	"eventType": must(one("RUN_STARTED", "RUN_FINISHED", "RESOURCE_STARTED", "RESOURCE_SUCCEEDED", "RESOURCE_FAILED",
+	"timestamp": must(iso), "stackName": must(nonEmpty),
+	"eventType": must(oneOf("RUN_STARTED", "RUN_FINISHED", "RESOURCE_STARTED", "RESOURCE_SUCCEEDED", "RESOURCE_FAILED",
 		"RESOURCE_RETAINED", "RESOURCE_SKIPPED", "ROLLBACK_STARTED", "ROLLBACK_FINISHED",
 		"ROLLBACK_RESOURCE_SUCCEEDED", "ROLLBACK_RESOURCE_FAILED", "ROLLBACK_RESOURCE_SKIPPED")),
-	"command": opt(command), "region": opt(filled), "cdkdVersion": opt(text), "result": opt(outcome),
+	"command": opt(command), "region": opt(nonEmpty), "cdkdVersion": opt(text), "result": opt(outcome),
 	"counts": opt(members(map[string]member{
 		"created": must(count), "updated": must(count), "deleted": must(count), "failed": opt(count), "skipped": opt(count),
 	})),
-	"operation": opt(change), "logicalId": opt(filled), "resourceType": opt(filled), "physicalId": opt(filled), "provisionedBy": opt(layer),
-	"durationMs": opt(count), "reason": opt(filled),
-	"error": opt(members(map[string]member{"name": must(text), "message": must(text), "awsErrorCode": opt(filled), "requestId": opt(filled)})),
+	"operation": opt(change), "logicalId": opt(nonEmpty), "resourceType": opt(nonEmpty), "physicalId": opt(nonEmpty), "provisionedBy": opt(layer),
+	"durationMs": opt(count), "reason": opt(nonEmpty),
+	"error": opt(members(map[string]member{"name": must(text), "message": must(text), "awsErrorCode": opt(nonEmpty), "requestId": opt(nonEmpty)})),
 })
 
 var exports = members(map[string]member{
-	"indexVersion": must(whole(1, 1)), "region": must(filled), "lastModified": must(saved),
-	"exports": must(each(members(map[string]member{"value": must(anything), "producerStack": must(filled), "producerRegion": must(filled)}))),
+	"indexVersion": must(integer(1, 1)), "region": must(nonEmpty), "lastModified": must(unixMillis),
+	"exports": must(each(members(map[string]member{"value": must(anything), "producerStack": must(nonEmpty), "producerRegion": must(nonEmpty)}))),
 })
 
 var pending = members(map[string]member{
-	"pendingVersion": must(whole(1, 1)), "stackName": must(filled), "region": must(filled), "runId": must(text), "owner": must(text),
+	"pendingVersion": must(integer(1, 1)), "stackName": must(nonEmpty), "region": must(nonEmpty), "runId": must(text), "owner": must(text),
 	"writtenAt": must(count), "sealedAt": opt(millis), "ledgerNonce": must(text), "recordLastModified": must(nullable(millis)),
 	"operations": must(list(members(map[string]member{
-		"logicalId": must(filled), "resourceType": must(filled), "changeType": must(change), "provisionedBy": must(layer),
-		"stage": must(one("sent", "accepted", "settling")), "startedAt": must(millis), "replacing": opt(boolean),
-		"requestToken": opt(filled), "clientToken": opt(filled), "physicalId": opt(filled),
-		"name": opt(filled), "nameOrigin": opt(one("generated", "declared")),
-		"responseKey": opt(filled), "requestId": opt(filled), "answerBy": opt(millis),
+		"logicalId": must(nonEmpty), "resourceType": must(nonEmpty), "changeType": must(change), "provisionedBy": must(layer),
+		"stage": must(oneOf("sent", "accepted", "settling")), "startedAt": must(millis), "replacing": opt(boolean),
+		"requestToken": opt(nonEmpty), "clientToken": opt(nonEmpty), "physicalId": opt(nonEmpty),
+		"name": opt(nonEmpty), "nameOrigin": opt(oneOf("generated", "declared")),
+		"responseKey": opt(nonEmpty), "requestId": opt(nonEmpty), "answerBy": opt(millis),
 		"properties": opt(object), "propertiesOmitted": opt(boolean), "sent": opt(object), "previous": opt(resource),
-		"deletionPolicy": opt(policy), "updateReplacePolicy": opt(policy), "dependencies": opt(list(filled)), "roleArn": opt(filled), "runId": opt(filled), "sealedAt": opt(millis), "void": opt(boolean),
+		"deletionPolicy": opt(policy), "updateReplacePolicy": opt(policy), "dependencies": opt(list(nonEmpty)), "roleArn": opt(nonEmpty), "runId": opt(nonEmpty), "sealedAt": opt(millis), "void": opt(boolean),
 	}))),
 	"leftovers": must(list(members(map[string]member{
-		"logicalId": must(filled), "resourceType": must(filled), "physicalId": must(filled), "provisionedBy": must(layer),
-		"previous": opt(resource), "reason": must(one("replaced", "remnant", "superseded")), "since": must(millis), "undone": opt(boolean), "deleting": opt(boolean), "void": opt(boolean),
+		"logicalId": must(nonEmpty), "resourceType": must(nonEmpty), "physicalId": must(nonEmpty), "provisionedBy": must(layer),
+		"previous": opt(resource), "reason": must(oneOf("replaced", "remnant", "superseded")), "since": must(millis), "undone": opt(boolean), "deleting": opt(boolean), "void": opt(boolean),
 	}))),
 })

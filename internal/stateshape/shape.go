@@ -101,8 +101,8 @@ func list(s shape) shape {
 	}
 }
 
-// some describes an optional list that must be omitted if it is empty. s validates each element.
-func some(s shape) member {
+// omitEmptyList describes an optional list that must be omitted if it is empty. s validates each element.
+func omitEmptyList(s shape) member {
 	return opt(both(list(s), func(c *checker, at string, v any) {
 		if l, ok := v.([]any); ok && len(l) == 0 {
 			c.bad("%s is empty and must be left out", at)
@@ -120,7 +120,7 @@ func boolean(c *checker, at string, v any) {
 	}
 }
 
-func yes(c *checker, at string, v any) {
+func onlyTrue(c *checker, at string, v any) {
 	if v != true {
 		c.bad("%s must be true where it stands", at)
 	}
@@ -132,7 +132,7 @@ func text(c *checker, at string, v any) {
 	}
 }
 
-func filled(c *checker, at string, v any) {
+func nonEmpty(c *checker, at string, v any) {
 	if s, ok := v.(string); !ok || s == "" {
 		c.bad("%s must be a string that is not empty", at)
 	}
@@ -148,8 +148,8 @@ func matching(form string) shape {
 	}
 }
 
-// one requires one of the given strings.
-func one(of ...string) shape {
+// oneOf requires one of the given strings.
+func oneOf(of ...string) shape {
 	return func(c *checker, at string, v any) {
 		if s, ok := v.(string); !ok || !slices.Contains(of, s) {
 			c.bad("%s is %s and must be one of %s", at, value.JSON(v), strings.Join(of, ", "))
@@ -157,8 +157,8 @@ func one(of ...string) shape {
 	}
 }
 
-// whole requires an integer from least to most, written without an exponent.
-func whole(least, most int64) shape {
+// integer requires an integer from least to most, written without an exponent.
+func integer(least, most int64) shape {
 	return func(c *checker, at string, v any) {
 		n, _ := v.(json.Number)
 		if i, err := strconv.ParseInt(string(n), 10, 64); err != nil || i < least || i > most {
@@ -168,12 +168,12 @@ func whole(least, most int64) shape {
 }
 
 var (
-	count  = whole(0, 1<<53)
-	millis = whole(1, 1<<53)
-	// saved accepts Unix milliseconds in this century, which rules out a time in seconds.
-	saved = whole(946684800000, 4102444800000)
-	iso   = matching(`\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}\.\d{3}Z`)
-	runID = matching(`\d{8}T\d{9}Z-[0-9a-f]{8}`)
+	count  = integer(0, 1<<53)
+	millis = integer(1, 1<<53)
+	// unixMillis accepts Unix milliseconds in this century, which rules out a time in seconds.
+	unixMillis = integer(946684800000, 4102444800000)
+	iso        = matching(`\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}\.\d{3}Z`)
+	runID      = matching(`\d{8}T\d{9}Z-[0-9a-f]{8}`)
 )
 
 func nullable(s shape) shape {

@@ -14,7 +14,7 @@ import (
 // fill adds to model the values that AWS generates on create: the read-only attributes, and any
 // missing part of the primary identifier, such as a name.
 func (s *Server) fill(region string, t *schema.Type, model map[string]any) {
-	m := maker{s: s, region: region, t: t, unique: random(17)}
+	m := attributeGenerator{s: s, region: region, t: t, unique: random(17)}
 	if t.Name == "AWS::SecretsManager::SecretTargetAttachment" { // an attachment's ID is its secret's ARN
 		model["Id"] = model["SecretId"]
 	}
@@ -55,8 +55,8 @@ func nameOf(t *schema.Type, model map[string]any) (string, bool) {
 	return "", false
 }
 
-// A maker invents plausible attribute values, such as ARNs and URLs, for one resource.
-type maker struct {
+// An attributeGenerator invents plausible attribute values, such as ARNs and URLs, for one resource.
+type attributeGenerator struct {
 	s      *Server
 	region string
 	t      *schema.Type
@@ -65,7 +65,7 @@ type maker struct {
 
 // set generates a value at a path, creating parent objects as needed. It skips paths through a list
 // or another non-object value.
-func (m maker) set(model map[string]any, path string) {
+func (m attributeGenerator) set(model map[string]any, path string) {
 	parts := strings.Split(path, "/")
 	if slices.Contains(parts, "*") {
 		return
@@ -91,7 +91,7 @@ func (m maker) set(model map[string]any, path string) {
 	}
 }
 
-func (m maker) value(name string, p *schema.Property) any {
+func (m attributeGenerator) value(name string, p *schema.Property) any {
 	switch p.Type {
 	case "integer", "number":
 		return 1
@@ -111,7 +111,7 @@ func (m maker) value(name string, p *schema.Property) any {
 	return m.text(name)
 }
 
-func (m maker) text(name string) string {
+func (m attributeGenerator) text(name string) string {
 	// Split a type name such as AWS::SQS::Queue into "sqs" and "queue".
 	service, kind := "aws", "resource"
 	if parts := strings.Split(m.t.Name, "::"); len(parts) == 3 {

@@ -10,7 +10,7 @@ import (
 func (s *Server) Clone() (*Server, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.settle()
+	s.completeDueOperations()
 	c := New(Options{AccountID: s.account, Region: s.region, Now: s.now, Types: s.types, Delay: s.delay, Elsewhere: s.elsewhere, Recordings: s.recordings, Registry: s.registry})
 	// A shallow copy is enough, because a stored resource is replaced and never modified.
 	c.resources = maps.Clone(s.resources)

@@ -178,7 +178,7 @@ func regionOf(r *http.Request, fallback string) string {
 func (s *Server) serve(region, action string, in *input) (any, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.settle()
+	s.completeDueOperations()
 	switch action {
 	case "GetResourceRequestStatus":
 		q, err := s.request(in.RequestToken)
@@ -197,7 +197,7 @@ func (s *Server) serve(region, action string, in *input) (any, error) {
 	}
 	if action == "GetResource" && s.elsewhere != nil && s.resources[resourceKey{region, t.Name, in.Identifier}] == nil {
 		if model := s.elsewhere(region, t.Name, in.Identifier); model != nil {
-			return described(t, in.Identifier, model)
+			return getResourceResponse(t, in.Identifier, model)
 		}
 	}
 	if !t.Provisionable {

@@ -98,8 +98,8 @@ func (w world) status(e *types.ProgressEvent) *types.ProgressEvent {
 	return out.ProgressEvent
 }
 
-// made creates a resource and expects success.
-func (w world) made(state string) string {
+// mustCreate creates a resource and expects success.
+func (w world) mustCreate(state string) string {
 	w.t.Helper()
 	e, err := w.create(state, "")
 	if err != nil {
@@ -143,9 +143,9 @@ func code(err error) string {
 	return "ok"
 }
 
-func TestCreateReadUpdateListAndDelete(t *testing.T) {
+func TestResourceCanBeCreatedReadUpdatedListedAndDeleted(t *testing.T) {
 	w := start(t, 0)
-	id := w.made(`{"ThingName":"t1","Kind":"a","Size":3,"Secret":"s","Net":{"Fixed":"x","Open":true}}`)
+	id := w.mustCreate(`{"ThingName":"t1","Kind":"a","Size":3,"Secret":"s","Net":{"Fixed":"x","Open":true}}`)
 	want := map[string]any{
 		"ThingName": "t1", "Kind": "a", "Size": 3.0, "Net": map[string]any{"Fixed": "x", "Open": true},
 		"Arn": "arn:aws:shop:eu-west-1:123456789012:thing/t1", "Revision": 1.0,
@@ -193,7 +193,7 @@ func TestCreateReadUpdateListAndDelete(t *testing.T) {
 
 func TestCreateIsValidatedAgainstSchema(t *testing.T) {
 	w := start(t, 0)
-	w.made(`{"ThingName":"taken","Kind":"a"}`)
+	w.mustCreate(`{"ThingName":"taken","Kind":"a"}`)
 	for name, tc := range map[string]struct{ state, code, message string }{
 		"unknown property":             {`{"Kind":"a","Nope":1}`, "InvalidRequest", "#: extraneous key [Nope] is not permitted"},
 		"unknown nested property":      {`{"Kind":"a","Net":{"Nope":1}}`, "InvalidRequest", "#/Net: extraneous key [Nope] is not permitted"},
@@ -253,7 +253,7 @@ func TestPatchIsValidatedAgainstSchema(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := start(t, 0)
-			id := w.made(`{"ThingName":"t","Kind":"a","Size":1,"Secret":"s","Net":{"Fixed":"x","Open":true}}`)
+			id := w.mustCreate(`{"ThingName":"t","Kind":"a","Size":1,"Secret":"s","Net":{"Fixed":"x","Open":true}}`)
 			if got := w.patch(id, tc.patch); got != tc.want {
 				t.Errorf("got %s, want %s", got, tc.want)
 			}
@@ -284,7 +284,7 @@ func TestRepeatedClientTokenReturnsOriginalRequest(t *testing.T) {
 	}
 }
 
-func TestOperationIsInProgressUntilDueOrCancelled(t *testing.T) {
+func TestOperationIsInProgressUntilItsDelayElapsesOrItIsCancelled(t *testing.T) {
 	w := start(t, 3*time.Second)
 	e, err := w.create(`{"ThingName":"t","Kind":"a"}`, "")
 	if err != nil {

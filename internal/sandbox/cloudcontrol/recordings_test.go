@@ -9,7 +9,7 @@ import (
 	"github.com/org/cdkd-action/engine/schema"
 )
 
-func TestRecordedValuesCanViolateTheSchema(t *testing.T) {
+func TestDefaultsRecordedFromAWSAreAddedAndCanFailSchemaValidation(t *testing.T) {
 	recordings, err := ReadRecordings(strings.NewReader(`{"type": "AWS::WAFv2::IPSet", "source": "cloudcontrol",
 		"declared": {"Addresses": ["a"]}, "live": {"Addresses": ["a"], "Description": "", "Name": "theirs"}}`))
 	if err != nil {

@@ -28,7 +28,7 @@ type request struct {
 	region, operation string
 	t                 *schema.Type
 	id                string // the resource's identifier; omitted from a create's first response
-	told              bool
+	reportID          bool
 
 	status  string
 	code    string
@@ -96,11 +96,11 @@ func (s *Server) start(region, operation string, t *schema.Type, id string, in *
 	}
 	q := &request{
 		token: rand.Text(), clientToken: in.ClientToken, input: string(text), started: now, due: now.Add(s.delay), finish: finish,
-		region: region, operation: operation, t: t, id: id, told: operation != "CREATE", status: "IN_PROGRESS", changed: now,
+		region: region, operation: operation, t: t, id: id, reportID: operation != "CREATE", status: "IN_PROGRESS", changed: now,
 	}
 	s.requests = append(s.requests, q)
 	answer := progress(q)
-	q.told = true
+	q.reportID = true
 	return answer, nil
 }
 
@@ -115,8 +115,8 @@ func (s *Server) byClientToken(region, token string, now time.Time) *request {
 
 func (q *request) running() bool { return q.status == "IN_PROGRESS" }
 
-// settle completes the operations whose delay has elapsed.
-func (s *Server) settle() {
+// completeDueOperations completes the operations whose delay has elapsed.
+func (s *Server) completeDueOperations() {
 	now := s.now()
 	for _, q := range s.requests {
 		if !q.running() || q.due.After(now) {
@@ -170,7 +170,7 @@ func progress(q *request) progressEvent {
 		TypeName: q.t.Name, RequestToken: q.token, Operation: q.operation, OperationStatus: q.status,
 		EventTime: float64(q.changed.UnixMilli()) / 1000, StatusMessage: q.message, ErrorCode: q.code,
 	}
-	if q.told {
+	if q.reportID {
 		e.Identifier = q.id
 	}
 	return progressEvent{e}

@@ -179,11 +179,11 @@ func (s *Server) get(region string, t *schema.Type, in *input) (any, error) {
 	if r == nil {
 		return nil, notFound(t, in.Identifier)
 	}
-	return described(t, in.Identifier, r.model)
+	return getResourceResponse(t, in.Identifier, r.model)
 }
 
-// described builds a GetResource response.
-func described(t *schema.Type, id string, model map[string]any) (any, error) {
+// getResourceResponse builds a GetResource response.
+func getResourceResponse(t *schema.Type, id string, model map[string]any) (any, error) {
 	text, err := json.Marshal(readable(t, model))
 	return struct {
 		TypeName            string

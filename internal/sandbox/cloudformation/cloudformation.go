@@ -286,13 +286,13 @@ func (c call) document() (text string, o *value.Object, err error) {
 	if n := o.Object("Resources").Len(); n > 500 { // the quota in the CloudFormation User Guide
 		return "", nil, invalid("Template format error: Number of resources, %d, is greater than maximum allowed, 500", n)
 	}
-	return text, o, unresolved(o)
+	return text, o, checkReferences(o)
 }
 
-// unresolved rejects references to undefined resources and parameters.
-func unresolved(o *value.Object) error {
+// checkReferences rejects references to undefined resources and parameters.
+func checkReferences(o *value.Object) error {
 	var missing []string
-	names(o.Value("Resources"), func(id string) {
+	visitReferences(o.Value("Resources"), func(id string) {
 		if !o.Object("Resources").Has(id) && !o.Object("Parameters").Has(id) && !strings.HasPrefix(id, "AWS::") && !slices.Contains(missing, id) {
 			missing = append(missing, id)
 		}
@@ -310,12 +310,12 @@ func unresolved(o *value.Object) error {
 	return nil
 }
 
-// names walks a template value and passes the target of each Ref and Fn::GetAtt to found.
-func names(v any, found func(string)) {
+// visitReferences walks a template value and passes the target of each Ref and Fn::GetAtt to found.
+func visitReferences(v any, found func(string)) {
 	switch v := v.(type) {
 	case []any:
 		for _, m := range v {
-			names(m, found)
+			visitReferences(m, found)
 		}
 	case *value.Object:
 		function, arg, _ := v.Sole()
@@ -330,7 +330,7 @@ func names(v any, found func(string)) {
 			}
 		default:
 			for _, m := range v.All() {
-				names(m, found)
+				visitReferences(m, found)
 			}
 		}
 	}

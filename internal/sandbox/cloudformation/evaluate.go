@@ -12,10 +12,10 @@ import (
 	"github.com/org/cdkd-action/engine/template"
 )
 
-// A world supplies the values that evaluating a stack's template needs, such as the results of Ref
+// A stackResolver supplies the values that evaluating a stack's template needs, such as the results of Ref
 // and Fn::GetAtt. For a value that the sandbox cannot determine, it returns template.ErrUnknown,
 // and the expression stays unevaluated.
-type world struct {
+type stackResolver struct {
 	call
 	stack *Stack
 	scope *template.Scope
@@ -30,7 +30,7 @@ func (c call) bind(k *Stack, body string, parameters map[string]string) (*templa
 		}
 		c.parsed[body] = t
 	}
-	w := &world{call: c, stack: k}
+	w := &stackResolver{call: c, stack: k}
 	env := template.Environment{AccountID: c.o.AccountID, Region: k.Region, StackName: k.Name, StackID: k.ID}
 	if w.scope, err = t.Bind(c.ctx, env, parameters, w); err != nil {
 		return nil, invalid("Template error: %v", err)
@@ -54,19 +54,19 @@ func (k *Stack) resource(logicalID string) *Resource {
 	return nil
 }
 
-func (w *world) row(r *Resource) attribute.Row {
+func (w *stackResolver) row(r *Resource) attribute.Row {
 	properties, _, _ := w.scope.Preview(w.ctx, r.LogicalID)
 	return attribute.Row{Type: r.Type, PhysicalID: r.PhysicalID, Properties: properties, Attributes: w.models[r.Type+r.PhysicalID], AccountID: w.o.AccountID, Region: w.stack.Region}
 }
 
-func (w *world) Ref(_ context.Context, logicalID string) (any, error) {
+func (w *stackResolver) Ref(_ context.Context, logicalID string) (any, error) {
 	if r := w.stack.resource(logicalID); r != nil {
 		return r.PhysicalID, nil
 	}
 	return nil, template.ErrUnknown
 }
 
-func (w *world) Attribute(_ context.Context, logicalID, name string) (any, error) {
+func (w *stackResolver) Attribute(_ context.Context, logicalID, name string) (any, error) {
 	r := w.stack.resource(logicalID)
 	switch {
 	case r == nil:
@@ -92,7 +92,7 @@ func (w *world) Attribute(_ context.Context, logicalID, name string) (any, error
 	return nil, template.ErrUnknown
 }
 
-func (w *world) output(region, stack, name string) (any, error) {
+func (w *stackResolver) output(region, stack, name string) (any, error) {
 	k := w.find(region, stack)
 	if k == nil || !k.template.Object("Outputs").Has(name) {
 		return nil, fmt.Errorf("stack %s in %s has no output %s", stack, region, name)
@@ -100,14 +100,14 @@ func (w *world) output(region, stack, name string) (any, error) {
 	return w.resolve(k, k.template.Object("Outputs").Object(name).Value("Value"))
 }
 
-func (w *world) StackOutput(_ context.Context, ref template.StackOutput) (any, error) {
+func (w *stackResolver) StackOutput(_ context.Context, ref template.StackOutput) (any, error) {
 	if ref.RoleARN != "" {
 		return nil, template.ErrUnknown // this server cannot read another account's stacks
 	}
 	return w.output(cmp.Or(ref.Region, w.stack.Region), ref.StackName, ref.OutputName)
 }
 
-func (w *world) Import(_ context.Context, name string) (any, error) {
+func (w *stackResolver) Import(_ context.Context, name string) (any, error) {
 	for _, k := range w.stacks {
 		for id, o := range section(k.template, "Outputs") {
 			if k.Region == w.stack.Region && k.Status != "DELETE_COMPLETE" && w.text(k, o.Object("Export").Value("Name")) == name {
@@ -118,11 +118,11 @@ func (w *world) Import(_ context.Context, name string) (any, error) {
 	return nil, fmt.Errorf("no export named %s found", name)
 }
 
-func (w *world) AvailabilityZones(_ context.Context, region string) ([]string, error) {
+func (w *stackResolver) AvailabilityZones(_ context.Context, region string) ([]string, error) {
 	return []string{region + "a", region + "b", region + "c"}, nil
 }
 
-func (w *world) SSMParameters(ctx context.Context, names []string) (map[string]string, error) {
+func (w *stackResolver) SSMParameters(ctx context.Context, names []string) (map[string]string, error) {
 	values := map[string]string{}
 	for _, name := range names {
 		values[name] = w.o.Parameter(ctx, w.stack.Region, name)
@@ -130,7 +130,7 @@ func (w *world) SSMParameters(ctx context.Context, names []string) (map[string]s
 	return values, nil
 }
 
-func (w *world) Dynamic(ctx context.Context, service, reference string) (string, bool, error) {
+func (w *stackResolver) Dynamic(ctx context.Context, service, reference string) (string, bool, error) {
 	if service != "ssm" {
 		return "", false, template.ErrUnknown
 	}
@@ -139,5 +139,5 @@ func (w *world) Dynamic(ctx context.Context, service, reference string) (string,
 
 var nonASCII = regexp.MustCompile(`[^[:ascii:]]`)
 
-// lossy replaces non-ASCII characters with "?", as GetTemplate and DescribeStacks do.
-func lossy(text string) string { return nonASCII.ReplaceAllString(text, "?") }
+// replaceNonASCII replaces non-ASCII characters with "?", as GetTemplate and DescribeStacks do.
+func replaceNonASCII(text string) string { return nonASCII.ReplaceAllString(text, "?") }

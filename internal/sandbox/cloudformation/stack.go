@@ -36,7 +36,7 @@ func (c call) requestedUpdate() (*changeSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	if needsConsent(template) && !slices.ContainsFunc(c.members("Capabilities"), func(m map[string]string) bool { return strings.Contains(m[""], "IAM") }) {
+	if needsIAMCapability(template) && !slices.ContainsFunc(c.members("Capabilities"), func(m map[string]string) bool { return strings.Contains(m[""], "IAM") }) {
 		return nil, &Error{"InsufficientCapabilitiesException", "Requires capabilities : [CAPABILITY_NAMED_IAM]"}
 	}
 	set := &changeSet{stack: k, status: "CREATE_COMPLETE", body: text, template: template, parameters: parameters, tags: c.tags(k)}
@@ -60,7 +60,7 @@ func (c call) update() (any, error) {
 	switch k := set.stack; {
 	case k.policy != nil:
 		return c.updateSimulated(k, set.body, set.template, set.parameters)
-	case k.upstream && !samePlain(section(k.template, "Resources"), section(set.template, "Resources"), k.Parameters, set.parameters):
+	case k.upstream && !samePhysicalResources(section(k.template, "Resources"), section(set.template, "Resources"), k.Parameters, set.parameters):
 		return c.updateUpstream(k, set.body)
 	}
 	if set.changes, err = c.changes(set); err != nil {
@@ -69,8 +69,8 @@ func (c call) update() (any, error) {
 	return ids{StackId: set.stack.ID}, c.applyUpdate(set)
 }
 
-// needsConsent reports whether a template requires CAPABILITY_IAM.
-func needsConsent(o *value.Object) bool {
+// needsIAMCapability reports whether a template requires CAPABILITY_IAM.
+func needsIAMCapability(o *value.Object) bool {
 	for _, r := range section(o, "Resources") {
 		if strings.HasPrefix(r.String("Type"), "AWS::IAM::") {
 			return true
@@ -91,22 +91,22 @@ func sameValues(a, b map[string]string) bool {
 	return true
 }
 
-// samePlain reports whether the resources before and after an update differ at most in
+// samePhysicalResources reports whether the resources before and after an update differ at most in
 // DeletionPolicy, UpdateReplacePolicy and Metadata, and the parameter values p and q are equal.
 // Such an update changes no physical resource.
-func samePlain(before, after map[string]*value.Object, p, q map[string]string) bool {
+func samePhysicalResources(before, after map[string]*value.Object, p, q map[string]string) bool {
 	if len(before) != len(after) || !sameValues(p, q) {
 		return false
 	}
 	for id, old := range before {
-		if after[id] == nil || !value.Equal(plain(old), plain(after[id])) {
+		if after[id] == nil || !value.Equal(withoutPoliciesAndMetadata(old), withoutPoliciesAndMetadata(after[id])) {
 			return false
 		}
 	}
 	return true
 }
 
-func plain(r *value.Object) *value.Object {
+func withoutPoliciesAndMetadata(r *value.Object) *value.Object {
 	r = r.Clone()
 	for _, attribute := range []string{"DeletionPolicy", "UpdateReplacePolicy", "Metadata"} {
 		r.Delete(attribute)
@@ -114,7 +114,7 @@ func plain(r *value.Object) *value.Object {
 	return r
 }
 
-func keeps(r *value.Object) bool {
+func isRetained(r *value.Object) bool {
 	return strings.HasPrefix(r.String("DeletionPolicy"), "Retain")
 }
 
@@ -150,7 +150,7 @@ func (c call) remove(k *Stack) error {
 	resources := section(k.template, "Resources")
 	var gone []string
 	for _, r := range k.Resources {
-		if keeps(resources[r.LogicalID]) {
+		if isRetained(resources[r.LogicalID]) {
 			continue
 		}
 		if child := c.find(c.region, r.PhysicalID); r.Type == nestedType && child != nil {
@@ -213,15 +213,15 @@ func (c call) upstream(name, text string) (any, error) {
 	if body, ok := c.o.Upstream(c.ctx, c.region, form); !ok {
 		return nil, invalid("%s", body)
 	}
-	k, err := c.learn(name)
+	k, err := c.loadFromUpstream(name)
 	if err != nil {
 		return nil, err
 	}
 	return ids{StackId: k.ID}, nil
 }
 
-// learn reads a stack from the upstream emulator and stores a copy in this server.
-func (c call) learn(name string) (*Stack, error) {
+// loadFromUpstream reads a stack from the upstream emulator and stores a copy in this server.
+func (c call) loadFromUpstream(name string) (*Stack, error) {
 	ask := func(action string, into any) error {
 		body, ok := c.o.Upstream(c.ctx, c.region, url.Values{"Action": {action}, "StackName": {name}, "Version": {version}})
 		if !ok {

@@ -104,7 +104,7 @@ func (c call) applyUpdate(set *changeSet) error {
 	}
 	before, after := section(k.template, "Resources"), section(set.template, "Resources")
 	for _, id := range sorted(before) {
-		if after[id] == nil && !keeps(before[id]) {
+		if after[id] == nil && !isRetained(before[id]) {
 			return invalid("the sandbox deletes no resources of stacks, and %s would be", id)
 		}
 	}

@@ -63,7 +63,7 @@ type stackView struct {
 	Tags                        []tagView       `xml:"Tags>member"`
 }
 
-const when = "2026-01-01T00:00:00Z"
+const fixedTimestamp = "2026-01-01T00:00:00Z"
 
 func (c call) describeStacks() (any, error) {
 	name := c.form.Get("StackName")
@@ -90,7 +90,7 @@ func (c call) describeStacks() (any, error) {
 }
 
 func (c call) view(k *Stack) stackView {
-	v := stackView{StackId: k.ID, StackName: k.Name, StackStatus: k.Status, StackStatusReason: k.Reason, CreationTime: when,
+	v := stackView{StackId: k.ID, StackName: k.Name, StackStatus: k.Status, StackStatusReason: k.Reason, CreationTime: fixedTimestamp,
 		EnableTerminationProtection: k.Protected, ParentId: k.Parent, Capabilities: []string{"CAPABILITY_NAMED_IAM"}}
 	for _, key := range sorted(k.Tags) {
 		v.Tags = append(v.Tags, tagView{key, k.Tags[key]})
@@ -101,10 +101,10 @@ func (c call) view(k *Stack) stackView {
 		if noEcho, _ := value.Text(declared[p].Value("NoEcho")); noEcho == "true" {
 			text = "****"
 		}
-		v.Parameters = append(v.Parameters, parameterView{p, lossy(text), lossy(k.stored[p])})
+		v.Parameters = append(v.Parameters, parameterView{p, replaceNonASCII(text), replaceNonASCII(k.stored[p])})
 	}
 	for id, o := range section(k.template, "Outputs") {
-		v.Outputs = append(v.Outputs, outputView{id, lossy(c.text(k, o.Value("Value"))), c.text(k, o.Object("Export").Value("Name")), o.String("Description")})
+		v.Outputs = append(v.Outputs, outputView{id, replaceNonASCII(c.text(k, o.Value("Value"))), c.text(k, o.Object("Export").Value("Name")), o.String("Description")})
 	}
 	if v.RollbackConfiguration = k.rollback; k.operations > 0 {
 		v.LastUpdatedTime = time.Date(2026, 1, 1, 0, 0, k.operations, 0, time.UTC).Format(time.RFC3339)
@@ -133,7 +133,7 @@ func (c call) listStacks() (any, error) {
 	}
 	for _, k := range c.stacks {
 		if k.Region == c.region && (wanted == nil || slices.Contains(wanted, k.Status)) {
-			out.Stacks = append(out.Stacks, summary{k.ID, k.Name, k.Status, when})
+			out.Stacks = append(out.Stacks, summary{k.ID, k.Name, k.Status, fixedTimestamp})
 		}
 	}
 	return out, nil
@@ -174,14 +174,14 @@ func (c call) text(k *Stack, v any) string {
 }
 
 func (c call) resources() (all []resourceView, err error) {
-	k, err := c.holder()
+	k, err := c.requestedStack()
 	if err != nil {
 		return nil, err
 	}
 	logicalID := c.form.Get("LogicalResourceId")
 	for _, r := range k.Resources {
 		if logicalID == "" || logicalID == r.LogicalID {
-			all = append(all, resourceView{r.LogicalID, r.PhysicalID, r.Type, r.Status, k.ID, k.Name, when, when})
+			all = append(all, resourceView{r.LogicalID, r.PhysicalID, r.Type, r.Status, k.ID, k.Name, fixedTimestamp, fixedTimestamp})
 		}
 	}
 	if all == nil && logicalID != "" {
@@ -190,8 +190,8 @@ func (c call) resources() (all []resourceView, err error) {
 	return all, nil
 }
 
-// holder returns the stack that a call selects by name or by PhysicalResourceId.
-func (c call) holder() (*Stack, error) {
+// requestedStack returns the stack that a call selects by name or by PhysicalResourceId.
+func (c call) requestedStack() (*Stack, error) {
 	physicalID := c.form.Get("PhysicalResourceId")
 	if physicalID == "" {
 		return c.existing(c.region, c.form.Get("StackName"))
@@ -224,7 +224,7 @@ func (c call) getTemplate() (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return struct{ TemplateBody string }{lossy(k.Body)}, nil
+	return struct{ TemplateBody string }{replaceNonASCII(k.Body)}, nil
 }
 
 func (c call) summary() (any, error) {

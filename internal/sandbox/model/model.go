@@ -121,9 +121,9 @@ func at(v any, path string) any {
 	return pruned(each)
 }
 
-// called returns a step that copies values from the API's field names to the schema's property
+// copyAs returns a step that copies values from the API's field names to the schema's property
 // names. Its argument lists "Property=Path" entries, such as "Arn=ClusterArn".
-func called(what string) step { return inEach(".", what) }
+func copyAs(what string) step { return inEach(".", what) }
 
 // inEach returns a step that applies "Property=Path" copies, such as "Key=TagKey", inside the
 // object at path, or inside each element if the value at path is a list.
@@ -141,9 +141,9 @@ func inEach(path, what string) step {
 // without returns a step that drops a property whose API format differs from the schema.
 func without(property string) step { return edit(func(m object) { delete(m, property) }) }
 
-// within returns a step that matches a property against a regular expression, and stores each named
+// extract returns a step that matches a property against a regular expression, and stores each named
 // group as a property, such as a topic's name from its ARN. The step fails if there is no match.
-func within(property, pattern string) step {
+func extract(property, pattern string) step {
 	return goneWhen(func(m object) bool {
 		re := regexp.MustCompile(pattern)
 		groups := re.FindStringSubmatch(text(m[property]))

@@ -73,7 +73,7 @@ var steps = map[string][]step{
 	},
 	"AWS::DynamoDB::Table": tableSteps,
 	"AWS::DynamoDB::GlobalTable": slices.Concat(tableSteps, []step{
-		within("Arn", `^arn:[^:]+:dynamodb:(?P<Region>[^:]+):`),
+		extract("Arn", `^arn:[^:]+:dynamodb:(?P<Region>[^:]+):`),
 		// Use a copy of the table as its only replica. [conform] later drops the fields that a
 		// replica does not have.
 		edit(func(m object) { m["Replicas"] = []any{maps.Clone(m)} }),
@@ -81,7 +81,7 @@ var steps = map[string][]step{
 	"AWS::ECS::Cluster": {
 		ask(ecs.NewFromConfig, (*ecs.Client).DescribeClusters, "Clusters[]=ClusterName Include[]='TAGS", "Clusters.0"),
 		inactive,
-		called("Arn=ClusterArn ClusterSettings=Settings"),
+		copyAs("Arn=ClusterArn ClusterSettings=Settings"),
 	},
 	"AWS::ECS::TaskDefinition": {
 		ask(ecs.NewFromConfig, (*ecs.Client).DescribeTaskDefinition, "TaskDefinition=TaskDefinitionArn Include[]='TAGS", "TaskDefinition Tags=Tags"),
@@ -95,13 +95,13 @@ var steps = map[string][]step{
 		ask(elb.NewFromConfig, (*elb.Client).DescribeLoadBalancers, "LoadBalancerArns[]=LoadBalancerArn", "LoadBalancers.0"),
 		ask(elb.NewFromConfig, (*elb.Client).DescribeLoadBalancerAttributes, "LoadBalancerArn", "LoadBalancerAttributes=Attributes"),
 		ask(elb.NewFromConfig, (*elb.Client).DescribeTags, "ResourceArns[]=LoadBalancerArn", "Tags=TagDescriptions.0.Tags"),
-		called("Name=LoadBalancerName Subnets=AvailabilityZones.*.SubnetId"),
+		copyAs("Name=LoadBalancerName Subnets=AvailabilityZones.*.SubnetId"),
 	},
 	"AWS::ElasticLoadBalancingV2::TargetGroup": {
 		ask(elb.NewFromConfig, (*elb.Client).DescribeTargetGroups, "TargetGroupArns[]=TargetGroupArn", "TargetGroups.0"),
 		ask(elb.NewFromConfig, (*elb.Client).DescribeTargetGroupAttributes, "TargetGroupArn", "TargetGroupAttributes=Attributes"),
 		ask(elb.NewFromConfig, (*elb.Client).DescribeTags, "ResourceArns[]=TargetGroupArn", "Tags=TagDescriptions.0.Tags"),
-		called("Name=TargetGroupName"),
+		copyAs("Name=TargetGroupName"),
 	},
 	"AWS::ElasticLoadBalancingV2::Listener": {
 		ask(elb.NewFromConfig, (*elb.Client).DescribeListeners, "ListenerArns[]=ListenerArn", "Listeners.0"),
@@ -114,7 +114,7 @@ var steps = map[string][]step{
 		ask(eventbridge.NewFromConfig, (*eventbridge.Client).ListTagsForResource, "ResourceARN=Arn", "Tags=Tags"),
 	},
 	"AWS::Events::Rule": {
-		within("Arn", `^arn:.*:rule/(?:(?P<EventBusName>.+)/)?(?P<Name>[^/]+)$`),
+		extract("Arn", `^arn:.*:rule/(?:(?P<EventBusName>.+)/)?(?P<Name>[^/]+)$`),
 		ask(eventbridge.NewFromConfig, (*eventbridge.Client).DescribeRule, "Name EventBusName", "."),
 		ask(eventbridge.NewFromConfig, (*eventbridge.Client).ListTargetsByRule, "Rule=Name EventBusName", "Targets=Targets"),
 		ask(eventbridge.NewFromConfig, (*eventbridge.Client).ListTagsForResource, "ResourceARN=Arn", "Tags=Tags"),
@@ -122,7 +122,7 @@ var steps = map[string][]step{
 	"AWS::KinesisFirehose::DeliveryStream": {
 		ask(firehose.NewFromConfig, (*firehose.Client).DescribeDeliveryStream, "DeliveryStreamName", "DeliveryStreamDescription"),
 		ask(firehose.NewFromConfig, (*firehose.Client).ListTagsForDeliveryStream, "DeliveryStreamName", "Tags=Tags"),
-		called("Arn=DeliveryStreamARN ExtendedS3DestinationConfiguration=Destinations.0.ExtendedS3DestinationDescription"),
+		copyAs("Arn=DeliveryStreamARN ExtendedS3DestinationConfiguration=Destinations.0.ExtendedS3DestinationDescription"),
 	},
 	"AWS::KMS::Key": {
 		ask(kms.NewFromConfig, (*kms.Client).DescribeKey, "KeyId", "KeyMetadata"),
@@ -138,15 +138,15 @@ var steps = map[string][]step{
 	},
 	"AWS::Lambda::Function": {
 		ask(lambda.NewFromConfig, (*lambda.Client).GetFunction, "FunctionName", "Configuration Tags=Tags ReservedConcurrentExecutions=Concurrency.ReservedConcurrentExecutions"),
-		called("Arn=FunctionArn Layers=Layers.*.Arn"),
+		copyAs("Arn=FunctionArn Layers=Layers.*.Arn"),
 		without("SnapStart"),
 	},
 	"AWS::Lambda::Version": {
-		within("FunctionArn", qualified),
+		extract("FunctionArn", qualified),
 		ask(lambda.NewFromConfig, (*lambda.Client).GetFunction, "FunctionName Qualifier", "Description=Configuration.Description Version=Configuration.Version"),
 	},
 	"AWS::Lambda::Alias": {
-		within("AliasArn", qualified),
+		extract("AliasArn", qualified),
 		ask(lambda.NewFromConfig, (*lambda.Client).GetAlias, "FunctionName Name=Qualifier", "."),
 		without("RoutingConfig"),
 	},
@@ -158,13 +158,13 @@ var steps = map[string][]step{
 		edit(func(m object) { m["Enabled"] = strings.HasPrefix(text(m["State"]), "Enabl") }),
 	},
 	"AWS::Lambda::Url": {
-		within("FunctionArn", qualified),
+		extract("FunctionArn", qualified),
 		ask(lambda.NewFromConfig, (*lambda.Client).GetFunctionUrlConfig, "FunctionName Qualifier", ". TargetFunctionArn=FunctionArn"),
 	},
 	"AWS::Logs::LogGroup": {
 		ask(logs.NewFromConfig, (*logs.Client).DescribeLogGroups, "LogGroupNamePrefix=LogGroupName", "All=LogGroups"),
 		selectBy("LogGroupName"),
-		within("Arn", `^(?P<ResourceArn>.*?)(?::\*)?$`),
+		extract("Arn", `^(?P<ResourceArn>.*?)(?::\*)?$`),
 		ask(logs.NewFromConfig, (*logs.Client).ListTagsForResource, "ResourceArn", "Tags=Tags"),
 	},
 	"AWS::Logs::MetricFilter": {
@@ -198,7 +198,7 @@ var steps = map[string][]step{
 		goneWhen(func(m object) bool { return m["DeletedDate"] != nil }),
 	},
 	"AWS::SNS::Topic": {
-		within("TopicArn", `^arn:.*:(?P<TopicName>[^:]+)$`),
+		extract("TopicArn", `^arn:.*:(?P<TopicName>[^:]+)$`),
 		ask(sns.NewFromConfig, (*sns.Client).GetTopicAttributes, "TopicArn", "Attributes"),
 		ask(sns.NewFromConfig, (*sns.Client).ListTagsForResource, "ResourceArn=TopicArn", "Tags=Tags"),
 	},

@@ -19,42 +19,42 @@ type document struct {
 	noun  string // the end of its operation names, as "Cors" in GetBucketCors
 	bare  bool   // operation names omit "Bucket", as in GetPublicAccessBlock
 	root  string // the root XML element; "" for the policy, which is JSON
-	// absent is the error code for reading the setting while it is unset. If absent is "", the read
+	// notFoundCode is the error code for reading the setting while it is unset. If it is "", the read
 	// succeeds and returns fallback.
-	absent string
+	notFoundCode string
 	// byID is true if a bucket can have several configurations of this kind, such as metrics, each
 	// with its own ID.
 	byID bool
 	// fallback is the inner XML returned if the setting is unset.
 	fallback string
-	// puts is the HTTP status of a successful PUT. Zero means 200.
-	puts int
-	// fixed is true if S3 has no operation to delete the setting.
-	fixed bool
+	// putStatus is the HTTP status of a successful PUT. Zero means 200.
+	putStatus int
+	// noDelete is true if S3 has no operation to delete the setting.
+	noDelete bool
 }
 
 var documents = []document{
-	{query: "policy", noun: "Policy", absent: "NoSuchBucketPolicy", puts: http.StatusNoContent},
-	{query: "tagging", noun: "Tagging", root: "Tagging", absent: "NoSuchTagSet", puts: http.StatusNoContent},
-	{query: "versioning", noun: "Versioning", root: "VersioningConfiguration", fixed: true},
+	{query: "policy", noun: "Policy", notFoundCode: "NoSuchBucketPolicy", putStatus: http.StatusNoContent},
+	{query: "tagging", noun: "Tagging", root: "Tagging", notFoundCode: "NoSuchTagSet", putStatus: http.StatusNoContent},
+	{query: "versioning", noun: "Versioning", root: "VersioningConfiguration", noDelete: true},
 	{query: "encryption", noun: "Encryption", root: "ServerSideEncryptionConfiguration",
 		fallback: `<Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault><BucketKeyEnabled>false</BucketKeyEnabled></Rule>`},
-	{query: "cors", noun: "Cors", root: "CORSConfiguration", absent: "NoSuchCORSConfiguration"},
-	{query: "lifecycle", noun: "LifecycleConfiguration", root: "LifecycleConfiguration", absent: "NoSuchLifecycleConfiguration"},
-	{query: "notification", noun: "NotificationConfiguration", root: "NotificationConfiguration", fixed: true},
-	{query: "publicAccessBlock", noun: "PublicAccessBlock", bare: true, root: "PublicAccessBlockConfiguration", absent: "NoSuchPublicAccessBlockConfiguration"},
-	{query: "ownershipControls", noun: "OwnershipControls", root: "OwnershipControls", absent: "OwnershipControlsNotFoundError"},
-	{query: "logging", noun: "Logging", root: "BucketLoggingStatus", fixed: true},
-	{query: "website", noun: "Website", root: "WebsiteConfiguration", absent: "NoSuchWebsiteConfiguration"},
-	{query: "acl", noun: "Acl", root: "AccessControlPolicy", fixed: true},
-	{query: "object-lock", noun: "ObjectLockConfiguration", bare: true, root: "ObjectLockConfiguration", absent: "ObjectLockConfigurationNotFoundError", fixed: true},
-	{query: "accelerate", noun: "AccelerateConfiguration", root: "AccelerateConfiguration", fixed: true},
-	{query: "requestPayment", noun: "RequestPayment", root: "RequestPaymentConfiguration", fallback: "<Payer>BucketOwner</Payer>", fixed: true},
-	{query: "replication", noun: "Replication", root: "ReplicationConfiguration", absent: "ReplicationConfigurationNotFoundError"},
-	{query: "analytics", noun: "AnalyticsConfiguration", root: "AnalyticsConfiguration", absent: "NoSuchConfiguration", byID: true, puts: http.StatusNoContent},
-	{query: "inventory", noun: "InventoryConfiguration", root: "InventoryConfiguration", absent: "NoSuchConfiguration", byID: true, puts: http.StatusNoContent},
-	{query: "metrics", noun: "MetricsConfiguration", root: "MetricsConfiguration", absent: "NoSuchConfiguration", byID: true, puts: http.StatusNoContent},
-	{query: "intelligent-tiering", noun: "IntelligentTieringConfiguration", root: "IntelligentTieringConfiguration", absent: "NoSuchConfiguration", byID: true},
+	{query: "cors", noun: "Cors", root: "CORSConfiguration", notFoundCode: "NoSuchCORSConfiguration"},
+	{query: "lifecycle", noun: "LifecycleConfiguration", root: "LifecycleConfiguration", notFoundCode: "NoSuchLifecycleConfiguration"},
+	{query: "notification", noun: "NotificationConfiguration", root: "NotificationConfiguration", noDelete: true},
+	{query: "publicAccessBlock", noun: "PublicAccessBlock", bare: true, root: "PublicAccessBlockConfiguration", notFoundCode: "NoSuchPublicAccessBlockConfiguration"},
+	{query: "ownershipControls", noun: "OwnershipControls", root: "OwnershipControls", notFoundCode: "OwnershipControlsNotFoundError"},
+	{query: "logging", noun: "Logging", root: "BucketLoggingStatus", noDelete: true},
+	{query: "website", noun: "Website", root: "WebsiteConfiguration", notFoundCode: "NoSuchWebsiteConfiguration"},
+	{query: "acl", noun: "Acl", root: "AccessControlPolicy", noDelete: true},
+	{query: "object-lock", noun: "ObjectLockConfiguration", bare: true, root: "ObjectLockConfiguration", notFoundCode: "ObjectLockConfigurationNotFoundError", noDelete: true},
+	{query: "accelerate", noun: "AccelerateConfiguration", root: "AccelerateConfiguration", noDelete: true},
+	{query: "requestPayment", noun: "RequestPayment", root: "RequestPaymentConfiguration", fallback: "<Payer>BucketOwner</Payer>", noDelete: true},
+	{query: "replication", noun: "Replication", root: "ReplicationConfiguration", notFoundCode: "ReplicationConfigurationNotFoundError"},
+	{query: "analytics", noun: "AnalyticsConfiguration", root: "AnalyticsConfiguration", notFoundCode: "NoSuchConfiguration", byID: true, putStatus: http.StatusNoContent},
+	{query: "inventory", noun: "InventoryConfiguration", root: "InventoryConfiguration", notFoundCode: "NoSuchConfiguration", byID: true, putStatus: http.StatusNoContent},
+	{query: "metrics", noun: "MetricsConfiguration", root: "MetricsConfiguration", notFoundCode: "NoSuchConfiguration", byID: true, putStatus: http.StatusNoContent},
+	{query: "intelligent-tiering", noun: "IntelligentTieringConfiguration", root: "IntelligentTieringConfiguration", notFoundCode: "NoSuchConfiguration", byID: true},
 }
 
 // operation returns the API operation, such as GetBucketCors, that a request for this setting
@@ -78,7 +78,7 @@ func withDocuments(table map[string]handler) map[string]handler {
 	for _, d := range documents {
 		table[d.operation(http.MethodGet, one)] = d.get
 		table[d.operation(http.MethodPut, one)] = d.put
-		if !d.fixed {
+		if !d.noDelete {
 			table[d.operation(http.MethodDelete, one)] = d.remove
 		}
 		if d.byID {
@@ -88,8 +88,8 @@ func withDocuments(table map[string]handler) map[string]handler {
 	return table
 }
 
-// slot returns the key under which bucket.documents stores the setting that a request refers to.
-func (d document) slot(c *call) string {
+// storageKey returns the key under which bucket.documents stores the setting that a request refers to.
+func (d document) storageKey(c *call) string {
 	if d.byID {
 		return d.query + "/" + c.r.URL.Query().Get("id")
 	}
@@ -97,12 +97,12 @@ func (d document) slot(c *call) string {
 }
 
 func (d document) get(s *Server, c *call, b *bucket) error {
-	text := b.documents[d.slot(c)]
+	text := b.documents[d.storageKey(c)]
 	switch {
 	case text == nil && d.query == "acl":
 		return s.objectACL(c, b)
-	case text == nil && d.absent != "":
-		return failf(http.StatusNotFound, d.absent, "The %s of the bucket does not exist", strings.ToLower(d.noun)).with("BucketName", b.name)
+	case text == nil && d.notFoundCode != "":
+		return failf(http.StatusNotFound, d.notFoundCode, "The %s of the bucket does not exist", strings.ToLower(d.noun)).with("BucketName", b.name)
 	case text == nil:
 		text = []byte("<" + d.root + ` xmlns="` + namespace + `">` + d.fallback + "</" + d.root + ">")
 	}
@@ -115,7 +115,7 @@ func (d document) get(s *Server, c *call, b *bucket) error {
 }
 
 func (d document) put(s *Server, c *call, b *bucket) error {
-	status := d.puts
+	status := d.putStatus
 	if status == 0 {
 		status = http.StatusOK
 	}
@@ -130,7 +130,7 @@ func (d document) put(s *Server, c *call, b *bucket) error {
 	if err := d.check(c, b); err != nil {
 		return err
 	}
-	b.documents[d.slot(c)] = c.body
+	b.documents[d.storageKey(c)] = c.body
 	c.w.WriteHeader(status)
 	return nil
 }
@@ -198,7 +198,7 @@ func rootElement(text []byte) (string, error) {
 }
 
 func (d document) remove(s *Server, c *call, b *bucket) error {
-	slot := d.slot(c)
+	slot := d.storageKey(c)
 	if b.documents[slot] == nil && d.byID {
 		return d.get(s, c, b) // returns the not-found error
 	}

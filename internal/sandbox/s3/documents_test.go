@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestUnsetBucketSettings(t *testing.T) {
+func TestUnsetBucketSettingReturnsNotFoundOrItsDefault(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")
 	c := w.client("us-east-1")
@@ -145,7 +145,7 @@ func TestBucketSettingsRoundTrip(t *testing.T) {
 }
 
 // A bucket accepts ACLs only without BucketOwnerEnforced.
-func TestACLNeedsOwnershipControls(t *testing.T) {
+func TestBucketACLIsRejectedWhileOwnershipIsBucketOwnerEnforced(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")
 	c := w.client("us-east-1")

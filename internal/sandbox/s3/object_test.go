@@ -18,7 +18,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox/s3"
 )
 
-func TestObjectVersionsAndDeleteMarkers(t *testing.T) {
+func TestVersionedBucketKeepsOldVersionsAndAddsDeleteMarkers(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")
 	c := w.client("us-east-1")
@@ -95,8 +95,8 @@ func TestListObjectsPaginatesAndGroupsPrefixes(t *testing.T) {
 		want            []string
 	}{
 		{"everything under a prefix, page by page", "", 2, []string{"p/a/1", "p/a/2", "p/b", "p/c d/1", "p/z"}},
-		{"folded at a delimiter, page by page", "/", 1, []string{"p/a/…", "p/b", "p/c d/…", "p/z"}},
-		{"folded at a delimiter, on one page", "/", 1000, []string{"p/b", "p/z", "p/a/…", "p/c d/…"}},
+		{"grouped by a delimiter, page by page", "/", 1, []string{"p/a/…", "p/b", "p/c d/…", "p/z"}},
+		{"grouped by a delimiter, on one page", "/", 1000, []string{"p/b", "p/z", "p/a/…", "p/c d/…"}},
 	} {
 		for _, encoding := range []types.EncodingType{"", types.EncodingTypeUrl} {
 			t.Run(tc.name+" "+string(encoding), func(t *testing.T) {
@@ -208,7 +208,7 @@ func TestObjectBodiesRoundTripWithChecksums(t *testing.T) {
 	want(t, "a wrong checksum", err, "400 BadDigest")
 }
 
-func TestMultipartUpload(t *testing.T) {
+func TestMultipartUploadJoinsPartsIntoOneObject(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")
 	c := w.client("us-east-1")
@@ -237,7 +237,7 @@ func TestMultipartUpload(t *testing.T) {
 	want(t, "a part after the end", err, "404 NoSuchUpload")
 }
 
-func TestCopyObject(t *testing.T) {
+func TestCopyObjectCopiesBodyAndRejectsMissingSource(t *testing.T) {
 	w := start(t)
 	w.AddBucket("b-1", "us-east-1", "")
 	c := w.client("us-east-1")

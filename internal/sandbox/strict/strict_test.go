@@ -20,7 +20,7 @@ func send(l *Layer, request string, respond func() string) string {
 
 func empty() string { return "{}" }
 
-func TestRejectionsDependOnEarlierRequests(t *testing.T) {
+func TestEventualConsistencyQuotaAndValidationRulesRejectRequests(t *testing.T) {
 	type exchange struct{ request, response, want string }
 	for name, exchanges := range map[string][]exchange{
 		"a new role is rejected once, and a role with a longer name is not": {
@@ -66,7 +66,7 @@ func TestSettleEndsEventualConsistencyDelays(t *testing.T) {
 	}
 }
 
-func TestOverlappingWritesConflict(t *testing.T) {
+func TestOverlappingWriteToTheSameResourceIsRejected(t *testing.T) {
 	const write = `logs PutMetricFilter {"logGroupName": "a"}`
 	l := New(nil)
 	var same, other string

@@ -14,7 +14,7 @@ type Resource struct {
 func (s *Server) Resources() []Resource {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.settle()
+	s.completeDueOperations()
 	var all []Resource
 	for at, r := range s.resources {
 		all = append(all, Resource{at.region, at.typeName, at.id, clone(r.model).(map[string]any)})
@@ -26,7 +26,7 @@ func (s *Server) Resources() []Resource {
 func (s *Server) Resource(region, typeName, id string) map[string]any {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.settle()
+	s.completeDueOperations()
 	if r := s.resources[resourceKey{region, typeName, id}]; r != nil {
 		return clone(r.model).(map[string]any)
 	}
@@ -56,6 +56,6 @@ func (s *Server) Put(region, typeName string, model map[string]any) (id string, 
 func (s *Server) Remove(region, typeName, id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.settle()
+	s.completeDueOperations()
 	delete(s.resources, resourceKey{region, typeName, id})
 }

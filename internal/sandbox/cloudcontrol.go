@@ -30,8 +30,8 @@ func (s *Sandbox) newCloudControl() *cloudcontrol.Server {
 	return cloudcontrol.New(o)
 }
 
-// upstreamLimit is the timeout of the sandbox's internal requests.
-const upstreamLimit = 10 * time.Second
+// upstreamTimeout is the timeout of the sandbox's internal requests.
+const upstreamTimeout = 10 * time.Second
 
 // upstreamModel reads a resource from moto and returns its properties in Cloud Control's format. It
 // returns nil if the resource does not exist or package model does not support its type. A result
@@ -45,7 +45,7 @@ func (s *Sandbox) upstreamModel(region, typ, id string) map[string]any {
 	if s.kind != Moto {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(s.life, upstreamLimit)
+	ctx, cancel := context.WithTimeout(s.life, upstreamTimeout)
 	defer cancel()
 	config := s.upstreamConfig(region)
 	config.HTTPClient = smithyhttp.ClientDoFunc(s.serveInternal)

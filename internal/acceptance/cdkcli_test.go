@@ -88,7 +88,7 @@ func takeResults(t *testing.T, c *Cloud, output string) map[string]string {
 	return results
 }
 
-func TestDefaultValidationRules(t *testing.T) {
+func TestViolationOfCDKValidationRuleStopsDeploy(t *testing.T) {
 	c := startProject(t, "policy.js")
 	c.Run(0, "diff", "Dev/Good", "--app", "node policy.js")
 

@@ -17,14 +17,14 @@ var (
 	behavior     = flag.String("behavior-version", "4", "behavior version of the histories")
 )
 
-// TestEverydayWork deploys random sequences of commits to the apps in testdata/everyday, as a user
-// who follows all the advice that the program prints. After each successful deploy, the resources
-// must match a first deploy of the same commit, and no data may be lost without the user's
-// approval.
+// TestRandomAppEditsMatchAFreshDeployAndKeepData deploys random sequences of commits to the apps in
+// testdata/everyday, as a user who follows all the advice that the program prints. After each
+// successful deploy, the resources must match a first deploy of the same commit, and no data may be
+// lost without the user's approval.
 //
 // The account also holds other copies of the app, which no command may affect. Each sequence ends
 // by declaring resources with names that those copies already use, and then destroying the app.
-func TestEverydayWork(t *testing.T) {
+func TestRandomAppEditsMatchAFreshDeployAndKeepData(t *testing.T) {
 	tier.Require(t, tier.Full)
 	apps := everydayApps(t)
 	for i, app := range apps {

@@ -24,7 +24,7 @@ func TestOneStageDeploysAndDestroysCleanly(t *testing.T) {
 	checkEmpty(t, c.Dev)
 }
 
-func TestRelease(t *testing.T) {
+func TestAppDeploysUpdatesAndDestroysAcrossTwoAccounts(t *testing.T) {
 	tier.Require(t, tier.Full)
 	c := Start(t)
 	run := func(exitCode int, command, app string, flags ...string) string {

@@ -52,7 +52,7 @@ func complaints(args ...string) string {
 
 // Package cdksupport must classify every command, flag and flag value of the cdk CLI. Using one of
 // them must cause an error or warning if and only if its class is Reported.
-func TestSupportTableCoversCDKCommandsAndFlags(t *testing.T) {
+func TestEveryCDKCommandAndFlagIsAcceptedOrReportedAsUnsupported(t *testing.T) {
 	type options map[string]struct{ Choices []string }
 	var registry struct {
 		GlobalOptions options
@@ -90,7 +90,7 @@ func TestSupportTableCoversCDKCommandsAndFlags(t *testing.T) {
 
 // cdk.json has no schema, so the test extracts the names of settings from the cdk CLI's source: the
 // settings that the CLI reads, and the settings that its flags override.
-func TestSupportTableCoversCDKSettings(t *testing.T) {
+func TestEveryCDKJSONSettingHasASupportStatus(t *testing.T) {
 	code := string(installed(t, "aws-cdk/lib/index.js"))
 	read := regexp.MustCompile(`ettings\d*\??\.get\(\["(\w+)"`).FindAllStringSubmatch(code, -1)
 	_, literal, _ := strings.Cut(code, "function commandLineArgumentsToSettings(")
@@ -106,7 +106,7 @@ func TestSupportTableCoversCDKSettings(t *testing.T) {
 
 // Package cdksupport must classify every field in the CDK's manifest schemas. Fields nested in an
 // ignored or unsupported field are exempt.
-func TestSupportTableCoversManifestFields(t *testing.T) {
+func TestEveryCDKManifestFieldHasASupportStatus(t *testing.T) {
 	reference := regexp.MustCompile(`#/definitions/(\w+)`)
 	for _, file := range []string{"cloud-assembly", "assets", "validation-report"} {
 		var schema struct {

@@ -156,7 +156,7 @@ func (u *user) follow(c commit, output string, refused bool) bool {
 	if !maps.Equal(moves, u.moves) || deletions != len(u.deletions) {
 		return true
 	}
-	if m := commandAdvice.FindStringSubmatch(output); m != nil && u.takeBack(c, m[1]) {
+	if m := commandAdvice.FindStringSubmatch(output); m != nil && u.importRetained(c, m[1]) {
 		return true
 	}
 	if m := destroyAdvice.FindStringSubmatch(output); m != nil {
@@ -177,9 +177,9 @@ func (u *user) follow(c commit, output string, refused bool) bool {
 	return len(u.consented) > consents
 }
 
-// takeBack runs a suggested import of a retained data store, unless its dry run finds that the
+// importRetained runs a suggested import of a retained data store, unless its dry run finds that the
 // store differs from the template.
-func (u *user) takeBack(c commit, command string) bool {
+func (u *user) importRetained(c commit, command string) bool {
 	for _, flag := range []string{"--dry-run", "--yes"} {
 		output, code := u.execute(u.env.app.assembly(dev, c.edits), append(strings.Fields(strings.ReplaceAll(command, "'", "")), flag))
 		if code != 0 {

@@ -36,7 +36,7 @@ func TestSuggestedCommandsGetTheRunsFlags(t *testing.T) {
 
 // The test finds every suggested cdkd-action command in the source code. Each must parse after
 // Inputs.Complete has added all possible flags.
-func TestPrintedCommandsParse(t *testing.T) {
+func TestCommandsSuggestedInMessagesAreValid(t *testing.T) {
 	in := advice.Inputs{
 		App:   [][2]string{{"--app", "cdk.out"}, {"--working-directory", "infra"}, {"--context", "a=b"}, {"--region", "eu-west-1"}, {"--behavior-version", "3"}},
 		Role:  "arn:aws:iam::111122223333:role/deploy",

@@ -79,7 +79,7 @@ func adoptInternalTypes(p *types.Package) {
 
 func isInternal(path string) bool { return slices.Contains(strings.Split(path, "/"), "internal") }
 
-func TestTypesBehindAliasesAreCompared(t *testing.T) {
+func TestAPICheckDetectsBreakingChangesBehindTypeAliases(t *testing.T) {
 	const original = `type T struct{ A int }; func (*T) M() {}`
 	for _, tt := range []struct {
 		name, moved string

@@ -49,7 +49,7 @@ func TestAlarmMonitoringResumesAfterUpgrade(t *testing.T) {
 
 // The earlier release was killed while it monitored alarms after a deploy. The deploy's new queue
 // was already in use and may hold messages, so a rollback must not delete it.
-func TestRollbackOfAMonitoredReleaseRetainsItsQueue(t *testing.T) {
+func TestRollbackAfterInterruptedAlarmMonitoringKeepsNewQueue(t *testing.T) {
 	scenarioNamed("monitored").forEachBucket(t, func(a *account) {
 		a.wantExit(2, rollback.command)
 		a.wantResources("App-Pointer=App-Queue", "App-Queue", "renamed", "settings-1")

@@ -44,7 +44,7 @@ func TestOlderCommitIsStillRefusedAfterUpgrade(t *testing.T) {
 	})
 }
 
-func TestRecordedOwnerAndVersion(t *testing.T) {
+func TestOldStateRejectsOtherRepositoryAndMissingBehaviorVersion(t *testing.T) {
 	scenario{name: "owned", since: fourthRelease, marker: `"repositoryId"`, write: func(a *account) {
 		a.inWorkflow("c1")
 		a.wantExit(0, "deploy --app v1")

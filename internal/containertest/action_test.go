@@ -37,7 +37,7 @@ const (
 
 var built = flag.Bool("built", false, "take the images "+slim+" and "+full+" as they are")
 
-func TestAction(t *testing.T) {
+func TestActionRunsInDocker(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	if err := runner.Engine(t.Context()); err != nil {
 		t.Skipf("needs a Docker engine: %v", err)
@@ -81,8 +81,8 @@ func TestAction(t *testing.T) {
 	t.Run("previews", testPreviews)
 	t.Run("a pipeline across many runs", testPipeline)
 	t.Run("repairs from the manual workflow", testRepairs)
-	t.Run("a container that outlives its client is waited for", testOutlived)
-	t.Run("table", testTable)
+	t.Run("the post step waits after the docker client is killed", testPostStepWaitsForContainer)
+	t.Run("interrupted deploys", testInterruptedDeploys)
 	t.Run("a second signal, on a terminal", testSecondSignal)
 	if *figures {
 		t.Run("figures", testFigures)

@@ -19,9 +19,9 @@ var (
 	artifactsDir = flag.String("artifacts-dir", "", "the directory with the release's archives")
 )
 
-// TestRelease deploys the example app with each of a release's three actions: the default action,
-// slim and setup.
-func TestRelease(t *testing.T) {
+// TestReleasedActionsDeployTheExampleApp deploys the example app with each of a release's three
+// actions: the default action, slim and setup.
+func TestReleasedActionsDeployTheExampleApp(t *testing.T) {
 	if *released == "" {
 		t.Skip("runs with -released")
 	}

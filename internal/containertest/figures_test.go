@@ -24,9 +24,9 @@ const measured = 30
 // resources is cancelled.
 func testFigures(t *testing.T) {
 	var first, exit []time.Duration
-	w := works[slices.IndexFunc(works, func(w work) bool { return w.queues == 48 })]
+	w := operations[slices.IndexFunc(operations, func(w operation) bool { return w.queues == 48 })]
 	for range measured {
-		s := &scene{awsAccount: newAccountWith(t, sandbox.Options{}, place), t: t}
+		s := &scene{awsAccount: newAccountWith(t, sandbox.Options{}, lambdaRegion), t: t}
 		s.writeApp(w, "cdk.out")
 		s.SetLatency("sqs", "CreateQueue", 500*time.Millisecond)
 		step := s.startUse(t, s.use(full, "cdk.out", map[string]string{"stacks": stack}))
@@ -36,7 +36,7 @@ func testFigures(t *testing.T) {
 		}
 		first = append(first, time.Since(step.Started()))
 		cancel()
-		s.awaitWork(step, w)
+		s.awaitOperation(step, w)
 		step.Cancel()
 		r := wait(t, step)
 		if r.ExitCode != 130 || r.Conclusion != runner.Cancelled {

@@ -46,28 +46,28 @@ func testPreviews(t *testing.T) {
 	}
 	p.succeed(p.push(7, "opened", ""))
 	p.succeed(p.push(8, "opened", ""))
-	p.wantState(8, "Deployed 3 stacks", "**URL:** <https://")
+	p.wantOnlyComment(8, "Deployed 3 stacks", "**URL:** <https://")
 	for _, name := range p.S3.Buckets() {
 		if strings.HasPrefix(name, "preview-") {
 			p.S3.PutObject(name, "upload", []byte("data"))
 		}
 	}
 	p.succeed(p.push(7, "synchronize", "no-queue key"))
-	p.wantState(7, "Deployed 3 stacks: 1 deleted, 1 replaced", "**URL:** <https://")
+	p.wantOnlyComment(7, "Deployed 3 stacks: 1 deleted, 1 replaced", "**URL:** <https://")
 
 	p.AddFault(sandbox.Fault{Action: "UpdateFunctionCode", Count: 1, Status: 400, Code: "CodeStorageExceededException"})
 	if log, err := p.push(8, "synchronize", "rename"); err == nil {
 		t.Fatalf("want a failed deploy:\n%s", log)
 	}
-	p.wantState(8, "Deploy of `Preview-8-Api` failed")
+	p.wantOnlyComment(8, "Deploy of `Preview-8-Api` failed")
 
 	p.succeed(p.push(7, "synchronize", "no-queue key rename ssl"))
 
 	p.closeAtOnce(7, 8)
 	p.succeed(p.push(7, "reopened", "no-queue key"))
-	p.wantState(7, "Deployed 3 stacks", "**URL:** <https://")
+	p.wantOnlyComment(7, "Deployed 3 stacks", "**URL:** <https://")
 	p.succeed(p.act(t, p.repo, previewWorkflow, "schedule", "{}"))
-	p.wantState(7, "Deployed 3 stacks")
+	p.wantOnlyComment(7, "Deployed 3 stacks")
 	p.closeAtOnce(7)
 	// live records whether the latest successful deployment of each GitHub environment is still
 	// active. GitHub itself deactivates the earlier deployments.
@@ -201,15 +201,15 @@ func (p *previews) closeAtOnce(numbers ...int) {
 			if log, err := p.event(number, "closed", repository); err != nil {
 				p.t.Errorf("close %d: %v\n%s", number, err, log)
 			}
-			p.wantState(number, "Destroyed 3 stacks")
+			p.wantOnlyComment(number, "Destroyed 3 stacks")
 		})
 	}
 	runs.Wait()
 }
 
-// wantState checks that a pull request has exactly one comment, and that the comment contains all
+// wantOnlyComment checks that a pull request has exactly one comment, and that the comment contains all
 // of texts. A second comment would show an outdated result.
-func (p *previews) wantState(number int, texts ...string) {
+func (p *previews) wantOnlyComment(number int, texts ...string) {
 	p.t.Helper()
 	if comments := p.hub.Comments(repository, number); len(comments) != 1 {
 		p.t.Errorf("pull request %d has the comments %+v, want one", number, comments)

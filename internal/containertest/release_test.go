@@ -10,7 +10,7 @@ import (
 const module = "github.com/org/cdkd-action"
 
 // Demo and test code must not be in the binary that users run with their credentials.
-func TestReleaseHasNoSandbox(t *testing.T) {
+func TestReleaseBuildExcludesTheAWSEmulator(t *testing.T) {
 	isSandbox := func(pkg string) bool {
 		return strings.HasPrefix(pkg, module+"/internal/sandbox") || strings.HasPrefix(pkg, "github.com/sivchari/kumo")
 	}

@@ -47,8 +47,8 @@ func testSecondSignal(t *testing.T) {
 		for _, c := range cases {
 			t.Run(c.command, func(t *testing.T) {
 				t.Parallel()
-				s := &scene{awsAccount: newAccountWith(t, sandbox.Options{}, place), t: t}
-				w := work{queues: 4}
+				s := &scene{awsAccount: newAccountWith(t, sandbox.Options{}, lambdaRegion), t: t}
+				w := operation{queues: 4}
 				if c.command == "rollback" {
 					w.resources = object{"Bad": object{"Type": "AWS::SNS::Topic", "DependsOn": []string{"Queue01", "Queue02", "Queue03", "Queue04"}, "Properties": object{}}}
 				}
@@ -59,7 +59,7 @@ func testSecondSignal(t *testing.T) {
 				s.ClearLog()
 				held := s.AddFault(sandbox.Fault{Service: "sqs", Action: c.action, Nth: 2, Hold: true, Drop: true})
 				p := s.startTerminal(append([]string{c.command}, c.args...)...)
-				p.until(func() bool { return s.asked(1, "sqs", c.action, sandbox.Held) })
+				p.until(func() bool { return s.hasCalls(1, "sqs", c.action, sandbox.Held) })
 				p.signal()
 				p.until(func() bool { return strings.Contains(p.log(), "interrupted: starting no new") })
 				second := time.Now()

@@ -51,14 +51,14 @@ func bundledApps(t *testing.T) []entry {
 // but whose assembly does not list the asset.
 const assetBucket = "corpus-assets"
 
-// given makes up values for the template parameters that a user would have to supply, as with
+// requiredParameters makes up values for the template parameters that a user would have to supply, as with
 // CloudFormation: parameters without a default, and parameters whose default the template's Rules
 // reject.
-func given(stacks []*assembly.Stack) map[string]string {
+func requiredParameters(stacks []*assembly.Stack) map[string]string {
 	values := map[string]string{}
 	for _, s := range stacks {
 		for _, p := range s.Template.Parameters {
-			if _, ruled := particular[p.Name]; p.Default == nil || ruled && p.Default == "" {
+			if _, ruled := formattedValues[p.Name]; p.Default == nil || ruled && p.Default == "" {
 				values[s.Name+":"+p.Name] = valueFor(p)
 			}
 		}
@@ -66,8 +66,8 @@ func given(stacks []*assembly.Stack) map[string]string {
 	return values
 }
 
-// particular holds values for parameters that require a specific format.
-var particular = map[string]string{
+// formattedValues holds values for parameters that require a specific format.
+var formattedValues = map[string]string{
 	"AdminUserEmail":     "somebody@example.com",
 	"InstanceURI":        "https://corpus.service-now.com",
 	"SecretArn":          "arn:aws:secretsmanager:us-east-1:123456789012:secret:corpus",
@@ -75,7 +75,7 @@ var particular = map[string]string{
 }
 
 func valueFor(p *template.Parameter) string {
-	if v, ok := particular[p.Name]; ok {
+	if v, ok := formattedValues[p.Name]; ok {
 		return v
 	}
 	if allowed, ok := p.Declaration.Value("AllowedValues").([]any); ok && len(allowed) > 0 {

@@ -22,7 +22,7 @@ const assemblies = 578
 
 // docs/corpus.md is generated from the lists of exceptions in lists_test.go, and must be up to
 // date.
-func TestDocs(t *testing.T) {
+func TestCorpusPageIsUpToDate(t *testing.T) {
 	path := filepath.Join("..", "..", "docs", "corpus.md")
 	want := page(t)
 	if *update {
@@ -35,7 +35,7 @@ func TestDocs(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(want, string(got)); diff != "" {
-		t.Errorf("docs/corpus.md differs from the lists; write it with go test ./internal/corpus -run TestDocs -update (-want +got):\n%s", diff)
+		t.Errorf("docs/corpus.md differs from the lists; write it with go test ./internal/corpus -run TestCorpusPageIsUpToDate -update (-want +got):\n%s", diff)
 	}
 	if outside.WholeCorpus() {
 		if n := len(entries(t)); n != assemblies {

@@ -29,7 +29,7 @@ import (
 
 // Each assembly is deployed, verified with the AWS CLI, redeployed without changes, checked for
 // drift, updated and destroyed. Only retained resources may remain.
-func TestLifecycle(t *testing.T) {
+func TestCorpusAppsDeployUpdateAndDestroy(t *testing.T) {
 	tier.Require(t, tier.Full)
 	corpus := entries(t)
 	if *enforce {
@@ -75,7 +75,7 @@ func TestLifecycle(t *testing.T) {
 			})
 		}
 		for _, e := range corpus {
-			if why := leftOut(e); why != "" {
+			if why := skipReason(e); why != "" {
 				tally.add("left out: " + why)
 				continue
 			}
@@ -102,7 +102,7 @@ func TestLifecycle(t *testing.T) {
 	if n := tally.n["passed"]; n < 40 {
 		t.Errorf("%d assemblies passed, want at least 40", n)
 	}
-	for _, typ := range firstTypes {
+	for _, typ := range commonTypes {
 		if covered["sdk"][typ] == 0 {
 			t.Errorf("want an assembly that creates %s through the SDK", typ)
 		}
@@ -121,8 +121,8 @@ func TestExampleAppsDeployUpdateAndDestroy(t *testing.T) {
 	}
 }
 
-// firstTypes lists the types that most apps use.
-var firstTypes = []string{
+// commonTypes lists the types that most apps use.
+var commonTypes = []string{
 	"AWS::CloudWatch::Alarm",
 	"AWS::DynamoDB::Table",
 	"AWS::Events::Rule",
@@ -147,7 +147,7 @@ var firstTypes = []string{
 	"AWS::StepFunctions::StateMachine",
 }
 
-func leftOut(e entry) string {
+func skipReason(e entry) string {
 	switch {
 	case e.fixture():
 		return "fixture"
@@ -212,9 +212,9 @@ func (l *lab) setUp(t *testing.T, ctx context.Context, e entry) (stacks []*assem
 		t.Fatal(err)
 	}
 	l.bootstrap(t, a.Stacks)
-	values := given(a.Stacks)
+	values := requiredParameters(a.Stacks)
 	seeded = putParameters(t, l.s, a.Stacks, values, true)
-	l.s.Handle("*", answering(t, dir))
+	l.s.Handle("*", customResourceHandler(t, dir))
 	return a.Stacks, engine.DeployOptions{
 		Selection: engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}, Parameters: values,
 		ResourceTimeout: time.Minute, Concurrency: 8, StackConcurrency: 4,
@@ -237,7 +237,7 @@ func (l *lab) lifecycle(t *testing.T, e entry) []resource {
 	selection := deploy.Selection
 	l.plan(t, ctx, deploy)
 	run, err := l.restricted(t, selection, permission.Deploy).Deploy(ctx, deploy)
-	if fault := unlike(run, err, result.Success); fault != "" {
+	if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
 		t.Fatalf("deploy: %s", fault)
 	}
 	lap("deploy")
@@ -249,14 +249,14 @@ func (l *lab) lifecycle(t *testing.T, e entry) []resource {
 	}
 	if !testing.Short() {
 		lists := listings(made, func(resource) bool { return true })
-		for _, fault := range append(l.cli.look(lists, foreign), l.cli.inspect(made)...) {
+		for _, fault := range append(l.cli.checkListings(lists, foreign), l.cli.inspect(made)...) {
 			t.Errorf("after the deploy: %s", fault)
 		}
 		lap("look")
 	}
 	before := len(l.s.Log())
 	run, err = l.restricted(t, selection, permission.Deploy).Deploy(ctx, deploy)
-	if fault := unlike(run, err, result.NoChange); fault != "" {
+	if fault := unexpectedOutcome(run, err, result.NoChange); fault != "" {
 		t.Errorf("second deploy: %s", fault)
 	}
 	for _, r := range l.s.Log()[before:] {
@@ -281,7 +281,7 @@ func (l *lab) lifecycle(t *testing.T, e entry) []resource {
 		Selection: selection, RemoveProtection: true,
 		ResourceTimeout: time.Minute, Concurrency: 8, StackConcurrency: 4,
 	})
-	if fault := unlike(run, err, result.Success); fault != "" {
+	if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
 		t.Fatalf("destroy: %s", fault)
 	}
 	lap("destroy")
@@ -291,7 +291,7 @@ func (l *lab) lifecycle(t *testing.T, e entry) []resource {
 	kept := func(r resource) bool {
 		return plan.Keeps(plan.DeletionPolicy(r.row.ResourceType, r.row.Properties, r.row.DeletionPolicy))
 	}
-	for _, fault := range l.cli.look(listings(made, kept), foreign) {
+	for _, fault := range l.cli.checkListings(listings(made, kept), foreign) {
 		t.Errorf("after the destroy: %s", fault)
 	}
 	l.checkResourceStacks(t, made, kept)
@@ -327,16 +327,16 @@ func (l *lab) checkRejections(t *testing.T) {
 			continue
 		}
 		counts[r.Action+"/"+r.Rejection.Code]++
-		if r.Rejection.Source == strict.ModelSource || r.Rejection.Source == authorize.Source && !l.withheld(r.Resource, r.Rejection.Message) {
+		if r.Rejection.Source == strict.ModelSource || r.Rejection.Source == authorize.Source && !l.isExpectedDenial(r.Resource, r.Rejection.Message) {
 			t.Errorf("%s:%s: %s", r.Service, r.Action, r.Rejection.Message)
 		}
 	}
 	t.Logf("rejected by the strict sandbox: %v", counts)
 }
 
-// unlike returns "" if a run ended with the wanted outcome, and a description of its failures and
+// unexpectedOutcome returns "" if a run ended with the wanted outcome, and a description of its failures and
 // changes if not.
-func unlike(run *result.Run, err error, want result.Outcome) string {
+func unexpectedOutcome(run *result.Run, err error, want result.Outcome) string {
 	if err == nil && run.Outcome == want {
 		return ""
 	}
@@ -379,7 +379,7 @@ func recorded(t *testing.T, ctx context.Context, e *engine.Engine) (all []resour
 			if elsewhere := r.text("Region"); elsewhere != "" && r.row.ResourceType == "AWS::SNS::Subscription" {
 				r.region = elsewhere // a cross-region subscription is in its topic's region
 			}
-			if r.made() {
+			if r.isPhysical() {
 				all = append(all, r)
 			}
 		}

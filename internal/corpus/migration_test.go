@@ -24,17 +24,17 @@ import (
 	"github.com/org/cdkd-action/internal/timescale"
 )
 
-var migrationSeed = flag.Int("migration-seed", 1, "selects the assemblies of TestMigrationSample")
+var migrationSeed = flag.Int("migration-seed", 1, "selects the assemblies of TestSampledAppsMigrateFromCloudFormationAndBack")
 
 const migrationSample = 50
 
 // Each app in a sample of the corpus is imported from CloudFormation, deployed without changes, and
 // exported back. A dry run may reject the app because of a documented limitation, but if the dry
 // run passes, the real command must succeed.
-func TestMigrationSample(t *testing.T) {
+func TestSampledAppsMigrateFromCloudFormationAndBack(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Setenv("CDKD_CORPUS_ALL", "true")
-	corpus := slices.DeleteFunc(entries(t), func(e entry) bool { return leftOut(e) != "" })
+	corpus := slices.DeleteFunc(entries(t), func(e entry) bool { return skipReason(e) != "" })
 	rank := func(e entry) string { return fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, *migrationSeed, e.Name))) }
 	slices.SortFunc(corpus, func(a, b entry) int { return strings.Compare(rank(a), rank(b)) })
 	corpus = slices.DeleteFunc(corpus, func(e entry) bool { return !regexp.MustCompile(os.Getenv("CDKD_CORPUS_ONLY")).MatchString(e.Name) })
@@ -82,15 +82,15 @@ func (l *lab) migrate(t *testing.T, e entry) error {
 	if _, err := newEngine(t, l.s, nil).ImportStacks(ctx, in, nil); err != nil {
 		t.Fatalf("import: %v", err)
 	}
-	l.untouched(t, "the import")
+	l.wantNoResourceChanges(t, "the import")
 	for _, r := range recorded(t, ctx, newEngine(t, l.s, nil)) {
 		n := slices.IndexFunc(created, func(c resource) bool { return c.stack == r.stack && c.region == r.region && c.logicalID == r.logicalID })
-		if was := created[n].row.PhysicalID; was != r.row.PhysicalID && !slices.Contains(twoIDs, r.row.ResourceType) {
+		if was := created[n].row.PhysicalID; was != r.row.PhysicalID && !slices.Contains(typesWithTwoIDForms, r.row.ResourceType) {
 			t.Errorf("%s was created as %s", r, was)
 		}
 	}
 	run, err := newEngine(t, l.s, nil).Deploy(ctx, deploy)
-	if fault := unlike(run, err, result.NoChange); fault != "" {
+	if fault := unexpectedOutcome(run, err, result.NoChange); fault != "" {
 		t.Fatalf("deploy after the import: %s", fault)
 	}
 
@@ -113,9 +113,9 @@ func (l *lab) migrate(t *testing.T, e entry) error {
 	return nil
 }
 
-// twoIDs lists the types whose physical ID may differ after an import, because their provider
+// typesWithTwoIDForms lists the types whose physical ID may differ after an import, because their provider
 // accepts CloudFormation's form of the ID as well as its own.
-var twoIDs = []string{
+var typesWithTwoIDForms = []string{
 	"AWS::CloudWatch::AnomalyDetector", "AWS::EC2::SecurityGroupIngress", "AWS::ElasticLoadBalancingV2::ListenerCertificate",
 	"AWS::IAM::UserToGroupAddition",
 }
@@ -130,7 +130,7 @@ func (l *lab) startInCloudFormation(t *testing.T, ctx context.Context, e entry) 
 	deploy.Selection = only(deploy.Assembly, stacks...)
 	deploy.Exclusively, deploy.ResourceTimeout = true, 5*time.Minute
 	run, err := newEngine(t, l.s, nil).Deploy(ctx, deploy)
-	if fault := unlike(run, err, result.Success); fault != "" {
+	if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
 		t.Fatalf("deploy: %s", fault)
 	}
 	for _, s := range stacks {

@@ -33,7 +33,7 @@ const bucket = "corpus-state"
 // lists_test.go. Any error or warning that is not listed as expected fails the test.
 func TestCorpusAssembliesPlanAsFirstDeploy(t *testing.T) { planEach(t, entries(t)) }
 
-func TestPlanBundledApps(t *testing.T) { planEach(t, bundledApps(t)) }
+func TestExampleAppsPlanAsFirstDeploy(t *testing.T) { planEach(t, bundledApps(t)) }
 
 func planEach(t *testing.T, apps []entry) {
 	accounts := accounts{t: t, running: map[string]*sandbox.Sandbox{}}
@@ -42,14 +42,14 @@ func planEach(t *testing.T, apps []entry) {
 		for _, e := range apps {
 			t.Run(e.Name, func(t *testing.T) {
 				t.Parallel()
-				tally.add(judge(t, e, planAll(t, &accounts, e)))
+				tally.add(checkPlanResult(t, e, planAll(t, &accounts, e)))
 			})
 		}
 	})
 	tally.print(t)
 }
 
-func TestExceptionListsMatchCorpus(t *testing.T) {
+func TestExceptionListsNameOnlyExistingAssemblies(t *testing.T) {
 	if !outside.WholeCorpus() {
 		t.Skip("runs with CDKD_CORPUS_ALL=true")
 	}
@@ -79,9 +79,9 @@ func listed() iter.Seq[string] {
 	}
 }
 
-// judge checks the error from planning an assembly against the expected failures in lists_test.go.
+// checkPlanResult checks the error from planning an assembly against the expected failures in lists_test.go.
 // It returns the category under which the assembly is counted in the test's log.
-func judge(t *testing.T, e entry, err error) string {
+func checkPlanResult(t *testing.T, e entry, err error) string {
 	says := ""
 	if err != nil {
 		says = err.Error()
@@ -174,7 +174,7 @@ func planAll(t *testing.T, accounts *accounts, e entry) error {
 			}
 		}
 		sandbox := accounts.get(id)
-		values := given(stacks)
+		values := requiredParameters(stacks)
 		putParameters(t, sandbox, stacks, values, false)
 		var names []string
 		for _, s := range stacks {
@@ -293,7 +293,7 @@ func putParameters(t *testing.T, s *sandbox.Sandbox, stacks []*assembly.Stack, v
 			}
 		}
 		if deploying {
-			names = slices.DeleteFunc(names, func(name string) bool { return makes(stacks, name) })
+			names = slices.DeleteFunc(names, func(name string) bool { return declaresSSMParameter(stacks, name) })
 		}
 		for _, name := range names {
 			_, err := ssm.NewFromConfig(config).PutParameter(context.Background(), &ssm.PutParameterInput{
@@ -311,8 +311,8 @@ func putParameters(t *testing.T, s *sandbox.Sandbox, stacks []*assembly.Stack, v
 	return put
 }
 
-// makes reports whether one of the stacks declares an SSM parameter resource with the given name.
-func makes(stacks []*assembly.Stack, name string) bool {
+// declaresSSMParameter reports whether one of the stacks declares an SSM parameter resource with the given name.
+func declaresSSMParameter(stacks []*assembly.Stack, name string) bool {
 	for _, s := range stacks {
 		for _, r := range s.Template.Resources {
 			if r.Type == "AWS::SSM::Parameter" && r.Properties.String("Name") == name {

@@ -85,11 +85,11 @@ func (l *lab) caller(t *testing.T, selection engine.Selection, purpose permissio
 
 var dataRead = regexp.MustCompile(`(?i)secretsmanager:GetSecretValue|ssm:GetParameter |s3:GetObject`)
 
-// withheld reports whether an access denial is expected. The generated read-only policies
+// isExpectedDenial reports whether an access denial is expected. The generated read-only policies
 // deliberately omit actions that read data, such as secretsmanager:GetSecretValue. A denial is
 // expected if a policy's notes name both the action and subject, which is a resource type or an SSM
 // parameter.
-func (l *lab) withheld(subject, denial string) bool {
+func (l *lab) isExpectedDenial(subject, denial string) bool {
 	action := dataRead.FindString(denial)
 	subject = strings.TrimRight(subject, ":0123456789") // strip an SSM parameter's version
 	return action != "" && slices.ContainsFunc(l.notes, func(note string) bool {
@@ -123,7 +123,7 @@ func (l *lab) recoverAndRemove(t *testing.T, e entry, nth int) bool {
 	}
 	l.plan(t, ctx, deploy)
 	run, err := l.restricted(t, deploy.Selection, permission.Deploy).Deploy(ctx, deploy)
-	if fault := unlike(run, err, result.Success); fault != "" {
+	if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
 		for _, stack := range run.Stacks {
 			if slices.ContainsFunc(stack.Failures, func(f result.Failure) bool { return slices.Contains(unrecoverable, f.Type) }) {
 				return false
@@ -139,7 +139,7 @@ func (l *lab) recoverAndRemove(t *testing.T, e entry, nth int) bool {
 	// the stacks that import from it.
 	deploy.GiveUpExports = true
 	run, err = l.restricted(t, deploy.Selection, permission.Deploy).Deploy(ctx, deploy)
-	if fault := unlike(run, err, result.Success); fault != "" {
+	if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
 		t.Errorf("removal: %s", fault)
 	}
 	return true

@@ -8,9 +8,9 @@ import (
 	"github.com/org/cdkd-action/engine/result"
 )
 
-// ofTheAccount matches predicted failures that are due to the sandbox, which lacks the existing
+// causedBySandbox matches predicted failures that are due to the sandbox, which lacks the existing
 // resources that apps refer to.
-var ofTheAccount = regexp.MustCompile(`does not exist|^logging needs a CloudWatch role`)
+var causedBySandbox = regexp.MustCompile(`does not exist|^logging needs a CloudWatch role`)
 
 // checkPredictions fails the test if a plan predicts that a deploy will fail, since the apps are
 // known to work. Predicted failures that are caused by the test's account rather than by the app
@@ -20,7 +20,7 @@ func checkPredictions(t *testing.T, e entry, s *result.Stack) {
 		report := t.Errorf
 		// An SSM parameter's name may be reported as taken, because putParameters also creates
 		// parameters that the app itself declares.
-		if ofTheAccount.MatchString(r.Message) || r.Type == "AWS::SSM::Parameter" {
+		if causedBySandbox.MatchString(r.Message) || r.Type == "AWS::SSM::Parameter" {
 			report = t.Logf
 		}
 		report("%s: %s: %s.%s: %s", r.Kind, e.Name, r.Stack, r.LogicalID, r.Message)

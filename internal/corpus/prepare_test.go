@@ -34,10 +34,10 @@ func prepare(t *testing.T, s *sandbox.Sandbox, dir string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	move(t, files)
+	retarget(t, files)
 	for _, file := range files {
 		if strings.HasSuffix(file, ".assets.json") {
-			fill(t, s, file)
+			createMissingAssets(t, s, file)
 		}
 	}
 	a, err := assembly.Read(to)
@@ -48,7 +48,7 @@ func prepare(t *testing.T, s *sandbox.Sandbox, dir string) string {
 		if m := stack.Assets; m != nil && filepath.Base(m.File) == assembly.ManifestFile { // a CDK v1 assembly
 			s.S3.AddBucket("cdk-hnb659fds-assets-"+account+"-us-east-1", "us-east-1", "")
 			for _, f := range m.Files {
-				invent(t, filepath.Join(m.Dir, f.Path), f.Packaging == "zip")
+				createPlaceholder(t, filepath.Join(m.Dir, f.Path), f.Packaging == "zip")
 			}
 		}
 	}
@@ -57,8 +57,8 @@ func prepare(t *testing.T, s *sandbox.Sandbox, dir string) string {
 
 var environment = regexp.MustCompile(`aws://(\d+)/`)
 
-// move rewrites an assembly for the sandbox's account and region.
-func move(t *testing.T, files []string) {
+// retarget rewrites an assembly for the sandbox's account and region.
+func retarget(t *testing.T, files []string) {
 	t.Helper()
 	var others []string
 	text := map[string][]byte{}
@@ -87,7 +87,7 @@ func move(t *testing.T, files []string) {
 	}
 }
 
-func fill(t *testing.T, s *sandbox.Sandbox, manifest string) {
+func createMissingAssets(t *testing.T, s *sandbox.Sandbox, manifest string) {
 	t.Helper()
 	text, err := os.ReadFile(manifest)
 	if err != nil {
@@ -110,7 +110,7 @@ func fill(t *testing.T, s *sandbox.Sandbox, manifest string) {
 			path = "asset." + id
 			source["path"] = path
 		}
-		invent(t, filepath.Join(filepath.Dir(manifest), path), source["packaging"] == "zip")
+		createPlaceholder(t, filepath.Join(filepath.Dir(manifest), path), source["packaging"] == "zip")
 		destinations, _ := f.(map[string]any)["destinations"].(map[string]any)
 		for _, d := range destinations {
 			d := d.(map[string]any)
@@ -131,8 +131,8 @@ func fill(t *testing.T, s *sandbox.Sandbox, manifest string) {
 	}
 }
 
-// invent creates a placeholder for a missing file or directory.
-func invent(t *testing.T, path string, folder bool) {
+// createPlaceholder creates a placeholder for a missing file or directory.
+func createPlaceholder(t *testing.T, path string, folder bool) {
 	t.Helper()
 	if _, err := os.Stat(path); err == nil {
 		return
@@ -172,9 +172,9 @@ func archive(t *testing.T) []byte {
 	return b.Bytes()
 }
 
-// answering returns a custom resource handler that provides every attribute that the assembly
+// customResourceHandler returns a custom resource handler that provides every attribute that the assembly
 // references.
-func answering(t *testing.T, dir string) sandbox.Handler {
+func customResourceHandler(t *testing.T, dir string) sandbox.Handler {
 	asked := map[string]map[string]any{}
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".template.json") {

@@ -251,10 +251,10 @@ func picks(names ...string) func(resource) any {
 	return func(r resource) any { return r.pick(names...) }
 }
 
-// holds returns "" if got contains everything in want, and otherwise describes the first mismatch.
+// firstMismatch returns "" if got contains everything in want, and otherwise describes the first mismatch.
 // Lists may be in any order. Scalars are compared as text, because APIs differ in the types they
 // use. A JSON string in got, such as a policy document, is parsed if want is an object or list.
-func holds(want, got any) string {
+func firstMismatch(want, got any) string {
 	if want == nil {
 		return ""
 	}
@@ -274,7 +274,7 @@ func holds(want, got any) string {
 			return fmt.Sprintf("want %s, got %s", value.JSON(want), value.JSON(got))
 		}
 		for name, w := range want.All() {
-			if fault := holds(w, o.Value(name)); fault != "" {
+			if fault := firstMismatch(w, o.Value(name)); fault != "" {
 				return name + ": " + fault
 			}
 		}
@@ -285,7 +285,7 @@ func holds(want, got any) string {
 			list = []any{got}
 		}
 		for _, w := range want {
-			if !slices.ContainsFunc(list, func(g any) bool { return holds(w, g) == "" }) {
+			if !slices.ContainsFunc(list, func(g any) bool { return firstMismatch(w, g) == "" }) {
 				return fmt.Sprintf("want %s among %s", value.JSON(w), value.JSON(got))
 			}
 		}
@@ -298,7 +298,7 @@ func holds(want, got any) string {
 	g, ok := value.Text(got)
 	if !ok || !sameText(w, g) {
 		if o, err := value.Parse([]byte(w)); err == nil && !ok {
-			return holds(o, got)
+			return firstMismatch(o, got)
 		}
 		return fmt.Sprintf("want %q, got %s", w, value.JSON(got))
 	}

@@ -59,14 +59,14 @@ func checkLimitations(t *testing.T, name string, warnings []string) {
 
 // The newest version of every production stack can be planned as a first deploy, and causes no
 // incorrect warning.
-func TestProductionPlans(t *testing.T) {
+func TestProductionStacksPlanWithoutFalseWarnings(t *testing.T) {
 	tier.Require(t, tier.Full)
 	for _, stack := range outside.Production(t) {
 		t.Run(stack.Name, func(t *testing.T) {
 			a := startProduction(t, stack, sandbox.Kumo)
 			a.checkOut(t, stack.Steps[len(stack.Steps)-1], nil)
 			run, err := a.diff(t)
-			if fault := unlike(run, err, result.Success); fault != "" {
+			if fault := unexpectedOutcome(run, err, result.Success); fault != "" {
 				t.Fatal(fault)
 			}
 			s := run.Stacks[0]
@@ -88,7 +88,7 @@ func TestProductionPlans(t *testing.T) {
 
 // The test deploys consecutive versions of each production stack. For each update, the plan must
 // show the changed values, the deploy must succeed, and the next plan must be empty.
-func TestProductionUpdates(t *testing.T) {
+func TestProductionStackUpdatesShowTheirDiffAndDeploy(t *testing.T) {
 	tier.Require(t, tier.Full)
 	t.Setenv("MOTO_ACM_VALIDATION_WAIT", "0")
 	var tally tally
@@ -103,10 +103,10 @@ func TestProductionUpdates(t *testing.T) {
 func replay(t *testing.T, stack outside.Stack, tally *tally) {
 	a := startProduction(t, stack, sandbox.Moto)
 	a.createNetwork(t)
-	a.Handle("*", answering(t, filepath.Dir(stack.Steps[0].Template)))
+	a.Handle("*", customResourceHandler(t, filepath.Dir(stack.Steps[0].Template)))
 	for i, step := range stack.Steps {
 		want := func(command string, run *result.Run, err error, outcome result.Outcome) {
-			if fault := unlike(run, err, outcome); fault != "" {
+			if fault := unexpectedOutcome(run, err, outcome); fault != "" {
 				t.Fatalf("step %d: %s: %s", i+1, command, fault)
 			}
 		}

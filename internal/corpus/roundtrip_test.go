@@ -45,25 +45,25 @@ var roundTrips = []string{
 // two. With -update or CDKD_CORPUS_ALL=true, all are tested.
 var sampled = []string{"cdk-aws-iam-managed-policy", "cdk-aws-lambda-event-sources-kinesiswithdlq", "cdk-aws-ssm-import-parameter", "sp-sfn-sns-cdk-src"}
 
-// A round counts the results of migrating one assembly from CloudFormation and back.
-type round struct {
+// A migrationCounts counts the results of migrating one assembly from CloudFormation and back.
+type migrationCounts struct {
 	stacks, resources int
 	// taken counts the resources imported from CloudFormation. reverted counts the resources whose
 	// drift was found and reverted.
 	taken, reverted int
 	// During the export, CloudFormation imports some resources and recreates the others. imported
-	// and anew count the two groups.
-	imported, anew int
+	// and recreated count the two groups.
+	imported, recreated int
 }
 
-func (r round) line(name string) string {
-	return fmt.Sprintf("| %s | %d | %d | %d | %d | %d | %d |", name, r.stacks, r.resources, r.taken, r.reverted, r.imported, r.anew)
+func (r migrationCounts) line(name string) string {
+	return fmt.Sprintf("| %s | %d | %d | %d | %d | %d | %d |", name, r.stacks, r.resources, r.taken, r.reverted, r.imported, r.recreated)
 }
 
 // Stacks are imported from CloudFormation without changing any resource, and a deploy then has no
 // changes. The test modifies resources directly, and drift detection must find and revert exactly
 // those modifications. The stacks are then exported back to CloudFormation unchanged.
-func TestRoundTrip(t *testing.T) {
+func TestImportedStacksRevertDriftAndExportUnchanged(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	corpus, names := entries(t), sampled
 	if outside.WholeCorpus() || *update {
@@ -72,9 +72,9 @@ func TestRoundTrip(t *testing.T) {
 	// The sandbox's strict validation is off, because moto's CloudFormation generates role names
 	// that are too long for IAM.
 	lab := &lab{s: start(t, sandbox.Options{Upstream: sandbox.Moto}), dirty: true}
-	var all round
+	var all migrationCounts
 	lines := []string{"| Assembly | Stacks | Resources | Imported | Drift found and reverted | Exported | Recreated by CloudFormation |", "| --- | ---:| ---:| ---:| ---:| ---:| ---:|"}
-	want, err := os.ReadFile(roundTripped)
+	want, err := os.ReadFile(countsFile)
 	if err != nil && !*update {
 		t.Fatal(err)
 	}
@@ -84,28 +84,28 @@ func TestRoundTrip(t *testing.T) {
 		}
 		t.Run(e.Name, func(t *testing.T) {
 			r := lab.roundTrip(t, e)
-			all = round{all.stacks + r.stacks, all.resources + r.resources, all.taken + r.taken, all.reverted + r.reverted, all.imported + r.imported, all.anew + r.anew}
+			all = migrationCounts{all.stacks + r.stacks, all.resources + r.resources, all.taken + r.taken, all.reverted + r.reverted, all.imported + r.imported, all.recreated + r.recreated}
 			line := r.line(e.Name)
 			lines = append(lines, line)
 			t.Log(line)
 			if !*update && !slices.Contains(strings.Split(string(want), "\n"), line) {
-				t.Errorf("%s says something else; write it with -run TestRoundTrip -update", roundTripped)
+				t.Errorf("%s says something else; write it with -run TestImportedStacksRevertDriftAndExportUnchanged -update", countsFile)
 			}
 		})
 	}
 	if *update && !t.Failed() && all.stacks >= len(roundTrips) {
 		text := strings.Join(append(lines, all.line("all")), "\n") + "\n"
-		if err := os.WriteFile(roundTripped, []byte(text), 0o644); err != nil {
+		if err := os.WriteFile(countsFile, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-// roundTripped is the golden file with the number of imported, reverted and exported resources of
+// countsFile is the golden file with the number of imported, reverted and exported resources of
 // each assembly.
-var roundTripped = filepath.Join("testdata", "roundtrips.md")
+var countsFile = filepath.Join("testdata", "roundtrips.md")
 
-func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
+func (l *lab) roundTrip(t *testing.T, e entry) (r migrationCounts) {
 	ctx, cancel := context.WithTimeout(timescale.Faster(t.Context(), 100), 2*time.Minute)
 	defer cancel()
 	l.clean(t, ctx)
@@ -114,14 +114,14 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	values := given(a.Stacks)
+	values := requiredParameters(a.Stacks)
 	putParameters(t, l.s, a.Stacks, values, true)
 	if _, err := newEngine(t, l.s, nil).PublishAssets(ctx, engine.Selection{Assembly: dir, Selection: assembly.Selection{All: true}}); err != nil {
 		t.Fatal(err)
 	}
 	stacks := slices.DeleteFunc(a.Stacks, func(s *assembly.Stack) bool { return resources(s) == 0 })
 	for _, s := range stacks {
-		l.form(t, ctx, s, values)
+		l.createStack(t, ctx, s, values)
 		r.stacks++
 		r.resources += resources(s)
 	}
@@ -143,23 +143,23 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
 		}
 		r.taken += i.Count(engine.ImportDone)
 	}
-	l.untouched(t, "taking over")
+	l.wantNoResourceChanges(t, "taking over")
 
 	deployed := func() {
 		t.Helper()
 		l.s.ClearLog()
 		run, err := newEngine(t, l.s, nil).Deploy(ctx, engine.DeployOptions{Selection: only(dir, stacks...), Parameters: values})
-		if fault := unlike(run, err, result.NoChange); fault != "" {
+		if fault := unexpectedOutcome(run, err, result.NoChange); fault != "" {
 			t.Errorf("deploy: %s", fault)
 		}
-		l.untouched(t, "a deploy of what was there")
+		l.wantNoResourceChanges(t, "a deploy of what was there")
 	}
 	deployed()
 	// moto's CloudFormation does not attach a user's managed policies, so revert that drift first.
 	if e.Name == "cdk-aws-iam-managed-policy" {
-		l.drifted(t, ctx, result.DriftRevert, map[string][]string{"aws-cdk-iam-managed-policy MyUserDC45028B": {"ManagedPolicyArns"}})
+		l.checkDrift(t, ctx, result.DriftRevert, map[string][]string{"aws-cdk-iam-managed-policy MyUserDC45028B": {"ManagedPolicyArns"}})
 	}
-	l.drifted(t, ctx, result.DriftDetect, nil)
+	l.checkDrift(t, ctx, result.DriftDetect, nil)
 
 	want := map[string][]string{}
 	for _, made := range recorded(t, ctx, newEngine(t, l.s, nil)) {
@@ -172,9 +172,9 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
 			want[made.stack+" "+made.logicalID] = []string{c.property}
 		}
 	}
-	l.drifted(t, ctx, result.DriftDetect, want)
-	l.drifted(t, ctx, result.DriftRevert, want)
-	l.drifted(t, ctx, result.DriftDetect, nil)
+	l.checkDrift(t, ctx, result.DriftDetect, want)
+	l.checkDrift(t, ctx, result.DriftRevert, want)
+	l.checkDrift(t, ctx, result.DriftDetect, nil)
 	r.reverted = len(want)
 	deployed()
 
@@ -197,9 +197,9 @@ func (l *lab) roundTrip(t *testing.T, e entry) (r round) {
 			}
 		}
 		r.imported += x.Count(engine.ExportImported)
-		r.anew += x.Count(engine.ExportCreated)
+		r.recreated += x.Count(engine.ExportCreated)
 	}
-	l.untouched(t, "the export", "PutRolePolicy", "DeleteRolePolicy") // the export recreates inline policies
+	l.wantNoResourceChanges(t, "the export", "PutRolePolicy", "DeleteRolePolicy") // the export recreates inline policies
 	if refs, err := newEngine(t, l.s, nil).StateList(ctx); err != nil || len(refs) > 0 {
 		t.Errorf("still recorded: %v, %v", refs, err)
 	}
@@ -226,8 +226,8 @@ func only(dir string, stacks ...*assembly.Stack) engine.Selection {
 	return s
 }
 
-// form creates a stack with CloudFormation.
-func (l *lab) form(t *testing.T, ctx context.Context, s *assembly.Stack, values map[string]string) {
+// createStack creates a stack with CloudFormation.
+func (l *lab) createStack(t *testing.T, ctx context.Context, s *assembly.Stack, values map[string]string) {
 	t.Helper()
 	config := l.s.Config()
 	config.Region, config.RetryMaxAttempts = regionOf(s), 1
@@ -247,8 +247,8 @@ func (l *lab) form(t *testing.T, ctx context.Context, s *assembly.Stack, values 
 	}
 }
 
-// untouched fails the test if a logged request changed a resource, unless its action is in except.
-func (l *lab) untouched(t *testing.T, what string, except ...string) {
+// wantNoResourceChanges fails the test if a logged request changed a resource, unless its action is in except.
+func (l *lab) wantNoResourceChanges(t *testing.T, what string, except ...string) {
 	t.Helper()
 	for _, r := range l.s.Log() {
 		own := r.Service == "cloudformation" || r.Service == "s3" && strings.HasPrefix(r.Resource, bucket+"/")
@@ -258,9 +258,9 @@ func (l *lab) untouched(t *testing.T, what string, except ...string) {
 	}
 }
 
-// drifted detects or reverts drift, and checks the drifted properties against want, which is keyed
+// checkDrift detects or reverts drift, and checks the drifted properties against want, which is keyed
 // by stack and logical ID.
-func (l *lab) drifted(t *testing.T, ctx context.Context, mode result.DriftMode, want map[string][]string) {
+func (l *lab) checkDrift(t *testing.T, ctx context.Context, mode result.DriftMode, want map[string][]string) {
 	t.Helper()
 	run := newEngine(t, l.s, nil).Drift(ctx, engine.DriftOptions{Recorded: engine.RecordSelection{All: true}, Mode: mode})
 	if run.Message != "" {

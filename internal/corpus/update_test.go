@@ -27,7 +27,7 @@ func (l *lab) update(t *testing.T, ctx context.Context, dir string, deploy engin
 	}
 	tagAll(t, dir)
 	run, err := l.restricted(t, deploy.Selection, permission.Deploy).Deploy(ctx, deploy)
-	if fault := unlike(run, err, result.Success); fault != "" && run.Outcome != result.NoChange {
+	if fault := unexpectedOutcome(run, err, result.Success); fault != "" && run.Outcome != result.NoChange {
 		t.Errorf("update: %s", fault)
 		return
 	}
@@ -40,7 +40,7 @@ func (l *lab) update(t *testing.T, ctx context.Context, dir string, deploy engin
 		}
 	}
 	run, err = l.restricted(t, deploy.Selection, permission.Deploy).Deploy(ctx, deploy)
-	if fault := unlike(run, err, result.NoChange); fault != "" {
+	if fault := unexpectedOutcome(run, err, result.NoChange); fault != "" {
 		t.Errorf("deploy after the update: %s", fault)
 	}
 }

@@ -21,7 +21,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestDemo(t *testing.T) {
+func TestDemoRunsToCompletionAndReportsItsResults(t *testing.T) {
 	tier.Require(t, tier.Full)
 	for name, verbose := range map[string]bool{"default": false, "verbose": true} {
 		t.Run(name, func(t *testing.T) {

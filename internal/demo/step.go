@@ -19,8 +19,8 @@ type want struct {
 	outcome string // "" accepts any outcome
 }
 
-// An ending is a step's actual result.
-type ending struct {
+// A stepResult is a step's actual result.
+type stepResult struct {
 	exit     int
 	outputs  map[string]string
 	requests int // number of AWS requests
@@ -28,8 +28,8 @@ type ending struct {
 	err      error
 }
 
-// A running is a workflow step whose process has been started.
-type running struct {
+// A runningStep is a workflow step whose process has been started.
+type runningStep struct {
 	s       *show
 	cmd     *exec.Cmd
 	outputs string
@@ -39,15 +39,15 @@ type running struct {
 }
 
 // step runs the program as a workflow step and checks how it ends.
-func (s *show) step(ctx context.Context, w want, command, app string, stacks ...string) (ending, error) {
+func (s *show) step(ctx context.Context, w want, command, app string, stacks ...string) (stepResult, error) {
 	r, err := s.start(ctx, command, app, stacks...)
 	if err != nil {
-		return ending{}, err
+		return stepResult{}, err
 	}
 	return s.check(r.wait(), w)
 }
 
-func (s *show) check(e ending, w want) (ending, error) {
+func (s *show) check(e stepResult, w want) (stepResult, error) {
 	err := e.err
 	if err == nil && (e.exit != w.exit || w.outcome != "" && e.outputs["outcome"] != w.outcome) {
 		fmt.Fprint(s.out, e.log)
@@ -57,7 +57,7 @@ func (s *show) check(e ending, w want) (ending, error) {
 }
 
 // start starts the program with the environment and files that a runner provides.
-func (s *show) start(ctx context.Context, command, app string, stacks ...string) (*running, error) {
+func (s *show) start(ctx context.Context, command, app string, stacks ...string) (*runningStep, error) {
 	files, err := os.MkdirTemp(s.dir, "step-")
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (s *show) start(ctx context.Context, command, app string, stacks ...string)
 	if err := os.WriteFile(event, []byte(s.github.event()), 0o600); err != nil {
 		return nil, err
 	}
-	r := &running{s: s, outputs: filepath.Join(files, "output"), before: len(s.aws.Log())}
+	r := &runningStep{s: s, outputs: filepath.Join(files, "output"), before: len(s.aws.Log())}
 	for _, f := range []string{"output", "summary", "state"} {
 		if err := os.WriteFile(filepath.Join(files, f), nil, 0o600); err != nil {
 			return nil, err
@@ -126,13 +126,13 @@ func forRunner(line string) bool {
 }
 
 // wait waits for the step to end.
-func (r *running) wait() ending {
+func (r *runningStep) wait() stepResult {
 	r.copied.Wait()
 	err := r.cmd.Wait()
 	if failed := (*exec.ExitError)(nil); err != nil && !errors.As(err, &failed) {
-		return ending{err: fmt.Errorf("run %s: %w", r.s.program, err)}
+		return stepResult{err: fmt.Errorf("run %s: %w", r.s.program, err)}
 	}
-	e := ending{exit: r.cmd.ProcessState.ExitCode(), outputs: map[string]string{}, requests: len(r.s.aws.Log()) - r.before, log: r.log.String()}
+	e := stepResult{exit: r.cmd.ProcessState.ExitCode(), outputs: map[string]string{}, requests: len(r.s.aws.Log()) - r.before, log: r.log.String()}
 	text, err := os.ReadFile(r.outputs)
 	if err != nil {
 		e.err = err

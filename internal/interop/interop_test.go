@@ -55,7 +55,7 @@ func buckets(t *testing.T) []string {
 
 // Every object that the cdkd CLI wrote passes this project's format checks. Parsing and rewriting
 // an object changes nothing except a state file's schema version.
-func TestCdkdObjectsRoundTrip(t *testing.T) {
+func TestCdkdCLIStateIsUnchangedByParsingAndRewriting(t *testing.T) {
 	kinds := map[string]int{}
 	for _, bucket := range buckets(t) {
 		eachObject(t, bucket, func(key string, body []byte) {
@@ -94,8 +94,8 @@ func TestCdkdObjectsRoundTrip(t *testing.T) {
 	}
 }
 
-// world returns an engine and a sandbox whose state bucket is loaded from a directory.
-func world(t *testing.T, bucket string) (*engine.Engine, *sandbox.Sandbox) {
+// engineWithBucket returns an engine and a sandbox whose state bucket is loaded from a directory.
+func engineWithBucket(t *testing.T, bucket string) (*engine.Engine, *sandbox.Sandbox) {
 	t.Helper()
 	aws, err := sandbox.Start(t.Context(), sandbox.Options{Upstream: sandbox.None, Stored: stateshape.Watch(t, t.Name(), stateBucket)})
 	if err != nil {
@@ -163,7 +163,7 @@ func TestDeployContinuesFromCdkdState(t *testing.T) {
 	} {
 		bucket, app := filepath.Join(root, tt.bucket), filepath.Join(root, tt.assembly)
 		t.Run(tt.bucket, func(t *testing.T) {
-			e, aws := world(t, bucket)
+			e, aws := engineWithBucket(t, bucket)
 			if run := deploy(t, e, app); run.Outcome != result.NoChange {
 				t.Errorf("the deploy ended %s: %+v; want no change", run.Outcome, run.Stacks)
 			}
@@ -252,10 +252,10 @@ func outputNames(t *testing.T, app string) map[string]bool {
 }
 
 // The cdkd CLI's histories and locks are read without loss.
-func TestReadsHistoriesAndLocks(t *testing.T) {
+func TestCdkdCLIRunHistoriesAndLocksAreReadWithoutLoss(t *testing.T) {
 	read := map[string]int{}
 	for _, bucket := range buckets(t) {
-		e, _ := world(t, bucket)
+		e, _ := engineWithBucket(t, bucket)
 		eachObject(t, bucket, func(key string, body []byte) {
 			folder, name := filepath.Split(key)
 			parts := strings.Split(folder, "/")
@@ -311,7 +311,7 @@ func object(t *testing.T, b []byte) (o map[string]any) {
 // update.
 func TestRemovalPolicyChangeMakesNoCalls(t *testing.T) {
 	root := outside.Interop(t)
-	e, aws := world(t, filepath.Join(root, "mutate/53-bucket"))
+	e, aws := engineWithBucket(t, filepath.Join(root, "mutate/53-bucket"))
 	run := deploy(t, e, filepath.Join(root, "mutate/assembly-4rp"))
 	if run.Outcome != result.Success || run.Stacks[0].Counts.Updated != 1 {
 		t.Errorf("the deploy ended %s: %+v; want success with one update", run.Outcome, run.Stacks[0])

@@ -28,7 +28,7 @@ import (
 // BenchmarkAssetArchive compares how fast cdkd-action and the cdk CLI zip and upload a directory of
 // npm packages.
 func BenchmarkAssetArchive(b *testing.B) {
-	modules, g := acceptance.Modules(b), assetGround(b)
+	modules, g := acceptance.Modules(b), assetTestbed(b)
 	endpoint, received := discardUploads(b, g.aws)
 	env := append(g.aws.Env(), "AWS_ENDPOINT_URL="+endpoint, "PATH="+os.Getenv("PATH"), "HOME="+b.TempDir(),
 		"CDK_DISABLE_CLI_TELEMETRY=true", "CDK_DISABLE_VERSION_CHECK=true")
@@ -63,7 +63,7 @@ func BenchmarkAssetArchive(b *testing.B) {
 // stack's deploy.
 func BenchmarkAssetAfterSlowStack(b *testing.B) {
 	const slow = 30 * time.Second
-	program := assetGround(b).program
+	program := assetTestbed(b).program
 	var samples []sample
 	for b.Loop() {
 		dir := b.TempDir()
@@ -90,7 +90,7 @@ func BenchmarkAssetAfterSlowStack(b *testing.B) {
 	b.ReportMetric(float64(median(samples).wall)/float64(slow), "x-longer")
 }
 
-func assetGround(b *testing.B) *testbed {
+func assetTestbed(b *testing.B) *testbed {
 	program, err := build(b.Context(), b.TempDir())
 	must(b, err)
 	g, err := prepare(b.Context(), program, b.TempDir(), 0, sandbox.Kumo)

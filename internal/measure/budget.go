@@ -11,20 +11,20 @@ import (
 // budget is the measured value. Do not raise a budget without a reason.
 type budget struct{ requests, chain int }
 
-// budgets holds the limits for each run, by name. TestRoundTripBudgets checks the round trips on a
-// virtual clock. It turns off the reads for the drift baseline, because a rate limit spaces them
-// out, which makes them look sequential.
+// budgets holds the limits for each run, by name. TestSequentialRoundTripsStayWithinBudget checks
+// the round trips on a virtual clock. It turns off the reads for the drift baseline, because a rate
+// limit spaces them out, which makes them look sequential.
 var budgets = map[string]budget{
 	// A first deploy takes 11 round trips, or up to 13 if state saves are still in progress when
 	// the last resource finishes.
-	first.name: {requests: 183, chain: 13},
-	same.name:  {requests: 10, chain: 3},
+	first.name:    {requests: 183, chain: 13},
+	noChange.name: {requests: 10, chain: 3},
 	// Two of the requests, which run concurrently with others, clean up old S3 versions of the lock
 	// file.
-	eight.name: {requests: 42, chain: 8},
-	one.name:   {requests: 21, chain: 8},
+	updateEight.name: {requests: 42, chain: 8},
+	updateOne.name:   {requests: 21, chain: 8},
 	// 40 of the requests check that the run still holds its lock, before it deletes a data store.
-	gone.name: {requests: 120, chain: 11},
+	destroyAll.name: {requests: 120, chain: 11},
 
 	// The budget allows for a second write of the rollback journal, which is needed if the first
 	// write was incomplete.
@@ -51,7 +51,7 @@ var budgets = map[string]budget{
 	"150 resources, no change":                   {requests: 10, chain: 4},
 }
 
-func hasBudget(c chapter) bool { return budgets[c.name] != budget{} }
+func hasBudget(c runSpec) bool { return budgets[c.name] != budget{} }
 
 // lastLedgerWrite returns log with only the last write of the create-token ledger,
 // create-tokens.json, because the number of those writes depends on the machine's load. The

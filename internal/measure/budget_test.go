@@ -12,22 +12,22 @@ import (
 	"github.com/org/cdkd-action/internal/tier"
 )
 
-func TestBudgets(t *testing.T) {
+func TestRequestCountsAndBinarySizeStayWithinBudget(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	program, err := build(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Run("size", func(t *testing.T) { holdSize(t, program) })
+	t.Run("size", func(t *testing.T) { checkBinarySize(t, program) })
 	t.Run("wide", func(t *testing.T) { testWideBudgets(t, program) })
 	t.Run("scale", func(t *testing.T) { testRequestsGrowWithStacks(t, program) })
-	for _, chapters := range stories() {
-		if chapters[0].name == first.name || !slices.ContainsFunc(chapters, hasBudget) {
+	for _, specs := range scenarios() {
+		if specs[0].name == first.name || !slices.ContainsFunc(specs, hasBudget) {
 			continue
 		}
-		t.Run(chapters[0].name, func(t *testing.T) {
+		t.Run(specs[0].name, func(t *testing.T) {
 			t.Parallel()
-			err := story(t.Context(), program, chapters, func(c chapter, s sample) {
+			err := runScenario(t.Context(), program, specs, func(c runSpec, s sample) {
 				counted, limit := lastLedgerWrite(needed(s.log)), budgets[c.name].requests
 				t.Logf("%s: %d requests, %s", c.name, len(counted), mb(s.peak))
 				if hasBudget(c) && len(counted) > limit {
@@ -49,7 +49,7 @@ func testWideBudgets(t *testing.T, program string) {
 		t.Fatal(err)
 	}
 	defer g.close()
-	play := func(c chapter) sample {
+	play := func(c runSpec) sample {
 		t.Helper()
 		s, err := g.play(t.Context(), c)
 		if err != nil {
@@ -67,10 +67,10 @@ func testWideBudgets(t *testing.T, program string) {
 		list(&text, log)
 		t.Errorf("%s: %d requests, want at most %d:\n%s", name, len(log), want.requests, &text)
 	}
-	for _, c := range []chapter{first, same} {
+	for _, c := range []runSpec{first, noChange} {
 		s := play(c)
 		within(c.name, budgets[c.name], s)
-		if i := slices.IndexFunc(s.log, isNameLookup); c.name == same.name && i >= 0 {
+		if i := slices.IndexFunc(s.log, isNameLookup); c.name == noChange.name && i >= 0 {
 			t.Errorf("%s: %s %s looks a name up", c.name, s.log[i].Service, s.log[i].Action)
 		}
 	}
@@ -78,16 +78,16 @@ func testWideBudgets(t *testing.T, program string) {
 	// Fill the history to measure that case.
 	g.aws.SetLatency("", "", 0)
 	for range 20 {
-		play(same)
+		play(noChange)
 	}
 	g.aws.SetLatency("", "", latency)
-	for _, c := range []chapter{same, eight, one, gone} {
+	for _, c := range []runSpec{noChange, updateEight, updateOne, destroyAll} {
 		within(c.name+", after many runs", budgets[c.name], play(c))
 	}
 }
 
-// holdSize checks the binary's size budget, and that it is built with the Dockerfile's flags.
-func holdSize(t *testing.T, program string) {
+// checkBinarySize checks the binary's size budget, and that it is built with the Dockerfile's flags.
+func checkBinarySize(t *testing.T, program string) {
 	t.Helper()
 	binary, err := os.ReadFile(program)
 	if err != nil {

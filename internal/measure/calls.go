@@ -16,7 +16,7 @@ import (
 // commands lists the runs whose requests -calls prints. Each run starts from the state that the
 // previous run left. A run without a name is not printed, such as the failed update that only sets
 // up the rollback.
-var commands = []chapter{
+var commands = []runSpec{
 	{name: "deploy, first", command: "deploy", app: wide},
 	{name: "deploy, no change", command: "deploy", app: wide},
 	{name: "diff", command: "diff", app: changed},
@@ -27,7 +27,7 @@ var commands = []chapter{
 	{name: "destroy", command: "destroy", app: changed},
 }
 
-var stateCommands = []chapter{
+var stateCommands = []runSpec{
 	{command: "deploy", app: wide},
 	{name: "state info", command: "state info", app: wide},
 	{name: "state show", command: "state show", app: wide},
@@ -39,18 +39,18 @@ var stateCommands = []chapter{
 
 // calls runs each command once and prints its AWS requests and how many are sequential.
 func calls(ctx context.Context, out io.Writer, program string) error {
-	for _, chapters := range [][]chapter{commands, stateCommands} {
-		if err := callsOf(ctx, out, program, chapters); err != nil {
+	for _, specs := range [][]runSpec{commands, stateCommands} {
+		if err := callsOf(ctx, out, program, specs); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func callsOf(ctx context.Context, out io.Writer, program string, chapters []chapter) error {
+func callsOf(ctx context.Context, out io.Writer, program string, specs []runSpec) error {
 	var logs [][]sandbox.Request
 	header := table.Row{"48 resources"}
-	err := story(ctx, program, chapters, func(c chapter, s sample) {
+	err := runScenario(ctx, program, specs, func(c runSpec, s sample) {
 		if c.name != "" {
 			header, logs = append(header, c.name), append(logs, s.log)
 		}

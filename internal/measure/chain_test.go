@@ -10,7 +10,7 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-func TestCriticalPath(t *testing.T) {
+func TestCriticalPathIsLongestChainOfSequentialRequests(t *testing.T) {
 	type span struct {
 		name       string
 		start, end int
@@ -21,10 +21,10 @@ func TestCriticalPath(t *testing.T) {
 		want string
 	}{
 		{"nothing was sent", nil, ""},
-		{"one", []span{{"a", 0, 10}}, "a"},
+		{"one request", []span{{"a", 0, 10}}, "a"},
 		{"concurrent requests count once", []span{{"a", 0, 10}, {"b", 1, 11}, {"c", 2, 9}}, "c"},
 		{"one after the other", []span{{"a", 0, 10}, {"b", 10, 20}, {"c", 21, 30}}, "a b c"},
-		{"an overlap is no sequence", []span{{"a", 0, 10}, {"b", 9, 20}, {"c", 20, 30}}, "a c"},
+		{"overlapping requests are not sequential", []span{{"a", 0, 10}, {"b", 9, 20}, {"c", 20, 30}}, "a c"},
 		{"the longest of several", []span{{"a", 0, 10}, {"x", 0, 50}, {"b", 11, 20}, {"c", 21, 30}, {"y", 51, 60}}, "a b c y"},
 		{"ordered by response time", []span{{"c", 21, 30}, {"b", 11, 20}, {"a", 0, 10}}, "a b c"},
 	} {

@@ -13,22 +13,22 @@ import (
 const document = "docs/performance.md"
 
 // publish writes the table of results to docs/performance.md.
-func publish(chapters []chapter, samples map[string][]sample) error {
-	listed := slices.DeleteFunc(slices.Clone(chapters), func(c chapter) bool { return c.unlisted })
+func publish(specs []runSpec, samples map[string][]sample) error {
+	listed := slices.DeleteFunc(slices.Clone(specs), func(c runSpec) bool { return c.unlisted })
 	return rewrite(document, "measured", summary(listed, samples))
 }
 
 // summary renders the results as the Markdown table for docs/performance.md.
-func summary(chapters []chapter, samples map[string][]sample) string {
+func summary(specs []runSpec, samples map[string][]sample) string {
 	t := table.NewWriter()
 	t.AppendHeader(table.Row{"Scenario", "Time", "Requests", "CPU", "Memory"})
-	for _, c := range chapters {
+	for _, c := range specs {
 		m := median(samples[c.name])
 		t.AppendRow(table.Row{c.name, fmt.Sprintf("%.1f s", m.wall.Seconds()), len(m.log), ms(m.cpu), mb(m.peak)})
 	}
-	runs := samples[chapters[0].name]
+	runs := samples[specs[0].name]
 	return t.RenderMarkdown() + fmt.Sprintf("\n\nThe first request leaves %s after the process starts. Behavior version: %d. Runs per row: %d.",
-		ms(median(runs).first), chapters[0].behaviorVersion(), len(runs))
+		ms(median(runs).first), specs[0].behaviorVersion(), len(runs))
 }
 
 // rewrite replaces a marked section of a document with new figures.

@@ -17,7 +17,7 @@ type fleet struct {
 	others int
 }
 
-var crowdedBucket = []chapter{
+var crowdedBucket = []runSpec{
 	{name: "4 stacks, first deploy", command: "deploy", app: fleet{stacks: 4}, unlisted: true},
 	{name: "4 stacks beside 300 others, remove an output", command: "deploy", app: fleet{stacks: 4, noOutput: true, others: 300}},
 	{name: "4 stacks beside 300 others, add an output", command: "deploy", app: fleet{stacks: 4}, unlisted: true},

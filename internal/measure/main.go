@@ -29,7 +29,7 @@ func main() {
 	flag.IntVar(&o.repeat, "repeat", 5, "number of runs; the median of each figure is shown")
 	flag.BoolVar(&o.requests, "requests", false, "list the requests of the last run")
 	flag.BoolVar(&o.calls, "calls", false, "count the requests of each command instead")
-	flag.TextVar(o.only, "run", regexp.MustCompile(""), "run only the stories with a row that matches this expression")
+	flag.TextVar(o.only, "run", regexp.MustCompile(""), "run only the scenarios with a row that matches this expression")
 	flag.StringVar(&o.program, "program", "", "the binary to measure (default: build it)")
 	flag.BoolVar(&o.update, "update", false, "write the table to "+document+"; run from the repository root")
 	flag.Parse()
@@ -56,39 +56,39 @@ func report(ctx context.Context, out io.Writer, o options) error {
 	if o.calls {
 		return calls(ctx, out, program)
 	}
-	production, err := previewStories(os.Getenv("CDKD_PRODUCTION"))
+	production, err := previewScenarios(os.Getenv("CDKD_PRODUCTION"))
 	if err != nil {
 		return err
 	}
-	var told [][]chapter
-	for _, s := range append(stories(), production...) {
-		if slices.ContainsFunc(s, func(c chapter) bool { return o.only.MatchString(c.name) }) {
-			told = append(told, s)
+	var selected [][]runSpec
+	for _, s := range append(scenarios(), production...) {
+		if slices.ContainsFunc(s, func(c runSpec) bool { return o.only.MatchString(c.name) }) {
+			selected = append(selected, s)
 		}
 	}
-	if len(told) == 0 {
+	if len(selected) == 0 {
 		return fmt.Errorf("no scenario matches %q", o.only)
 	}
-	chapters := slices.Concat(told...)
+	specs := slices.Concat(selected...)
 	samples := map[string][]sample{}
 	for range repeat {
-		for _, s := range told {
-			err := story(ctx, program, s, func(c chapter, s sample) { samples[c.name] = append(samples[c.name], s) })
+		for _, s := range selected {
+			err := runScenario(ctx, program, s, func(c runSpec, s sample) { samples[c.name] = append(samples[c.name], s) })
 			if err != nil {
 				return err
 			}
 		}
 	}
-	fmt.Fprintln(out, summary(chapters, samples))
+	fmt.Fprintln(out, summary(specs, samples))
 	if o.requests {
-		for _, c := range chapters {
+		for _, c := range specs {
 			log := samples[c.name][repeat-1].log
 			fmt.Fprintf(out, "\n%s: %s\n", c.name, strings.Join(byAction(log, needed(log)), ", "))
 			list(out, log)
 		}
 	}
 	if o.update {
-		return publish(chapters, samples)
+		return publish(specs, samples)
 	}
 	return nil
 }

@@ -25,7 +25,7 @@ func BenchmarkPlan(b *testing.B) {
 	for _, n := range []int{500, 1000, 2000, 5000} {
 		for _, recorded := range []bool{false, true} {
 			b.Run(fmt.Sprintf("resources=%d/recorded=%t", n, recorded), func(b *testing.B) {
-				e, diff := web(b, n, recorded)
+				e, diff := meshEngine(b, n, recorded)
 				start := processorTime()
 				b.ReportAllocs()
 				for b.Loop() {
@@ -47,7 +47,7 @@ func BenchmarkPlan(b *testing.B) {
 // A plan's memory use is linear in the number of resources. BenchmarkPlan measures its time.
 func TestPlanMemoryIsLinear(t *testing.T) {
 	each := func(n int) float64 {
-		e, diff := web(t, n, true)
+		e, diff := meshEngine(t, n, true)
 		var before, after runtime.MemStats
 		if _, err := e.Diff(t.Context(), diff); err != nil { // warm the caches
 			t.Fatal(err)
@@ -78,8 +78,8 @@ func processorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// web returns an engine and diff options for a mesh app.
-func web(b testing.TB, n int, recorded bool) (*engine.Engine, engine.DiffOptions) {
+// meshEngine returns an engine and diff options for a mesh app.
+func meshEngine(b testing.TB, n int, recorded bool) (*engine.Engine, engine.DiffOptions) {
 	b.Helper()
 	m := mesh{resources: n, recorded: recorded}
 	aws, err := sandbox.Start(b.Context(), sandbox.Options{Upstream: m.upstream()})

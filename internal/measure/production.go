@@ -49,9 +49,9 @@ func previews(stacks []outside.Stack) (all []preview, err error) {
 	return all, nil
 }
 
-// previewStories returns a benchmark scenario for each of [largestStacks], whose templates are in
+// previewScenarios returns a benchmark scenario for each of [largestStacks], whose templates are in
 // dir. It returns none if dir is "".
-func previewStories(dir string) (all [][]chapter, err error) {
+func previewScenarios(dir string) (all [][]runSpec, err error) {
 	if dir == "" {
 		return nil, nil
 	}
@@ -61,15 +61,15 @@ func previewStories(dir string) (all [][]chapter, err error) {
 	}
 	selected, err := previews(stacks)
 	for _, p := range selected {
-		all = append(all, p.chapters())
+		all = append(all, p.specs())
 	}
 	return all, err
 }
 
-func (p preview) chapters() []chapter {
+func (p preview) specs() []runSpec {
 	pushed := p
 	pushed.revision++
-	return []chapter{
+	return []runSpec{
 		{name: p.name + " preview, first deploy", command: "deploy", app: p},
 		{name: p.name + " preview, code push", command: "deploy", app: pushed},
 		{name: p.name + " preview, sweep", command: "sweep", app: pushed},

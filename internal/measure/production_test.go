@@ -23,14 +23,14 @@ func productionPreviews(t *testing.T) []preview {
 	return all
 }
 
-func TestPreviewProfile(t *testing.T) {
+func TestProfiledPullRequestDeploysStayWithinRoundTripBudget(t *testing.T) {
 	tier.Require(t, tier.Full)
 	figures := table.NewWriter()
 	figures.AppendHeader(table.Row{"Scenario", "Time", "Requests", "Serial round trips"})
 	for _, p := range productionPreviews(t) {
 		t.Run(p.name, func(t *testing.T) {
-			runs := playAll(t, p.chapters()...)
-			for i, c := range p.chapters() {
+			runs := playAll(t, p.specs()...)
+			for i, c := range p.specs() {
 				figures.AppendRow(table.Row{c.name, fmt.Sprintf("%.1f s", runs[i].wall.Seconds()), len(runs[i].log), len(chain(runs[i].log))})
 			}
 			if updated, trips := count(runs[1], "UpdateFunctionCode"), len(chain(runs[1].log)); updated != 1 || trips > codePushBudgets[p.name] {

@@ -116,7 +116,7 @@ type sample struct {
 
 // run runs the program as a workflow step, and returns an error if the outcome is unexpected.
 // Rollback is disabled for runs that are meant to fail.
-func (g *testbed) run(ctx context.Context, c chapter, app string) (sample, error) {
+func (g *testbed) run(ctx context.Context, c runSpec, app string) (sample, error) {
 	files, err := os.MkdirTemp(g.dir, "step-")
 	if err != nil {
 		return sample{}, err

@@ -23,7 +23,7 @@ type profileRow struct {
 	Time, Bound time.Duration
 }
 
-func TestRealisticProfile(t *testing.T) {
+func TestProfiledAppsWaitForSimulatedProvisioning(t *testing.T) {
 	tier.Require(t, tier.Full)
 	rows := []profileRow{profile(t, "wide", wide)}
 	for _, app := range []shape{"serverless", "webapp", "ecs", "ec2", "cloudfront"} {
@@ -32,7 +32,7 @@ func TestRealisticProfile(t *testing.T) {
 	publishProfile(t, "chart", chart(rows))
 }
 
-func TestRealisticPreviewProfile(t *testing.T) {
+func TestProfiledProductionStacksWaitForSimulatedProvisioning(t *testing.T) {
 	tier.Require(t, tier.Full)
 	var rows []profileRow
 	for _, p := range productionPreviews(t) {
@@ -46,7 +46,7 @@ func profile(t *testing.T, name string, app source) profileRow {
 	for _, scale := range scales {
 		t.Run(fmt.Sprint(name, "@", scale), func(t *testing.T) {
 			model := newAWSModel(scale)
-			took := virtualGround(t, app).playVirtual(t, chapter{name: name, command: "deploy", app: app}, model).wall
+			took := virtualTestbed(t, app).playVirtual(t, runSpec{name: name, command: "deploy", app: app}, model).wall
 			bound := lowerBound(t, app, model)
 			t.Logf("lower bound: %s", bound)
 			if took < bound {

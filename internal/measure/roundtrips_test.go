@@ -11,10 +11,10 @@ import (
 )
 
 // playAll performs the runs in order on a virtual clock, and returns their measurements.
-func playAll(t *testing.T, chapters ...chapter) (samples []sample) {
+func playAll(t *testing.T, specs ...runSpec) (samples []sample) {
 	t.Helper()
-	g := virtualGround(t, chapters[0].app)
-	for _, c := range chapters {
+	g := virtualTestbed(t, specs[0].app)
+	for _, c := range specs {
 		samples = append(samples, g.playVirtual(t, c, nil))
 	}
 	return samples
@@ -29,18 +29,18 @@ func count(s sample, what string) (n int) {
 	return n
 }
 
-func TestRoundTripBudgets(t *testing.T) {
-	for _, story := range stories() {
-		if !slices.ContainsFunc(story, hasBudget) {
+func TestSequentialRoundTripsStayWithinBudget(t *testing.T) {
+	for _, scenario := range scenarios() {
+		if !slices.ContainsFunc(scenario, hasBudget) {
 			continue
 		}
-		t.Run(story[0].name, func(t *testing.T) {
+		t.Run(scenario[0].name, func(t *testing.T) {
 			tier.Require(t, tier.Integration)
-			if story[0].name != first.name {
+			if scenario[0].name != first.name {
 				tier.Require(t, tier.Full)
 			}
-			g := virtualGround(t, story[0].app)
-			for _, c := range story {
+			g := virtualTestbed(t, scenario[0].app)
+			for _, c := range scenario {
 				c.noBaseline = true
 				log := needed(g.playVirtual(t, c, nil).log)
 				if got, limit := len(chain(log)), budgets[c.name].chain; hasBudget(c) && got > limit {
@@ -59,7 +59,7 @@ func TestNameLookupsAddFewRoundTrips(t *testing.T) {
 	named := wide
 	named.named = true
 	play := func(a app) []sample {
-		return playAll(t, chapter{name: "plan", command: "diff", app: a}, chapter{name: "deploy", command: "deploy", app: a, noBaseline: true})
+		return playAll(t, runSpec{name: "plan", command: "diff", app: a}, runSpec{name: "deploy", command: "deploy", app: a, noBaseline: true})
 	}
 	without, with := play(wide), play(named)
 	for i, limit := range []int{2, 2} {
@@ -72,15 +72,15 @@ func TestNameLookupsAddFewRoundTrips(t *testing.T) {
 // Some create calls, such as CreateQueue, succeed on an existing resource with the same name.
 // Behavior version 4 first checks that the name is free, and version 2 does not, so comparing them
 // gives the cost of that check.
-func TestRejectingAdoptionAddsOneRoundTripToCreates(t *testing.T) {
+func TestNameConflictCheckAddsAtMostOneRoundTripToCreates(t *testing.T) {
 	tier.Require(t, tier.Integration)
 	named := wide
 	named.named = true
 	updated := named
 	updated.changed = 1
 	play := func(version int) []sample {
-		deploy := func(a app) chapter {
-			return chapter{name: "deploy", command: "deploy", app: a, noBaseline: true, version: version}
+		deploy := func(a app) runSpec {
+			return runSpec{name: "deploy", command: "deploy", app: a, noBaseline: true, version: version}
 		}
 		return playAll(t, deploy(named), deploy(named), deploy(updated))
 	}
@@ -92,7 +92,7 @@ func TestRejectingAdoptionAddsOneRoundTripToCreates(t *testing.T) {
 	}
 }
 
-func TestCancelUnlocksInTime(t *testing.T) {
+func TestCancelledDeployReleasesItsLockInTime(t *testing.T) {
 	for action, limit := range map[string]time.Duration{"GetResourceRequestStatus": time.Second, "CreateResource": signals.SealTarget} {
 		t.Run(action, func(t *testing.T) {
 			c := cancel
@@ -107,7 +107,7 @@ func TestCancelUnlocksInTime(t *testing.T) {
 }
 
 func TestDeploySavesDriftBaseline(t *testing.T) {
-	runs := playAll(t, first, same)
+	runs := playAll(t, first, noChange)
 	if n := count(runs[0], "PutObject lock.json"); n != 1 {
 		t.Errorf("the stack was locked %d times, want once", n)
 	}
@@ -131,13 +131,13 @@ func TestUnchangedStacksAddFewRoundTrips(t *testing.T) {
 
 func TestNestedStacksAreDestroyedConcurrently(t *testing.T) {
 	tier.Require(t, tier.Integration)
-	if n := len(chain(playAll(t, shape("nested").chapters()...)[2].log)); n > 34 {
+	if n := len(chain(playAll(t, shape("nested").specs()...)[2].log)); n > 34 {
 		t.Errorf("%d round trips, want at most 34", n)
 	}
 }
 
-func TestAssetBucketIsCheckedWhileStateIsConfirmed(t *testing.T) {
-	push := playAll(t, chapter{command: "deploy", app: services{0, "Service9"}}, chapter{command: "deploy", app: services{1, "Service9"}})[1]
+func TestAssetBucketIsCheckedConcurrentlyWithStateRead(t *testing.T) {
+	push := playAll(t, runSpec{command: "deploy", app: services{0, "Service9"}}, runSpec{command: "deploy", app: services{1, "Service9"}})[1]
 	starts := map[string]time.Time{}
 	for _, r := range push.log {
 		starts[r.Action+" "+r.Resource] = r.Start

@@ -41,8 +41,8 @@ func (s shape) upstream() sandbox.Upstream {
 	return sandbox.Kumo
 }
 
-func (s shape) chapters() []chapter {
-	return []chapter{
+func (s shape) specs() []runSpec {
+	return []runSpec{
 		{name: string(s) + ", first deploy", command: "deploy", app: s},
 		{name: string(s) + ", no change", command: "deploy", app: s, unlisted: true},
 		{name: string(s) + ", destroy", command: "destroy", app: s, unlisted: s != "nested"},

@@ -110,7 +110,7 @@ func (n *virtualNetwork) forward(w http.ResponseWriter, r *http.Request, call sa
 	return err
 }
 
-func virtualGround(t *testing.T, app source) *testbed {
+func virtualTestbed(t *testing.T, app source) *testbed {
 	t.Helper()
 	g, err := prepare(t.Context(), "", t.TempDir(), 0, app.upstream())
 	if err != nil {
@@ -122,7 +122,7 @@ func virtualGround(t *testing.T, app source) *testbed {
 
 // playVirtual performs a run in this process on a virtual clock, with the CLI's default options. An
 // interrupted run is measured from the moment of the signal.
-func (g *testbed) playVirtual(t *testing.T, c chapter, model *awsModel) (s sample) {
+func (g *testbed) playVirtual(t *testing.T, c runSpec, model *awsModel) (s sample) {
 	t.Helper()
 	dir, undo, err := g.stage(t.Context(), c)
 	if err != nil {

@@ -72,7 +72,7 @@ func TestDriftWithoutBaseline(t *testing.T) {
 }
 
 // The rules that suppress false drift must not hide a change of any declared value.
-func TestAlteredValueIsDrift(t *testing.T) {
+func TestChangeToAnyDeclaredValueIsReportedAsDrift(t *testing.T) {
 	var altered, found int
 	for _, r := range models(t) {
 		typ, _ := schema.Lookup(r.Type)

@@ -135,7 +135,7 @@ func must(t *testing.T, r repository, args ...string) string {
 	return out
 }
 
-func TestRelease(t *testing.T) {
+func TestReleaseTagsPinnedCommitAndAdvancesMajorTag(t *testing.T) {
 	bare := origin(t)
 	b := repository{dir: bare}
 	main := must(t, b, "rev-parse", "main")

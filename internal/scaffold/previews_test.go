@@ -33,7 +33,7 @@ func initPreviews(t *testing.T, opt Options, account string) string {
 	return out.String()
 }
 
-func TestPreviewExampleAndPageAreCurrent(t *testing.T) {
+func TestPreviewExampleAndDocsMatchInitOutput(t *testing.T) {
 	const example = "../../examples/workflows/pull-request-environments.yml"
 	root := checkout(t, "package-lock.json")
 	out := initPreviews(t, Options{Dir: root, App: "npx tsx app.ts", Region: "eu-west-1"}, "123456789012")
@@ -52,7 +52,7 @@ func TestPreviewExampleAndPageAreCurrent(t *testing.T) {
 	}
 }
 
-func TestPreviewsBesideEarlierInit(t *testing.T) {
+func TestInitPreviewsAddsWorkflowAndRoleToExistingSetup(t *testing.T) {
 	opt := stagesApp(t)
 	check(t, Write(t.Context(), opt, io.Discard))
 	out := initPreviews(t, opt, devAccount)
@@ -82,7 +82,7 @@ func TestPreviewsBesideEarlierInit(t *testing.T) {
 	}
 }
 
-func TestPreviewsRejectAmbiguousOptions(t *testing.T) {
+func TestInitPreviewsRequiresOneAccountAndNoStacksFlag(t *testing.T) {
 	opt := stagesApp(t)
 	for _, c := range []struct{ accounts, stacks, want string }{
 		{"", "", "--account"}, {devAccount + " " + prodAccount, "", "--account"}, {devAccount, "Prod/*", "--stacks"},
@@ -97,7 +97,7 @@ func TestPreviewsRejectAmbiguousOptions(t *testing.T) {
 	}
 }
 
-func TestPreviewsOfAppInSubdirectory(t *testing.T) {
+func TestInitPreviewsPutsAppDirectoryInStackNames(t *testing.T) {
 	root := checkout(t, "api-2/requirements.txt")
 	out := initPreviews(t, Options{Dir: filepath.Join(root, "api-2"), App: "python3 app.py", Region: "eu-west-1"}, devAccount)
 	out += readText(t, root, ".github/workflows/cdkd-previews-api-2.yml")
@@ -108,7 +108,7 @@ func TestPreviewsOfAppInSubdirectory(t *testing.T) {
 	}
 }
 
-func TestRepeatedPreviewsDescribeOnlyWhatIsWritten(t *testing.T) {
+func TestRerunOfInitPreviewsSaysAccountAndRegionWereNotChanged(t *testing.T) {
 	const account = "333333333333"
 	opt := stagesApp(t)
 	for _, c := range []struct {

@@ -86,7 +86,7 @@ func TestWorkflowsInstallDependencies(t *testing.T) {
 	}
 }
 
-func TestOutputPassesLinters(t *testing.T) {
+func TestGeneratedWorkflowsAndRolesPassLinters(t *testing.T) {
 	tier.Require(t, tier.Full)
 	// actionlint does not recognize GitHub's "queue" key for concurrency groups.
 	ignore := []string{"-ignore", `unexpected key "queue" for "concurrency"`}

@@ -11,7 +11,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-func TestOnlyDeploysOfImagesUseTheFullAction(t *testing.T) {
+func TestWorkflowsUseSlimActionUnlessTheyMayBuildImages(t *testing.T) {
 	unsynthesized, withImage := stagesApp(t), stagesApp(t)
 	check(t, os.RemoveAll(filepath.Join(unsynthesized.Dir, "cdk.out")))
 	for name, text := range map[string]string{
@@ -60,7 +60,7 @@ func readWorkflow(t *testing.T, root, name string) string {
 	return string(text)
 }
 
-func TestNoExpressionReachesAShell(t *testing.T) {
+func TestManualWorkflowScriptsContainNoGitHubExpressions(t *testing.T) {
 	opt := stagesApp(t)
 	check(t, Write(t.Context(), opt, io.Discard))
 	var workflow struct {

@@ -26,11 +26,11 @@ const readLag = 10 * time.Second
 
 func (s smokeTest) questionsStack() string { return s.name + "Questions" }
 
-// ask tests assumptions about AWS that no emulator can confirm, such as whether removing a property
-// turns its setting off. It deploys such updates and prints the results. The stack also has two
-// difficult Cloud Control resources: an IoT rule that uses a newly created role, and a WAF IP set
-// whose live properties violate its own schema.
-func (s smokeTest) ask(ctx context.Context) error {
+// checkAssumptions tests assumptions about AWS that no emulator can confirm, such as whether
+// removing a property turns its setting off. It deploys such updates and prints the results. The
+// stack also has two difficult Cloud Control resources: an IoT rule that uses a newly created role,
+// and a WAF IP set whose live properties violate its own schema.
+func (s smokeTest) checkAssumptions(ctx context.Context) error {
 	const deploy = "deploy --app questions --yes --behavior-version 4"
 	if err := s.each(ctx, deploy, deploy+" --parameters Step=second --outputs-file outputs.json"); err != nil {
 		return err

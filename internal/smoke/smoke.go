@@ -42,7 +42,7 @@ func (s smokeTest) run(ctx context.Context, account string) (err error) {
 	if err := s.createBucket(ctx); err != nil {
 		return fmt.Errorf("create bucket %s: %w", s.bucket(), err)
 	}
-	err = errors.Join(s.exercise(ctx), s.migrate(ctx), s.ask(ctx))
+	err = errors.Join(s.exercise(ctx), s.migrate(ctx), s.checkAssumptions(ctx))
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	return errors.Join(err, s.cleanUp(ctx))

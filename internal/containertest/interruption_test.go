@@ -20,16 +20,16 @@ var (
 	wholeTable = flag.Bool("table", false, "disturb every kind of work in every manner, not one each")
 )
 
-// A manner is a way to interrupt a deploy.
-type manner struct {
+// An interruption is a way to interrupt a deploy.
+type interruption struct {
 	name string
-	// lives is true if the container gets time to shut down cleanly, and false if it is killed at
+	// graceful is true if the container gets time to shut down cleanly, and false if it is killed at
 	// once.
-	lives bool
-	do    func(context.Context, *runner.Step) error
+	graceful bool
+	do       func(context.Context, *runner.Step) error
 }
 
-var manners = []manner{
+var interruptions = []interruption{
 	{"SIGINT only", true, func(_ context.Context, s *runner.Step) error { s.Interrupt(); return nil }},
 	{"SIGINT, SIGTERM, client killed", true, func(_ context.Context, s *runner.Step) error { s.Cancel(); return nil }},
 	{"container killed", false, func(ctx context.Context, s *runner.Step) error { return s.Kill(ctx) }},
@@ -41,8 +41,8 @@ var manners = []manner{
 // -table flag tests all combinations instead.
 var sample = []int{0, 1, 1, 2, 2, 4, 3, 1, 0}
 
-// windowLimit is the guaranteed time from the first signal to the lock's release.
-const windowLimit = 10 * time.Second
+// unlockLimit is the guaranteed time from the first signal to the lock's release.
+const unlockLimit = 10 * time.Second
 
 // A row is the result of one interrupted deploy.
 type row struct {
@@ -58,15 +58,15 @@ type row struct {
 	next     string // outcome of the next run
 }
 
-// testTable interrupts deploys in several ways and during several kinds of operation. Each time,
-// the state bucket must track every resource that was created, the lock must be released, and the
-// next run must succeed.
-func testTable(t *testing.T) {
+// testInterruptedDeploys interrupts deploys in several ways and during several kinds of operation.
+// Each time, the state bucket must track every resource that was created, the lock must be
+// released, and the next run must succeed.
+func testInterruptedDeploys(t *testing.T) {
 	var mu sync.Mutex
 	rows := map[string]row{}
 	t.Run("rows", func(t *testing.T) {
-		for i, w := range works {
-			for j, m := range manners {
+		for i, w := range operations {
+			for j, m := range interruptions {
 				if !*wholeTable && j != sample[i] {
 					continue
 				}
@@ -84,8 +84,8 @@ func testTable(t *testing.T) {
 	t.Logf("\n%s", text)
 }
 
-func play(t *testing.T, w work, m manner) row {
-	s := &scene{awsAccount: newAccountWith(t, w.options, place), t: t, faded: make(chan struct{})}
+func play(t *testing.T, w operation, m interruption) row {
+	s := &scene{awsAccount: newAccountWith(t, w.options, lambdaRegion), t: t, unblocked: make(chan struct{})}
 	app := w.app
 	if app == "" {
 		app = "cdk.out"
@@ -108,7 +108,7 @@ func play(t *testing.T, w work, m manner) row {
 	hub := s.onPullRequest(t)
 	use := s.use(full, app, map[string]string{"stacks": stack, "lock-wait": "10m"})
 	step := s.startUse(t, use)
-	s.awaitWork(step, w)
+	s.awaitOperation(step, w)
 
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
@@ -131,24 +131,24 @@ func play(t *testing.T, w work, m manner) row {
 		t.Errorf("the post step exits with %d; want 0:\n%s", post.ExitCode, post.Log)
 	}
 	open := w.open
-	if w.recorded && !m.lives {
+	if w.recorded && !m.graceful {
 		open = ""
 	}
-	s.wantToldOf(open, result, post, hub.Comments("org/shop", 7))
+	s.wantCancellationReported(open, result, post, hub.Comments("org/shop", 7))
 	if !w.noLock {
 		at := <-freed
 		if at.IsZero() {
 			t.Fatalf("the lock is never free\nmain:\n%s\npost:\n%s", mainLog, post.Log)
 		}
 		r.free, r.byPost = max(0, at.Sub(step.Cancelled())), held
-		if m.lives && r.free > windowLimit {
+		if m.graceful && r.free > unlockLimit {
 			t.Errorf("the lock was free after %.1f s; want at most 10 s:\n%s", r.free.Seconds(), mainLog)
 		}
 	}
-	lost := s.forgotten()
+	lost := s.untrackedQueues()
 
 	// Let the operations in progress finish.
-	close(s.faded)
+	close(s.unblocked)
 	for _, id := range s.ids {
 		s.RemoveFault(id)
 	}
@@ -166,19 +166,19 @@ func play(t *testing.T, w work, m manner) row {
 		t.Errorf("the next run: exit %d, outcome %s; want exit 0\nmain:\n%s\npost:\n%s\nnext:\n%s", next.ExitCode, r.next, mainLog, post.Log, next.Log)
 	}
 	s.wantOwned()
-	if w.once != [2]string{} && s.asked(2, w.once[0], w.once[1], sandbox.Open, sandbox.Done) {
+	if w.once != [2]string{} && s.hasCalls(2, w.once[0], w.once[1], sandbox.Open, sandbox.Done) {
 		t.Errorf("the next run asked for %s again", w.once[1])
 	}
-	if m.lives && result.ExitCode != 130 {
+	if m.graceful && result.ExitCode != 130 {
 		t.Errorf("exit %d, want 130:\n%s", result.ExitCode, mainLog)
 	}
 	return r
 }
 
-// wantToldOf checks that the job summary and the pull request comment both report the cancellation,
-// and list the given resource, if any, as pending. Either the main step or the post step may have
-// written them.
-func (s *scene) wantToldOf(open string, main, post *runner.Result, comments []githubtest.Comment) {
+// wantCancellationReported checks that the job summary and the pull request comment both report the
+// cancellation, and list the given resource, if any, as pending. Either the main step or the post
+// step may have written them.
+func (s *scene) wantCancellationReported(open string, main, post *runner.Result, comments []githubtest.Comment) {
 	s.t.Helper()
 	if len(comments) != 1 {
 		s.t.Errorf("there are %d comments, want one\npost:\n%s", len(comments), post.Log)
@@ -197,8 +197,8 @@ func (s *scene) wantToldOf(open string, main, post *runner.Result, comments []gi
 	}
 }
 
-// awaitWork waits until the deploy has started the operation that the test will interrupt.
-func (s *scene) awaitWork(step *runner.Step, w work) {
+// awaitOperation waits until the deploy has started the operation that the test will interrupt.
+func (s *scene) awaitOperation(step *runner.Step, w operation) {
 	s.t.Helper()
 	deadline := time.Now().Add(3 * time.Minute)
 	tick := time.NewTicker(20 * time.Millisecond)
@@ -270,8 +270,8 @@ func verdict(log string) string {
 func render(rows map[string]row) string {
 	var b strings.Builder
 	b.WriteString("| in the middle of | ended by | lock free after | state complete | post step: the lock | next run |\n|---|---|---|---|---|---|\n")
-	for _, w := range works {
-		for _, m := range manners {
+	for _, w := range operations {
+		for _, m := range interruptions {
 			r, ok := rows[w.name+"/"+m.name]
 			if !ok {
 				continue

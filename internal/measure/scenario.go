@@ -28,8 +28,8 @@ type source interface {
 	upstream() sandbox.Upstream // returns an emulator that supports all of the app's types
 }
 
-// A chapter describes one measured run of the program: a command, an app, and any injected faults.
-type chapter struct {
+// A runSpec describes one measured run of the program: a command, an app, and any injected faults.
+type runSpec struct {
 	version  int // behavior version; 0 is the newest
 	name     string
 	command  string
@@ -47,36 +47,36 @@ type chapter struct {
 	interrupt func(sandbox.Request) bool
 }
 
-func (c chapter) behaviorVersion() int { return cmp.Or(c.version, engine.LatestBehaviorVersion) }
+func (c runSpec) behaviorVersion() int { return cmp.Or(c.version, engine.LatestBehaviorVersion) }
 
 var (
-	first = chapter{name: "first deploy", command: "deploy", app: wide}
-	same  = chapter{name: "deploy without a change", command: "deploy", app: wide}
-	eight = chapter{name: "update of 8 queues", command: "deploy", app: changed, unlisted: true}
-	one   = chapter{name: "update of one queue", command: "deploy", app: again}
-	gone  = chapter{name: "destroy", command: "destroy", app: again}
+	first       = runSpec{name: "first deploy", command: "deploy", app: wide}
+	noChange    = runSpec{name: "deploy without a change", command: "deploy", app: wide}
+	updateEight = runSpec{name: "update of 8 queues", command: "deploy", app: changed, unlisted: true}
+	updateOne   = runSpec{name: "update of one queue", command: "deploy", app: again}
+	destroyAll  = runSpec{name: "destroy", command: "destroy", app: again}
 
-	bare   = chapter{name: "first deploy, `capture-observed-state: false`", command: "deploy", app: wide, noBaseline: true}
-	slowed = chapter{name: "first deploy, SQS limited to 5 calls per second", command: "deploy", app: wide, throttled: true}
-	cancel = chapter{name: "cancel during a Cloud Control wait, from signal to unlock", command: "deploy", app: waiting{}, fails: true,
+	withoutBaseline = runSpec{name: "first deploy, `capture-observed-state: false`", command: "deploy", app: wide, noBaseline: true}
+	throttledDeploy = runSpec{name: "first deploy, SQS limited to 5 calls per second", command: "deploy", app: wide, throttled: true}
+	cancel          = runSpec{name: "cancel during a Cloud Control wait, from signal to unlock", command: "deploy", app: waiting{}, fails: true,
 		interrupt: func(r sandbox.Request) bool { return r.Action == "GetResourceRequestStatus" }}
 )
 
-var deniedReads = []chapter{
+var deniedReads = []runSpec{
 	{name: "first deploy, baseline reads denied", command: "deploy", app: wide, denied: true, unlisted: true},
 	{name: "no change, baseline reads denied", command: "deploy", app: wide, denied: true},
 }
 
-var tenStacks = []chapter{
+var tenStacks = []runSpec{
 	{name: "ten stacks, first deploy", command: "deploy", app: services{0, "*"}, unlisted: true},
 	{name: "ten stacks, new code in one function", command: "deploy", app: services{1, "*"}},
 	{name: "ten stacks, new code, only its stack selected", command: "deploy", app: services{2, "Service9"}},
 }
 
-// stories returns all scenarios. Each is a sequence of runs.
-func stories() [][]chapter {
-	all := [][]chapter{
-		{first, same, eight, one, gone}, {bare}, deniedReads, tenStacks, crowdedBucket, {slowed}, {cancel},
+// scenarios returns all scenarios. Each is a sequence of runs.
+func scenarios() [][]runSpec {
+	all := [][]runSpec{
+		{first, noChange, updateEight, updateOne, destroyAll}, {withoutBaseline}, deniedReads, tenStacks, crowdedBucket, {throttledDeploy}, {cancel},
 		{
 			{name: "150 resources, first deploy", command: "deploy", app: app{each: 25}},
 			{name: "150 resources, no change", command: "deploy", app: app{each: 25}, unlisted: true},
@@ -86,25 +86,25 @@ func stories() [][]chapter {
 		{{name: "5,000 resources, plan of a change of 1,000", command: "diff", app: mesh{resources: 5000, recorded: true}}},
 	}
 	for _, shape := range shapes {
-		all = append(all, shape.chapters())
+		all = append(all, shape.specs())
 	}
 	return all
 }
 
-// story performs the runs of one scenario in order, against one sandbox, and passes the
+// runScenario performs the runs of one scenario in order, against one sandbox, and passes the
 // measurements of each run to the callback.
-func story(ctx context.Context, program string, chapters []chapter, tell func(chapter, sample)) error {
+func runScenario(ctx context.Context, program string, specs []runSpec, tell func(runSpec, sample)) error {
 	dir, err := os.MkdirTemp("", "cdkd-action-measure-")
 	if err != nil {
 		return fmt.Errorf("make a folder to measure in: %w", err)
 	}
 	defer os.RemoveAll(dir)
-	g, err := prepare(ctx, program, dir, latency, chapters[0].app.upstream())
+	g, err := prepare(ctx, program, dir, latency, specs[0].app.upstream())
 	if err != nil {
 		return err
 	}
 	defer g.close()
-	for _, c := range chapters {
+	for _, c := range specs {
 		s, err := g.play(ctx, c)
 		if err != nil {
 			return err
@@ -115,7 +115,7 @@ func story(ctx context.Context, program string, chapters []chapter, tell func(ch
 }
 
 // play sets up and performs one run, and returns its measurements.
-func (g *testbed) play(ctx context.Context, c chapter) (sample, error) {
+func (g *testbed) play(ctx context.Context, c runSpec) (sample, error) {
 	dir, undo, err := g.stage(ctx, c)
 	if err != nil {
 		return sample{}, err
@@ -130,7 +130,7 @@ func (g *testbed) play(ctx context.Context, c chapter) (sample, error) {
 
 // stage prepares a run: it writes the app's assembly to dir and injects the run's faults into the
 // sandbox. undo removes the faults.
-func (g *testbed) stage(ctx context.Context, c chapter) (dir string, undo func(), err error) {
+func (g *testbed) stage(ctx context.Context, c runSpec) (dir string, undo func(), err error) {
 	if dir, err = os.MkdirTemp(g.dir, "app-"); err != nil {
 		return "", nil, err
 	}

@@ -11,16 +11,16 @@ import (
 
 // If the runner's docker client is killed, the Action's container keeps running. The post step must
 // wait for the container, show the rest of its log, and not report that the deploy was cancelled.
-func testOutlived(t *testing.T) {
-	s := &scene{awsAccount: newAccountWith(t, sandbox.Options{}, place), t: t}
-	w := work{queues: 4}
+func testPostStepWaitsForContainer(t *testing.T) {
+	s := &scene{awsAccount: newAccountWith(t, sandbox.Options{}, lambdaRegion), t: t}
+	w := operation{queues: 4}
 	s.writeApp(w, "cdk.out")
 	hub := s.onPullRequest(t)
 	use := s.use(full, "cdk.out", map[string]string{"stacks": stack})
 	held := s.AddFault(sandbox.Fault{Service: "sqs", Action: "CreateQueue", Nth: 2, Hold: true})
 	step := s.startUse(t, use)
-	w.begun = func(s *scene) bool { return s.asked(1, "sqs", "CreateQueue", sandbox.Held) }
-	s.awaitWork(step, w)
+	w.begun = func(s *scene) bool { return s.hasCalls(1, "sqs", "CreateQueue", sandbox.Held) }
+	s.awaitOperation(step, w)
 	step.KillClient()
 	main := wait(t, step)
 

@@ -16,8 +16,8 @@ import (
 	"github.com/org/cdkd-action/internal/sandbox"
 )
 
-// A work is an operation during which a deploy is interrupted.
-type work struct {
+// An operation is an activity, such as saving state, during which a deploy is interrupted.
+type operation struct {
 	name      string
 	resources object // the stack's resources other than its queues
 	queues    int    // how many queues the stack has
@@ -42,21 +42,21 @@ type object = map[string]any
 // A scene is the account and test setup for one interrupted deploy.
 type scene struct {
 	*awsAccount
-	t     *testing.T
-	faded chan struct{} // closed to let the custom resource handler respond
-	ids   []string      // IDs of the injected faults
+	t         *testing.T
+	unblocked chan struct{} // closed to let the custom resource handler respond
+	ids       []string      // IDs of the injected faults
 }
 
 const (
-	stack = "Work"
-	place = "us-east-1" // the emulator supports Lambda only in this region
+	stack        = "Work"
+	lambdaRegion = "us-east-1" // the emulator supports Lambda only in this region
 )
 
 func (s *scene) fault(f sandbox.Fault) { s.ids = append(s.ids, s.AddFault(f)) }
 
-// asked reports whether the sandbox has logged at least n calls of an action that are in one of the
+// hasCalls reports whether the sandbox has logged at least n calls of an action that are in one of the
 // given states, such as sandbox.Done.
-func (s *scene) asked(n int, service, action string, states ...sandbox.State) bool {
+func (s *scene) hasCalls(n int, service, action string, states ...sandbox.State) bool {
 	for _, r := range s.Log() {
 		if r.Service == service && r.Action == action && slices.Contains(states, r.State) {
 			n--
@@ -84,7 +84,7 @@ func (s *scene) write(name, text string) {
 
 // writeApp writes a cloud assembly to dir, with one stack that has the queues, other resources and
 // assets of w.
-func (s *scene) writeApp(w work, dir string) {
+func (s *scene) writeApp(w operation, dir string) {
 	s.t.Helper()
 	resources := object{}
 	for i := range w.queues {
@@ -131,8 +131,8 @@ func (s *scene) live() []string {
 	return ids
 }
 
-// forgotten returns the queues in AWS that no object in the state bucket tracks.
-func (s *scene) forgotten() []string {
+// untrackedQueues returns the queues in AWS that no object in the state bucket tracks.
+func (s *scene) untrackedQueues() []string {
 	var known strings.Builder
 	for _, o := range s.S3.Objects(bucket) {
 		switch name := o.Key[strings.LastIndex(o.Key, "/")+1:]; name {
@@ -146,20 +146,20 @@ func (s *scene) forgotten() []string {
 const (
 	imageTag  = "0000000000000000000000000000000000000000000000000000000000000abc"
 	imageRepo = "cdk-hnb659fds-container-assets-${AWS::AccountId}-${AWS::Region}"
-	lockKey   = "cdkd/" + stack + "/" + place + "/lock.json"
+	lockKey   = "cdkd/" + stack + "/" + lambdaRegion + "/lock.json"
 )
 
 var trust = object{"Version": "2012-10-17", "Statement": []any{
 	object{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": object{"Service": "lambda.amazonaws.com"}}}}
 
-// works lists the operations during which deploys are interrupted.
-var works = []work{
+// operations lists the operations during which deploys are interrupted.
+var operations = []operation{
 	{
 		name: "idle, waiting for another run's lock", queues: 2, noLock: true,
 		arrange: func(s *scene) {
 			s.S3.PutObject(bucket, lockKey, fmt.Appendf(nil, `{"owner":"somebody-else","timestamp":1,"expiresAt":%d,"operation":"deploy"}`, time.Now().Add(time.Hour).UnixMilli()))
 		},
-		begun: func(s *scene) bool { return s.asked(2, "s3", "PutObject", sandbox.Done) },
+		begun: func(s *scene) bool { return s.hasCalls(2, "s3", "PutObject", sandbox.Done) },
 		release: func(s *scene) {
 			if o, ok := s.S3.Object(bucket, lockKey); !ok || !strings.Contains(string(o.Body), "somebody-else") {
 				s.t.Errorf("the lock of another run was touched: %s", o.Body)
@@ -171,7 +171,7 @@ var works = []work{
 	{
 		name: "creating 48 resources", queues: 48,
 		arrange: func(s *scene) { s.SetLatency("sqs", "CreateQueue", time.Second) },
-		begun:   func(s *scene) bool { return s.asked(15, "sqs", "CreateQueue", sandbox.Done) },
+		begun:   func(s *scene) bool { return s.hasCalls(15, "sqs", "CreateQueue", sandbox.Done) },
 		release: func(s *scene) { s.SetLatency("sqs", "CreateQueue", 0) },
 	},
 	{
@@ -186,7 +186,7 @@ var works = []work{
 			s.fault(sandbox.Fault{Service: "dynamodb", Action: "DescribeTable", Replace: [2]string{`"ACTIVE"`, `"CREATING"`}})
 		},
 		begun: func(s *scene) bool {
-			return s.asked(1, "dynamodb", "CreateTable", sandbox.Done) && s.asked(2, "dynamodb", "DescribeTable", sandbox.Done)
+			return s.hasCalls(1, "dynamodb", "CreateTable", sandbox.Done) && s.hasCalls(2, "dynamodb", "DescribeTable", sandbox.Done)
 		},
 		open: "Table", recorded: true, once: [2]string{"dynamodb", "CreateTable"},
 	},
@@ -204,18 +204,18 @@ var works = []work{
 					return nil, nil
 				}
 				select {
-				case <-s.faded:
+				case <-s.unblocked:
 					return nil, sandbox.Respond(ctx, event, map[string]any{"PhysicalResourceId": "thing"})
 				default:
 				}
 				go func() { // respond eventually, even if the run has ended
-					<-s.faded
+					<-s.unblocked
 					_ = sandbox.Respond(context.WithoutCancel(ctx), event, map[string]any{"PhysicalResourceId": "thing"})
 				}()
 				return nil, nil
 			})
 		},
-		begun: func(s *scene) bool { return s.asked(1, "lambda", "Invoke", sandbox.Done) },
+		begun: func(s *scene) bool { return s.hasCalls(1, "lambda", "Invoke", sandbox.Done) },
 		open:  "Custom", once: [2]string{"lambda", "Invoke"},
 	},
 	{
@@ -223,7 +223,7 @@ var works = []work{
 		resources: object{"Slow": object{"Type": "AWS::AppConfig::Application", "Properties": object{"Name": "slow"}}},
 		options:   sandbox.Options{ProgressDelay: 20 * time.Second}, others: 1,
 		begun: func(s *scene) bool {
-			return s.asked(1, "cloudcontrolapi", "CreateResource", sandbox.Done) && s.asked(1, "cloudcontrolapi", "GetResourceRequestStatus", sandbox.Done)
+			return s.hasCalls(1, "cloudcontrolapi", "CreateResource", sandbox.Done) && s.hasCalls(1, "cloudcontrolapi", "GetResourceRequestStatus", sandbox.Done)
 		},
 		open: "Slow",
 	},
@@ -247,7 +247,7 @@ var works = []work{
 			s.write("docker", "#!/bin/sh\ncase $1 in\nlogin) cat >/dev/null ;;\npush) touch /github/workspace/pushing; while [ ! -e /github/workspace/go ]; do sleep 0.1; done ;;\nesac\n")
 			s.env["CDK_DOCKER"] = "/github/workspace/docker"
 		},
-		begun:   func(s *scene) bool { return s.exists("pushing") && s.asked(4, "sqs", "CreateQueue", sandbox.Done) },
+		begun:   func(s *scene) bool { return s.exists("pushing") && s.hasCalls(4, "sqs", "CreateQueue", sandbox.Done) },
 		release: func(s *scene) { s.write("go", "") },
 	},
 	{
@@ -257,15 +257,15 @@ var works = []work{
 			s.fault(sandbox.Fault{Service: "sns", Action: "CreateTopic", Status: 403, Code: "AuthorizationError", Message: "not allowed"})
 			s.fault(sandbox.Fault{Service: "sqs", Action: "DeleteQueue", Nth: 3, Hold: true, Drop: true})
 		},
-		begun: func(s *scene) bool { return s.asked(1, "sqs", "DeleteQueue", sandbox.Held) },
+		begun: func(s *scene) bool { return s.hasCalls(1, "sqs", "DeleteQueue", sandbox.Held) },
 	},
 	{
 		name: "saving", queues: 40,
 		arrange: func(s *scene) {
 			s.SetLatency("sqs", "CreateQueue", time.Second)
-			s.fault(sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: stack + "/" + place + "/state.json", Nth: 2, Count: 1, Hold: true})
+			s.fault(sandbox.Fault{Service: "s3", Action: "PutObject", Mentions: stack + "/" + lambdaRegion + "/state.json", Nth: 2, Count: 1, Hold: true})
 		},
-		begun:   func(s *scene) bool { return s.asked(1, "s3", "PutObject", sandbox.Held) },
+		begun:   func(s *scene) bool { return s.hasCalls(1, "s3", "PutObject", sandbox.Held) },
 		release: func(s *scene) { s.SetLatency("sqs", "CreateQueue", 0) },
 	},
 }

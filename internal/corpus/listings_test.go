@@ -60,8 +60,8 @@ func (r resource) only(name string, members ...string) []any {
 	return all
 }
 
-// made reports whether the resource has a physical counterpart in the account.
-func (r resource) made() bool {
+// isPhysical reports whether the resource has a physical counterpart in the account.
+func (r resource) isPhysical() bool {
 	typ := r.row.ResourceType
 	return !strings.HasPrefix(typ, "Custom::") && !strings.HasPrefix(typ, "AWS::CloudFormation::")
 }
@@ -115,9 +115,9 @@ func listings(all []resource, there func(resource) bool) []*listing {
 	return lists
 }
 
-// look runs AWS CLI list queries, and returns how the listed resources differ from the expected
+// checkListings runs AWS CLI list queries, and returns how the listed resources differ from the expected
 // ones.
-func (c *awsCLI) look(lists []*listing, foreign func(id string) bool) (faults []string) {
+func (c *awsCLI) checkListings(lists []*listing, foreign func(id string) bool) (faults []string) {
 	for _, l := range lists {
 		got, err := c.run(l.region, l.args)
 		if err == nil {
@@ -152,16 +152,16 @@ func (l *listing) compare(got any, foreign func(id string) bool) error {
 		return fmt.Errorf("it lists %q, want %q", ids, want)
 	}
 	for _, id := range want {
-		if fault := holds(l.want[id], things[id]); fault != "" {
+		if fault := firstMismatch(l.want[id], things[id]); fault != "" {
 			return fmt.Errorf("%s: %s", id, fault)
 		}
 	}
 	return nil
 }
 
-// most is the number of resources of each type in an assembly that [awsCLI.inspect] checks in
+// maxInspected is the number of resources of each type in an assembly that [awsCLI.inspect] checks in
 // detail.
-const most = 2
+const maxInspected = 2
 
 // inspect describes individual resources with the AWS CLI, and returns the differences from their
 // properties in state.
@@ -169,7 +169,7 @@ func (c *awsCLI) inspect(all []resource) (faults []string) {
 	seen := map[string]int{}
 	for _, r := range all {
 		p, ok := r.probe()
-		if !ok || p.show == nil || seen[r.row.ResourceType] == most {
+		if !ok || p.show == nil || seen[r.row.ResourceType] == maxInspected {
 			continue
 		}
 		seen[r.row.ResourceType]++
@@ -177,7 +177,7 @@ func (c *awsCLI) inspect(all []resource) (faults []string) {
 			got, err := c.run(r.region, check.args)
 			if err != nil {
 				faults = append(faults, fmt.Sprintf("%s: %v", r, err))
-			} else if fault := holds(check.want, got); fault != "" {
+			} else if fault := firstMismatch(check.want, got); fault != "" {
 				faults = append(faults, fmt.Sprintf("%s: aws %s: %s", r, strings.Join(check.args, " "), fault))
 			}
 		}
